@@ -20,27 +20,28 @@ const (
 	longestAbility = 250
 )
 
-// abilities returns what the mover can do now, so that the catalogue gives it only such jobs.
-func (m *Mover) abilities(ctx context.Context) *client.MoverAbilities {
+// describeAbilities returns the schemes, hosts and folders that the mover can use now, so that the catalogue gives
+// it only jobs that it can do. It returns nil if they are too many to announce.
+func (w *worker) describeAbilities(ctx context.Context) *client.MoverAbilities {
 	schemes := slices.Clone(storage.Schemes[:])
 	if !storage.HasKeys() {
 		schemes = slices.DeleteFunc(schemes, func(scheme string) bool { return strings.HasPrefix(scheme, "s3") })
 	}
-	folders := m.folders(ctx)
-	if len(schemes)+len(m.cfg.Hosts)+len(folders) > maxAbilities || slices.ContainsFunc(folders, func(f string) bool { return len(f) > longestAbility }) {
+	folders := w.refreshFolders(ctx)
+	if len(schemes)+len(w.cfg.Hosts)+len(folders) > maxAbilities || slices.ContainsFunc(folders, func(f string) bool { return len(f) > longestAbility }) {
 		return nil
 	}
-	return &client.MoverAbilities{Schemes: schemes, Hosts: m.cfg.Hosts, Folders: folders, FolderRSEs: m.cfg.FolderRSEs}
+	return &client.MoverAbilities{Schemes: schemes, Hosts: w.cfg.Hosts, Folders: folders, FolderRSEs: w.cfg.FolderRSEs}
 }
 
-// missingFolders remembers which folders are missing, so that the mover says it once.
+// missingFolders remembers which folders are missing, so that the mover logs each one once.
 type missingFolders struct {
 	mu  sync.Mutex
 	all map[string]error
 }
 
-// error returns an error if a folder is missing.
-func (f *missingFolders) error() error {
+// firstError returns an error if a folder is missing.
+func (f *missingFolders) firstError() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, folder := range slices.Sorted(maps.Keys(f.all)) {
@@ -49,30 +50,30 @@ func (f *missingFolders) error() error {
 	return nil
 }
 
-// folders returns the folders that are there, and logs which ones have gone or come back.
-func (m *Mover) folders(ctx context.Context) []string {
-	m.missing.mu.Lock()
-	defer m.missing.mu.Unlock()
-	there, missing := m.replicas.Folders(ctx)
+// refreshFolders opens the folders that have come back, and returns those that exist. It logs each change.
+func (w *worker) refreshFolders(ctx context.Context) []string {
+	w.missing.mu.Lock()
+	defer w.missing.mu.Unlock()
+	there, missing := w.replicas.Folders(ctx)
 	if ctx.Err() != nil {
 		return there
 	}
 	for folder, err := range missing {
-		if m.missing.all[folder] == nil {
-			m.cfg.Logger.Warn("folder is missing; the mover does the rest of its work, and tries it again later", "folder", folder, "error", err)
+		if w.missing.all[folder] == nil {
+			w.cfg.Logger.Warn("folder is missing; the mover does the rest of its work, and tries it again later", "folder", folder, "error", err)
 		}
 	}
-	for folder := range m.missing.all {
+	for folder := range w.missing.all {
 		if missing[folder] == nil {
-			m.cfg.Logger.Info("folder is back", "folder", folder)
+			w.cfg.Logger.Info("folder is back", "folder", folder)
 		}
 	}
-	m.missing.all = missing
+	w.missing.all = missing
 	return there
 }
 
 // UsablePFNs returns a function that leaves out the PFNs of an RSE that the mover may not use. For jobs, the catalogue
-// does it if it knows what the mover can do: see abilities.
+// does it if it knows what the mover can do: see describeAbilities.
 func (c *Config) UsablePFNs(ctx context.Context) (func(rse string, pfns []string) []string, error) {
 	var own map[string]bool
 	if c.FolderRSEs != "" {
@@ -87,14 +88,14 @@ func (c *Config) UsablePFNs(ctx context.Context) (func(rse string, pfns []string
 			if scheme, _, _ := strings.Cut(pfn, "://"); strings.EqualFold(scheme, "file") {
 				return c.FolderRSEs != "" && !own[rse]
 			}
-			return !c.mayUse(pfn)
+			return !c.mayUseServer(pfn)
 		}))
 	}, nil
 }
 
 // selectRSEs returns the names of the RSEs that match an expression, which may be none.
 func (c *Config) selectRSEs(ctx context.Context, expression string) (map[string]bool, error) {
-	rses, err := collect(c.Client.ListRSEs(ctx, expression))
+	rses, err := collectList(c.Client.ListRSEs(ctx, expression))
 	if err != nil && !errors.Is(err, client.ErrNoRSE) {
 		return nil, err
 	}
@@ -105,28 +106,29 @@ func (c *Config) selectRSEs(ctx context.Context, expression string) (map[string]
 	return names, nil
 }
 
-// keepUsable leaves out PFNs that the mover may not use. It returns false if that leaves none.
-func keepUsable(usable func(rse string, pfns []string) []string, rse string, pfns *[]string) bool {
+// keepUsablePFNs removes the PFNs that the mover may not use from a list. It returns false if it has removed all.
+func keepUsablePFNs(usable func(rse string, pfns []string) []string, rse string, pfns *[]string) bool {
 	before := len(*pfns)
 	*pfns = usable(rse, *pfns)
 	return before == 0 || len(*pfns) > 0
 }
 
-// keepUsableCopy does so for a copy and its sources. It returns false if the copy is for another mover.
+// keepUsableCopy removes the PFNs that the mover may not use from a copy and its sources. It returns false if the
+// copy then lacks a destination or a source, and so is for another mover.
 func keepUsableCopy(usable func(rse string, pfns []string) []string, job *client.CopyJob) bool {
 	var sources []client.Source
 	for _, source := range job.Sources {
-		if keepUsable(usable, source.RSE, &source.PFNs) {
+		if keepUsablePFNs(usable, source.RSE, &source.PFNs) {
 			sources = append(sources, source)
 		}
 	}
 	readable := len(sources) > 0 || len(job.Sources) == 0
 	job.Sources = sources
-	return keepUsable(usable, job.RSE, &job.PFNs) && readable
+	return keepUsablePFNs(usable, job.RSE, &job.PFNs) && readable
 }
 
-// mayUse reports whether the server of a PFN is one of Hosts. The catalogue decides the same in transfer.Mover.mayUse, and
+// mayUseServer reports whether the server of a PFN is one of Hosts. The catalogue decides the same in transfer.Mover.mayUse, and
 // wants addresses of IPv6 in brackets.
-func (c *Config) mayUse(pfn string) bool {
+func (c *Config) mayUseServer(pfn string) bool {
 	return len(c.Hosts) == 0 || storage.AtHosts(pfn, c.Hosts)
 }

@@ -19,19 +19,19 @@ import (
 // registered or copied is changed, not damaged: it holds a person's work, and nothing may replace it. People edit no
 // files at an RSE with hashed paths, so an overwritten file is damaged there.
 
-// errChanged is such a file.
+// errChanged is the error for a file that was modified after its registration.
 var errChanged = errors.New("the file was changed after its registration, and is left alone")
 
 // checkUnchanged returns errChanged if a file was modified after its registration, and marks the replica in the
 // catalogue. how says how the file differs.
-func (m *Mover) checkUnchanged(ctx context.Context, f *storedFile, replica storage.Replica, how string) error {
-	info, err := m.describe(ctx, replica)
+func (scr *scrubber) checkUnchanged(ctx context.Context, f *storedFile, replica storage.Replica, how string) error {
+	info, err := scr.describeFile(ctx, replica)
 	if err != nil || info.Modified.UnixMicro() <= 0 { // a storage may not tell
 		return err
 	}
-	changed, err := m.reportModified(ctx, f, info, how)
+	changed, err := scr.reportModified(ctx, f, info, how)
 	if errors.Is(err, errNotRecorded) {
-		changed, err = m.seemsChanged(ctx, f, info)
+		changed, err = scr.seemsChanged(ctx, f, info)
 	}
 	if changed {
 		return fmt.Errorf("%w: it was modified at %s, and %s", errChanged, info.Modified.UTC().Format(time.RFC3339), how)
@@ -39,14 +39,15 @@ func (m *Mover) checkUnchanged(ctx context.Context, f *storedFile, replica stora
 	return err
 }
 
-// errNotRecorded is a report that the catalogue does not accept, because it is too old or the RSE is not this mover's.
+// errNotRecorded is the error for a report that the catalogue does not accept, because the cluster lacks the route
+// or the account is no mover of the RSE.
 var errNotRecorded = errors.New("the catalogue does not accept this report from this mover")
 
 // reportModified lets the catalogue decide whether a file is changed: it knows exactly when the file arrived.
-func (m *Mover) reportModified(ctx context.Context, f *storedFile, info storage.Info, how string) (changed bool, err error) {
-	err = m.level10.ask(func() (err error) {
-		changed, err = m.cfg.Client.ReportChanged(ctx, client.ModifiedReplica{
-			DamagedReplica: f.declaration("modified at " + info.Modified.UTC().Format(time.RFC3339) + "; " + how),
+func (scr *scrubber) reportModified(ctx context.Context, f *storedFile, info storage.Info, how string) (changed bool, err error) {
+	err = scr.level10.sendIfSupported(func() (err error) {
+		changed, err = scr.cfg.Client.ReportChanged(ctx, client.ModifiedReplica{
+			DamagedReplica: f.newDeclaration("modified at " + info.Modified.UTC().Format(time.RFC3339) + "; " + how),
 			Modified:       info.Modified, Clock: cmp.Or(info.Clock, time.Now()),
 		})
 		return err
@@ -56,13 +57,13 @@ func (m *Mover) reportModified(ctx context.Context, f *storedFile, info storage.
 
 // seemsChanged decides without a report to the catalogue. Release 0.3.0 tells only the last update of the replica, in
 // whole seconds.
-func (m *Mover) seemsChanged(ctx context.Context, f *storedFile, info storage.Info) (bool, error) {
+func (scr *scrubber) seemsChanged(ctx context.Context, f *storedFile, info storage.Info) (bool, error) {
 	var file struct {
 		Updated map[string]string `json:"updated_at"`
 		Since   map[string]int64  `json:"edits_count_from"`
 	}
 	query := map[string]any{"dids": []client.DIDName{f.name()}, "rse_expression": f.RSE, "domain": "all", "resolve_archives": false, "times": true}
-	if err := m.cfg.Client.Call(ctx, http.MethodPost, []string{"replicas", "list"}, query, &file); err != nil {
+	if err := scr.cfg.Client.Call(ctx, http.MethodPost, []string{"replicas", "list"}, query, &file); err != nil {
 		return false, err
 	}
 	if since, told := file.Since[f.RSE]; told {
@@ -75,15 +76,15 @@ func (m *Mover) seemsChanged(ctx context.Context, f *storedFile, info storage.In
 	return err == nil && !info.Modified.Before(updated.Add(time.Second)), err
 }
 
-// newRoutes remembers that the catalogue lacks the routes of a feature level: a cluster that is being upgraded takes
+// levelRoutes remembers that the catalogue lacks the routes of a feature level: a cluster that is being upgraded takes
 // seconds to refuse each request.
-type newRoutes struct{ missingUntil atomic.Int64 }
+type levelRoutes struct{ missingUntil atomic.Int64 }
 
-// upgradeLook is the time for which the mover avoids routes that the cluster lacks.
+// upgradeLook is the time after which the mover tries a route again that the cluster has lacked.
 const upgradeLook = 10 * time.Minute
 
-// ask sends a request, and returns errNotRecorded if the route is missing or the account may not use it.
-func (n *newRoutes) ask(request func() error) error {
+// sendIfSupported sends a request, and returns errNotRecorded if the route is missing or the account may not use it.
+func (n *levelRoutes) sendIfSupported(request func() error) error {
 	if time.Now().UnixNano() < n.missingUntil.Load() {
 		return errNotRecorded
 	}

@@ -17,34 +17,34 @@ import (
 
 func hasChecksum(job *client.DeletionJob) bool { return job.Adler32 != "" || job.MD5 != "" }
 
-// checkedOf returns the checksum that compareFile compares.
-func checkedOf(job *client.DeletionJob) checksum.Sums {
+// comparedSums returns the checksum that compareFile compares.
+func comparedSums(job *client.DeletionJob) checksum.Sums {
 	checked := sumsOf(job).ToCheck(false)
 	return checksum.Sums{Adler32: strings.ToLower(checked.Adler32), MD5: strings.ToLower(checked.MD5)}
 }
 
 // readWhole reads a file to its end, and passes its content to the writers. The error is storage.ErrDamaged if the file
 // is not what the catalogue says.
-func (m *Mover) readWhole(ctx context.Context, replica storage.Replica, job *client.DeletionJob, to ...io.Writer) error {
+func (w *worker) readWhole(ctx context.Context, replica storage.Replica, job *client.DeletionJob, to ...io.Writer) error {
 	ctx, cancel := context.WithTimeout(ctx, longestReading)
 	defer cancel()
-	ctx, moved, stop := m.untilStalled(ctx)
+	ctx, moved, stop := w.cancelWhenStalled(ctx)
 	defer stop()
-	return m.await(ctx, func() error {
+	return w.awaitWork(ctx, func() error {
 		r, err := replica.Open(ctx, true)
 		if err != nil {
 			return cmp.Or(context.Cause(ctx), err)
 		}
 		defer r.Close()
-		return compareFile(io.TeeReader(r, io.MultiWriter(append(to, &m.found.bytes)...)), job, moved)
+		return compareFile(io.TeeReader(r, io.MultiWriter(append(to, &w.found.bytes)...)), job, moved)
 	}, replica)
 }
 
 // readChecksums is readWhole that returns both checksums, and compares both. An MD5 takes several times as long
 // as an Adler-32, so this is only for files that have no checksum, for those that may be forged, and before a deletion.
-func (m *Mover) readChecksums(ctx context.Context, replica storage.Replica, job *client.DeletionJob) (checksum.Sums, error) {
+func (w *worker) readChecksums(ctx context.Context, replica storage.Replica, job *client.DeletionJob) (checksum.Sums, error) {
 	hasher := checksum.NewHasher()
-	if err := m.readWhole(ctx, replica, job, hasher); err != nil {
+	if err := w.readWhole(ctx, replica, job, hasher); err != nil {
 		return checksum.Sums{}, err
 	}
 	got := hasher.Sums()
@@ -54,23 +54,23 @@ func (m *Mover) readChecksums(ctx context.Context, replica storage.Replica, job 
 	return got, nil
 }
 
-// errDisputed is a file without a checksum whose replicas differ, so that nothing says which one is right.
+// errDisputed is the error for a file without a checksum whose replicas differ, so that nothing says which one is right.
 var errDisputed = errors.New("the file gets no checksum, because its replicas differ: register it again with the right checksum")
 
-// firstChecksums reads a replica of a file without a checksum. The error is errChanged if the file was modified
+// readFirstChecksums reads a replica of a file without a checksum. The error is errChanged if the file was modified
 // after its registration, and errDisputed if another replica has other content. The first checksum decides
 // which replicas count as damaged, so it must not come from one that has rotted.
-func (m *Mover) firstChecksums(ctx context.Context, f *storedFile, replica storage.Replica) (checksum.Sums, error) {
-	sums, err := m.readUnchanged(ctx, f, replica)
+func (scr *scrubber) readFirstChecksums(ctx context.Context, f *storedFile, replica storage.Replica) (checksum.Sums, error) {
+	sums, err := scr.readUnchanged(ctx, f, replica)
 	if err != nil {
 		return sums, err
 	}
-	others, err := m.vouchedCopies(ctx, f)
+	others, err := scr.listVouchedCopies(ctx, f)
 	if err != nil {
 		return checksum.Sums{}, err
 	}
 	for i := range others {
-		if theirs, read := m.readOther(ctx, &others[i]); read && theirs != sums {
+		if theirs, read := scr.readOtherCopy(ctx, &others[i]); read && theirs != sums {
 			return checksum.Sums{}, fmt.Errorf("%w (Adler-32 %s at %s, %s at %s)", errDisputed, sums.Adler32, f.RSE, theirs.Adler32, others[i].RSE)
 		}
 	}
@@ -79,42 +79,43 @@ func (m *Mover) firstChecksums(ctx context.Context, f *storedFile, replica stora
 
 // readUnchanged returns the checksums of a replica. If the file has no checksum, only its modification time can
 // show a change, and the error is errChanged then.
-func (m *Mover) readUnchanged(ctx context.Context, f *storedFile, replica storage.Replica) (checksum.Sums, error) {
-	sums, err := m.readChecksums(ctx, replica, &f.DeletionJob)
+func (scr *scrubber) readUnchanged(ctx context.Context, f *storedFile, replica storage.Replica) (checksum.Sums, error) {
+	sums, err := scr.readChecksums(ctx, replica, &f.DeletionJob)
 	if err != nil || hasChecksum(&f.DeletionJob) {
 		return sums, err
 	}
-	if err := m.checkUnchanged(ctx, f, replica, "it has no checksum"); err != nil { // after the reading, which may take long
+	if err := scr.checkUnchanged(ctx, f, replica, "it has no checksum"); err != nil { // after the reading, which may take long
 		return checksum.Sums{}, err
 	}
 	return sums, nil
 }
 
-// readOther returns the checksums of a replica to compare with, or false if it is no use for that.
-func (m *Mover) readOther(ctx context.Context, f *storedFile) (sums checksum.Sums, read bool) {
-	replica, err := m.replicas.Find(f.PFNs)
-	if err != nil || m.silentReads.has(f.RSE) {
+// readOtherCopy reads a replica with which another one is to be compared, and returns its checksums. It returns
+// false if the replica is out of reach, damaged or changed.
+func (scr *scrubber) readOtherCopy(ctx context.Context, f *storedFile) (sums checksum.Sums, read bool) {
+	replica, err := scr.replicas.Find(f.PFNs)
+	if err != nil || scr.silentReads.isSilent(f.RSE) {
 		return sums, false
 	}
-	sums, err = m.readUnchanged(ctx, f, replica)
-	m.silentReads.note(ctx, f.RSE, err)
+	sums, err = scr.readUnchanged(ctx, f, replica)
+	scr.silentReads.noteResult(ctx, f.RSE, err)
 	return sums, err == nil
 }
 
-// vouchedCopies returns the other replicas of a file that are available and vouched for, and within reach.
-func (m *Mover) vouchedCopies(ctx context.Context, f *storedFile) (all []storedFile, err error) {
-	usable, err := m.cfg.UsablePFNs(ctx)
+// listVouchedCopies returns the other replicas of a file that are available and vouched for, and within reach.
+func (scr *scrubber) listVouchedCopies(ctx context.Context, f *storedFile) (all []storedFile, err error) {
+	usable, err := scr.cfg.UsablePFNs(ctx)
 	if err != nil {
 		return nil, err
 	}
 	query := client.ReplicaQuery{DIDs: []client.DIDName{f.name()}, Domain: "all", Versions: true, OnlyOwn: true}
-	for r, err := range m.cfg.Client.ListReplicas(ctx, query) {
+	for r, err := range scr.cfg.Client.ListReplicas(ctx, query) {
 		if err != nil {
 			return nil, err
 		}
 		for _, rse := range slices.Sorted(maps.Keys(r.RSEs)) {
 			other := storedAt(&r, rse, usable)
-			if _, err := m.replicas.Find(other.PFNs); err == nil && rse != f.RSE {
+			if _, err := scr.replicas.Find(other.PFNs); err == nil && rse != f.RSE {
 				all = append(all, other)
 			}
 		}
@@ -122,6 +123,6 @@ func (m *Mover) vouchedCopies(ctx context.Context, f *storedFile) (all []storedF
 	if len(all) == 0 {
 		return nil, nil
 	}
-	claimed, err := m.claimedAt(ctx, f.name())
+	claimed, err := scr.findClaimedRSEs(ctx, f.name())
 	return slices.DeleteFunc(all, func(other storedFile) bool { return claimed[other.RSE] }), err
 }

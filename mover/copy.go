@@ -20,7 +20,7 @@ import (
 type copyJob struct {
 	client.CopyJob
 	leased time.Time
-	// learned are checksums that the mover has computed for this copy: see prepare.
+	// learned are checksums that the mover has computed for this copy: see inspectDestination.
 	learned checksum.Sums
 	// md5OfSource is set if MD5 is not that of the catalogue. The source may be forged, so it proves no other file wrong.
 	md5OfSource bool
@@ -28,8 +28,8 @@ type copyJob struct {
 	atSource atomic.Bool
 }
 
-func (m *Mover) leaseCopies(ctx context.Context, limit int, except []string) (tasks []task, more bool, err error) {
-	usable, err := m.cfg.UsablePFNs(ctx)
+func (c *copier) leaseCopies(ctx context.Context, limit int, except []string) (tasks []task, more bool, err error) {
+	usable, err := c.cfg.UsablePFNs(ctx)
 	if err != nil {
 		return nil, false, err
 	}
@@ -38,28 +38,28 @@ func (m *Mover) leaseCopies(ctx context.Context, limit int, except []string) (ta
 		Jobs []client.CopyJob `json:"jobs"`
 		More bool             `json:"more"`
 	}
-	err = m.askForJobs(ctx, "transfers", m.lease(ctx, limit, except), &leased)
+	err = c.askForJobs(ctx, "transfers", c.newLeaseRequest(ctx, limit, except), &leased)
 	tasks = make([]task, len(leased.Jobs))
 	for i, job := range leased.Jobs {
 		tasks[i].job = job.Job
-		if m.cfg.OnlyToFolders {
+		if c.cfg.OnlyToFolders {
 			job.PFNs = slices.DeleteFunc(job.PFNs, func(pfn string) bool { return !strings.HasPrefix(pfn, "file://") })
 		}
-		if !keepUsableCopy(usable, &job) || m.cfg.OnlyToFolders && len(job.PFNs) == 0 {
+		if !keepUsableCopy(usable, &job) || c.cfg.OnlyToFolders && len(job.PFNs) == 0 {
 			continue
 		}
 		one := &copyJob{CopyJob: job, leased: now}
 		tasks[i].done = one.addChecksums
 		tasks[i].do = func(ctx context.Context) (string, error) {
-			if err := m.checkStorage(ctx, one.RSE); err != nil {
+			if err := c.markers.checkStorage(ctx, one.RSE); err != nil {
 				return "", err
 			}
-			source, err := m.copy(ctx, one)
+			source, err := c.makeCopy(ctx, one)
 			if err == nil { // the disk may have gone meanwhile
-				err = m.checkStorage(ctx, one.RSE)
+				err = c.markers.checkStorage(ctx, one.RSE)
 			}
 			if err == nil {
-				m.copied.Add(1)
+				c.copied.Add(1)
 			}
 			return source, err
 		}
@@ -67,19 +67,19 @@ func (m *Mover) leaseCopies(ctx context.Context, limit int, except []string) (ta
 	return tasks, leased.More, err
 }
 
-// copy makes a copy from the nearest source that works, and returns its RSE.
-func (m *Mover) copy(ctx context.Context, job *copyJob) (source string, err error) {
-	to, err := m.replicas.Find(job.PFNs)
+// makeCopy makes a copy from the nearest source that works, and returns its RSE.
+func (c *copier) makeCopy(ctx context.Context, job *copyJob) (source string, err error) {
+	to, err := c.replicas.Find(job.PFNs)
 	if err != nil {
 		return "", fmt.Errorf("no way to write at %s: %w", job.RSE, err)
 	}
-	if err := m.checkDestination(job, to); err != nil {
+	if err := c.checkDestination(job, to); err != nil {
 		return "", err
 	}
-	if m.silentCopies.has(job.RSE) {
+	if c.silentCopies.isSilent(job.RSE) {
 		return "", errSilent
 	}
-	if compared, there, err := m.prepare(ctx, job, to); there || err != nil {
+	if compared, there, err := c.inspectDestination(ctx, job, to); there || err != nil {
 		return compared, err
 	}
 	if len(job.Sources) == 0 {
@@ -87,22 +87,22 @@ func (m *Mover) copy(ctx context.Context, job *copyJob) (source string, err erro
 	}
 	var failures []error
 	for _, source := range job.Sources {
-		from, err := m.replicas.Find(source.PFNs)
+		from, err := c.replicas.Find(source.PFNs)
 		side := "from " + source.RSE
 		if err == nil {
-			if err = m.transfer(ctx, from, to, job); !job.atSource.Load() && !errors.Is(err, errCorrupt) {
+			if err = c.transferFile(ctx, from, to, job); !job.atSource.Load() && !errors.Is(err, errCorrupt) {
 				side = "writing at " + job.RSE
 			}
 		}
 		if errors.Is(err, errCorrupt) || errors.Is(err, storage.ErrMissing) {
-			m.suspect(source.RSE, &job.Job)
+			c.scrubber.queueSuspect(source.RSE, &job.Job)
 		}
 		// After ErrDeleting, the storage might delete the copy from the next source.
-		if err == nil || ctx.Err() != nil || errors.Is(err, errLost) || errors.Is(err, storage.ErrDeleting) {
+		if err == nil || ctx.Err() != nil || errors.Is(err, errLeaseLost) || errors.Is(err, storage.ErrDeleting) {
 			return source.RSE, err
 		}
 		failures = append(failures, fmt.Errorf("%s: %w", side, err))
-		if errors.Is(err, errStalled) && (!job.atSource.Load() || m.hangs(to)) {
+		if errors.Is(err, errStalled) && (!job.atSource.Load() || c.hangs(to)) {
 			break // another source would not help
 		}
 	}
@@ -110,42 +110,28 @@ func (m *Mover) copy(ctx context.Context, job *copyJob) (source string, err erro
 }
 
 // checkDestination refuses a copy that would not be a replica of its own.
-func (m *Mover) checkDestination(job *copyJob, to storage.Replica) error {
+func (c *copier) checkDestination(job *copyJob, to storage.Replica) error {
 	if slices.ContainsFunc(job.PFNs, inTrash) { // nothing would ever delete it
 		return fmt.Errorf("its path at %s has the folder %s, which is reserved for the trash: give the file another name", job.RSE, storage.TrashFolder)
 	}
 	for _, source := range job.Sources { // writing would truncate a good replica, and there would still be one file for both
-		if from, err := m.replicas.Find(source.PFNs); err == nil && storage.SameFile(from, to) {
+		if from, err := c.replicas.Find(source.PFNs); err == nil && storage.SameFile(from, to) {
 			return fmt.Errorf("%s and %s have the file at the same URL, so it would be no second copy: correct the protocols of one", source.RSE, job.RSE)
 		}
 	}
 	return nil
 }
 
-// errStalled ends a copy that makes no progress.
-var errStalled = errors.New("no progress")
-
-// untilStalled returns a context that ends if moved is not called for the time Config.Stall. moved returns why the
-// context has ended, because reads of a file do not look at it.
-func (m *Mover) untilStalled(ctx context.Context) (_ context.Context, moved func() error, stop func()) {
-	ctx, w := watchdog.Start(ctx, m.cfg.Stall, fmt.Errorf("%w for %s", errStalled, m.cfg.Stall))
-	return ctx, func() error {
-		w.Step()
-		noteProgress(ctx)
-		return w.Err()
-	}, w.Stop
-}
-
-// transfer copies a file directly between the storages if they can, else through this mover.
-func (m *Mover) transfer(ctx context.Context, from, to storage.Replica, job *copyJob) error {
-	log := m.cfg.Logger.With("file", job.Scope+":"+job.Name, "rse", job.RSE)
-	if !m.cfg.NoThirdParty {
+// transferFile copies a file directly between the storages if they can, else through this mover.
+func (c *copier) transferFile(ctx context.Context, from, to storage.Replica, job *copyJob) error {
+	log := c.cfg.Logger.With("file", job.Scope+":"+job.Name, "rse", job.RSE)
+	if !c.cfg.NoThirdParty {
 		for _, direct := range storage.ThirdParties(from, to) {
-			err := m.write(ctx, from, to, direct.Write, job)
+			err := c.writeFile(ctx, from, to, direct.Write, job)
 			if err == nil {
-				m.direct.Add(1)
+				c.direct.Add(1)
 				log.Debug("copied directly", "way", direct.Way)
-				m.silentCopies.Delete(job.RSE)
+				c.silentCopies.Delete(job.RSE)
 			}
 			if err == nil || ctx.Err() != nil || errors.Is(err, errHanging) || errors.Is(err, storage.ErrDeleting) {
 				return err
@@ -157,12 +143,12 @@ func (m *Mover) transfer(ctx context.Context, from, to storage.Replica, job *cop
 		}
 	}
 	// If the catalogue was out of reach, another mover may have made the copy, and an upload would truncate it.
-	if time.Since(job.leased) > m.cfg.Lease && !m.mine(ctx, job) {
-		return errLost
+	if time.Since(job.leased) > c.cfg.Lease && !c.holdsLease(ctx, job) {
+		return errLeaseLost
 	}
-	err := m.write(ctx, from, to, to.Write, job)
+	err := c.writeFile(ctx, from, to, to.Write, job)
 	if !job.atSource.Load() {
-		m.noteFile(ctx, &m.silentCopies, &job.Job, to, err)
+		c.noteFileResult(ctx, &c.silentCopies, &job.Job, to, err)
 	}
 	if err == nil {
 		log.Debug("copied through this mover")
@@ -170,20 +156,20 @@ func (m *Mover) transfer(ctx context.Context, from, to storage.Replica, job *cop
 	return err
 }
 
-// mine reports whether this mover surely has the lease of a copy. It renews the lease.
-func (m *Mover) mine(ctx context.Context, job *copyJob) bool {
-	ctx, cancel := context.WithTimeout(ctx, lastReports)
+// holdsLease reports whether this mover surely has the lease of a copy. It renews the lease.
+func (c *copier) holdsLease(ctx context.Context, job *copyJob) bool {
+	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
-	kept, err := m.cfg.Client.RenewCopies(ctx, []client.Job{job.Job}, m.cfg.Lease)
+	kept, err := c.cfg.Client.RenewCopies(ctx, []client.Job{job.Job}, c.cfg.Lease)
 	return err == nil && len(kept) == 1
 }
 
-// write calls a function that writes a file, and ends it when it makes no progress.
-func (m *Mover) write(ctx context.Context, from, to storage.Replica, write func(context.Context, storage.Content) error, job *copyJob) error {
-	ctx, moved, stop := m.untilStalled(ctx)
+// writeFile writes the file of a copy with the function write, and cancels that function if it makes no progress.
+func (c *copier) writeFile(ctx context.Context, from, to storage.Replica, write func(context.Context, storage.Content) error, job *copyJob) error {
+	ctx, moved, stop := c.cancelWhenStalled(ctx)
 	defer stop()
 	progress := func(n int64) error {
-		m.bytes.Add(n)
+		c.bytes.Add(n)
 		return moved()
 	}
 	job.atSource.Store(false)
@@ -196,19 +182,19 @@ func (m *Mover) write(ctx context.Context, from, to storage.Replica, write func(
 			return nil, err
 		}
 		source := watchdog.Observe(&sourceReader{r, &job.atSource, ctx.Err}, func(n int) error { return progress(int64(n)) })
-		want := sumsOf(&job.DeletionJob).ToCheck(m.cfg.CheckMD5 && !job.md5OfSource)
+		want := sumsOf(&job.DeletionJob).ToCheck(c.cfg.CheckMD5 && !job.md5OfSource)
 		return struct {
 			io.Reader
 			io.Closer
 		}{checksum.NewReader(source, want, corruptError), r}, nil
 	}
-	mine := func(ctx context.Context) bool { return m.mine(ctx, job) }
+	mine := func(ctx context.Context) bool { return c.holdsLease(ctx, job) }
 	compare := func(r io.Reader) error { return compareFile(r, &job.DeletionJob, moved) }
 	content := storage.Content{
 		Size: int64(job.Bytes), Adler32: job.Adler32, From: from, Open: open, Progress: progress, Compare: compare, Mine: mine,
-		Displace: m.displacer(job, from, moved), Resumable: m.cfg.Resumable,
+		Displace: c.newDisplacer(job, from, moved), Resumable: c.cfg.Resumable,
 	}
-	err := m.await(ctx, func() error { return write(ctx, content) }, from, to)
+	err := c.awaitWork(ctx, func() error { return write(ctx, content) }, from, to)
 	if errors.Is(err, errHanging) {
 		return err
 	}

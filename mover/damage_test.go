@@ -104,7 +104,7 @@ func TestDamagedOnlyCopy(t *testing.T) {
 	require.Equal(t, []int64{1, 1, 0}, []int64{done.Failed, done.Damaged, done.Deleted})
 	require.Equal(t, "AVAILABLE", s.states(file)["ONE"])
 	require.FileExists(t, path)
-	declared, err := collect(s.ListDeclarations(t.Context(), client.DeclarationQuery{State: "S"}))
+	declared, err := collectList(s.ListDeclarations(t.Context(), client.DeclarationQuery{State: "S"}))
 	require.NoError(t, err)
 	require.Len(t, declared, 1)
 }
@@ -167,7 +167,7 @@ func TestScrubGoesOn(t *testing.T) {
 		read  int
 	}{{0, 1}, {0, 1}, {12 * scrubInterval, 13}, {13 * scrubInterval, 25}} {
 		if step.later > 0 {
-			var place scrubPlace
+			var place scrubCursor
 			require.NoError(t, s.GetOption(t.Context(), scrubSection, "ONE", &place))
 			place.Read = place.Read.Add(-step.later)
 			require.NoError(t, s.SetOption(t.Context(), scrubSection, "ONE", place))
@@ -195,11 +195,11 @@ func TestScrubOfAllFilesNow(t *testing.T) {
 func TestOneMoverReadsAnRSE(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	place := func() (p scrubPlace) {
+	place := func() (p scrubCursor) {
 		require.NoError(t, s.GetOption(t.Context(), scrubSection, "ONE", &p))
 		return p
 	}
-	claims := make(chan scrubPlace, 10)
+	claims := make(chan scrubCursor, 10)
 	server := teststorage.Start(t, teststorage.Kind{Answer: func(_ http.ResponseWriter, r *http.Request) bool {
 		if r.Method == http.MethodGet {
 			claims <- place()
@@ -253,9 +253,9 @@ func TestScrubAfterAWrongClock(t *testing.T) {
 	server.Put("/data/f", "content")
 	s.cfg.Scrub = time.Hour
 	future := time.Now().AddDate(3, 0, 0)
-	require.NoError(t, s.SetOption(t.Context(), scrubSection, "ONE", scrubPlace{Read: future, Reader: "another", Until: future}))
+	require.NoError(t, s.SetOption(t.Context(), scrubSection, "ONE", scrubCursor{Read: future, Reader: "another", Until: future}))
 	s.run()
-	var place scrubPlace
+	var place scrubCursor
 	require.NoError(t, s.GetOption(t.Context(), scrubSection, "ONE", &place))
 	require.True(t, place.Read.Before(time.Now()))
 }
@@ -273,7 +273,7 @@ func TestScrubOfFewFiles(t *testing.T) {
 	rot(t, one, "f", "CONTENT")
 	require.NoError(t, m.Run(t.Context()))
 	require.Zero(t, m.Progress().Damaged)
-	var place scrubPlace
+	var place scrubCursor
 	require.NoError(t, s.GetOption(t.Context(), scrubSection, "ONE", &place))
 	place.Read = place.Read.Add(-s.cfg.Scrub)
 	require.NoError(t, s.SetOption(t.Context(), scrubSection, "ONE", place))
@@ -312,7 +312,7 @@ func TestScrubLeavesASlowStorage(t *testing.T) {
 	defer reading.work.Wait()
 	defer close(answer)
 	for round := 1; round <= 2; round++ {
-		require.NoError(t, m.scrubEach(t.Context(), &reading))
+		require.NoError(t, m.scrubber.scrubEachRSE(t.Context(), &reading))
 		require.Eventually(t, func() bool { _, busy := reading.rses.Load("GOOD"); return !busy }, time.Minute, time.Millisecond)
 		require.Len(t, good.Requests(http.MethodGet), round)
 	}

@@ -20,7 +20,7 @@ type deletion struct {
 	info storage.Info
 }
 
-// mayDiffer reports whether the catalogue does not expect the right content.
+// mayDiffer reports whether the replica is bad or has never arrived, so that its file may have any content.
 func (d *deletion) mayDiffer() bool { return d.Unproven || d.Lost }
 
 // fate is what a deletion does with a stored file.
@@ -34,52 +34,52 @@ const (
 )
 
 // deleteFile moves the file of a replica to the trash, or purges it if that is due already.
-func (m *Mover) deleteFile(ctx context.Context, job *deletionJob) error {
-	file, pfn, err := m.find(job.PFNs)
+func (del *deleter) deleteFile(ctx context.Context, job *deletionJob) error {
+	file, pfn, err := del.findFile(job.PFNs)
 	if err != nil {
 		return err
 	}
 	d := &deletion{deletionJob: job, file: file, pfn: pfn}
-	d.info, err = m.stat(ctx, file)
+	d.info, err = del.describeOwnFile(ctx, file)
 	switch {
 	case errors.Is(err, storage.ErrMissing) && d.mayDiffer(): // such a replica may never have had a file or a folder
-		err = m.checkStorage(ctx, d.RSE)
+		err = del.markers.checkStorage(ctx, d.RSE)
 	case errors.Is(err, storage.ErrMissing):
-		err = m.confirmMissing(ctx, d.RSE, pfn, d.Path)
+		err = del.markers.confirmMissing(ctx, d.RSE, pfn, d.Path)
 	case errors.Is(err, storage.ErrShared):
-		m.warnSpared(d, err)
+		del.warnSpared(d, err)
 		err = nil
 	case isBrokenLink(pfn, err):
-		err = m.deleteLink(ctx, d)
+		err = del.deleteLink(ctx, d)
 	case err == nil:
-		chosen, refusal := m.chooseFate(ctx, d)
+		chosen, refusal := del.chooseFate(ctx, d)
 		if refusal != nil { // it may be about another storage
-			m.silentDeletions.Delete(job.RSE)
+			del.silentDeletions.Delete(job.RSE)
 			return refusal
 		}
-		err = m.dispose(ctx, d, chosen)
+		err = del.applyFate(ctx, d, chosen)
 	}
-	m.noteFile(ctx, &m.silentDeletions, &job.Job, file, err)
+	del.noteFileResult(ctx, &del.silentDeletions, &job.Job, file, err)
 	return err
 }
 
-func (m *Mover) warnSpared(d *deletion, reason error) {
-	m.cfg.Logger.Warn("the replica is deleted from the catalogue, and the stored file stays", "file", d.Scope+":"+d.Name, "rse", d.RSE, "reason", reason)
+func (del *deleter) warnSpared(d *deletion, reason error) {
+	del.cfg.Logger.Warn("the replica is deleted from the catalogue, and the stored file stays", "file", d.Scope+":"+d.Name, "rse", d.RSE, "reason", reason)
 }
 
 // chooseFate checks that the stored file is the replica's own. After an error, the file must not be touched.
-func (m *Mover) chooseFate(ctx context.Context, d *deletion) (fate, error) {
-	if shared, err := m.isShared(ctx, d); shared || err != nil {
+func (del *deleter) chooseFate(ctx context.Context, d *deletion) (fate, error) {
+	if shared, err := del.isShared(ctx, d); shared || err != nil {
 		return spared, err
 	}
-	if err := m.checkKnown(ctx, d); err != nil {
+	if err := del.checkKnown(ctx, d); err != nil {
 		return spared, fmt.Errorf("not deleted, because it is not the file that the catalogue knows; declare the replica bad "+
 			"to give the file up, or delete the replica from the catalogue to keep the file: %w", differenceError{err})
 	}
 	var doubt error
-	switch apart := m.checkSurvivorApart(ctx, d); {
+	switch apart := del.checkSurvivorApart(ctx, d); {
 	case errors.Is(apart, storage.ErrShared):
-		m.warnSpared(d, apart)
+		del.warnSpared(d, apart)
 		return spared, nil
 	case !d.isPurgeDue():
 		return trashed, nil
@@ -88,12 +88,12 @@ func (m *Mover) chooseFate(ctx context.Context, d *deletion) (fate, error) {
 	case apart != nil:
 		doubt = fmt.Errorf("it may be the file of %s too: %w", d.Survivor.RSE, apart)
 	case d.NeverArrivedSince != 0:
-		if doubt = m.checkLeftover(ctx, d); errors.Is(doubt, errOtherContent) || errors.Is(doubt, storage.ErrDamaged) {
-			m.warnSpared(d, fmt.Errorf("the replica has never arrived: %w", doubt))
+		if doubt = del.checkLeftover(ctx, d); errors.Is(doubt, errOtherContent) || errors.Is(doubt, storage.ErrDamaged) {
+			del.warnSpared(d, fmt.Errorf("the replica has never arrived: %w", doubt))
 			return spared, nil
 		}
 	default:
-		doubt = m.checkUnedited(ctx, d)
+		doubt = del.checkUnedited(ctx, d)
 	}
 	switch {
 	case doubt == nil:
@@ -104,7 +104,7 @@ func (m *Mover) chooseFate(ctx context.Context, d *deletion) (fate, error) {
 	return spared, fmt.Errorf("not deleted, because the trash is off; set trash_days, or delete the replica from the catalogue: %w", doubt)
 }
 
-func (m *Mover) dispose(ctx context.Context, d *deletion, chosen fate) error {
+func (del *deleter) applyFate(ctx context.Context, d *deletion, chosen fate) error {
 	switch chosen {
 	case spared:
 		return nil
@@ -112,38 +112,39 @@ func (m *Mover) dispose(ctx context.Context, d *deletion, chosen fate) error {
 		if !d.mayDiffer() { // behind a redirector, a twin that differs stays
 			ctx = storage.OnlyLike(ctx, d.info)
 		}
-		return m.purge(ctx, d.file)
+		return del.purgeFile(ctx, d.file)
 	default:
-		entry, err := m.addTrash(ctx, trashRequest{Job: d.Job}, d.info)
+		entry, err := del.addTrash(ctx, trashRequest{Job: d.Job}, d.info)
 		if err != nil {
 			return err
 		}
 		if entry.ID == 0 {
 			return errors.New("not deleted yet: the trash is off, and the file had no other good copy when the job began")
 		}
-		return m.trashFile(ctx, entry, d.file, d.pfn, d.info)
+		return del.trashFile(ctx, entry, d.file, d.pfn, d.info)
 	}
 }
 
 // checkKnown returns an error if the file should have the catalogue's size and checksum, and does not.
-func (m *Mover) checkKnown(ctx context.Context, d *deletion) error {
+func (del *deleter) checkKnown(ctx context.Context, d *deletion) error {
 	err := checkDescription(d.info, &d.DeletionJob)
 	switch {
 	case err == nil, d.mayDiffer():
 		return nil
-	case !d.hasTrash() && m.isDeclaredBad(ctx, d.Job): // the jobs of such a cluster do not say so
+	case !d.hasTrash() && del.isDeclaredBad(ctx, d.Job): // the jobs of such a cluster do not say so
 		d.Unproven = true
 		return nil
 	case uint64(d.info.Size) == d.Bytes: // the storage's checksum may be none, like some ETags
-		_, err = m.readChecksums(ctx, d.file, &d.DeletionJob)
+		_, err = del.readChecksums(ctx, d.file, &d.DeletionJob)
 	}
 	return err
 }
 
-// isDeclaredBad returns false if the catalogue does not answer.
-func (m *Mover) isDeclaredBad(ctx context.Context, job client.Job) bool {
+// isDeclaredBad reports whether the replica of a job was declared bad. It returns false if the catalogue does not
+// respond.
+func (w *worker) isDeclaredBad(ctx context.Context, job client.Job) bool {
 	file := client.DIDName{Scope: job.Scope, Name: job.Name}
-	for bad, err := range m.cfg.Client.ListDeclarations(ctx, client.DeclarationQuery{State: "B", RSE: job.RSE, File: file}) {
+	for bad, err := range w.cfg.Client.ListDeclarations(ctx, client.DeclarationQuery{State: "B", RSE: job.RSE, File: file}) {
 		if err == nil && bad.Scope == job.Scope && bad.Name == job.Name {
 			return true
 		}
@@ -152,45 +153,45 @@ func (m *Mover) isDeclaredBad(ctx context.Context, job client.Job) bool {
 }
 
 // checkUnedited returns an error if a person or program may have written other content to the file since it arrived.
-func (m *Mover) checkUnedited(ctx context.Context, d *deletion) error {
+func (del *deleter) checkUnedited(ctx context.Context, d *deletion) error {
 	if !modifiedSince(d.info, d.UnchangedSince) {
 		return nil
 	}
-	if err := m.checkRightOrPart(ctx, d, errors.New("the catalogue has no checksum of it")); err != nil {
+	if err := del.checkRightOrPart(ctx, d, errors.New("the catalogue has no checksum of it")); err != nil {
 		return fmt.Errorf("the file was modified after its registration: %w", differenceError{err})
 	}
 	return nil
 }
 
 // checkLeftover returns nil if the file of a replica that has never arrived is a leftover of that transfer.
-func (m *Mover) checkLeftover(ctx context.Context, d *deletion) error {
+func (del *deleter) checkLeftover(ctx context.Context, d *deletion) error {
 	written := d.info.Modified
 	if d.Survivor != nil && len(d.Survivor.PFNs) > 0 || hasChecksum(&d.DeletionJob) {
-		written = latestOf(written) // the content decides on a file from the second of the request
+		written = endOfSecond(written) // the content decides on a file from the second of the request
 	}
 	if written.UnixMicro() < d.NeverArrivedSince && !written.IsZero() {
 		return fmt.Errorf("%w: it was there before the request", errOtherContent)
 	}
-	return m.checkRightOrPart(ctx, d, checkDescription(d.info, &d.DeletionJob))
+	return del.checkRightOrPart(ctx, d, checkDescription(d.info, &d.DeletionJob))
 }
 
-// checkRightOrPart reads the file, and returns nil if it has the registered content or its beginning. If there is
-// nothing to compare it with, the result is unknown.
-func (m *Mover) checkRightOrPart(ctx context.Context, d *deletion, unknown error) error {
+// checkRightOrPart reads the file of a deletion, and returns nil if it has the registered content or its
+// beginning. If there is neither a checksum nor another copy to compare with, it returns the error unknown.
+func (del *deleter) checkRightOrPart(ctx context.Context, d *deletion, unknown error) error {
 	var other storage.Stored
 	if d.Survivor != nil {
-		other, _, _ = m.find(d.Survivor.PFNs) // nil if it is out of reach
+		other, _, _ = del.findFile(d.Survivor.PFNs) // nil if it is out of reach
 	}
 	err := unknown
 	if other != nil {
-		err = m.checkContained(ctx, d.file, other)
+		err = del.checkContained(ctx, d.file, other)
 	} else if hasChecksum(&d.DeletionJob) {
-		_, err = m.readChecksums(ctx, d.file, &d.DeletionJob)
+		_, err = del.readChecksums(ctx, d.file, &d.DeletionJob)
 	}
 	if err != nil {
 		return err
 	}
-	return m.checkSame(ctx, d.file, d.info)
+	return del.checkNotModified(ctx, d.file, d.info)
 }
 
 // isBrokenLink reports whether a look at a file has failed because it is a symbolic link to nothing.
@@ -208,9 +209,9 @@ func isBrokenLink(pfn string, failure error) bool {
 }
 
 // deleteLink deletes a broken link, unless another replica has the same path. No content is lost with it.
-func (m *Mover) deleteLink(ctx context.Context, d *deletion) error {
-	if shared, err := m.sharedWith(ctx, d); shared != "" || err != nil {
+func (del *deleter) deleteLink(ctx context.Context, d *deletion) error {
+	if shared, err := del.findSharer(ctx, d); shared != "" || err != nil {
 		return err
 	}
-	return m.purge(ctx, d.file)
+	return del.purgeFile(ctx, d.file)
 }

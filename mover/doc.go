@@ -4,9 +4,14 @@
 // It uses only the API, through package client. The catalogue decides what to do; this
 // package never chooses a file.
 //
-// Start with run.go. queue.go leases, keeps and reports jobs, slot.go says how many run at a time,
-// and copy.go makes one copy. scrub.go, unvouched.go and destination.go read stored files; damage.go and
-// changed.go decide about those that differ. verify.go reads the copies of given files.
-// deletion_file.go moves a file to the trash, trash_jobs.go restores and purges it, and gate.go has the
-// only two functions that take a file away.
+// A Mover (run.go) has three parts:
+//
+//   - The copier (copier.go, copy*.go) makes copies.
+//   - The deleter (deleter.go, deletion*.go, trash*.go, quarantine.go) moves files to the trash, and restores and purges
+//     them. rename_and_purge.go has the only two functions that take a file away.
+//   - The scrubber (scrubber.go, verify*.go, unvouched.go) reads stored files. damage.go and changed.go decide about
+//     those that differ from the catalogue.
+//
+// They share a worker (worker.go), which limits the time of each request to a storage. queue.go leases and reports
+// jobs, and surveyor.go checks the markers of storages.
 package mover

@@ -7,11 +7,11 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// errNoSource is a copy for which there is nothing to read.
+// errNoSource is the error for a copy for which there is nothing to read.
 var errNoSource = errors.New("no RSE that can be read has the file")
 
-// causeOf returns the group that a failure belongs to. If several sources have failed, the cause that an operator
-// can do most about counts.
+// causeOf returns the client.Cause constant for a failed job. If several sources have failed, it prefers the cause
+// that an operator can most easily fix.
 func causeOf(err error) string {
 	switch {
 	case storage.IsFull(err):

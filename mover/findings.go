@@ -49,8 +49,8 @@ type findings struct {
 	unreached, unfinished                       atomic.Int64
 }
 
-// count counts a file by the result of its examination.
-func (f *findings) count(file *storedFile, result error) {
+// countResult counts a file by the result of its examination.
+func (f *findings) countResult(file *storedFile, result error) {
 	f.read.Add(1)
 	if !hasChecksum(&file.DeletionJob) {
 		f.withoutChecksum.Add(1)

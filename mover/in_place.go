@@ -13,14 +13,15 @@ import (
 // A folder that was catalogued in place belongs to a person, who may put an older file in the place of a registered
 // one. Nothing tells that from rot, so only a person gives up a file there.
 
-func (m *Mover) isInPlace(ctx context.Context, rse string) (bool, error) {
-	attributes, err := m.cfg.Client.RSEAttributes(ctx, rse)
+// isInPlace reports whether an RSE is a person's folder that was catalogued in place.
+func (w *worker) isInPlace(ctx context.Context, rse string) (bool, error) {
+	attributes, err := w.cfg.Client.RSEAttributes(ctx, rse)
 	return attributes["in_place"] == true, err
 }
 
 // checkDeclarable returns an error if a mover must not declare replicas bad at an RSE.
-func (m *Mover) checkDeclarable(ctx context.Context, rse string) error {
-	if inPlace, err := m.isInPlace(ctx, rse); err != nil || !inPlace {
+func (scr *scrubber) checkDeclarable(ctx context.Context, rse string) error {
+	if inPlace, err := scr.isInPlace(ctx, rse); err != nil || !inPlace {
 		return err
 	}
 	return errors.New("the folder was catalogued in place, and a person may have put an older file there: to replace it, run dapple replica bad")
@@ -28,20 +29,21 @@ func (m *Mover) checkDeclarable(ctx context.Context, rse string) error {
 
 // checkInPlace reports whether the RSE of a copy is a person's folder. There, it returns an error unless a person
 // has declared the file that is in the way bad, and has not modified it since.
-func (m *Mover) checkInPlace(ctx context.Context, job *copyJob, info storage.Info) (inPlace bool, err error) {
-	if inPlace, err := m.isInPlace(ctx, job.RSE); err != nil || !inPlace {
+func (c *copier) checkInPlace(ctx context.Context, job *copyJob, info storage.Info) (inPlace bool, err error) {
+	if inPlace, err := c.isInPlace(ctx, job.RSE); err != nil || !inPlace {
 		return false, err
 	}
 	file := client.DIDName{Scope: job.Scope, Name: job.Name}
-	for bad, err := range m.cfg.Client.ListDeclarations(ctx, client.DeclarationQuery{State: "B", RSE: job.RSE, File: file, Details: true}) {
-		if err != nil || bad.Scope == job.Scope && bad.Name == job.Name && givesUp(&bad, info) {
+	for bad, err := range c.cfg.Client.ListDeclarations(ctx, client.DeclarationQuery{State: "B", RSE: job.RSE, File: file, Details: true}) {
+		if err != nil || bad.Scope == job.Scope && bad.Name == job.Name && isGivenUpByPerson(&bad, info) {
 			return true, err
 		}
 	}
 	return true, errors.New("it has other content, and the folder was catalogued in place: move it away")
 }
 
-func givesUp(bad *client.Declaration, info storage.Info) bool {
+// isGivenUpByPerson reports whether a person has declared a replica bad, and its file was not modified afterwards.
+func isGivenUpByPerson(bad *client.Declaration, info storage.Info) bool {
 	if bad.Reason != nil && command.IsAutomaticReason(*bad.Reason) {
 		return false
 	}

@@ -31,7 +31,7 @@ func TestLostLeaseIsAskedForAgain(t *testing.T) {
 	c, err := client.New(client.Config{URLs: []string{catalogue.URL}, Token: "t", Attempts: 1})
 	require.NoError(t, err)
 	defer c.Close()
-	m := &Mover{cfg: Config{Client: c, Lease: time.Hour, Idle: time.Millisecond, Logger: slog.New(slog.DiscardHandler)}}
+	m := newWorker(Config{Client: c, Lease: time.Hour, Idle: time.Millisecond, Logger: slog.New(slog.DiscardHandler)}, nil)
 	for range 2 {
 		var answer struct{ More bool }
 		require.NoError(t, m.askForJobs(t.Context(), "transfers", client.Lease{}, &answer))

@@ -35,7 +35,7 @@ func TestImportedFilesAreNotChanged(t *testing.T) {
 	require.NoError(t, err)
 	for modified, want := range map[time.Time]bool{written: false, time.Now().Add(time.Second): true} {
 		file := &storedFile{DeletionJob: client.DeletionJob{Job: client.Job{Scope: "data", Name: "bare", RSE: "ONE"}}}
-		changed, err := m.seemsChanged(t.Context(), file, storage.Info{Modified: modified})
+		changed, err := m.scrubber.seemsChanged(t.Context(), file, storage.Info{Modified: modified})
 		require.NoError(t, err)
 		require.Equal(t, want, changed)
 	}

@@ -15,17 +15,17 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// repeat does work at intervals until the context ends or the catalogue refuses the work. It logs any other error with
+// repeatWork does work at intervals until the context ends or the catalogue refuses the work. It logs any other error with
 // the text failure. With Config.Once, it does the work once.
-func (m *Mover) repeat(ctx context.Context, interval func() time.Duration, failure string, work func(context.Context) error) error {
+func (w *worker) repeatWork(ctx context.Context, interval func() time.Duration, failure string, work func(context.Context) error) error {
 	for {
 		switch err := work(ctx); {
 		case ctx.Err() != nil:
 			return nil
-		case m.cfg.Once || refused(err):
+		case w.cfg.Once || isRefusal(err):
 			return err
 		case err != nil:
-			m.cfg.Logger.Warn(failure+"; the mover tries again later", "error", err)
+			w.cfg.Logger.Warn(failure+"; the mover tries again later", "error", err)
 		}
 		if !sleep(ctx, interval()) {
 			return nil

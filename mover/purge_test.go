@@ -53,7 +53,7 @@ func TestPurgeKeepsTheLastCopyOfAWantedFile(t *testing.T) {
 	s.giveUp("ONE", clientName("good"))
 	m, err := New(s.cfg)
 	require.NoError(t, err)
-	require.NoError(t, m.newQueue(m.leaseDeletions, nil, s.ReportDeletions).run(ctx))
+	require.NoError(t, m.newQueue(m.deleter.leaseDeletions, nil, s.ReportDeletions).run(ctx))
 	require.Len(t, s.trash(), 2)
 	_, err = s.DeclareSuspiciousAt(ctx, "TWO", []client.DIDName{clientName("doubted")}, "unreadable")
 	require.NoError(t, err)

@@ -23,18 +23,18 @@ const (
 )
 
 // emptyQuarantines deletes quarantined files until the context ends, or once.
-func (m *Mover) emptyQuarantines(ctx context.Context) error {
-	return m.repeat(ctx, func() time.Duration { return quarantineInterval }, "quarantined files are not deleted", m.emptyEach)
+func (del *deleter) emptyQuarantines(ctx context.Context) error {
+	return del.repeatWork(ctx, func() time.Duration { return quarantineInterval }, "quarantined files are not deleted", del.emptyEachQuarantine)
 }
 
-func (m *Mover) emptyEach(ctx context.Context) error {
-	m.folders(ctx) // opens those that have come back
-	usable, err := m.cfg.UsablePFNs(ctx)
+func (del *deleter) emptyEachQuarantine(ctx context.Context) error {
+	del.refreshFolders(ctx) // opens those that have come back
+	usable, err := del.cfg.UsablePFNs(ctx)
 	if err != nil {
 		return err
 	}
-	until := time.Now().Add(-m.cfg.Quarantined)
-	rses, err := collect(m.cfg.Client.ListRSEs(ctx, m.cfg.RSEExpression))
+	until := time.Now().Add(-del.cfg.Quarantined)
+	rses, err := collectList(del.cfg.Client.ListRSEs(ctx, del.cfg.RSEExpression))
 	if err != nil {
 		return err
 	}
@@ -43,7 +43,7 @@ func (m *Mover) emptyEach(ctx context.Context) error {
 		denied  error
 	)
 	for _, rse := range rses {
-		err := m.emptyQuarantine(ctx, rse.RSE, until, func(pfns []string) []string { return usable(rse.RSE, pfns) })
+		err := del.emptyQuarantine(ctx, rse.RSE, until, func(pfns []string) []string { return usable(rse.RSE, pfns) })
 		switch {
 		case err == nil, errors.Is(err, client.ErrNotFound): // an RSE may have been deleted
 			allowed = true
@@ -53,8 +53,8 @@ func (m *Mover) emptyEach(ctx context.Context) error {
 			return err
 		default:
 			allowed = true
-			m.failed.Add(1)
-			m.cfg.Logger.Warn("quarantined files are not deleted at one RSE", "rse", rse.RSE, "error", err)
+			del.failed.Add(1)
+			del.cfg.Logger.Warn("quarantined files are not deleted at one RSE", "rse", rse.RSE, "error", err)
 		}
 	}
 	if allowed {
@@ -63,8 +63,8 @@ func (m *Mover) emptyEach(ctx context.Context) error {
 	return denied
 }
 
-// collect reads a list to its end, so that no request stays open while files are deleted.
-func collect[T any](list iter.Seq2[T, error]) (all []T, err error) {
+// collectList reads a list to its end, so that no request stays open while files are deleted.
+func collectList[T any](list iter.Seq2[T, error]) (all []T, err error) {
 	for one, err := range list {
 		if err != nil {
 			return nil, err
@@ -75,18 +75,18 @@ func collect[T any](list iter.Seq2[T, error]) (all []T, err error) {
 }
 
 // emptyQuarantine deletes the files at an RSE that were quarantined up to a time, by the PFNs that usable leaves.
-func (m *Mover) emptyQuarantine(ctx context.Context, rse string, until time.Time, usable func(pfns []string) []string) error {
-	files, err := collect(m.cfg.Client.ListQuarantined(ctx, rse, until))
+func (del *deleter) emptyQuarantine(ctx context.Context, rse string, until time.Time, usable func(pfns []string) []string) error {
+	files, err := collectList(del.cfg.Client.ListQuarantined(ctx, rse, until))
 	if err != nil {
 		return err
 	}
 	if slices.ContainsFunc(files, func(f client.QuarantinedFile) bool { return len(f.PFNs) == 0 }) {
-		m.cfg.Logger.Warn("quarantined files stay: the RSE is not available for deletions, or has no protocol for them", "rse", rse, "files", len(files))
+		del.cfg.Logger.Warn("quarantined files stay: the RSE is not available for deletions, or has no protocol for them", "rse", rse, "files", len(files))
 		return nil
 	}
 	files = slices.DeleteFunc(files, func(f client.QuarantinedFile) bool { return len(usable(f.PFNs)) == 0 }) // another mover's
 	for batch := range slices.Chunk(files, quarantineBatch) {
-		if err := m.deleteQuarantined(ctx, rse, batch, usable); err != nil {
+		if err := del.deleteQuarantined(ctx, rse, batch, usable); err != nil {
 			return err
 		}
 	}
@@ -94,28 +94,28 @@ func (m *Mover) emptyQuarantine(ctx context.Context, rse string, until time.Time
 }
 
 // deleteQuarantined deletes files at an RSE, and releases them. One that has become a replica is only released.
-func (m *Mover) deleteQuarantined(ctx context.Context, rse string, files []client.QuarantinedFile, usable func(pfns []string) []string) error {
+func (del *deleter) deleteQuarantined(ctx context.Context, rse string, files []client.QuarantinedFile, usable func(pfns []string) []string) error {
 	var (
 		mu   sync.Mutex
 		done []string
 		work errgroup.Group
 	)
-	work.SetLimit(m.cfg.Parallel)
+	work.SetLimit(del.cfg.Parallel)
 	for _, file := range files {
 		work.Go(func() error {
-			deleted, err := m.deleteDark(ctx, &file, usable(file.PFNs))
+			deleted, err := del.deleteDarkFile(ctx, &file, usable(file.PFNs))
 			if err != nil && ctx.Err() == nil {
-				m.failed.Add(1)
+				del.failed.Add(1)
 				if errors.Is(err, errNotDark) {
-					m.abandoned.Add(1)
+					del.abandoned.Add(1)
 				}
-				m.cfg.Logger.Warn("quarantined file is not deleted", "path", file.Path, "rse", rse, "error", err)
+				del.cfg.Logger.Warn("quarantined file is not deleted", "path", file.Path, "rse", rse, "error", err)
 			}
 			if err != nil && !errors.Is(err, errNotDark) {
 				return nil
 			}
 			if deleted {
-				m.deleted.Add(1)
+				del.deleted.Add(1)
 			}
 			mu.Lock()
 			defer mu.Unlock()
@@ -128,37 +128,37 @@ func (m *Mover) deleteQuarantined(ctx context.Context, rse string, files []clien
 		return ctx.Err()
 	}
 	// Deleted files are released even if the mover stops now.
-	ending, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastReports)
+	ending, cancel := context.WithTimeout(context.WithoutCancel(ctx), reportTimeout)
 	defer cancel()
-	return m.cfg.Client.ReleaseQuarantined(ending, rse, done)
+	return del.cfg.Client.ReleaseQuarantined(ending, rse, done)
 }
 
-// errNotDark is a file that is not the one that was quarantined. It leaves the quarantine, and a storage check finds it again.
+// errNotDark is the error for a file that is not the one that was quarantined. It leaves the quarantine, and a storage check finds it again.
 var errNotDark = errors.New("it has changed since it was quarantined, and leaves the quarantine")
 
-// deleteDark moves a quarantined file to the trash. It returns false for one that has become a replica.
-func (m *Mover) deleteDark(ctx context.Context, dark *client.QuarantinedFile, pfns []string) (deleted bool, err error) {
-	file, pfn, err := m.find(pfns)
+// deleteDarkFile moves a quarantined file to the trash. It returns false for one that has become a replica.
+func (del *deleter) deleteDarkFile(ctx context.Context, dark *client.QuarantinedFile, pfns []string) (deleted bool, err error) {
+	file, pfn, err := del.findFile(pfns)
 	if err != nil {
 		return false, err
 	}
-	if m.silentDeletions.has(dark.RSE) {
+	if del.silentDeletions.isSilent(dark.RSE) {
 		return false, errSilent
 	}
-	if err := m.checkStorage(ctx, dark.RSE); err != nil {
+	if err := del.markers.checkStorage(ctx, dark.RSE); err != nil {
 		return false, err
 	}
-	used, oldNode, err := m.isUsed(ctx, dark, pfn)
+	used, oldNode, err := del.isDarkFileUsed(ctx, dark, pfn)
 	if err != nil || used {
 		return false, err
 	}
-	deleted, err = m.trashDark(ctx, dark, file, pfn, oldNode)
-	m.noteFile(ctx, &m.silentDeletions, &client.Job{Name: dark.Path, RSE: dark.RSE}, file, err)
+	deleted, err = del.trashDarkFile(ctx, dark, file, pfn, oldNode)
+	del.noteFileResult(ctx, &del.silentDeletions, &client.Job{Name: dark.Path, RSE: dark.RSE}, file, err)
 	return deleted && err == nil, err
 }
 
-func (m *Mover) trashDark(ctx context.Context, dark *client.QuarantinedFile, file storage.Stored, pfn string, oldNode bool) (deleted bool, err error) {
-	info, err := m.stat(ctx, file)
+func (del *deleter) trashDarkFile(ctx context.Context, dark *client.QuarantinedFile, file storage.Stored, pfn string, oldNode bool) (deleted bool, err error) {
+	info, err := del.describeOwnFile(ctx, file)
 	switch {
 	case errors.Is(err, storage.ErrMissing):
 		return true, nil
@@ -174,47 +174,47 @@ func (m *Mover) trashDark(ctx context.Context, dark *client.QuarantinedFile, fil
 	if dark.Bytes > 0 && dark.Bytes != uint64(info.Size) || modifiedSince(info, cmp.Or(dark.CreatedMicros, since.Add(time.Second).UnixMicro())) {
 		return false, errNotDark
 	}
-	entry, err := m.addTrash(ctx, trashRequest{Job: client.Job{RSE: dark.RSE}, Path: dark.Path, oldNode: oldNode}, info)
+	entry, err := del.addTrash(ctx, trashRequest{Job: client.Job{RSE: dark.RSE}, Path: dark.Path, oldNode: oldNode}, info)
 	if err != nil {
 		return false, err
 	}
 	if entry.ID == 0 { // the cluster has no trash yet
-		return true, m.purge(ctx, file)
+		return true, del.purgeFile(ctx, file)
 	}
-	moved, err := m.moveToTrash(ctx, entry, file, pfn, info)
+	moved, err := del.moveToTrash(ctx, entry, file, pfn, info)
 	if err != nil {
 		return false, err
 	}
 	// Nothing keeps a client from registering the file before that move. Then the file goes back.
-	ctx, cancel := outlast(ctx, lastLease)
+	ctx, cancel := extendContext(ctx, lastLease)
 	defer cancel()
-	used, _, err := m.isUsed(ctx, dark, pfn)
+	used, _, err := del.isDarkFileUsed(ctx, dark, pfn)
 	stays, failed := false, error(nil)
 	switch {
 	case used || err != nil:
-		failed = m.move(ctx, moved, file, info.Size)
+		failed = del.renameFile(ctx, moved, file, info.Size)
 	case entry.Trash == trashOff:
-		failed = m.purge(ctx, moved)
+		failed = del.purgeFile(ctx, moved)
 	default:
 		stays = true
 	}
 	if stays = stays || failed != nil; stays {
-		m.trashed.Add(1)
+		del.trashed.Add(1)
 	} else {
-		m.removeFolders(ctx, moved)
+		del.removeFolders(ctx, moved)
 	}
-	m.confirmTrash(ctx, entry, stays)
+	del.confirmTrash(ctx, entry, stays)
 	return !used, cmp.Or(err, failed)
 }
 
-// isUsed reports whether a quarantined file is a replica at any RSE, or belongs to the trash.
-func (m *Mover) isUsed(ctx context.Context, dark *client.QuarantinedFile, pfn string) (used, oldNode bool, err error) {
+// isDarkFileUsed reports whether a quarantined file is a replica at any RSE, or belongs to the trash.
+func (del *deleter) isDarkFileUsed(ctx context.Context, dark *client.QuarantinedFile, pfn string) (used, oldNode bool, err error) {
 	if inTrash(pfn) {
 		return true, false, nil
 	}
-	users, err := m.usersOf(ctx, dark.RSE, pfn)
+	users, err := del.findPathUsers(ctx, dark.RSE, pfn)
 	if errors.Is(err, errOldNode) {
-		used, err = m.isRegistered(ctx, dark.PFNs)
+		used, err = del.isRegistered(ctx, dark.PFNs)
 		return used, true, err
 	}
 	return len(users) > 0, false, err

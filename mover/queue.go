@@ -13,8 +13,8 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// task is a leased job and the function that does it. For a copy, that returns the RSE where the file came from. The function
-// is nil if the job is for another mover.
+// task is a leased job and the function that does it. That function returns the source RSE of a copy, and is nil
+// if the job is for another mover.
 type task struct {
 	job client.Job
 	do  func(ctx context.Context) (source string, err error)
@@ -22,11 +22,11 @@ type task struct {
 	done func(report *client.JobReport)
 }
 
-// errLost ends a job whose lease was lost.
-var errLost = errors.New("the lease has expired")
+// errLeaseLost ends a job whose lease was lost.
+var errLeaseLost = errors.New("the lease has expired")
 
-// leaseJobs leases up to limit jobs, none at the RSEs of except. It reports with more that there may be jobs which the catalogue has
-// not found yet.
+// leaseJobs leases up to limit jobs, none at the RSEs of except. more is set if the catalogue has not finished its
+// search for jobs.
 type leaseJobs func(ctx context.Context, limit int, except []string) (tasks []task, more bool, err error)
 
 // queue does the jobs of one kind, Config.Parallel at a time.
@@ -53,14 +53,14 @@ type queue struct {
 	waiting map[string]int      // jobs that have lent their slot, by RSE
 }
 
-func (m *Mover) newQueue(
+func (w *worker) newQueue(
 	lease leaseJobs,
 	renew func(context.Context, []client.Job, time.Duration) ([]client.Job, error),
 	report func(context.Context, []client.JobReport) error,
 ) *queue {
 	return &queue{
-		lease: lease, avoided: m.markers.awayRSEs, renew: renew, report: report, cfg: &m.cfg, failed: func() { m.failed.Add(1) },
-		reports: make(chan client.JobReport, 1000), slots: make(chan struct{}, m.cfg.Parallel), slotTime: slotTime,
+		lease: lease, avoided: w.markers.awayRSEs, renew: renew, report: report, cfg: &w.cfg, failed: func() { w.failed.Add(1) },
+		reports: make(chan client.JobReport, 1000), slots: make(chan struct{}, w.cfg.Parallel), slotTime: slotTime,
 		held: map[client.Job]context.CancelCauseFunc{}, running: map[client.Job]bool{}, waiting: map[string]int{}, reported: make(chan struct{}, 1),
 	}
 }
@@ -71,12 +71,12 @@ func (q *queue) run(ctx context.Context) error {
 	helpers.Go(func() { q.sendReports(ctx, q.reports) })
 	renewing, stop := context.WithCancel(ctx)
 	if q.renew != nil {
-		helpers.Go(func() { q.keep(renewing) })
+		helpers.Go(func() { q.renewLeases(renewing) })
 	}
-	err := q.feed(ctx)
+	err := q.leaseAndStart(ctx)
 	stopped, cancel := context.WithCancel(ctx)
 	cancel()
-	q.begin(stopped, q.later) // gives them back
+	q.startTasks(stopped, q.later) // gives them back
 	q.workers.Wait()
 	close(q.reports)
 	stop()
@@ -85,11 +85,11 @@ func (q *queue) run(ctx context.Context) error {
 }
 
 const (
-	// searchPause is the pause after which a mover without jobs asks again while the catalogue still searches. It grows with
-	// each search in vain, up to Config.Idle.
+	// searchPause is the time after which a mover without jobs asks again while the catalogue still searches. The
+	// pause grows with each empty response, up to Config.Idle.
 	searchPause = time.Second
-	// vainSearches is the number of such fruitless searches after which a mover with Once ends. lastPause is
-	// the pause in that mode.
+	// vainSearches is the number of empty responses after which a mover with Config.Once ends, although the catalogue
+	// still searches. lastPause is the pause between these requests.
 	vainSearches = 100
 	lastPause    = 200 * time.Millisecond
 	// largestLease is the maximum number of jobs that the catalogue leases at once.
@@ -99,22 +99,22 @@ const (
 	lastLease = 3 * time.Second
 )
 
-// feed leases jobs and begins them until the context ends, or, with Once, until there is nothing to lease.
-func (q *queue) feed(ctx context.Context) error {
-	asking, cancel := outlast(ctx, lastLease)
+// leaseAndStart leases jobs and begins them until the context ends, or, with Once, until there is nothing to lease.
+func (q *queue) leaseAndStart(ctx context.Context) error {
+	asking, cancel := extendContext(ctx, lastLease)
 	defer cancel()
 	searches := 0
 	for ahead := jobsAhead; ctx.Err() == nil; {
-		began, crowded, running := time.Now(), q.crowded(), q.isRunning()
+		began, crowded, running := time.Now(), q.crowdedRSEs(), q.isRunning()
 		except := slices.Concat(crowded, q.avoided())
 		leased, more, err := q.lease(asking, ahead*q.cfg.Parallel, except)
-		if err = q.judge(ctx, err, len(except) > 0); err != nil {
+		if err = q.filterLeaseError(ctx, err, len(except) > 0); err != nil {
 			return err
 		}
-		q.hold(leased)
-		q.later = q.begin(ctx, slices.Concat(q.later, leased))
+		q.holdTasks(leased)
+		q.later = q.startTasks(ctx, slices.Concat(q.later, leased))
 		if slices.ContainsFunc(leased, func(t task) bool { return t.do != nil }) {
-			ahead = q.next(ahead, time.Since(began))
+			ahead = q.nextJobsAhead(ahead, time.Since(began))
 			searches = 0
 			continue
 		}
@@ -134,24 +134,24 @@ func (q *queue) feed(ctx context.Context) error {
 			continue
 		}
 		searches++
-		sleep(ctx, q.pause(searches, more, len(crowded) > 0))
+		sleep(ctx, q.nextPause(searches, more, len(crowded) > 0))
 	}
 	return nil
 }
 
-// outlast returns a context that ends some time after ctx.
-func outlast(ctx context.Context, by time.Duration) (context.Context, context.CancelFunc) {
+// extendContext returns a context that ends some time after ctx.
+func extendContext(ctx context.Context, by time.Duration) (context.Context, context.CancelFunc) {
 	longer, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	stop := context.AfterFunc(ctx, func() { time.AfterFunc(by, cancel) })
 	return longer, func() { stop(); cancel() }
 }
 
-// judge returns the error of a lease if the mover has to end because of it.
-func (q *queue) judge(ctx context.Context, err error, excludesRSEs bool) error {
+// filterLeaseError returns the error of a lease if the mover has to end because of it.
+func (q *queue) filterLeaseError(ctx context.Context, err error, excludesRSEs bool) error {
 	switch {
 	case err == nil, ctx.Err() != nil:
 	case excludesRSEs && (errors.Is(err, client.ErrNoRSE) || errors.Is(err, client.ErrDenied)): // the mover has no other RSEs
-	case q.cfg.Once || refused(err):
+	case q.cfg.Once || isRefusal(err):
 		return err
 	default:
 		q.cfg.Logger.Warn(noJobs, "error", err)
@@ -159,8 +159,8 @@ func (q *queue) judge(ctx context.Context, err error, excludesRSEs bool) error {
 	return nil
 }
 
-// pause returns how long to wait after a number of leases without a job.
-func (q *queue) pause(searches int, more, crowded bool) time.Duration {
+// nextPause returns how long to wait after a number of leases without a job.
+func (q *queue) nextPause(searches int, more, crowded bool) time.Duration {
 	switch {
 	case q.cfg.Once && !crowded:
 		return lastPause
@@ -172,19 +172,19 @@ func (q *queue) pause(searches int, more, crowded bool) time.Duration {
 	return q.cfg.Idle
 }
 
-// begin begins jobs, each when a slot is free, and returns those at crowded RSEs. If the context has ended, it gives all back.
-func (q *queue) begin(ctx context.Context, tasks []task) (later []task) {
+// startTasks begins jobs, each when a slot is free, and returns those at crowded RSEs. If the context has ended, it gives all back.
+func (q *queue) startTasks(ctx context.Context, tasks []task) (later []task) {
 	for _, t := range tasks {
 		q.slots <- struct{}{}
-		if ctx.Err() == nil && slices.Contains(q.crowded(), t.job.RSE) {
+		if ctx.Err() == nil && slices.Contains(q.crowdedRSEs(), t.job.RSE) {
 			<-q.slots
 			later = append(later, t)
 			continue
 		}
 		q.workers.Go(func() {
 			working, own := q.takeSlot(ctx, t.job.RSE)
-			defer own.free()
-			if report, ended := q.do(working, t); ended {
+			defer own.freeSlot()
+			if report, ended := q.runTask(working, t); ended {
 				q.reports <- report
 			} else {
 				q.noteReported([]client.JobReport{report})
@@ -198,28 +198,28 @@ const (
 	// jobsAhead is the number of jobs leased at once per worker. Even if the storage hangs, they end before
 	// their lease.
 	jobsAhead = 4
-	// mostAhead is the same for deletions while they take no time.
+	// mostAhead replaces jobsAhead while jobs take almost no time.
 	mostAhead = 16
 )
 
-// next returns how many jobs per worker to lease next, after some that took a time. Each lease costs all nodes the same, so quick
-// deletions take more at once. So do the quick copies of a command that serves only its own folders. Other copies do
-// not: other movers may want some.
-func (q *queue) next(ahead int, took time.Duration) int {
+// nextJobsAhead returns how many jobs per worker to lease next, given the last number and the time that those jobs
+// took. Each lease is a write on all nodes, so quick deletions, and quick copies into a command's own folders, are
+// leased in larger batches. Other copies are not, because other movers may want some.
+func (q *queue) nextJobsAhead(ahead int, took time.Duration) int {
 	if q.renew != nil && !q.cfg.OnlyToFolders || took > time.Second {
 		return jobsAhead
 	}
 	return min(2*ahead, mostAhead)
 }
 
-// refused reports whether asking again would not help.
-func refused(err error) bool {
+// isRefusal reports whether the catalogue has responded with a status 4xx, so that a retry would not help.
+func isRefusal(err error) bool {
 	var answer *client.Error
 	return errors.As(err, &answer) && answer.Status >= 400 && answer.Status < 500
 }
 
-// hold remembers leased jobs, so that their leases are renewed.
-func (q *queue) hold(tasks []task) {
+// holdTasks remembers leased jobs, so that their leases are renewed.
+func (q *queue) holdTasks(tasks []task) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for _, t := range tasks {
@@ -244,7 +244,7 @@ func (q *queue) isRunning() bool {
 	return len(q.running) > 0
 }
 
-// noteReported forgets jobs whose reports were sent, and lets feed ask for more.
+// noteReported forgets jobs whose reports were sent, and lets leaseAndStart ask for more.
 func (q *queue) noteReported(reports []client.JobReport) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -257,9 +257,9 @@ func (q *queue) noteReported(reports []client.JobReport) {
 	}
 }
 
-// do does a job and returns the report. A job that ends because the mover stops or its lease is lost is given back.
+// runTask does a job and returns the report. A job that ends because the mover stops or its lease is lost is given back.
 // It returns false if the storage may still be at work: then the job keeps its lease.
-func (q *queue) do(ctx context.Context, t task) (report client.JobReport, ended bool) {
+func (q *queue) runTask(ctx context.Context, t task) (report client.JobReport, ended bool) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	q.mu.Lock()
@@ -295,8 +295,8 @@ func (q *queue) do(ctx context.Context, t task) (report client.JobReport, ended 
 	return report, ended
 }
 
-// keep renews the leases of all jobs, and ends jobs whose lease is lost.
-func (q *queue) keep(ctx context.Context) {
+// renewLeases renews the leases of all jobs, and ends jobs whose lease is lost.
+func (q *queue) renewLeases(ctx context.Context) {
 	ticks := time.NewTicker(q.cfg.Lease / 3)
 	defer ticks.Stop()
 	for {
@@ -316,17 +316,17 @@ func (q *queue) keep(ctx context.Context) {
 			q.cfg.Logger.Warn("leases are not renewed", "error", err)
 			continue
 		}
-		q.release(jobs, kept)
+		q.cancelLostJobs(jobs, kept)
 	}
 }
 
-// release gives up the jobs whose lease was not kept.
-func (q *queue) release(jobs, kept []client.Job) {
+// cancelLostJobs gives up the jobs whose lease was not kept.
+func (q *queue) cancelLostJobs(jobs, kept []client.Job) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for _, job := range jobs {
 		if cancel, held := q.held[job]; held && !slices.Contains(kept, job) {
-			cancel(errLost)
+			cancel(errLeaseLost)
 			delete(q.held, job)
 		}
 	}
@@ -338,14 +338,14 @@ const (
 	// gatherTime is the maximum time that a report about a folder waits for those of running jobs. Small files end in
 	// quick succession, and each request is a write to the disks of the nodes.
 	gatherTime = 200 * time.Millisecond
-	// lastReports is the maximum time that a stopping mover spends trying to report.
-	lastReports = 15 * time.Second
+	// reportTimeout is the maximum time that a stopping mover spends trying to report.
+	reportTimeout = 15 * time.Second
 )
 
 // sendReports sends reports in batches: those that arrive during a request wait for the next one. It retries while the
 // mover runs, because the copies are there.
 func (q *queue) sendReports(ctx context.Context, reports <-chan client.JobReport) {
-	last, cancel := outlast(ctx, lastReports)
+	last, cancel := extendContext(ctx, reportTimeout)
 	defer cancel()
 	for first := range reports {
 		batch, due := []client.JobReport{first}, time.After(gatherTime)
@@ -365,7 +365,7 @@ func (q *queue) sendReports(ctx context.Context, reports <-chan client.JobReport
 				break
 			}
 			q.cfg.Logger.Warn("reports do not reach the catalogue", "reports", len(batch), "error", err)
-			if last.Err() != nil || refused(err) {
+			if last.Err() != nil || isRefusal(err) {
 				break
 			}
 			sleep(last, time.Second)

@@ -41,7 +41,7 @@ func TestOnceDoesAllThereIs(t *testing.T) {
 		return all[:min(limit, len(all))], false, nil
 	}
 	report := func(context.Context, []client.JobReport) error { return nil }
-	m := &Mover{cfg: Config{Once: true, Parallel: 2, Logger: slog.New(slog.NewTextHandler(t.Output(), nil))}}
+	m := newWorker(Config{Once: true, Parallel: 2, Logger: slog.New(slog.NewTextHandler(t.Output(), nil))}, nil)
 	require.NoError(t, m.newQueue(lease, nil, report).run(t.Context()))
 	require.EqualValues(t, len(own), done.Load())
 }
@@ -67,7 +67,7 @@ func TestOnceWaitsForItsOwnJobs(t *testing.T) {
 		done += len(reports)
 		return nil
 	}
-	m := &Mover{cfg: Config{Once: true, Parallel: 8, Logger: slog.New(slog.NewTextHandler(t.Output(), nil))}}
+	m := newWorker(Config{Once: true, Parallel: 8, Logger: slog.New(slog.NewTextHandler(t.Output(), nil))}, nil)
 	require.NoError(t, m.newQueue(lease, nil, report).run(t.Context()))
 	require.Equal(t, 20, done)
 }
@@ -89,7 +89,7 @@ func TestStopDuringALease(t *testing.T) {
 		reported = append(reported, reports...)
 		return nil
 	}
-	m := &Mover{cfg: Config{Parallel: 1, Logger: slog.New(slog.NewTextHandler(t.Output(), nil))}}
+	m := newWorker(Config{Parallel: 1, Logger: slog.New(slog.NewTextHandler(t.Output(), nil))}, nil)
 	require.NoError(t, m.newQueue(lease, nil, report).run(ctx))
 	require.Equal(t, []client.JobReport{{Job: job, Outcome: client.JobReturned}}, reported)
 }
@@ -99,9 +99,9 @@ func TestPauseGrows(t *testing.T) {
 	t.Parallel()
 	q := &queue{cfg: &Config{Idle: 10 * time.Second}}
 	for searches, want := range map[int]time.Duration{1: time.Second, 5: 5 * time.Second, 100: 10 * time.Second} {
-		require.Equal(t, want, q.pause(searches, true, false))
+		require.Equal(t, want, q.nextPause(searches, true, false))
 	}
-	require.Equal(t, q.cfg.Idle, q.pause(1, false, false))
+	require.Equal(t, q.cfg.Idle, q.nextPause(1, false, false))
 }
 
 // Jobs at a storage that does not answer do not keep those elsewhere from running, and are done
@@ -132,7 +132,7 @@ func TestSilentStorageKeepsNoOthersWaiting(t *testing.T) {
 		return leased, false, nil
 	}
 	report := func(context.Context, []client.JobReport) error { return nil }
-	m := &Mover{cfg: Config{Once: true, Parallel: 2, Logger: slog.New(slog.NewTextHandler(t.Output(), nil))}}
+	m := newWorker(Config{Once: true, Parallel: 2, Logger: slog.New(slog.NewTextHandler(t.Output(), nil))}, nil)
 	q := m.newQueue(lease, nil, report)
 	q.slotTime = time.Millisecond
 	require.NoError(t, q.run(t.Context()))
@@ -141,7 +141,7 @@ func TestSilentStorageKeepsNoOthersWaiting(t *testing.T) {
 
 func TestWithout(t *testing.T) {
 	t.Parallel()
-	require.Equal(t, "a=1", without("a=1", nil))
-	require.Equal(t, `(*)\(rse=X)`, without("", []string{"X"}))
-	require.Equal(t, `(a=1|b=2)\(rse=X|rse=Y)`, without("a=1|b=2", []string{"X", "Y"}))
+	require.Equal(t, "a=1", excludeRSEs("a=1", nil))
+	require.Equal(t, `(*)\(rse=X)`, excludeRSEs("", []string{"X"}))
+	require.Equal(t, `(a=1|b=2)\(rse=X|rse=Y)`, excludeRSEs("a=1|b=2", []string{"X", "Y"}))
 }

@@ -8,8 +8,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -94,40 +92,10 @@ type Progress struct {
 
 // Mover is made by New. Run may be called once.
 type Mover struct {
-	cfg      Config
-	replicas *storage.Replicas
-	name     string // that no other mover has
-
-	// lastCopies has a lastCopy for each that was declared bad: see checkLost.
-	lastCopies sync.Map
-	// suspects are replicas that have sent wrong content: see examine.
-	suspects chan client.Job
-	// whole has a good *storedFile for each RSE, damaged the time at which a damaged file was found that stays, and told
-	// why an RSE was not scrubbed, as it was logged last.
-	whole, damaged, told sync.Map
-	// silentDeletions are the storages that have not answered a deletion, and silentCopies those that have not taken a copy.
-	// silentPairs are two that have not shown whether they are one.
-	silentDeletions, silentCopies, silentPairs silences
-	// apartPairs has when two RSEs have shown to be two storages, and resolving since when the prefix of an RSE is
-	// being resolved.
-	apartPairs, resolving sync.Map
-	// extraLease is a time.Duration: see fitLease. halfMoved has, by PFN, when a file was copied to the trash but stayed.
-	extraLease atomic.Int64
-	halfMoved  sync.Map
-	// silentReads are those that have not sent a file to compare another one with.
-	silentReads silences
-	level10     newRoutes
-	found       findings
-	// missing are the folders that were missing when it last asked for jobs.
-	missing missingFolders
-	markers markers
-
-	copied, deleted, failed, direct, bytes, declared, hanging atomic.Int64
-	trashed, restored, purged, abandoned                      atomic.Int64
-	// hangs is storage.Hangs.
-	hangs func(files ...storage.Replica) bool
-	// overdue is closed some time after the mover was stopped: see endWork.
-	overdue chan struct{}
+	*worker
+	copier   *copier
+	deleter  *deleter
+	scrubber *scrubber
 }
 
 // DefaultStall is the value used if Config.Stall is 0.
@@ -143,20 +111,20 @@ func New(cfg Config) (*Mover, error) {
 	cfg.Idle = cmp.Or(cfg.Idle, 10*time.Second)
 	cfg.Stall = cmp.Or(cfg.Stall, DefaultStall)
 	cfg.Logger = cmp.Or(cfg.Logger, slog.Default())
-	cfg.Web = cfg.web()
+	cfg.Web = cfg.completeWebAccess()
 	replicas, err := storage.OpenReplicas(cfg.Folders, cfg.Web)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrConfig, err)
 	}
-	return &Mover{
-		cfg: cfg, replicas: replicas, name: rand.Text(), hangs: storage.Hangs, overdue: make(chan struct{}),
-		markers: markers{away: map[string]error{}},
-	}, nil
+	w := newWorker(cfg, replicas)
+	scr := &scrubber{worker: w, name: rand.Text()}
+	del := &deleter{worker: w, scrubber: scr}
+	return &Mover{worker: w, copier: &copier{worker: w, deleter: del, scrubber: scr}, deleter: del, scrubber: scr}, nil
 }
 
 // Progress returns what the mover has done so far. It may be called while Run runs.
 func (m *Mover) Progress() Progress {
-	return Progress{m.copied.Load(), m.deleted.Load(), m.failed.Load(), m.direct.Load(), m.bytes.Load(), m.declared.Load(), m.hanging.Load()}
+	return Progress{m.copier.copied.Load(), m.deleter.deleted.Load(), m.failed.Load(), m.copier.direct.Load(), m.copier.bytes.Load(), m.scrubber.declared.Load(), m.hanging.Load()}
 }
 
 // TrashProgress counts a mover's trash operations so far.
@@ -171,7 +139,7 @@ type TrashProgress struct {
 
 // TrashProgress may be called while Run runs.
 func (m *Mover) TrashProgress() TrashProgress {
-	return TrashProgress{m.trashed.Load(), m.restored.Load(), m.purged.Load(), m.abandoned.Load()}
+	return TrashProgress{m.deleter.trashed.Load(), m.deleter.restored.Load(), m.deleter.purged.Load(), m.deleter.abandoned.Load()}
 }
 
 // Run works until the context ends, or with Once until nothing is left to do. It gives back unfinished jobs, and
@@ -180,26 +148,26 @@ func (m *Mover) Run(ctx context.Context) error {
 	defer m.replicas.Close()
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	m.endWork(ctx)
-	if err := m.learnMarkers(ctx); err != nil {
+	m.limitStopTime(ctx)
+	if err := m.markers.learnMarkers(ctx); err != nil {
 		return err
 	}
 	if m.cfg.Delete && m.cfg.Once {
-		m.reportDueSpaces(ctx)
+		m.deleter.reportDueSpaces(ctx)
 	}
-	go m.watchMarkers(ctx)
-	if err := m.work(ctx, stop); err != nil || !m.cfg.Once {
+	go m.markers.watchMarkers(ctx)
+	if err := m.runAllWork(ctx, stop); err != nil || !m.cfg.Once {
 		return err
 	}
 	err := m.repairOnce(ctx)
-	if m.copied.Load() > 0 {
-		_ = m.survey(ctx) // a folder may have got its first copy; after an error, the next run marks it
+	if m.copier.copied.Load() > 0 {
+		_ = m.markers.surveyStorages(ctx) // a folder may have got its first copy; after an error, the next run marks it
 	}
-	return cmp.Or(err, m.missing.error(), m.awayError(ctx))
+	return cmp.Or(err, m.missing.firstError(), m.markers.awayError(ctx))
 }
 
-// work does all kinds of work at the same time. It calls stop when one of them fails.
-func (m *Mover) work(outer context.Context, stop func()) error {
+// runAllWork does all kinds of work at the same time. It calls stop when one of them fails.
+func (m *Mover) runAllWork(outer context.Context, stop func()) error {
 	group, ctx := errgroup.WithContext(outer)
 	context.AfterFunc(ctx, func() {
 		if !errors.Is(context.Cause(ctx), context.Canceled) {
@@ -207,24 +175,34 @@ func (m *Mover) work(outer context.Context, stop func()) error {
 		}
 	})
 	if m.cfg.Delete && !m.cfg.Once {
-		group.Go(func() error { m.reportSpaces(ctx); return nil })
+		group.Go(func() error { m.deleter.reportSpaces(ctx); return nil })
 	}
 	if m.cfg.Copy {
-		group.Go(func() error { return m.copyAll(ctx) })
-		group.Go(func() error { m.watchFindings(ctx); return nil })
+		group.Go(func() error { return m.copier.copyAll(ctx) })
+		group.Go(func() error { m.scrubber.watchFindings(ctx); return nil })
 	}
 	if m.cfg.Delete {
-		group.Go(func() error { return m.newQueue(m.leaseDeletions, nil, m.cfg.Client.ReportDeletions).run(ctx) })
+		group.Go(func() error { return m.newQueue(m.deleter.leaseDeletions, nil, m.cfg.Client.ReportDeletions).run(ctx) })
 	}
 	if m.cfg.Copy || m.cfg.Scrub > 0 {
-		group.Go(func() error { m.readClaims(ctx); return nil })
+		group.Go(func() error { m.scrubber.readClaims(ctx); return nil })
 	}
 	if m.cfg.Scrub > 0 {
-		group.Go(func() error { return m.scrub(ctx) })
+		group.Go(func() error { return m.scrubber.scrubRepeatedly(ctx) })
 	}
-	group.Go(func() error { return m.tendTrash(ctx) })
+	group.Go(func() error { return m.deleter.runTrashJobs(ctx) })
 	if m.cfg.Quarantined > 0 {
-		group.Go(func() error { return m.emptyQuarantines(ctx) })
+		group.Go(func() error { return m.deleter.emptyQuarantines(ctx) })
 	}
 	return group.Wait()
+}
+
+// repairOnce ends a run with Config.Once. It makes the copies that became necessary or possible during the run,
+// because replicas were declared bad or vouched for.
+func (m *Mover) repairOnce(ctx context.Context) error {
+	declared := m.cfg.OtherWorkDone != nil && m.cfg.OtherWorkDone()
+	if !m.cfg.Copy || ctx.Err() != nil || !declared && m.scrubber.declared.Load() == 0 && m.found.vouched.Load() == 0 {
+		return nil
+	}
+	return m.copier.copyAll(ctx)
 }

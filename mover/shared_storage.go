@@ -21,13 +21,13 @@ const (
 )
 
 // isShared reports whether the file of a replica is that of another one, which stays.
-func (m *Mover) isShared(ctx context.Context, d *deletion) (bool, error) {
-	with, err := m.sharedWith(ctx, d)
+func (del *deleter) isShared(ctx context.Context, d *deletion) (bool, error) {
+	with, err := del.findSharer(ctx, d)
 	if err != nil {
 		return false, fmt.Errorf("not deleted, because it may be the file of another replica: %w", err)
 	}
 	for i := 0; with == "" && i < len(d.Others); i++ {
-		switch err := m.compareWith(ctx, d, d.Others[i]); {
+		switch err := del.compareWith(ctx, d, d.Others[i]); {
 		case errors.Is(err, storage.ErrShared):
 			with = d.Others[i].RSE
 		case err != nil && d.Unproven: // for others, a disk that hangs alone is another disk
@@ -36,57 +36,58 @@ func (m *Mover) isShared(ctx context.Context, d *deletion) (bool, error) {
 		}
 	}
 	if with != "" {
-		m.warnSpared(d, fmt.Errorf("%s has it too: correct the protocols of one RSE", with))
+		del.warnSpared(d, fmt.Errorf("%s has it too: correct the protocols of one RSE", with))
 	}
 	return with != "", nil
 }
 
-// sharedWith names a replica of another DID that has the file, or one that has it through a symbolic link.
-func (m *Mover) sharedWith(ctx context.Context, d *deletion) (string, error) {
+// findSharer names another DID's replica that has the file of a deletion, or any replica that has it through a
+// link or a mount. It returns "" if there is none.
+func (del *deleter) findSharer(ctx context.Context, d *deletion) (string, error) {
 	switch {
 	case inTrash(d.pfn):
 		return "the trash", nil
 	case d.SharedWith != "":
 		return d.SharedWith, nil
 	}
-	users, err := m.linkedUsers(ctx, d.links, d.pfn)
+	users, err := del.findLinkedUsers(ctx, d.links, d.pfn)
 	users = slices.DeleteFunc(users, func(u pathUser) bool { return u.Scope == d.Scope && u.Name == d.Name && u.State == "BEING_DELETED" })
-	other, failed := m.otherUser(ctx, users, d.Job)
+	other, failed := del.findOtherUser(ctx, users, d.Job)
 	if err = cmp.Or(err, failed); err != nil || other == nil {
 		return "", err
 	}
 	return other.String(), nil
 }
 
-// compareWith returns storage.ErrShared if a replica is the same file as another one. A pair of RSEs that does not answer is
+// compareWith returns storage.ErrShared if a replica is the same file as another one. A pair of RSEs that does not respond is
 // left alone for a while.
-func (m *Mover) compareWith(ctx context.Context, d *deletion, other client.Source) error {
-	files, pair := m.findAll(other.PFNs), d.RSE+" "+other.RSE
+func (del *deleter) compareWith(ctx context.Context, d *deletion, other client.Source) error {
+	files, pair := del.findFiles(other.PFNs), d.RSE+" "+other.RSE
 	local := storage.InFolder(d.file) && storage.InFolder(files...)
 	switch {
 	case slices.ContainsFunc(files, func(file storage.Replica) bool { return storage.SameFile(d.file, file) }):
 		return storage.ErrShared
 	case len(files) == 0, !d.Unproven && !local:
 		return nil
-	case m.silentPairs.has(pair):
+	case del.silentPairs.isSilent(pair):
 		return errSilent
 	}
 	var err error
 	if local {
-		err = m.checkLinked(ctx, d, other, files)
+		err = del.checkLinked(ctx, d, other, files)
 	}
 	if err == nil && d.Unproven {
-		err = m.probeShared(ctx, d.file, files)
+		err = del.probeShared(ctx, d.file, files)
 	}
-	m.silentPairs.note(ctx, pair, err)
+	del.silentPairs.noteResult(ctx, pair, err)
 	return err
 }
 
 // checkLinked returns storage.ErrShared if a link or a mount leads from one of the other files to the one that is deleted.
-func (m *Mover) checkLinked(ctx context.Context, d *deletion, other client.Source, files []storage.Replica) error {
-	return m.awaitWithin(ctx, min(m.cfg.Stall, probeTime), func(context.Context) error {
+func (del *deleter) checkLinked(ctx context.Context, d *deletion, other client.Source, files []storage.Replica) error {
+	return del.awaitWithin(ctx, min(del.cfg.Stall, probeTime), func(context.Context) error {
 		for _, pfn := range other.PFNs {
-			if name := marker.LocalPath(pfn); name != "" && d.links != nil && d.links.resolve(name) == d.links.place(marker.LocalPath(d.pfn)) {
+			if name := marker.LocalPath(pfn); name != "" && d.links != nil && d.links.resolveName(name) == d.links.resolveParent(marker.LocalPath(d.pfn)) {
 				return storage.ErrShared
 			}
 		}
@@ -94,18 +95,8 @@ func (m *Mover) checkLinked(ctx context.Context, d *deletion, other client.Sourc
 	}, append([]storage.Replica{d.file}, files...)...)
 }
 
-// findAll returns the files of those PFNs that the mover can use.
-func (m *Mover) findAll(pfns []string) (files []storage.Replica) {
-	for _, pfn := range pfns {
-		if file, err := m.replicas.Find([]string{pfn}); err == nil {
-			files = append(files, file)
-		}
-	}
-	return files
-}
-
 // probeShared returns storage.ErrShared if a file is one of the others by any address.
-func (m *Mover) probeShared(ctx context.Context, file storage.Replica, others []storage.Replica) error {
+func (w *worker) probeShared(ctx context.Context, file storage.Replica, others []storage.Replica) error {
 	if len(others) == 0 {
 		return nil
 	}
@@ -113,30 +104,30 @@ func (m *Mover) probeShared(ctx context.Context, file storage.Replica, others []
 		return storage.ErrShared
 	}
 	probe := func(ctx context.Context) error { return storage.ProbeShared(ctx, file, others) }
-	return m.awaitWithin(ctx, min(m.cfg.Stall, probeTime), probe, append(others, file)...)
+	return w.awaitWithin(ctx, min(w.cfg.Stall, probeTime), probe, append(others, file)...)
 }
 
 // checkSurvivorApart returns storage.ErrShared if the survivor of a deletion is the same file by another address, such
 // as a second port. It probes each pair of RSEs once in a while, and not for each file.
-func (m *Mover) checkSurvivorApart(ctx context.Context, d *deletion) error {
+func (del *deleter) checkSurvivorApart(ctx context.Context, d *deletion) error {
 	if d.Survivor == nil {
 		return nil
 	}
 	pair := d.RSE + " " + d.Survivor.RSE
-	if at, known := m.apartPairs.Load(pair); known && time.Since(at.(time.Time)) < apartFor {
+	if at, known := del.apartPairs.Load(pair); known && time.Since(at.(time.Time)) < apartFor {
 		return nil
 	}
-	other, _, _ := m.find(d.Survivor.PFNs) // nil if it is out of reach
+	other, _, _ := del.findFile(d.Survivor.PFNs) // nil if it is out of reach
 	if other == nil || storage.InFolder(d.file) && storage.InFolder(other) {
 		return nil
 	}
-	if m.silentPairs.has(pair) {
+	if del.silentPairs.isSilent(pair) {
 		return errSilent
 	}
-	err := m.probeShared(ctx, d.file, []storage.Replica{other})
-	m.silentPairs.note(ctx, pair, err)
+	err := del.probeShared(ctx, d.file, []storage.Replica{other})
+	del.silentPairs.noteResult(ctx, pair, err)
 	if err == nil {
-		m.apartPairs.Store(pair, time.Now())
+		del.apartPairs.Store(pair, time.Now())
 	}
 	return err
 }

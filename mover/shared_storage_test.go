@@ -88,7 +88,7 @@ func TestFileStaysIfAProbeFails(t *testing.T) {
 	for _, failing := range [][2]string{{http.MethodHead, ""}, {http.MethodPut, ""}, {"", http.MethodHead}} {
 		job := &deletionJob{Unproven: true, Others: []client.Source{{RSE: "TWIN", PFNs: []string{address(failing[1])}}}}
 		job.PFNs = []string{address(failing[0])}
-		require.ErrorContains(t, m.delete(t.Context(), job, soon()), "503", failing)
+		require.ErrorContains(t, m.deleter.deleteReplica(t.Context(), job, soon()), "503", failing)
 		require.FileExists(t, file)
 	}
 }
@@ -106,10 +106,10 @@ func TestSilentOtherStorageIsLeftAlone(t *testing.T) {
 	job := &deletionJob{Unproven: true, Others: []client.Source{{RSE: "SLOW", PFNs: []string{other.URL + "/d/f"}}}}
 	job.PFNs = []string{"file://localhost" + file}
 	m.cfg.Stall = 50 * time.Millisecond
-	require.ErrorIs(t, m.delete(t.Context(), job, soon()), errStalled)
-	require.ErrorIs(t, m.delete(t.Context(), job, soon()), errSilent)
+	require.ErrorIs(t, m.deleter.deleteReplica(t.Context(), job, soon()), errStalled)
+	require.ErrorIs(t, m.deleter.deleteReplica(t.Context(), job, soon()), errSilent)
 	m.cfg.Stall, job.Unproven = time.Minute, false
-	require.NoError(t, m.delete(t.Context(), job, soon()))
+	require.NoError(t, m.deleter.deleteReplica(t.Context(), job, soon()))
 	require.NoFileExists(t, file)
 }
 

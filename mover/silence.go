@@ -21,34 +21,38 @@ const (
 
 var errSilent = fmt.Errorf("%w: the storage has not answered the last time, and is asked again in a few minutes", errStalled)
 
-// silences has the time until which nothing is asked of the storage of an RSE, by the name of the RSE.
+// silences lists the storages that have not responded. It maps the name of an RSE to the time until which the
+// mover avoids it, and is safe for concurrent use.
 type silences struct {
 	sync.Map
 	stalled stalledFiles
 }
 
-// has reports whether the storage of an RSE has just not answered. After a while, one job finds out whether it does again.
-func (s *silences) has(rse string) bool {
+// isSilent reports whether the mover still avoids an RSE. When that time is over, it returns false to one caller,
+// who tries the storage again.
+func (s *silences) isSilent(rse string) bool {
 	until, silent := s.Load(rse)
 	return silent && (time.Now().Before(until.(time.Time)) || !s.CompareAndSwap(rse, until, time.Now().Add(silentFor)))
 }
 
-func (s *silences) pause(rse string) { s.Store(rse, time.Now().Add(silentFor)) }
+// avoidRSE makes the mover avoid an RSE for the time silentFor.
+func (s *silences) avoidRSE(rse string) { s.Store(rse, time.Now().Add(silentFor)) }
 
-// note remembers whether a storage has answered.
-func (s *silences) note(ctx context.Context, rse string, err error) {
+// noteResult takes the result of a request to the storage of an RSE. After a timeout the mover avoids the RSE, and
+// after a response it no longer does.
+func (s *silences) noteResult(ctx context.Context, rse string, err error) {
 	var failed net.Error
 	switch {
-	case ctx.Err() != nil || errors.Is(err, errWhole): // the mover or the lease has ended, or the catalogue did not answer
+	case ctx.Err() != nil || errors.Is(err, errIntact): // the mover or the lease has ended, or the catalogue did not respond
 	case errors.Is(err, errStalled) || errors.As(err, &failed) && failed.Timeout():
-		s.pause(rse)
+		s.avoidRSE(rse)
 	default:
 		s.Delete(rse)
 	}
 }
 
-// rses returns RSEs that are left alone, up to mostExcluded.
-func (s *silences) rses() (all []string) {
+// listRSEs returns the RSEs that the mover avoids now, up to mostExcluded.
+func (s *silences) listRSEs() (all []string) {
 	s.Range(func(rse, until any) bool {
 		if time.Now().Before(until.(time.Time)) {
 			all = append(all, rse.(string))

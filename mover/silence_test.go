@@ -44,20 +44,20 @@ func TestCopiesWithoutAnswer(t *testing.T) {
 	local := "file://localhost" + filepath.Join(folder, "d", "copy")
 
 	m.cfg.Stall = 3 * time.Second
-	source, err := m.copy(t.Context(), copyOf(local, silent.URL+"/d/f", good.URL+"/d/f"))
+	source, err := m.copier.makeCopy(t.Context(), copyOf(local, silent.URL+"/d/f", good.URL+"/d/f"))
 	require.NoError(t, err)
 	require.Equal(t, good.URL+"/d/f", source)
-	require.Empty(t, m.silentCopies.rses())
+	require.Empty(t, m.copier.silentCopies.listRSEs())
 
-	_, err = m.copy(t.Context(), copyOf(silent.URL+"/d/f", good.URL+"/d/f", local))
+	_, err = m.copier.makeCopy(t.Context(), copyOf(silent.URL+"/d/f", good.URL+"/d/f", local))
 	require.ErrorIs(t, err, errStalled)
 	require.NotContains(t, err.Error(), local)
-	require.Equal(t, []string{"TO"}, m.silentCopies.rses())
-	_, err = m.copy(t.Context(), copyOf(silent.URL+"/d/f", good.URL+"/d/f"))
+	require.Equal(t, []string{"TO"}, m.copier.silentCopies.listRSEs())
+	_, err = m.copier.makeCopy(t.Context(), copyOf(silent.URL+"/d/f", good.URL+"/d/f"))
 	require.ErrorIs(t, err, errSilent)
 
-	m.silentCopies.Store("TO", time.Now()) // the time is over
-	_, err = m.copy(t.Context(), copyOf(good.URL+"/d/g", local))
+	m.copier.silentCopies.Store("TO", time.Now()) // the time is over
+	_, err = m.copier.makeCopy(t.Context(), copyOf(good.URL+"/d/g", local))
 	require.NoError(t, err)
-	require.Empty(t, m.silentCopies.rses())
+	require.Empty(t, m.copier.silentCopies.listRSEs())
 }

@@ -169,8 +169,8 @@ func TestSamePathAtTwoSites(t *testing.T) {
 func TestHostsOfIPv6(t *testing.T) {
 	t.Parallel()
 	cfg := Config{Hosts: []string{"[::1]"}}
-	require.True(t, cfg.mayUse("davs://[::1]:443/f"))
-	require.False(t, cfg.mayUse("davs://[::2]:443/f"))
+	require.True(t, cfg.mayUseServer("davs://[::1]:443/f"))
+	require.False(t, cfg.mayUseServer("davs://[::2]:443/f"))
 	cfg.Hosts = []string{"allowed.invalid"}
-	require.False(t, cfg.mayUse("davs://[::1%25.allowed.invalid]:443/f"), "a zone is no domain")
+	require.False(t, cfg.mayUseServer("davs://[::1%25.allowed.invalid]:443/f"), "a zone is no domain")
 }

@@ -34,7 +34,7 @@ type trashRequest struct {
 	Mover     *client.MoverAbilities `json:"mover,omitempty"`
 }
 
-// trashEntry is the catalogue's answer. ID is 0 if it has made no entry.
+// trashEntry is the response to a trashRequest. ID is 0 if the catalogue has made no entry.
 type trashEntry struct {
 	Trash          string `json:"trash"`
 	ID             uint64 `json:"id"`
@@ -59,11 +59,11 @@ type trashReport struct {
 	Unmoved bool `json:"unmoved,omitempty"`
 }
 
-// addTrash has the catalogue record a file before it is moved, so that a crash leaves no unknown file.
-// One 404 may come from a proxy, so the node counts as old only if it has lacked another new route too.
-func (m *Mover) addTrash(ctx context.Context, r trashRequest, info storage.Info) (entry trashEntry, err error) {
-	r.Bytes, r.MoverTime, r.Seconds, r.Mover = info.Size, time.Now().UnixMicro(), int(m.fixedLease().Seconds()), m.abilities(ctx)
-	err = call(ctx, m.cfg.Client.WithKey(uuid.NewString()), "trash/add", r, &entry)
+// addTrash asks the catalogue for an entry before a file is moved to the trash, so that a crash leaves no unknown
+// file. One 404 may come from a proxy, so the node counts as old only if it has lacked another new route too.
+func (del *deleter) addTrash(ctx context.Context, r trashRequest, info storage.Info) (entry trashEntry, err error) {
+	r.Bytes, r.MoverTime, r.Seconds, r.Mover = info.Size, time.Now().UnixMicro(), int(del.fixedLease().Seconds()), del.describeAbilities(ctx)
+	err = callTrashRoute(ctx, del.cfg.Client.WithKey(uuid.NewString()), "trash/add", r, &entry)
 	if r.oldNode && errors.Is(err, errOldNode) {
 		return trashEntry{}, nil
 	}
@@ -78,54 +78,54 @@ func (m *Mover) addTrash(ctx context.Context, r trashRequest, info storage.Info)
 const halfMovedPause = 24 * time.Hour
 
 // trashFile moves the file at a PFN to the place of its entry, and confirms the entry.
-func (m *Mover) trashFile(ctx context.Context, entry trashEntry, file storage.Stored, pfn string, info storage.Info) error {
-	_, err := m.moveToTrash(ctx, entry, file, pfn, info)
+func (del *deleter) trashFile(ctx context.Context, entry trashEntry, file storage.Stored, pfn string, info storage.Info) error {
+	_, err := del.moveToTrash(ctx, entry, file, pfn, info)
 	switch {
 	case err == nil:
-		m.confirmTrash(ctx, entry, true)
+		del.confirmTrash(ctx, entry, true)
 	case errors.Is(err, errUnmoved):
-		m.cfg.Logger.Warn("a deleted file stays at its path until it is purged; to free its space now, run dapple trash empty",
+		del.cfg.Logger.Warn("a deleted file stays at its path until it is purged; to free its space now, run dapple trash empty",
 			"pfn", pfn, "id", entry.ID, "reason", err)
-		if err := m.reportTrash(ctx, []trashReport{{ID: entry.ID, Lease: entry.Lease, Outcome: client.JobDone, Unmoved: true}}); err != nil {
+		if err := del.reportTrash(ctx, []trashReport{{ID: entry.ID, Lease: entry.Lease, Outcome: client.JobDone, Unmoved: true}}); err != nil {
 			return fmt.Errorf("the catalogue has not recorded that the file stays at its path: %s", err.Error())
 		}
 	default:
 		return err
 	}
-	m.trashed.Add(1)
+	del.trashed.Add(1)
 	return nil
 }
 
-// errUnmoved is a file whose entry stays although its storage cannot move it. Otherwise a full disk could not be freed.
+// errUnmoved is the error for a file whose entry stays although its storage cannot move it. Otherwise a full disk could not be freed.
 var errUnmoved = errors.New("the storage cannot move the file to the trash")
 
-// moveToTrash returns the file in the trash. If the file has surely not arrived there, it withdraws the entry, unless
-// the error is errUnmoved.
-func (m *Mover) moveToTrash(ctx context.Context, entry trashEntry, file storage.Stored, pfn string, info storage.Info) (to storage.Stored, err error) {
+// moveToTrash moves a file to the path of its entry, and returns the moved file. If the file has surely not
+// arrived there, it withdraws the entry, unless the error is errUnmoved.
+func (del *deleter) moveToTrash(ctx context.Context, entry trashEntry, file storage.Stored, pfn string, info storage.Info) (to storage.Stored, err error) {
 	err = fmt.Errorf("the path of %s has changed to %s", pfn, entry.Path)
 	if root, found := strings.CutSuffix(pfn, strings.TrimLeft(entry.Path, "/")); found {
-		to, _, err = m.find([]string{root + entry.TrashPath})
+		to, _, err = del.findFile([]string{root + entry.TrashPath})
 	}
-	if at, known := m.halfMoved.Load(pfn); known && time.Since(at.(time.Time)) < halfMovedPause {
+	if at, known := del.halfMoved.Load(pfn); known && time.Since(at.(time.Time)) < halfMovedPause {
 		err = errors.New("the storage has copied the file there, but has not deleted it; the next attempt is a day after that")
 	}
 	if err != nil {
-		m.confirmTrash(ctx, entry, false)
+		del.confirmTrash(ctx, entry, false)
 		return nil, fmt.Errorf("no way to the trash: %w", err)
 	}
-	if err = m.move(ctx, file, to, info.Size); err == nil {
+	if err = del.renameFile(ctx, file, to, info.Size); err == nil {
 		return to, nil
 	}
 	if !isUnanswered(err) {
-		switch _, arrived := m.stat(ctx, to); {
+		switch _, arrived := del.describeOwnFile(ctx, to); {
 		case errors.Is(arrived, storage.ErrMissing):
-			m.removeFolders(ctx, to)
+			del.removeFolders(ctx, to)
 			if entry.MayStay && storage.IsImmovable(err) {
 				return nil, fmt.Errorf("%w: %w", errUnmoved, err)
 			}
-			m.confirmTrash(ctx, entry, false)
+			del.confirmTrash(ctx, entry, false)
 		case arrived == nil && storage.IsRefused(err):
-			m.halfMoved.Store(pfn, time.Now())
+			del.halfMoved.Store(pfn, time.Now())
 		}
 	}
 	if storage.IsRefused(err) || storage.IsFull(err) {
@@ -135,8 +135,8 @@ func (m *Mover) moveToTrash(ctx context.Context, entry trashEntry, file storage.
 }
 
 // removeFolders removes the empty folders of a file that is not in the trash any more.
-func (m *Mover) removeFolders(ctx context.Context, file storage.Stored) {
-	_ = m.change(ctx, m.cfg.Stall, func(ctx context.Context) error { // only folders stay after an error
+func (del *deleter) removeFolders(ctx context.Context, file storage.Stored) {
+	_ = del.changeStorage(ctx, del.cfg.Stall, func(ctx context.Context) error { // only folders stay after an error
 		storage.RemoveTrashFolders(ctx, file)
 		return nil
 	}, file)
@@ -144,15 +144,15 @@ func (m *Mover) removeFolders(ctx context.Context, file storage.Stored) {
 
 // confirmTrash tells the catalogue whether the file of a new entry is in the trash. If that fails, a mover looks for the
 // file when the lease of the entry ends.
-func (m *Mover) confirmTrash(ctx context.Context, entry trashEntry, there bool) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastReports)
+func (del *deleter) confirmTrash(ctx context.Context, entry trashEntry, there bool) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), reportTimeout)
 	defer cancel()
-	err := m.reportTrash(ctx, []trashReport{{ID: entry.ID, Lease: entry.Lease, Outcome: client.JobDone, Missing: !there}})
+	err := del.reportTrash(ctx, []trashReport{{ID: entry.ID, Lease: entry.Lease, Outcome: client.JobDone, Missing: !there}})
 	if err != nil {
-		m.cfg.Logger.Warn("an entry of the trash is not confirmed; a mover looks for its file later", "id", entry.ID, "error", err)
+		del.cfg.Logger.Warn("an entry of the trash is not confirmed; a mover looks for its file later", "id", entry.ID, "error", err)
 	}
 }
 
-func (m *Mover) reportTrash(ctx context.Context, reports []trashReport) error {
-	return call(ctx, m.cfg.Client, "trash/report", map[string]any{"reports": reports}, nil)
+func (del *deleter) reportTrash(ctx context.Context, reports []trashReport) error {
+	return callTrashRoute(ctx, del.cfg.Client, "trash/report", map[string]any{"reports": reports}, nil)
 }

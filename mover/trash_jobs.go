@@ -22,7 +22,7 @@ const (
 	alarmInterval = time.Hour
 )
 
-// trashJob is a leased entry of the trash. Its state is its task.
+// trashJob is a leased entry of the trash. The entry's state says whether to confirm, restore or purge its file.
 type trashJob struct {
 	client.TrashEntry
 	Lease uint64 `json:"lease"`
@@ -35,20 +35,20 @@ type trashJob struct {
 // trashWork does the jobs of the trash. In its queue, the lease of a client.Job is a serial number: one lease has
 // several entries, and an entry may be leased again before its last job has ended.
 type trashWork struct {
-	*Mover
+	*deleter
 	jobs   sync.Map // by serial number
 	serial uint64
 	alarms map[string]time.Time
 }
 
-// tendTrash restores, confirms and purges files of the trash until the context ends, or with Once until nothing is left.
+// runTrashJobs restores, confirms and purges files of the trash until the context ends, or with Once until nothing is left.
 // A mover that deletes nothing purges nothing.
-func (m *Mover) tendTrash(ctx context.Context) error {
-	if !m.cfg.Copy && !m.cfg.Delete && !m.cfg.Restore && m.cfg.Quarantined == 0 {
+func (del *deleter) runTrashJobs(ctx context.Context) error {
+	if !del.cfg.Copy && !del.cfg.Delete && !del.cfg.Restore && del.cfg.Quarantined == 0 {
 		return nil
 	}
-	w := &trashWork{Mover: m, alarms: map[string]time.Time{}}
-	return m.newQueue(w.leaseJobs, nil, w.report).run(ctx)
+	w := &trashWork{deleter: del, alarms: map[string]time.Time{}}
+	return del.newQueue(w.leaseJobs, nil, w.reportJobs).run(ctx)
 }
 
 func (w *trashWork) leaseJobs(ctx context.Context, limit int, except []string) ([]task, bool, error) {
@@ -61,10 +61,10 @@ func (w *trashWork) leaseJobs(ctx context.Context, limit int, except []string) (
 		client.Lease
 		Purge     bool  `json:"purge"`
 		MoverTime int64 `json:"mover_time"`
-	}{w.lease(ctx, limit, except), !w.cfg.KeepTrash && (w.cfg.Delete || w.cfg.Quarantined > 0), now.UnixMicro()}
+	}{w.newLeaseRequest(ctx, limit, except), !w.cfg.KeepTrash && (w.cfg.Delete || w.cfg.Quarantined > 0), now.UnixMicro()}
 	body.Greedy, body.Seconds = false, int(length.Seconds())
-	err := call(ctx, w.cfg.Client.WithKey(uuid.NewString()), "trash/lease", body, &leased)
-	if refused(err) { // the mover's other work ends it if the reason concerns that too
+	err := callTrashRoute(ctx, w.cfg.Client.WithKey(uuid.NewString()), "trash/lease", body, &leased)
+	if isRefusal(err) { // the mover's other work ends it if the reason concerns that too
 		w.cfg.Logger.Debug("no jobs of the trash", "error", err)
 		return nil, false, nil
 	}
@@ -76,9 +76,9 @@ func (w *trashWork) leaseJobs(ctx context.Context, limit int, except []string) (
 		w.jobs.Store(w.serial, job)
 		tasks[i].job = client.Job{Scope: job.Scope, Name: cmp.Or(job.Name, job.Path), RSE: job.RSE, Lease: w.serial}
 		tasks[i].do = func(running context.Context) (string, error) {
-			ctx, cancel := context.WithDeadlineCause(running, now.Add(length), errLost)
+			ctx, cancel := context.WithDeadlineCause(running, now.Add(length), errLeaseLost)
 			defer cancel()
-			err := w.fitLease(job.Bytes, now.Add(length), w.do(ctx, job))
+			err := w.adjustLease(job.Bytes, now.Add(length), w.runJob(ctx, job))
 			switch {
 			case job.State != client.TrashRestoring:
 			case err == nil:
@@ -106,7 +106,7 @@ func (w *trashWork) logAlarms(ctx context.Context, alarms []client.TrashUsage) {
 	}
 }
 
-func (w *trashWork) report(ctx context.Context, reports []client.JobReport) error {
+func (w *trashWork) reportJobs(ctx context.Context, reports []client.JobReport) error {
 	for batch := range slices.Chunk(reports, trashReports) {
 		var all []trashReport
 		for _, r := range batch {
@@ -128,7 +128,8 @@ func (w *trashWork) report(ctx context.Context, reports []client.JobReport) erro
 	return nil
 }
 
-// trashedFile is the file of a job, with the place that it had before. The two are one if the storage could not move it.
+// trashedFile is the file of a trashJob, and place its original path. The two are the same if the storage could
+// not move the file.
 type trashedFile struct {
 	*trashJob
 	file, place   storage.Stored
@@ -138,11 +139,11 @@ type trashedFile struct {
 
 func (f *trashedFile) isUnmoved() bool { return f.TrashPath == f.Path }
 
-func (w *trashWork) do(ctx context.Context, job *trashJob) (err error) {
-	if w.silentDeletions.has(job.RSE) {
+func (w *trashWork) runJob(ctx context.Context, job *trashJob) (err error) {
+	if w.silentDeletions.isSilent(job.RSE) {
 		return errSilent
 	}
-	if err := w.checkStorage(ctx, job.RSE); err != nil {
+	if err := w.markers.checkStorage(ctx, job.RSE); err != nil {
 		return err
 	}
 	usable, err := w.cfg.UsablePFNs(ctx)
@@ -150,39 +151,39 @@ func (w *trashWork) do(ctx context.Context, job *trashJob) (err error) {
 		return err
 	}
 	f := &trashedFile{trashJob: job}
-	if f.file, f.pfn, err = w.find(usable(job.RSE, job.TrashPFNs)); err != nil {
+	if f.file, f.pfn, err = w.findFile(usable(job.RSE, job.TrashPFNs)); err != nil {
 		return err
 	}
 	defer func() {
-		w.noteFile(ctx, &w.silentDeletions, &client.Job{Name: job.TrashPath, RSE: job.RSE}, f.file, err)
+		w.noteFileResult(ctx, &w.silentDeletions, &client.Job{Name: job.TrashPath, RSE: job.RSE}, f.file, err)
 	}()
-	if f.place, f.placePFN, err = w.find([]string{job.PFNs[slices.Index(job.TrashPFNs, f.pfn)]}); err != nil {
+	if f.place, f.placePFN, err = w.findFile([]string{job.PFNs[slices.Index(job.TrashPFNs, f.pfn)]}); err != nil {
 		return err
 	}
-	f.info, err = w.stat(ctx, f.file)
+	f.info, err = w.describeOwnFile(ctx, f.file)
 	switch {
 	case errors.Is(err, storage.ErrMissing):
 		job.missing = true
 		return w.judgeMissing(ctx, f)
 	case err != nil:
 	case job.State == client.TrashRestoring:
-		err = w.restore(ctx, f)
+		err = w.restoreFile(ctx, f)
 	case job.State == client.TrashPurging:
 		err = w.purgeEntry(ctx, f)
 	}
 	return err
 }
 
-// restore moves a file back if it is whole, and no replica has its place.
-func (w *trashWork) restore(ctx context.Context, f *trashedFile) error {
+// restoreFile moves a file back from the trash if it has the recorded size, and no replica has its original path.
+func (w *trashWork) restoreFile(ctx context.Context, f *trashedFile) error {
 	if uint64(f.info.Size) != f.Bytes {
 		return fmt.Errorf("not restored: the file in the trash has %d bytes instead of %d", f.info.Size, f.Bytes)
 	}
-	users, err := w.usersOf(ctx, f.RSE, f.placePFN)
+	users, err := w.findPathUsers(ctx, f.RSE, f.placePFN)
 	if err != nil {
 		return err
 	}
-	other, err := w.otherUser(ctx, users, client.Job{Scope: f.Scope, Name: f.Name})
+	other, err := w.findOtherUser(ctx, users, client.Job{Scope: f.Scope, Name: f.Name})
 	if other != nil {
 		return fmt.Errorf("not restored: the path is in use by %s", other)
 	}
@@ -193,14 +194,14 @@ func (w *trashWork) restore(ctx context.Context, f *trashedFile) error {
 }
 
 func (w *trashWork) moveBack(ctx context.Context, f *trashedFile) error {
-	err := w.move(ctx, f.file, f.place, f.info.Size)
+	err := w.renameFile(ctx, f.file, f.place, f.info.Size)
 	if errors.Is(err, storage.ErrExists) {
 		// A server that renames by copying may have made the copy in an earlier attempt.
-		there, failed := w.stat(ctx, f.place)
+		there, failed := w.describeOwnFile(ctx, f.place)
 		if failed != nil || storage.InFolder(f.file) || there.Size != f.info.Size || w.checkContained(ctx, f.file, f.place) != nil {
 			return errors.New("not restored: the path is in use by a file on the storage; move that file away")
 		}
-		err = w.purge(ctx, f.file)
+		err = w.purgeFile(ctx, f.file)
 	}
 	if err == nil {
 		w.removeFolders(ctx, f.file)
@@ -218,7 +219,7 @@ func (w *trashWork) purgeEntry(ctx context.Context, f *trashedFile) error {
 	} else if registered {
 		return w.moveBack(ctx, f)
 	}
-	users, err := w.usersOf(ctx, f.RSE, f.pfn)
+	users, err := w.findPathUsers(ctx, f.RSE, f.pfn)
 	if err != nil {
 		return err
 	}
@@ -230,7 +231,7 @@ func (w *trashWork) purgeEntry(ctx context.Context, f *trashedFile) error {
 		w.cfg.Logger.Warn("a file is not purged, because it has been registered or written since its deletion", "pfn", f.pfn)
 		return nil
 	}
-	if err := w.purge(ctx, f.file); err != nil {
+	if err := w.purgeFile(ctx, f.file); err != nil {
 		return err
 	}
 	w.purged.Add(1)
@@ -244,21 +245,21 @@ func (w *trashWork) isRegisteredSince(ctx context.Context, f *trashedFile) (bool
 	if f.Name != "" {
 		return false, nil
 	}
-	users, err := w.usersOf(ctx, f.RSE, f.placePFN)
+	users, err := w.findPathUsers(ctx, f.RSE, f.placePFN)
 	if err != nil || !slices.ContainsFunc(users, func(u pathUser) bool { return u.State == "AVAILABLE" }) {
 		return false, err
 	}
-	if _, err := w.stat(ctx, f.place); !errors.Is(err, storage.ErrMissing) {
+	if _, err := w.describeOwnFile(ctx, f.place); !errors.Is(err, storage.ErrMissing) {
 		return false, err
 	}
 	w.cfg.Logger.Warn("a quarantined file goes back from the trash, because it has been registered", "pfn", f.placePFN, "replica", users[0].String())
 	return true, nil
 }
 
-// judgeMissing returns nil if a job is done although its file is not in the trash. A person or an earlier mover may
-// have moved it. But the storage may also be away.
+// judgeMissing handles a job whose file is not in the trash. It returns nil if the job counts as done, because a
+// person or an earlier mover has moved the file, and an error if the disk may not be mounted.
 func (w *trashWork) judgeMissing(ctx context.Context, f *trashedFile) error {
-	info, err := w.stat(ctx, f.place)
+	info, err := w.describeOwnFile(ctx, f.place)
 	switch {
 	case err != nil && !errors.Is(err, storage.ErrMissing):
 		return err
@@ -266,8 +267,8 @@ func (w *trashWork) judgeMissing(ctx context.Context, f *trashedFile) error {
 		if err != nil || checkDescription(info, &client.DeletionJob{Bytes: f.Bytes, Adler32: f.Adler32, MD5: f.MD5}) != nil {
 			return errors.New("not restored: the file is not in the trash")
 		}
-	case err != nil && w.confirmMissing(ctx, f.RSE, f.placePFN, f.Path) != nil:
-		if err := w.confirmMissing(ctx, f.RSE, f.pfn, f.TrashPath); err != nil {
+	case err != nil && w.markers.confirmMissing(ctx, f.RSE, f.placePFN, f.Path) != nil:
+		if err := w.markers.confirmMissing(ctx, f.RSE, f.pfn, f.TrashPath); err != nil {
 			return err
 		}
 	}

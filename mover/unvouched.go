@@ -28,7 +28,7 @@ const (
 	rememberedClaims = 100_000
 )
 
-// claimPause is the time for which a replica, or an RSE, is left alone.
+// claimPause is the time for which the mover does not read an unvouched replica, or any such replica at an RSE.
 type claimPause struct {
 	until  time.Time
 	length time.Duration
@@ -36,29 +36,29 @@ type claimPause struct {
 
 // claimReader reads unvouched replicas, one at a time.
 type claimReader struct {
-	*Mover
+	*scrubber
 	// paused has the replicas that have failed, and under the name of an RSE alone those of other movers.
 	paused map[client.UnvouchedReplica]claimPause
 }
 
 // readClaims reads the unvouched replicas at the mover's RSEs until the context ends or, with Once, each one once.
-func (m *Mover) readClaims(ctx context.Context) {
-	r := claimReader{m, map[client.UnvouchedReplica]claimPause{}}
+func (scr *scrubber) readClaims(ctx context.Context) {
+	r := claimReader{scr, map[client.UnvouchedReplica]claimPause{}}
 	for said := ""; ctx.Err() == nil; {
 		began := time.Now()
-		tried, err := r.round(ctx)
+		tried, err := r.readRound(ctx)
 		if err != nil && ctx.Err() == nil && !errors.Is(err, errNotRecorded) && err.Error() != said {
 			said = err.Error()
-			m.cfg.Logger.Warn("unvouched replicas are not read; the mover tries again later", "error", err)
+			scr.cfg.Logger.Warn("unvouched replicas are not read; the mover tries again later", "error", err)
 		}
 		rest := claimRest * time.Since(began)
 		switch {
-		case m.cfg.Once && (tried == 0 || err != nil || len(r.paused) >= rememberedClaims):
+		case scr.cfg.Once && (tried == 0 || err != nil || len(r.paused) >= rememberedClaims):
 			return
-		case m.cfg.Once:
+		case scr.cfg.Once:
 			continue
 		case tried == 0:
-			rest = max(rest, m.cfg.Idle)
+			rest = max(rest, scr.cfg.Idle)
 		}
 		sleep(ctx, rest)
 	}
@@ -69,7 +69,7 @@ func (r *claimReader) isPaused(c client.UnvouchedReplica) bool {
 	return found && (r.cfg.Once || time.Now().Before(pause.until))
 }
 
-func (r *claimReader) pause(c client.UnvouchedReplica) {
+func (r *claimReader) pauseClaim(c client.UnvouchedReplica) {
 	last, found := r.paused[c]
 	if found || len(r.paused) < rememberedClaims {
 		length := min(max(2*last.length, r.cfg.Idle), longestClaimPause)
@@ -77,10 +77,10 @@ func (r *claimReader) pause(c client.UnvouchedReplica) {
 	}
 }
 
-// due returns the next replicas to read, by RSE.
-func (r *claimReader) due(ctx context.Context) (map[string][]client.UnvouchedReplica, error) {
+// listDueClaims returns the next replicas to read, by RSE.
+func (r *claimReader) listDueClaims(ctx context.Context) (map[string][]client.UnvouchedReplica, error) {
 	all, stay := map[string][]client.UnvouchedReplica{}, map[client.UnvouchedReplica]claimPause{}
-	err := r.level10.ask(func() error {
+	err := r.level10.sendIfSupported(func() error {
 		for c, err := range r.cfg.Client.UnvouchedReplicas(ctx, "") {
 			if err != nil {
 				return err
@@ -101,13 +101,13 @@ func (r *claimReader) due(ctx context.Context) (map[string][]client.UnvouchedRep
 	return all, err
 }
 
-// round reads some replicas at each RSE, and returns how many it has tried.
-func (r *claimReader) round(ctx context.Context) (tried int, err error) {
-	due, err := r.due(ctx)
+// readRound reads some replicas at each RSE, and returns how many it has tried.
+func (r *claimReader) readRound(ctx context.Context) (tried int, err error) {
+	due, err := r.listDueClaims(ctx)
 	if err != nil || len(due) == 0 {
 		return 0, err
 	}
-	rses, err := collect(r.cfg.Client.ListRSEs(ctx, r.cfg.RSEExpression))
+	rses, err := collectList(r.cfg.Client.ListRSEs(ctx, r.cfg.RSEExpression))
 	for _, rse := range rses {
 		claims := due[rse.RSE]
 		if len(claims) == 0 || ctx.Err() != nil {
@@ -115,10 +115,10 @@ func (r *claimReader) round(ctx context.Context) (tried int, err error) {
 		}
 		tried += len(claims)
 		for _, c := range claims { // one that is vouched for leaves the list
-			r.pause(c)
+			r.pauseClaim(c)
 		}
 		if err := r.readAt(ctx, rse.RSE, claims); err != nil && ctx.Err() == nil {
-			r.pause(client.UnvouchedReplica{RSE: rse.RSE})
+			r.pauseClaim(client.UnvouchedReplica{RSE: rse.RSE})
 			if !errors.Is(err, errNotRecorded) && !errors.Is(err, errElsewhere) {
 				r.cfg.Logger.Warn("unvouched replicas are not read; the mover tries again later", "rse", rse.RSE, "error", err)
 			}
@@ -127,10 +127,11 @@ func (r *claimReader) round(ctx context.Context) (tried int, err error) {
 	return tried, err
 }
 
-// readAt reads replicas at one RSE. It returns an error if it is no use to read others there.
+// readAt reads unvouched replicas at one RSE, and reports the correct ones. It returns an error if the storage or
+// the catalogue fails.
 func (r *claimReader) readAt(ctx context.Context, rse string, claims []client.UnvouchedReplica) error {
 	for _, c := range claims {
-		files, err := r.stored(ctx, rse, []client.DIDName{{Scope: c.Scope, Name: c.Name}})
+		files, err := r.listStored(ctx, rse, []client.DIDName{{Scope: c.Scope, Name: c.Name}})
 		if err != nil {
 			return err
 		}
@@ -156,16 +157,16 @@ func (r *claimReader) readAt(ctx context.Context, rse string, claims []client.Un
 
 // readClaim reads an unvouched replica, and adds it to the batch if it is right. Other content with a given Adler-32
 // is easy to make, so a file without an MD5 is compared with a vouched copy, if one is within reach.
-func (m *Mover) readClaim(ctx context.Context, f *storedFile, batch *verifiedBatch) error {
-	replica, err := m.replicas.Find(f.PFNs)
+func (scr *scrubber) readClaim(ctx context.Context, f *storedFile, batch *verifiedBatch) error {
+	replica, err := scr.replicas.Find(f.PFNs)
 	if err != nil {
 		return fmt.Errorf("%w: %w", errElsewhere, err)
 	}
-	sums, err := m.readChecksums(ctx, replica, &f.DeletionJob)
+	sums, err := scr.readChecksums(ctx, replica, &f.DeletionJob)
 	if err != nil {
 		return err
 	}
-	others, err := m.vouchedCopies(ctx, f)
+	others, err := scr.listVouchedCopies(ctx, f)
 	if err != nil {
 		return err
 	}
@@ -173,11 +174,11 @@ func (m *Mover) readClaim(ctx context.Context, f *storedFile, batch *verifiedBat
 	for i := range others {
 		pfns = append(pfns, others[i].PFNs...)
 	}
-	if err := m.probeShared(ctx, replica, m.findAll(pfns)); errors.Is(err, storage.ErrShared) { // a storage that takes no probe can still be read
+	if err := scr.probeShared(ctx, replica, scr.findFiles(pfns)); errors.Is(err, storage.ErrShared) { // a storage that takes no probe can still be read
 		return err
 	}
 	for i := 0; f.MD5 == "" && i < min(len(others), comparedCopies); i++ {
-		theirs, read := m.readOther(ctx, &others[i])
+		theirs, read := scr.readOtherCopy(ctx, &others[i])
 		if !read {
 			continue
 		}
@@ -185,28 +186,28 @@ func (m *Mover) readClaim(ctx context.Context, f *storedFile, batch *verifiedBat
 			return fmt.Errorf("%w: it differs from the replica at %s", storage.ErrDamaged, others[i].RSE)
 		}
 		if !hasChecksum(&f.DeletionJob) {
-			batch.add(f, sums, true)
+			batch.addFile(f, sums, true)
 			return nil
 		}
 		// The other replica may have come from a stranger too. Only the catalogue knows whether it can give the file an MD5.
 		witness := verifiedBatch{rse: others[i].RSE}
-		witness.add(&others[i], theirs, false)
-		if err := m.sendVerified(ctx, &witness); err != nil {
+		witness.addFile(&others[i], theirs, false)
+		if err := scr.sendVerified(ctx, &witness); err != nil {
 			return err
 		}
 	}
 	if !hasChecksum(&f.DeletionJob) {
 		return errors.New("the file has no checksum, and this mover can read no vouched copy to compare it with")
 	}
-	batch.add(f, sums, false)
+	batch.addFile(f, sums, false)
 	return nil
 }
 
-// claimedAt returns the RSEs at which the replica of a file is unvouched.
-func (m *Mover) claimedAt(ctx context.Context, file client.DIDName) (map[string]bool, error) {
+// findClaimedRSEs returns the RSEs at which the replica of a file is unvouched.
+func (scr *scrubber) findClaimedRSEs(ctx context.Context, file client.DIDName) (map[string]bool, error) {
 	claimed := map[string]bool{}
-	err := m.level10.ask(func() error {
-		rows, err := collect(m.cfg.Client.Verification(ctx, client.VerificationQuery{Scope: file.Scope, Name: file.Name}))
+	err := scr.level10.sendIfSupported(func() error {
+		rows, err := collectList(scr.cfg.Client.Verification(ctx, client.VerificationQuery{Scope: file.Scope, Name: file.Name}))
 		for _, row := range rows {
 			claimed[row.RSE] = row.Unvouched > 0
 		}
@@ -218,11 +219,11 @@ func (m *Mover) claimedAt(ctx context.Context, file client.DIDName) (map[string]
 	return claimed, err
 }
 
-// claimsAt returns the unvouched replicas at an RSE, up to rememberedClaims.
-func (m *Mover) claimsAt(ctx context.Context, rse string) (map[client.DIDName]bool, error) {
+// listClaims returns the unvouched replicas at an RSE, up to rememberedClaims.
+func (scr *scrubber) listClaims(ctx context.Context, rse string) (map[client.DIDName]bool, error) {
 	claims := map[client.DIDName]bool{}
-	err := m.level10.ask(func() error {
-		for c, err := range m.cfg.Client.UnvouchedReplicas(ctx, rse) {
+	err := scr.level10.sendIfSupported(func() error {
+		for c, err := range scr.cfg.Client.UnvouchedReplicas(ctx, rse) {
 			if err != nil || len(claims) == rememberedClaims {
 				return err
 			}

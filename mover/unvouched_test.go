@@ -89,10 +89,10 @@ func TestDestinationIsReadFirst(t *testing.T) {
 // A replica that keeps failing is tried ever more rarely, until it is registered again.
 func TestFailingClaimsArePaused(t *testing.T) {
 	t.Parallel()
-	r := claimReader{&Mover{cfg: Config{Idle: time.Hour}}, map[client.UnvouchedReplica]claimPause{}}
+	r := claimReader{&scrubber{worker: &worker{cfg: Config{Idle: time.Hour}}}, map[client.UnvouchedReplica]claimPause{}}
 	c := client.UnvouchedReplica{Name: "f", Version: 1}
 	for _, want := range []time.Duration{time.Hour, 2 * time.Hour, 4 * time.Hour, longestClaimPause} {
-		r.pause(c)
+		r.pauseClaim(c)
 		require.True(t, r.isPaused(c))
 		require.Equal(t, want, r.paused[c].length)
 	}

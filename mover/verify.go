@@ -51,15 +51,15 @@ func (m *Mover) Verify(ctx context.Context, v Verification) (recorded int64, err
 	if err != nil {
 		return 0, err
 	}
-	if _, err := m.loadStorages(ctx); err != nil && !refused(err) {
+	if _, err := m.markers.loadStorages(ctx); err != nil && !isRefusal(err) {
 		return 0, err
 	}
 	group, ctx := errgroup.WithContext(ctx)
-	m.endWork(ctx)
+	m.limitStopTime(ctx)
 	var count atomic.Int64
 	copies := make(chan storedFile)
 	for range m.cfg.Parallel {
-		group.Go(func() error { return m.newVerifier(v, &count).run(ctx, copies) })
+		group.Go(func() error { return m.scrubber.newVerifier(v, &count).verifyAll(ctx, copies) })
 	}
 	group.Go(func() error {
 		defer close(copies)
@@ -83,28 +83,28 @@ func (m *Mover) Verify(ctx context.Context, v Verification) (recorded int64, err
 
 // verifier reads one copy at a time.
 type verifier struct {
-	*Mover
+	*scrubber
 	Verification
 	batches  map[string]*verifiedBatch
 	recorded *atomic.Int64
 }
 
 // newVerifier returns a verifier that adds to recorded how many copies the catalogue has recorded as verified.
-func (m *Mover) newVerifier(v Verification, recorded *atomic.Int64) *verifier {
-	return &verifier{m, v, map[string]*verifiedBatch{}, recorded}
+func (scr *scrubber) newVerifier(v Verification, recorded *atomic.Int64) *verifier {
+	return &verifier{scr, v, map[string]*verifiedBatch{}, recorded}
 }
 
-func (v *verifier) run(ctx context.Context, copies <-chan storedFile) error {
+func (v *verifier) verifyAll(ctx context.Context, copies <-chan storedFile) error {
 	for f := range copies {
-		if err := v.record(ctx, f.Bytes > largeFile); err != nil {
+		if err := v.reportBatches(ctx, f.Bytes > largeFile); err != nil {
 			return err
 		}
-		result, cause := v.verify(ctx, &f)
+		result, cause := v.verifyCopy(ctx, &f)
 		if ctx.Err() != nil {
 			break
 		}
 		if result == Missing || result == Damaged { // a mover may have deleted or replaced it since the list
-			if now, err := v.stored(ctx, f.RSE, []client.DIDName{f.name()}); err == nil && len(now) == 0 {
+			if now, err := v.listStored(ctx, f.RSE, []client.DIDName{f.name()}); err == nil && len(now) == 0 {
 				continue
 			}
 		}
@@ -113,11 +113,11 @@ func (v *verifier) run(ctx context.Context, copies <-chan storedFile) error {
 		}
 		v.Found(f.name(), f.RSE, result, cause)
 	}
-	return errors.Join(v.record(ctx, true), ctx.Err())
+	return errors.Join(v.reportBatches(ctx, true), ctx.Err())
 }
 
-// record reports the batches that are due, or all.
-func (v *verifier) record(ctx context.Context, all bool) error {
+// reportBatches reports the batches that are due, or all.
+func (v *verifier) reportBatches(ctx context.Context, all bool) error {
 	for _, batch := range v.batches {
 		if all || batch.isDue() {
 			n, err := v.reportVerified(ctx, batch)
@@ -130,7 +130,7 @@ func (v *verifier) record(ctx context.Context, all bool) error {
 	return nil
 }
 
-func (v *verifier) verify(ctx context.Context, f *storedFile) (Result, error) {
+func (v *verifier) verifyCopy(ctx context.Context, f *storedFile) (Result, error) {
 	if len(f.PFNs) == 0 {
 		return Unreadable, errors.New("it has no address that this command may use: see the protocols of the RSE, --storage-hosts, and the keys for S3")
 	}
@@ -138,23 +138,23 @@ func (v *verifier) verify(ctx context.Context, f *storedFile) (Result, error) {
 	if err != nil {
 		return Unreadable, err
 	}
-	if v.silentReads.has(f.RSE) {
+	if v.silentReads.isSilent(f.RSE) {
 		return Unreadable, errors.New("the storage did not answer for an earlier file")
 	}
-	if s := v.markers.storage(f.RSE); s != nil && s.Marker != "" && !storage.InFolder(replica) { // the caller has checked the folders
-		if s.surveyed.Do(func() { s.cause = v.surveyStorage(ctx, s, v.Records(f.RSE)) }); errors.Is(s.cause, marker.ErrAway) {
+	if s := v.markers.findStorage(f.RSE); s != nil && s.Marker != "" && !storage.InFolder(replica) { // the caller has checked the folders
+		if s.surveyed.Do(func() { s.cause = v.markers.surveyStorage(ctx, s, v.Records(f.RSE)) }); errors.Is(s.cause, marker.ErrAway) {
 			return Unreadable, s.cause
 		}
 	}
-	sums, err := v.read(ctx, f, replica)
-	v.silentReads.note(ctx, f.RSE, err)
+	sums, err := v.readCopy(ctx, f, replica)
+	v.silentReads.noteResult(ctx, f.RSE, err)
 	switch {
 	case err == nil:
 		if v.Records(f.RSE) {
 			if v.batches[f.RSE] == nil {
 				v.batches[f.RSE] = &verifiedBatch{rse: f.RSE}
 			}
-			v.batches[f.RSE].add(f, sums, false)
+			v.batches[f.RSE].addFile(f, sums, false)
 		}
 		return Right, nil
 	case errors.Is(err, errChanged):
@@ -163,36 +163,36 @@ func (v *verifier) verify(ctx context.Context, f *storedFile) (Result, error) {
 		v.reportFinding(ctx, f, "its replicas differ")
 		return Damaged, err
 	case errors.Is(err, storage.ErrMissing), errors.Is(err, storage.ErrDamaged):
-		return v.explain(ctx, f, replica, err)
+		return v.explainMismatch(ctx, f, replica, err)
 	case storage.InFolder(replica) && !errors.Is(err, fs.ErrPermission): // the fault is the disk's, and not this user's
 		v.reportFinding(ctx, f, "it cannot be read")
 	}
 	return Unreadable, err
 }
 
-func (v *verifier) read(ctx context.Context, f *storedFile, replica storage.Replica) (checksum.Sums, error) {
+func (v *verifier) readCopy(ctx context.Context, f *storedFile, replica storage.Replica) (checksum.Sums, error) {
 	if storage.InFolder(replica) { // reading a named pipe would wait for a writer
-		if _, err := v.describe(ctx, replica); err != nil {
+		if _, err := v.describeFile(ctx, replica); err != nil {
 			return checksum.Sums{}, err
 		}
 	}
 	if !hasChecksum(&f.DeletionJob) && v.Records(f.RSE) {
-		return v.firstChecksums(ctx, f, replica)
+		return v.readFirstChecksums(ctx, f, replica)
 	}
 	return v.readChecksums(ctx, replica, &f.DeletionJob)
 }
 
-// explain tells an edit from damage, and lets the catalogue doubt the copy, so that no deletion relies on it.
-func (v *verifier) explain(ctx context.Context, f *storedFile, replica storage.Replica, wrong error) (Result, error) {
-	if s := v.markers.storage(f.RSE); s != nil && s.Marker != "" {
-		if _, err := v.checkMarker(ctx, s, ""); err != nil { // the disk may have gone during the run
+// explainMismatch tells an edit from damage, and lets the catalogue doubt the copy, so that no deletion relies on it.
+func (v *verifier) explainMismatch(ctx context.Context, f *storedFile, replica storage.Replica, wrong error) (Result, error) {
+	if s := v.markers.findStorage(f.RSE); s != nil && s.Marker != "" {
+		if _, err := v.markers.checkMarker(ctx, s, ""); err != nil { // the disk may have gone during the run
 			return Unreadable, err
 		}
 	}
 	result, how := Missing, "the storage has no such file"
 	if errors.Is(wrong, storage.ErrDamaged) {
-		result, how = Damaged, difference(wrong)
-		if unconfirmed := v.confirm(ctx, replica, wrong); unconfirmed != nil {
+		result, how = Damaged, describeDifference(wrong)
+		if unconfirmed := v.confirmFinding(ctx, replica, wrong); unconfirmed != nil {
 			return Unreadable, unconfirmed
 		}
 		if v.isChanged(ctx, f, replica, how) {
@@ -209,10 +209,10 @@ func (v *verifier) reportFinding(ctx context.Context, f *storedFile, how string)
 	if !v.Records(f.RSE) {
 		return
 	}
-	reason := f.declaration(command.ReasonVerify + how).Reason
-	known, _ := collect(v.cfg.Client.ListDeclarations(ctx, client.DeclarationQuery{State: "S", RSE: f.RSE, File: f.name(), Open: true, Details: true}))
+	reason := f.newDeclaration(command.ReasonVerify + how).Reason
+	known, _ := collectList(v.cfg.Client.ListDeclarations(ctx, client.DeclarationQuery{State: "S", RSE: f.RSE, File: f.name(), Open: true, Details: true}))
 	if last := len(known) - 1; last < 0 || known[last].Verdict == "" || known[last].Reason == nil || *known[last].Reason != reason {
-		_ = v.doubt(ctx, f, reason)
+		_ = v.declareSuspicious(ctx, f, reason)
 	}
 }
 
@@ -220,7 +220,7 @@ func (v *verifier) isChanged(ctx context.Context, f *storedFile, replica storage
 	if v.Records(f.RSE) {
 		return errors.Is(v.checkUnchanged(ctx, f, replica, how), errChanged)
 	}
-	info, err := v.describe(ctx, replica)
+	info, err := v.describeFile(ctx, replica)
 	if err != nil {
 		return false
 	}

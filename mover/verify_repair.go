@@ -17,13 +17,17 @@ import (
 // if the file has a good copy elsewhere. The rules that lock the copy then request a new one.
 
 // OpenReports returns the latest report about each replica at the mover's RSEs that is suspect or changed.
-func (m *Mover) OpenReports(ctx context.Context) (open []client.Declaration, err error) {
+func (m *Mover) OpenReports(ctx context.Context) ([]client.Declaration, error) {
+	return m.scrubber.listOpenReports(ctx)
+}
+
+func (scr *scrubber) listOpenReports(ctx context.Context) (open []client.Declaration, err error) {
 	own := map[string]bool{"": true}
-	if m.cfg.RSEExpression != "" {
-		own, err = m.cfg.selectRSEs(ctx, m.cfg.RSEExpression)
+	if scr.cfg.RSEExpression != "" {
+		own, err = scr.cfg.selectRSEs(ctx, scr.cfg.RSEExpression)
 	}
 	for rse := range own {
-		reports, err := collect(m.cfg.Client.ListDeclarations(ctx, client.DeclarationQuery{State: "S", RSE: rse, Open: true, Details: true}))
+		reports, err := collectList(scr.cfg.Client.ListDeclarations(ctx, client.DeclarationQuery{State: "S", RSE: rse, Open: true, Details: true}))
 		if err != nil {
 			return nil, err
 		}
@@ -34,20 +38,20 @@ func (m *Mover) OpenReports(ctx context.Context) (open []client.Declaration, err
 }
 
 // watchFindings declares the findings of Verify bad until the context ends, or only once with Config.Once.
-func (m *Mover) watchFindings(ctx context.Context) {
+func (scr *scrubber) watchFindings(ctx context.Context) {
 	for {
-		if err := m.declareFindings(ctx); err != nil && ctx.Err() == nil {
-			m.cfg.Logger.Warn("copies that dapple verify has found damaged or missing are not repaired", "error", err)
+		if err := scr.declareFindings(ctx); err != nil && ctx.Err() == nil {
+			scr.cfg.Logger.Warn("copies that dapple verify has found damaged or missing are not repaired", "error", err)
 		}
-		if m.cfg.Once || !sleep(ctx, surveyInterval) {
+		if scr.cfg.Once || !sleep(ctx, surveyInterval) {
 			return
 		}
 	}
 }
 
 // declareFindings declares the findings of Verify bad, except in catalogued folders.
-func (m *Mover) declareFindings(ctx context.Context) error {
-	open, err := m.OpenReports(ctx)
+func (scr *scrubber) declareFindings(ctx context.Context) error {
+	open, err := scr.listOpenReports(ctx)
 	found := map[string][]client.DIDName{}
 	for _, d := range open {
 		if d.Reason != nil && strings.HasPrefix(*d.Reason, command.ReasonVerify) {
@@ -55,11 +59,11 @@ func (m *Mover) declareFindings(ctx context.Context) error {
 		}
 	}
 	for rse, files := range found {
-		if m.checkDeclarable(ctx, rse) != nil {
+		if scr.checkDeclarable(ctx, rse) != nil {
 			continue
 		}
 		for some := range slices.Chunk(files, verifiedAtOnce) {
-			err = errors.Join(err, m.declareAt(ctx, rse, some))
+			err = errors.Join(err, scr.declareAt(ctx, rse, some))
 		}
 	}
 	return err
@@ -67,44 +71,44 @@ func (m *Mover) declareFindings(ctx context.Context) error {
 
 // declareAt reads the replicas of files at an RSE that have a good copy elsewhere. It declares them bad if they are
 // still damaged or missing, and records them as verified if they are right.
-func (m *Mover) declareAt(ctx context.Context, rse string, names []client.DIDName) error {
-	usable, err := m.cfg.UsablePFNs(ctx)
+func (scr *scrubber) declareAt(ctx context.Context, rse string, names []client.DIDName) error {
+	usable, err := scr.cfg.UsablePFNs(ctx)
 	if err != nil {
 		return err
 	}
 	query := client.ReplicaQuery{DIDs: names, Schemes: append(storage.Schemes[:], "file"), Domain: "all", Versions: true, Verdicts: true, OnlyOwn: true}
-	files, err := collect(m.cfg.Client.ListReplicas(ctx, query))
-	v := m.newVerifier(Verification{Records: func(string) bool { return true }}, new(atomic.Int64))
+	files, err := collectList(scr.cfg.Client.ListReplicas(ctx, query))
+	v := scr.newVerifier(Verification{Records: func(string) bool { return true }}, new(atomic.Int64))
 	var bad []client.DIDName
 	for i := range files {
 		f := storedAt(&files[i], rse, usable)
-		if !slices.Contains(slices.Collect(maps.Values(files[i].Verdicts)), client.VerdictGood) || m.checkStorage(ctx, rse) != nil {
+		if !slices.Contains(slices.Collect(maps.Values(files[i].Verdicts)), client.VerdictGood) || scr.markers.checkStorage(ctx, rse) != nil {
 			continue
 		}
-		if result, cause := v.verify(ctx, &f); result == Missing || result == Damaged && !errors.Is(cause, errDisputed) {
-			if err = m.checkWorking(ctx, &f, result); err != nil {
+		if result, cause := v.verifyCopy(ctx, &f); result == Missing || result == Damaged && !errors.Is(cause, errDisputed) {
+			if err = scr.checkWorking(ctx, &f, result); err != nil {
 				break
 			}
 			bad = append(bad, f.name())
 		}
 	}
 	if len(bad) > 0 {
-		refused, failure := m.cfg.Client.DeclareBadAt(ctx, rse, bad, command.ReasonReadTwice+"it is damaged or missing, as dapple verify has found")
+		refused, failure := scr.cfg.Client.DeclareBadAt(ctx, rse, bad, command.ReasonReadTwice+"it is damaged or missing, as dapple verify has found")
 		if err = errors.Join(err, failure); failure == nil {
-			m.declared.Add(int64(len(bad) - len(refused)))
+			scr.declared.Add(int64(len(bad) - len(refused)))
 		}
 	}
-	return errors.Join(err, v.record(ctx, true))
+	return errors.Join(err, v.reportBatches(ctx, true))
 }
 
 // checkWorking returns an error if a file may look damaged or missing only because its whole storage fails. It accepts
 // the marker as proof, or without a marker an intact file, or the folder of a missing file.
-func (m *Mover) checkWorking(ctx context.Context, f *storedFile, result Result) error {
-	if s := m.markers.storage(f.RSE); s != nil && s.Marker != "" {
+func (scr *scrubber) checkWorking(ctx context.Context, f *storedFile, result Result) error {
+	if s := scr.markers.findStorage(f.RSE); s != nil && s.Marker != "" {
 		return nil // verify has checked the marker after the reading
 	}
-	if replica, err := m.replicas.Find(f.PFNs); err == nil && result == Missing && m.confirm(ctx, replica, storage.ErrMissing) == nil {
+	if replica, err := scr.replicas.Find(f.PFNs); err == nil && result == Missing && scr.confirmFinding(ctx, replica, storage.ErrMissing) == nil {
 		return nil
 	}
-	return m.findWhole(ctx, f)
+	return scr.findIntactFile(ctx, f)
 }

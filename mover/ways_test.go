@@ -78,12 +78,12 @@ func TestCopyAfterTheLease(t *testing.T) {
 	m, err := New(s.cfg)
 	require.NoError(t, err)
 	old := time.Now().Add(-time.Hour)
-	_, err = m.copy(t.Context(), &copyJob{CopyJob: jobs[0], leased: old})
+	_, err = m.copier.makeCopy(t.Context(), &copyJob{CopyJob: jobs[0], leased: old})
 	require.NoError(t, err, "the lease is still this mover's")
 	require.NoError(t, s.ReportCopies(t.Context(), []client.JobReport{{Job: jobs[0].Job, Outcome: client.JobDone, Source: "ONE"}}))
 	to.Put("/data/f", "cont") // the other mover is still writing
-	_, err = m.copy(t.Context(), &copyJob{CopyJob: jobs[0], leased: old})
-	require.ErrorIs(t, err, errLost)
+	_, err = m.copier.makeCopy(t.Context(), &copyJob{CopyJob: jobs[0], leased: old})
+	require.ErrorIs(t, err, errLeaseLost)
 	require.Len(t, to.Requests(http.MethodPut), 1)
 }
 

@@ -39,7 +39,7 @@ func Open(location string, s3 S3) (Place, error) {
 		return backupFolder(location), nil
 	}
 	name, prefix, _ := strings.Cut(rest, "/")
-	bucket, err := s3.open(name, strings.Trim(prefix, "/"))
+	bucket, err := s3.openBucket(name, strings.Trim(prefix, "/"))
 	if err != nil {
 		return nil, err
 	}

@@ -40,12 +40,12 @@ type bucket struct {
 	part   uint64
 }
 
-// open returns a bucket. It does not connect yet.
-func (s S3) open(name, prefix string) (*bucket, error) {
+// openBucket returns a bucket. It does not connect yet.
+func (s S3) openBucket(name, prefix string) (*bucket, error) {
 	if name == "" {
 		return nil, fmt.Errorf("%s/%s names no bucket: write s3://BUCKET/PREFIX", scheme, prefix)
 	}
-	client, err := s.client()
+	client, err := s.newClient()
 	if err != nil {
 		return nil, err
 	}
@@ -55,7 +55,7 @@ func (s S3) open(name, prefix string) (*bucket, error) {
 	return &bucket{client: client, name: name, prefix: prefix, part: cmp.Or(s.part, partBytes)}, nil
 }
 
-func (s S3) client() (*minio.Client, error) {
+func (s S3) newClient() (*minio.Client, error) {
 	endpoint, err := url.Parse(cmp.Or(s.Endpoint, amazon))
 	if err != nil || endpoint.Host == "" || endpoint.Scheme != "http" && endpoint.Scheme != "https" {
 		return nil, fmt.Errorf("s3-endpoint: %q is no URL such as https://s3.example.org", s.Endpoint)
@@ -103,16 +103,16 @@ func (b *bucket) Put(ctx context.Context, name string, write func(w io.Writer) e
 	if failed := <-written; failed != nil && !errors.Is(failed, io.ErrClosedPipe) {
 		return failed
 	}
-	return b.explain(name, err)
+	return b.explainError(name, err)
 }
 
 func (b *bucket) Open(ctx context.Context, name string) (io.ReadCloser, error) {
 	object, err := b.client.GetObject(ctx, b.name, b.prefix+name, minio.GetObjectOptions{})
 	if err != nil {
-		return nil, b.explain(name, err)
+		return nil, b.explainError(name, err)
 	}
 	if _, err := object.Stat(); err != nil {
-		return nil, errors.Join(b.explain(name, err), object.Close())
+		return nil, errors.Join(b.explainError(name, err), object.Close())
 	}
 	return object, nil
 }
@@ -120,18 +120,18 @@ func (b *bucket) Open(ctx context.Context, name string) (io.ReadCloser, error) {
 func (b *bucket) List(ctx context.Context) (names []string, err error) {
 	for object := range b.client.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: b.prefix}) {
 		if object.Err != nil {
-			return nil, b.explain("", object.Err)
+			return nil, b.explainError("", object.Err)
 		}
 		names = append(names, strings.TrimPrefix(object.Key, b.prefix))
 	}
 	return names, ctx.Err() // a canceled listing just ends
 }
 
-// files is a Listing.
-func (b *bucket) files(ctx context.Context, visit func(File) error) error {
+// listFiles lists the objects below the bucket's prefix, as a Listing must.
+func (b *bucket) listFiles(ctx context.Context, visit func(File) error) error {
 	for object := range b.client.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: b.prefix, Recursive: true}) {
 		if object.Err != nil {
-			return b.explain("", object.Err)
+			return b.explainError("", object.Err)
 		}
 		if strings.HasSuffix(object.Key, "/") { // stands for a folder
 			continue
@@ -154,23 +154,23 @@ func (b *bucket) exists(ctx context.Context, name string) (bool, error) {
 	}
 	_, err := b.client.StatObject(ctx, b.name, b.prefix+name, minio.StatObjectOptions{})
 	if minio.ToErrorResponse(err).Code != minio.NoSuchKey { // no other error proves that it is missing
-		return err == nil, b.explain(name, err)
+		return err == nil, b.explainError(name, err)
 	}
-	found, err := b.client.BucketExists(ctx, b.name) // the answer is the same if the bucket is gone
+	found, err := b.client.BucketExists(ctx, b.name) // the response is the same if the bucket is gone
 	if err == nil && !found {
 		err = errors.New("there is no such bucket")
 	}
-	return false, b.explain(name, err)
+	return false, b.explainError(name, err)
 }
 
 func (b *bucket) Delete(ctx context.Context, name string) error {
-	return b.explain(name, b.client.RemoveObject(ctx, b.name, b.prefix+name, minio.RemoveObjectOptions{}))
+	return b.explainError(name, b.client.RemoveObject(ctx, b.name, b.prefix+name, minio.RemoveObjectOptions{}))
 }
 
 func (b *bucket) Locate(name string) string { return scheme + b.name + "/" + b.prefix + name }
 
-// explain names the object in an error.
-func (b *bucket) explain(name string, err error) error {
+// explainError adds the object and the store to an error, and fs.ErrNotExist if the object is missing.
+func (b *bucket) explainError(name string, err error) error {
 	if err == nil {
 		return nil
 	}

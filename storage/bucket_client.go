@@ -7,5 +7,5 @@ func ListBucket(client *minio.Client, name, prefix string) Listing {
 	if prefix != "" {
 		prefix += "/"
 	}
-	return (&bucket{client: client, name: name, prefix: prefix}).files
+	return (&bucket{client: client, name: name, prefix: prefix}).listFiles
 }

@@ -13,7 +13,7 @@ import (
 )
 
 func (r *bucketReplica) Stat(ctx context.Context) (Info, error) {
-	object, err := r.describe(ctx)
+	object, err := r.describeObject(ctx)
 	if err != nil {
 		return Info{}, err
 	}
@@ -22,16 +22,16 @@ func (r *bucketReplica) Stat(ctx context.Context) (Info, error) {
 	return info, nil
 }
 
-// describe returns ErrMissing only if the bucket exists.
-func (r *bucketReplica) describe(ctx context.Context) (minio.ObjectInfo, error) {
+// describeObject returns the headers of the object. The error is ErrMissing only if the bucket exists.
+func (r *bucketReplica) describeObject(ctx context.Context) (minio.ObjectInfo, error) {
 	object, err := r.client.StatObject(ctx, r.name, r.key, minio.StatObjectOptions{})
 	if minio.ToErrorResponse(err).Code != minio.NoSuchKey {
-		return object, r.explain(r.key, err)
+		return object, r.explainError(r.key, err)
 	}
 	if found, failed := r.client.BucketExists(ctx, r.name); !found && !IsRefused(failed) {
-		return object, r.explain(r.key, cmp.Or(failed, errors.New("there is no such bucket")))
+		return object, r.explainError(r.key, cmp.Or(failed, errors.New("there is no such bucket")))
 	}
-	return object, missingError{r.explain(r.key, err)}
+	return object, missingError{r.explainError(r.key, err)}
 }
 
 // md5Of returns the MD5 of an object, or "". The ETag is the MD5 unless the object was uploaded in
@@ -55,7 +55,7 @@ func (r *bucketReplica) checkFree(ctx context.Context, conditional bool) error {
 	case minio.ToErrorResponse(err).Code == minio.NoSuchKey, hasStatus(err, http.StatusForbidden) && conditional:
 		return nil
 	}
-	return r.explain(r.key, err)
+	return r.explainError(r.key, err)
 }
 
 // wholeCopy is the size up to which an object is copied in one request, and that of the parts of a
@@ -68,7 +68,7 @@ func (r *bucketReplica) Rename(ctx context.Context, to Stored) error {
 	if !stored || target.client.EndpointURL().Host != r.client.EndpointURL().Host {
 		return errOtherStorage
 	}
-	before, err := r.describe(ctx)
+	before, err := r.describeObject(ctx)
 	if err != nil {
 		return err
 	}
@@ -80,15 +80,15 @@ func (r *bucketReplica) Rename(ctx context.Context, to Stored) error {
 		return renameByCopy(ctx, r, target)
 	}
 	if err != nil {
-		return target.explain(target.key, err)
+		return target.explainError(target.key, err)
 	}
-	copied, err := target.describe(ctx)
+	copied, err := target.describeObject(ctx)
 	if errors.Is(err, ErrMissing) {
 		return fmt.Errorf("%s is not renamed, because the store reports a copy that does not exist", r.Locate(r.key))
 	} else if err != nil {
 		return err
 	}
-	after, err := r.describe(ctx)
+	after, err := r.describeObject(ctx)
 	if err != nil {
 		return err
 	}
@@ -117,7 +117,7 @@ func (r *bucketReplica) copyFrom(ctx context.Context, from *bucketReplica, objec
 	size, class := object.Size, object.Metadata.Get(storageClassHeader)
 	c := &Content{Displace: func(context.Context) error { return ErrExists }}
 	if size <= r.store.wholeCopy {
-		return r.publish(ctx, c, func(exclusive bool) error {
+		return r.publishObject(ctx, c, func(exclusive bool) error {
 			header := map[string]string{}
 			if class != "" {
 				header[storageClassHeader] = class

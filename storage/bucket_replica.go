@@ -31,8 +31,8 @@ type objectStore struct {
 	wholeCopy int64
 }
 
-// over returns the access with the transport of a client, which has the trusted authorities.
-func (s S3) over(client *http.Client) S3 {
+// withTransportOf returns the settings with the transport of an HTTP client, which has the trusted authorities.
+func (s S3) withTransportOf(client *http.Client) S3 {
 	if client == nil {
 		return s
 	}
@@ -49,7 +49,7 @@ func (s S3) over(client *http.Client) S3 {
 func (r *Replicas) inBucket(u *url.URL) (Replica, error) {
 	name, key, _ := strings.Cut(strings.TrimPrefix(u.Path, "/"), "/")
 	if name == "" || key == "" {
-		return nil, fmt.Errorf("%s names no object: the prefix of the RSE's protocol begins with the bucket", shown(u))
+		return nil, fmt.Errorf("%s names no object: the prefix of the RSE's protocol begins with the bucket", formatURL(u))
 	}
 	access := S3{Endpoint: "https://" + u.Host}
 	if port := u.Port(); u.Scheme == "s3" && port != "" && port != "443" {
@@ -59,7 +59,7 @@ func (r *Replicas) inBucket(u *url.URL) (Replica, error) {
 	defer r.mu.Unlock()
 	store := r.stores[access.Endpoint]
 	if store == nil {
-		client, err := access.over(r.web.access.HTTP).client()
+		client, err := access.withTransportOf(r.web.access.HTTP).newClient()
 		if err != nil {
 			return nil, err
 		}

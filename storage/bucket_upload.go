@@ -39,13 +39,13 @@ func (r *bucketReplica) Write(ctx context.Context, c Content) error {
 		err = r.putParts(ctx, &c, &parts)
 	}
 	if err != nil {
-		return r.explain(r.key, err)
+		return r.explainError(r.key, err)
 	}
 	info, err := r.client.StatObject(ctx, r.name, r.key, minio.StatObjectOptions{})
 	if err == nil && info.Size != c.Size {
 		err = fmt.Errorf("has %d bytes after %d were written", info.Size, c.Size)
 	}
-	return r.explain(r.key, err)
+	return r.explainError(r.key, err)
 }
 
 func (r *bucketReplica) core() minio.Core { return minio.Core{Client: r.client} }
@@ -59,11 +59,11 @@ func objectOptions(exclusive bool) minio.PutObjectOptions {
 }
 
 func (r *bucketReplica) putWhole(ctx context.Context, c *Content, parts *partReader) error {
-	if err := parts.next(); err != nil {
+	if err := parts.readNextPart(); err != nil {
 		return err
 	}
-	return r.publish(ctx, c, func(exclusive bool) error {
-		_, err := r.core().PutObject(ctx, r.name, r.key, parts.body(), c.Size, parts.md5, "", objectOptions(exclusive))
+	return r.publishObject(ctx, c, func(exclusive bool) error {
+		_, err := r.core().PutObject(ctx, r.name, r.key, parts.partBody(), c.Size, parts.md5, "", objectOptions(exclusive))
 		return err
 	})
 }
@@ -71,10 +71,10 @@ func (r *bucketReplica) putWhole(ctx context.Context, c *Content, parts *partRea
 func (r *bucketReplica) putParts(ctx context.Context, c *Content, parts *partReader) error {
 	return r.inParts(ctx, c, objectOptions(false), func(upload string) (all []minio.CompletePart, err error) {
 		for parts.left > 0 {
-			if err := parts.next(); err != nil {
+			if err := parts.readNextPart(); err != nil {
 				return nil, err
 			}
-			part, err := r.core().PutObjectPart(ctx, r.name, r.key, upload, len(all)+1, parts.body(), int64(len(parts.buffer)),
+			part, err := r.core().PutObjectPart(ctx, r.name, r.key, upload, len(all)+1, parts.partBody(), int64(len(parts.buffer)),
 				minio.PutObjectPartOptions{Md5Base64: parts.md5})
 			if err != nil {
 				return nil, err
@@ -94,7 +94,7 @@ func (r *bucketReplica) inParts(ctx context.Context, c *Content, options minio.P
 	}
 	parts, err := send(upload)
 	if err == nil {
-		err = r.publish(ctx, c, func(exclusive bool) error {
+		err = r.publishObject(ctx, c, func(exclusive bool) error {
 			_, err := r.core().CompleteMultipartUpload(ctx, r.name, r.key, upload, parts, objectOptions(exclusive))
 			return err
 		})
@@ -107,13 +107,13 @@ func (r *bucketReplica) inParts(ctx context.Context, c *Content, options minio.P
 	return err
 }
 
-// publish calls a function that creates the object. With Displace, it frees the name first, and asks
-// the store to refuse a name that is in use. Not every store knows that condition: Swift does not.
-func (r *bucketReplica) publish(ctx context.Context, c *Content, create func(exclusive bool) error) error {
+// publishObject calls create, which makes the object. With Content.Displace, it frees the name first, and asks the
+// store to refuse a name that is in use. Swift does not know that condition.
+func (r *bucketReplica) publishObject(ctx context.Context, c *Content, create func(exclusive bool) error) error {
 	if c.Displace == nil {
 		return create(false)
 	}
-	return c.claim(ctx, func() error {
+	return c.claimName(ctx, func() error {
 		conditional := !r.store.unconditional.Load()
 		if err := r.checkFree(ctx, conditional); err != nil {
 			return err
@@ -147,8 +147,8 @@ type partReader struct {
 	progress func(bytes int64) error
 }
 
-// next reads the next part. With the last one, it makes sure that the source ends there.
-func (p *partReader) next() error {
+// readNextPart reads the next part. With the last one, it makes sure that the source ends there.
+func (p *partReader) readNextPart() error {
 	p.buffer = p.buffer[:min(int64(len(p.buffer)), p.left)]
 	if _, err := io.ReadFull(p.source, p.buffer); err != nil {
 		return fmt.Errorf("read the source: %w", err)
@@ -167,9 +167,9 @@ func (p *partReader) next() error {
 	return nil
 }
 
-// body returns the current part. Sending it counts as progress, because that may take longer than a
+// partBody returns the current part. Sending it counts as progress, because that may take longer than a
 // copy may go without any.
-func (p *partReader) body() io.Reader { return sentPart{bytes.NewReader(p.buffer), p.progress} }
+func (p *partReader) partBody() io.Reader { return sentPart{bytes.NewReader(p.buffer), p.progress} }
 
 // sentPart can seek, so that the client can repeat a request.
 type sentPart struct {

@@ -10,7 +10,7 @@
 //     and resume.go continues downloads and uploads that were interrupted
 //
 // Files for one kind of storage begin with folder, web or bucket. third_party.go copies between two servers, and
-// shared.go finds out whether two replicas are one file. A new kind needs a case there, and in replica.go, tree.go
+// same_file.go finds out whether two replicas are one file. A new kind needs a case there, and in replica.go, tree.go
 // and space.go.
 //
 // In a PFN, the host of s3:// is the server. For a Place and a Tree, it is the bucket.

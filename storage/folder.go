@@ -21,7 +21,7 @@ type folder struct {
 
 	mu   sync.Mutex
 	root *os.Root // nil while the folder is missing
-	// looking is set while a goroutine asks the disk, and hangs if that has not answered in time.
+	// looking is set while a goroutine asks the disk, and hangs if that has not responded in time.
 	looking, hangs bool
 }
 
@@ -35,15 +35,15 @@ func newFolder(name string) (*folder, error) {
 	return &folder{path: strings.TrimSuffix(filepath.ToSlash(name), "/")}, err
 }
 
-// check returns an error while the folder is missing. It opens the folder when it is there, and again when another one
-// has taken its place.
-func (f *folder) check(ctx context.Context) error {
+// checkPresent returns an error while the folder is missing or its disk hangs. It opens the folder if it is new,
+// or if another one has taken its place.
+func (f *folder) checkPresent(ctx context.Context) error {
 	if !f.setLooking(true) {
 		return f.noAnswer()
 	}
 	looked := make(chan error, 1)
 	go func() { // ends when the disk answers
-		err := f.look()
+		err := f.reopenIfReplaced()
 		f.setLooking(false) // first, because the next check may follow at once
 		looked <- err
 	}()
@@ -62,7 +62,7 @@ func (f *folder) noAnswer() error {
 	return errNoAnswer
 }
 
-// setLooking reports whether that is a change.
+// setLooking records whether a check of the folder is running, and reports whether that is a change.
 func (f *folder) setLooking(now bool) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -71,34 +71,35 @@ func (f *folder) setLooking(now bool) bool {
 	return changed
 }
 
-// isHanging reports whether the disk did not answer the last check, and has not done so since.
+// isHanging reports whether the disk did not respond the last check, and has not done so since.
 func (f *folder) isHanging() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.hangs
 }
 
-func (f *folder) look() error {
+func (f *folder) reopenIfReplaced() error {
 	now, err := os.OpenRoot(f.path + "/")
 	if err != nil {
-		f.replace(nil)
+		f.replaceRoot(nil)
 		return err
 	}
-	if same, err := sameRoot(f.current(), now); err != nil || same {
+	if same, err := sameRoot(f.currentRoot(), now); err != nil || same {
 		return errors.Join(err, now.Close())
 	}
-	f.replace(now)
+	f.replaceRoot(now)
 	return nil
 }
 
-func (f *folder) current() *os.Root {
+func (f *folder) currentRoot() *os.Root {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.root
 }
 
-// replace does not close the old root: files in it may be in use, and the runtime closes it after them.
-func (f *folder) replace(root *os.Root) {
+// replaceRoot sets the open folder. It does not close the old one: files in it may be in use, and the runtime
+// closes it after them.
+func (f *folder) replaceRoot(root *os.Root) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.root = root
@@ -117,7 +118,7 @@ func sameRoot(a, b *os.Root) (bool, error) {
 }
 
 func (f *folder) close() {
-	if root := f.current(); root != nil {
+	if root := f.currentRoot(); root != nil {
 		_ = root.Close()
 	}
 }
@@ -139,7 +140,7 @@ func (r *Replicas) Folders(ctx context.Context) (there []string, missing map[str
 	errs := make([]error, len(r.folders))
 	var looks sync.WaitGroup
 	for i, f := range r.folders { // at the same time, so that a disk that hangs leaves the others their time
-		looks.Go(func() { errs[i] = f.check(ctx) })
+		looks.Go(func() { errs[i] = f.checkPresent(ctx) })
 	}
 	looks.Wait()
 	missing = map[string]error{}

@@ -15,7 +15,7 @@ import (
 
 // Stat follows a symbolic link, as Open does. In a trash, a link that leads nowhere counts as empty, so that it can be purged.
 func (r *folderReplica) Stat(context.Context) (Info, error) {
-	info, err := r.stat()
+	info, err := r.statRegularFile()
 	if errors.Is(err, fs.ErrNotExist) && strings.Contains(r.path, "/"+TrashFolder+"/") {
 		if _, noLink := r.root.Readlink(r.name); noLink == nil {
 			return Info{}, nil
@@ -27,7 +27,7 @@ func (r *folderReplica) Stat(context.Context) (Info, error) {
 	return Info{Size: info.Size(), Modified: info.ModTime()}, nil
 }
 
-func (r *folderReplica) stat() (fs.FileInfo, error) {
+func (r *folderReplica) statRegularFile() (fs.FileInfo, error) {
 	info, err := r.root.Stat(r.name)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -46,7 +46,7 @@ func (r *folderReplica) Rename(ctx context.Context, to Stored) error {
 	if !local {
 		return errOtherStorage
 	}
-	info, err := r.stat()
+	info, err := r.statRegularFile()
 	if err != nil {
 		return err
 	}
@@ -103,7 +103,7 @@ func (r *folderReplica) moveLink(to *folderReplica, file fs.FileInfo) error {
 		return err
 	}
 	if err := to.root.Symlink(relative, to.name); err != nil {
-		return asTaken(err)
+		return wrapExists(err)
 	}
 	if found, err := to.root.Stat(to.name); err != nil || !os.SameFile(found, file) {
 		return errors.Join(fmt.Errorf("%s is a symbolic link that would not lead to its file from %s", r.path, to.path), to.root.Remove(to.name))
@@ -118,7 +118,7 @@ func RenameNew(root *os.Root, from, to string) error {
 	if errors.Is(err, errors.ErrUnsupported) {
 		err = renameByLink(root, from, to)
 	}
-	return asTaken(err)
+	return wrapExists(err)
 }
 
 // renameByLink is RenameNew for file systems such as NFS. If it cannot make a hard link, it reserves
@@ -144,8 +144,8 @@ func renameByLink(root *os.Root, from, to string) error {
 	return err
 }
 
-// asTaken adds ErrExists to the error of the file system that means the same.
-func asTaken(err error) error {
+// wrapExists adds ErrExists to the error of the file system that means the same.
+func wrapExists(err error) error {
 	if errors.Is(err, fs.ErrExist) {
 		return fmt.Errorf("%w: %w", ErrExists, err)
 	}

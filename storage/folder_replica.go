@@ -35,7 +35,7 @@ func inFolders(folders []*folder, u *url.URL) (Replica, error) {
 		if f.isHanging() {
 			return nil, fmt.Errorf("%s: the mover's folder %s cannot be used, because %w", clean, f.path, errNoAnswer)
 		}
-		root := f.current()
+		root := f.currentRoot()
 		if root == nil {
 			return nil, fmt.Errorf("%s: the mover's folder %s is missing", clean, f.path)
 		}
@@ -44,7 +44,7 @@ func inFolders(folders []*folder, u *url.URL) (Replica, error) {
 	return nil, fmt.Errorf("%s is in none of the mover's folders", clean)
 }
 
-// Hangs reports whether one of the files is in a folder whose disk did not answer the last call of Folders, and has not done
+// Hangs reports whether one of the files is in a folder whose disk did not respond the last call of Folders, and has not done
 // so since. Calls that use such a file may never return.
 func Hangs(files ...Replica) bool {
 	return slices.ContainsFunc(files, func(file Replica) bool {
@@ -108,7 +108,7 @@ func (r *folderReplica) Write(ctx context.Context, c Content) error {
 		if c.Displace == nil {
 			return r.root.Rename(part, r.name)
 		}
-		err := c.claim(ctx, func() error { return RenameNew(r.root, part, r.name) })
+		err := c.claimName(ctx, func() error { return RenameNew(r.root, part, r.name) })
 		if err == nil && (c.duplicate || c.Resumable) {
 			r.syncFolder()
 		}
@@ -154,15 +154,15 @@ func replaceFile(root *os.Root, part string, mode fs.FileMode, write func(io.Wri
 }
 
 func (r *folderReplica) Delete(ctx context.Context) error {
-	if err := r.remove(ctx); !errors.Is(err, fs.ErrNotExist) {
+	if err := r.removeFile(ctx); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return checkLinks(r.name, r.root.Stat, r.root.Lstat)
 }
 
-// remove opens the folder of the file first, which waits for a disk that hangs. The context may have ended by then, and
+// removeFile opens the folder of the file first, which waits for a disk that hangs. The context may have ended by then, and
 // another mover may have made a new copy.
-func (r *folderReplica) remove(ctx context.Context) error {
+func (r *folderReplica) removeFile(ctx context.Context) error {
 	folder, err := r.root.OpenRoot(path.Dir(r.name))
 	if err != nil {
 		return err

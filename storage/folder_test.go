@@ -62,20 +62,20 @@ func TestDiskWithoutAnswer(t *testing.T) {
 	require.NoError(t, err)
 	defer f.close()
 	find := func() (Replica, error) { return inFolders([]*folder{f}, &url.URL{Path: f.path + "/f"}) }
-	require.NoError(t, f.check(t.Context()))
+	require.NoError(t, f.checkPresent(t.Context()))
 	file, err := find()
 	require.NoError(t, err)
 	require.False(t, Hangs(file))
 
 	f.setLooking(true) // as a check that has no answer yet
-	require.ErrorIs(t, f.check(t.Context()), errNoAnswer)
+	require.ErrorIs(t, f.checkPresent(t.Context()), errNoAnswer)
 	require.True(t, Hangs(file))
 	_, err = find()
 	require.ErrorIs(t, err, errNoAnswer)
 
 	f.setLooking(false)
 	require.False(t, Hangs(file))
-	require.NoError(t, f.check(t.Context()))
+	require.NoError(t, f.checkPresent(t.Context()))
 	_, err = find()
 	require.NoError(t, err)
 }

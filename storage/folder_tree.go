@@ -61,15 +61,15 @@ func listFolder(name string) Listing {
 			return err
 		}
 		l := &folderListing{root: root, visit: visit, outside: map[string]string{}}
-		if err := l.folder(ctx, root, File{}); err != nil {
+		if err := l.visitFolder(ctx, root, File{}); err != nil {
 			return err
 		}
 		return l.checkOutside()
 	}
 }
 
-// folder lists a folder. The path in as is the one under which the listing has it.
-func (l *folderListing) folder(ctx context.Context, name string, as File) error {
+// visitFolder lists a folder. The path in as is the one under which the listing has it.
+func (l *folderListing) visitFolder(ctx context.Context, name string, as File) error {
 	entries, err := os.ReadDir(name)
 	if errors.Is(err, fs.ErrNotExist) && name != l.root { // deleted since its parent was read
 		return nil
@@ -87,11 +87,11 @@ func (l *folderListing) folder(ctx context.Context, name string, as File) error 
 		file, below := filepath.Join(name, entry.Name()), File{Path: path.Join(as.Path, entry.Name()), Alias: as.Alias}
 		switch {
 		case entry.IsDir():
-			err = l.folder(ctx, file, below)
+			err = l.visitFolder(ctx, file, below)
 		case entry.Type()&fs.ModeSymlink != 0:
-			err = l.link(ctx, file, below)
+			err = l.visitLink(ctx, file, below)
 		default:
-			err = l.file(entry, below)
+			err = l.visitFile(entry, below)
 		}
 		if err != nil {
 			return err
@@ -100,7 +100,7 @@ func (l *folderListing) folder(ctx context.Context, name string, as File) error 
 	return nil
 }
 
-func (l *folderListing) file(entry fs.DirEntry, as File) error {
+func (l *folderListing) visitFile(entry fs.DirEntry, as File) error {
 	info, err := entry.Info()
 	if errors.Is(err, fs.ErrNotExist) { // deleted since its folder was read
 		return nil
@@ -112,9 +112,9 @@ func (l *folderListing) file(entry fs.DirEntry, as File) error {
 	return l.visit(as)
 }
 
-// link lists the file or the folder that a symbolic link points to. A broken link is an error:
+// visitLink lists the file or the folder that a symbolic link points to. A broken link is an error:
 // otherwise, all files of a disk that is not mounted would look lost.
-func (l *folderListing) link(ctx context.Context, name string, as File) error {
+func (l *folderListing) visitLink(ctx context.Context, name string, as File) error {
 	info, err := os.Stat(name)
 	if err != nil {
 		if _, err := os.Lstat(name); errors.Is(err, fs.ErrNotExist) { // deleted since its folder was read
@@ -133,7 +133,7 @@ func (l *folderListing) link(ctx context.Context, name string, as File) error {
 	if slices.Contains(l.following, target) {
 		return nil
 	}
-	as.Alias = as.Alias || overlap(target, l.root) || slices.ContainsFunc(l.following, func(f string) bool { return overlap(target, f) })
+	as.Alias = as.Alias || foldersOverlap(target, l.root) || slices.ContainsFunc(l.following, func(f string) bool { return foldersOverlap(target, f) })
 	if !as.Alias {
 		if other, found := l.outside[target]; found {
 			return errSameFiles(other, name)
@@ -142,7 +142,7 @@ func (l *folderListing) link(ctx context.Context, name string, as File) error {
 	}
 	l.following = append(l.following, target)
 	defer func() { l.following = l.following[:len(l.following)-1] }()
-	return l.folder(ctx, target, as)
+	return l.visitFolder(ctx, target, as)
 }
 
 // checkOutside returns an error if a folder outside of the root is in another one.
@@ -161,8 +161,8 @@ func errSameFiles(link, other string) error {
 	return fmt.Errorf("the symbolic links %s and %s lead to the same files, which would look dark under one of them: remove a link", link, other)
 }
 
-// overlap reports whether one of two folders is the other or below it.
-func overlap(a, b string) bool {
+// foldersOverlap reports whether one of two folders is the other or below it.
+func foldersOverlap(a, b string) bool {
 	a, b = strings.TrimSuffix(a, "/")+"/", strings.TrimSuffix(b, "/")+"/"
 	return strings.HasPrefix(a, b) || strings.HasPrefix(b, a)
 }

@@ -35,7 +35,7 @@ var (
 	ErrMissing = errors.New("no such file")
 	// ErrDamaged is a file that was read and is not what it should be.
 	ErrDamaged = errors.New("the file is damaged")
-	// ErrDeleting is a file that may be deleted at any moment, because the storage did not answer a DELETE.
+	// ErrDeleting is a file that may be deleted at any moment, because the storage did not respond a DELETE.
 	ErrDeleting = errors.New("the storage did not say whether it has deleted what was left, and may do so later")
 )
 
@@ -102,7 +102,7 @@ type Content struct {
 type Replicas struct {
 	folders []*folder
 	web     *web
-	asked   sync.Map // folders whose file system has not answered yet
+	asked   sync.Map // folders whose file system has not responded yet
 
 	mu     sync.Mutex
 	stores map[string]*objectStore // by endpoint

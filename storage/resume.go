@@ -18,9 +18,9 @@ import (
 // the content begins: at 0 if the storage sends only whole files.
 func OpenAt(ctx context.Context, file Replica, offset int64) (io.ReadCloser, int64, error) {
 	if web, is := file.(*webReplica); is && offset > 0 {
-		response, err := web.send(ctx, http.MethodGet, web.url, http.Header{"Range": {fmt.Sprintf("bytes=%d-", offset)}})
+		response, err := web.sendWithoutBody(ctx, http.MethodGet, web.url, http.Header{"Range": {fmt.Sprintf("bytes=%d-", offset)}})
 		switch {
-		case err != nil && !answered(err):
+		case err != nil && !hasWebStatus(err):
 			return nil, 0, err
 		case err != nil: // the request for the whole file shows what is wrong
 		case response.StatusCode == http.StatusOK:
@@ -89,7 +89,7 @@ func RemoveParts(ctx context.Context, files []Replica, progress func()) error {
 		case *webReplica:
 			where, name = parentOf(file.url).String(), file.url.Path
 		case *bucketReplica:
-			failed = errors.Join(failed, file.explain(file.key, file.client.RemoveIncompleteUpload(ctx, file.name, file.key)))
+			failed = errors.Join(failed, file.explainError(file.key, file.client.RemoveIncompleteUpload(ctx, file.name, file.key)))
 			progress()
 			continue
 		}
@@ -164,7 +164,7 @@ func (r *folderReplica) removeBeside(selected func(name string) bool) error {
 
 // removeBeside deletes the selected files in the folder of this one.
 func (r *webReplica) removeBeside(ctx context.Context, selected func(name string) bool) error {
-	found, err := r.properties(ctx, parentOf(r.url), "1")
+	found, err := r.getProperties(ctx, parentOf(r.url), "1")
 	if isMissing(err) {
 		return nil
 	}
@@ -175,7 +175,7 @@ func (r *webReplica) removeBeside(ctx context.Context, selected func(name string
 		}
 		part := &webReplica{web: r.web, url: parentOf(r.url)}
 		part.url.Path += name
-		err = errors.Join(err, part.remove(ctx))
+		err = errors.Join(err, part.removeName(ctx))
 	}
 	return err
 }

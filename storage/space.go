@@ -29,7 +29,7 @@ func (r *Replicas) Space(ctx context.Context, pfns []string, holds bool) (Space,
 		case u.Scheme == "file":
 			s, err = r.folderSpace(ctx, u, holds)
 		case u.Scheme == "http" || u.Scheme == "https" || u.Scheme == "dav" || u.Scheme == "davs":
-			s, err = r.web.space(ctx, u)
+			s, err = r.web.askForSpace(ctx, u)
 		default:
 			continue
 		}
@@ -71,7 +71,7 @@ func spaceIn(folders []*folder, clean string, holds bool) (Space, error) {
 		if !below {
 			continue
 		}
-		root := f.current()
+		root := f.currentRoot()
 		if root == nil {
 			return Space{}, fmt.Errorf("the mover's folder %s is missing", f.path)
 		}
@@ -92,12 +92,12 @@ func spaceIn(folders []*folder, clean string, holds bool) (Space, error) {
 	return Space{}, fmt.Errorf("%w: %s is in none of the mover's folders", ErrSpaceUnknown, clean)
 }
 
-// quota asks for the properties of RFC 4331.
-const quota = `<?xml version="1.0" encoding="utf-8"?><propfind xmlns="DAV:"><prop><quota-available-bytes/><quota-used-bytes/></prop></propfind>`
+// quotaPropfindBody asks for the properties of RFC 4331.
+const quotaPropfindBody = `<?xml version="1.0" encoding="utf-8"?><propfind xmlns="DAV:"><prop><quota-available-bytes/><quota-used-bytes/></prop></propfind>`
 
-// space asks a WebDAV server. Some answer with a negative number if they do not know.
-func (w *web) space(ctx context.Context, u *url.URL) (Space, error) {
-	found, err := w.ask(ctx, u, "0", quota)
+// askForSpace asks a WebDAV server. Some answer with a negative number if they do not know.
+func (w *web) askForSpace(ctx context.Context, u *url.URL) (Space, error) {
+	found, err := w.sendPropfind(ctx, u, "0", quotaPropfindBody)
 	if err != nil {
 		return Space{}, err
 	}

@@ -47,12 +47,13 @@ var (
 	errOtherStorage = errors.New("a file cannot be renamed to another storage")
 )
 
-// maxTwins bounds how often a name is freed: behind a redirector, several servers may have it.
+// maxTwins is the maximum number of attempts to free a name. Behind a redirector, several data servers may have a
+// file of that name, which are called twins.
 const maxTwins = 8
 
-// claim calls create, which returns ErrExists if the name is in use. In that case, it calls
-// Displace and tries again.
-func (c *Content) claim(ctx context.Context, create func() error) error {
+// claimName calls create, which returns ErrExists if the name is in use. In that case, it calls Displace and tries
+// again.
+func (c *Content) claimName(ctx context.Context, create func() error) error {
 	for attempt := 0; ; attempt++ {
 		err := create()
 		if !errors.Is(err, ErrExists) || attempt == maxTwins {

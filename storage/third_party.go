@@ -29,7 +29,7 @@ func ThirdParties(from, to Replica) (ways []ThirdParty) {
 	if !web || !too || source.url.User != nil || destination.url.User != nil { // the other storage would see the password
 		return nil
 	}
-	if !destination.renamable() {
+	if !destination.isRenamable() {
 		return nil
 	}
 	for _, way := range []string{"pull", "push"} {
@@ -48,7 +48,7 @@ var ErrWayGivenUp = errors.New("this way is not tried for 10 minutes")
 
 // Write copies the file, whole or not at all.
 func (t *ThirdParty) Write(ctx context.Context, c Content) error {
-	if err := t.to.makeCollection(ctx, parentOf(t.to.url)); err != nil && !answered(err) { // most often it exists
+	if err := t.to.makeCollection(ctx, parentOf(t.to.url)); err != nil && !hasWebStatus(err) { // most often it exists
 		return err
 	}
 	err := t.to.writeBeside(ctx, &c, true, func(part *webReplica) error { return t.copyTo(ctx, part, &c) })
@@ -74,17 +74,17 @@ func (t *ThirdParty) copyTo(ctx context.Context, part *webReplica, c *Content) e
 		// To a plain WebDAV server, this request means a copy on its own disk. RFC 4918 has no such
 		// copy with the depth 1, so it refuses. Servers that push do not look at the depth.
 		header.Set("Depth", "1")
-	} else if t.to.servers.traits(part.url).mayRedirect() {
+	} else if t.to.servers.traitsOf(part.url).mayRedirect() {
 		// XRootD's redirector refuses a pull while it looks up a new name, so let it do that first.
 		_, _ = part.exists(ctx, part.url)
 	}
-	if credential := passive.credential(ctx, activities); credential != "" {
-		if why := active.withheld(webAddress(active.url), webAddress(active.url)); why != "" {
+	if credential := passive.delegateAccess(ctx, activities); credential != "" {
+		if why := active.whyTokenIsWithheld(webAddress(active.url), webAddress(active.url)); why != "" {
 			return errors.New(why)
 		}
 		header[transferAuthorization] = []string{"Bearer " + credential} // XRootD before 5.7.0 needs this spelling
 	}
-	response, err := active.send(ctx, "COPY", active.url, header)
+	response, err := active.sendWithoutBody(ctx, "COPY", active.url, header)
 	if err != nil {
 		return err
 	}
@@ -93,7 +93,7 @@ func (t *ThirdParty) copyTo(ctx context.Context, part *webReplica, c *Content) e
 		if t.Way == "push" && errors.Is(err, errNoResult) {
 			err = errors.Join(err, t.removeLocalCopy(ctx, part))
 		}
-		return fmt.Errorf("COPY %s: %w", shown(active.url), err)
+		return fmt.Errorf("COPY %s: %w", formatURL(active.url), err)
 	}
 	return c.Progress(0) // the checksum may take its time
 }
@@ -102,7 +102,7 @@ func (t *ThirdParty) copyTo(ctx context.Context, part *webReplica, c *Content) e
 func (t *ThirdParty) removeLocalCopy(ctx context.Context, part *webReplica) error {
 	local := *t.from.url
 	local.Path, local.RawPath = part.url.Path, ""
-	if err := (&webReplica{web: t.from.web, url: &local}).remove(ctx); err != nil {
+	if err := (&webReplica{web: t.from.web, url: &local}).removeName(ctx); err != nil {
 		return fmt.Errorf("the source may have made the copy on its own disk: %w", err)
 	}
 	return nil

@@ -53,13 +53,13 @@ func OpenTree(location string, access Access) (*Tree, error) {
 		}
 		return folderTree(u.Path), nil
 	case "http", "https", "dav", "davs":
-		return newWeb(access.Web).tree(u), nil
+		return newWeb(access.Web).openTree(u), nil
 	case "s3":
-		b, err := access.S3.over(access.Web.HTTP).open(u.Host, strings.Trim(u.Path, "/"))
+		b, err := access.S3.withTransportOf(access.Web.HTTP).openBucket(u.Host, strings.Trim(u.Path, "/"))
 		if err != nil {
 			return nil, err
 		}
-		return &Tree{b.files, b.exists}, nil
+		return &Tree{b.listFiles, b.exists}, nil
 	}
 	return nil, fmt.Errorf("%s begins with none of file://, https://, davs:// and s3://", location)
 }

@@ -75,7 +75,7 @@ func fakeBucket(t *testing.T, more ...string) S3 {
 	server := httptest.NewServer(gofakes3.New(store).Server())
 	t.Cleanup(server.Close)
 	access := S3{Endpoint: server.URL, Region: "eu"}
-	b, err := access.open("disk", "")
+	b, err := access.openBucket("disk", "")
 	require.NoError(t, err)
 	names := append(more, "other", "rse/folder/")
 	for _, name := range storedFiles {

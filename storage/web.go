@@ -40,7 +40,7 @@ func newWeb(access WebAccess) *web {
 		access.HTTP = http.DefaultClient
 	}
 	w := &web{access: access, http: *access.HTTP, servers: newWebTransport(access.HTTP.Transport)}
-	w.http.Transport, w.http.CheckRedirect = w.servers, w.redirect
+	w.http.Transport, w.http.CheckRedirect = w.servers, w.checkRedirect
 	return w
 }
 
@@ -56,8 +56,8 @@ func webAddress(u *url.URL) *url.URL {
 	return &address
 }
 
-// shown formats a URL for messages. It omits the password, and the query, which contains tokens after redirects.
-func shown(u *url.URL) string {
+// formatURL formats a URL for messages. It omits the password, and the query, which contains tokens after redirects.
+func formatURL(u *url.URL) string {
 	short := *u
 	short.RawQuery, short.ForceQuery, short.Fragment, short.RawFragment = "", false, "", ""
 	return short.Redacted()
@@ -78,10 +78,10 @@ func withoutQueries(err error) error {
 	return err
 }
 
-// statusError is an answer that is no success.
+// statusError is the error for an HTTP response that is no success.
 type statusError struct {
 	method string
-	// asked is the URL of the request, from that of the answer, after redirects.
+	// asked is the URL of the request, from that of the response, after redirects.
 	asked, from *url.URL
 	status      string
 	code        int
@@ -90,31 +90,33 @@ type statusError struct {
 }
 
 func (e *statusError) Error() string {
-	text := fmt.Sprintf("%s %s: %s", e.method, shown(e.asked), e.status)
+	text := fmt.Sprintf("%s %s: %s", e.method, formatURL(e.asked), e.status)
 	if e.hint != "" {
 		text += " (" + e.hint + ")"
 	}
 	return text
 }
 
-// answered reports whether an error is an answer with one of the statuses, or with any if none is given.
-func answered(err error, statuses ...int) bool {
+// hasWebStatus reports whether an error is an HTTP response with one of the statuses, or with any status if none
+// is given.
+func hasWebStatus(err error, statuses ...int) bool {
 	var answer *statusError
 	return errors.As(err, &answer) && (len(statuses) == 0 || slices.Contains(statuses, answer.code))
 }
 
-// do sends a request and returns a successful answer. Any other answer is a statusError.
-func (w *web) do(request *http.Request) (*http.Response, error) {
+// sendRequest adds credentials to a request, sends it, and returns a successful response. Any other response
+// becomes a statusError.
+func (w *web) sendRequest(request *http.Request) (*http.Response, error) {
 	if request.Header.Get("Accept-Encoding") == "" {
 		// Otherwise package http unpacks files that are stored packed, if a server labels them so.
 		request.Header.Set("Accept-Encoding", "identity")
 	}
-	if changes(request.Method) {
-		if err := w.meet(request.Context(), request.URL); err != nil {
+	if isChangingMethod(request.Method) {
+		if err := w.learnTraits(request.Context(), request.URL); err != nil {
 			return nil, err
 		}
 	}
-	w.authorize(request, request.URL)
+	w.addCredentials(request, request.URL)
 	response, err := w.http.Do(request)
 	if err != nil {
 		return nil, withoutQueries(err)
@@ -124,24 +126,24 @@ func (w *web) do(request *http.Request) (*http.Response, error) {
 		return response, nil
 	}
 	_ = response.Body.Close()
-	return nil, &statusError{request.Method, request.URL, response.Request.URL, response.Status, response.StatusCode, w.hint(request, response)}
+	return nil, &statusError{request.Method, request.URL, response.Request.URL, response.Status, response.StatusCode, w.explainResponse(request, response)}
 }
 
-// meet makes sure that a server has responded once, so that its traits are known. It returns only
-// timeouts: after another error, the next request shows what is wrong.
-func (w *web) meet(ctx context.Context, u *url.URL) error {
-	if w.servers.traits(u).heard.Load() {
+// learnTraits sends OPTIONS to a server that has not responded yet, so that its serverTraits are known. It returns
+// only timeouts: after another error, the next request shows what is wrong.
+func (w *web) learnTraits(ctx context.Context, u *url.URL) error {
+	if w.servers.traitsOf(u).heard.Load() {
 		return nil
 	}
 	var failed net.Error
-	if err := finish(w.send(ctx, http.MethodOptions, u, nil)); errors.As(err, &failed) && failed.Timeout() {
+	if err := drainResponse(w.sendWithoutBody(ctx, http.MethodOptions, u, nil)); errors.As(err, &failed) && failed.Timeout() {
 		return err
 	}
 	return nil
 }
 
-// send sends a request without a body, as do.
-func (w *web) send(ctx context.Context, method string, u *url.URL, header http.Header) (*http.Response, error) {
+// sendWithoutBody is sendRequest for a method, a URL and headers.
+func (w *web) sendWithoutBody(ctx context.Context, method string, u *url.URL, header http.Header) (*http.Response, error) {
 	request, err := http.NewRequestWithContext(ctx, method, webAddress(u).String(), nil)
 	if err != nil {
 		return nil, err
@@ -149,52 +151,54 @@ func (w *web) send(ctx context.Context, method string, u *url.URL, header http.H
 	if header != nil {
 		request.Header = header
 	}
-	return w.do(request)
+	return w.sendRequest(request)
 }
 
 const maxRedirects = 10
 
-// redirect decides about a redirect, as http.Client asks it.
-func (w *web) redirect(next *http.Request, via []*http.Request) error {
+// checkRedirect is the CheckRedirect of the HTTP client. It refuses redirects that change the method or the name
+// of a file that is written, and chooses the credentials for the next server.
+func (w *web) checkRedirect(next *http.Request, via []*http.Request) error {
 	first := via[0]
 	if first.Context().Value(pinnedKey{}) != nil {
 		return http.ErrUseLastResponse
 	}
 	if len(via) >= maxRedirects {
-		return fmt.Errorf("redirected %d times, last to %s", len(via), shown(next.URL))
+		return fmt.Errorf("redirected %d times, last to %s", len(via), formatURL(next.URL))
 	}
 	if next.Method != first.Method { // with 301, 302 and 303: a DELETE would seem to have worked
-		return fmt.Errorf("redirected to %s, as only reads can be: the storage may want another login", shown(next.URL))
+		return fmt.Errorf("redirected to %s, as only reads can be: the storage may want another login", formatURL(next.URL))
 	}
-	if changes(first.Method) && next.URL.Path != first.URL.Path && (first.Method != "MKCOL" || !samePath(first.URL, next.URL)) {
-		return fmt.Errorf("redirected to %s, which is another name: nothing is changed there", shown(next.URL))
+	if isChangingMethod(first.Method) && next.URL.Path != first.URL.Path && (first.Method != "MKCOL" || !samePath(first.URL, next.URL)) {
+		return fmt.Errorf("redirected to %s, which is another name: nothing is changed there", formatURL(next.URL))
 	}
 	if len(first.Header[transferAuthorization]) > 0 { //nolint:staticcheck // XRootD before 5.7 needs this spelling
-		if why := w.withheld(next.URL, first.URL); why != "" {
+		if why := w.whyTokenIsWithheld(next.URL, first.URL); why != "" {
 			return errors.New(why)
 		}
 	}
-	w.authorize(next, first.URL)
+	w.addCredentials(next, first.URL)
 	return w.checkTwin(next, first)
 }
 
-// authorize gives a request the password of its server, or the token if its host may see it. asked is the URL before any redirect.
-func (w *web) authorize(request *http.Request, asked *url.URL) {
+// addCredentials gives a request the password of its server, or the token if its host may see it. asked is the URL before any redirect.
+func (w *web) addCredentials(request *http.Request, asked *url.URL) {
 	request.Header.Del("Authorization")
-	login, withheld := w.password(request.URL)
+	login, withheld := w.findPassword(request.URL)
 	if user, password, _ := strings.Cut(login, ":"); login != "" {
 		request.SetBasicAuth(user, password)
 	}
 	if login != "" || withheld != "" {
 		return
 	}
-	if token, why := w.token(request.URL, asked); token != "" && why == "" {
+	if token, why := w.findToken(request.URL, asked); token != "" && why == "" {
 		request.Header.Set("Authorization", "Bearer "+token)
 	}
 }
 
-// token returns the token for an address, and why it is not sent there, "" if it is or if there is none.
-func (w *web) token(to, asked *url.URL) (token, withheld string) {
+// findToken returns the bearer token for a URL, or "". If the token must not be sent there, withheld is the
+// reason. asked is the URL before any redirect.
+func (w *web) findToken(to, asked *url.URL) (token, withheld string) {
 	if w.access.Token == nil {
 		return "", ""
 	}
@@ -207,14 +211,14 @@ func (w *web) token(to, asked *url.URL) (token, withheld string) {
 			return "", "no token is sent: " + err.Error()
 		}
 		if token != "" {
-			return token, w.withheld(to, one.asked)
+			return token, w.whyTokenIsWithheld(to, one.asked)
 		}
 	}
 	return "", ""
 }
 
-// withheld says why the token is not sent to an address, "" if it is.
-func (w *web) withheld(to, asked *url.URL) string {
+// whyTokenIsWithheld returns the reason why a token must not be sent to a URL, or "" if it may.
+func (w *web) whyTokenIsWithheld(to, asked *url.URL) string {
 	host := strings.ToLower(to.Hostname())
 	within := func(domain string) bool { return isWithin(host, domain) }
 	if !within(asked.Hostname()) && !slices.ContainsFunc(w.access.TokenHosts, within) {
@@ -231,23 +235,23 @@ func isLoopback(host string) bool {
 	return host == "localhost" || ip != nil && ip.IsLoopback()
 }
 
-// hint says what else is known about an answer that is no success.
-func (w *web) hint(request *http.Request, response *http.Response) string {
+// explainResponse returns a hint for a response that is no success, such as a missing password, or "".
+func (w *web) explainResponse(request *http.Request, response *http.Response) string {
 	last := response.Request.URL
 	refused := response.StatusCode == http.StatusUnauthorized || response.StatusCode == http.StatusForbidden
 	if hint := w.passwordHint(last, response.Header.Values("WWW-Authenticate")); refused && hint != "" {
 		return hint
 	}
-	if _, withheld := w.token(last, request.URL); refused && withheld != "" {
+	if _, withheld := w.findToken(last, request.URL); refused && withheld != "" {
 		return withheld
 	}
 	if !sameResource(request.URL, last) {
-		return "redirected to " + shown(last)
+		return "redirected to " + formatURL(last)
 	}
 	return ""
 }
 
-// sameServer reports whether an answer comes from the server that was asked. One that leads from http to
+// sameServer reports whether a response comes from the server that was asked. One that leads from http to
 // https is the same.
 func sameServer(asked, from *url.URL) bool {
 	return asked.Host == from.Host || asked.Scheme == "http" && from.Scheme == "https" && asked.Hostname() == from.Hostname()
@@ -257,10 +261,10 @@ func samePath(asked, from *url.URL) bool {
 	return strings.TrimSuffix(asked.Path, "/") == strings.TrimSuffix(from.Path, "/")
 }
 
-// checkPath returns an error if an answer is not about the file that was asked for.
+// checkPath returns an error if a response is not about the file that was asked for.
 func checkPath(asked *url.URL, response *http.Response) error {
 	if last := response.Request.URL; !samePath(asked, last) {
-		return fmt.Errorf("redirected to %s, which is another file or a login", shown(last))
+		return fmt.Errorf("redirected to %s, which is another file or a login", formatURL(last))
 	}
 	return nil
 }

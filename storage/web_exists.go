@@ -16,35 +16,36 @@ import (
 // exists reports whether there is a file or folder with a name. It returns false only if the server that was
 // asked says so itself. Without a clear answer it returns an error, because a "no" may lead to deletions.
 func (w *web) exists(ctx context.Context, u *url.URL) (bool, error) {
-	server, err := w.locate(ctx, u)
+	server, err := w.findServer(ctx, u)
 	return server != "", err
 }
 
-// locate is exists that returns the server that has the name, or "" if there is none.
-func (w *web) locate(ctx context.Context, u *url.URL) (server string, err error) {
-	response, err := w.send(ctx, http.MethodHead, u, nil)
-	if answered(err, http.StatusMethodNotAllowed, http.StatusNotImplemented) && !strings.HasSuffix(u.Path, "/") {
-		if _, failed := w.properties(ctx, u, "0"); answered(failed, http.StatusMethodNotAllowed, http.StatusNotImplemented) {
-			response, err = w.send(ctx, http.MethodGet, u, nil)
+// findServer returns the host of the server that has a file or folder, after redirects, or "" if the name does not
+// exist.
+func (w *web) findServer(ctx context.Context, u *url.URL) (server string, err error) {
+	response, err := w.sendWithoutBody(ctx, http.MethodHead, u, nil)
+	if hasWebStatus(err, http.StatusMethodNotAllowed, http.StatusNotImplemented) && !strings.HasSuffix(u.Path, "/") {
+		if _, failed := w.getProperties(ctx, u, "0"); hasWebStatus(failed, http.StatusMethodNotAllowed, http.StatusNotImplemented) {
+			response, err = w.sendWithoutBody(ctx, http.MethodGet, u, nil)
 		}
 	}
 	if err == nil {
 		_ = response.Body.Close()
 		if err := checkPath(u, response); err != nil {
-			return "", fmt.Errorf("HEAD %s: %w", shown(webAddress(u)), err)
+			return "", fmt.Errorf("HEAD %s: %w", formatURL(webAddress(u)), err)
 		}
 		return response.Request.URL.Host, nil
 	}
-	if answered(err, http.StatusBadRequest, http.StatusForbidden, http.StatusMethodNotAllowed, http.StatusNotImplemented) {
+	if hasWebStatus(err, http.StatusBadRequest, http.StatusForbidden, http.StatusMethodNotAllowed, http.StatusNotImplemented) {
 		refused := err
-		found, err := w.properties(ctx, u, "0")
+		found, err := w.getProperties(ctx, u, "0")
 		switch {
-		case isMissing(err) && answered(refused, http.StatusForbidden): // EOS also says so of a file that it may not look at
+		case isMissing(err) && hasWebStatus(refused, http.StatusForbidden): // EOS also says so of a file that it may not look at
 			return "", refused
 		case isMissing(err):
 			return "", nil
 		case err == nil && len(found) != 1:
-			err = fmt.Errorf("PROPFIND %s: the response describes %d files instead of one", shown(webAddress(u)), len(found))
+			err = fmt.Errorf("PROPFIND %s: the response describes %d files instead of one", formatURL(webAddress(u)), len(found))
 		}
 		if err != nil {
 			return "", fmt.Errorf("%w; %w", refused, err)
@@ -57,15 +58,15 @@ func (w *web) locate(ctx context.Context, u *url.URL) (server string, err error)
 	return "", err
 }
 
-// isMissingBehind reports whether an error is the answer of a server behind a redirector that it has no such file. Another
-// server may have it.
+// isMissingBehind reports whether a data server behind a redirector has responded that it lacks a file. Another
+// data server may have it.
 func isMissingBehind(err error) bool {
 	var answer *statusError
 	return errors.As(err, &answer) && (answer.code == http.StatusNotFound || answer.code == http.StatusGone) &&
 		!sameServer(answer.asked, answer.from) && samePath(answer.asked, answer.from)
 }
 
-// isMissing reports whether an error is the answer of the server that was asked that it has no such file.
+// isMissing reports whether the server that was asked has responded that it lacks the file, without a redirect.
 func isMissing(err error) bool {
 	var answer *statusError
 	return errors.As(err, &answer) && (answer.code == http.StatusNotFound || answer.code == http.StatusGone) && sameResource(answer.asked, answer.from)
@@ -73,26 +74,27 @@ func isMissing(err error) bool {
 
 // isFolder reports whether there is a folder with a name. Servers without WebDAV have no folders.
 func (w *web) isFolder(ctx context.Context, u *url.URL) (bool, error) {
-	found, err := w.properties(ctx, u, "0")
-	if answered(err, http.StatusNotFound, http.StatusGone, http.StatusBadRequest, http.StatusMethodNotAllowed, http.StatusNotImplemented) || errors.Is(err, errNoWebDAV) {
+	found, err := w.getProperties(ctx, u, "0")
+	if hasWebStatus(err, http.StatusNotFound, http.StatusGone, http.StatusBadRequest, http.StatusMethodNotAllowed, http.StatusNotImplemented) || errors.Is(err, errNoWebDAV) {
 		return false, nil
 	}
 	return err == nil && len(found) > 0 && found[0].isFolder(), err
 }
 
-// wanted is the PROPFIND body that names the properties requested for each file.
-const wanted = `<?xml version="1.0" encoding="utf-8"?><propfind xmlns="DAV:"><prop><resourcetype/><getlastmodified/></prop></propfind>`
+// propfindBody is the body of a PROPFIND that asks for the type and the modification time of each file.
+const propfindBody = `<?xml version="1.0" encoding="utf-8"?><propfind xmlns="DAV:"><prop><resourcetype/><getlastmodified/></prop></propfind>`
 
-// errNoWebDAV is the error for an answer that is a success, but not one of WebDAV.
+// errNoWebDAV is the error for a response that is a success, but not one of WebDAV.
 var errNoWebDAV = errors.New("not the response of a WebDAV server")
 
-// properties asks about a file, and with the depth 1 about those in a folder.
-func (w *web) properties(ctx context.Context, u *url.URL, depth string) ([]properties, error) {
-	return w.ask(ctx, u, depth, wanted)
+// getProperties returns the properties of a file or folder. With the depth 1, it also returns those of a folder's
+// entries.
+func (w *web) getProperties(ctx context.Context, u *url.URL, depth string) ([]properties, error) {
+	return w.sendPropfind(ctx, u, depth, propfindBody)
 }
 
-// ask asks for what a question names, as properties.
-func (w *web) ask(ctx context.Context, u *url.URL, depth, question string) ([]properties, error) {
+// sendPropfind sends a PROPFIND with the body question, and returns the properties of each file in the response.
+func (w *web) sendPropfind(ctx context.Context, u *url.URL, depth, question string) ([]properties, error) {
 	address := webAddress(u)
 	request, err := http.NewRequestWithContext(ctx, "PROPFIND", address.String(), strings.NewReader(question))
 	if err != nil {
@@ -100,7 +102,7 @@ func (w *web) ask(ctx context.Context, u *url.URL, depth, question string) ([]pr
 	}
 	request.Header.Set("Depth", depth)
 	request.Header.Set("Content-Type", "application/xml; charset=utf-8")
-	response, err := w.do(request)
+	response, err := w.sendRequest(request)
 	if err != nil {
 		return nil, err
 	}
@@ -113,7 +115,7 @@ func (w *web) ask(ctx context.Context, u *url.URL, depth, question string) ([]pr
 		err = fmt.Errorf("redirected to %s, which may list only its own files: give a listing of the files of all its servers with --storage-dump, together with --storage", last.Host)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("PROPFIND %s: %w", shown(address), err)
+		return nil, fmt.Errorf("PROPFIND %s: %w", formatURL(address), err)
 	}
 	return found, nil
 }
@@ -145,10 +147,11 @@ func (p *properties) modified() (t time.Time) {
 	return t
 }
 
-// maxProperties bounds an answer in bytes. A folder of a million files has some 500 MB.
+// maxProperties is the maximum size of a response to PROPFIND, in bytes. A folder of a million files needs about
+// 500 MB.
 const maxProperties = 4 << 30
 
-// readProperties reads an answer to PROPFIND to its end.
+// readProperties reads a response to PROPFIND to its end.
 func readProperties(response *http.Response) (all []properties, err error) {
 	if response.StatusCode != http.StatusMultiStatus {
 		return nil, fmt.Errorf("%w: %s", errNoWebDAV, response.Status)

@@ -56,7 +56,7 @@ func listAnswer(t *testing.T, answer string) (files []File, err error) {
 		}
 		return &http.Response{StatusCode: http.StatusMultiStatus, Body: io.NopCloser(strings.NewReader(answer))}, nil
 	})
-	err = server.web().tree(cannedFolder).List(t.Context(), func(file File) error {
+	err = server.web().openTree(cannedFolder).List(t.Context(), func(file File) error {
 		files = append(files, file)
 		return nil
 	})
@@ -111,7 +111,7 @@ func FuzzDigestHeader(f *testing.F) {
 			server := cannedServer(func(*http.Request) (*http.Response, error) {
 				return &http.Response{StatusCode: http.StatusOK, ContentLength: 7, Header: http.Header{"Digest": {digest}}, Body: http.NoBody}, nil
 			})
-			_, proven, err := (&webReplica{web: server.web(), url: cannedFolder}).describe(t.Context(), &Content{Size: 7, Adler32: "0cc737eb"})
+			_, proven, err := (&webReplica{web: server.web(), url: cannedFolder}).compareHeaders(t.Context(), &Content{Size: 7, Adler32: "0cc737eb"})
 			require.NoError(t, err)
 			return proven
 		}

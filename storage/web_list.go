@@ -14,25 +14,26 @@ const (
 	namesPlain
 )
 
-// entries returns what is in a folder, and the folder itself. Their Href is the path at the server, unescaped.
-func (l *webListing) entries(ctx context.Context, path string) ([]properties, error) {
-	found, err := l.server.properties(ctx, l.at(path), "1")
+// listEntries returns the entries of a folder, and the folder itself. Their Href is the unescaped path at the
+// server.
+func (l *webListing) listEntries(ctx context.Context, path string) ([]properties, error) {
+	found, err := l.server.getProperties(ctx, l.urlOf(path), "1")
 	for i := range found {
-		found[i].Href = l.path(ctx, found[i].Href)
+		found[i].Href = l.resolveHref(ctx, found[i].Href)
 	}
 	return found, err
 }
 
-// at returns the address of a path at the server.
-func (l *webListing) at(path string) *url.URL {
+// urlOf returns the address of a path at the server.
+func (l *webListing) urlOf(path string) *url.URL {
 	u := *l.url
 	u.Path, u.RawPath = path, ""
 	return &u
 }
 
-// path returns the path that a href names. A name with a % can mean two files: the first one that exists shows how the
-// server writes names.
-func (l *webListing) path(ctx context.Context, href string) string {
+// resolveHref returns the path that an href names. An href with a % may be escaped or not: the first file that
+// exists shows which spelling the server uses.
+func (l *webListing) resolveHref(ctx context.Context, href string) string {
 	plain := href
 	if _, rest, whole := strings.Cut(href, "://"); whole {
 		_, plain, _ = strings.Cut(rest, "/")
@@ -46,7 +47,7 @@ func (l *webListing) path(ctx context.Context, href string) string {
 		l.names.Store(namesPlain)
 	}
 	if l.names.Load() == namesUnknown {
-		l.learn(ctx, escaped, plain)
+		l.learnEscaping(ctx, escaped, plain)
 	}
 	if l.names.Load() == namesPlain {
 		return plain
@@ -54,13 +55,14 @@ func (l *webListing) path(ctx context.Context, href string) string {
 	return escaped
 }
 
-// learn asks for a file by both names that its href may mean. If the answers do not tell, the next file may.
-func (l *webListing) learn(ctx context.Context, escaped, plain string) {
-	isEscaped, err := l.server.exists(ctx, l.at(escaped))
+// learnEscaping asks for a file by both names that its href may mean, to learn whether the server escapes names.
+// If the responses do not show that, the next file may.
+func (l *webListing) learnEscaping(ctx context.Context, escaped, plain string) {
+	isEscaped, err := l.server.exists(ctx, l.urlOf(escaped))
 	if err != nil {
 		return
 	}
-	isPlain, err := l.server.exists(ctx, l.at(plain))
+	isPlain, err := l.server.exists(ctx, l.urlOf(plain))
 	switch {
 	case err != nil || isEscaped == isPlain:
 	case isEscaped:

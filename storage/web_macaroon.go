@@ -11,29 +11,30 @@ import (
 // transferAuthorization is the header by which a COPY tells a storage how to log in at the other one.
 const transferAuthorization = "TransferHeaderAuthorization"
 
-// credential returns what another storage needs to read or write this file: a macaroon, which is good for nothing
-// else, or the token if the server makes none. It is "" if there is none, or if it would travel where others can
-// read it.
-func (r *webReplica) credential(ctx context.Context, activities string) string {
+// delegateAccess returns the credential with which another storage can read or write this file: a macaroon for
+// this file only, or the token if the server makes no macaroons. It returns "" if there is none, or if it would
+// travel unencrypted.
+func (r *webReplica) delegateAccess(ctx context.Context, activities string) string {
 	address := webAddress(r.url)
-	if r.withheld(address, address) != "" {
+	if r.whyTokenIsWithheld(address, address) != "" {
 		return ""
 	}
-	if macaroon := r.macaroon(ctx, activities); macaroon != "" {
+	if macaroon := r.requestMacaroon(ctx, activities); macaroon != "" {
 		return macaroon
 	}
-	if login, withheld := r.password(address); login != "" || withheld != "" { // the other storage must not see it
+	if login, withheld := r.findPassword(address); login != "" || withheld != "" { // the other storage must not see it
 		return ""
 	}
-	token, _ := r.token(address, address)
+	token, _ := r.findToken(address, address)
 	return token
 }
 
-// maxMacaroon bounds an answer in bytes. Servers that know no macaroons may answer with the file itself.
+// maxMacaroon is the maximum size of a response with a macaroon, in bytes. Servers that know no macaroons may send
+// the file itself.
 const maxMacaroon = 1 << 20
 
-// macaroon asks the server for a macaroon for this file. It returns "" if it gets none.
-func (r *webReplica) macaroon(ctx context.Context, activities string) string {
+// requestMacaroon asks the server for a macaroon for this file. It returns "" if it gets none.
+func (r *webReplica) requestMacaroon(ctx context.Context, activities string) string {
 	body, err := json.Marshal(map[string]any{"caveats": []string{"activity:" + activities}, "validity": "PT180M"})
 	if err != nil {
 		return ""
@@ -43,7 +44,7 @@ func (r *webReplica) macaroon(ctx context.Context, activities string) string {
 		return ""
 	}
 	request.Header.Set("Content-Type", "application/macaroon-request")
-	response, err := r.do(request)
+	response, err := r.sendRequest(request)
 	if err != nil {
 		return ""
 	}

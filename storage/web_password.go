@@ -14,9 +14,9 @@ func serverName(u *url.URL) string {
 	return strings.ToLower(u.Host)
 }
 
-// password returns USER:PASSWORD for the server of an address, and why it is not sent there: "" if it
+// findPassword returns USER:PASSWORD for the server of an address, and why it is not sent there: "" if it
 // is, or if there is none. A redirect does not take it along.
-func (w *web) password(to *url.URL) (login, withheld string) {
+func (w *web) findPassword(to *url.URL) (login, withheld string) {
 	if w.access.Password == nil {
 		return "", ""
 	}
@@ -33,7 +33,7 @@ func (w *web) password(to *url.URL) (login, withheld string) {
 
 // passwordHint says what to do if a server asks for a password, else "".
 func (w *web) passwordHint(to *url.URL, challenges []string) string {
-	login, withheld := w.password(to)
+	login, withheld := w.findPassword(to)
 	switch {
 	case withheld != "" || !strings.Contains(strings.ToLower(strings.Join(challenges, " ")), "basic"):
 		return withheld

@@ -21,20 +21,20 @@ func (r *webReplica) Rename(ctx context.Context, to Stored) error {
 	if folder, _ := r.isFolder(ctx, r.url); folder {
 		return r.folderError()
 	}
-	if holder, err := r.holder(ctx); err != nil {
+	if holder, err := r.findHolder(ctx); err != nil {
 		return err
 	} else if holder == "" {
-		return fmt.Errorf("%s: %w", shown(r.url), ErrMissing)
+		return fmt.Errorf("%s: %w", formatURL(r.url), ErrMissing)
 	}
 	if err := target.checkFree(ctx); err != nil {
 		return err
 	}
-	if !target.renamable() && r.servers.traits(r.url).xrootd.Load() { // it does not decode the header Destination
+	if !target.isRenamable() && r.servers.traitsOf(r.url).xrootd.Load() { // it does not decode the header Destination
 		return renameByCopy(ctx, r, target)
 	}
 	err := r.forEachTwin(ctx, func() (string, error) { return r.moveMakingFolder(ctx, target) })
 	switch {
-	case answered(err, http.StatusPreconditionFailed):
+	case hasWebStatus(err, http.StatusPreconditionFailed):
 		return fmt.Errorf("%w: %w", ErrExists, err)
 	case refusesMove(err):
 		if copyErr := renameByCopy(ctx, r, target); copyErr != nil {
@@ -44,9 +44,9 @@ func (r *webReplica) Rename(ctx context.Context, to Stored) error {
 	case err != nil:
 		return err
 	}
-	holder, err := target.holder(ctx)
+	holder, err := target.findHolder(ctx)
 	if err == nil && holder == "" {
-		err = fmt.Errorf("MOVE %s: the server reports success, but %s does not exist", shown(r.url), shown(target.url))
+		err = fmt.Errorf("MOVE %s: the server reports success, but %s does not exist", formatURL(r.url), formatURL(target.url))
 	}
 	return err
 }
@@ -54,25 +54,25 @@ func (r *webReplica) Rename(ctx context.Context, to Stored) error {
 // moveMakingFolder renames the file, and makes the new folder if the server refuses at first. Apache
 // answers 409 or 500 without the folder, and nginx 500.
 func (r *webReplica) moveMakingFolder(ctx context.Context, to *webReplica) (server string, err error) {
-	server, err = r.move(ctx, to, "F")
+	server, err = r.sendMove(ctx, to, "F")
 	if !mayLackFolder(err) {
 		return server, err
 	}
-	if err := r.makeCollection(ctx, parentOf(to.url)); err != nil && !answered(err) || IsFull(err) {
+	if err := r.makeCollection(ctx, parentOf(to.url)); err != nil && !hasWebStatus(err) || IsFull(err) {
 		return "", err
 	}
-	return r.move(ctx, to, "F")
+	return r.sendMove(ctx, to, "F")
 }
 
 // mayLackFolder reports whether a server may have refused a new file because its folder is missing.
 func mayLackFolder(err error) bool {
-	return answered(err, http.StatusConflict, http.StatusNotFound, http.StatusForbidden, http.StatusInternalServerError)
+	return hasWebStatus(err, http.StatusConflict, http.StatusNotFound, http.StatusForbidden, http.StatusInternalServerError)
 }
 
 // refusesMove reports whether a server has answered a MOVE as if it could not rename. Behind a proxy
 // that ends TLS, a server takes its own https:// for another server, and answers 502.
 func refusesMove(err error) bool {
-	return answered(err, http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound,
+	return hasWebStatus(err, http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound,
 		http.StatusMethodNotAllowed, http.StatusConflict, http.StatusNotImplemented, http.StatusBadGateway)
 }
 
@@ -83,16 +83,16 @@ const (
 	redirectorPauses = 200
 )
 
-// move sends a MOVE, and returns the server that has done it. Behind a redirector, it waits until
+// sendMove sends a MOVE, and returns the server that has done it. Behind a redirector, it waits until
 // the redirector knows the new name.
-func (r *webReplica) move(ctx context.Context, to *webReplica, overwrite string) (server string, err error) {
-	response, err := r.send(ctx, "MOVE", r.url, http.Header{"Destination": {webAddress(to.url).String()}, "Overwrite": {overwrite}})
-	if err := finish(response, err); err != nil {
+func (r *webReplica) sendMove(ctx context.Context, to *webReplica, overwrite string) (server string, err error) {
+	response, err := r.sendWithoutBody(ctx, "MOVE", r.url, http.Header{"Destination": {webAddress(to.url).String()}, "Overwrite": {overwrite}})
+	if err := drainResponse(response, err); err != nil {
 		return "", err
 	}
 	server = response.Request.URL.Host
 	for i := 0; server != r.url.Host && i < redirectorPauses; i++ {
-		if holder, err := to.holder(ctx); err != nil || holder != "" || pause(ctx, redirectorPause) != nil {
+		if holder, err := to.findHolder(ctx); err != nil || holder != "" || sleepFor(ctx, redirectorPause) != nil {
 			break
 		}
 	}
@@ -120,7 +120,7 @@ func (r *webReplica) forEachTwin(ctx context.Context, free func() (server string
 		default:
 			done = append(done, server)
 		}
-		holder, err := r.holder(ctx)
+		holder, err := r.findHolder(ctx)
 		if IsRefused(err) { // a login may be allowed to delete, but not to read
 			return nil
 		}
@@ -128,13 +128,14 @@ func (r *webReplica) forEachTwin(ctx context.Context, free func() (server string
 			return err
 		}
 	}
-	return fmt.Errorf("%s is still there after %d attempts: a server behind the redirector keeps it", shown(r.url), maxTwins)
+	return fmt.Errorf("%s is still there after %d attempts: a server behind the redirector keeps it", formatURL(r.url), maxTwins)
 }
 
-// holder returns the server that has the name, or "" if none has it.
-func (r *webReplica) holder(ctx context.Context) (server string, err error) {
+// findHolder returns the host of the server that has the file, or "" if none has it. It retries while a redirector
+// chooses servers that lack the file.
+func (r *webReplica) findHolder(ctx context.Context) (server string, err error) {
 	err = askAgainBehind(ctx, func() (err error) {
-		server, err = r.locate(ctx, r.url)
+		server, err = r.findServer(ctx, r.url)
 		return err
 	})
 	if isMissingBehind(err) {
@@ -147,13 +148,13 @@ func (r *webReplica) holder(ctx context.Context) (server string, err error) {
 // several requests together would fall in step with a redirector's turns, and send each one to the same server again.
 func (r *webReplica) sendToHolder(ctx context.Context, method string, header http.Header) (response *http.Response, err error) {
 	err = askAgainBehind(ctx, func() (err error) {
-		response, err = r.send(ctx, method, r.url, header.Clone())
+		response, err = r.sendWithoutBody(ctx, method, r.url, header.Clone())
 		return err
 	})
 	return response, err
 }
 
-// askAgainBehind repeats a request while a redirector sends it to servers that lack the file. It
+// askAgainBehind repeats a request while a redirector sends it to data servers that lack the file. A redirector
 // takes turns among the servers that had the file, and one of them may still have it.
 func askAgainBehind(ctx context.Context, ask func() error) error {
 	for attempt := 1; ; attempt++ {
@@ -161,13 +162,13 @@ func askAgainBehind(ctx context.Context, ask func() error) error {
 		if !isMissingBehind(err) || attempt == maxTwins {
 			return err
 		}
-		if err := pause(ctx, redirectorPause); err != nil {
+		if err := sleepFor(ctx, redirectorPause); err != nil {
 			return err
 		}
 	}
 }
 
-func pause(ctx context.Context, d time.Duration) error {
+func sleepFor(ctx context.Context, d time.Duration) error {
 	select {
 	case <-time.After(d):
 		return nil
@@ -179,19 +180,19 @@ func pause(ctx context.Context, d time.Duration) error {
 // checkFree returns ErrExists if the name is in use. "Overwrite: F" is not enough: XRootD ignores
 // it, and a server behind a redirector knows only its own files.
 func (r *webReplica) checkFree(ctx context.Context) error {
-	holder, err := r.holder(ctx)
+	holder, err := r.findHolder(ctx)
 	if holder != "" {
-		return fmt.Errorf("%s: %w", shown(r.url), ErrExists)
+		return fmt.Errorf("%s: %w", formatURL(r.url), ErrExists)
 	}
 	return err
 }
 
 // renameNew gives an upload its final name without overwriting a file.
 func (r *webReplica) renameNew(ctx context.Context, to *webReplica, c *Content) error {
-	return c.claim(ctx, func() error {
+	return c.claimName(ctx, func() error {
 		err := to.checkFree(ctx)
 		if err == nil {
-			if _, err = r.move(ctx, to, "F"); !answered(err, http.StatusPreconditionFailed) {
+			if _, err = r.sendMove(ctx, to, "F"); !hasWebStatus(err, http.StatusPreconditionFailed) {
 				return to.checkRenamed(ctx, c, err)
 			}
 			err = fmt.Errorf("%w: %w", ErrExists, err)
@@ -208,24 +209,24 @@ func (r *webReplica) renameNew(ctx context.Context, to *webReplica, c *Content) 
 // renameOver gives an upload its final name, and replaces a file of that name.
 func (r *webReplica) renameOver(ctx context.Context, to *webReplica, c *Content) error {
 	// After an error, the response to the MOVE has to tell whether the name is in use.
-	if holder, _ := to.holder(ctx); holder != "" {
+	if holder, _ := to.findHolder(ctx); holder != "" {
 		err := to.checkReplaceable(ctx, r, c)
 		if err == nil && holder != to.url.Host { // the upload may be on another server
-			err = to.remove(ctx)
+			err = to.removeName(ctx)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	_, err := r.move(ctx, to, "F")
-	if !answered(err, http.StatusPreconditionFailed, http.StatusConflict) {
+	_, err := r.sendMove(ctx, to, "F")
+	if !hasWebStatus(err, http.StatusPreconditionFailed, http.StatusConflict) {
 		return to.checkRenamed(ctx, c, err)
 	}
 	if err := to.checkReplaceable(ctx, r, c); err != nil {
 		return err
 	}
-	if _, err = r.move(ctx, to, "T"); err == nil {
-		err = to.check(ctx, c, false)
+	if _, err = r.sendMove(ctx, to, "T"); err == nil {
+		err = to.checkUpload(ctx, c, false)
 	}
 	return asNotRenamed(err)
 }
@@ -234,15 +235,15 @@ func (r *webReplica) renameOver(ctx context.Context, to *webReplica, c *Content)
 // failures.
 func (r *webReplica) checkRenamed(ctx context.Context, c *Content, err error) error {
 	if err == nil {
-		err = r.check(ctx, c, false)
+		err = r.checkUpload(ctx, c, false)
 	}
-	r.failures.note(r.renames(), err)
+	r.failures.note(r.renameFailureKey(), err)
 	return asNotRenamed(err)
 }
 
 // asNotRenamed marks the errors after which an upload under the final name may still work.
 func asNotRenamed(err error) error {
-	if errors.Is(err, ErrDamaged) || refusesMove(err) || answered(err, http.StatusPreconditionFailed) {
+	if errors.Is(err, ErrDamaged) || refusesMove(err) || hasWebStatus(err, http.StatusPreconditionFailed) {
 		return fmt.Errorf("%w: %w", errNotRenamed, err)
 	}
 	return err

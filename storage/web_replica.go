@@ -49,7 +49,7 @@ func IsRedirected(ctx context.Context, file Replica) bool {
 	if !web {
 		return false
 	}
-	response, err := r.send(ctx, http.MethodGet, r.url, nil)
+	response, err := r.sendWithoutBody(ctx, http.MethodGet, r.url, nil)
 	if err != nil {
 		return true
 	}
@@ -57,7 +57,7 @@ func IsRedirected(ctx context.Context, file Replica) bool {
 	return !sameServer(webAddress(r.url), response.Request.URL)
 }
 
-// checkWhole returns an error if the body of an answer may be something else than the file, or only a part of it.
+// checkWhole returns an error if the body of a response may be something else than the file, or only a part of it.
 // It closes the body then.
 func checkWhole(response *http.Response, asked *url.URL) error {
 	err := checkPath(asked, response)
@@ -69,13 +69,14 @@ func checkWhole(response *http.Response, asked *url.URL) error {
 	}
 	if err != nil {
 		_ = response.Body.Close()
-		return fmt.Errorf("GET %s: %w", shown(asked), err)
+		return fmt.Errorf("GET %s: %w", formatURL(asked), err)
 	}
 	return nil
 }
 
-// finish reads the rest of an answer, so that the connection can be used again.
-func finish(response *http.Response, err error) error {
+// drainResponse takes the result of a request, and reads the rest of the response, so that the connection can be
+// reused.
+func drainResponse(response *http.Response, err error) error {
 	if err != nil {
 		return err
 	}
@@ -83,11 +84,11 @@ func finish(response *http.Response, err error) error {
 	return response.Body.Close()
 }
 
-// check compares what the server has with what was written. It returns ErrDamaged only if the file was read and
-// is another one: what a server says of sizes and checksums may be wrong or old. With prove, silence about the
-// checksum is not enough.
-func (r *webReplica) check(ctx context.Context, c *Content, prove bool) error {
-	said, proven, err := r.describe(ctx, c)
+// checkUpload compares the file on the server with the content that was written. It returns ErrDamaged only if it
+// has read the file, because a server's sizes and checksums may be wrong or stale. With prove, it also reads a
+// file for which the server reports no checksum.
+func (r *webReplica) checkUpload(ctx context.Context, c *Content, prove bool) error {
+	said, proven, err := r.compareHeaders(ctx, c)
 	if err == nil && said == "" && prove && !proven {
 		said = "has no known checksum"
 	}
@@ -125,10 +126,10 @@ func (c *countedReader) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// describe returns what is wrong with a file by what the server says of it, "" if nothing is. Servers of grids
-// also know the checksum (RFC 3230): the file is proven if that is right.
-func (r *webReplica) describe(ctx context.Context, c *Content) (wrong string, proven bool, err error) {
-	response, err := r.head(ctx)
+// compareHeaders compares the size and the Adler-32 (RFC 3230) that a server reports with the content. It returns
+// the difference, or "". proven is set if the server has reported the right checksum.
+func (r *webReplica) compareHeaders(ctx context.Context, c *Content) (wrong string, proven bool, err error) {
+	response, err := r.sendHead(ctx)
 	if err != nil {
 		return "", false, err
 	}
@@ -159,10 +160,10 @@ const lockedAttempts = 10
 // makeCollection makes a collection and those above it that are missing.
 func (r *webReplica) makeCollection(ctx context.Context, u *url.URL) error {
 	err := r.sendMKCOL(ctx, u)
-	if !answered(err, http.StatusConflict, http.StatusNotFound) || path.Clean(u.Path) == "/" {
+	if !hasWebStatus(err, http.StatusConflict, http.StatusNotFound) || path.Clean(u.Path) == "/" {
 		return err
 	}
-	if err := r.makeCollection(ctx, parentOf(u)); err != nil && !answered(err) || IsFull(err) {
+	if err := r.makeCollection(ctx, parentOf(u)); err != nil && !hasWebStatus(err) || IsFull(err) {
 		return err
 	}
 	return r.sendMKCOL(ctx, u)
@@ -171,8 +172,8 @@ func (r *webReplica) makeCollection(ctx context.Context, u *url.URL) error {
 // sendMKCOL waits while the server has locked the name for another request.
 func (r *webReplica) sendMKCOL(ctx context.Context, u *url.URL) error {
 	for attempt := 1; ; attempt++ {
-		err := finish(r.send(ctx, "MKCOL", u, nil))
-		if !answered(err, http.StatusLocked) || attempt == lockedAttempts || pause(ctx, 100*time.Millisecond) != nil {
+		err := drainResponse(r.sendWithoutBody(ctx, "MKCOL", u, nil))
+		if !hasWebStatus(err, http.StatusLocked) || attempt == lockedAttempts || sleepFor(ctx, 100*time.Millisecond) != nil {
 			return err
 		}
 	}
@@ -184,25 +185,26 @@ func (r *webReplica) Delete(ctx context.Context) error {
 		return err
 	}
 	if r.described.Swap(false) {
-		return r.remove(ctx)
+		return r.removeName(ctx)
 	}
 	// An error is no reason to keep the file: some servers let a login delete that may not list.
 	if folder, _ := r.isFolder(ctx, r.url); folder {
-		return fmt.Errorf("%s is a folder, and only files are deleted: if the replica is a mistake, delete it from the catalogue", shown(r.url))
+		return fmt.Errorf("%s is a folder, and only files are deleted: if the replica is a mistake, delete it from the catalogue", formatURL(r.url))
 	}
-	return r.remove(ctx)
+	return r.removeName(ctx)
 }
 
-// remove deletes whatever has the name, behind a redirector on all servers.
-func (r *webReplica) remove(ctx context.Context) error {
+// removeName sends a DELETE for the name, whether it is a file or a folder. Behind a redirector, it deletes the
+// name on all data servers.
+func (r *webReplica) removeName(ctx context.Context) error {
 	err := r.forEachTwin(ctx, func() (string, error) {
-		response, err := r.send(ctx, http.MethodDelete, r.url, http.Header{"Depth": {"0"}})
-		if err := finish(response, err); err != nil {
+		response, err := r.sendWithoutBody(ctx, http.MethodDelete, r.url, http.Header{"Depth": {"0"}})
+		if err := drainResponse(response, err); err != nil {
 			return "", err
 		}
 		return response.Request.URL.Host, nil
 	})
-	if answered(err, http.StatusNotFound, http.StatusGone) {
+	if hasWebStatus(err, http.StatusNotFound, http.StatusGone) {
 		return nil
 	}
 	return err
@@ -234,13 +236,13 @@ func (r *webReplica) Confirm(ctx context.Context, shown error) error {
 func (r *webReplica) checkPages(ctx context.Context) error {
 	other := webAddress(r.url)
 	other.Path, other.RawPath = strings.TrimSuffix(r.url.Path, "/")+"-dapple-check-"+rand.Text(), ""
-	response, err := r.send(ctx, http.MethodGet, other, nil)
-	if answered(err, http.StatusNotFound, http.StatusGone) {
+	response, err := r.sendWithoutBody(ctx, http.MethodGet, other, nil)
+	if hasWebStatus(err, http.StatusNotFound, http.StatusGone) {
 		return nil
 	}
 	if err == nil {
 		_ = response.Body.Close()
-		err = fmt.Errorf("GET %s: answered %s for a file that does not exist", shown(other), response.Status)
+		err = fmt.Errorf("GET %s: answered %s for a file that does not exist", formatURL(other), response.Status)
 	}
 	return fmt.Errorf("the server does not say which files are missing, so what it sends may be a page instead of the file: %w", err)
 }

@@ -37,14 +37,14 @@ func (t *webTransport) sendRetrying(by http.RoundTripper, request *http.Request)
 		if err == nil || attempt == maxSends || ctx.Err() != nil {
 			return response, err
 		}
-		harmless := connecting.Load() || !changes(request.Method) || request.Method == "MKCOL"
+		harmless := connecting.Load() || !isChangingMethod(request.Method) || request.Method == "MKCOL"
 		switch text := err.Error(); { // net/http does not export these two errors
 		case strings.HasSuffix(text, "server closed idle connection"): // before the request went out
 		case strings.HasSuffix(text, "TLS handshake timeout") && attempt == 1: // only once, because it takes long
 		case !harmless || !isDropped(err):
 			return nil, err
 		}
-		if pause(ctx, time.Duration(attempt-1)*resendPause) != nil {
+		if sleepFor(ctx, time.Duration(attempt-1)*resendPause) != nil {
 			return nil, err
 		}
 		if by, request = t.single, rewound(request); request == nil {

@@ -180,7 +180,7 @@ func TestRetriesEnd(t *testing.T) {
 			}
 			request, err := http.NewRequestWithContext(t.Context(), http.MethodDelete, "https://localhost/f", nil)
 			require.NoError(t, err)
-			require.Error(t, finish(newWebTransport(transport).RoundTrip(request)), name)
+			require.Error(t, drainResponse(newWebTransport(transport).RoundTrip(request)), name)
 			require.Equal(t, server.connections, connections.Load(), name)
 		})
 	}

@@ -17,11 +17,11 @@ func (r *webReplica) Stat(ctx context.Context) (Info, error) {
 		return Info{}, err
 	}
 	// An error is no reason to give up: some servers let a login read that may not list.
-	found, _ := r.properties(ctx, r.url, "0")
+	found, _ := r.getProperties(ctx, r.url, "0")
 	if len(found) > 0 && found[0].isFolder() {
 		return Info{}, r.folderError()
 	}
-	response, err := r.head(ctx)
+	response, err := r.sendHead(ctx)
 	if isMissing(err) || isMissingBehind(err) {
 		return Info{}, missingError{err}
 	}
@@ -29,10 +29,10 @@ func (r *webReplica) Stat(ctx context.Context) (Info, error) {
 		return Info{}, err
 	}
 	if response.StatusCode != http.StatusOK {
-		return Info{}, fmt.Errorf("HEAD %s: answered %s, which does not describe the file", shown(r.url), response.Status)
+		return Info{}, fmt.Errorf("HEAD %s: answered %s, which does not describe the file", formatURL(r.url), response.Status)
 	}
 	info := Info{Size: response.ContentLength}
-	info.Adler32, info.MD5 = digests(response.Header)
+	info.Adler32, info.MD5 = parseDigests(response.Header)
 	info.Clock, _ = http.ParseTime(response.Header.Get("Date"))
 	info.Modified, _ = http.ParseTime(response.Header.Get("Last-Modified"))
 	if info.Modified.IsZero() && len(found) == 1 {
@@ -57,26 +57,26 @@ func (r *webReplica) checkName(ctx context.Context) error {
 	}
 	other := *r.url
 	other.Path, other.RawPath = r.url.Path+"-dapple-check-"+rand.Text(), ""
-	holder, err := (&webReplica{web: r.web, url: &other}).holder(ctx)
-	if holder != "" || r.servers.traits(r.url).xrootd.Load() {
-		return fmt.Errorf("%s is not touched, because the server ends names at a question mark, and would take it for another file", shown(r.url))
+	holder, err := (&webReplica{web: r.web, url: &other}).findHolder(ctx)
+	if holder != "" || r.servers.traitsOf(r.url).xrootd.Load() {
+		return fmt.Errorf("%s is not touched, because the server ends names at a question mark, and would take it for another file", formatURL(r.url))
 	}
 	return err
 }
 
 func (r *webReplica) folderError() error {
-	return fmt.Errorf("%s is a folder: if the replica is a mistake, delete it from the catalogue", shown(r.url))
+	return fmt.Errorf("%s is a folder: if the replica is a mistake, delete it from the catalogue", formatURL(r.url))
 }
 
-// head returns the headers of this very file, with its checksum if the server has one (RFC 3230).
-func (r *webReplica) head(ctx context.Context) (*http.Response, error) {
+// sendHead returns the headers of this very file, with its checksum if the server has one (RFC 3230).
+func (r *webReplica) sendHead(ctx context.Context) (*http.Response, error) {
 	response, err := r.sendToHolder(ctx, http.MethodHead, http.Header{"Want-Digest": {"adler32"}})
 	// XRootD refuses this if it has no checksums. Others answer 202 while they compute it.
 	// A 404 is repeated too: a redirector may prefer a server without the file for more than one round of retries.
-	if answered(err) || err == nil && response.StatusCode != http.StatusOK {
+	if hasWebStatus(err) || err == nil && response.StatusCode != http.StatusOK {
 		response, err = r.sendToHolder(ctx, http.MethodHead, nil)
 	}
-	if answered(err, http.StatusMethodNotAllowed, http.StatusNotImplemented) {
+	if hasWebStatus(err, http.StatusMethodNotAllowed, http.StatusNotImplemented) {
 		response, err = r.sendToHolder(ctx, http.MethodGet, nil)
 	}
 	if err != nil {
@@ -84,13 +84,13 @@ func (r *webReplica) head(ctx context.Context) (*http.Response, error) {
 	}
 	_ = response.Body.Close()
 	if err := checkPath(r.url, response); err != nil {
-		return nil, fmt.Errorf("HEAD %s: %w", shown(r.url), err)
+		return nil, fmt.Errorf("HEAD %s: %w", formatURL(r.url), err)
 	}
 	return response, nil
 }
 
-// digests returns the well-formed checksums of a response, as Info spells them.
-func digests(header http.Header) (adler32, md5 string) {
+// parseDigests returns the well-formed checksums of a response, as Info spells them.
+func parseDigests(header http.Header) (adler32, md5 string) {
 	for digest := range strings.SplitSeq(strings.Join(header.Values("Digest"), ","), ",") {
 		kind, value, _ := strings.Cut(strings.TrimSpace(digest), "=")
 		switch strings.ToLower(kind) {

@@ -83,7 +83,7 @@ func TestListedNames(t *testing.T) {
 				server.Put(file, "")
 			}
 			l := webListing{server: newWeb(WebAccess{}), url: at(t, server.URL, "")}
-			entries, err := l.entries(t.Context(), "/d/")
+			entries, err := l.listEntries(t.Context(), "/d/")
 			require.NoError(t, err)
 			var got []string
 			for _, e := range entries {
@@ -102,7 +102,7 @@ func TestListingOfAnotherServer(t *testing.T) {
 	data.Put("/d/f", "")
 	door := teststorage.Start(t, teststorage.Redirector(data))
 	l := webListing{server: newWeb(WebAccess{}), url: at(t, door.URL, "")}
-	_, err := l.entries(t.Context(), "/d/")
+	_, err := l.listEntries(t.Context(), "/d/")
 	require.ErrorContains(t, err, "may list only its own files")
 }
 
@@ -131,7 +131,7 @@ func TestTokensOfHosts(t *testing.T) {
 		require.True(t, there)
 	}
 	unread := at(t, "https://unread.example.org", "/d/f")
-	token, withheld := newWeb(WebAccess{Token: tokens}).token(unread, unread)
+	token, withheld := newWeb(WebAccess{Token: tokens}).findToken(unread, unread)
 	require.Empty(t, token, "not the common one")
 	require.Contains(t, withheld, "cannot be read")
 }
@@ -165,7 +165,7 @@ func TestWhoSeesTheToken(t *testing.T) {
 		c.access.Token, c.access.HTTP = forAll("secret"), &http.Client{Transport: transport}
 		request, err := http.NewRequestWithContext(t.Context(), http.MethodPut, "http://door.example.org/d/f", strings.NewReader("x"))
 		require.NoError(t, err)
-		response, err := newWeb(c.access).do(request)
+		response, err := newWeb(c.access).sendRequest(request)
 		if c.want != "" {
 			require.ErrorContains(t, err, c.want)
 			continue
@@ -183,7 +183,7 @@ func TestRedirectedDeleteFails(t *testing.T) {
 	server := teststorage.Start(t, teststorage.Kind{Answer: teststorage.Login(http.MethodDelete)})
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodDelete, server.URL+"/d/f", nil)
 	require.NoError(t, err)
-	_, err = newWeb(WebAccess{}).do(request)
+	_, err = newWeb(WebAccess{}).sendRequest(request)
 	require.ErrorContains(t, err, "redirected to")
 }
 
@@ -193,7 +193,7 @@ func TestPackedFiles(t *testing.T) {
 	server.Put("/t.gz", "\x1f\x8b not really")
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, server.URL+"/t.gz", nil)
 	require.NoError(t, err)
-	response, err := newWeb(WebAccess{}).do(request)
+	response, err := newWeb(WebAccess{}).sendRequest(request)
 	require.NoError(t, err)
 	defer response.Body.Close()
 	content, err := io.ReadAll(response.Body)
@@ -216,7 +216,7 @@ func TestAnswersThatAreNotTheFile(t *testing.T) {
 			u := at(t, server.URL, "/d/f")
 			request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, u.String(), nil)
 			require.NoError(t, err)
-			response, err := client.do(request)
+			response, err := client.sendRequest(request)
 			require.NoError(t, err)
 			defer response.Body.Close()
 			require.Equal(t, c.whole, checkWhole(response, u) == nil)

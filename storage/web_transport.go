@@ -51,7 +51,7 @@ func newWebTransport(pooled http.RoundTripper) *webTransport {
 	return t
 }
 
-func (t *webTransport) traits(u *url.URL) *serverTraits {
+func (t *webTransport) traitsOf(u *url.URL) *serverTraits {
 	traits, known := t.servers.Load(u.Host)
 	if !known {
 		traits, _ = t.servers.LoadOrStore(u.Host, new(serverTraits))
@@ -61,7 +61,7 @@ func (t *webTransport) traits(u *url.URL) *serverTraits {
 
 // RoundTrip implements http.RoundTripper.
 func (t *webTransport) RoundTrip(request *http.Request) (*http.Response, error) {
-	server, by := t.traits(request.URL), t.pooled
+	server, by := t.traitsOf(request.URL), t.pooled
 	if server.mayRedirect() {
 		by = t.single
 	}
@@ -78,7 +78,7 @@ func (t *webTransport) RoundTrip(request *http.Request) (*http.Response, error) 
 			server.stores.Store(true)
 		}
 	case 3:
-		anySlashes := changes(method) || server.xrootd.Load()
+		anySlashes := isChangingMethod(method) || server.xrootd.Load()
 		if location, elsewhere := redirectTarget(request.URL, response.Header.Get("Location"), anySlashes); elsewhere {
 			response.Header.Set("Location", location)
 			server.redirects.Store(true)
@@ -113,7 +113,7 @@ func redirectTarget(asked *url.URL, location string, anySlashes bool) (corrected
 	return location, true
 }
 
-// changes reports whether a request with this method may change something at the storage.
-func changes(method string) bool {
+// isChangingMethod reports whether a request with this method may change something at the storage.
+func isChangingMethod(method string) bool {
 	return method != http.MethodGet && method != http.MethodHead && method != http.MethodOptions && method != "PROPFIND"
 }

@@ -68,7 +68,7 @@ func TestChangesFollowNoRedirectToAnotherName(t *testing.T) {
 		u, err := url.Parse(door.URL + "/f")
 		require.NoError(t, err)
 		for _, method := range []string{http.MethodPut, http.MethodDelete, http.MethodPost, "MOVE", "COPY"} {
-			require.ErrorContains(t, finish(newWeb(WebAccess{}).send(t.Context(), method, u, nil)), "another name", method)
+			require.ErrorContains(t, drainResponse(newWeb(WebAccess{}).sendWithoutBody(t.Context(), method, u, nil)), "another name", method)
 			require.Empty(t, disk.Requests(method))
 		}
 	}
@@ -170,9 +170,9 @@ func TestWhoSeesAPassword(t *testing.T) {
 		require.ErrorContains(t, err, hint)
 	}
 	remote := newWeb(access(map[string]string{"nas.example.org": "lab:p:w"}))
-	login, withheld := remote.password(&url.URL{Scheme: "http", Host: "nas.example.org:80"})
+	login, withheld := remote.findPassword(&url.URL{Scheme: "http", Host: "nas.example.org:80"})
 	require.Empty(t, login)
 	require.Contains(t, withheld, "over http")
-	login, _ = remote.password(&url.URL{Scheme: "https", Host: "NAS.example.org:443"})
+	login, _ = remote.findPassword(&url.URL{Scheme: "https", Host: "NAS.example.org:443"})
 	require.Equal(t, "lab:p:w", login)
 }

@@ -27,15 +27,15 @@ type webListing struct {
 	visit func(File) error
 }
 
-// tree returns the files below a folder.
-func (w *web) tree(u *url.URL) *Tree {
+// openTree returns the files below a folder.
+func (w *web) openTree(u *url.URL) *Tree {
 	root := strings.TrimSuffix(path.Clean("/"+u.Path), "/") + "/"
 	return &Tree{
 		List: func(ctx context.Context, visit func(File) error) error {
 			group, ctx := errgroup.WithContext(ctx)
 			group.SetLimit(webFolders)
 			l := &webListing{server: w, url: u, root: root, group: group, visit: visit}
-			group.Go(func() error { return l.folder(ctx, root) })
+			group.Go(func() error { return l.visitFolder(ctx, root) })
 			return group.Wait()
 		},
 		Exists: func(ctx context.Context, name string) (bool, error) {
@@ -46,11 +46,11 @@ func (w *web) tree(u *url.URL) *Tree {
 	}
 }
 
-// folder visits the files of a folder and those below it.
-func (l *webListing) folder(ctx context.Context, name string) error {
-	entries, err := l.entries(ctx, name)
+// visitFolder visits the files of a folder and those below it.
+func (l *webListing) visitFolder(ctx context.Context, name string) error {
+	entries, err := l.listEntries(ctx, name)
 	if isMissing(err) && name != l.root {
-		return l.deleted(ctx, name, err)
+		return l.checkDeleted(ctx, name, err)
 	}
 	if err != nil {
 		return fmt.Errorf("list %s: %w", name, err)
@@ -61,13 +61,13 @@ func (l *webListing) folder(ctx context.Context, name string) error {
 		}
 		switch {
 		case !entry.isFolder():
-			err = l.file(&entry)
+			err = l.visitFile(&entry)
 		case strings.Trim(entry.Href, "/") == strings.Trim(name, "/"): // the folder itself
 		case depthOf(entry.Href) <= depthOf(name): // following it could go in circles
 			err = fmt.Errorf("the server lists the folder %q as part of %s", entry.Href, name)
-		case l.group.TryGo(func() error { return l.folder(ctx, entry.Href) }):
+		case l.group.TryGo(func() error { return l.visitFolder(ctx, entry.Href) }):
 		default: // all others are busy
-			err = l.folder(ctx, entry.Href)
+			err = l.visitFolder(ctx, entry.Href)
 		}
 		if err != nil {
 			return err
@@ -81,11 +81,11 @@ func depthOf(name string) int {
 	return strings.Count(strings.TrimSuffix(path.Clean(name), "/"), "/")
 }
 
-// deleted returns an error unless a missing folder was deleted since its parent was read. Some servers also call a
+// checkDeleted returns an error unless a missing folder was deleted since its parent was read. Some servers also call a
 // folder missing that they may not read.
-func (l *webListing) deleted(ctx context.Context, name string, missing error) error {
+func (l *webListing) checkDeleted(ctx context.Context, name string, missing error) error {
 	name = strings.TrimSuffix(name, "/")
-	siblings, err := l.entries(ctx, path.Dir(name))
+	siblings, err := l.listEntries(ctx, path.Dir(name))
 	if err != nil && !isMissing(err) {
 		return fmt.Errorf("list %s: %w", path.Dir(name), err)
 	}
@@ -97,7 +97,7 @@ func (l *webListing) deleted(ctx context.Context, name string, missing error) er
 	return nil
 }
 
-func (l *webListing) file(entry *properties) error {
+func (l *webListing) visitFile(entry *properties) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.visit(File{Path: strings.TrimPrefix(entry.Href, l.root), Modified: entry.modified()})

@@ -30,11 +30,11 @@ func (w *web) checkTwin(next, first *http.Request) error {
 	}
 	ctx := context.WithValue(first.Context(), pinnedKey{}, true)
 	status := 0
-	for _, header := range []http.Header{{"Want-Digest": {"adler32"}}, {}} { // as in head
+	for _, header := range []http.Header{{"Want-Digest": {"adler32"}}, {}} { // as in sendHead
 		request := next.Clone(ctx)
 		request.Method, request.Header = http.MethodHead, header
 		header.Set("Accept-Encoding", "identity")
-		w.authorize(request, first.URL)
+		w.addCredentials(request, first.URL)
 		response, err := w.http.Do(request)
 		if err != nil { // not wrapped: no DELETE is under way
 			return fmt.Errorf("%s does not describe its file: %s", next.URL.Host, withoutQueries(err).Error())
@@ -54,7 +54,7 @@ func (w *web) checkTwin(next, first *http.Request) error {
 }
 
 func compareTwin(response *http.Response, want Info) error {
-	adler32, md5 := digests(response.Header)
+	adler32, md5 := parseDigests(response.Header)
 	byAdler32, byMD5 := adler32 != "" && want.Adler32 != "", md5 != "" && want.MD5 != ""
 	modified, _ := http.ParseTime(response.Header.Get("Last-Modified"))
 	switch {

@@ -20,13 +20,13 @@ func (r *webReplica) Write(ctx context.Context, c Content) error {
 	if err := r.checkName(ctx); err != nil {
 		return err
 	}
-	if r.renamable() && !r.failures.many(r.renames()) {
+	if r.isRenamable() && !r.failures.many(r.renameFailureKey()) {
 		err := r.writeBeside(ctx, &c, false, func(part *webReplica) error { return part.uploadPart(ctx, &c) })
 		if !errors.Is(err, errNotRenamed) {
 			return err
 		}
 		if !c.Mine(ctx) { // the first upload may have taken hours
-			return fmt.Errorf("%s is not written in place, because another mover may have made the copy: %w", shown(r.url), err)
+			return fmt.Errorf("%s is not written in place, because another mover may have made the copy: %w", formatURL(r.url), err)
 		}
 	}
 	if err := r.probeApart(ctx, c.From); err != nil {
@@ -35,20 +35,21 @@ func (r *webReplica) Write(ctx context.Context, c Content) error {
 	return r.writeInPlace(ctx, &c)
 }
 
-// renamable reports whether a MOVE to this name is safe: not every storage decodes the name in its header.
-func (r *webReplica) renamable() bool { return r.url.EscapedPath() == r.url.Path }
+// isRenamable reports whether a MOVE to this name is safe. Not every server decodes an escaped name in the header
+// Destination.
+func (r *webReplica) isRenamable() bool { return r.url.EscapedPath() == r.url.Path }
 
-// renames is the name under which the failures of MOVE are counted.
-func (r *webReplica) renames() string { return "rename " + r.url.Host }
+// renameFailureKey returns the key under which wayFailures counts the failed MOVE requests of this server.
+func (r *webReplica) renameFailureKey() string { return "rename " + r.url.Host }
 
-// writeBeside has a file written under a name that no other attempt uses, and renames it when it is whole. With prove,
-// silence about the checksum is not enough. Whatever the storage does late, or after an error, cannot harm a good copy.
+// writeBeside has the function write upload the file under a temporary name, checks it, and renames it. So a late
+// or failed request cannot harm a good copy. For prove, see checkUpload.
 func (r *webReplica) writeBeside(ctx context.Context, c *Content, prove bool, write func(part *webReplica) error) error {
 	part := &webReplica{web: r.web, url: parentOf(r.url)}
 	part.url.Path += c.webPartName(r.url.Path)
 	err := write(part)
 	if err == nil {
-		err = part.check(ctx, c, prove)
+		err = part.checkUpload(ctx, c, prove)
 	}
 	if err == nil {
 		err = c.Progress(0) // after the rename, the server may compute the checksum again
@@ -61,15 +62,15 @@ func (r *webReplica) writeBeside(ctx context.Context, c *Content, prove bool, wr
 	if err != nil {
 		after, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 		defer cancel()
-		err = errors.Join(err, part.remove(after))
+		err = errors.Join(err, part.removeName(after))
 	}
 	return err
 }
 
 // uploadPart uploads a file that is to be renamed. Its name begins with a dot, which some servers refuse.
 func (r *webReplica) uploadPart(ctx context.Context, c *Content) error {
-	err := r.upload(ctx, c, nil)
-	if answered(err, http.StatusBadRequest, http.StatusForbidden) {
+	err := r.uploadFile(ctx, c, nil)
+	if hasWebStatus(err, http.StatusBadRequest, http.StatusForbidden) {
 		return fmt.Errorf("%w: %w", errNotRenamed, err)
 	}
 	return err
@@ -78,7 +79,7 @@ func (r *webReplica) uploadPart(ctx context.Context, c *Content) error {
 // partName returns a new name for a file that is not complete.
 func partName() string { return ".dapple-" + uuid.NewString() + ".part" }
 
-// errNotRenamed is a file that the server does not take under another name first, or does not rename.
+// errNotRenamed is the error for a file that the server does not take under another name first, or does not rename.
 var errNotRenamed = errors.New("the storage does not rename the file")
 
 // checkReplaceable returns an error if an upload must not replace what has its name: a folder, with which a MOVE would
@@ -86,16 +87,16 @@ var errNotRenamed = errors.New("the storage does not rename the file")
 func (r *webReplica) checkReplaceable(ctx context.Context, part *webReplica, c *Content) error {
 	folder, err := r.isFolder(ctx, r.url)
 	if err != nil {
-		return fmt.Errorf("%w: %s exists, and may be a folder: %w", errNotRenamed, shown(r.url), err)
+		return fmt.Errorf("%w: %s exists, and may be a folder: %w", errNotRenamed, formatURL(r.url), err)
 	}
 	if folder {
 		return r.folderError()
 	}
-	if err := checkApart(ctx, c.From, shown(r.url), path.Base(part.url.Path)); err != nil {
+	if err := checkApart(ctx, c.From, formatURL(r.url), path.Base(part.url.Path)); err != nil {
 		return err
 	}
 	if !c.Mine(ctx) {
-		return fmt.Errorf("%s exists, and another mover may have written it", shown(r.url))
+		return fmt.Errorf("%s exists, and another mover may have written it", formatURL(r.url))
 	}
 	return nil
 }
@@ -103,28 +104,28 @@ func (r *webReplica) checkReplaceable(ctx context.Context, part *webReplica, c *
 // writeInPlace uploads the file under its own name.
 func (r *webReplica) writeInPlace(ctx context.Context, c *Content) error {
 	if c.Displace != nil {
-		return c.claim(ctx, func() error { return r.writeNew(ctx, c) })
+		return c.claimName(ctx, func() error { return r.writeNew(ctx, c) })
 	}
-	if holder, _ := r.holder(ctx); holder != "" && holder != r.url.Host { // an upload would replace only one twin
+	if holder, _ := r.findHolder(ctx); holder != "" && holder != r.url.Host { // an upload would replace only one twin
 		if err := r.checkOwnName(ctx, c); err != nil {
 			return err
 		}
-		if err := r.remove(ctx); err != nil {
+		if err := r.removeName(ctx); err != nil {
 			return err
 		}
 	}
-	return r.finishInPlace(ctx, c, r.upload(ctx, c, nil))
+	return r.finishInPlace(ctx, c, r.uploadFile(ctx, c, nil))
 }
 
 // writeNew uploads the file under its own name, or returns ErrExists if Displace is to free that name.
 func (r *webReplica) writeNew(ctx context.Context, c *Content) error {
 	err := r.checkFree(ctx)
 	if err == nil {
-		err = r.upload(ctx, c, http.Header{"If-None-Match": {"*"}})
-		if answered(err, http.StatusNotImplemented) {
-			err = r.upload(ctx, c, nil)
+		err = r.uploadFile(ctx, c, http.Header{"If-None-Match": {"*"}})
+		if hasWebStatus(err, http.StatusNotImplemented) {
+			err = r.uploadFile(ctx, c, nil)
 		}
-		if !answered(err, http.StatusPreconditionFailed) {
+		if !hasWebStatus(err, http.StatusPreconditionFailed) {
 			return r.finishInPlace(ctx, c, err)
 		}
 		err = fmt.Errorf("%w: %w", ErrExists, err)
@@ -152,27 +153,28 @@ func (r *webReplica) checkOwnName(ctx context.Context, c *Content) error {
 		return err
 	}
 	if !c.Mine(ctx) {
-		return fmt.Errorf("%s exists, and another mover may have written it", shown(r.url))
+		return fmt.Errorf("%s exists, and another mover may have written it", formatURL(r.url))
 	}
 	return nil
 }
 
-// finishInPlace takes the result of an upload under the final name, checks the file, and removes a broken one.
+// finishInPlace takes the result of an upload under the final name, checks the file, and removes it if it is
+// incomplete.
 func (r *webReplica) finishInPlace(ctx context.Context, c *Content, err error) error {
-	if answered(err) {
+	if hasWebStatus(err) {
 		return err
 	}
 	if err == nil {
-		if err = r.check(ctx, c, false); !errors.Is(err, ErrDamaged) {
+		if err = r.checkUpload(ctx, c, false); !errors.Is(err, ErrDamaged) {
 			return err
 		}
 	}
 	return errors.Join(err, r.deletePart(context.WithoutCancel(ctx), c))
 }
 
-// upload sends the file, and makes its collection if the server asks for it.
-func (r *webReplica) upload(ctx context.Context, c *Content, header http.Header) error {
-	err := r.put(ctx, c, header)
+// uploadFile sends the file, and makes its collection if the server asks for it.
+func (r *webReplica) uploadFile(ctx context.Context, c *Content, header http.Header) error {
+	err := r.sendPut(ctx, c, header)
 	if mayLackFolder(err) {
 		err = r.putInNew(ctx, c, header)
 	}
@@ -184,25 +186,25 @@ func (r *webReplica) upload(ctx context.Context, c *Content, header http.Header)
 func (r *webReplica) putInNew(ctx context.Context, c *Content, header http.Header) error {
 	for attempt := 1; ; attempt++ {
 		missing := r.makeCollection(ctx, parentOf(r.url))
-		err := r.put(ctx, c, header)
-		if !answered(err) {
+		err := r.sendPut(ctx, c, header)
+		if !hasWebStatus(err) {
 			return err
 		}
-		if attempt == 3 || !answered(err, http.StatusConflict, http.StatusLocked) {
+		if attempt == 3 || !hasWebStatus(err, http.StatusConflict, http.StatusLocked) {
 			return errors.Join(err, missing)
 		}
-		if err := pause(ctx, 100*time.Millisecond); err != nil {
+		if err := sleepFor(ctx, 100*time.Millisecond); err != nil {
 			return err
 		}
 	}
 }
 
-func (r *webReplica) put(ctx context.Context, c *Content, header http.Header) error {
+func (r *webReplica) sendPut(ctx context.Context, c *Content, header http.Header) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodPut, webAddress(r.url).String(), nil)
 	if err != nil {
 		return err
 	}
-	if err := r.meet(ctx, request.URL); err != nil { // before the source is opened
+	if err := r.learnTraits(ctx, request.URL); err != nil { // before the source is opened
 		return err
 	}
 	maps.Copy(request.Header, header)
@@ -223,15 +225,16 @@ func (r *webReplica) put(ctx context.Context, c *Content, header http.Header) er
 			return err
 		}
 	}
-	err = finish(r.do(request))
+	err = drainResponse(r.sendRequest(request))
 	// A full nginx answers 500, and a full XRootD may close the connection.
-	if answered(err, http.StatusInternalServerError) || err != nil && !answered(err) && sending.Load() && ctx.Err() == nil {
+	if hasWebStatus(err, http.StatusInternalServerError) || err != nil && !hasWebStatus(err) && sending.Load() && ctx.Err() == nil {
 		err = fmt.Errorf("%w (the destination has given up the upload: its disk may be full)", err)
 	}
 	return err
 }
 
-// watchedSource notes whether its last read has worked.
+// watchedSource is the source of an upload. It sets works if its last read has succeeded, so that a failure can be
+// blamed on the destination.
 type watchedSource struct {
 	io.ReadCloser
 	works *atomic.Bool
@@ -257,7 +260,7 @@ func (r *webReplica) deletePart(ctx context.Context, c *Content) error {
 	defer cancel()
 	look, stop := context.WithTimeout(ctx, inspectTimeout)
 	defer stop()
-	if err := r.check(look, c, false); !errors.Is(err, ErrDamaged) {
+	if err := r.checkUpload(look, c, false); !errors.Is(err, ErrDamaged) {
 		return nil
 	}
 	for {
@@ -272,7 +275,7 @@ func (r *webReplica) deletePart(ctx context.Context, c *Content) error {
 		if IsUnanswered(err) {
 			return fmt.Errorf("%w: %w", ErrDeleting, err)
 		}
-		if !answered(err, http.StatusLocked) || pause(ctx, 100*time.Millisecond) != nil {
+		if !hasWebStatus(err, http.StatusLocked) || sleepFor(ctx, 100*time.Millisecond) != nil {
 			return err
 		}
 	}

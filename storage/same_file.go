@@ -46,7 +46,7 @@ func ProbeShared(ctx context.Context, r Replica, others []Replica) error {
 	return err
 }
 
-// inOneFolder reports whether two files of this host have one name in one folder.
+// inOneFolder reports whether two local files are the same entry of the same folder, by whatever paths.
 func inOneFolder(a, b Replica) bool {
 	one, local := a.(*folderReplica)
 	other, alsoLocal := b.(*folderReplica)
@@ -80,7 +80,7 @@ func (r *folderReplica) probe(_ context.Context, look func(name string) error) e
 }
 
 func (r *webReplica) probe(ctx context.Context, look func(name string) error) error {
-	if holder, err := r.holder(ctx); holder == "" {
+	if holder, err := r.findHolder(ctx); holder == "" {
 		return err
 	}
 	probe := &webReplica{web: r.web, url: parentOf(r.url)}
@@ -89,26 +89,26 @@ func (r *webReplica) probe(ctx context.Context, look func(name string) error) er
 	defer func() {
 		after, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 		defer cancel()
-		_ = probe.remove(after)
+		_ = probe.removeName(after)
 	}()
-	err := probe.put(ctx, &Content{}, nil)
-	if answered(err, http.StatusBadRequest, http.StatusForbidden) { // a server may refuse hidden names
+	err := probe.sendPut(ctx, &Content{}, nil)
+	if hasWebStatus(err, http.StatusBadRequest, http.StatusForbidden) { // a server may refuse hidden names
 		name = strings.TrimPrefix(name, ".")
 		probe.url.Path = folder + name
-		err = probe.put(ctx, &Content{}, nil)
+		err = probe.sendPut(ctx, &Content{}, nil)
 	}
 	if err != nil {
-		return fmt.Errorf("%s exists, and may be the source itself: %w", shown(r.url), err)
+		return fmt.Errorf("%s exists, and may be the source itself: %w", formatURL(r.url), err)
 	}
 	return look(name)
 }
 
 // probeApart returns an error if a file that an upload would replace is its source.
 func (r *webReplica) probeApart(ctx context.Context, from Replica) error {
-	if holder, _ := r.holder(ctx); holder == "" { // the upload shows what is wrong with the storage
+	if holder, _ := r.findHolder(ctx); holder == "" { // the upload shows what is wrong with the storage
 		return nil
 	}
-	return r.probe(ctx, func(name string) error { return checkApart(ctx, from, shown(r.url), name) })
+	return r.probe(ctx, func(name string) error { return checkApart(ctx, from, formatURL(r.url), name) })
 }
 
 // checkApart returns an error if the source of a copy is the very file that it would replace, by another address: a
@@ -119,7 +119,7 @@ func checkApart(ctx context.Context, from Replica, to, beside string) error {
 	if same {
 		return fmt.Errorf("%s is the source itself, so it would be no second copy: correct the protocols of one RSE", to)
 	}
-	if answered(err) {
+	if hasWebStatus(err) {
 		return nil
 	}
 	return err

@@ -11,7 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// errCorrupt is a source whose content is not what the catalogue says.
+// errCorrupt is the error for a source whose content is not what the catalogue says.
 var errCorrupt = errors.New("the source is damaged")
 
 // comparedPiece is the number of bytes that compareFile reads at a time. A mover may do so at all RSEs at once.
@@ -31,7 +31,7 @@ func compareFile(r io.Reader, job *client.DeletionJob, progress func() error) er
 // differenceError says only how a file differs from the catalogue, without calling it damaged or a source.
 type differenceError struct{ cause error }
 
-func (e differenceError) Error() string { return difference(e.cause) }
+func (e differenceError) Error() string { return describeDifference(e.cause) }
 
 func (e differenceError) Unwrap() error { return e.cause }
 

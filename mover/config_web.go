@@ -6,8 +6,8 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// web returns Web, completed by HTTP and Token.
-func (c *Config) web() storage.WebAccess {
+// completeWebAccess returns Web, completed by HTTP and Token.
+func (c *Config) completeWebAccess() storage.WebAccess {
 	web, token := c.Web, c.Token
 	web.HTTP = cmp.Or(web.HTTP, c.HTTP)
 	if web.Token == nil && token != "" {

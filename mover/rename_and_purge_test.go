@@ -27,7 +27,7 @@ type listedPackage struct {
 }
 
 // TestOnlyThePurgeDestroysFiles reads all packages of the program that use package storage. A new way to delete, rename
-// or overwrite a file must go through Mover.move or Mover.purge.
+// or overwrite a file must go through deleter.renameFile or deleter.purgeFile.
 func TestOnlyThePurgeDestroysFiles(t *testing.T) {
 	t.Parallel()
 	listed, err := exec.CommandContext(t.Context(), "go", "list", "-export", "-deps", "-json=ImportPath,Dir,Export,GoFiles,Imports", "../cmd/dapple").Output()
@@ -58,9 +58,9 @@ func TestOnlyThePurgeDestroysFiles(t *testing.T) {
 		}
 	}
 	require.ElementsMatch(t, []string{
-		"mover.purge: Delete", "mover.move: Rename",
-		"mover.transfer: Write", "mover.transfer: Write", // both get the Content of mover.write
-		"mover.write: Content with Displace",
+		"mover.purgeFile: Delete", "mover.renameFile: Rename",
+		"mover.transferFile: Write", "mover.transferFile: Write", // both get the Content of mover.writeFile
+		"mover.writeFile: Content with Displace",
 		"internal/files/marker.write: Write", "internal/files/marker.write: Content that overwrites", // only at the path of the marker
 		"cmd/dapple/internal/copycmd.write: Write", "cmd/dapple/internal/copycmd.write: Content that replaces nothing",
 		// put deletes only the rest of its own broken upload, after it has found the same bytes at the start of the local file.
@@ -115,7 +115,7 @@ func describeContent(literal *ast.CompositeLit) string {
 			continue
 		}
 		switch value := types.ExprString(field.Value); {
-		case strings.HasPrefix(value, "m.displacer("):
+		case strings.HasPrefix(value, "c.newDisplacer("):
 			return "Content with Displace"
 		case value == "neverDisplace":
 			return "Content that replaces nothing"

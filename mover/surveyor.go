@@ -29,8 +29,10 @@ const (
 	recentSighting = time.Second
 )
 
-// markers is the state of the storages that the mover can reach, by RSE. It is safe for concurrent use.
-type markers struct {
+// surveyor checks and writes the markers of the storages that the mover can reach. It is safe for concurrent use.
+type surveyor struct {
+	*worker
+
 	mu    sync.Mutex
 	known map[string]*knownStorage
 	// away has the cause for each storage that is away.
@@ -49,86 +51,86 @@ type knownStorage struct {
 	cause    error
 }
 
-func (k *markers) storage(rse string) *knownStorage {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return k.known[rse]
+func (sv *surveyor) findStorage(rse string) *knownStorage {
+	sv.mu.Lock()
+	defer sv.mu.Unlock()
+	return sv.known[rse]
 }
 
-// note remembers why a storage is away, or nil if it is not. It reports whether that is a change.
-func (k *markers) note(rse string, away error) bool {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	changed := (k.away[rse] == nil) != (away == nil)
-	if delete(k.away, rse); away != nil {
-		k.away[rse] = away
+// noteAway remembers why a storage is away, or nil if it is not. It reports whether that is a change.
+func (sv *surveyor) noteAway(rse string, away error) bool {
+	sv.mu.Lock()
+	defer sv.mu.Unlock()
+	changed := (sv.away[rse] == nil) != (away == nil)
+	if delete(sv.away, rse); away != nil {
+		sv.away[rse] = away
 	}
 	return changed
 }
 
 // awayRSEs returns the RSEs at which the mover takes no jobs, up to mostExcluded.
-func (k *markers) awayRSEs() []string {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return slices.Sorted(maps.Keys(k.away))[:min(len(k.away), mostExcluded)]
+func (sv *surveyor) awayRSEs() []string {
+	sv.mu.Lock()
+	defer sv.mu.Unlock()
+	return slices.Sorted(maps.Keys(sv.away))[:min(len(sv.away), mostExcluded)]
 }
 
 // watchMarkers surveys the storages until the context ends.
-func (m *Mover) watchMarkers(ctx context.Context) {
+func (sv *surveyor) watchMarkers(ctx context.Context) {
 	for sleep(ctx, surveyInterval) {
-		if err := m.survey(ctx); err != nil && ctx.Err() == nil {
-			m.cfg.Logger.Warn("the mover does not know the markers of its storages; it asks again", "error", err)
+		if err := sv.surveyStorages(ctx); err != nil && ctx.Err() == nil {
+			sv.cfg.Logger.Warn("the mover does not know the markers of its storages; it asks again", "error", err)
 		}
 	}
 }
 
 // learnMarkers makes the first survey. The mover takes no job before it knows the markers.
-func (m *Mover) learnMarkers(ctx context.Context) error {
+func (sv *surveyor) learnMarkers(ctx context.Context) error {
 	for {
-		err := m.survey(ctx)
-		if err == nil || ctx.Err() != nil || refused(err) { // the node is old, or refuses the first lease too
+		err := sv.surveyStorages(ctx)
+		if err == nil || ctx.Err() != nil || isRefusal(err) { // the node is old, or refuses the first lease too
 			return nil
 		}
-		if m.cfg.Once {
+		if sv.cfg.Once {
 			return err
 		}
-		m.cfg.Logger.Warn(noJobs, "error", err)
-		sleep(ctx, m.cfg.Idle)
+		sv.cfg.Logger.Warn(noJobs, "error", err)
+		sleep(ctx, sv.cfg.Idle)
 	}
 }
 
 // loadStorages asks the catalogue for the storages, and remembers and returns those that the mover can reach.
-func (m *Mover) loadStorages(ctx context.Context) (map[string]*knownStorage, error) {
-	all, err := m.cfg.Client.MarkedStorages(ctx)
+func (sv *surveyor) loadStorages(ctx context.Context) (map[string]*knownStorage, error) {
+	all, err := sv.cfg.Client.MarkedStorages(ctx)
 	if err != nil {
 		return nil, err
 	}
-	m.folders(ctx) // opens those that have come back
-	usable, err := m.cfg.UsablePFNs(ctx)
+	sv.refreshFolders(ctx) // opens those that have come back
+	usable, err := sv.cfg.UsablePFNs(ctx)
 	if err != nil {
 		return nil, err
 	}
 	known := map[string]*knownStorage{}
 	for _, s := range all {
-		if s.PFNs = m.reachableRoots(usable(s.RSE, s.PFNs)); len(s.PFNs) > 0 {
+		if s.PFNs = sv.reachableRoots(usable(s.RSE, s.PFNs)); len(s.PFNs) > 0 {
 			known[s.RSE] = &knownStorage{MarkedStorage: s}
 		}
 	}
-	m.markers.mu.Lock()
-	defer m.markers.mu.Unlock()
-	m.markers.known = known
-	maps.DeleteFunc(m.markers.away, func(rse string, _ error) bool { return known[rse] == nil || known[rse].Marker == "" })
+	sv.mu.Lock()
+	defer sv.mu.Unlock()
+	sv.known = known
+	maps.DeleteFunc(sv.away, func(rse string, _ error) bool { return known[rse] == nil || known[rse].Marker == "" })
 	return known, nil
 }
 
-// survey checks the markers of the mover's storages, and gives a marker to those of its own that have none.
+// surveyStorages checks the markers of the mover's storages, and gives a marker to those of its own that have none.
 // It also looks for the markers of other RSEs if its purges need that.
-func (m *Mover) survey(ctx context.Context) error {
-	known, err := m.loadStorages(ctx)
+func (sv *surveyor) surveyStorages(ctx context.Context) error {
+	known, err := sv.loadStorages(ctx)
 	if err != nil || len(known) == 0 {
 		return err
 	}
-	own, err := m.cfg.selectRSEs(ctx, m.cfg.RSEExpression)
+	own, err := sv.cfg.selectRSEs(ctx, sv.cfg.RSEExpression)
 	if err != nil {
 		return err
 	}
@@ -136,11 +138,11 @@ func (m *Mover) survey(ctx context.Context) error {
 	work.SetLimit(spacesAtOnce)
 	for rse, s := range known {
 		switch {
-		case s.Marker == "" && s.MayReport && s.HasFiles && own[rse] && (m.cfg.Copy || m.cfg.Delete) && !m.markers.unmarkable.has(rse):
-			work.Go(func() error { m.markStorage(ctx, s); return nil })
+		case s.Marker == "" && s.MayReport && s.HasFiles && own[rse] && (sv.cfg.Copy || sv.cfg.Delete) && !sv.unmarkable.isSilent(rse):
+			work.Go(func() error { sv.markStorage(ctx, s); return nil })
 		case s.Marker == "":
-		case marker.LocalPath(s.PFNs[0]) != "", s.MayReport && (own[rse] || s.Due && m.cfg.Delete):
-			work.Go(func() error { return m.surveyStorage(ctx, s, own[rse]) })
+		case marker.LocalPath(s.PFNs[0]) != "", s.MayReport && (own[rse] || s.Due && sv.cfg.Delete):
+			work.Go(func() error { return sv.surveyStorage(ctx, s, own[rse]) })
 		}
 	}
 	_ = work.Wait() // the jobs at a storage report its faults
@@ -148,13 +150,13 @@ func (m *Mover) survey(ctx context.Context) error {
 }
 
 // reachableRoots returns the roots of an RSE that are within the mover's folders, and then those on servers.
-func (m *Mover) reachableRoots(pfns []string) []string {
+func (sv *surveyor) reachableRoots(pfns []string) []string {
 	var local, remote []string
 	for _, pfn := range pfns {
 		root := marker.LocalPath(pfn)
-		if _, err := m.replicas.Find([]string{pfn + marker.Path}); root == "" && err == nil {
+		if _, err := sv.replicas.Find([]string{pfn + marker.Path}); root == "" && err == nil {
 			remote = append(remote, pfn)
-		} else if root != "" && slices.ContainsFunc(m.cfg.Folders, func(folder string) bool {
+		} else if root != "" && slices.ContainsFunc(sv.cfg.Folders, func(folder string) bool {
 			folder, err := filepath.Abs(folder)
 			return err == nil && strings.HasPrefix(root+"/", strings.TrimSuffix(filepath.ToSlash(folder), "/")+"/")
 		}) {
@@ -166,36 +168,36 @@ func (m *Mover) reachableRoots(pfns []string) []string {
 
 // surveyStorage checks a marker, and reports the result. If the RSE is not one of the mover's own, a missing marker
 // proves nothing, because the folder may be on another host.
-func (m *Mover) surveyStorage(ctx context.Context, s *knownStorage, own bool) error {
-	seen, err := m.checkMarker(ctx, s, "")
+func (sv *surveyor) surveyStorage(ctx context.Context, s *knownStorage, own bool) error {
+	seen, err := sv.checkMarker(ctx, s, "")
 	away := errors.Is(err, marker.ErrAway)
 	if !seen && (!away || !own) {
-		m.cfg.Logger.Debug("the marker cannot be read", "rse", s.RSE, "error", err)
+		sv.cfg.Logger.Debug("the marker cannot be read", "rse", s.RSE, "error", err)
 		return err
 	}
-	if m.markers.note(s.RSE, err) && away {
-		m.cfg.Logger.Warn("the mover takes no jobs at an RSE", "rse", s.RSE, "error", err)
+	if sv.noteAway(s.RSE, err) && away {
+		sv.cfg.Logger.Warn("the mover takes no jobs at an RSE", "rse", s.RSE, "error", err)
 	}
 	if s.MayReport && (away != s.Away || !away && s.Due) {
-		if err := m.cfg.Client.ReportMarker(ctx, s.RSE, s.Marker, away); err != nil && ctx.Err() == nil {
-			m.cfg.Logger.Warn("the marker is not reported", "rse", s.RSE, "error", err)
+		if err := sv.cfg.Client.ReportMarker(ctx, s.RSE, s.Marker, away); err != nil && ctx.Err() == nil {
+			sv.cfg.Logger.Warn("the marker is not reported", "rse", s.RSE, "error", err)
 		}
 	}
 	return err
 }
 
 // useMarker calls a function that reads or writes the marker of a storage, and gives up if the storage hangs.
-func (m *Mover) useMarker(ctx context.Context, s *knownStorage, use func(context.Context, *marker.Storage) error) error {
-	file, _ := m.replicas.Find([]string{s.PFNs[0] + marker.Path}) // after an error, use fails at once
-	return m.awaitWithin(ctx, min(m.cfg.Stall, spaceTimeout), func(ctx context.Context) error {
-		return use(ctx, &marker.Storage{RSE: s.RSE, Root: s.PFNs[0], ID: s.Marker, Files: m.replicas, HasFiles: func() bool { return s.HasFiles }})
+func (sv *surveyor) useMarker(ctx context.Context, s *knownStorage, use func(context.Context, *marker.Storage) error) error {
+	file, _ := sv.replicas.Find([]string{s.PFNs[0] + marker.Path}) // after an error, use fails at once
+	return sv.awaitWithin(ctx, min(sv.cfg.Stall, spaceTimeout), func(ctx context.Context) error {
+		return use(ctx, &marker.Storage{RSE: s.RSE, Root: s.PFNs[0], ID: s.Marker, Files: sv.replicas, HasFiles: func() bool { return s.HasFiles }})
 	}, file)
 }
 
 // checkMarker is marker.Storage.Check with a time limit.
-func (m *Mover) checkMarker(ctx context.Context, s *knownStorage, missing string) (bool, error) {
+func (sv *surveyor) checkMarker(ctx context.Context, s *knownStorage, missing string) (bool, error) {
 	var seen atomic.Bool
-	err := m.useMarker(ctx, s, func(ctx context.Context, at *marker.Storage) error {
+	err := sv.useMarker(ctx, s, func(ctx context.Context, at *marker.Storage) error {
 		found, err := at.Check(ctx, missing)
 		seen.Store(found)
 		return err
@@ -208,19 +210,19 @@ func (m *Mover) checkMarker(ctx context.Context, s *knownStorage, missing string
 }
 
 // checkStorage returns an error if the storage of an RSE must not be used now. Every job calls it.
-func (m *Mover) checkStorage(ctx context.Context, rse string) error {
-	s := m.markers.storage(rse)
+func (sv *surveyor) checkStorage(ctx context.Context, rse string) error {
+	s := sv.findStorage(rse)
 	if s == nil {
 		return nil
 	}
-	_, err := m.checkMarker(ctx, s, "")
-	if errors.Is(err, marker.ErrAway) && m.markers.note(rse, err) && m.survey(ctx) == nil {
-		if now := m.markers.storage(rse); now == nil || now.Marker != s.Marker || now.PFNs[0] != s.PFNs[0] {
+	_, err := sv.checkMarker(ctx, s, "")
+	if errors.Is(err, marker.ErrAway) && sv.noteAway(rse, err) && sv.surveyStorages(ctx) == nil {
+		if now := sv.findStorage(rse); now == nil || now.Marker != s.Marker || now.PFNs[0] != s.PFNs[0] {
 			return fmt.Errorf("the location or the marker of %s has changed during the job", rse)
 		}
 	}
 	if errors.Is(err, marker.ErrEmpty) { // the RSE's last file may have gone since the survey
-		if now, _ := m.loadStorages(ctx); now[rse] != nil && !now[rse].HasFiles {
+		if now, _ := sv.loadStorages(ctx); now[rse] != nil && !now[rse].HasFiles {
 			return nil
 		}
 	}
@@ -228,35 +230,35 @@ func (m *Mover) checkStorage(ctx context.Context, rse string) error {
 }
 
 // checkStorageForDeletion is checkStorage, but relies on a marker that the mover has just seen on a server.
-func (m *Mover) checkStorageForDeletion(ctx context.Context, rse string) error {
-	if s := m.markers.storage(rse); s != nil && marker.LocalPath(s.PFNs[0]) == "" && time.Since(time.Unix(0, s.seen.Load())).Abs() < recentSighting {
+func (sv *surveyor) checkStorageForDeletion(ctx context.Context, rse string) error {
+	if s := sv.findStorage(rse); s != nil && marker.LocalPath(s.PFNs[0]) == "" && time.Since(time.Unix(0, s.seen.Load())).Abs() < recentSighting {
 		return nil
 	}
-	return m.checkStorage(ctx, rse)
+	return sv.checkStorage(ctx, rse)
 }
 
 // markStorage gives the storage of an RSE a marker if the storage has most of the RSE's first files.
-func (m *Mover) markStorage(ctx context.Context, s *knownStorage) {
-	err := m.findWitnesses(ctx, s)
+func (sv *surveyor) markStorage(ctx context.Context, s *knownStorage) {
+	err := sv.findWitnesses(ctx, s)
 	if err == nil {
-		err = m.useMarker(ctx, s, func(ctx context.Context, at *marker.Storage) error {
+		err = sv.useMarker(ctx, s, func(ctx context.Context, at *marker.Storage) error {
 			id, err := at.Ensure(ctx)
 			if err != nil {
 				return err
 			}
-			return m.cfg.Client.ReportMarker(ctx, s.RSE, id, false)
+			return sv.cfg.Client.ReportMarker(ctx, s.RSE, id, false)
 		})
 	}
 	if err != nil { // the storage may be read-only
-		m.cfg.Logger.Debug("the storage gets no marker", "rse", s.RSE, "error", err)
-		m.markers.unmarkable.pause(s.RSE)
+		sv.cfg.Logger.Debug("the storage gets no marker", "rse", s.RSE, "error", err)
+		sv.unmarkable.avoidRSE(s.RSE)
 	}
 }
 
 // findWitnesses returns an error unless a storage has most of its RSE's first files itself. Behind a redirector, a
 // marker would lie on one of several servers, and the loss of that server would stop the work at all others.
-func (m *Mover) findWitnesses(ctx context.Context, s *knownStorage) error {
-	files, _, err := m.page(ctx, s.RSE, "", witnesses)
+func (sv *surveyor) findWitnesses(ctx context.Context, s *knownStorage) error {
+	files, _, err := sv.listPage(ctx, s.RSE, "", witnesses)
 	if err != nil {
 		return err
 	}
@@ -264,11 +266,11 @@ func (m *Mover) findWitnesses(ctx context.Context, s *knownStorage) error {
 	defer cancel()
 	found := 0
 	for i := range files {
-		file, _, err := m.find(slices.DeleteFunc(files[i].PFNs, func(pfn string) bool { return !strings.HasPrefix(pfn, s.PFNs[0]) }))
+		file, _, err := sv.findFile(slices.DeleteFunc(files[i].PFNs, func(pfn string) bool { return !strings.HasPrefix(pfn, s.PFNs[0]) }))
 		if err != nil {
 			return err
 		}
-		if info, err := m.stat(ctx, file); err != nil || uint64(info.Size) != files[i].Bytes {
+		if info, err := sv.describeOwnFile(ctx, file); err != nil || uint64(info.Size) != files[i].Bytes {
 			continue
 		}
 		if found++; found == 1 && storage.IsRedirected(ctx, file) {
@@ -282,16 +284,16 @@ func (m *Mover) findWitnesses(ctx context.Context, s *knownStorage) error {
 }
 
 // awayError returns an error if one of the RSEs at which the mover should have worked is away.
-func (m *Mover) awayError(ctx context.Context) error {
-	away := m.markers.awayRSEs()
+func (sv *surveyor) awayError(ctx context.Context) error {
+	away := sv.awayRSEs()
 	if len(away) == 0 {
 		return nil
 	}
-	own, err := m.cfg.selectRSEs(ctx, m.cfg.RSEExpression)
-	m.markers.mu.Lock()
-	defer m.markers.mu.Unlock()
+	own, err := sv.cfg.selectRSEs(ctx, sv.cfg.RSEExpression)
+	sv.mu.Lock()
+	defer sv.mu.Unlock()
 	for _, rse := range slices.Sorted(maps.Keys(own)) {
-		if away := m.markers.away[rse]; away != nil {
+		if away := sv.away[rse]; away != nil {
 			return away
 		}
 	}
@@ -300,8 +302,8 @@ func (m *Mover) awayError(ctx context.Context) error {
 
 // confirmMissing returns an error if a file was not found, but its disk may not be mounted. path is the end of the
 // file's PFN below the prefix of the RSE, or "" if that is unknown.
-func (m *Mover) confirmMissing(ctx context.Context, rse, pfn, path string) error {
-	s := m.markers.storage(rse)
+func (sv *surveyor) confirmMissing(ctx context.Context, rse, pfn, path string) error {
+	s := sv.findStorage(rse)
 	if s == nil || s.Marker == "" {
 		root, known := strings.CutSuffix(pfn, strings.TrimLeft(path, "/"))
 		if path == "" || !known {
@@ -309,6 +311,6 @@ func (m *Mover) confirmMissing(ctx context.Context, rse, pfn, path string) error
 		}
 		s = &knownStorage{MarkedStorage: client.MarkedStorage{RSE: rse, PFNs: []string{root}}}
 	}
-	_, err := m.checkMarker(ctx, s, path)
+	_, err := sv.checkMarker(ctx, s, path)
 	return err
 }

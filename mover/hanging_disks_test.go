@@ -77,14 +77,14 @@ func TestHangingDiskBelowAFolder(t *testing.T) {
 			require.NoError(t, err)
 			ctx, cancel := context.WithCancel(t.Context())
 			cancel()
-			require.ErrorIs(t, m.await(ctx, func() error {
+			require.ErrorIs(t, m.awaitWork(ctx, func() error {
 				_, err := replica.Open(ctx, true)
 				return err
 			}, replica), errHanging)
 			require.EqualValues(t, 1, m.Progress().Hanging)
 
 			m.hanging.Add(mostHanging)
-			require.ErrorContains(t, m.await(t.Context(), func() error { panic("begun") }, replica), "start the mover again")
+			require.ErrorContains(t, m.awaitWork(t.Context(), func() error { panic("begun") }, replica), "start the mover again")
 		})
 	}
 }

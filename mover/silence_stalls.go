@@ -25,8 +25,8 @@ type stalledFiles struct {
 	names map[string][]string
 }
 
-// note remembers whether a job has stalled, and reports whether manyStalls files have.
-func (s *stalledFiles) note(job *client.Job, stalled bool) bool {
+// noteStall remembers whether a job has stalled, and reports whether manyStalls files have.
+func (s *stalledFiles) noteStall(job *client.Job, stalled bool) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !stalled {
@@ -43,16 +43,16 @@ func (s *stalledFiles) note(job *client.Job, stalled bool) bool {
 	return len(s.names[job.RSE]) == manyStalls
 }
 
-// noteFile is silences.note for the result of work on one file. One stalled file does not make a
-// storage silent that still responds.
-func (m *Mover) noteFile(ctx context.Context, s *silences, job *client.Job, file storage.Replica, err error) {
+// noteFileResult is silences.noteResult for work on one file. If a single file stalls and its storage still
+// responds, the mover does not avoid the RSE.
+func (w *worker) noteFileResult(ctx context.Context, s *silences, job *client.Job, file storage.Replica, err error) {
 	stalled := errors.Is(err, errStalled)
-	if many := s.stalled.note(job, stalled); stalled && !many {
-		asking, cancel := context.WithTimeout(ctx, min(m.cfg.Stall, responseTimeout))
+	if many := s.stalled.noteStall(job, stalled); stalled && !many {
+		asking, cancel := context.WithTimeout(ctx, min(w.cfg.Stall, responseTimeout))
 		defer cancel()
 		if storage.Responds(asking, file) {
 			err = nil
 		}
 	}
-	s.note(ctx, job.RSE, err)
+	s.noteResult(ctx, job.RSE, err)
 }

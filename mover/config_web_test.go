@@ -9,7 +9,7 @@ import (
 
 func TestFormerNamesReachTheStorage(t *testing.T) {
 	cfg := Config{HTTP: &http.Client{}, Token: "secret"}
-	web := cfg.web()
+	web := cfg.completeWebAccess()
 	require.Same(t, cfg.HTTP, web.HTTP)
 	for host, want := range map[string]string{"": "secret", "se.example": ""} {
 		token, err := web.Token(host)

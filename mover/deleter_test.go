@@ -71,7 +71,7 @@ func TestLastCopiesAreReadFirst(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			server := teststorage.Start(t, teststorage.Kind{Answer: c.answer})
 			server.Put("/d/f", c.text)
-			err := m.delete(t.Context(), lastCopyAt(server.URL+"/d/f"), soon())
+			err := m.deleter.deleteReplica(t.Context(), lastCopyAt(server.URL+"/d/f"), soon())
 			_, found := server.Get("/d/f")
 			require.Equal(t, c.stays, found)
 			require.Equal(t, c.stays, err != nil, err)
@@ -81,7 +81,7 @@ func TestLastCopiesAreReadFirst(t *testing.T) {
 			}
 			file := filepath.Join(folder, "d", name)
 			require.NoError(t, os.WriteFile(file, []byte(c.text), 0o600))
-			err = m.delete(t.Context(), lastCopyAt("file://localhost"+file), soon())
+			err = m.deleter.deleteReplica(t.Context(), lastCopyAt("file://localhost"+file), soon())
 			require.Equal(t, c.stays, err != nil, err)
 			_, err = os.Stat(file)
 			require.Equal(t, c.stays, err == nil)
@@ -101,26 +101,26 @@ func TestMissingLastCopies(t *testing.T) {
 		return away
 	}})
 	server.Put("/d/other", "")
-	require.NoError(t, m.delete(t.Context(), lastCopyAt(server.URL+"/d/f"), soon()))
-	require.Error(t, m.delete(t.Context(), lastCopyAt(server.URL+"/none/f"), soon()))
+	require.NoError(t, m.deleter.deleteReplica(t.Context(), lastCopyAt(server.URL+"/d/f"), soon()))
+	require.Error(t, m.deleter.deleteReplica(t.Context(), lastCopyAt(server.URL+"/none/f"), soon()))
 	away = true
-	require.Error(t, m.delete(t.Context(), lastCopyAt(server.URL+"/d/f"), soon()))
+	require.Error(t, m.deleter.deleteReplica(t.Context(), lastCopyAt(server.URL+"/d/f"), soon()))
 	require.Empty(t, server.Requests(http.MethodDelete))
 
 	local := func(name string) *deletionJob { return lastCopyAt("file://localhost" + filepath.Join(folder, name)) }
 	require.NoError(t, os.Symlink("not-mounted", filepath.Join(folder, "link")))
-	require.NoError(t, m.delete(t.Context(), local("d/f"), soon()))
+	require.NoError(t, m.deleter.deleteReplica(t.Context(), local("d/f"), soon()))
 	for _, name := range []string{"link", "link/f", "none/f"} {
-		require.Error(t, m.delete(t.Context(), local(name), soon()), name)
+		require.Error(t, m.deleter.deleteReplica(t.Context(), local(name), soon()), name)
 	}
 	obsolete := local("link/f")
 	obsolete.Lost = false
-	require.ErrorContains(t, m.delete(t.Context(), obsolete, soon()), "cannot follow")
+	require.ErrorContains(t, m.deleter.deleteReplica(t.Context(), obsolete, soon()), "cannot follow")
 	require.NoError(t, os.Remove(filepath.Join(folder, "link")))
 	require.NoError(t, os.Remove(filepath.Join(folder, "d")))
 	flat := local("f")
 	flat.Path = "f"
-	require.ErrorContains(t, m.delete(t.Context(), flat, soon()), "the disk may not be mounted")
+	require.ErrorContains(t, m.deleter.deleteReplica(t.Context(), flat, soon()), "the disk may not be mounted")
 }
 
 // A storage that does not answer is left alone for a while, so that it does not keep all workers waiting.
@@ -141,12 +141,12 @@ func TestDeletionsWithoutAnswer(t *testing.T) {
 	deletion := func(lost bool) error {
 		job := lastCopyAt(slow.URL + "/d/f")
 		job.RSE, job.Lost = "SLOW", lost
-		return m.delete(t.Context(), job, soon())
+		return m.deleter.deleteReplica(t.Context(), job, soon())
 	}
 	for _, lost := range []bool{false, true} {
 		require.NotErrorIs(t, deletion(lost), errSilent)
 		require.ErrorIs(t, deletion(lost), errSilent)
-		m.silentDeletions.Store("SLOW", time.Now()) // the time is over
+		m.deleter.silentDeletions.Store("SLOW", time.Now()) // the time is over
 	}
 	hangs.Store(false)
 	m.cfg.Stall = time.Minute
@@ -161,7 +161,7 @@ func TestWholeCopiesAreReadOnce(t *testing.T) {
 	server := teststorage.Start(t, teststorage.Kind{})
 	server.Put("/d/f", "content")
 	for range 2 {
-		require.ErrorIs(t, m.delete(t.Context(), lastCopyAt(server.URL+"/d/f"), soon()), errWhole)
+		require.ErrorIs(t, m.deleter.deleteReplica(t.Context(), lastCopyAt(server.URL+"/d/f"), soon()), errIntact)
 	}
 	require.Len(t, server.Requests(http.MethodGet), 1)
 	require.Len(t, catalogue.Requests(http.MethodPut), 2)
@@ -189,20 +189,20 @@ func TestReadingLongerThanTheLease(t *testing.T) {
 	var end time.Time
 	for lease, reading := time.Second, false; !reading; lease *= 2 { // a busy machine needs a longer one to begin
 		end = time.Now().Add(lease)
-		go func() { first <- m.delete(t.Context(), job, end) }()
+		go func() { first <- m.deleter.deleteReplica(t.Context(), job, end) }()
 		select {
 		case <-begun:
 			reading = true
 		case err := <-first:
-			require.ErrorIs(t, err, errLost)
+			require.ErrorIs(t, err, errLeaseLost)
 		}
 	}
-	require.ErrorIs(t, m.delete(t.Context(), job, soon()), errReading)
+	require.ErrorIs(t, m.deleter.deleteReplica(t.Context(), job, soon()), errReading)
 	<-time.After(time.Until(end))
 	close(ended)
-	require.ErrorIs(t, <-first, errLost)
+	require.ErrorIs(t, <-first, errLeaseLost)
 	require.Empty(t, server.Requests(http.MethodDelete))
-	require.NoError(t, m.delete(t.Context(), job, soon()))
+	require.NoError(t, m.deleter.deleteReplica(t.Context(), job, soon()))
 	require.Len(t, server.Requests(http.MethodDelete), 1)
 	require.Len(t, server.Requests(http.MethodGet), 3, "the file twice and a made-up name")
 }
@@ -214,6 +214,6 @@ func TestLastCopyStaysIfItsStorageMayBeBroken(t *testing.T) {
 	file := filepath.Join(folder, "d", "f")
 	require.NoError(t, os.WriteFile(file, []byte("CONTENT"), 0o600))
 	catalogue.Put("/dumps/replicas", "no list of replicas")
-	require.ErrorContains(t, m.delete(t.Context(), lastCopyAt("file://localhost"+file), soon()), "has not proven that")
+	require.ErrorContains(t, m.deleter.deleteReplica(t.Context(), lastCopyAt("file://localhost"+file), soon()), "has not proven that")
 	require.FileExists(t, file)
 }

@@ -150,9 +150,9 @@ func TestRefusedDeletionDoesNotFillTheTrash(t *testing.T) {
 	s.cfg.Quarantined = time.Nanosecond
 	m, err := New(s.cfg)
 	require.NoError(t, err)
-	require.NoError(t, m.emptyEach(t.Context()))
+	require.NoError(t, m.deleter.emptyEachQuarantine(t.Context()))
 	first := copies.Load()
-	require.NoError(t, m.emptyEach(t.Context()))
+	require.NoError(t, m.deleter.emptyEachQuarantine(t.Context()))
 	require.Equal(t, first, copies.Load())
 	require.EqualValues(t, 2, m.Progress().Failed)
 	require.Len(t, s.trash(), 1)

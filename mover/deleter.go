@@ -3,10 +3,35 @@ package mover
 import (
 	"context"
 	"errors"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
 )
+
+// deleter deletes replicas and quarantined files, and does the jobs of the trash. No other type takes a stored file
+// away. It is safe for concurrent use.
+type deleter struct {
+	*worker
+	// scrubber proves that the last copy of a file is damaged.
+	scrubber *scrubber
+	// lastCopies has a *lastCopy by the key of its job: see checkLastCopy.
+	lastCopies sync.Map
+	// silentDeletions are the storages that have not responded to a deletion. silentPairs are the pairs of RSEs that
+	// have not responded to a probe for shared storage.
+	silentDeletions, silentPairs silences
+	// apartPairs has the time at which a probe has shown that two RSEs are two storages, by their names.
+	apartPairs sync.Map
+	// resolving has the time since which the symbolic links of a prefix are being resolved, by that prefix.
+	resolving sync.Map
+	// halfMoved has the time at which a storage copied a file to the trash but kept the original, by its PFN.
+	halfMoved sync.Map
+	// extraLease is the time.Duration by which leases are extended for large files: see adjustLease.
+	extraLease atomic.Int64
+	// These are the counters of Progress and TrashProgress.
+	deleted, trashed, restored, purged, abandoned atomic.Int64
+}
 
 // stateAvailable is the letter for the state of a good replica in requests.
 const stateAvailable = "A"
@@ -38,7 +63,7 @@ type deletionJob struct {
 	links             *links
 }
 
-// errUnderWay is a deletion that was given up before it had ended. It is not reported, so that the catalogue lets no new copy
+// errUnderWay is the error for a deletion that was given up before it had ended. It is not reported, so that the catalogue lets no new copy
 // come until the lease ends.
 var errUnderWay = errors.New("the storage may still delete the file")
 
@@ -55,27 +80,27 @@ func (j *deletionJob) isPurgeDue() bool {
 // hasTrash reports whether the cluster has reached the feature level of the trash.
 func (j *deletionJob) hasTrash() bool { return j.Trash == trashOn || j.Trash == trashOff }
 
-func (m *Mover) leaseDeletions(ctx context.Context, limit int, except []string) (tasks []task, more bool, err error) {
-	usable, err := m.cfg.UsablePFNs(ctx)
+func (del *deleter) leaseDeletions(ctx context.Context, limit int, except []string) (tasks []task, more bool, err error) {
+	usable, err := del.cfg.UsablePFNs(ctx)
 	if err != nil {
 		return nil, false, err
 	}
 	// After that, another mover may delete the file, and a new copy may arrive. The wall clock also runs while the host
 	// sleeps.
-	length := m.fixedLease()
+	length := del.fixedLease()
 	end := time.Now().Round(0).Add(length)
-	request := m.lease(ctx, limit, except)
+	request := del.newLeaseRequest(ctx, limit, except)
 	request.Seconds = int(length.Seconds())
 	var leased struct {
 		Jobs    []deletionJob `json:"jobs"`
 		More    bool          `json:"more"`
 		Folders []string      `json:"folders"`
 	}
-	err = m.askForJobs(ctx, "deletions", request, &leased)
+	err = del.askForJobs(ctx, "deletions", request, &leased)
 	tasks = make([]task, len(leased.Jobs))
 	var resolved *links
-	if len(tasks) > 0 && len(m.cfg.Folders) > 0 {
-		resolved = m.newLinks(leased.Folders)
+	if len(tasks) > 0 && len(del.cfg.Folders) > 0 {
+		resolved = del.newLinks(leased.Folders)
 	}
 	for i := range leased.Jobs {
 		job := &leased.Jobs[i]
@@ -86,48 +111,48 @@ func (m *Mover) leaseDeletions(ctx context.Context, limit int, except []string) 
 		for n, other := range job.Others {
 			job.Others[n].PFNs = usable(other.RSE, other.PFNs)
 		}
-		if keepUsable(usable, job.RSE, &job.PFNs) {
+		if keepUsablePFNs(usable, job.RSE, &job.PFNs) {
 			tasks[i].do = func(ctx context.Context) (string, error) {
-				return "", m.fitLease(job.Bytes, end, m.delete(ctx, job, end))
+				return "", del.adjustLease(job.Bytes, end, del.deleteReplica(ctx, job, end))
 			}
 		}
 	}
-	return tasks, leased.More && m.cfg.Once, err // else it would ask each second for as long as many replicas must stay
+	return tasks, leased.More && del.cfg.Once, err // else it would ask each second for as long as many replicas must stay
 }
 
-// delete deletes a replica before its lease ends. Reading a last copy may take longer: the next lease reuses the result.
-func (m *Mover) delete(ctx context.Context, job *deletionJob, end time.Time) error {
+// deleteReplica deletes a replica before its lease ends. Reading a last copy may take longer: the next lease reuses the result.
+func (del *deleter) deleteReplica(ctx context.Context, job *deletionJob, end time.Time) error {
 	held := func() error {
 		if !time.Now().Before(end) {
-			return errLost
+			return errLeaseLost
 		}
 		return context.Cause(ctx)
 	}
-	if m.silentDeletions.has(job.RSE) {
+	if del.silentDeletions.isSilent(job.RSE) {
 		return errSilent
 	}
 	missing, err := false, held()
 	if err == nil {
-		err = m.checkStorageForDeletion(ctx, job.RSE)
+		err = del.markers.checkStorageForDeletion(ctx, job.RSE)
 	}
 	if err == nil && job.Lost {
-		if missing, err = m.checkLost(ctx, job); err == nil {
+		if missing, err = del.checkLastCopy(ctx, job); err == nil {
 			err = held()
 		} else {
-			m.silentDeletions.note(ctx, job.RSE, err)
+			del.silentDeletions.noteResult(ctx, job.RSE, err)
 		}
 	}
 	if err != nil {
 		return err
 	}
 	if !missing { // else it would delete a file that has come back
-		leased, stop := context.WithDeadlineCause(ctx, end, errLost)
+		leased, stop := context.WithDeadlineCause(ctx, end, errLeaseLost)
 		defer stop()
-		if err = m.deleteFile(leased, job); err != nil {
+		if err = del.deleteFile(leased, job); err != nil {
 			return err
 		}
 	}
-	m.lastCopies.Delete(job.key())
-	m.deleted.Add(1)
+	del.lastCopies.Delete(job.key())
+	del.deleted.Add(1)
 	return nil
 }

@@ -24,7 +24,7 @@ type verifiedBatch struct {
 	since time.Time
 }
 
-func (b *verifiedBatch) add(f *storedFile, sums checksum.Sums, compared bool) {
+func (b *verifiedBatch) addFile(f *storedFile, sums checksum.Sums, compared bool) {
 	if len(b.files) == 0 {
 		b.since, b.first = time.Now(), map[client.DIDName]bool{}
 	}
@@ -41,16 +41,16 @@ func (b *verifiedBatch) isDue() bool {
 }
 
 // reportVerified tells the catalogue of a batch, and empties it. It returns how many files count as verified now.
-func (m *Mover) reportVerified(ctx context.Context, b *verifiedBatch) (verified int, err error) {
+func (scr *scrubber) reportVerified(ctx context.Context, b *verifiedBatch) (verified int, err error) {
 	files := b.files
 	if b.files = nil; len(files) == 0 {
 		return 0, nil
 	}
-	ctx, cancel := outlast(ctx, lastReports)
+	ctx, cancel := extendContext(ctx, reportTimeout)
 	defer cancel()
 	var others []client.NotVerified
-	err = m.level10.ask(func() (err error) {
-		others, err = m.cfg.Client.ReportVerified(ctx, b.rse, files)
+	err = scr.level10.sendIfSupported(func() (err error) {
+		others, err = scr.cfg.Client.ReportVerified(ctx, b.rse, files)
 		return err
 	})
 	if err != nil {
@@ -58,15 +58,15 @@ func (m *Mover) reportVerified(ctx context.Context, b *verifiedBatch) (verified 
 	}
 	for _, one := range others {
 		delete(b.first, client.DIDName{Scope: one.Scope, Name: one.Name})
-		m.cfg.Logger.Debug("not verified", "file", one.Scope+":"+one.Name, "rse", b.rse, "reason", one.Reason)
+		scr.cfg.Logger.Debug("not verified", "file", one.Scope+":"+one.Name, "rse", b.rse, "reason", one.Reason)
 	}
-	m.found.checksummed.Add(int64(len(b.first)))
+	scr.found.checksummed.Add(int64(len(b.first)))
 	return len(files) - len(others), nil
 }
 
-// sendVerified is reportVerified for work that goes on if the catalogue does not record verifications.
-func (m *Mover) sendVerified(ctx context.Context, b *verifiedBatch) error {
-	if _, err := m.reportVerified(ctx, b); !errors.Is(err, errNotRecorded) {
+// sendVerified is reportVerified without an error if the catalogue does not record verifications.
+func (scr *scrubber) sendVerified(ctx context.Context, b *verifiedBatch) error {
+	if _, err := scr.reportVerified(ctx, b); !errors.Is(err, errNotRecorded) {
 		return err
 	}
 	return nil

@@ -43,22 +43,24 @@ func modifiedSince(info storage.Info, since int64) bool {
 	return modified.UnixMicro() > since || since > now.Add(time.Hour).UnixMicro()
 }
 
-// latestOf returns the end of the second if a storage may have rounded a time down.
-func latestOf(modified time.Time) time.Time {
+// endOfSecond returns the end of the second for a time without a fraction, which a storage may have rounded down.
+// It returns other times unchanged.
+func endOfSecond(modified time.Time) time.Time {
 	if !modified.IsZero() && modified.Nanosecond() == 0 {
 		return modified.Add(time.Second)
 	}
 	return modified
 }
 
-// errOtherContent is a file with bytes that another copy lacks.
+// errOtherContent is the error for a file with bytes that another copy lacks.
 var errOtherContent = errors.New("it is another file")
 
-// checkContained returns nil if a file is a copy of another one, or of its beginning. Then nothing is lost with it.
-func (m *Mover) checkContained(ctx context.Context, part, whole storage.Replica) error {
-	ctx, moved, stop := m.untilStalled(ctx)
+// checkContained returns nil if the content of part equals that of whole, or its beginning. Deleting part then
+// loses no content.
+func (w *worker) checkContained(ctx context.Context, part, whole storage.Replica) error {
+	ctx, moved, stop := w.cancelWhenStalled(ctx)
 	defer stop()
-	return m.await(ctx, func() error {
+	return w.awaitWork(ctx, func() error {
 		one, err := part.Open(ctx, true)
 		if err != nil {
 			return err
@@ -74,7 +76,8 @@ func (m *Mover) checkContained(ctx context.Context, part, whole storage.Replica)
 	}, part, whole)
 }
 
-// comparer compares what is written to it with what it reads.
+// comparer is a writer that fails with errOtherContent unless its Reader has the same bytes. It calls moved after
+// each write.
 type comparer struct {
 	io.Reader
 	moved func() error

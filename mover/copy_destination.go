@@ -11,17 +11,18 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// prepare does the reading that comes before a copy is written. It returns true if the destination has the right
-// file already, with the source that it was compared with, if any.
-func (m *Mover) prepare(ctx context.Context, job *copyJob, to storage.Replica) (source string, there bool, err error) {
+// inspectDestination reads a file that occupies the destination of a copy, and learns missing checksums from a
+// source. It returns true if the destination has the right file already, with the RSE of the source that it has
+// read, if any.
+func (c *copier) inspectDestination(ctx context.Context, job *copyJob, to storage.Replica) (source string, there bool, err error) {
 	if !hasChecksum(&job.DeletionJob) {
-		if source, err = m.learnChecksums(ctx, job); err != nil {
+		if source, err = c.learnChecksums(ctx, job); err != nil {
 			return "", false, err
 		}
 	}
-	info, err := m.describe(ctx, to)
+	info, err := c.describeFile(ctx, to)
 	if errors.Is(err, errStalled) {
-		m.silentCopies.note(ctx, job.RSE, err)
+		c.silentCopies.noteResult(ctx, job.RSE, err)
 		return "", false, err
 	}
 	if err != nil { // the file is missing, or the writing shows what is wrong with the storage
@@ -30,9 +31,9 @@ func (m *Mover) prepare(ctx context.Context, job *copyJob, to storage.Replica) (
 	wrong := fmt.Errorf("%w: it has %d bytes, the catalogue says %d", storage.ErrDamaged, info.Size, job.Bytes)
 	if info.Size == int64(job.Bytes) {
 		if job.MD5 == "" && job.Adler32 != "" {
-			source = m.learnMD5(ctx, job)
+			source = c.learnMD5(ctx, job)
 		}
-		wrong = m.readDestination(ctx, job, to)
+		wrong = c.readDestination(ctx, job, to)
 	}
 	if wrong == nil {
 		return source, true, nil
@@ -40,22 +41,22 @@ func (m *Mover) prepare(ctx context.Context, job *copyJob, to storage.Replica) (
 	if errors.Is(wrong, storage.ErrShared) {
 		return "", false, fmt.Errorf("the file at %s is the source itself, so it would be no second copy: correct the protocols of one RSE", job.RSE)
 	}
-	return "", false, m.checkReplaceable(ctx, job, to, info, wrong)
+	return "", false, c.checkReplaceable(ctx, job, to, info, wrong)
 }
 
 // readDestination returns nil if the file at the destination is right, and a copy of its own. Anybody who can write
 // there may have forged content with the right Adler-32, so only an MD5 proves it. Without any source, an unvouched
 // replica may do without one: the catalogue then does not rely on it to delete another copy.
-func (m *Mover) readDestination(ctx context.Context, job *copyJob, to storage.Replica) error {
+func (c *copier) readDestination(ctx context.Context, job *copyJob, to storage.Replica) error {
 	if job.MD5 == "" && (job.Adler32 == "" || !job.Unvouched || len(job.Sources) > 0) {
 		return errors.New("no MD5 proves it")
 	}
 	if storage.InFolder(to) {
-		if _, err := m.stat(ctx, to); err != nil { // not wrapped: the file is not that of a source
+		if _, err := c.describeOwnFile(ctx, to); err != nil { // not wrapped: the file is not that of a source
 			return errors.New(err.Error())
 		}
 	}
-	sums, err := m.readChecksums(ctx, to, &job.DeletionJob)
+	sums, err := c.readChecksums(ctx, to, &job.DeletionJob)
 	if err != nil {
 		return err
 	}
@@ -64,24 +65,24 @@ func (m *Mover) readDestination(ctx context.Context, job *copyJob, to storage.Re
 	for _, source := range job.Sources {
 		pfns = append(pfns, source.PFNs...)
 	}
-	return m.probeShared(ctx, to, m.findAll(pfns))
+	return c.probeShared(ctx, to, c.findFiles(pfns))
 }
 
 // checkReplaceable returns errChanged if the file at the destination was edited, and is only to be replaced because
 // clients have reported it. The catalogue then makes the replica available again.
-func (m *Mover) checkReplaceable(ctx context.Context, job *copyJob, to storage.Replica, info storage.Info, wrong error) error {
+func (c *copier) checkReplaceable(ctx context.Context, job *copyJob, to storage.Replica, info storage.Info, wrong error) error {
 	if info.Modified.UnixMicro() <= 0 || ctx.Err() != nil {
 		return ctx.Err()
 	}
-	info, err := m.describe(ctx, to) // with the clock of now: the reading may have taken long
+	info, err := c.describeFile(ctx, to) // with the clock of now: the reading may have taken long
 	if err != nil {
 		return nil
 	}
 	f := &storedFile{DeletionJob: job.DeletionJob}
-	changed, err := m.reportModified(ctx, f, info, difference(wrong))
+	changed, err := c.scrubber.reportModified(ctx, f, info, describeDifference(wrong))
 	switch {
 	case changed:
-		m.found.count(f, errChanged)
+		c.found.countResult(f, errChanged)
 		return errChanged
 	case errors.Is(err, errNotRecorded):
 		return nil
@@ -91,29 +92,29 @@ func (m *Mover) checkReplaceable(ctx context.Context, job *copyJob, to storage.R
 
 // learnChecksums gives the job of a file without a checksum those of a source, and returns the RSE of that source.
 // It leaves out the sources that were changed. If the sources differ, the file is copied without a checksum.
-func (m *Mover) learnChecksums(ctx context.Context, job *copyJob) (source string, err error) {
+func (c *copier) learnChecksums(ctx context.Context, job *copyJob) (source string, err error) {
 	var failures []error
 	for _, one := range slices.Clone(job.Sources) {
 		f := &storedFile{DeletionJob: job.DeletionJob}
 		f.RSE, f.PFNs = one.RSE, one.PFNs
 		var sums checksum.Sums
-		from, err := m.replicas.Find(f.PFNs)
+		from, err := c.replicas.Find(f.PFNs)
 		if err == nil {
-			sums, err = m.firstChecksums(ctx, f, from)
+			sums, err = c.scrubber.readFirstChecksums(ctx, f, from)
 		}
 		switch {
 		case err == nil:
 			job.learned, job.Adler32, job.MD5 = sums, sums.Adler32, sums.MD5
 			return one.RSE, nil
 		case errors.Is(err, errDisputed):
-			m.cfg.Logger.Warn("a file is copied without a checksum", "file", job.Scope+":"+job.Name, "error", err)
+			c.cfg.Logger.Warn("a file is copied without a checksum", "file", job.Scope+":"+job.Name, "error", err)
 			job.Sources = []client.Source{one} // the others have not been checked for changes
 			return "", nil
 		case errors.Is(err, errChanged):
-			m.found.count(f, err)
-			m.logFinding(f, err)
+			c.found.countResult(f, err)
+			c.scrubber.logFinding(f, err)
 		case errors.Is(err, storage.ErrDamaged), errors.Is(err, storage.ErrMissing):
-			m.suspect(one.RSE, &job.Job)
+			c.scrubber.queueSuspect(one.RSE, &job.Job)
 		}
 		job.Sources = job.Sources[1:]
 		failures = append(failures, fmt.Errorf("from %s: %w", one.RSE, err))
@@ -122,11 +123,11 @@ func (m *Mover) learnChecksums(ctx context.Context, job *copyJob) (source string
 }
 
 // learnMD5 gives a job the MD5 of the first source that is right, and returns its RSE, or "" if there is none.
-func (m *Mover) learnMD5(ctx context.Context, job *copyJob) string {
+func (c *copier) learnMD5(ctx context.Context, job *copyJob) string {
 	for _, one := range job.Sources {
 		f := &storedFile{DeletionJob: job.DeletionJob}
 		f.RSE, f.PFNs = one.RSE, one.PFNs
-		if sums, read := m.readOther(ctx, f); read {
+		if sums, read := c.scrubber.readOtherCopy(ctx, f); read {
 			job.MD5, job.md5OfSource = sums.MD5, true
 			return one.RSE
 		}
@@ -138,7 +139,7 @@ func (m *Mover) learnMD5(ctx context.Context, job *copyJob) string {
 func (job *copyJob) addChecksums(report *client.JobReport) {
 	sums := job.learned
 	if sums == (checksum.Sums{}) {
-		sums = checkedOf(&job.DeletionJob)
+		sums = comparedSums(&job.DeletionJob)
 	}
 	report.Adler32, report.MD5 = sums.Adler32, sums.MD5
 }

@@ -20,7 +20,7 @@ func RemoveTrashFolders(ctx context.Context, file Replica) {
 		}
 	case *webReplica:
 		for u := parentOf(file.url); isEntryFolder(u.Path); u = parentOf(u) {
-			if !file.isEmptyAbove(ctx, u) || finish(file.send(ctx, http.MethodDelete, u, nil)) != nil {
+			if !file.isEmptyAbove(ctx, u) || drainResponse(file.sendWithoutBody(ctx, http.MethodDelete, u, nil)) != nil {
 				return
 			}
 		}
@@ -30,9 +30,9 @@ func RemoveTrashFolders(ctx context.Context, file Replica) {
 // isEmptyAbove reports whether a collection above the file is empty. A server deletes a collection with all its files.
 // If the server lists nothing, the entry's only file has gone, unless the server may have misread its name.
 func (r *webReplica) isEmptyAbove(ctx context.Context, collection *url.URL) bool {
-	found, err := r.properties(ctx, collection, "1")
-	if answered(err, http.StatusMethodNotAllowed, http.StatusNotImplemented) {
-		return r.renamable()
+	found, err := r.getProperties(ctx, collection, "1")
+	if hasWebStatus(err, http.StatusMethodNotAllowed, http.StatusNotImplemented) {
+		return r.isRenamable()
 	}
 	return err == nil && len(found) <= 1
 }

@@ -21,22 +21,23 @@ const (
 )
 
 // reportSpaces tells the catalogue how much space storages have, until the context ends.
-func (m *Mover) reportSpaces(ctx context.Context) {
+func (del *deleter) reportSpaces(ctx context.Context) {
 	for running := true; running; running = sleep(ctx, spaceInterval) {
-		m.reportDueSpaces(ctx)
+		del.reportDueSpaces(ctx)
 	}
 }
 
-// reportDueSpaces does so once, for those that are due. Without an answer, the catalogue deletes nothing to free space.
-func (m *Mover) reportDueSpaces(ctx context.Context) {
-	due, err := m.cfg.Client.StoragesToAsk(ctx, m.cfg.RSEExpression)
+// reportDueSpaces reports the free space of the storages that no mover has queried lately. Without such a report,
+// the catalogue evicts nothing.
+func (del *deleter) reportDueSpaces(ctx context.Context) {
+	due, err := del.cfg.Client.StoragesToAsk(ctx, del.cfg.RSEExpression)
 	var usable func(rse string, pfns []string) []string
 	if err == nil && len(due) > 0 {
-		usable, err = m.cfg.UsablePFNs(ctx)
+		usable, err = del.cfg.UsablePFNs(ctx)
 	}
 	if err != nil {
 		if ctx.Err() == nil && !errors.Is(err, client.ErrNotFound) { // no RSE matches, or an earlier version has answered
-			m.cfg.Logger.Warn("the mover does not know whose free space to report; it asks again", "error", err)
+			del.cfg.Logger.Warn("the mover does not know whose free space to report; it asks again", "error", err)
 		}
 		return
 	}
@@ -47,13 +48,13 @@ func (m *Mover) reportDueSpaces(ctx context.Context) {
 			continue // another mover has it
 		}
 		work.Go(func() error {
-			err := m.reportSpace(ctx, one)
+			err := del.reportSpace(ctx, one)
 			switch {
 			case err == nil || ctx.Err() != nil:
 			case errors.Is(err, storage.ErrSpaceUnknown):
-				m.cfg.Logger.Debug("free space is not reported", "rse", one.RSE, "error", err)
+				del.cfg.Logger.Debug("free space is not reported", "rse", one.RSE, "error", err)
 			default:
-				m.cfg.Logger.Warn("free space is not reported", "rse", one.RSE, "error", err)
+				del.cfg.Logger.Warn("free space is not reported", "rse", one.RSE, "error", err)
 			}
 			return nil
 		})
@@ -61,15 +62,15 @@ func (m *Mover) reportDueSpaces(ctx context.Context) {
 	_ = work.Wait()
 }
 
-func (m *Mover) reportSpace(ctx context.Context, one client.Storage) error {
+func (del *deleter) reportSpace(ctx context.Context, one client.Storage) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, spaceTimeout, errStalled)
 	defer cancel()
-	if err := m.checkStorage(ctx, one.RSE); err != nil {
+	if err := del.markers.checkStorage(ctx, one.RSE); err != nil {
 		return err
 	}
-	space, err := m.replicas.Space(ctx, one.PFNs, one.Stored > 0)
+	space, err := del.replicas.Space(ctx, one.PFNs, one.Stored > 0)
 	if err != nil {
 		return err
 	}
-	return m.cfg.Client.ReportFreeSpace(ctx, one, space.Used, space.Free)
+	return del.cfg.Client.ReportFreeSpace(ctx, one, space.Used, space.Free)
 }

@@ -18,8 +18,8 @@ func TestOneStalledFile(t *testing.T) {
 	file, err := m.replicas.Find([]string{teststorage.Start(t, teststorage.Kind{Answer: teststorage.Status(http.StatusForbidden)}).URL + "/f"})
 	require.NoError(t, err)
 	note := func(name int, err error) []string {
-		m.noteFile(t.Context(), &m.silentCopies, &client.Job{RSE: "TO", Name: fmt.Sprint(name)}, file, err)
-		return m.silentCopies.rses()
+		m.noteFileResult(t.Context(), &m.copier.silentCopies, &client.Job{RSE: "TO", Name: fmt.Sprint(name)}, file, err)
+		return m.copier.silentCopies.listRSEs()
 	}
 	for range manyStalls {
 		require.Empty(t, note(1, errStalled))

@@ -11,8 +11,7 @@ import (
 // not answer would keep all others waiting. It is enough for a piece of storage.Copy on a slow network.
 const slotTime = 30 * time.Second
 
-// slot is the place of a job among the Config.Parallel that run at a time. Its fields belong to the
-// mutex of the queue.
+// slot is one of the Config.Parallel permits to run a job. The mutex of the queue protects its fields.
 type slot struct {
 	queue     *queue
 	rse       string
@@ -22,22 +21,23 @@ type slot struct {
 
 type slotKey struct{}
 
-// takeSlot returns a context with a slot. The queue has one free.
+// takeSlot returns a slot for a job at an RSE, and a context through which noteProgress finds it. The caller has
+// reserved it in queue.slots.
 func (q *queue) takeSlot(ctx context.Context, rse string) (context.Context, *slot) {
 	s := &slot{queue: q, rse: rse}
-	s.lending = time.AfterFunc(q.slotTime, s.lend)
+	s.lending = time.AfterFunc(q.slotTime, s.lendSlot)
 	return context.WithValue(ctx, slotKey{}, s), s
 }
 
-// noteProgress keeps the slot of the job that a context belongs to.
+// noteProgress restarts the timer after which the job of a context would lend its slot.
 func noteProgress(ctx context.Context) {
 	if s, found := ctx.Value(slotKey{}).(*slot); found {
 		s.lending.Reset(s.queue.slotTime)
 	}
 }
 
-// lend lets another job run while this one waits.
-func (s *slot) lend() {
+// lendSlot lets another job run while this one waits.
+func (s *slot) lendSlot() {
 	s.queue.mu.Lock()
 	defer s.queue.mu.Unlock()
 	if s.lent || s.end {
@@ -51,8 +51,8 @@ func (s *slot) lend() {
 	<-s.queue.slots
 }
 
-// free ends the use of the slot.
-func (s *slot) free() {
+// freeSlot ends the use of the slot.
+func (s *slot) freeSlot() {
 	s.lending.Stop()
 	s.queue.mu.Lock()
 	defer s.queue.mu.Unlock()
@@ -64,8 +64,8 @@ func (s *slot) free() {
 	}
 }
 
-// crowded returns the RSEs where Config.Parallel jobs have lent their slots. No others begin there.
-func (q *queue) crowded() []string {
+// crowdedRSEs returns the RSEs where Config.Parallel jobs have lent their slots. No others begin there.
+func (q *queue) crowdedRSEs() []string {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	var all []string
@@ -78,8 +78,8 @@ func (q *queue) crowded() []string {
 	return all
 }
 
-// without returns an expression for the RSEs of another one except some.
-func without(expression string, rses []string) string {
+// excludeRSEs returns an RSE expression that selects the RSEs of expression without the named ones.
+func excludeRSEs(expression string, rses []string) string {
 	if len(rses) == 0 {
 		return expression
 	}

@@ -36,8 +36,8 @@ func IsUnanswered(err error) bool {
 	return errors.As(err, new(*url.Error)) || hasStatus(err, http.StatusBadGateway, http.StatusGatewayTimeout)
 }
 
-// badCopy is ErrDamaged for a file that was just written. A full XRootD accepts an upload, and keeps
-// a short file.
+// badCopy is the error for a file that was just written and differs from its source. It matches ErrDamaged. A full
+// XRootD accepts an upload, and keeps a short file.
 type badCopy struct{ short bool }
 
 func (b badCopy) Error() string {
@@ -49,10 +49,10 @@ func (b badCopy) Error() string {
 
 func (badCopy) Unwrap() error { return ErrDamaged }
 
-// hasStatus reports whether an error is an answer by HTTP or S3 with one of the statuses.
+// hasStatus reports whether an error is a response by HTTP or S3 with one of the statuses.
 func hasStatus(err error, statuses ...int) bool {
 	var object minio.ErrorResponse
-	return answered(err, statuses...) || errors.As(err, &object) && slices.Contains(statuses, object.StatusCode)
+	return hasWebStatus(err, statuses...) || errors.As(err, &object) && slices.Contains(statuses, object.StatusCode)
 }
 
 // Responds reports whether the storage of a file responds in any way to a question about another name.
@@ -61,7 +61,7 @@ func Responds(ctx context.Context, file Replica) bool {
 	switch file := file.(type) {
 	case *webReplica:
 		_, err := hasBeside(ctx, file, partName())
-		return err == nil || answered(err)
+		return err == nil || hasWebStatus(err)
 	case *bucketReplica:
 		_, err := file.client.StatObject(ctx, file.name, partName(), minio.StatObjectOptions{})
 		return err == nil || minio.ToErrorResponse(err).StatusCode != 0
@@ -69,7 +69,7 @@ func Responds(ctx context.Context, file Replica) bool {
 	return !Hangs(file)
 }
 
-// missingError is ErrMissing with the words of a storage.
+// missingError wraps a storage's own error for a missing file, and also matches ErrMissing.
 type missingError struct{ cause error }
 
 func (e missingError) Error() string {

@@ -6,7 +6,8 @@ import (
 	"sync/atomic"
 )
 
-// sourceReader notes whether a copy waits for its source. If it does not when it stalls, its destination does not answer.
+// sourceReader reads the source of a copy, and sets waits during each read. If a copy stalls while waits is not
+// set, the destination is the cause.
 type sourceReader struct {
 	io.Reader
 	waits *atomic.Bool
@@ -21,7 +22,8 @@ func (r *sourceReader) Read(b []byte) (n int, err error) {
 	return n, err
 }
 
-// waitForSource sets waits while it asks a source. That stays set if the source fails, or if the copy ends meanwhile.
+// waitForSource calls ask, which uses the source of a copy, and sets waits meanwhile. waits stays set if the
+// source fails, or if the copy ends during the call.
 func waitForSource(waits *atomic.Bool, ended, ask func() error) error {
 	if ended() != nil {
 		return ask()

@@ -1,0 +1,88 @@
+package mover
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/storage"
+)
+
+const (
+	// longestReading is the time limit for reading a last copy, even after the lease has ended.
+	longestReading = 24 * time.Hour
+	// intactFor is the time for which an intact copy is not read again.
+	intactFor = 24 * time.Hour
+	// damagedFor is the time during which a damaged copy may be deleted without reading it again. The
+	// catalogue repeats the lease after 10 minutes.
+	damagedFor = 30 * time.Minute
+)
+
+// lastCopy is the result of reading a replica that was declared bad and may be the last copy of its file.
+type lastCopy struct {
+	reading sync.Mutex // held while it is read
+	read    time.Time  // to its end; the zero time before that
+	intact  bool
+}
+
+var (
+	// errIntact is the error for a last copy that was declared bad, but is intact.
+	errIntact = errors.New("not deleted: this is the last copy of a file that was declared bad, but it has the right size and checksum; it is available again")
+	// errReading is the error for a last copy that an earlier job is still reading.
+	errReading = errors.New("not deleted yet: this is the last copy of a file that was declared bad, and it is still being read to see whether that is true")
+)
+
+// checkLastCopy reads the last copy of a file that was declared bad. It returns no error only if the copy is damaged or
+// missing: the declaration may have been a mistake, and nothing could bring the file back. A whole copy becomes
+// available again.
+func (del *deleter) checkLastCopy(ctx context.Context, job *deletionJob) (missing bool, err error) {
+	known, _ := del.lastCopies.LoadOrStore(job.key(), &lastCopy{})
+	last := known.(*lastCopy)
+	if !last.reading.TryLock() { // for a lease that has ended
+		return false, errReading
+	}
+	defer last.reading.Unlock()
+	if age := time.Since(last.read); age > intactFor || !last.intact && age > damagedFor {
+		whole, gone, err := del.readLastCopy(ctx, job)
+		if err != nil {
+			return false, fmt.Errorf("not deleted: this is the last copy of a file that was declared bad, and reading it has not proven that: %w", err)
+		}
+		if gone {
+			return true, nil
+		}
+		last.read, last.intact = time.Now(), whole
+	}
+	if !last.intact {
+		return false, nil
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, del.cfg.Stall, errStalled)
+	defer cancel()
+	// The catalogue changes no replica that a mover has.
+	if err := del.cfg.Client.ReportDeletions(ctx, []client.JobReport{{Job: job.Job, Outcome: client.JobFailed, Reason: errIntact.Error()}}); err != nil {
+		return false, errors.Join(errIntact, err)
+	}
+	err = del.cfg.Client.UpdateStates(ctx, job.RSE, []client.NewState{{Scope: job.Scope, Name: job.Name, State: stateAvailable}})
+	return false, errors.Join(errIntact, err)
+}
+
+// readLastCopy reports whether the file of a deletion is intact or missing. If it is neither and there is no
+// error, its damage is proven.
+func (del *deleter) readLastCopy(ctx context.Context, job *deletionJob) (whole, missing bool, err error) {
+	file, pfn, err := del.findFile(job.PFNs)
+	if err != nil {
+		return false, false, err
+	}
+	wrong := del.readWhole(ctx, file, &job.DeletionJob)
+	switch {
+	case errors.Is(wrong, storage.ErrDamaged):
+		return false, false, del.scrubber.proveDamage(ctx, &storedFile{DeletionJob: job.DeletionJob}, file, wrong)
+	case errors.Is(wrong, storage.ErrMissing):
+		return false, true, errors.Join(del.confirmFinding(ctx, file, wrong), del.markers.confirmMissing(ctx, job.RSE, pfn, job.Path))
+	case wrong == nil && job.Adler32 == "" && job.MD5 == "":
+		return false, false, errors.New("the catalogue has no checksum of it")
+	}
+	return wrong == nil, false, wrong
+}

@@ -1,0 +1,94 @@
+package mover
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/internal/files/watchdog"
+	"github.com/dapple-catalogue/dapple/storage"
+)
+
+const (
+	// endingPause is the time that work may continue after its context has ended, before the mover checks
+	// whether its disk hangs.
+	endingPause = time.Second
+	// stopTime is the maximum time that work on files may take to end after the mover was stopped. It is
+	// shorter than reportTimeout, so that the catalogue still hears of it.
+	stopTime = 12 * time.Second
+	// mostHanging is the number of hanging jobs at which the mover stops starting jobs in folders. Each keeps
+	// a thread, and a process with 10,000 threads crashes.
+	mostHanging = 1000
+)
+
+var errHanging = fmt.Errorf("%w: its disk does not answer", errStalled)
+
+// awaitWork does work on files, and returns its error. It returns errHanging if the context has ended
+// and the disk of a file does not respond. The folder may answer while a disk mounted below it does
+// not, so work in a folder has the time Config.Stall to end.
+func (w *worker) awaitWork(ctx context.Context, work func() error, files ...storage.Replica) error {
+	local := storage.InFolder(files...)
+	if local && w.hanging.Load() >= mostHanging {
+		return fmt.Errorf("%w, and so do those of %d other jobs: start the mover again when they answer", errHanging, mostHanging)
+	}
+	done := make(chan error, 1)
+	watched := func() error {
+		err := work()
+		done <- err
+		return err
+	}
+	return watchdog.Await(ctx, watched, min(endingPause, w.cfg.Stall), func(waited time.Duration) error {
+		if (!local || waited < w.cfg.Stall) && w.mayStillEnd(ctx, files) {
+			return nil
+		}
+		w.hanging.Add(1)
+		go func() {
+			err := <-done
+			w.hanging.Add(-1)
+			w.cfg.Logger.Debug("a disk answers again", "error", err)
+		}()
+		return errHanging
+	})
+}
+
+// awaitWithin is awaitWork with a time limit, after which the error is errStalled.
+func (w *worker) awaitWithin(ctx context.Context, limit time.Duration, work func(context.Context) error, files ...storage.Replica) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("%w for %s", errStalled, limit))
+	defer cancel()
+	err := w.awaitWork(ctx, func() error { return work(ctx) }, files...)
+	if cause := context.Cause(ctx); err != nil && cause != nil && !errors.Is(err, cause) && !errors.Is(err, errHanging) {
+		return fmt.Errorf("%w: %w", cause, err)
+	}
+	return err
+}
+
+// mayStillEnd reports whether the mover keeps waiting for work on files whose context has ended.
+func (w *worker) mayStillEnd(ctx context.Context, files []storage.Replica) bool {
+	select {
+	case <-w.overdue:
+		return false
+	default:
+		w.refreshFolders(context.WithoutCancel(ctx))
+		return !w.hangs(files...)
+	}
+}
+
+// limitStopTime makes awaitWork give up all work that still runs stopTime after the context has ended.
+func (w *worker) limitStopTime(ctx context.Context) {
+	context.AfterFunc(ctx, func() { time.AfterFunc(stopTime, func() { close(w.overdue) }) })
+}
+
+// errStalled is the error for work on a file that makes no progress.
+var errStalled = errors.New("no progress")
+
+// cancelWhenStalled returns a context that ends unless the function moved is called within each Config.Stall.
+// moved returns the cause once the context has ended, because reads of local files ignore contexts.
+func (w *worker) cancelWhenStalled(ctx context.Context) (_ context.Context, moved func() error, stop func()) {
+	ctx, dog := watchdog.Start(ctx, w.cfg.Stall, fmt.Errorf("%w for %s", errStalled, w.cfg.Stall))
+	return ctx, func() error {
+		dog.Step()
+		noteProgress(ctx)
+		return dog.Err()
+	}, dog.Stop
+}

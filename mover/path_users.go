@@ -1,0 +1,137 @@
+package mover
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"net/http"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/files/marker"
+	"github.com/dapple-catalogue/dapple/storage"
+)
+
+// pathUser is a replica whose file is at a PFN that the mover has looked up.
+type pathUser struct {
+	client.DIDName
+	PFN   string `json:"pfn"`
+	RSE   string `json:"rse"`
+	State string `json:"state"`
+}
+
+func (u pathUser) String() string { return u.Scope + ":" + u.Name + " at " + u.RSE }
+
+// errOldNode is the error for a route of the trash that the node's release lacks.
+var errOldNode = errors.New("the node lacks a route of the trash")
+
+// callTrashRoute sends a POST to a route that exists since release 0.3.0. The error is errOldNode if the node
+// lacks it.
+func callTrashRoute(ctx context.Context, api *client.Client, route string, body, into any) error {
+	err := api.Call(ctx, http.MethodPost, strings.Split(route, "/"), body, into)
+	var answer *client.Error
+	if errors.As(err, &answer) && answer.Status == http.StatusNotFound && isMissingRoute(answer) {
+		return fmt.Errorf("%w: %w", errOldNode, err)
+	}
+	return err
+}
+
+// lookUpPaths returns the replicas whose files are at some PFNs, and the prefixes of all file protocols. If rse is
+// not "", it also looks at the same paths below that RSE's other protocols.
+func (del *deleter) lookUpPaths(ctx context.Context, rse string, pfns []string) ([]pathUser, []string, error) {
+	var answer struct {
+		Replicas []pathUser `json:"replicas"`
+		Folders  []string   `json:"folders"`
+	}
+	api := del.cfg.Client.Reading(client.Reads{Level: client.Linearizable})
+	err := callTrashRoute(ctx, api, "deletions/paths", map[string]any{"rse": rse, "pfns": pfns}, &answer)
+	return answer.Replicas, answer.Folders, err
+}
+
+// findPathUsers returns the replicas at any RSE that have the file of a PFN, also through symbolic links and second mounts.
+func (del *deleter) findPathUsers(ctx context.Context, rse, pfn string) ([]pathUser, error) {
+	users, folders, err := del.lookUpPaths(ctx, rse, []string{pfn})
+	if err != nil || marker.LocalPath(pfn) == "" {
+		return users, err
+	}
+	linked, err := del.findLinkedUsers(ctx, del.newLinks(folders), pfn)
+	return append(users, linked...), err
+}
+
+// findLinkedUsers returns the replicas that have the file of a PFN under another path, because of links or mounts.
+func (del *deleter) findLinkedUsers(ctx context.Context, l *links, pfn string) ([]pathUser, error) {
+	aliases := l.findAliases(marker.LocalPath(pfn))
+	if len(aliases) == 0 {
+		return nil, nil
+	}
+	users, _, err := del.lookUpPaths(ctx, "", aliases)
+	return users, err
+}
+
+// findOtherUser returns a replica among users that is not the one of a job. Two sites may keep the same DID at the same
+// path of their own hosts: Config.FolderRSEs tells them apart.
+func (del *deleter) findOtherUser(ctx context.Context, users []pathUser, job client.Job) (*pathUser, error) {
+	for _, user := range users {
+		if user.Scope != job.Scope || user.Name != job.Name {
+			return &user, nil
+		}
+		if user.RSE == job.RSE {
+			continue
+		}
+		usable, err := del.cfg.UsablePFNs(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if marker.LocalPath(user.PFN) == "" || len(usable(user.RSE, []string{user.PFN})) > 0 {
+			return &user, nil
+		}
+	}
+	return nil, nil
+}
+
+// inTrash reports whether a PFN is in a trash. Only an entry of the trash may take such a file away.
+func inTrash(pfn string) bool { return strings.Contains(pfn+"/", "/"+storage.TrashFolder+"/") }
+
+// isRegistered asks a node of an earlier release whether a PFN is that of a replica at any RSE. Such a node ends a PFN
+// at a ?, so run1?old counts as a replica if run1 is one.
+func (del *deleter) isRegistered(ctx context.Context, pfns []string) (bool, error) {
+	rses, err := collectList(del.cfg.Client.ListRSEs(ctx, ""))
+	if err != nil {
+		return false, err
+	}
+	pfns = listSpellings(pfns)
+	lists := []iter.Seq2[map[string]client.DIDName, error]{del.cfg.Client.DIDsOfPFNs(ctx, pfns)}
+	for _, rse := range rses {
+		if rse.StagingArea { // the first list lacks them
+			lists = append(lists, del.cfg.Client.DIDsOfPFNsAt(ctx, rse.RSE, pfns))
+		}
+	}
+	for _, list := range lists {
+		if found, err := collectList(list); err != nil || len(found) > 0 {
+			return err == nil, err
+		}
+	}
+	return false, nil
+}
+
+// listSpellings returns PFNs as they are, without repeated slashes, and with one or two of their slashes doubled: a name
+// may begin with a slash.
+func listSpellings(pfns []string) []string {
+	all := slices.Clone(pfns)
+	for _, pfn := range pfns {
+		scheme, rest, _ := strings.Cut(pfn, "://")
+		parts := strings.Split(path.Clean(rest), "/")
+		all = append(all, scheme+"://"+strings.Join(parts, "/"))
+		for i := 1; i < len(parts); i++ {
+			for j := i; j < len(parts); j++ {
+				doubled := slices.Clone(parts)
+				doubled[i], doubled[j] = "/"+parts[i], "/"+parts[j]
+				all = append(all, scheme+"://"+strings.Join(doubled, "/"))
+			}
+		}
+	}
+	return all
+}

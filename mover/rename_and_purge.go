@@ -1,0 +1,30 @@
+package mover
+
+import (
+	"context"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/storage"
+)
+
+// Only renameFile and purgeFile take a file away from its final name. Writes never overwrite: they reach these two
+// through storage.Content.Displace. TestOnlyThePurgeDestroysFiles fails if another caller appears.
+
+const (
+	// slowestMove is the assumed minimum speed of a storage that cannot rename, in bytes per second.
+	slowestMove = 5 << 20
+	// movePasses is how often a file is read or written if its storage cannot rename.
+	movePasses = 4
+)
+
+// renameFile renames a file of some size, and overwrites nothing.
+func (del *deleter) renameFile(ctx context.Context, file, to storage.Stored, size int64) error {
+	longest := del.cfg.Stall + movePasses*time.Duration(size/slowestMove)*time.Second
+	return del.changeStorage(ctx, longest, func(ctx context.Context) error { return file.Rename(ctx, to) }, file)
+}
+
+// purgeFile destroys a file. The catalogue decides when: the file's trash_days have passed, an account has emptied it from
+// the trash, or its RSE is short of space.
+func (del *deleter) purgeFile(ctx context.Context, file storage.Stored) error {
+	return del.changeStorage(ctx, del.cfg.Stall, file.Delete, file)
+}

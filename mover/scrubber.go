@@ -1,0 +1,271 @@
+package mover
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/storage"
+)
+
+// scrubber reads stored files, and tells the catalogue whether they are intact, changed or damaged. It changes no
+// stored file. It is safe for concurrent use.
+type scrubber struct {
+	*worker
+	// name tells this mover from others that scrub the same RSEs.
+	name string
+	// suspects are the sources of copies that have sent wrong content, or none.
+	suspects chan client.Job
+	// intactFiles has the smallest *storedFile that was intact, by RSE: see findIntactFile.
+	intactFiles sync.Map
+	// damagedAt has the time at which the only copy of a file was found damaged, by the key of its storedFile.
+	damagedAt sync.Map
+	// scrubErrors has the last error of the scrub, by RSE, so that the error is logged once.
+	scrubErrors sync.Map
+	// silentReads are the storages that have not responded to a read.
+	silentReads silences
+	level10     levelRoutes
+	// declared counts the replicas that the scrubber has declared damaged.
+	declared atomic.Int64
+}
+
+// A scrub reads the files of an RSE in the order of their names, and begins again at the end. So it reads the files
+// first that it has not read for the longest time, and its only state is a cursor.
+
+const (
+	// scrubInterval is the interval at which the mover reads files to find damaged ones.
+	scrubInterval = 10 * time.Minute
+	// scrubFiles is the number of files that the scrub requests at a time.
+	scrubFiles = 10
+	// largeFile is the size above which the mover reports the files that it has verified before it begins the long
+	// read.
+	largeFile = 100 << 20
+	// longestBreak is the maximum backlog of a scrub that a mover works off after downtime. If files are due less
+	// often, their interval is the maximum.
+	longestBreak = 24 * time.Hour
+	// scrubClaim is the time for which other movers do not scrub an RSE after one mover has begun there. It is longer
+	// than most turns take.
+	scrubClaim = time.Hour
+	// scrubSection is the section of the configuration that has a scrubCursor for each RSE. Cursors are not
+	// attributes, because a change of an RSE makes every node read all RSEs again.
+	scrubSection = "scrub"
+)
+
+// scrubCursor records the progress of the scrub of an RSE. Its times come from the clocks of movers, so scrubRSE
+// ignores those that are too far in the future.
+type scrubCursor struct {
+	// Read is the time up to which the scrub has done its scheduled reading.
+	Read time.Time `json:"read"`
+	// Next is the position of the next files to read, or "" for the first ones.
+	Next string `json:"next"`
+	// Reader is the mover that reads files there now, "" for none. After Until, another one may do so.
+	Reader string    `json:"reader,omitempty"`
+	Until  time.Time `json:"until,omitzero"`
+}
+
+// scrubRepeatedly reads some files at each RSE now and then, so that each is read once in the time Config.Scrub.
+func (scr *scrubber) scrubRepeatedly(ctx context.Context) error {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	var reading scrubs
+	defer reading.work.Wait()
+	interval := func() time.Duration { return scrubInterval - rand.N(time.Minute) } // movers that were started together do not stay so
+	err := scr.repeatWork(ctx, interval, "the RSEs whose files are to be read are not known", func(ctx context.Context) error { return scr.scrubEachRSE(ctx, &reading) })
+	if err != nil {
+		stop()
+	}
+	return err
+}
+
+// scrubs are the RSEs at which files are being read.
+type scrubs struct {
+	rses sync.Map
+	work sync.WaitGroup
+}
+
+// scrubEachRSE starts a turn of the scrub at each RSE whose last turn has ended. The turns run concurrently, so
+// that a slow storage does not delay the others.
+func (scr *scrubber) scrubEachRSE(ctx context.Context, reading *scrubs) error {
+	scr.refreshFolders(ctx) // opens those that have come back
+	rses, err := collectList(scr.cfg.Client.ListRSEs(ctx, scr.cfg.RSEExpression))
+	if err != nil {
+		return err
+	}
+	for _, rse := range rses {
+		if _, busy := reading.rses.LoadOrStore(rse.RSE, true); busy {
+			continue
+		}
+		reading.work.Go(func() {
+			defer reading.rses.Delete(rse.RSE)
+			err := scr.scrubRSE(ctx, rse.RSE)
+			switch {
+			case errors.Is(err, client.ErrDenied) && scr.cfg.RSEExpression == "": // the RSE of another site
+				return
+			case errors.Is(err, errElsewhere):
+				scr.found.unreached.Add(1)
+			case err != nil && ctx.Err() == nil:
+				scr.found.unfinished.Add(1)
+			}
+			if last, _ := scr.scrubErrors.Swap(rse.RSE, fmt.Sprint(err)); err != nil && ctx.Err() == nil && last != err.Error() && !errors.Is(err, errElsewhere) {
+				scr.cfg.Logger.Warn("files are not read to find damaged ones; the mover tries again later", "rse", rse.RSE, "error", err)
+			}
+		})
+	}
+	return nil
+}
+
+// errElsewhere is the error for an RSE that this mover cannot reach.
+var errElsewhere = errors.New("not within reach of this mover")
+
+// scrubRSE reads as many files at an RSE as are due, unless another mover does so. It ends earlier if that takes too long, or at
+// the last file.
+func (scr *scrubber) scrubRSE(ctx context.Context, rse string) error {
+	began := time.Now()
+	place := scrubCursor{Read: began.Add(-scrubInterval)}
+	err := scr.cfg.Client.Reading(client.Reads{Level: client.Linearizable}).GetOption(ctx, scrubSection, rse, &place)
+	first := errors.Is(err, client.ErrNotFound)
+	if err != nil && !first || began.Before(place.Until) && place.Until.Before(began.Add(2*scrubClaim)) {
+		return err
+	}
+	if place.Read.After(began) {
+		place.Read, first = began, true
+	}
+	files, err := scr.countFiles(ctx, rse)
+	if err != nil || files == 0 {
+		return err
+	}
+	each := scr.cfg.Scrub / time.Duration(files) // the time in which one file is to be read
+	if earliest := began.Add(-max(longestBreak, each)); place.Read.Before(earliest) {
+		place.Read = earliest
+	}
+	if scr.cfg.Once && began.Sub(place.Read) >= scr.cfg.Scrub { // all files are due, also those before the place
+		place.Next = ""
+	}
+	place.Reader = ""
+	run := &scrubRun{verified: verifiedBatch{rse: rse}}
+	err = errors.Join(scr.scrubDue(ctx, run, &place, began, each), scr.sendVerified(ctx, &run.verified))
+	if place.Reader == "" && (err != nil || !first) { // the first time counts from now on, even if no file is due
+		return err
+	}
+	place.Reader, place.Until = "", time.Time{}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), reportTimeout)
+	defer cancel()
+	return errors.Join(err, scr.cfg.Client.SetOption(ctx, scrubSection, rse, place))
+}
+
+// scrubDue reads the files that have become due since a cursor, and advances the cursor. each is the time per
+// file. Before the first file, it claims the RSE.
+func (scr *scrubber) scrubDue(ctx context.Context, run *scrubRun, place *scrubCursor, began time.Time, each time.Duration) error {
+	rse := run.verified.rse
+	for ctx.Err() == nil && (scr.cfg.Once || time.Since(began) < scrubInterval) {
+		due := int64(began.Sub(place.Read) / max(each, 1))
+		if due <= 0 {
+			return nil
+		}
+		size := int(min(due, scrubFiles))
+		files, next, err := scr.scrubPage(ctx, rse, place.Next, size)
+		if err != nil {
+			return err
+		}
+		if place.Reader == "" {
+			claim := scrubCursor{Read: place.Read, Next: place.Next, Reader: scr.name, Until: began.Add(scrubClaim)}
+			if err := scr.cfg.Client.SetOption(ctx, scrubSection, rse, claim); err != nil {
+				return err
+			}
+			*place = claim
+			if run.claims, err = scr.listClaims(ctx, rse); err != nil {
+				return err
+			}
+		}
+		for i := range files {
+			if err := scr.scrubFile(ctx, &files[i], run); err != nil {
+				return err // they are read again later
+			}
+		}
+		place.Read, place.Next = place.Read.Add(time.Duration(size)*each), next
+		if next == "" {
+			return nil
+		}
+	}
+	return nil
+}
+
+// countFiles returns how many replicas the catalogue has at an RSE.
+func (scr *scrubber) countFiles(ctx context.Context, rse string) (files uint64, err error) {
+	for usage, err := range scr.cfg.Client.RSEUsage(ctx, rse) {
+		if err != nil {
+			return 0, err
+		}
+		if usage.Source == "rucio" && usage.Files != nil {
+			files = *usage.Files
+		}
+	}
+	return files, nil
+}
+
+// scrubPage returns the next files at an RSE, and the cursor for the following page. The error is errElsewhere if
+// the mover can reach neither one of these files nor one of the RSE's first files.
+func (scr *scrubber) scrubPage(ctx context.Context, rse, after string, size int) (files []storedFile, next string, err error) {
+	files, next, err = scr.listPage(ctx, rse, after, size)
+	if errors.Is(err, client.ErrInvalid) && after != "" { // another version of the catalogue has made the place
+		files, next, err = scr.listPage(ctx, rse, "", size)
+	}
+	reached := func(f storedFile) bool {
+		_, failed := scr.replicas.Find(f.PFNs)
+		return failed == nil
+	}
+	if err != nil || len(files) == 0 || slices.ContainsFunc(files, reached) {
+		return files, next, err
+	}
+	first, _, err := scr.listPage(ctx, rse, "", scrubFiles)
+	if err == nil && !slices.ContainsFunc(first, reached) {
+		err = errElsewhere
+	}
+	return files, next, err
+}
+
+// scrubRun is one turn of a scrub at an RSE.
+type scrubRun struct {
+	verified verifiedBatch
+	claims   map[client.DIDName]bool
+}
+
+// scrubFile reads a file. It returns an error only if the storage or the catalogue fails, and not the file alone.
+func (scr *scrubber) scrubFile(ctx context.Context, f *storedFile, run *scrubRun) error {
+	if run.claims[f.name()] { // readClaims reads it
+		return nil
+	}
+	if run.verified.isDue() || f.Bytes > largeFile {
+		if err := scr.sendVerified(ctx, &run.verified); err != nil {
+			return err
+		}
+	}
+	found := scr.examineFile(ctx, f, &run.verified)
+	var answer *client.Error
+	if ctx.Err() != nil || errors.As(found, &answer) && !isRefusal(answer) && !errors.Is(answer, client.ErrBlocked) {
+		return cmp.Or(found, ctx.Err())
+	}
+	if found != nil && !errors.Is(found, errDeclared) {
+		if there, err := scr.listStored(ctx, f.RSE, []client.DIDName{f.name()}); err != nil || len(there) == 0 {
+			return err // it has been deleted
+		}
+	}
+	scr.found.countResult(f, found)
+	scr.logFinding(f, found)
+	if found == nil || slices.ContainsFunc([]error{errChanged, errDisputed, storage.ErrDamaged, storage.ErrMissing}, func(about error) bool {
+		return errors.Is(found, about)
+	}) {
+		return nil
+	}
+	if broken := scr.findIntactFile(ctx, f); broken != nil {
+		return errors.Join(found, broken)
+	}
+	return nil
+}

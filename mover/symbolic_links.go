@@ -1,0 +1,115 @@
+package mover
+
+import (
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"sync"
+	"time"
+)
+
+// links resolves symbolic links on this host, and remembers folders. It serves one batch of jobs.
+type links struct {
+	// roots are the prefixes of RSEs, each with its folder, which is nil if it is missing.
+	roots []prefixFolder
+	// folders has the real path of each folder, and paths the result of pathsOf.
+	folders, paths sync.Map
+}
+
+type prefixFolder struct {
+	prefix string
+	folder fs.FileInfo
+}
+
+// rootTime is the time limit for resolving the prefixes of RSEs. Their disks may hang.
+const rootTime = 5 * time.Second
+
+// newLinks resolves the prefixes of RSEs. It leaves out those whose disks do not respond.
+func (del *deleter) newLinks(roots []string) *links {
+	l, resolved, asked := &links{}, make(chan prefixFolder, len(roots)), 0
+	for _, root := range roots {
+		if began, busy := del.resolving.LoadOrStore(root, time.Now()); busy && time.Since(began.(time.Time)) > rootTime {
+			continue
+		}
+		asked++
+		go func() {
+			defer del.resolving.Delete(root)
+			folder, _ := os.Stat(root)
+			resolved <- prefixFolder{root, folder}
+		}()
+	}
+	for late := time.After(rootTime); len(l.roots) < asked; {
+		select {
+		case root := <-resolved:
+			l.roots = append(l.roots, root)
+		case <-late:
+			return l
+		}
+	}
+	return l
+}
+
+// resolveFolder returns the real path of a folder.
+func (l *links) resolveFolder(name string) string {
+	if known, found := l.folders.Load(name); found {
+		return known.(string)
+	}
+	resolved := l.resolveName(name)
+	l.folders.Store(name, resolved)
+	return resolved
+}
+
+// resolveParent returns the real path of a name, which may be a link itself.
+func (l *links) resolveParent(name string) string {
+	if name == "/" {
+		return name
+	}
+	return path.Join(l.resolveFolder(path.Dir(name)), path.Base(name))
+}
+
+// resolveName returns the real path of the file to which a name leads, as far as it exists.
+func (l *links) resolveName(name string) string {
+	name = l.resolveParent(name)
+	if info, err := os.Lstat(name); err != nil || info.Mode()&fs.ModeSymlink == 0 {
+		return name
+	}
+	if resolved, err := filepath.EvalSymlinks(name); err == nil {
+		return filepath.ToSlash(resolved)
+	}
+	return name
+}
+
+// findAliases returns the other PFNs that RSEs have for a path, through a link or a second mount of one of its folders.
+func (l *links) findAliases(name string) (pfns []string) {
+	if l == nil || name == "" {
+		return nil
+	}
+	place := l.resolveParent(name)
+	for _, folder := range l.pathsOf(path.Dir(place)) {
+		if alias := path.Join(folder, path.Base(place)); alias != name {
+			pfns = append(pfns, "file://"+alias)
+		}
+	}
+	return pfns
+}
+
+// pathsOf returns the paths that a real folder has below the prefixes of RSEs.
+func (l *links) pathsOf(folder string) (paths []string) {
+	if known, found := l.paths.Load(folder); found {
+		return known.([]string)
+	}
+	if folder != "/" {
+		for _, parent := range l.pathsOf(path.Dir(folder)) {
+			paths = append(paths, path.Join(parent, path.Base(folder)))
+		}
+	}
+	info, _ := os.Stat(folder) // a missing folder is the same as no other
+	for _, root := range l.roots {
+		if os.SameFile(root.folder, info) {
+			paths = append(paths, root.prefix)
+		}
+	}
+	l.paths.Store(folder, paths)
+	return paths
+}

@@ -1,0 +1,114 @@
+package mover
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/storage"
+)
+
+// worker has what the copier, the deleter and the scrubber share: the configuration, access to files with time limits,
+// and the queues of jobs. It is safe for concurrent use.
+type worker struct {
+	cfg      Config
+	replicas *storage.Replicas
+	markers  *surveyor
+	// missing are the folders that were missing when the mover last looked.
+	missing missingFolders
+	found   findings
+	// failed counts the jobs that have failed, and hanging those that wait for a disk after they were given up.
+	failed, hanging atomic.Int64
+	// hangs is storage.Hangs.
+	hangs func(files ...storage.Replica) bool
+	// overdue is closed some time after the mover was stopped: see limitStopTime.
+	overdue chan struct{}
+}
+
+func newWorker(cfg Config, replicas *storage.Replicas) *worker {
+	w := &worker{cfg: cfg, replicas: replicas, hangs: storage.Hangs, overdue: make(chan struct{})}
+	w.markers = &surveyor{worker: w, away: map[string]error{}}
+	return w
+}
+
+// findFile returns the file of the first PFN that can be used, and that PFN.
+func (w *worker) findFile(pfns []string) (storage.Stored, string, error) {
+	file, err := w.replicas.Find(pfns)
+	if err != nil {
+		return nil, "", err
+	}
+	for _, pfn := range pfns[1:] {
+		if one, err := w.replicas.Find([]string{pfn}); err == nil && storage.SameFile(one, file) {
+			return file.(storage.Stored), pfn, nil
+		}
+	}
+	return file.(storage.Stored), pfns[0], nil
+}
+
+// describeFile returns the size, the modification time and the checksums that a storage has for a file.
+func (w *worker) describeFile(ctx context.Context, file storage.Replica) (storage.Info, error) {
+	var info storage.Info
+	err := w.awaitWithin(ctx, w.cfg.Stall, func(ctx context.Context) (err error) {
+		info, err = file.(storage.Stored).Stat(ctx)
+		return err
+	}, file)
+	if err != nil { // the work may still write info
+		return storage.Info{}, err
+	}
+	return info, nil
+}
+
+// describeOwnFile is describeFile for a file that is to be changed. The error is storage.ErrShared if the disk
+// ignores case, and takes the name for that of another file.
+func (w *worker) describeOwnFile(ctx context.Context, file storage.Replica) (storage.Info, error) {
+	info, err := w.describeFile(ctx, file)
+	if err != nil || !storage.InFolder(file) {
+		return info, err
+	}
+	return info, w.awaitWithin(ctx, w.cfg.Stall, func(context.Context) error { return storage.CheckSpelling(file) }, file)
+}
+
+// checkNotModified returns an error if a file has changed while the mover has read it.
+func (w *worker) checkNotModified(ctx context.Context, file storage.Stored, before storage.Info) error {
+	now, err := w.describeOwnFile(ctx, file)
+	if err == nil && (now.Size != before.Size || !now.Modified.Equal(before.Modified)) {
+		return errors.New("not deleted: the file has changed while it was checked")
+	}
+	return err
+}
+
+// changeStorage runs a request that changes a file, with a time limit. If it gives the request up, the error wraps
+// errUnderWay.
+func (w *worker) changeStorage(ctx context.Context, longest time.Duration, request func(context.Context) error, file storage.Stored) error {
+	if err := context.Cause(ctx); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, longest, errStalled)
+	defer cancel()
+	err := w.awaitWork(ctx, func() error { return request(ctx) }, file)
+	if err != nil && ctx.Err() != nil {
+		return fmt.Errorf("%w: %w", err, errUnderWay)
+	}
+	return err
+}
+
+// isUnanswered reports whether a storage may still carry out a request that has failed.
+func isUnanswered(err error) bool {
+	return errors.Is(err, errUnderWay) || storage.IsUnanswered(err)
+}
+
+// findFiles returns the files of those PFNs that the mover can use.
+func (w *worker) findFiles(pfns []string) (files []storage.Replica) {
+	for _, pfn := range pfns {
+		if file, err := w.replicas.Find([]string{pfn}); err == nil {
+			files = append(files, file)
+		}
+	}
+	return files
+}
+
+func (w *worker) confirmFinding(ctx context.Context, replica storage.Replica, shown error) error {
+	return w.awaitWithin(ctx, w.cfg.Stall, func(ctx context.Context) error { return replica.Confirm(ctx, shown) }, replica)
+}

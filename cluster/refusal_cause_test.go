@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -89,4 +90,27 @@ func TestMessagesNameAnExpiredCertificate(t *testing.T) {
 		err := f.nodes["a"].Ready(deadline(t))
 		return err != nil && strings.Contains(err.Error(), "certificate has expired") && !strings.Contains(err.Error(), "moved")
 	}, "the node does not name the certificate")
+}
+
+// A single server whose disk is full loses each term that it wins. The messages name the disk, and not the election.
+func TestMessagesNameAFailedWriteToTheLog(t *testing.T) {
+	t.Parallel()
+	f := newFleet(t, "a")
+	var full atomic.Bool
+	f.tweak = func(c *Config) {
+		c.RefuseAppend = func() error { return map[bool]error{true: errFull}[full.Load()] }
+	}
+	f.startAll()
+	f.add(f.leader(), "x")
+	full.Store(true)
+	eventually(t, func() bool {
+		_, err := proposeFor(f.nodes["a"], 200*time.Millisecond, "y")
+		require.Error(t, err)
+		err = f.nodes["a"].Ready(deadline(t))
+		return err != nil && strings.Contains(err.Error(), errFull.Error())
+	}, "the node does not name the disk")
+	full.Store(false)
+	f.ready("a")
+	f.add("a", "x")
+	require.NotContains(t, f.nodes["a"].watch.NoLeader().Message, errFull.Error())
 }

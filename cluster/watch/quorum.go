@@ -82,6 +82,9 @@ func (w *Watcher) NoLeader() *command.Error {
 	if err := w.NoQuorum(); err != nil {
 		return err
 	}
+	if fault := w.Own.Report().Log; fault != "" {
+		return command.Errorf(command.CodeNoLeader, "no leader: the last write to this node's log has failed: %s", fault)
+	}
 	if fault := w.LeaderFault(); fault != "" {
 		return command.Errorf(command.CodeNoLeader, "no leader: %s", fault)
 	}

@@ -161,7 +161,7 @@ func (t *timekeeper) checkReading(r clock.Reading) *command.Error {
 			"set the clock that is wrong, or start the missing voters", r.Doubt.Round(time.Second))
 	case t.logAhead(r) > 0:
 		return command.Errorf(command.CodeNotReady, "the log time is %s the clocks, so writes are refused: if the clocks are right, wait that long, "+
-			"or set the log time back with 'dapple cluster recover --reset-time'", clock.Describe(t.logAhead(r)))
+			"or set the log time back with 'dapple cluster recover --reset-time' (see docs/operate/clocks.md)", clock.Describe(t.logAhead(r)))
 	}
 	return nil
 }

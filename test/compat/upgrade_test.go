@@ -13,9 +13,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// oldHistory matches the lines about history that is old enough to be removed. Whether a recorded folder
-// has such history depends on the day of the test run.
-var oldHistory = regexp.MustCompile(`(?m)^9  history 0 \d+\n`)
+// datedLines matches the lines about history that is old enough to be removed, and about a log time in the future.
+// Whether a recorded folder has them depends on the day of the test run.
+var datedLines = regexp.MustCompile(`(?m)^(9  history 0 \d+|11  log time 0 0)\n`)
 
 // The folders were left by kill -9, so their latest writes are only in the log.
 func TestUpgradeListsWhatStartsToAct(t *testing.T) {
@@ -43,7 +43,7 @@ func TestUpgradeListsWhatStartsToAct(t *testing.T) {
 			before := contents(t, folder)
 			listed, err := check()
 			require.NoError(t, err)
-			require.Equal(t, want, oldHistory.ReplaceAllString(listed, ""))
+			require.Equal(t, want, datedLines.ReplaceAllString(listed, ""))
 			require.Equal(t, before, contents(t, folder), "the release can still use the folder")
 			if release != "f97131b" {
 				return

@@ -4,6 +4,7 @@ package upgrade
 
 import (
 	"slices"
+	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
@@ -56,6 +57,7 @@ var finders = []struct {
 	{kv.Level9, (*survey).subscriptions},
 	{kv.Level10, (*survey).weakenedSettings},
 	{kv.Level10, (*survey).strangerLocks},
+	{kv.Level11, (*survey).futureLogTime},
 }
 
 // List returns the effects of a rise to a level, at a time in microseconds. Every setting is listed,
@@ -80,6 +82,17 @@ func List(v kv.View, to uint64, now int64, looks int) (Plan, error) {
 		}
 	}
 	return plan, nil
+}
+
+// futureLogTime reports a log time that is over a minute ahead of the clock, as the alarm log_time_ahead does.
+// Earlier releases accept writes then.
+func (s *survey) futureLogTime() ([]Effect, error) {
+	_, written, err := kv.Clock(s.v)
+	if err != nil || written-s.now <= time.Minute.Microseconds() {
+		return nil, err
+	}
+	return []Effect{{Setting: "log time", Action: "a leader of this version refuses all writes until " +
+		time.UnixMicro(written).UTC().Format(time.RFC3339) + ", because the log time is in the future: see docs/operate/clocks.md"}}, nil
 }
 
 // scan visits the records with a prefix, and sets AtLeast if there are more than looks.

@@ -48,3 +48,21 @@ func TestHistoryIsCountedWithinTheLimit(t *testing.T) {
 	kv.PutFeatureLevel(tx, kv.Level9)
 	require.Empty(t, list(kv.Level10, upgrade.Looks), "these act already")
 }
+
+// Earlier releases accept writes while the log time is ahead of the clocks, and this one refuses them.
+func TestLogTimeInTheFutureIsListed(t *testing.T) {
+	now := time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC)
+	for ahead, listed := range map[time.Duration]bool{-time.Hour: false, time.Minute: false, 2 * time.Minute: true, 9000 * time.Hour: true} {
+		tx := txtest.New()
+		kv.PutFeatureLevel(tx, kv.Level10)
+		kv.PutClock(tx, 1, now.Add(ahead).UnixMicro())
+		plan, err := upgrade.List(tx, kv.Level11, now.UnixMicro(), upgrade.Looks)
+		require.NoError(t, err)
+		if !listed {
+			require.Empty(t, plan.Effects, ahead)
+			continue
+		}
+		require.Len(t, plan.Effects, 1, ahead)
+		require.Contains(t, plan.Effects[0].Action, "refuses all writes until "+now.Add(ahead).Format(time.RFC3339))
+	}
+}

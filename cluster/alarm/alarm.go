@@ -93,6 +93,13 @@ func (a *List) Clear(reason, member string) {
 	}
 }
 
+// ClearAll ends the alarms of all members for a reason.
+func (a *List) ClearAll(reason string) {
+	for _, x := range a.All() {
+		a.Clear(reason, x.Member)
+	}
+}
+
 // Keep drops the alarms of servers that are no longer members.
 func (a *List) Keep(members []string) {
 	a.mu.Lock()

@@ -128,10 +128,8 @@ func (j *Joiner) announceToLeaders() {
 			j.Sleep(duplicateCheckPause*j.Config.Heartbeat, v.Changed)
 			v = j.Leadership.Get()
 		}
-		for _, a := range j.Alarms.All() {
-			if a.Reason == alarm.Settings && !v.Leading { // the next leader sees for itself
-				j.Alarms.Clear(a.Reason, a.Member)
-			}
+		if !v.Leading { // the next leader sees for itself
+			j.Alarms.ClearAll(alarm.Settings)
 		}
 		if j.announceOnce() {
 			told = max(v.Term, 1)

@@ -78,12 +78,10 @@ func openStoppedBolt(path string) (bolt *raftboltdb.BoltStore, err error) {
 
 // classifyOpenError adds halt.ErrInUse or halt.ErrLogDamaged to an error from opening the store.
 func classifyOpenError(err error) error {
-	switch {
-	case errors.Is(err, bbolterrors.ErrTimeout):
+	if errors.Is(err, bbolterrors.ErrTimeout) {
 		return fmt.Errorf("%w: %w", halt.ErrInUse, err)
-	default:
-		return halt.Damaged(halt.ErrLogDamaged, err)
 	}
+	return halt.Damaged(halt.ErrLogDamaged, err)
 }
 
 // catchFaults runs work, and converts a bbolt panic or a fault of the mapped memory into halt.ErrLogDamaged.

@@ -12,9 +12,6 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/internal/clock"
 )
 
-// clockLimit is the maximum allowed difference between the clocks of members.
-const clockLimit = clock.Limit
-
 // ReadClock records a member's clock, in microseconds since 1970, as of the moment when this node's clock
 // showed own. It ignores 0, which earlier versions send.
 func (r *Reach) ReadClock(id string, showed int64, own time.Time) {
@@ -48,20 +45,16 @@ func (r *Reach) wrongClocks(own string, members []string) map[string]string {
 				continue
 			}
 			others = append(others, b)
-			if (a - b).Abs() <= clockLimit {
+			if (a - b).Abs() <= clock.Limit {
 				agree++
 			}
 		}
 		if 2*agree <= len(ahead) {
 			slices.Sort(others)
-			wrong[id] = describeClock(a - others[len(others)/2])
+			wrong[id] = "its clock is " + clock.Describe(a-others[len(others)/2]) + " those of other members: set it before this node becomes the leader"
 		}
 	}
 	return wrong
-}
-
-func describeClock(ahead time.Duration) string {
-	return "its clock is " + clock.Describe(ahead) + " those of other members: set it before this node becomes the leader"
 }
 
 // findWrongClocks returns a message for each member whose clock is wrong. Voters are compared with each

@@ -61,11 +61,3 @@ func (t *Term) updateUnreachableAlarm(s voters.Server) {
 			handshakeFaultOr(w.Peer(s.ID).rejects, w.Config.NodeID, "check the firewall, and --cluster-advertise of "+w.Config.NodeID)))
 	}
 }
-
-// clearUnreachableAlarms clears the alarms about this leader's address, which do not apply to the next
-// leader.
-func (t *Term) clearUnreachableAlarms() {
-	for id := range t.seen.members {
-		t.w.Alarms.Clear(alarm.LeaderUnreachable, id)
-	}
-}

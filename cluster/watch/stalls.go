@@ -111,13 +111,6 @@ func (s *Stalls) LookAt(ctx context.Context, now time.Time, server raft.Server, 
 	}
 }
 
-// clearAlarms clears the replication alarms, because the next leader makes its own checks.
-func (s *Stalls) clearAlarms() {
-	for id := range s.Peers {
-		s.w.Alarms.Clear(alarm.Replication, string(id))
-	}
-}
-
 func (s *Stalls) stallOf(id raft.ServerID, now time.Time) *Stall {
 	if s.Peers[id] == nil {
 		s.Peers[id] = &Stall{advanced: now, Moved: now}

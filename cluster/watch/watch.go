@@ -7,6 +7,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/dapple-catalogue/dapple/cluster/alarm"
 	"github.com/dapple-catalogue/dapple/cluster/core"
 	"github.com/dapple-catalogue/dapple/cluster/health"
 	"github.com/dapple-catalogue/dapple/cluster/join"
@@ -95,8 +96,8 @@ func (t *Term) Look() {
 
 // End clears the alarms that only a leader can judge. The next leader makes its own checks.
 func (t *Term) End() {
-	t.stalls.clearAlarms()
-	t.clearUnreachableAlarms()
+	t.w.Alarms.ClearAll(alarm.Replication)
+	t.w.Alarms.ClearAll(alarm.LeaderUnreachable)
 	t.w.compareDigests(t.epoch)
 	t.w.WeighClocks(t.epoch)
 }

@@ -50,7 +50,12 @@ func (r *clusterRecoverCmd) Run(ctx context.Context, s *cli.Streams) error {
 		_, err := fmt.Fprintf(s.Out, "\nNothing was changed. %s\n  dapple cluster recover --data-dir %s %s\n", before, r.DataDir, flags)
 		return r.Print(err, result)
 	}
-	cluster, err := r.recover(ctx, now)
+	var cluster string
+	if r.ResetTime {
+		cluster, err = node.RecoverAt(ctx, r.DataDir, r.Force, now)
+	} else {
+		cluster, err = node.Recover(ctx, r.DataDir, r.Force)
+	}
 	if errors.Is(err, recovery.ErrOthersRun) {
 		return fmt.Errorf("nothing was changed: %w\n"+
 			"If a majority of the nodes can run, start them: nothing is lost then.\n"+
@@ -63,13 +68,6 @@ func (r *clusterRecoverCmd) Run(ctx context.Context, s *cli.Streams) error {
 		"Start it as usual, but without --learner. Everybody has to log in again.\n%s", left.Node, cluster, after)
 	result["cluster"] = cluster
 	return r.Print(err, result)
-}
-
-func (r *clusterRecoverCmd) recover(ctx context.Context, now time.Time) (cluster string, err error) {
-	if r.ResetTime {
-		return node.RecoverAt(ctx, r.DataDir, r.Force, now)
-	}
-	return node.Recover(ctx, r.DataDir, r.Force)
 }
 
 const (

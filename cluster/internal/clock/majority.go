@@ -48,6 +48,7 @@ func (k *Keeper) Weigh(p Poll) {
 		}
 	}
 	next := *k.state.Load()
+	next.spread = 0
 	agreed, found := findMajorityTime(own, clocks, p.Voters)
 	switch {
 	case found:
@@ -55,7 +56,6 @@ func (k *Keeper) Weigh(p Poll) {
 	case !p.Complete:
 		return
 	case !next.origin.IsZero():
-		next.spread = 0
 		if !slices.ContainsFunc(append(clocks, own), func(c time.Time) bool { return agree(c, next.origin) }) {
 			next.spread = own.Sub(next.origin).Abs()
 		}
@@ -63,8 +63,6 @@ func (k *Keeper) Weigh(p Poll) {
 		next = state{origin: slices.MinFunc(sure, time.Time.Compare)}
 	case 2*len(clocks) > p.Voters:
 		next.spread = slices.MaxFunc(clocks, time.Time.Compare).Sub(slices.MinFunc(clocks, time.Time.Compare))
-	default:
-		next.spread = 0
 	}
 	next.own, next.alone = own, false
 	k.state.Store(&next)

@@ -65,7 +65,7 @@ func TestTheServerFollowsTheProto(t *testing.T) {
 	s.call("POST", "/replicas", `{"rse": "DISK", "files": [{"scope": "s", "name": "all.zip", "bytes": 9}]}`)
 	s.call("POST", "/dids/s/all.zip/dids", `{"dids": [`+f+`]}`)
 	s.call("POST", "/dids/s/ds", `{"type": "DATASET", "dids": [`+f+`]}`)
-	const query = `{"dids": [{"scope": "s", "name": "f"}], "versions": true, "times": true, "resolve_parents": true}`
+	const query = `{"dids": [{"scope": "s", "name": "f"}], "versions": true, "times": true, "verdicts": true, "resolve_parents": true}`
 	_, b := s.call("POST", "/replicas/list", query, "Accept", binaryList)
 	list := bytes.NewReader(b)
 	require.NoError(t, protodelim.UnmarshalFrom(list, file))
@@ -80,7 +80,8 @@ func TestTheServerFollowsTheProto(t *testing.T) {
 	require.Equal(t, time.Now().Year()/100, time.UnixMicro(int64(own.Get(updated).Uint())).Year()/100, "microseconds")
 	own.Clear(updated)
 	require.JSONEq(t, `{"scope": "s", "name": "f", "bytes": "5", "adler32": "0cc737eb", "md5": "5d41402abc4b2a76b9719d911017c592",
-		"replicas": [{"rse": "BARE", "state": "AVAILABLE", "version": "`+line.Versions["BARE"].String()+`"}, {"rse": "DISK", "state": "AVAILABLE"}],
+		"replicas": [{"rse": "BARE", "state": "AVAILABLE", "verdict": "good", "version": "`+line.Versions["BARE"].String()+`"},
+			{"rse": "DISK", "state": "AVAILABLE", "verdict": "good"}],
 		"pfns": [{"url": "davs://se.example:443/d/s/all.zip?xrdcl.unzip=f", "rse": "DISK", "domain": "zip", "priority": 1, "clientExtract": true}],
 		"parents": ["s:ds"]}`, protojson.Format(file))
 }
@@ -88,7 +89,7 @@ func TestTheServerFollowsTheProto(t *testing.T) {
 func TestTheClientFollowsTheProto(t *testing.T) {
 	file := newFile(t)
 	require.NoError(t, protojson.Unmarshal([]byte(`{"scope": "s", "name": "f", "bytes": 5, "adler32": "a", "md5": "m", "parents": ["s:ds"],
-		"replicas": [{"rse": "DISK", "state": "COPYING", "version": 7, "updated_at": 8}],
+		"replicas": [{"rse": "DISK", "state": "COPYING", "version": 7, "updated_at": 8, "verdict": "unvouched"}],
 		"pfns": [{"url": "u", "rse": "DISK", "domain": "wan", "priority": 3, "client_extract": true}]}`), file))
 	requireComplete(t, file)
 	var list bytes.Buffer
@@ -104,14 +105,14 @@ func TestTheClientFollowsTheProto(t *testing.T) {
 	api, err := client.New(client.Config{URLs: []string{node.URL}, Token: "t"})
 	require.NoError(t, err)
 	var got []client.Replicas
-	for f, err := range api.ListReplicas(t.Context(), client.ReplicaQuery{Versions: true, Parents: true}) {
+	for f, err := range api.ListReplicas(t.Context(), client.ReplicaQuery{Versions: true, Verdicts: true, Parents: true}) {
 		require.NoError(t, err)
 		got = append(got, f)
 	}
 	want := client.Replicas{
 		Scope: "s", Name: "f", Bytes: 5, Adler32: "a", MD5: "m", Parents: []string{"s:ds"},
 		States: map[string]string{"DISK": "COPYING"}, Versions: map[string]uint64{"DISK": 7}, RSEs: map[string][]string{"DISK": {"u"}},
-		PFNs: map[string]client.PFN{"u": {RSE: "DISK", Domain: "wan", Priority: 3}},
+		PFNs: map[string]client.PFN{"u": {RSE: "DISK", Domain: "wan", Priority: 3}}, Verdicts: map[string]client.Verdict{"DISK": client.VerdictUnvouched},
 	}
 	require.Equal(t, []client.Replicas{want, want}, got)
 }

@@ -121,6 +121,8 @@ type Completeness struct {
 	CompleteAt uint64 `json:"complete_at"`
 	// Lost is one of the lost files that have left the DID's datasets, as SCOPE:NAME, or "". They count as Missing.
 	Lost string `json:"lost,omitempty"`
+	// KnowsLost is set unless files may have left the DID's datasets as lost before feature level 11.
+	KnowsLost bool `json:"knows_lost"`
 	// Partial is set if the DID has more files than the node examines.
 	Partial bool `json:"partial"`
 }

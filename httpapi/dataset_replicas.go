@@ -81,6 +81,7 @@ func showCompleteness(req *edge.Request) {
 		c, err := query.CountMissing(v, of, examinedFiles)
 		answer := map[string]any{
 			"files": c.Files, "missing": c.Missing, "suspect": c.Suspect, "suspect_replicas": c.SuspectReplicas, "partial": c.Partial, "complete_at": c.CompleteAt,
+			"knows_lost": !c.MayLackLost,
 		}
 		if c.Lost.Name != "" {
 			answer["lost"] = c.Lost.String()

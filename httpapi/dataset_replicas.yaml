@@ -26,6 +26,7 @@ paths:
                   suspect_replicas: {type: integer, description: 'The number of available replicas that are suspect, changed, away or closed for reading.'}
                   complete_at: {type: integer, description: The number of RSEs that have a good copy of every file.}
                   lost: {type: string, description: 'One of the lost files that have left the datasets, as `scope:name`, if there are any.'}
+                  knows_lost: {type: boolean, description: 'Whether the counts include all lost files. A collection that is older than feature level 11 does not know those that left it before that level.'}
                   partial: {type: boolean, description: 'Whether the counts are incomplete, because the node follows at most 100,000 attachments.'}
                 additionalProperties: false
         '400': {$ref: '#/components/responses/BadRequest'}

@@ -49,3 +49,18 @@ func ScanLostChildren(v kv.View, dataset kv.Ref, visit func(file kv.Ref) (more b
 		return visit(file)
 	})
 }
+
+// RemembersAllLost reports whether ScanLostChildren knows every lost file of a collection. That is so if the collection
+// was created at kv.Level11 or later.
+func RemembersAllLost(v kv.View, collection kv.Ref) (bool, error) {
+	reached, err := kv.Reached(v, kv.Level11)
+	if !reached {
+		return false, err
+	}
+	since, err := kv.Level11Time(v)
+	if since == 0 {
+		return err == nil, err
+	}
+	d, err := MustLoad(v, collection)
+	return err == nil && d.Created >= since, err
+}

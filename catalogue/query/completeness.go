@@ -18,6 +18,8 @@ type Completeness struct {
 	CompleteAt uint64
 	// Lost is the first of the lost files, or the zero value.
 	Lost did.FullName
+	// MayLackLost is set if files may have left the datasets as lost before datasets remembered that.
+	MayLackLost bool
 	// Partial is set if not all files were examined.
 	Partial bool
 }
@@ -76,6 +78,11 @@ func (c *missingCount) addCollection(ref kv.Ref) (err error) {
 
 // addLostFiles counts the lost files that have left a dataset. After the limit, it counts only the first one.
 func (c *missingCount) addLostFiles(dataset kv.Ref) error {
+	remembers, err := did.RemembersAllLost(c.v, dataset)
+	if err != nil {
+		return err
+	}
+	c.MayLackLost = c.MayLackLost || !remembers
 	return did.ScanLostChildren(c.v, dataset, func(file kv.Ref) (more bool, err error) {
 		c.Files++
 		c.Missing++

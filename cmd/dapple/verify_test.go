@@ -14,8 +14,10 @@ import (
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/internal/testkit/teststorage"
+	"github.com/dapple-catalogue/dapple/node"
 )
 
 func TestVerifyNamesWhatIsWrong(t *testing.T) {
@@ -155,6 +157,18 @@ func TestFilesWithoutACopyAreMissed(t *testing.T) {
 	}
 	l.prints("replica state DATA lab:lost AVAILABLE")
 	l.prints("verify lab:all")
+}
+
+// Below feature level 11, a dataset does not remember its lost files.
+func TestLostFileOfAnOldDatasetIsMissed(t *testing.T) {
+	l := newLaboratory(t, map[string]string{"good": "1", "lost": "2"}, func(cfg *node.Config) { cfg.FeatureLevel = new(uint64(kv.Level10)) })
+	l.prints("add data lab:all")
+	l.prints("cluster setting lost-grace=0s")
+	l.prints("replica bad DATA lab:lost --reason gone")
+	require.Eventually(t, func() bool { return len(l.names("lab:all")) == 1 }, time.Minute, 50*time.Millisecond)
+	l.fails(exitFindings, "lab:lost is lost", "verify lab:all")
+	l.fails(cli.ExitFailure, "lab:lost is lost", "get lab:all copy")
+	l.prints("get lab:all copy --ignore-lost")
 }
 
 func TestWaitCopiesNoEditThatKeepsTheAdler32(t *testing.T) {

@@ -135,7 +135,7 @@ func (d *download) fetchAll(ctx context.Context, list *fileList) error {
 		group.Go(func() error { return d.work(ctx, queue) })
 	}
 	for i := 0; i < len(list.collections) && d.lost == nil && !d.IgnoreLost; i++ {
-		d.lost = locations.CheckNoneLost(ctx, d.api, list.collections[i])
+		d.lost = locations.CheckNoneLost(ctx, d.api, list.collections[i], d.report.say)
 	}
 	return group.Wait()
 }

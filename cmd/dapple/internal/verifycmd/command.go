@@ -66,7 +66,7 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 		if err := r.verifyCopies(ctx, s, reader, c.JSON); err != nil || r.isFile || c.IgnoreLost {
 			return err
 		}
-		if err := locations.CheckNoneLost(ctx, api, r.did); err != nil {
+		if err := locations.CheckNoneLost(ctx, api, r.did, func(text string) { fmt.Fprintln(s.Err, text) }); err != nil {
 			return cli.WithCode(findings.ExitCode, err)
 		}
 		return ctx.Err()

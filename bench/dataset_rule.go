@@ -9,6 +9,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/httpload"
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
 // Step is a timed operation that ran concurrently with the requests.
@@ -93,7 +94,7 @@ func pollUntil(ctx context.Context, ask func() (bool, error)) error {
 		if yes, err := ask(); err != nil || yes {
 			return err
 		}
-		if err := httpload.Pause(ctx, 50*time.Millisecond); err != nil {
+		if err := timing.Sleep(ctx, 50*time.Millisecond); err != nil {
 			return err
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/httpload"
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
 const (
@@ -167,7 +167,7 @@ func (p *plan) awaitMarker(ctx context.Context, target string) error {
 		if !errors.Is(err, client.ErrNotFound) {
 			return err
 		}
-		if httpload.Pause(ctx, 50*time.Millisecond) != nil {
+		if timing.Sleep(ctx, 50*time.Millisecond) != nil {
 			return err
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
 // rseDrainCmd moves the rules off an RSE. It keeps no state of its own: a rule that moves names its successor, so
@@ -123,10 +124,8 @@ func (d *drain) run(ctx context.Context) error {
 		if moving+waiting == 0 && (files == 0 || len(d.stays) > 0) {
 			return d.conclude(ctx, files)
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(time.Duration(d.Interval)):
+		if err := timing.Sleep(ctx, time.Duration(d.Interval)); err != nil {
+			return err
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
 const (
@@ -158,10 +159,5 @@ func (f *feedReader) delaySend(last time.Time) {
 	if readers < sharingReaders {
 		return
 	}
-	timer := time.NewTimer(min(time.Duration(readers)*gatherPerReader, maxGather) - time.Since(last))
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-f.ctx.Done():
-	}
+	_ = timing.Sleep(f.ctx, min(time.Duration(readers)*gatherPerReader, maxGather)-time.Since(last))
 }

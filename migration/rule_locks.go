@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
 // A rule keeps its RSEs when attributes, quotas and availability change, so a new choice would move its data. A Dapple
@@ -205,10 +206,8 @@ func (r *ruleCopier) readSettledRules(ctx context.Context, scope string) (ruleSe
 		if err != nil || !slices.ContainsFunc(here.all, func(is *rule) bool { return is.State == ruleReplicating && is.LocksReplicating == 0 }) {
 			return here, err
 		}
-		select {
-		case <-ctx.Done():
-			return here, ctx.Err()
-		case <-time.After(settlePoll):
+		if err := timing.Sleep(ctx, settlePoll); err != nil {
+			return here, err
 		}
 	}
 }

@@ -3,17 +3,12 @@ package mover
 import (
 	"context"
 	"time"
+
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
 // sleep waits for a time, and returns false if the context ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return ctx.Err() == nil
-	}
-}
+func sleep(ctx context.Context, d time.Duration) bool { return timing.Sleep(ctx, d) == nil }
 
 // repeatWork does work at intervals until the context ends or the catalogue refuses the work. It logs any other error with
 // the text failure. With Config.Once, it does the work once.

@@ -16,6 +16,7 @@ import (
 	"github.com/dapple-catalogue/dapple/backup"
 	"github.com/dapple-catalogue/dapple/backup/segment"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
@@ -116,7 +117,7 @@ func (n *Node) backUp(ctx context.Context, s *scheduledBackups) {
 		}
 	}
 	check()
-	repeat(ctx, min(s.Interval/backupChecks, longestBackupCheck), check)
+	timing.Repeat(ctx, min(s.Interval/backupChecks, longestBackupCheck), check)
 }
 
 // backUpIfDue makes a backup if one is due.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
 // The state machine has no clock, so the leader looks for work that is due in its own state and
@@ -36,20 +37,6 @@ func (n *Node) chores(cfg *Config) []chore {
 		{cfg.ChangesTrimInterval, "old changes could not be dropped", func(ctx context.Context) error { return n.trimChanges(ctx, &cfg.LeaderWork) }},
 		{cfg.DigestInterval, "the states could not be compared", n.digestStates},
 		{featureInterval, "the feature level could not be raised", n.raiseFeatures},
-	}
-}
-
-// repeat calls work after each interval, until ctx ends.
-func repeat(ctx context.Context, interval time.Duration, work func()) {
-	ticker := time.NewTicker(interval)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-			work()
-		}
 	}
 }
 
@@ -111,10 +98,7 @@ func (n *Node) proposeAllDue(ctx context.Context, size *stepSize, find finder) e
 		}
 		if pause := size.recordApplyTime(n.machine.OwnWork() - worked); pause > 0 {
 			before = r.Index // two long steps must not follow each other at a member
-			select {
-			case <-time.After(pause):
-			case <-ctx.Done():
-			}
+			_ = timing.Sleep(ctx, pause)
 		}
 		if before > 0 {
 			wait, cancel := context.WithTimeout(ctx, slowMember)

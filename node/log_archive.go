@@ -16,6 +16,7 @@ import (
 	"github.com/dapple-catalogue/dapple/backup"
 	"github.com/dapple-catalogue/dapple/backup/segment"
 	"github.com/dapple-catalogue/dapple/fsm"
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
@@ -103,7 +104,7 @@ func (n *Node) archiveLog(ctx context.Context, a *logArchive) {
 		}
 	}
 	check()
-	repeat(ctx, min(a.interval, longestArchiveCheck), check)
+	timing.Repeat(ctx, min(a.interval, longestArchiveCheck), check)
 }
 
 // holdAsFollower drops the pending entries, and keeps recent entries in the log in case this node becomes the

@@ -24,6 +24,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/signing"
 	"github.com/dapple-catalogue/dapple/httpapi/traces"
 	"github.com/dapple-catalogue/dapple/internal/limits/openfiles"
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 	"github.com/dapple-catalogue/dapple/node/internal/tracing"
 )
 
@@ -135,7 +136,7 @@ func (n *Node) open(ctx context.Context, cfg Config) (err error) {
 	n.watch.Go(func() { n.compareNameSchema(watchCtx, cfg.NameSchema) })
 	n.watch.Go(func() { n.announceWhenReady(watchCtx) })
 	for _, c := range n.chores(&cfg) {
-		n.watch.Go(func() { repeat(watchCtx, c.every, func() { n.ifLeading(watchCtx, c.complaint, c.work) }) })
+		n.watch.Go(func() { timing.Repeat(watchCtx, c.every, func() { n.ifLeading(watchCtx, c.complaint, c.work) }) })
 	}
 	if n.console != nil {
 		n.watch.Go(func() { n.console.Watch(watchCtx) })
@@ -277,10 +278,8 @@ const readyInterval = 500 * time.Millisecond
 // awaitReady waits until the node is ready. It returns false if ctx ends first.
 func (n *Node) awaitReady(ctx context.Context) bool {
 	for n.Ready(ctx) != nil {
-		select {
-		case <-ctx.Done():
+		if timing.Sleep(ctx, readyInterval) != nil {
 			return false
-		case <-time.After(readyInterval):
 		}
 	}
 	return true

@@ -7,6 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/subscription"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
 // filesPerStep is the number of files for which one command evaluates rules. A higher value speeds up rules
@@ -44,9 +45,6 @@ func (n *Node) carryOutRules(ctx context.Context, interval time.Duration) {
 		quiet, cancel := context.WithTimeout(ctx, idleRuleCheck)
 		_ = n.machine.WaitApplied(quiet, seen+1) // new entries and the timeout both mean: look again
 		cancel()
-		select {
-		case <-time.After(interval):
-		case <-ctx.Done():
-		}
+		_ = timing.Sleep(ctx, interval)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/cenkalti/backoff/v5"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
 // queuedItems is the maximum number of items by which the feed reader may be ahead of a target. A higher
@@ -72,7 +73,7 @@ func (f *follower) writeWithRetry(ctx context.Context, e *client.Change) (settle
 		}
 		pause := pauses.NextBackOff()
 		f.logger.Warn("the catalogue does not say what a message needs; trying again", "error", err, "event", e.Kind, "revision", e.Revision, "in", pause)
-		if err := sleep(ctx, pause); err != nil {
+		if err := timing.Sleep(ctx, pause); err != nil {
 			return false, err
 		}
 	}
@@ -98,13 +99,4 @@ func newBackoff() *backoff.ExponentialBackOff {
 	pauses := backoff.NewExponentialBackOff()
 	pauses.InitialInterval, pauses.MaxInterval = 500*time.Millisecond, time.Minute
 	return pauses
-}
-
-func sleep(ctx context.Context, pause time.Duration) error {
-	select {
-	case <-time.After(pause):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }

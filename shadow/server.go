@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/google/uuid"
+
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
 const (
@@ -68,10 +70,8 @@ func (s *server) send(ctx context.Context, r *request) (*reply, error) {
 		if attempt%len(s.nodes) != 0 {
 			continue
 		}
-		select {
-		case <-ctx.Done():
+		if timing.Sleep(ctx, retryPause) != nil {
 			return nil, err
-		case <-time.After(retryPause):
 		}
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"slices"
 	"time"
+
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
 // Rename also renames the twins that other servers behind a redirector have, each on its server.
@@ -92,7 +94,7 @@ func (r *webReplica) sendMove(ctx context.Context, to *webReplica, overwrite str
 	}
 	server = response.Request.URL.Host
 	for i := 0; server != r.url.Host && i < redirectorPauses; i++ {
-		if holder, err := to.findHolder(ctx); err != nil || holder != "" || sleepFor(ctx, redirectorPause) != nil {
+		if holder, err := to.findHolder(ctx); err != nil || holder != "" || timing.Sleep(ctx, redirectorPause) != nil {
 			break
 		}
 	}
@@ -162,18 +164,9 @@ func askAgainBehind(ctx context.Context, ask func() error) error {
 		if !isMissingBehind(err) || attempt == maxTwins {
 			return err
 		}
-		if err := sleepFor(ctx, redirectorPause); err != nil {
+		if err := timing.Sleep(ctx, redirectorPause); err != nil {
 			return err
 		}
-	}
-}
-
-func sleepFor(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
 	}
 }
 

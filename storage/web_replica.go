@@ -12,6 +12,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
 // webReplica is a Replica that is reached by HTTP: GET, PUT and DELETE, as WebDAV servers and many object stores
@@ -173,7 +175,7 @@ func (r *webReplica) makeCollection(ctx context.Context, u *url.URL) error {
 func (r *webReplica) sendMKCOL(ctx context.Context, u *url.URL) error {
 	for attempt := 1; ; attempt++ {
 		err := drainResponse(r.sendWithoutBody(ctx, "MKCOL", u, nil))
-		if !hasWebStatus(err, http.StatusLocked) || attempt == lockedAttempts || sleepFor(ctx, 100*time.Millisecond) != nil {
+		if !hasWebStatus(err, http.StatusLocked) || attempt == lockedAttempts || timing.Sleep(ctx, 100*time.Millisecond) != nil {
 			return err
 		}
 	}

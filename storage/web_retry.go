@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
 // A busy XRootD up to 5.5.3 can confuse a new connection with a closed one that had the same file
@@ -44,7 +46,7 @@ func (t *webTransport) sendRetrying(by http.RoundTripper, request *http.Request)
 		case !harmless || !isDropped(err):
 			return nil, err
 		}
-		if sleepFor(ctx, time.Duration(attempt-1)*resendPause) != nil {
+		if timing.Sleep(ctx, time.Duration(attempt-1)*resendPause) != nil {
 			return nil, err
 		}
 		if by, request = t.single, rewound(request); request == nil {

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/google/uuid"
+
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
 // Write uploads the file beside its place, and renames it when it is whole. If the server refuses that, it uploads the file
@@ -193,7 +195,7 @@ func (r *webReplica) putInNew(ctx context.Context, c *Content, header http.Heade
 		if attempt == 3 || !hasWebStatus(err, http.StatusConflict, http.StatusLocked) {
 			return errors.Join(err, missing)
 		}
-		if err := sleepFor(ctx, 100*time.Millisecond); err != nil {
+		if err := timing.Sleep(ctx, 100*time.Millisecond); err != nil {
 			return err
 		}
 	}
@@ -275,7 +277,7 @@ func (r *webReplica) deletePart(ctx context.Context, c *Content) error {
 		if IsUnanswered(err) {
 			return fmt.Errorf("%w: %w", ErrDeleting, err)
 		}
-		if !hasWebStatus(err, http.StatusLocked) || sleepFor(ctx, 100*time.Millisecond) != nil {
+		if !hasWebStatus(err, http.StatusLocked) || timing.Sleep(ctx, 100*time.Millisecond) != nil {
 			return err
 		}
 	}

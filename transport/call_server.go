@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
 // acceptConns accepts connections until the listener is closed. After an error, it pauses and retries.
@@ -20,10 +21,8 @@ func (t *Transport) acceptConns() {
 				return
 			}
 			t.cfg.Logger.Error("accept failed", "error", err)
-			select {
-			case <-t.ctx.Done():
+			if timing.Sleep(t.ctx, 100*time.Millisecond) != nil {
 				return
-			case <-time.After(100 * time.Millisecond):
 			}
 			continue
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
 // RaftLayer is the raft.StreamLayer of a Transport. It dials addresses made by RaftTarget.
@@ -117,9 +118,7 @@ func (l *RaftLayer) Dial(target raft.ServerAddress, timeout time.Duration) (net.
 		if !errors.As(err, &refused) || refused.Code != command.CodeNotReady || refused.fromOtherServer() {
 			return nil, err
 		}
-		select {
-		case <-time.After(joinStep):
-		case <-wait.Done():
+		if timing.Sleep(wait, joinStep) != nil {
 			return nil, err
 		}
 	}
@@ -127,18 +126,11 @@ func (l *RaftLayer) Dial(target raft.ServerAddress, timeout time.Duration) (net.
 
 // cancelIfMoved cancels a dial as soon as its server is known to be at another address.
 func (l *RaftLayer) cancelIfMoved(dial context.Context, cancel func(), serverID, address string) {
-	poll := time.NewTicker(movedPoll)
-	defer poll.Stop()
-	for {
-		select {
-		case <-dial.Done():
-			return
-		case <-poll.C:
-			if l.Moved(serverID, address) {
-				cancel()
-			}
+	timing.Repeat(dial, movedPoll, func() {
+		if l.Moved(serverID, address) {
+			cancel()
 		}
-	}
+	})
 }
 
 // StopWaiting makes Dial stop waiting for peers that do not run Raft yet. Call it when this node stops.

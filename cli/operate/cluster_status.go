@@ -11,6 +11,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
 // clusterStatusCmd shows the state of a cluster.
@@ -81,10 +82,8 @@ func settledStatus(ctx context.Context, api *client.Client) (client.ClusterStatu
 		if err != nil || !elects || time.Now().After(end) {
 			return status, err
 		}
-		select {
-		case <-ctx.Done():
+		if timing.Sleep(ctx, leaderPause) != nil {
 			return status, nil
-		case <-time.After(leaderPause):
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
 // joinTokenCmd makes a join token.
@@ -137,10 +138,8 @@ func whereToJoin(ctx context.Context, c *client.Client) (addresses []string, htt
 		if addresses, https = status.WhereToJoin(); len(addresses) > 0 {
 			return addresses, https, nil
 		}
-		select {
-		case <-ctx.Done():
+		if timing.Sleep(ctx, addressPause) != nil {
 			return nil, false, cli.WithCode(cli.ExitBusy, errors.New("the cluster does not know the address of a member yet; try again"))
-		case <-time.After(addressPause):
 		}
 	}
 }

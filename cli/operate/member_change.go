@@ -8,6 +8,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
 // memberArgs holds the arguments shared by the commands that change one member.
@@ -122,10 +123,7 @@ func (c *clusterLeaderCmd) Run(ctx context.Context, s *cli.Streams) error {
 				_, err := fmt.Fprintf(s.Out, "%s leads\n", leader)
 				return c.Print(err, map[string]any{"leader": leader})
 			}
-			select {
-			case <-ctx.Done():
-			case <-time.After(leaderPause):
-			}
+			_ = timing.Sleep(ctx, leaderPause)
 		}
 		return ctx.Err()
 	})

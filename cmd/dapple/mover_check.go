@@ -18,6 +18,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/dump"
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 	"github.com/dapple-catalogue/dapple/mover"
 	"github.com/dapple-catalogue/dapple/storage"
 )
@@ -76,10 +77,8 @@ func (m *moverCmd) checkStorages(ctx context.Context, c *client.Client, log *slo
 		if m.Once {
 			return
 		}
-		select {
-		case <-ctx.Done():
+		if timing.Sleep(ctx, checkLook) != nil {
 			return
-		case <-time.After(checkLook):
 		}
 	}
 }

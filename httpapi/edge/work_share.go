@@ -5,6 +5,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/share"
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
 const (
@@ -71,10 +72,8 @@ func (req *Request) awaitShare() error {
 		return err
 	}
 	for time.Until(n.nextWriteAt(account)) > 0 { // a command from another node may begin a pause meanwhile
-		select {
-		case <-time.After(time.Until(n.nextWriteAt(account))):
-		case <-req.Context().Done():
-			return req.Context().Err()
+		if err := timing.Sleep(req.Context(), time.Until(n.nextWriteAt(account))); err != nil {
+			return err
 		}
 	}
 	if !n.isSlowed(account) {

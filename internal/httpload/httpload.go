@@ -13,6 +13,8 @@ import (
 
 	"github.com/valyala/fasthttp"
 	"golang.org/x/sync/errgroup"
+
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
 const (
@@ -127,23 +129,8 @@ func (c *runner) sendRequests(ctx context.Context, s *schedule) {
 		if !at.Before(s.measured) {
 			c.record.addOutcome(at, done, r.Items, o)
 		}
-		if s.rate == 0 && Pause(ctx, min(o.backoff(), s.end.Sub(done))) != nil {
+		if s.rate == 0 && timing.Sleep(ctx, min(o.backoff(), s.end.Sub(done))) != nil {
 			return
 		}
-	}
-}
-
-// Pause sleeps for d. If ctx ends first, it returns the context's error.
-func Pause(ctx context.Context, d time.Duration) error {
-	if d <= 0 {
-		return ctx.Err()
-	}
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-timer.C:
-		return nil
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"math"
 	"sync/atomic"
 	"time"
+
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
 // schedule assigns start times to the requests of all clients.
@@ -48,7 +50,7 @@ func (s *schedule) takeTurn(ctx context.Context) (time.Time, bool) {
 		s.taken.Add(-1)
 		return at, false
 	}
-	return at, Pause(ctx, at.Sub(now)) == nil
+	return at, timing.Sleep(ctx, at.Sub(now)) == nil
 }
 
 // countUnsent returns how many requests of a fixed rate were due after the warm-up and never sent.
@@ -82,19 +84,12 @@ func (s *schedule) stageProgress(now time.Time) (part float64, warmup bool) {
 
 // reportProgress calls progress periodically until ctx ends.
 func (s *schedule) reportProgress(ctx context.Context, progress func(stage string, part float64)) {
-	ticker := time.NewTicker(progressInterval)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case now := <-ticker.C:
-			part, warmup := s.stageProgress(now)
-			stage := "run"
-			if warmup {
-				stage = "warm-up"
-			}
-			progress(stage, part)
+	timing.Repeat(ctx, progressInterval, func() {
+		part, warmup := s.stageProgress(time.Now())
+		stage := "run"
+		if warmup {
+			stage = "warm-up"
 		}
-	}
+		progress(stage, part)
+	})
 }

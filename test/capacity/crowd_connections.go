@@ -19,7 +19,7 @@ import (
 	"github.com/valyala/fasthttp"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/dapple-catalogue/dapple/internal/httpload"
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 	"github.com/dapple-catalogue/dapple/internal/security/authority"
 )
 
@@ -151,7 +151,7 @@ func (r *connectionsReport) lookUp(ctx context.Context, conns []*lookupConn, d t
 	for i, conn := range conns {
 		group.Go(func() {
 			for at := time.Second * time.Duration(i) / time.Duration(len(conns)); at < d; at += time.Second {
-				if httpload.Pause(ctx, at-time.Since(start)) != nil {
+				if timing.Sleep(ctx, at-time.Since(start)) != nil {
 					return
 				}
 				err := conn.lookUp()
@@ -169,7 +169,7 @@ func (r *connectionsReport) lookUp(ctx context.Context, conns []*lookupConn, d t
 	}
 	group.Wait()
 	r.Lookups = latenciesOf(all)
-	return httpload.Pause(ctx, d-time.Since(start))
+	return timing.Sleep(ctx, d-time.Since(start))
 }
 
 // lookUp asks for the replicas of a random file.

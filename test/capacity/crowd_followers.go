@@ -16,7 +16,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/httpload"
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
 const (
@@ -139,7 +139,7 @@ func (c *crowdCmd) register(ctx context.Context, url, token string, files int, r
 	group.SetLimit(crowdWriters)
 	for i := range files {
 		at := c.Duration / time.Duration(files) * time.Duration(i+1)
-		if err := httpload.Pause(ctx, at-time.Since(start)); err != nil {
+		if err := timing.Sleep(ctx, at-time.Since(start)); err != nil {
 			return errors.Join(group.Wait(), err)
 		}
 		group.Go(func() error {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/httpload"
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
 // lookupLarge is the workload that reads from a catalogue of real size. Its files have GUIDs, sizes and checksums that
@@ -155,7 +156,7 @@ func (n *nodes) awaitIdle(ctx context.Context, span time.Duration) error {
 	defer cancel()
 	for span > 0 {
 		before, errBefore := n.processorTime()
-		errPause := httpload.Pause(ctx, span)
+		errPause := timing.Sleep(ctx, span)
 		after, errAfter := n.processorTime()
 		if err := errors.Join(errBefore, errPause, errAfter); err != nil || after-before < span/10 {
 			return err

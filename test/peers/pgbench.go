@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/internal/httpload"
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
 const postgresSchema = `CREATE TABLE replicas (scope text, name text, rse text, bytes bigint, adler32 text, md5 text, state text,
@@ -120,9 +121,9 @@ func (p postgresPrograms) pgbench(ctx context.Context, n *nodes, w workload, scr
 	if err := cmd.Start(); err != nil {
 		return err
 	}
-	_ = httpload.Pause(ctx, warmup) // if ctx ends, Wait reports it
+	_ = timing.Sleep(ctx, warmup) // if ctx ends, Wait reports it
 	w.meter.start()
-	_ = httpload.Pause(ctx, d)
+	_ = timing.Sleep(ctx, d)
 	w.meter.stop()
 	if err := cmd.Wait(); err != nil {
 		return fmt.Errorf("pgbench: %w: %s", err, out.Bytes()[:min(out.Len(), 2000)])

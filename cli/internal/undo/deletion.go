@@ -10,11 +10,11 @@ import (
 	"iter"
 	"net/url"
 	"slices"
-	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/localcopies"
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
 // Deletion is the deletion of some collections while it is being undone.
@@ -78,7 +78,7 @@ func (d *Deletion) readRules(ctx context.Context, c client.DIDName) error {
 			d.addRules(ended, current)
 			return nil
 		}
-		if err := pause(ctx); err != nil {
+		if err := timing.Sleep(ctx, pollInterval); err != nil {
 			return err
 		}
 	}
@@ -119,14 +119,4 @@ func collect[T any](list iter.Seq2[T, error]) (all []T, err error) {
 		all = append(all, item)
 	}
 	return all, nil
-}
-
-// pause waits before the catalogue is asked again.
-func pause(ctx context.Context) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(time.Second / 2):
-		return nil
-	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/localcopies"
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
 const (
@@ -18,6 +19,8 @@ const (
 	filesAtOnce = 1000
 	// patience is how long RestoreFiles waits for movers that are deleting replicas.
 	patience = 30 * time.Second
+	// pollInterval is the pause before the catalogue is asked again.
+	pollInterval = time.Second / 2
 )
 
 // RestoreFiles cancels the deletion of the replicas that are still in place, and requests the restore of the others.
@@ -75,7 +78,7 @@ func (d *Deletion) keepReplicas(ctx context.Context, r *client.Rule) error {
 			return nil
 		case len(doomed) > 0 && err == nil: // a mover may have leased one of them before its tombstone was removed
 		default:
-			if err := pause(ctx); err != nil {
+			if err := timing.Sleep(ctx, pollInterval); err != nil {
 				return err
 			}
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 	"github.com/dapple-catalogue/dapple/mover"
 )
 
@@ -154,10 +155,8 @@ func (r *Restore) Wait(ctx context.Context) error {
 			fmt.Fprintln(r.Err, "waiting for a mover of", rses[i]+w.whyNotOwn(rses[i]))
 		}
 		told = true
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(pause):
+		if err := timing.Sleep(ctx, pause); err != nil {
+			return err
 		}
 	}
 }

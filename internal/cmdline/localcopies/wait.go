@@ -20,6 +20,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/progress"
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 	"github.com/dapple-catalogue/dapple/mover"
 	"github.com/dapple-catalogue/dapple/storage"
 )
@@ -134,10 +135,8 @@ func (w *waiter) waitForRules(ctx context.Context) error {
 		if err := w.checkWorthWaiting(ctx, failure); err != nil {
 			return err
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(pause):
+		if err := timing.Sleep(ctx, pause); err != nil {
+			return err
 		}
 	}
 }

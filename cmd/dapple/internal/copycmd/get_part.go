@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
@@ -58,10 +59,8 @@ func (d *download) lockPart(ctx context.Context, folder *os.Root, final string, 
 		if time.Since(began) > d.Options.Stall {
 			return nil, errors.New("another process is downloading it into the same folder")
 		}
-		select {
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		case <-time.After(lockPause):
+		if err := timing.Sleep(ctx, lockPause); err != nil {
+			return nil, err
 		}
 	}
 }

@@ -69,7 +69,7 @@ func withNearestDID(api *client.Client, err error, message, did string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), hintTimeout)
 	defer cancel()
 	scope, name, _ := strings.Cut(did, ":")
-	found, listErr := collect(api.SearchDIDs(ctx, client.DIDSearch{Scope: scope, Name: name[:len(name)/2] + "*", Type: "all", Limit: comparedDIDs}))
+	found, listErr := client.Collect(api.SearchDIDs(ctx, client.DIDSearch{Scope: scope, Name: name[:len(name)/2] + "*", Type: "all", Limit: comparedDIDs}))
 	names := make([]string, len(found))
 	for i, d := range found {
 		names[i] = d.Name

@@ -67,7 +67,7 @@ func (c *accountIdentityCmd) Run(ctx context.Context, s *Streams) error {
 		return (&deleteIdentityCmd{Session: c.Session, Type: kind, Name: c.Name, Identity: c.Delete}).Run(ctx, s)
 	}
 	return c.Do(s, func(api *client.Client) error {
-		all, err := collect(api.Identities(ctx, c.Name))
+		all, err := client.Collect(api.Identities(ctx, c.Name))
 		if err != nil {
 			return err
 		}

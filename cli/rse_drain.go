@@ -309,7 +309,7 @@ type rseSet map[string]bool
 
 // readTargets reads what may have changed since the last step.
 func (d *drain) readTargets(ctx context.Context) error {
-	rules, err := collect(d.api.ListRules(ctx, map[string]string{"rse": d.RSE}))
+	rules, err := client.Collect(d.api.ListRules(ctx, map[string]string{"rse": d.RSE}))
 	if err != nil {
 		return err
 	}

@@ -50,7 +50,7 @@ func (d *drain) lackOfQuota(ctx context.Context, r *client.Rule, expression stri
 	if err != nil {
 		return "", err
 	}
-	usages, err := collect(d.api.AccountUsage(ctx, r.Account, ""))
+	usages, err := client.Collect(d.api.AccountUsage(ctx, r.Account, ""))
 	if err != nil {
 		return "", err
 	}

@@ -218,12 +218,9 @@ type rseAccountsCmd struct {
 // Run lists the accounts, those that use most first.
 func (u *rseAccountsCmd) Run(ctx context.Context, s *Streams) error {
 	return u.Do(s, func(api *client.Client) error {
-		var accounts []client.RSEAccount
-		for account, err := range api.RSEAccounts(ctx, u.RSE) {
-			if err != nil {
-				return err
-			}
-			accounts = append(accounts, account)
+		accounts, err := client.Collect(api.RSEAccounts(ctx, u.RSE))
+		if err != nil {
+			return err
 		}
 		slices.SortStableFunc(accounts, func(a, b client.RSEAccount) int { return cmp.Compare(b.Bytes, a.Bytes) })
 		return PrintList(s, &u.Format, Each(accounts),

@@ -35,7 +35,7 @@ func wholeRuleID(ctx context.Context, api *client.Client, digits string) (string
 	if _, err := hex.DecodeString(digits + strings.Repeat("0", len(digits)%2)); err != nil || digits == "" || len(digits) >= ruleIDDigits {
 		return digits, nil
 	}
-	found, err := collect(atMost(api.ListRules(ctx, map[string]string{"id": digits + "*"}), 2))
+	found, err := client.Collect(atMost(api.ListRules(ctx, map[string]string{"id": digits + "*"}), 2))
 	switch {
 	case err != nil:
 		return "", err

@@ -193,17 +193,6 @@ func Each[T any](items []T) iter.Seq2[T, error] {
 	}
 }
 
-// collect returns all items of a list.
-func collect[T any](items iter.Seq2[T, error]) (all []T, err error) {
-	for item, err := range items {
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, item)
-	}
-	return all, nil
-}
-
 // largest returns the n items with most bytes, or all if n is 0, the largest first, and how many there are. It keeps
 // at most twice as many in memory.
 func largest[T any](items iter.Seq2[T, error], n int, bytes func(T) uint64) (kept []T, all int, err error) {

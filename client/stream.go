@@ -23,6 +23,17 @@ func Lines[T any](ctx context.Context, c *Client, parts []string, query url.Valu
 	return lines[T](ctx, c, r)
 }
 
+// Collect reads a list to its end. It returns all items, or nil and the list's error.
+func Collect[T any](list iter.Seq2[T, error]) (all []T, err error) {
+	for item, err := range list {
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, item)
+	}
+	return all, nil
+}
+
 // lines sends a request whose response has one JSON value per line, and yields the values as they arrive. Stopping early
 // closes the connection. An interrupted response yields an error, so a list without an error is complete.
 func lines[T any](ctx context.Context, c *Client, r request) iter.Seq2[T, error] {

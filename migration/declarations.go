@@ -105,13 +105,7 @@ func declarationsOf(ctx context.Context, api *client.Client, of declarationKind)
 	if of.state == stateSuspicious {
 		query.Since = time.Now().Add(-suspicionTime)
 	}
-	for d, err := range api.ListDeclarations(ctx, query) {
-		if err != nil {
-			return nil, err
-		}
-		list = append(list, d)
-	}
-	return list, nil
+	return client.Collect(api.ListDeclarations(ctx, query))
 }
 
 // declarationBatch is the key that groups the declarations that one request can make.

@@ -72,7 +72,7 @@ func (r *collectionCopier) noteIfExpired(ctx context.Context, did client.DIDName
 }
 
 func hasLockedRule(ctx context.Context, api *client.Client, did client.DIDName) (bool, error) {
-	rules, err := collect(client.Lines[rule](ctx, api, []string{"rules"}, url.Values{"scope": {did.Scope}, "name": {did.Name}}, nil))
+	rules, err := client.Collect(client.Lines[rule](ctx, api, []string{"rules"}, url.Values{"scope": {did.Scope}, "name": {did.Name}}, nil))
 	return slices.ContainsFunc(rules, func(one rule) bool { return one.Locked && one.Name == did.Name }), err
 }
 

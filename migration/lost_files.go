@@ -159,7 +159,7 @@ func (r *fileCopier) queueLossAtRucio(file client.DIDName, givenUp bool, replica
 // compareLosses compares the declarations with the state LOST, which record where lost files were stored.
 func (r *declarationCopier) compareLosses(ctx context.Context) error {
 	there, here, err := fromBoth(ctx, r.run, func(ctx context.Context, api *client.Client) ([]client.Declaration, error) {
-		return collect(api.ListDeclarations(ctx, client.DeclarationQuery{State: "L", Details: true}))
+		return client.Collect(api.ListDeclarations(ctx, client.DeclarationQuery{State: "L", Details: true}))
 	})
 	if err != nil {
 		return err

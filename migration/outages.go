@@ -17,7 +17,7 @@ type outage struct {
 // readOutages returns the last declaration of each replica that is temporarily unavailable.
 func readOutages(ctx context.Context, api *client.Client) (last map[replicaID]outage, all []outage, err error) {
 	query := url.Values{"state": {"T"}, "long": {"true"}}
-	all, err = collect(client.Lines[outage](ctx, api, []string{"replicas", "bad", "states"}, query, nil))
+	all, err = client.Collect(client.Lines[outage](ctx, api, []string{"replicas", "bad", "states"}, query, nil))
 	last = map[replicaID]outage{}
 	for _, o := range all {
 		if at := o.replicaID(); !parseTime(o.Ends).Before(parseTime(last[at].Ends)) {

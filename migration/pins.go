@@ -138,7 +138,7 @@ func (g *reaperGuard) pinReplica(ctx context.Context, at replicaID, d pinRequest
 // keepsStuckLock reports whether a locked replica stays locked when it becomes unavailable. If a rule may use another RSE,
 // Rucio's repairer moves the lock there, and the reaper then deletes the replica.
 func (g *reaperGuard) keepsStuckLock(ctx context.Context, at replicaID) (bool, error) {
-	rules, err := collect(g.target.RulesOfFile(ctx, at.file))
+	rules, err := client.Collect(g.target.RulesOfFile(ctx, at.file))
 	if err != nil {
 		return false, targetError(err)
 	}

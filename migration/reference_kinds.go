@@ -92,7 +92,7 @@ func listAccountAttributes(ctx context.Context, r *run, api *client.Client, acco
 		Key   string          `json:"key"`
 		Value json.RawMessage `json:"value"`
 	}
-	answers, err := collect(client.Lines[[]attribute](ctx, api, []string{"accounts", account, "attr"}, includeSuspended(), nil))
+	answers, err := client.Collect(client.Lines[[]attribute](ctx, api, []string{"accounts", account, "attr"}, includeSuspended(), nil))
 	for _, a := range slices.Concat(answers...) {
 		path, value := []string{"accounts", account, "attr", a.Key}, string(a.Value)
 		_ = json.Unmarshal(a.Value, &value) // if the value is not a string, its JSON text is used
@@ -121,7 +121,7 @@ func listIdentities(ctx context.Context, r *run, api *client.Client, account str
 	}
 	query := includeSuspended()
 	query.Set("long", "true")
-	all, err := collect(client.Lines[identity](ctx, api, []string{"accounts", account, "identities"}, query, nil))
+	all, err := client.Collect(client.Lines[identity](ctx, api, []string{"accounts", account, "identities"}, query, nil))
 	for _, i := range all {
 		isDefault := i.Default != nil && *i.Default
 		path := []string{"accounts", account, "identities"}

@@ -234,7 +234,7 @@ func (r *fileCopier) removeReplica(ctx context.Context, file client.DIDName, rse
 			return err
 		}
 	}
-	rules, err := collect(r.target.RulesOfFile(ctx, file))
+	rules, err := client.Collect(r.target.RulesOfFile(ctx, file))
 	if err != nil {
 		return err
 	}

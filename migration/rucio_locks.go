@@ -35,7 +35,7 @@ func locksOf(ctx context.Context, api *client.Client, id string, names map[strin
 
 // lockingDIDs returns the DIDs of Rucio's rules that lock a replica now and will not be removed.
 func (g *reaperGuard) lockingDIDs(ctx context.Context, at replicaID) (didSet, error) {
-	rules, err := collect(g.target.RulesOfFile(ctx, at.file))
+	rules, err := client.Collect(g.target.RulesOfFile(ctx, at.file))
 	if err != nil && !errors.Is(err, client.ErrNotFound) {
 		return nil, targetError(err)
 	}
@@ -96,7 +96,7 @@ func (g *reaperGuard) staysBelow(ctx context.Context, did client.DIDName, others
 }
 
 func parentsOf(ctx context.Context, api *client.Client, did client.DIDName) ([]client.DIDName, error) {
-	parents, err := collect(client.Lines[client.DIDName](ctx, api, []string{"dids", did.Scope, did.Name, "parents"}, nil, nil))
+	parents, err := client.Collect(client.Lines[client.DIDName](ctx, api, []string{"dids", did.Scope, did.Name, "parents"}, nil, nil))
 	if errors.Is(err, client.ErrNotFound) {
 		return nil, nil
 	}
@@ -184,7 +184,7 @@ func (r *run) stopTransfers(ctx context.Context, file client.DIDName) (bool, err
 // cancelTransfers cancels the transfers that Rucio has queued for a file, which would overwrite the stored file that the source has
 // made meanwhile. The API cancels only all transfers of a rule, and Rucio's repairer queues the others again.
 func (r *run) cancelTransfers(ctx context.Context, file client.DIDName) error {
-	rules, err := collect(r.target.RulesOfFile(ctx, file))
+	rules, err := client.Collect(r.target.RulesOfFile(ctx, file))
 	if err != nil {
 		return err
 	}

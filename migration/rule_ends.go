@@ -114,7 +114,7 @@ func (e *ruleEnds) lockEndOfReplica(ctx context.Context, at replicaID) (last tim
 
 // releaseTimes returns the rules of a file followed by unmet, and the time when each releases the file, by rule id.
 func (e *ruleEnds) releaseTimes(ctx context.Context, file client.DIDName, unmet []*client.Rule) (rules []*client.Rule, ends map[string]time.Time, err error) {
-	locking, err := collect(e.api.RulesOfFile(ctx, file))
+	locking, err := client.Collect(e.api.RulesOfFile(ctx, file))
 	if err != nil && !errors.Is(err, client.ErrNotFound) {
 		return nil, nil, err
 	}

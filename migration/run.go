@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 	"net/http"
 	"slices"
 	"sync"
@@ -240,17 +239,6 @@ func isRefusal(err error) bool {
 // isUnknown reports whether a read failed because the server lacks an item, or considers its name invalid.
 func isUnknown(err error) bool {
 	return errors.Is(err, client.ErrNotFound) || errors.Is(err, client.ErrInvalid) || hasClass(err, "AccountNotFound") // sometimes with status 500
-}
-
-// collect reads a list to its end.
-func collect[T any](list iter.Seq2[T, error]) (all []T, err error) {
-	for one, err := range list {
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, one)
-	}
-	return all, nil
 }
 
 // hasClass reports whether an error is an API error with an exception class, such as "DuplicateRule".

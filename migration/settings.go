@@ -146,7 +146,7 @@ type quarantined struct {
 }
 
 func readQuarantine(ctx context.Context, api *client.Client, rse string) ([]quarantined, error) {
-	return collect(client.Lines[quarantined](ctx, api, []string{"replicas", "quarantine"}, url.Values{"rse": {rse}}, nil))
+	return client.Collect(client.Lines[quarantined](ctx, api, []string{"replicas", "quarantine"}, url.Values{"rse": {rse}}, nil))
 }
 
 func (r *declarationCopier) compareQuarantined(ctx context.Context, rse string, there []quarantined) error {

@@ -95,7 +95,7 @@ func (c *Config) UsablePFNs(ctx context.Context) (func(rse string, pfns []string
 
 // selectRSEs returns the names of the RSEs that match an expression, which may be none.
 func (c *Config) selectRSEs(ctx context.Context, expression string) (map[string]bool, error) {
-	rses, err := collectList(c.Client.ListRSEs(ctx, expression))
+	rses, err := client.Collect(c.Client.ListRSEs(ctx, expression))
 	if err != nil && !errors.Is(err, client.ErrNoRSE) {
 		return nil, err
 	}

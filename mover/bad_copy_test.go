@@ -33,7 +33,7 @@ func TestIntactBadReplicaOutlivesTheOtherCopy(t *testing.T) {
 	content, err := os.ReadFile(filepath.Join(folders[0], "data", "f"))
 	require.NoError(t, err)
 	require.Equal(t, "the only content", string(content))
-	replicas, err := collectList(s.ListReplicas(t.Context(), client.ReplicaQuery{DIDs: []client.DIDName{file}}))
+	replicas, err := client.Collect(s.ListReplicas(t.Context(), client.ReplicaQuery{DIDs: []client.DIDName{file}}))
 	require.NoError(t, err)
 	require.Contains(t, replicas[0].RSEs, "A")
 }

@@ -74,7 +74,7 @@ func (s *site) survey() (Progress, Findings) {
 // suspicions returns the reasons for which replicas are listed as suspicious.
 func (s *site) suspicions() (all []string) {
 	s.t.Helper()
-	declared, err := collectList(s.ListDeclarations(s.t.Context(), client.DeclarationQuery{State: "S", Details: true}))
+	declared, err := client.Collect(s.ListDeclarations(s.t.Context(), client.DeclarationQuery{State: "S", Details: true}))
 	require.NoError(s.t, err)
 	for _, d := range declared {
 		all = append(all, d.RSE+" "+d.Name+": "+*d.Reason)
@@ -84,7 +84,7 @@ func (s *site) suspicions() (all []string) {
 
 func (s *site) checksums(file client.DIDName) checksum.Sums {
 	s.t.Helper()
-	files, err := collectList(s.ListReplicas(s.t.Context(), client.ReplicaQuery{DIDs: []client.DIDName{file}}))
+	files, err := client.Collect(s.ListReplicas(s.t.Context(), client.ReplicaQuery{DIDs: []client.DIDName{file}}))
 	require.NoError(s.t, err)
 	return checksum.Sums{Adler32: files[0].Adler32, MD5: files[0].MD5}
 }
@@ -95,7 +95,7 @@ func checksumsOf(content string) checksum.Sums {
 
 func (s *site) verification(file client.DIDName, rse string) client.Verification {
 	s.t.Helper()
-	rows, err := collectList(s.Verification(s.t.Context(), client.VerificationQuery{RSE: rse, Scope: file.Scope, Name: file.Name}))
+	rows, err := client.Collect(s.Verification(s.t.Context(), client.VerificationQuery{RSE: rse, Scope: file.Scope, Name: file.Name}))
 	require.NoError(s.t, err)
 	require.Len(s.t, rows, 1)
 	return rows[0]

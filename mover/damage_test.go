@@ -104,7 +104,7 @@ func TestDamagedOnlyCopy(t *testing.T) {
 	require.Equal(t, []int64{1, 1, 0}, []int64{done.Failed, done.Damaged, done.Deleted})
 	require.Equal(t, "AVAILABLE", s.states(file)["ONE"])
 	require.FileExists(t, path)
-	declared, err := collectList(s.ListDeclarations(t.Context(), client.DeclarationQuery{State: "S"}))
+	declared, err := client.Collect(s.ListDeclarations(t.Context(), client.DeclarationQuery{State: "S"}))
 	require.NoError(t, err)
 	require.Len(t, declared, 1)
 }

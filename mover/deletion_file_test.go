@@ -47,7 +47,7 @@ func newProxiedClient(t *testing.T, handler http.Handler) *client.Client {
 
 func (s *site) trash() []client.TrashEntry {
 	s.t.Helper()
-	entries, err := collectList(s.ListTrash(s.t.Context(), client.TrashQuery{}))
+	entries, err := client.Collect(s.ListTrash(s.t.Context(), client.TrashQuery{}))
 	require.NoError(s.t, err)
 	return entries
 }
@@ -249,10 +249,10 @@ func TestQuarantineKnowsEverySpelling(t *testing.T) {
 			require.NoError(t, s.AddReplicas(t.Context(), rse, []client.NewFile{{Scope: "data", Name: name, Bytes: 7}}))
 		}
 	}
-	listed, err := collectList(s.ListQuarantined(t.Context(), "HASH", time.Now().Add(time.Hour)))
+	listed, err := client.Collect(s.ListQuarantined(t.Context(), "HASH", time.Now().Add(time.Hour)))
 	require.NoError(t, err)
 	for _, file := range listed { // as a mover of 0.2.0 asks
-		found, err := collectList(s.DIDsOfPFNs(t.Context(), file.PFNs))
+		found, err := client.Collect(s.DIDsOfPFNs(t.Context(), file.PFNs))
 		require.NoError(t, err)
 		require.Equal(t, strings.HasSuffix(file.Path, "/dark"), len(found) == 0, file.Path)
 	}

@@ -98,7 +98,7 @@ func inTrash(pfn string) bool { return strings.Contains(pfn+"/", "/"+storage.Tra
 // isRegistered asks a node of an earlier release whether a PFN is that of a replica at any RSE. Such a node ends a PFN
 // at a ?, so run1?old counts as a replica if run1 is one.
 func (del *deleter) isRegistered(ctx context.Context, pfns []string) (bool, error) {
-	rses, err := collectList(del.cfg.Client.ListRSEs(ctx, ""))
+	rses, err := client.Collect(del.cfg.Client.ListRSEs(ctx, ""))
 	if err != nil {
 		return false, err
 	}
@@ -110,7 +110,7 @@ func (del *deleter) isRegistered(ctx context.Context, pfns []string) (bool, erro
 		}
 	}
 	for _, list := range lists {
-		if found, err := collectList(list); err != nil || len(found) > 0 {
+		if found, err := client.Collect(list); err != nil || len(found) > 0 {
 			return err == nil, err
 		}
 	}

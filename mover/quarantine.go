@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"iter"
 	"slices"
 	"sync"
 	"time"
@@ -34,7 +33,7 @@ func (del *deleter) emptyEachQuarantine(ctx context.Context) error {
 		return err
 	}
 	until := time.Now().Add(-del.cfg.Quarantined)
-	rses, err := collectList(del.cfg.Client.ListRSEs(ctx, del.cfg.RSEExpression))
+	rses, err := client.Collect(del.cfg.Client.ListRSEs(ctx, del.cfg.RSEExpression))
 	if err != nil {
 		return err
 	}
@@ -63,20 +62,9 @@ func (del *deleter) emptyEachQuarantine(ctx context.Context) error {
 	return denied
 }
 
-// collectList reads a list to its end, so that no request stays open while files are deleted.
-func collectList[T any](list iter.Seq2[T, error]) (all []T, err error) {
-	for one, err := range list {
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, one)
-	}
-	return all, nil
-}
-
 // emptyQuarantine deletes the files at an RSE that were quarantined up to a time, by the PFNs that usable leaves.
 func (del *deleter) emptyQuarantine(ctx context.Context, rse string, until time.Time, usable func(pfns []string) []string) error {
-	files, err := collectList(del.cfg.Client.ListQuarantined(ctx, rse, until))
+	files, err := client.Collect(del.cfg.Client.ListQuarantined(ctx, rse, until))
 	if err != nil {
 		return err
 	}

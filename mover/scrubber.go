@@ -94,7 +94,7 @@ type scrubs struct {
 // that a slow storage does not delay the others.
 func (scr *scrubber) scrubEachRSE(ctx context.Context, reading *scrubs) error {
 	scr.refreshFolders(ctx) // opens those that have come back
-	rses, err := collectList(scr.cfg.Client.ListRSEs(ctx, scr.cfg.RSEExpression))
+	rses, err := client.Collect(scr.cfg.Client.ListRSEs(ctx, scr.cfg.RSEExpression))
 	if err != nil {
 		return err
 	}

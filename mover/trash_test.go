@@ -64,7 +64,7 @@ func TestAccountsSeeTheirOwnTrash(t *testing.T) {
 	s.run()
 	ann := s.account("ann")
 	listed := func(c *client.Client, q client.TrashQuery) int {
-		entries, err := collectList(c.ListTrash(ctx, q))
+		entries, err := client.Collect(c.ListTrash(ctx, q))
 		require.NoError(t, err)
 		return len(entries)
 	}
@@ -73,7 +73,7 @@ func TestAccountsSeeTheirOwnTrash(t *testing.T) {
 	require.Equal(t, 1, listed(ann, client.TrashQuery{RSEExpression: "ONE"}))
 	require.Equal(t, 1, listed(ann, client.TrashQuery{Scope: "data"}))
 	require.Zero(t, listed(ann, client.TrashQuery{Scope: "data", Name: "g"}))
-	_, err := collectList(ann.ListTrash(ctx, client.TrashQuery{Name: "f"}))
+	_, err := client.Collect(ann.ListTrash(ctx, client.TrashQuery{Name: "f"}))
 	require.ErrorIs(t, err, client.ErrInvalid)
 	usages, err := ann.TrashUsages(ctx)
 	require.NoError(t, err)

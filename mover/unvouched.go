@@ -107,7 +107,7 @@ func (r *claimReader) readRound(ctx context.Context) (tried int, err error) {
 	if err != nil || len(due) == 0 {
 		return 0, err
 	}
-	rses, err := collectList(r.cfg.Client.ListRSEs(ctx, r.cfg.RSEExpression))
+	rses, err := client.Collect(r.cfg.Client.ListRSEs(ctx, r.cfg.RSEExpression))
 	for _, rse := range rses {
 		claims := due[rse.RSE]
 		if len(claims) == 0 || ctx.Err() != nil {
@@ -207,7 +207,7 @@ func (scr *scrubber) readClaim(ctx context.Context, f *storedFile, batch *verifi
 func (scr *scrubber) findClaimedRSEs(ctx context.Context, file client.DIDName) (map[string]bool, error) {
 	claimed := map[string]bool{}
 	err := scr.level10.sendIfSupported(func() error {
-		rows, err := collectList(scr.cfg.Client.Verification(ctx, client.VerificationQuery{Scope: file.Scope, Name: file.Name}))
+		rows, err := client.Collect(scr.cfg.Client.Verification(ctx, client.VerificationQuery{Scope: file.Scope, Name: file.Name}))
 		for _, row := range rows {
 			claimed[row.RSE] = row.Unvouched > 0
 		}

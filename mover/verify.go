@@ -210,7 +210,7 @@ func (v *verifier) reportFinding(ctx context.Context, f *storedFile, how string)
 		return
 	}
 	reason := f.newDeclaration(command.ReasonVerify + how).Reason
-	known, _ := collectList(v.cfg.Client.ListDeclarations(ctx, client.DeclarationQuery{State: "S", RSE: f.RSE, File: f.name(), Open: true, Details: true}))
+	known, _ := client.Collect(v.cfg.Client.ListDeclarations(ctx, client.DeclarationQuery{State: "S", RSE: f.RSE, File: f.name(), Open: true, Details: true}))
 	if last := len(known) - 1; last < 0 || known[last].Verdict == "" || known[last].Reason == nil || *known[last].Reason != reason {
 		_ = v.declareSuspicious(ctx, f, reason)
 	}

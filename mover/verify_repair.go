@@ -27,7 +27,7 @@ func (scr *scrubber) listOpenReports(ctx context.Context) (open []client.Declara
 		own, err = scr.cfg.selectRSEs(ctx, scr.cfg.RSEExpression)
 	}
 	for rse := range own {
-		reports, err := collectList(scr.cfg.Client.ListDeclarations(ctx, client.DeclarationQuery{State: "S", RSE: rse, Open: true, Details: true}))
+		reports, err := client.Collect(scr.cfg.Client.ListDeclarations(ctx, client.DeclarationQuery{State: "S", RSE: rse, Open: true, Details: true}))
 		if err != nil {
 			return nil, err
 		}
@@ -77,7 +77,7 @@ func (scr *scrubber) declareAt(ctx context.Context, rse string, names []client.D
 		return err
 	}
 	query := client.ReplicaQuery{DIDs: names, Schemes: append(storage.Schemes[:], "file"), Domain: "all", Versions: true, Verdicts: true, OnlyOwn: true}
-	files, err := collectList(scr.cfg.Client.ListReplicas(ctx, query))
+	files, err := client.Collect(scr.cfg.Client.ListReplicas(ctx, query))
 	v := scr.newVerifier(Verification{Records: func(string) bool { return true }}, new(atomic.Int64))
 	var bad []client.DIDName
 	for i := range files {

@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 	"net/url"
 	"slices"
 
@@ -62,11 +61,11 @@ func Begin(ctx context.Context, api *client.Client, collections []client.DIDName
 // because a replica gets its tombstone only then.
 func (d *Deletion) readRules(ctx context.Context, c client.DIDName) error {
 	for {
-		ended, err := collect(client.Lines[client.Rule](ctx, d.api, []string{"dids", c.Scope, c.Name, "rules"}, url.Values{"ended": {"true"}}, nil))
+		ended, err := client.Collect(client.Lines[client.Rule](ctx, d.api, []string{"dids", c.Scope, c.Name, "rules"}, url.Values{"ended": {"true"}}, nil))
 		if err != nil {
 			return err
 		}
-		current, err := collect(d.api.RulesOf(ctx, c))
+		current, err := client.Collect(d.api.RulesOf(ctx, c))
 		if err != nil {
 			return err
 		}
@@ -109,14 +108,4 @@ func (d *Deletion) Shortfall(restore *localcopies.Restore) error {
 	}
 	return fmt.Errorf("the restore lacks %d of the files, which are not in the trash; the first is %s",
 		len(names), filetree.Printable(slices.Min(names)))
-}
-
-func collect[T any](list iter.Seq2[T, error]) (all []T, err error) {
-	for item, err := range list {
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, item)
-	}
-	return all, nil
 }

@@ -128,17 +128,11 @@ func explainOldNode(ctx context.Context, api *client.Client, err error) error {
 
 // collectEntries returns the entries that restore or empty is to change. all is the flag --all, which an empty
 // selection needs.
-func (s *selection) collectEntries(ctx context.Context, api *client.Client, all bool) (found []client.TrashEntry, err error) {
+func (s *selection) collectEntries(ctx context.Context, api *client.Client, all bool) ([]client.TrashEntry, error) {
 	if s.isEverything() != all {
 		return nil, usageError("either select entries, by name or with --rse, --since, --by or --rule, or give --all")
 	}
-	for e, err := range s.listEntries(ctx, api, true) {
-		if err != nil {
-			return nil, err
-		}
-		found = append(found, e)
-	}
-	return found, nil
+	return client.Collect(s.listEntries(ctx, api, true))
 }
 
 // namesID reports whether an argument is the id of the entry.

@@ -176,8 +176,7 @@ func (p *plan) awaitMarker(ctx context.Context, target string) error {
 // checkDappleRoute returns a clear error if the server lacks POST /replicas/exists, which only Dapple has.
 func (p *plan) checkDappleRoute(ctx context.Context, c *client.Client) error {
 	for _, err := range c.Exists(ctx, []client.DIDName{p.marker()}, "") {
-		var answer *client.Error
-		if errors.As(err, &answer) && (answer.Status == http.StatusNotFound || answer.Status == http.StatusMethodNotAllowed) {
+		if answer, ok := errors.AsType[*client.Error](err); ok && (answer.Status == http.StatusNotFound || answer.Status == http.StatusMethodNotAllowed) {
 			return fmt.Errorf("the server has no POST %s, which is Dapple's own: workload %s cannot be run against it", existsPath, p.Workload)
 		}
 		return err

@@ -128,8 +128,7 @@ func explainNoAnswer(err error, nodes []string) error {
 		return err
 	}
 	message := fmt.Sprintf("cannot reach %s://%s: %v", node.Scheme, node.Host, request.Err)
-	var unknown x509.UnknownAuthorityError
-	if errors.As(err, &unknown) {
+	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
 		message += "; name the CA that has signed it with --ca"
 	}
 	err = &saidError{message, err}

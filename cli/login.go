@@ -138,8 +138,7 @@ func (l *logoutCmd) Run(ctx context.Context, s *Streams) error {
 	if err := all.write(); err != nil {
 		return err
 	}
-	var exit *exitError
-	if errors.As(err, &exit) && exit.code == ExitLogin { // it was worthless already
+	if exit, ok := errors.AsType[*exitError](err); ok && exit.code == ExitLogin { // it was worthless already
 		err = nil
 	}
 	if err != nil {

@@ -46,8 +46,7 @@ func (m *didMetaCmd) Run(ctx context.Context, s *Streams) error {
 		}
 		for _, key := range m.Delete {
 			err := api.DeleteMetadata(ctx, did, key)
-			var answered *client.Error
-			if errors.As(err, &answered) && answered.Message == key { // all that the API says, as Rucio's
+			if answered, ok := errors.AsType[*client.Error](err); ok && answered.Message == key { // all that the API says, as Rucio's
 				return &exitError{ExitNotFound, fmt.Errorf("%s has no metadata key %s", m.DID, key)}
 			}
 			if err != nil {

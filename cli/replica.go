@@ -89,8 +89,7 @@ func (a *replicaAddCmd) Run(ctx context.Context, s *Streams) error {
 		err := api.AddReplicas(ctx, a.RSE, []client.NewFile{{
 			Scope: a.DID.Scope, Name: a.DID.Name, Bytes: uint64(a.Size), Adler32: a.Adler32, MD5: a.MD5, PFN: a.PFN,
 		}})
-		var answered *client.Error
-		if a.PFN == "" && errors.As(err, &answered) && answered.Class == "UnsupportedOperation" {
+		if answered, ok := errors.AsType[*client.Error](err); a.PFN == "" && ok && answered.Class == "UnsupportedOperation" {
 			return explain(&saidError{a.RSE + " is not deterministic: say where the file is with --pfn URL", err})
 		}
 		return s.done(err, "registered %s at %s", a.DID, a.RSE)

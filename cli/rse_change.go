@@ -275,8 +275,7 @@ func readDocument(file string) (json.RawMessage, error) {
 		return nil, err
 	}
 	document = textfile.Decode(document)
-	var wrong *json.SyntaxError
-	if errors.As(json.Unmarshal(document, new(json.RawMessage)), &wrong) {
+	if wrong, ok := errors.AsType[*json.SyntaxError](json.Unmarshal(document, new(json.RawMessage))); ok {
 		return nil, fmt.Errorf("%s is no JSON document: line %d: %w", file, 1+bytes.Count(document[:wrong.Offset], []byte("\n")), wrong)
 	}
 	return document, nil

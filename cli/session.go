@@ -74,8 +74,7 @@ func (c *Connection) Explain(cfg *client.Config, err error) error {
 
 // loginRefused returns an ExitLogin error with the node's message for a rejected login.
 func loginRefused(err error) error {
-	var answered *client.Error
-	if errors.As(err, &answered) && answered.Message != "" {
+	if answered, ok := errors.AsType[*client.Error](err); ok && answered.Message != "" {
 		err = &saidError{answered.Message, err}
 	}
 	return &exitError{ExitLogin, err}

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"net/http"
@@ -169,9 +170,7 @@ func (s *ClusterStatus) complete() {
 	if s.Writes != (Writes{}) {
 		return
 	}
-	if s.Voters.Writing == 0 {
-		s.Voters.Writing = s.Voters.Reachable
-	}
+	s.Voters.Writing = cmp.Or(s.Voters.Writing, s.Voters.Reachable)
 	switch {
 	case s.Leader == nil:
 		s.Writes = Writes{Cause: "no_leader", Reason: "no leader is known to " + s.NodeID}

@@ -95,8 +95,7 @@ func (c *Client) SearchDIDs(ctx context.Context, s DIDSearch) iter.Seq2[FoundDID
 func (c *Client) search(ctx context.Context, s DIDSearch, query url.Values) iter.Seq2[FoundDID, error] {
 	return func(yield func(FoundDID, error) bool) {
 		for found, err := range lines[FoundDID](ctx, c, request{method: http.MethodGet, path: path("dids", s.Scope, "dids", "search"), query: query}) {
-			var refusal *Error
-			if s.MixedKeys && errors.As(err, &refusal) && refusal.Class == "InvalidMetadata" {
+			if refusal, ok := errors.AsType[*Error](err); s.MixedKeys && ok && refusal.Class == "InvalidMetadata" {
 				if !query.Has("keys.mixed") {
 					mixed := maps.Clone(query)
 					mixed.Set("keys.mixed", "true")

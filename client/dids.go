@@ -76,8 +76,7 @@ func (c *Client) AddDIDs(ctx context.Context, dids []NewDID) error {
 func (c *Client) SetLifetime(ctx context.Context, did DIDName, lifetime *time.Duration) error {
 	var seconds *float64
 	if lifetime != nil {
-		s := lifetime.Seconds()
-		seconds = &s
+		seconds = new(lifetime.Seconds())
 	}
 	return c.SetMetadata(ctx, did, map[string]any{"lifetime": seconds})
 }

@@ -129,8 +129,7 @@ func (n notSent) Unwrap() error { return n.error }
 // are known to support idempotency keys. Any other write may be retried only if it certainly had no effect.
 func (c *Client) repeatable(r *request, err error) bool {
 	once := r.safe() || c.keepsKeys.Load()
-	var answered *Error
-	if errors.As(err, &answered) {
+	if answered, ok := errors.AsType[*Error](err); ok {
 		switch answered.Status {
 		case http.StatusServiceUnavailable, http.StatusTooManyRequests:
 			return !errors.Is(answered, ErrBlocked)
@@ -228,8 +227,7 @@ const (
 // Retry-After. It returns false if the context ends first.
 func pause(ctx context.Context, attempt int, err error) bool {
 	wait := firstPause << min(attempt, 7)
-	var answered *Error
-	if errors.As(err, &answered) {
+	if answered, ok := errors.AsType[*Error](err); ok {
 		wait = max(wait, answered.RetryAfter/4)
 	}
 	wait = min(wait, longestPause)

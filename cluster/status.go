@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -147,9 +148,7 @@ func (n *Node) mergeLeaderStatus(s, leaders Status) Status {
 	if leaders.LastBackup.After(s.LastBackup) {
 		s.LastBackup = leaders.LastBackup
 	}
-	if s.LeaderHTTP == "" {
-		s.LeaderHTTP = leaders.LeaderHTTP
-	}
+	s.LeaderHTTP = cmp.Or(s.LeaderHTTP, leaders.LeaderHTTP)
 	if s.Writes == nil {
 		s.inferMissingFields(n.core.Config.Version, n.core.Config.Features)
 	}

@@ -36,8 +36,7 @@ func (e *apiError) Error() string { return cmp.Or(e.Message, http.StatusText(e.S
 
 // statusOf returns the HTTP status for an error of a page.
 func statusOf(err error) int {
-	var answered *apiError
-	if errors.As(err, &answered) {
+	if answered, ok := errors.AsType[*apiError](err); ok {
 		return answered.Status
 	}
 	if tooLarge := (*http.MaxBytesError)(nil); errors.As(err, &tooLarge) {

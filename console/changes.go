@@ -14,15 +14,15 @@ const heartbeat = "heartbeat"
 
 // change is an event of the change feed.
 type change struct {
-	Revision           uint64
-	Time, Kind         string
-	Scope, Name        string
-	RSE, Old, New      string
-	Account, Type      string
-	ChildScope         string `json:"child_scope"`
-	ChildName          string `json:"child_name"`
-	Key, Reason, Owner string
-	Value              any
+	Revision      uint64
+	Time, Kind    string
+	Scope, Name   string
+	RSE, Old, New string
+	Account, Type string
+	ChildScope    string `json:"child_scope"`
+	ChildName     string `json:"child_name"`
+	Key, Reason   string
+	Value         any
 }
 
 // Text says what happened in words.

@@ -22,7 +22,6 @@ type rule struct {
 	Comment                         *string `json:"comments"`
 	Locked                          bool
 	Priority                        int
-	Weight                          *string
 	Source                          *string `json:"source_replica_expression"`
 	ExpiresAt                       *string `json:"expires_at"`
 	CreatedAt                       string  `json:"created_at"`

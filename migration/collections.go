@@ -131,8 +131,7 @@ func (r *collectionCopier) collectionRemoval(did client.DIDName) removal {
 					return err
 				}
 			}
-			past := -time.Second
-			return r.target.SetLifetime(ctx, did, &past)
+			return r.target.SetLifetime(ctx, did, new(-time.Second))
 		},
 		keep: func(ctx context.Context) error { return r.target.SetLifetime(ctx, did, nil) },
 	}

@@ -235,7 +235,6 @@ func (r *run) leaveOutLost(ctx context.Context, known didSet, bare []client.DIDN
 // removeLostFile queues the removal of a lost file that the source no longer has.
 func (r *fileCopier) removeLostFile(file client.DIDName) {
 	r.queueRemoval(rankReplica, removal{kind: kindFile, item: nameOf(file), do: func(ctx context.Context) error {
-		past := -time.Second
-		return r.target.SetLifetime(ctx, file, &past)
+		return r.target.SetLifetime(ctx, file, new(-time.Second))
 	}})
 }

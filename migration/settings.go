@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -216,9 +217,7 @@ func filesAt(ctx context.Context, api *client.Client, rse string, pfns []string)
 			if err != nil {
 				return err
 			}
-			for pfn, file := range line {
-				files[pfn] = file
-			}
+			maps.Copy(files, line)
 		}
 		return nil
 	}, func(pfn string, _ error) { unknown = append(unknown, pfn) })

@@ -1,7 +1,9 @@
 package migration
 
 import (
+	"cmp"
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/client"
@@ -58,9 +60,7 @@ func (g *reaperGuard) findUses(ctx context.Context, files []client.DIDName) (all
 func (g *reaperGuard) findOwnUse(s *storedFile, replicas map[string]replica, same bool) {
 	at := g.rses[s.rse]
 	own, found := replicas[s.rse]
-	if s.path == "" {
-		s.path = own.path
-	}
+	s.path = cmp.Or(s.path, own.path)
 	if found && same {
 		s.use = useOf(own)
 	}
@@ -128,10 +128,7 @@ func (s storage) pfnsAt(other storage, path string) (pfns []string) {
 }
 
 func (g *reaperGuard) askSource(ctx context.Context, rse string, byPFN map[string][]*storedFile) error {
-	pfns := make([]string, 0, len(byPFN))
-	for pfn := range byPFN {
-		pfns = append(pfns, pfn)
-	}
+	pfns := slices.Collect(maps.Keys(byPFN))
 	found, unknown, err := filesAt(ctx, g.source, rse, pfns)
 	if err != nil {
 		return err

@@ -32,8 +32,7 @@ var errOldNode = errors.New("the node lacks a route of the trash")
 // lacks it.
 func callTrashRoute(ctx context.Context, api *client.Client, route string, body, into any) error {
 	err := api.Call(ctx, http.MethodPost, strings.Split(route, "/"), body, into)
-	var answer *client.Error
-	if errors.As(err, &answer) && answer.Status == http.StatusNotFound && isMissingRoute(answer) {
+	if answer, ok := errors.AsType[*client.Error](err); ok && answer.Status == http.StatusNotFound && isMissingRoute(answer) {
 		return fmt.Errorf("%w: %w", errOldNode, err)
 	}
 	return err

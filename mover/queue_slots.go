@@ -1,6 +1,7 @@
 package mover
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -83,8 +84,6 @@ func excludeRSEs(expression string, rses []string) string {
 	if len(rses) == 0 {
 		return expression
 	}
-	if expression == "" {
-		expression = "*"
-	}
+	expression = cmp.Or(expression, "*")
 	return "(" + expression + `)\(rse=` + strings.Join(rses, "|rse=") + ")" // the name alone would also exclude RSEs with an attribute of that name
 }

@@ -84,8 +84,7 @@ func (w *Webhook) post(ctx context.Context, messages []Message) error {
 	}
 	answer, err := w.http.Do(request)
 	if err != nil {
-		var named *url.Error
-		if errors.As(err, &named) {
+		if named, ok := errors.AsType[*url.Error](err); ok {
 			err = named.Err // without the URL, which may be secret
 		}
 		return err

@@ -38,8 +38,7 @@ func markPermanent(err error) error {
 // isTransient reports whether an error comes from a broken connection, or from a server that is restarting, has
 // too many connections, or is a standby with a replication conflict.
 func isTransient(err error) bool {
-	var failure *pgconn.PgError
-	if errors.As(err, &failure) {
+	if failure, ok := errors.AsType[*pgconn.PgError](err); ok {
 		switch failure.Code[:2] {
 		case "08", "40", "53", "57": // connection, rollback, resources, intervention
 			return failure.Code != "57014" // query_canceled: it took longer than statement_timeout

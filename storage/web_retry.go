@@ -57,8 +57,7 @@ func (t *webTransport) sendRetrying(by http.RoundTripper, request *http.Request)
 
 // isDropped reports whether the server has closed or reset a connection.
 func isDropped(err error) bool {
-	var failed *net.OpError
-	if errors.As(err, &failed) {
+	if failed, ok := errors.AsType[*net.OpError](err); ok {
 		return (failed.Op == "read" || failed.Op == "write") && !failed.Timeout()
 	}
 	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)

@@ -57,8 +57,7 @@ const closeRevisions = 10_000
 // ones. It returns false if the feed does not reach back so far.
 func revisionBefore(ctx context.Context, c *client.Client, since time.Time) (revision uint64, found bool, err error) {
 	first, err := nextChange(ctx, c, 0)
-	var gone *client.Error
-	if errors.As(err, &gone) && errors.Is(err, client.ErrChangesGone) {
+	if gone, ok := errors.AsType[*client.Error](err); ok && errors.Is(err, client.ErrChangesGone) {
 		revision = gone.Oldest
 		first, err = nextChange(ctx, c, revision)
 	}

@@ -67,8 +67,7 @@ func markHandshake(err error) error {
 // HandshakeFault returns the cause of a failed call if the network has worked and the handshake has not, as with a
 // wrong cluster key or an expired certificate. Otherwise it returns "".
 func HandshakeFault(err error) string {
-	var failed handshakeError
-	if errors.As(err, &failed) {
+	if failed, ok := errors.AsType[handshakeError](err); ok {
 		return failed.Error()
 	}
 	return ""

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
+	"slices"
 	"sync"
 
 	"github.com/dapple-catalogue/dapple/command"
@@ -140,10 +142,7 @@ func (t *Transport) Close() error {
 		return nil
 	}
 	t.closed = true
-	open := make([]net.Conn, 0, len(t.conns))
-	for c := range t.conns {
-		open = append(open, c)
-	}
+	open := slices.Collect(maps.Keys(t.conns))
 	layer := t.raft
 	t.mu.Unlock()
 

@@ -177,12 +177,8 @@ func newRule(at kv.Stamp, holder uint32, o *command.RuleOptions) *Rule {
 		Expression: o.RseExpression, SourceExpression: o.SourceExpression, Weight: o.Weight, Activity: cmp.Or(o.Activity, defaultActivity),
 		Comment: o.Comment, Meta: o.Meta, Subscription: o.Subscription,
 	}
-	if r.Grouping == 0 {
-		r.Grouping = command.GroupDataset
-	}
-	if r.Notification == 0 {
-		r.Notification = 'N'
-	}
+	r.Grouping = cmp.Or(r.Grouping, command.GroupDataset)
+	r.Notification = cmp.Or(r.Notification, 'N')
 	if o.Lifetime != nil {
 		r.Expires = timeAfter(at, *o.Lifetime)
 	}

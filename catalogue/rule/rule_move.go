@@ -117,8 +117,7 @@ func (b *ruleBook) optionsOf(r *Rule) (*command.RuleOptions, error) {
 		PurgeReplicas: r.PurgeReplicas, IgnoreAvailability: r.IgnoreAvailability, Priority: defaultPriority,
 	}
 	if r.Expires != 0 {
-		lifetime := (r.Expires - b.at.Time) / second
-		o.Lifetime = &lifetime
+		o.Lifetime = new((r.Expires - b.at.Time) / second)
 	}
 	return o, nil
 }

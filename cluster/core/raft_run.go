@@ -101,8 +101,7 @@ func (c *Core) StartRaft(hooks Hooks) error {
 		return fmt.Errorf("raft: %w", err)
 	}
 	trans.Serve(r)
-	now := time.Now()
-	c.RaftSince.Store(&now)
+	c.RaftSince.Store(new(time.Now()))
 	c.running.Store(&Raft{
 		Raft: r, Layer: layer, ID: id, Settings: replication.NewSettings(r), trans: trans, progress: c.Progress, down: make(chan struct{}),
 	})

@@ -141,8 +141,7 @@ func (j *Joiner) askMember(ctx context.Context, address string, q RecallQuestion
 	for ctx.Err() == nil {
 		var a RecallAnswer
 		code, err := j.AskLong(ctx, address, core.MethodRecall, q, &a)
-		var refused *transport.Refusal
-		if errors.As(err, &refused) && refused.Code == command.CodeReplaced {
+		if refused, ok := errors.AsType[*transport.Refusal](err); ok && refused.Code == command.CodeReplaced {
 			responses <- RecallAnswer{replacedBy: address}
 			return
 		}

@@ -33,8 +33,7 @@ func (w *Writer) checkCommand(c *command.Command) *command.Result {
 	if now := time.Now().Unix(); w.unfitLogged.Swap(now) != now { // a sender that repeats it must not fill the log
 		w.Log.Warn("a command was refused before the log", "command", c.Type, "issuer", c.Issuer, "reason", err)
 	}
-	var coded *command.Error
-	if errors.As(err, &coded) {
+	if coded, ok := errors.AsType[*command.Error](err); ok {
 		return &command.Result{Code: coded.Code, Message: coded.Message}
 	}
 	return newRefusal(command.CodeFailed, "the command could not be checked: %v", err)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -234,10 +235,7 @@ func (k *checkCmd) openProtocol(p *client.Protocol) (*storage.Tree, error) {
 }
 
 func (k *checkCmd) outputs() (lost, dark string) {
-	name := k.Output
-	if name == "" {
-		name = k.RSE
-	}
+	name := cmp.Or(k.Output, k.RSE)
 	return name + ".lost", name + ".dark"
 }
 

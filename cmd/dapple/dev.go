@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -224,12 +225,7 @@ func answers(ctx context.Context, url string, header http.Header, statuses ...in
 		return false
 	}
 	defer response.Body.Close()
-	for _, status := range statuses {
-		if response.StatusCode == status {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(statuses, response.StatusCode)
 }
 
 // closeAll stops the nodes one after the other, so that each can hand its leadership over to one

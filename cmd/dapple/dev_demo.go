@@ -74,8 +74,7 @@ func (c *demo) setUp(ctx context.Context) error {
 			return err
 		}
 	}
-	writable := false
-	if err := c.UpdateRSE(ctx, "WEST_DISK", client.RSEUpdate{Writable: &writable}); err != nil {
+	if err := c.UpdateRSE(ctx, "WEST_DISK", client.RSEUpdate{Writable: new(false)}); err != nil {
 		return err
 	}
 	if err := c.SetAccountLimit(ctx, demoGroup, "NORTH_DISK", 1e7); err != nil {

@@ -186,8 +186,7 @@ func asCommand(args []string) []string {
 
 // commandOf returns the command in which an argument or a flag is wrong.
 func commandOf(err error) string {
-	var wrong *kong.ParseError
-	if errors.As(err, &wrong) && wrong.Context != nil {
+	if wrong, ok := errors.AsType[*kong.ParseError](err); ok && wrong.Context != nil {
 		if command := wrong.Context.Selected(); command != nil {
 			return command.FullPath()
 		}

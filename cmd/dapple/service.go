@@ -3,6 +3,7 @@ package main
 import (
 	"io"
 	"log/slog"
+	"maps"
 	"net"
 	"net/http"
 	"os"
@@ -126,9 +127,7 @@ func (v *service) close() {
 // metrics serves the metrics of a command together with those of its logs.
 func (v *service) metrics(command prometheus.Collector, files logqueue.Metrics) http.Handler {
 	registry, logs := prometheus.NewRegistry(), logqueue.Metrics{"main": v.err}
-	for name, q := range files {
-		logs[name] = q
-	}
+	maps.Copy(logs, files)
 	registry.MustRegister(command, logs)
 	return promhttp.HandlerFor(registry, promhttp.HandlerOpts{})
 }

@@ -50,8 +50,7 @@ func listIdentities(req *edge.Request) {
 				if err != nil {
 					return err
 				}
-				isDefault := slices.ContainsFunc(grants, func(g *account.Grant) bool { return g.Default && g.Account == accountName })
-				one.Default = &isDefault
+				one.Default = new(slices.ContainsFunc(grants, func(g *account.Grant) bool { return g.Default && g.Account == accountName }))
 			}
 			if err := line(one); err != nil {
 				return err

@@ -45,11 +45,9 @@ func (e dumpRSEs) countReplicas(v kv.View) (n uint64, err error) {
 func (e dumpRSEs) add(r *rse.RSE) {
 	one := &dumpRSE{RSE: r, algorithm: r.PathAlgorithm()}
 	if writing := r.ProtocolsFor(rse.OperationWrite, rse.DomainAll); len(writing) > 0 {
-		pfns := writing[0].PFNBuilder()
-		one.pfns = &pfns
+		one.pfns = new(writing[0].PFNBuilder())
 	} else if len(r.Protocols) > 0 {
-		pfns := r.Protocols[0].PFNBuilder()
-		one.pfns = &pfns
+		one.pfns = new(r.Protocols[0].PFNBuilder())
 	}
 	e[r.ID] = one
 }

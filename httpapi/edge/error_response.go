@@ -80,8 +80,7 @@ func (req *Request) Fail(err error) {
 	body := append([]byte(`{"ExceptionClass": `), rucio.AppendJSONString(nil, row.class)...)
 	body = append(body, `, "ExceptionMessage": `...)
 	body = rucio.AppendJSONString(body, message)
-	var more errorWithFields
-	if errors.As(err, &more) {
+	if more, ok := errors.AsType[errorWithFields](err); ok {
 		body = more.AppendFields(body)
 	}
 	body = append(body, '}')

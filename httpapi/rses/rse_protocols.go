@@ -130,8 +130,7 @@ func addProtocol(req *edge.Request) {
 	settings, err := protocolSettings(body.Object)
 	body.Check(err)
 	body.Check(refusePassword(settings.GetHostname()))
-	scheme := req.Param("scheme")
-	settings.Scheme = &scheme
+	settings.Scheme = new(req.Param("scheme"))
 	req.ProposeCreated(command.TypeAddProtocol, &command.AddProtocol{Rse: req.Param("rse"), Protocol: settings})
 }
 
@@ -166,8 +165,7 @@ func protocolAddress(req *edge.Request) (hostname *string, port *int32, err erro
 		if err != nil {
 			return nil, nil, command.Errorf(command.CodeInvalidValue, "'%.64s' is no port", text)
 		}
-		number := int32(n)
-		port = &number
+		port = new(int32(n))
 	}
 	return hostname, port, nil
 }

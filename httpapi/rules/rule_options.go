@@ -183,8 +183,7 @@ func readSeconds(body rucio.Object, key string) (*int64, error) {
 	if math.Abs(value) > maxSeconds {
 		return nil, command.Errorf(command.CodeInvalidObject, "'%s' is over %.0f seconds", key, maxSeconds)
 	}
-	whole := int64(min(max(math.Floor(value), math.MinInt32), math.MaxUint32))
-	return &whole, nil
+	return new(int64(min(max(math.Floor(value), math.MinInt32), math.MaxUint32))), nil
 }
 
 // readLetter looks up a key's string value in letters. It returns 0 if the key is missing or null.

@@ -195,7 +195,6 @@ func updateState(u *command.UpdateRule, options rucio.Object, key string) error 
 		return err
 	}
 	state, _ := command.ParseRuleState(strings.ToUpper(name))
-	letter := uint32(state)
-	u.State = &letter
+	u.State = new(uint32(state))
 	return nil
 }

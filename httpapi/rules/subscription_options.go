@@ -199,9 +199,7 @@ func readSubscriptionRule(req *edge.Request, item rucio.Object) (*command.RuleOp
 			"rules that follow others (algorithm, chained_idx) are not supported")
 	}
 	options := rucio.Object{}
-	for key, value := range item {
-		options[key] = value
-	}
+	maps.Copy(options, item)
 	for _, key := range [...]string{"copies", "lifetime", "delay_injection"} {
 		if value, given := options[key]; given {
 			options[key] = unquoteNumber(value)

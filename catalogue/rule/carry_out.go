@@ -56,17 +56,7 @@ func (b *ruleBook) dueRules(table byte) ([]*Rule, error) {
 	if err != nil {
 		return nil, err
 	}
-	rules := make([]*Rule, 0, len(numbers))
-	for _, number := range numbers {
-		r, err := b.rule(number)
-		if err != nil {
-			return nil, err
-		}
-		if r != nil {
-			rules = append(rules, r)
-		}
-	}
-	return rules, nil
+	return b.rulesByNumber(numbers)
 }
 
 func dueNumbers(v kv.View, table byte, now int64, limit int) (numbers []uint64, err error) {

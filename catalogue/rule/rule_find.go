@@ -4,10 +4,10 @@ import (
 	"encoding/hex"
 	"fmt"
 	"iter"
-	"strings"
 
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -37,13 +37,7 @@ func MustLoad(v kv.View, number uint64) (*Rule, error) {
 }
 
 // ParseID parses a rule id in hexadecimal, with or without hyphens. It returns false for any other text.
-func ParseID(text string) (id [16]byte, ok bool) {
-	b, err := hex.DecodeString(strings.ReplaceAll(text, "-", ""))
-	if err != nil || len(b) != len(id) {
-		return id, false
-	}
-	return [16]byte(b), true
-}
+func ParseID(text string) (id [16]byte, ok bool) { return rse.ParseUUID(text) }
 
 // Get returns the rule with an id in hexadecimal. It returns CodeRuleNotFound if the rule does not exist or is ending.
 func Get(v kv.View, id string) (*Rule, error) {

@@ -8,8 +8,8 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/txtest"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/httpapi/internal/apitest"
 	"github.com/dapple-catalogue/dapple/httpapi/operate"
+	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
 )
 
 func TestNewRefuses(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/members"
 	"github.com/dapple-catalogue/dapple/cluster/voters"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/httpapi/internal/apitest"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
+	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
 )
 
 func TestClusterStatus(t *testing.T) {

@@ -15,8 +15,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/query"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/httpapi/internal/apitest"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
+	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
 )
 
 // didServer serves a catalogue with the accounts root, alice (owner of scope a) and bob, the scopes

@@ -13,9 +13,9 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/health"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/httpapi/internal/apitest"
 	"github.com/dapple-catalogue/dapple/httpapi/operate"
 	"github.com/dapple-catalogue/dapple/httpapi/server"
+	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
 )
 
 // testServer is the whole API over a catalogue in memory.

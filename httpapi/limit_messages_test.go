@@ -10,8 +10,8 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/httpapi/internal/apitest"
 	"github.com/dapple-catalogue/dapple/httpapi/rules"
+	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
 )
 
 func refusalMessage(t *testing.T, got apitest.Answer) string {

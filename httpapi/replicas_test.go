@@ -13,8 +13,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/invariants"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/httpapi/internal/apitest"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
+	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
 )
 
 // newReplicaServer has the scope s, the account joe, the RSE ONE with the files s:a and s:dir/b,

@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/httpapi/internal/apitest"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
+	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
 )
 
 // Rucio's routes that Dapple does not serve say so with and without a token, and none is mistaken

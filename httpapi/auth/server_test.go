@@ -7,8 +7,8 @@ import (
 
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/httpapi/internal/apitest"
 	"github.com/dapple-catalogue/dapple/httpapi/server"
+	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
 )
 
 // loginConfig is the configuration of a loginServer.

@@ -8,9 +8,9 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/httpapi/internal/apitest"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
+	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
 )
 
 // clusterClock is a cluster whose time differs from the clock of the node.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/httpapi/internal/apitest"
+	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
 )
 
 // bodyServer decodes the body of POST /x as an object, of POST /list as a list and of POST

@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/httpapi/internal/apitest"
+	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
 )
 
 // declaredCodes reads the numbers of all codes out of the source, so that a new one cannot be

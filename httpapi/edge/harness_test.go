@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/httpapi/internal/apitest"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
+	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
 )
 
 // routeServer takes requests to the handlers of one test, without most of what package server does

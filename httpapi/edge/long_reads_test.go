@@ -10,8 +10,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/httpapi/internal/apitest"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
+	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
 )
 
 // manyReader opens views in which each read finds a key.

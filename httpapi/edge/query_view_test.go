@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/httpapi/internal/apitest"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
+	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
 )
 
 // endlessView has infinitely many keys, and signals the first read.

@@ -20,7 +20,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/httpapi/internal/apitest"
+	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testmemory"
 )
 

@@ -6,8 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/httpapi/internal/apitest"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
+	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
 )
 
 // routeServer is a server with the routes of one test.

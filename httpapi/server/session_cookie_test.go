@@ -16,9 +16,9 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/httpapi/internal/apitest"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
+	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
 )
 
 const ourCookie = edge.SessionCookie + "=c1010000000000000000000000000000:"

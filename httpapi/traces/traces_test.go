@@ -13,8 +13,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/httpapi/internal/apitest"
 	"github.com/dapple-catalogue/dapple/httpapi/server"
+	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
 )
 
 // traceServer has the file s:f at DISK, in the dataset s:d.

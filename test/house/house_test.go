@@ -269,7 +269,7 @@ var imports = map[string][]string{
 
 // forTests are the packages outside internal/testkit that only tests import. They may import anything.
 var forTests = map[string]bool{
-	"catalogue/txtest": true, "catalogue/replaytest": true, "httpapi/internal/apitest": true, "transport/transporttest": true,
+	"catalogue/txtest": true, "catalogue/replaytest": true, "transport/transporttest": true,
 }
 
 // notInApply lists the packages of others that the code of apply must not import.

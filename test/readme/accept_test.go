@@ -8,6 +8,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
+	"github.com/dapple-catalogue/dapple/node"
 )
 
 // prelude catalogues the files a, b and sub/c, with second copies in backup. Its functions shorten the output:
@@ -22,6 +23,9 @@ $ accept='add data lab:all --accept --yes'
 $ mkdir -p data/sub; echo A > data/a; echo B > data/b; echo C > data/sub/c; touch -d 2019-03-01 data/a data/b data/sub/c; chmod 600 data/b
 $ { dapple add data lab:all && dapple rse add DISK2 backup && RULE=$(dapple rule add lab:all 1 DISK2 --wait); } > said 2>&1 || cat said
 `
+
+// duringUpgrade names the session whose cluster has feature level 10.
+const duringUpgrade = "an unfinished upgrade changes nothing"
 
 // promises are sessions for what the guide "When files change" says without showing it.
 var promises = map[string]string{
@@ -46,6 +50,7 @@ TRASH a:A TRASH sub/c:C a:A2 b:B new:N sub/c:C2
 a
 2
 $ dapple trash restore --replace 'lab:*' --since 1h > said; disk backup; disk data; names lab:all; names lab:other
+if this command is killed, ...
 TRASH a:A2 TRASH sub/c:C2 a:A b:B new:N sub/c:C
 a:A2 b:B new:N sub/c:C2
 a b new sub/c
@@ -110,6 +115,40 @@ a:A b:B sub/c:C
 added 0 files (0 B) to lab:all, 1 unchanged, 1 changed, 1 missing
 exit 21`,
 
+	"the advice is true": `
+$ dapple did add lab:other lab:a; edit data/a A2; try killed $accept
+if this command is killed, repeat it, and attach the files again to: lab:all lab:other
+exit 0
+$ edit data/a A3; edit data/b B2; try restore $accept a b
+to get the old content back: dapple trash restore --replace lab:b
+exit 0
+$ edit data/a A4; dapple $accept a 2>&1 | grep -c restore; disk backup
+0
+TRASH a:A TRASH b:B sub/c:C`,
+
+	"a copy that nothing keeps is no reason to forget a file": `
+$ dapple rule update $RULE --lifetime 1s; while dapple rule show $RULE > said 2>&1; do sleep 0.1; done
+$ rm data/a; try 'a: movers' $accept; dapple replica list lab:a --json | grep -c DATA
+leave a: movers may delete all its other copies; first keep one with dapple rule add, or use dapple did delete
+exit 21
+1
+$ dapple rule add lab:all 1 DISK2 --wait > said 2>&1; try 'forget a ' $accept; disk backup
+forget a at DATA: it stays at DISK2
+exit 0
+a:A b:B sub/c:C`,
+
+	duringUpgrade: `
+$ edit data/a A2; try nothing $accept; try nothing did delete lab:b; rm data/sub/c; try nothing $accept sub/c
+dapple: nothing was changed, because this needs feature level 11, and the cluster has 10: ...
+exit 8
+dapple: nothing was changed, because this needs feature level 11, and the cluster has 10: ...
+exit 8
+dapple: nothing was changed, because this needs feature level 11, and the cluster has 10: ...
+exit 8
+$ disk backup; names lab:all
+a:A b:B sub/c:C
+a b sub/c`,
+
 	"files are deleted": `
 $ dapple rule add lab:a 1 DISK2 > said; dapple did delete lab:a lab:a; disk backup; disk data; names lab:all; dapple did show lab:a 2> said; echo "exit $?"
 TRASH a:A b:B sub/c:C
@@ -145,7 +184,12 @@ func TestPromisesOfWhenFilesChange(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			lines := parseSessions("```console\n" + login + prelude + strings.TrimPrefix(session, "\n"))
-			for i, printed := range play(t, program, testcluster.Start(t, 1).URLs(), lines) {
+			cluster := testcluster.Start(t, 1, func(cfg *node.Config) {
+				if name == duringUpgrade {
+					cfg.FeatureLevel = new(uint64(10))
+				}
+			})
+			for i, printed := range play(t, program, cluster.URLs(), lines) {
 				checkPrinted(t, lines[i], printed)
 			}
 		})

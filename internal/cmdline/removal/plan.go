@@ -18,6 +18,9 @@ import (
 // Batch is the maximum number of files in one request.
 const Batch = 500
 
+// neededLevel is the feature level from which a protected original can lose its record, and the trash keeps last copies.
+const neededLevel = 11
+
 // Host is what a command can reach from this host.
 type Host struct {
 	API *client.Client
@@ -139,6 +142,10 @@ func (h Host) Prepare(ctx context.Context, files []client.DIDName) (*Plan, error
 }
 
 func (p *Plan) check(ctx context.Context) error {
+	// Only administrators may read the status. By default, the permissions below refuse all other accounts.
+	if status, err := p.API.ClusterStatus(ctx); err == nil && status.FeatureLevel < neededLevel {
+		return Refusal("this needs feature level %d, and the cluster has %d: finish the upgrade of all nodes", neededLevel, status.FeatureLevel)
+	}
 	var needs [][]string // actions with their objects
 	for rse := range p.originals {
 		needs = append(needs, []string{"delete_replicas", rse})

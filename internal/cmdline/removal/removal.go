@@ -51,6 +51,13 @@ func (p *Plan) Remove(ctx context.Context) (left []string, err error) {
 // Replace carries out a plan of PrepareReplacement. It calls register when the names of the files are free. Then it puts
 // the files that have these names into the datasets: the new files, or after a failure the old ones.
 func (p *Plan) Replace(ctx context.Context, register func(context.Context) error) error {
+	if len(p.members) > 1 { // only this process knows the datasets, and a second run of add fills just one
+		var datasets []string
+		for name := range p.members {
+			datasets = append(datasets, locations.Quote(name.Scope+":"+name.Name))
+		}
+		fmt.Fprintln(p.Err, "if this command is killed, repeat it, and attach the files again to:", strings.Join(slices.Sorted(slices.Values(datasets)), " "))
+	}
 	err := p.release(ctx)
 	if err == nil { // an original without a tombstone would keep the last good copy
 		err = errors.Join(p.markObsolete(ctx, p.originals), p.markObsolete(ctx, p.copies))

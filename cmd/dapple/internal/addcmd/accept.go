@@ -27,6 +27,8 @@ type acceptance struct {
 	// replaced are changed files. freed are missing files that have another good copy, and dropped those that have none.
 	replaced       []readFile
 	freed, dropped []client.DIDName
+	// undoable has the quoted names of the replaced files whose old content stays in a trash.
+	undoable []string
 	// wantsHere says for each rule that was examined whether it may lock files in the folder.
 	wantsHere map[string]bool
 }
@@ -83,9 +85,9 @@ func (c *Command) confirm(ctx context.Context, s *cli.Streams) error {
 
 // carryOut changes nothing unless the catalogue would allow all steps, and the user confirms them.
 func (a *acceptance) carryOut(ctx context.Context, confirm func() error) error {
-	names, words := make([]client.DIDName, len(a.replaced)), make([]string, len(a.replaced))
+	names := make([]client.DIDName, len(a.replaced))
 	for i, f := range a.replaced {
-		names[i], words[i] = f.DID, locations.Quote(f.DID.Scope+":"+f.DID.Name)
+		names[i] = f.DID
 	}
 	replacement, err := a.host.PrepareReplacement(ctx, names)
 	if err != nil {
@@ -108,10 +110,12 @@ func (a *acceptance) carryOut(ctx context.Context, confirm func() error) error {
 	if err == nil {
 		err = replacement.Replace(ctx, func(ctx context.Context) error { return a.registerAgain(context.WithoutCancel(ctx), described) })
 	}
-	if len(words) > namesInAdvice {
-		words = []string{locations.Quote(a.dataset.Scope + ":*"), "--since DURATION"}
+	if len(a.undoable) > namesInAdvice {
+		a.undoable = []string{locations.Quote(a.dataset.Scope + ":*"), "--since DURATION"}
 	}
-	a.say("to get the old content back: dapple trash restore --replace %s", strings.Join(words, " "))
+	if len(a.undoable) > 0 {
+		a.say("to get the old content back: dapple trash restore --replace %s", strings.Join(a.undoable, " "))
+	}
 	return err
 }
 

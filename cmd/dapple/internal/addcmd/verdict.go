@@ -80,7 +80,7 @@ func (a *acceptance) judgeAll(ctx context.Context, all map[client.DIDName]*diffe
 		held, err := keeping.Replicas(ctx, a.api, some)
 		for i := 0; i < len(some) && err == nil; i++ {
 			if f := all[some[i]]; f.isMissing {
-				err = a.judgeMissing(ctx, f, held[f.DID][a.place.Name].Locked)
+				err = a.judgeMissing(ctx, f, held[f.DID])
 			} else {
 				err = a.judgeChanged(ctx, f, known)
 			}
@@ -156,12 +156,16 @@ func (a *acceptance) judgeChanged(ctx context.Context, f *difference, known *rem
 			return removal.Refusal("%s cannot be read: %v", f.Path, filetree.Cause(err))
 		}
 		a.replaced = append(a.replaced, readFile{file{Path: f.Path, DID: f.DID}, content})
+		if len(kept) > 0 {
+			a.undoable = append(a.undoable, locations.Quote(f.DID.Scope+":"+f.DID.Name))
+		}
 		a.say("replace %s: its old content stays in the trash of %s", f.Path, cmp.Or(strings.Join(kept, ", "), "no RSE"))
 	}
 	return nil
 }
 
-func (a *acceptance) judgeMissing(ctx context.Context, f *difference, locked bool) (err error) {
+func (a *acceptance) judgeMissing(ctx context.Context, f *difference, held map[string]keeping.Replica) (err error) {
+	locked := held[a.place.Name].Locked
 	if locked && len(f.rightAt) > 0 {
 		if locked, err = a.adviseMove(ctx, f.DID); err != nil {
 			return err
@@ -175,6 +179,8 @@ func (a *acceptance) judgeMissing(ctx context.Context, f *difference, locked boo
 		a.say("remove %s from the catalogue: it has no other good copy", f.Path)
 	case locked:
 		a.say("leave %s: a rule would copy it back; to give up all its copies, use dapple did delete", f.Path)
+	case !slices.ContainsFunc(f.rightAt, func(rse string) bool { return held[rse].Locked || held[rse].Tombstone == "" }):
+		a.say("leave %s: movers may delete all its other copies; first keep one with dapple rule add, or use dapple did delete", f.Path)
 	default:
 		a.freed = append(a.freed, f.DID)
 		a.say("forget %s at %s: it stays at %s", f.Path, a.place.Name, strings.Join(slices.Sorted(slices.Values(f.rightAt)), ", "))

@@ -198,12 +198,15 @@ func (r *ruleCopier) setLocks(ctx context.Context, p rulePair, c *lockChanges) e
 // settlePoll is the pause between two readings of rules that are still settling.
 const settlePoll = 200 * time.Millisecond
 
+// settleTimeout is the longest wait for such rules. A rule that takes longer then shows as a difference.
+const settleTimeout = 10 * time.Minute
+
 // readSettledRules returns the target's rules once they show their state. A large rule that has resumed is REPLICATING
 // without a copy to wait for, until the leader has gone through its files.
 func (r *ruleCopier) readSettledRules(ctx context.Context, scope string) (ruleSet, error) {
-	for {
+	for began := time.Now(); ; {
 		here, err := r.readRules(ctx, r.target, scope)
-		if err != nil || !slices.ContainsFunc(here.all, func(is *rule) bool { return is.State == ruleReplicating && is.LocksReplicating == 0 }) {
+		if err != nil || time.Since(began) > settleTimeout || !slices.ContainsFunc(here.all, func(is *rule) bool { return is.State == ruleReplicating && is.LocksReplicating == 0 }) {
 			return here, err
 		}
 		if err := timing.Sleep(ctx, settlePoll); err != nil {

@@ -57,3 +57,17 @@ func TestSearchForUnreadReplicasSpansCommands(t *testing.T) {
 	require.Empty(t, s.room())
 	require.Equal(t, []string{"phantom"}, s.room())
 }
+
+// Every account can register a file that does not exist at a scratch RSE.
+func TestUnreadReplicaGetsNoTrashPurged(t *testing.T) {
+	s := newScratchStore(t)
+	s.cache(openRSE, "a", "b", "c", "d", "mistake")
+	s.obsolete(openRSE, "mistake")
+	id := s.discard(s.doomed(&command.LeaseDeletions{})[0])
+	s.now += 2 * day
+	require.NoError(t, s.registerAs("joe", "j", "phantom", "", 0))
+	require.Empty(t, s.leaseTrash(s.now).Ids)
+
+	require.NoError(t, s.registerAs("root", "s", "real", "", 0))
+	require.Equal(t, []uint64{id}, s.leaseTrash(s.now).Ids)
+}

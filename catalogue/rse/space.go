@@ -186,11 +186,12 @@ func (s *Space) add(free, total uint64) {
 // gone since, or what the limit of the RSE leaves if that is less. The trash counts as free, because the purge makes
 // that room: see TrashExcess.
 func SpaceOf(v kv.View, rse uint32, now int64) (s Space, err error) {
-	return measureSpace(v, rse, now, true)
+	return measureSpace(v, rse, now, false)
 }
 
-// measureSpace is SpaceOf that ignores LimitTotal unless byLimit is set.
-func measureSpace(v kv.View, rse uint32, now int64, byLimit bool) (s Space, err error) {
+// measureSpace is SpaceOf unless forPurge is set. Then unread bytes do not count against LimitTotal, so that a file that
+// does not exist gets nothing in the trash destroyed. Below kv.Level11, the purge ignores LimitTotal.
+func measureSpace(v kv.View, rse uint32, now int64, forPurge bool) (s Space, err error) {
 	least, err := getLimit(v, rse, LimitMinFree)
 	if err != nil || least <= 0 {
 		return s, err
@@ -217,11 +218,11 @@ func measureSpace(v kv.View, rse uint32, now int64, byLimit bool) (s Space, err 
 	if found && now-r.Reported <= reportAge {
 		s.add(minus(plus(plus(r.Free, r.Owed), r.Stored), staying+min(claims.Stored, claims.Reported)), r.Total)
 	}
-	if level >= kv.Level11 { // a registration counts them against the limit, so deletions must too
+	if level >= kv.Level11 && !forPurge { // a registration counts them against the limit, so deletions must too
 		staying = counters.staying()
 	}
 	total, err := getLimit(v, rse, LimitTotal)
-	if total > 0 && byLimit {
+	if total > 0 && (level >= kv.Level11 || !forPurge) {
 		s.add(minus(uint64(total), staying), uint64(total))
 	}
 	return s, err

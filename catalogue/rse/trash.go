@@ -92,11 +92,7 @@ func TrashExcess(v kv.View, rse uint32, now int64) (excess uint64, short bool, e
 	if err != nil || size.Bytes == 0 {
 		return 0, false, err
 	}
-	byLimit, err := kv.Reached(v, kv.Level11)
-	if err != nil {
-		return 0, false, err
-	}
-	space, err := measureSpace(v, rse, now, byLimit)
+	space, err := measureSpace(v, rse, now, true)
 	space.Free = minus(space.Free, size.Bytes)
 	lack := space.Deletable()
 	return minus(min(lack, size.Bytes), size.Purging), lack > 0, err

@@ -96,7 +96,9 @@ func readingOf(v kv.View, at kv.Stamp, report *command.JobReport, r catalogue.Ed
 		return nil, err
 	}
 	reporter := at.Issuer
-	if r.File().Adler32 == "" && r.File().MD5 == "" { // the first checksum may come from the mover of the destination
+	if level11, err := kv.Reached(v, kv.Level11); err != nil {
+		return nil, err
+	} else if !level11 && r.File().Adler32 == "" && r.File().MD5 == "" { // the mover of the destination gave the first checksum
 		reporter = ""
 	}
 	if err := reading.NoteOrigin(v, reporter, source.ID, r.File()); err != nil {

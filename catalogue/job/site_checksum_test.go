@@ -44,7 +44,8 @@ func TestSiteMoverGivesNoChecksumToTheFileOfAnotherSite(t *testing.T) {
 			{Job: j, Outcome: uint32(command.JobDone), Source: "HERE", Adler32: siteAdler32, Md5: siteMD5},
 		}})
 	}
-	require.Equal(t, [2]string{siteAdler32, siteMD5}, s.checksums("none"), "the first copy gives the first checksum")
+	require.Zero(t, s.checksums("none"), "only the mover itself says what it has read at HERE")
+	require.Equal(t, command.StateAvailable, s.replica("none", "THERE").State)
 	read("THERE", "some")
 	require.Equal(t, [2]string{siteAdler32, ""}, s.checksums("some"))
 	require.NotZero(t, s.replica("some", "THERE").Verified)

@@ -248,7 +248,7 @@ components:
         reason: {type: string, description: Why the job failed. The first 250 bytes are stored.}
         cause: {type: string, description: 'The category of a failure: `no_source`, `refused`, `damaged`, `stalled`, `no_room` or `other`. Any other text counts as `other`.'}
         source: {type: string, description: The RSE from which the file was copied. `/reports/moved` uses it.}
-        adler32: {type: string, description: 'The Adler-32 of a finished copy. If the catalogue lacks this checksum or `md5`, it stores the reported one.'}
+        adler32: {type: string, description: 'The Adler-32 of a finished copy. If the catalogue lacks this checksum or `md5`, it stores the reported one if `source` has the oldest replica and the account is a mover there.'}
         md5: {type: string}
     Deletion:
       type: object

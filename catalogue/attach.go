@@ -19,7 +19,7 @@ type attacher struct {
 	ignoreDuplicate bool
 	// intoClosed also attaches to closed collections, if the issuer may reopen them.
 	intoClosed bool
-	// named are the effects whose permission the command has checked for the DIDs that it attaches to.
+	// named holds the kinds of change that are already authorized for the parent DIDs in the request.
 	named    didEffect
 	rses     []*filesAtRSE // in the order of the request
 	atRSEs   map[string]*filesAtRSE
@@ -95,7 +95,7 @@ func (a *attacher) attachTo(r *command.Attachment) error {
 	return a.attachToContainer(parent, name, children)
 }
 
-// eachOnce removes all but the last of the children with the same name, which takes the place of the first.
+// eachOnce removes duplicate names from children. The last duplicate is kept, at the index of the first.
 func eachOnce(children []*command.Child) []*command.Child {
 	if ascending(children) {
 		return children

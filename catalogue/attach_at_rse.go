@@ -17,7 +17,8 @@ type filesAtRSE struct {
 	places   map[did.FullName]int // indexes in files
 }
 
-// atRSE records that the children of a dataset are registered at an RSE, or not if that is "".
+// atRSE queues the children of a dataset for registration as replicas at an RSE. It does nothing if rse is
+// "".
 func (a *attacher) atRSE(rse string, children []*command.Child) {
 	if rse == "" || len(children) == 0 {
 		return

@@ -22,7 +22,7 @@ type badTarget struct {
 	pfn string
 }
 
-// label returns the name of a known replica in the answer.
+// label returns the PFN, or else scope:name, that identifies the replica in the response.
 func (t *badTarget) label() string {
 	if t.pfn != "" {
 		return t.pfn
@@ -30,7 +30,7 @@ func (t *badTarget) label() string {
 	return t.scope + ":" + t.name
 }
 
-// unknown returns the text in the answer for a replica that does not exist.
+// unknown returns the text in the response for a replica that does not exist.
 func (t *badTarget) unknown() string {
 	if t.pfn != "" {
 		return t.pfn + " Unknown replica"
@@ -113,8 +113,9 @@ func (n *notDeclared) encode() ([]byte, error) {
 	return proto.MarshalOptions{Deterministic: true}.Marshal(&n.answer)
 }
 
-// DeclareBad executes command.DeclareBad: it makes replicas BAD and stores the reason. The answer is a
-// command.NotDeclared with the replicas that are unknown, that a mover is deleting or, without force, already declared.
+// DeclareBad executes command.DeclareBad: it makes replicas BAD and stores the reason. The result is a
+// command.NotDeclared with the replicas that are unknown, that a mover is deleting or, without force,
+// already declared.
 func DeclareBad(tx changes.Tx, at kv.Stamp, c *command.DeclareBad) ([]byte, error) {
 	if c.ByDids {
 		if err := rse.AuthorizeLost(tx, at.Issuer, c); err != nil {
@@ -160,7 +161,7 @@ func DeclareBad(tx changes.Tx, at kv.Stamp, c *command.DeclareBad) ([]byte, erro
 	return declared(tx, edits, &answer)
 }
 
-// The reasons in the answer why a replica was not declared.
+// The reasons that the response gives for not declaring a replica.
 const (
 	unknownReplica  = "Unknown replica"
 	alreadyDeclared = "Already declared"
@@ -193,7 +194,8 @@ func declareBad(edits *ReplicaEdits, t *badTarget, declaration did.BadReplica, f
 	return "", nil
 }
 
-// report stores that a client calls a replica suspicious, and whether that client is a stranger to the replica.
+// report stores a client's report that a replica is suspicious. Since kv.Level11, the report is marked
+// ByStranger if the account may not vouch for the replica.
 func (e *ReplicaEdits) report(r EditedReplica, declaration did.BadReplica) error {
 	asks, err := kv.Reached(e.v, kv.Level11)
 	if asks {
@@ -205,8 +207,8 @@ func (e *ReplicaEdits) report(r EditedReplica, declaration did.BadReplica) error
 	return err
 }
 
-// Declare stores a declaration about a replica. It does not change the state. Unless the declaration is a stranger's
-// report, the replica is no longer verified.
+// Declare stores a declaration about a replica. It does not change the state. Unless the declaration has
+// ByStranger set, the replica is no longer verified.
 func (e *ReplicaEdits) Declare(r EditedReplica, declaration did.BadReplica) {
 	if r.Replica.Verified != 0 && !declaration.ByStranger {
 		r.Replica.Verified = 0

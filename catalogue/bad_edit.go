@@ -44,7 +44,7 @@ func (e *badEdits) move(rse *rse.RSE, ref kv.Ref, from, to command.BadState) {
 
 // write stores the changes in order. An error is a failure of the store.
 func (e *badEdits) write(tx changes.Tx, at kv.Stamp) error {
-	// Most RSEs have no declaration in that state, so one lookup often answers for many replicas.
+	// Most RSEs have no declaration in that state, so one lookup often covers many replicas.
 	var looked struct {
 		rse   uint32
 		state command.BadState

@@ -90,7 +90,8 @@ func checkBadPFNs(v kv.View, at kv.Stamp, c *command.DeclareBadPFNs) error {
 	return checkEnd(v, c.ExpiresAt)
 }
 
-// importsLoss reports whether a command says where files were lost at the system that they come from. Admins may, since kv.Level10.
+// importsLoss reports whether the command is an import of LOST declarations from another catalogue. Only
+// admins may import them, since kv.Level10.
 func importsLoss(v kv.View, at kv.Stamp, c *command.DeclareBadPFNs) (bool, error) {
 	if c.State != uint32(command.BadStateLost) || c.ExpiresAt != 0 {
 		return false, nil
@@ -101,7 +102,7 @@ func importsLoss(v kv.View, at kv.Stamp, c *command.DeclareBadPFNs) (bool, error
 	return did.MayImport(v, at)
 }
 
-// checkEnd refuses an end before 1970, which the index by end cannot represent, since kv.Level8.
+// checkEnd refuses an expiry time before 1970, which the expiry index cannot represent, since kv.Level8.
 func checkEnd(v kv.View, expires int64) error {
 	if expires >= 0 {
 		return nil

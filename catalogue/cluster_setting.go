@@ -27,10 +27,10 @@ type settingKind struct {
 	name string
 	// check refuses an invalid value that is not "". rest is the part of the name after the prefix.
 	check func(rest, value string) error
-	// change refuses what the state does not allow. nil allows every change.
+	// change refuses a new value that conflicts with the stored state. nil allows every change.
 	change func(v kv.View, rest, value string) error
-	// since is the feature level from which on the setting exists, if not since kv.Level8. Below it, apply
-	// refuses the name as programs do that do not know it.
+	// since is the feature level that introduced the setting, if later than kv.Level8. Below that level,
+	// apply refuses the name as unknown, as older releases do.
 	since uint64
 }
 

@@ -7,8 +7,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// checkCircles refuses attachments of containers that form a cycle. It first searches above the parents of the new
-// attachments and, if there is too much, below their children: so a small container can always be attached.
+// checkCircles refuses attachments of containers that form a cycle. It first searches above the parents of
+// the new attachments and, if that exceeds the work limit, below their children: so a small container can
+// always be attached.
 func (c *didChanges) checkCircles() error {
 	edges, up, down := c.newPaths()
 	if len(edges) == 0 {
@@ -40,7 +41,8 @@ func (c *didChanges) checkCircles() error {
 	return nil
 }
 
-// newPaths returns the new attachments that can be part of a cycle, and where they lead.
+// newPaths returns the new attachments that can be part of a cycle. up and down are the adjacency lists of
+// all new attachments between containers, from child to parents and from parent to children.
 func (c *didChanges) newPaths() (edges []edge, up, down map[kv.Ref][]kv.Ref) {
 	up, down = map[kv.Ref][]kv.Ref{}, map[kv.Ref][]kv.Ref{}
 	for _, e := range c.written {

@@ -33,7 +33,7 @@ type didChanges struct {
 	work    did.WorkLimit
 	foreign int // how many datasets of other accounts parentsOf has not counted as work
 
-	allowed map[scopeEffect]bool // by authorize
+	allowed map[scopeEffect]bool // cache of the permissions that authorize has granted
 	// creatorsAttach lets an issuer that may create DIDs in a scope also attach to its collections.
 	creatorsAttach bool
 }
@@ -46,20 +46,20 @@ type changedDID struct {
 	foreign bool                // parentsOf has not counted the dataset as work
 	allowed didEffect           // effects whose permission the command has checked already
 	empty   bool                // the stored collection has no children
-	stored  []did.MetadataEntry // as of storedMetadata
+	stored  []did.MetadataEntry // loaded by storedMetadata
 	read    bool                // stored is valid
 	meta    did.MetadataEdits   // changes by the command
 	planned []did.MetadataEntry // set when the command registers the new file
 	events  did.WideInt         // to add to the events of a dataset
 
-	corrected custody.Checksums // replace those of a file
+	corrected custody.Checksums // replacements for the file's checksums
 }
 
 // edge leads from a collection to a child, or from an archive to a constituent.
 type edge struct{ parent, child kv.Ref }
 
-// upward leads from DIDs to the collections or archives that a command puts them into. It is built when it is first
-// needed, and then kept up to date: building it for each of many attachments would take quadratic time.
+// upward maps a DID to the collections or archives that the command adds it to. It is built on first use
+// and then kept up to date: rebuilding it for each attachment would take quadratic time.
 type upward map[kv.Ref][]kv.Ref
 
 func upwardOf(edges []edge, there map[edge]bool) upward {
@@ -123,7 +123,7 @@ func (c *didChanges) find(scope, name string) (*changedDID, error) {
 	return d, nil
 }
 
-// load does the same as find by reference, and also returns hidden DIDs.
+// load is like find, but takes a reference and also returns hidden DIDs.
 func (c *didChanges) load(ref kv.Ref) (*changedDID, error) {
 	if d, known := c.dids[ref]; known {
 		return d, nil
@@ -245,7 +245,8 @@ func (c *didChanges) parentsOf(d *changedDID) (parents []kv.Ref, err error) {
 	if level10 {
 		spare = maxForeignParents - c.foreign
 	}
-	// The owners are known only after the scan, so the scan assumes that it can use all spare reads.
+	// The owners of the datasets are known only after the scan, so grant the whole allowance for other
+	// accounts' datasets up front.
 	c.work.Left += spare
 	what := "the datasets of '" + d.ref.Name + "'"
 	err = did.ScanParentRefs(c.v, d.ref, d.did, func(parent kv.Ref) (bool, error) {
@@ -349,7 +350,8 @@ func (c *didChanges) writeAuthorized(tx changes.Tx) error {
 	return nil
 }
 
-// put stores the record. Long names of other accounts' datasets must not use up the bytes that the issuer may write.
+// put stores the DID's record. If the DID is another account's dataset, the write does not count against
+// the issuer's byte limit.
 func (d *changedDID) put(tx changes.Tx) {
 	if d.foreign {
 		if counting, ok := tx.(interface{ ExemptBytes() (end func()) }); ok {

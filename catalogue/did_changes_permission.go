@@ -98,8 +98,9 @@ func (c *didChanges) authorizeEffect(d *changedDID, effect didEffect) error {
 		c.at.Issuer, name, actions[0].Name(), name.Scope)
 }
 
-// isSharedTop reports whether a container is the common top of the paths of all accounts, below which each adds its own
-// directory, as in Rucio. Its scope belongs to root, and no rule would lock the new contents: it has no rule and no parent.
+// isSharedTop reports whether a container is the shared root directory under which each account adds its
+// own, as in Rucio. Root must own its scope, and it must have no rule and no parent, so that no rule locks
+// the new contents.
 func (c *didChanges) isSharedTop(d *changedDID, scope string) (bool, error) {
 	if ofRoot, err := account.OwnsScope(c.v, account.Root, scope); err != nil || !ofRoot || d.did.Type != command.TypeContainer {
 		return false, err

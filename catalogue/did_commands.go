@@ -126,8 +126,8 @@ func AttachDIDs(tx changes.Tx, at kv.Stamp, c *command.AttachDIDs) ([]byte, erro
 	return nil, attachDIDs(tx, at, c, effectAttach)
 }
 
-// Attach does what AttachDIDs does, for a command that creates DIDs. Since kv.Level10, the issuer must be allowed to attach
-// to each collection, or to create DIDs in its scope.
+// Attach is like AttachDIDs, for a command that creates DIDs. Since kv.Level10, the issuer must be allowed
+// to attach to each collection, or to create DIDs in its scope.
 func Attach(tx changes.Tx, at kv.Stamp, c *command.AttachDIDs) error { return attachDIDs(tx, at, c, 0) }
 
 func attachDIDs(tx changes.Tx, at kv.Stamp, c *command.AttachDIDs, named didEffect) error {
@@ -254,8 +254,8 @@ func SetDIDStatus(tx changes.Tx, at kv.Stamp, c *command.SetDIDStatus) ([]byte, 
 	return nil, nil
 }
 
-// closeDID stores the totals of a collection. Since kv.Level8 those of a container with very many
-// collections below it stay unknown.
+// closeDID stores the totals of a collection. Since kv.Level8 the totals of a container stay unknown if
+// summing them would exceed the work limit.
 func closeDID(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID) error {
 	work, err := did.NewWorkLimit(tx)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 
 // ExpireDIDs executes command.ExpireDIDs: it removes DIDs whose lifetime has ended, first those that the
 // command names and then the earliest, and continues what earlier commands have not finished. Only the
-// cluster itself proposes it. The answer is a command.ExpiredDIDs.
+// cluster itself proposes it. The result is a command.ExpiredDIDs.
 func ExpireDIDs(tx changes.Tx, at kv.Stamp, c *command.ExpireDIDs) ([]byte, error) {
 	if err := onlyCluster(at, "ends DIDs"); err != nil {
 		return nil, err
@@ -57,9 +57,11 @@ type didWork struct {
 	at    kv.Stamp
 	left  int
 	ended uint32
-	// level9 is set since kv.Level9: DIDs take turns, and a lost file keeps its name.
+	// level9 is set since kv.Level9, where DIDs share the command's limit and a lost file keeps its
+	// record.
 	level9 bool
-	// looks is the number of datasets that keep an expired file and that the command may still examine.
+	// looks is the remaining number of datasets that the command may examine without removing the expired
+	// file from them.
 	looks int
 	// orphans are constituents that must be removed with their archive.
 	orphans []kv.Ref
@@ -89,10 +91,11 @@ func (w *didWork) named(names []*command.DIDName) (refs []kv.Ref, err error) {
 	return refs, nil
 }
 
-// shares is into how many shares the limit of a command is divided if that many DIDs or more wait.
+// shares is the maximum number of parts into which a command's limit is divided among pending DIDs.
 const shares = 4
 
-// mixer makes a number that seems random out of each revision, which may grow by the same number in each command.
+// mixer is a multiplicative hash constant. It scatters revisions, which may grow by a fixed step, so that
+// successive commands start with different DIDs.
 const mixer = 0x9e3779b97f4a7c15
 
 // each calls do for every DID until the command has used up its limit. Since kv.Level9, a large collection
@@ -187,8 +190,8 @@ func (w *didWork) goOn(ref kv.Ref) error {
 	return w.remove(ref, d)
 }
 
-// remove continues to remove a collection. While it is still in others, it is visible and its lifetime can
-// change; in that case it stays.
+// remove continues the removal of an expired collection. The collection stays visible until it has left
+// all its parents. If its lifetime was extended meanwhile, it is restored instead.
 func (w *didWork) remove(ref kv.Ref, d *did.DID) error {
 	if !d.Hidden {
 		over, err := w.isOver(ref, d)
@@ -222,8 +225,8 @@ func (w *didWork) remove(ref kv.Ref, d *did.DID) error {
 	return w.finish(ref, d)
 }
 
-// leaveParents removes a collection from those that contain it, also monotonic ones, and keeps the
-// attachments for its return. It reports whether no collection contains it any more.
+// leaveParents detaches a collection from its parents, including monotonic ones, and saves the attachments
+// for a restore. It reports whether the collection has no parents left.
 func (w *didWork) leaveParents(ref kv.Ref, d *did.DID) (out bool, err error) {
 	parents, err := did.FirstParents(w.tx, ref, d, kv.Ref{}, max(w.left, 0)+1)
 	if err != nil {
@@ -249,8 +252,8 @@ func (w *didWork) leaveParents(ref kv.Ref, d *did.DID) (out bool, err error) {
 	return true, nil
 }
 
-// releaseChildren removes as many children from a collection as the command may and keeps the attachments
-// for its return. The caller stores the collection.
+// releaseChildren detaches children from a collection, up to the command's limit, and saves the
+// attachments for a restore. The caller stores the collection.
 func (w *didWork) releaseChildren(ref kv.Ref, d *did.DID) error {
 	rows, err := did.KeptAttachments(w.tx, did.ChildrenPrefix(ref), w.left)
 	if err != nil {
@@ -340,7 +343,8 @@ func (w *didWork) answer(named []kv.Ref) ([]byte, error) {
 	return proto.MarshalOptions{Deterministic: true}.Marshal(done)
 }
 
-// waits reports whether a DID is neither hidden from everybody nor completely restored.
+// waits reports whether a DID has pending work: it has expired but is still visible, or it is being
+// restored.
 func (w *didWork) waits(ref kv.Ref) (bool, error) {
 	d, found, err := did.Load(w.tx, ref)
 	if err != nil || !found {

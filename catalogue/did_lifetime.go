@@ -147,7 +147,8 @@ func IndexQueue(v kv.View) (head, end uint64, err error) {
 	return q.Head, q.End, err
 }
 
-// indexMore goes on with the indexes that came later.
+// indexMore continues to build the indexes of paths, collections and metadata, in that order, reading up
+// to limit records.
 func indexMore(tx kv.Writer, limit uint32) error {
 	for _, index := range [...]func(tx kv.Writer, limit uint32) (read uint32, err error){indexPaths, did.IndexCollections} {
 		read, err := index(tx, limit)
@@ -180,7 +181,8 @@ func endOfMetadata(v kv.View, key, value []byte) ([]byte, error) {
 	return did.EndKey(at, ref), nil
 }
 
-// onlyCluster refuses a command that an account has proposed. does says what the command does.
+// onlyCluster returns CodeAccessDenied if an account, rather than the cluster, proposed the command. does
+// describes the command in the error message.
 func onlyCluster(at kv.Stamp, does string) error {
 	if at.Issuer != "" {
 		return command.Errorf(command.CodeAccessDenied, "the cluster itself %s, not %s", does, at.Issuer)

@@ -11,9 +11,10 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
-// ResurrectDIDs executes command.ResurrectDIDs: it restores collections that expired within the resurrect window, all
-// or none, as far as their contents and the collections above still exist. A DID that has expired but has not been
-// removed only loses its lifetime. ExpireDIDs continues the work. The answer is a command.ExpiredDIDs.
+// ResurrectDIDs executes command.ResurrectDIDs: it restores collections that expired within the resurrect
+// window, all or none, as far as their contents and the collections above still exist. A DID that has
+// expired but has not been removed only loses its lifetime. ExpireDIDs continues the work. The result is a
+// command.ExpiredDIDs.
 func ResurrectDIDs(tx changes.Tx, at kv.Stamp, c *command.ResurrectDIDs) ([]byte, error) {
 	if err := account.Authorize(tx, at.Issuer, account.ActionResurrect); err != nil {
 		return nil, err
@@ -157,7 +158,8 @@ func (w *didWork) restore(ref kv.Ref, d *did.DID) error {
 	return nil
 }
 
-// restoreChildren attaches the former children to a hidden collection and reports whether these were all.
+// restoreChildren reattaches the former children to a hidden collection, up to the command's limit. It
+// reports whether it has handled all of them.
 func (w *didWork) restoreChildren(ref kv.Ref, d *did.DID) (whole bool, err error) {
 	rows, err := did.KeptAttachments(w.tx, did.EndedChildrenPrefix(ref), w.left)
 	if err != nil {
@@ -185,7 +187,7 @@ func (w *didWork) restoreChildren(ref kv.Ref, d *did.DID) (whole bool, err error
 			return false, err
 		}
 		if !found || child.Hidden {
-			// The child has expired too: the attachment waits for the child's return.
+			// The child has expired too: save the attachment, so that restoring the child restores it.
 			if err := w.hand(row, did.EndedParentKey(row.Other, ref), row.Attachment.Child); err != nil {
 				return false, err
 			}
@@ -216,8 +218,8 @@ func (w *didWork) restoreChildren(ref kv.Ref, d *did.DID) (whole bool, err error
 	return whole, did.AddEvents(w.tx, w.at, ref, d, sum.Low())
 }
 
-// restoreParents attaches a collection to its former parents and reports whether these were all. The caller
-// stores the collection.
+// restoreParents reattaches a collection to its former parents, up to the command's limit. It reports
+// whether it has handled all of them. The caller stores the collection.
 func (w *didWork) restoreParents(ref kv.Ref, d *did.DID) (whole bool, err error) {
 	rows, err := did.KeptAttachments(w.tx, did.EndedParentsPrefix(ref), w.left)
 	if err != nil {
@@ -261,7 +263,8 @@ func (w *didWork) restoreParents(ref kv.Ref, d *did.DID) (whole bool, err error)
 	return whole, nil
 }
 
-// hand moves a kept attachment to the DID at its other end, which had type t, if that can be restored too.
+// hand saves an attachment under key, which belongs to the expired collection at its other end, if that
+// collection is restorable and still has type t.
 func (w *didWork) hand(row did.KeptAttachment, key []byte, t command.DIDType) error {
 	if t == command.TypeFile {
 		return nil // a deleted file returns only from the trash
@@ -284,7 +287,8 @@ func (w *didWork) handToTrash(dataset kv.Ref, row did.KeptAttachment) error {
 	return err
 }
 
-// attach restores an attachment if the two DIDs still fit. The caller stores both.
+// attach restores an attachment, unless it exists, the types of the DIDs no longer match or the parent's
+// size would overflow. The caller stores both DIDs.
 func (w *didWork) attach(parent kv.Ref, p *did.DID, child kv.Ref, d *did.DID, a did.Attachment) (attached bool, err error) {
 	if d.Type != a.Child || p.Type != did.ParentType(d.Type) || d.Type == command.TypeFile && d.Bytes > did.MaxFileBytes-min(p.Size, did.MaxFileBytes) {
 		return false, nil
@@ -308,8 +312,8 @@ type ancestorSearch struct {
 	none map[kv.Ref]bool
 }
 
-// mayHold reports whether a collection may contain the one of the search without forming a cycle. d is the
-// record of parent. It returns false if the search runs out of work.
+// mayHold reports whether the collection s.of can be attached to parent without forming a cycle. d is the
+// record of parent. It returns false if the search exceeds its work limit.
 func (w *didWork) mayHold(s *ancestorSearch, parent kv.Ref, d *did.DID) (bool, error) {
 	if parent == s.of {
 		return false, nil
@@ -343,8 +347,8 @@ func (w *didWork) mayHold(s *ancestorSearch, parent kv.Ref, d *did.DID) (bool, e
 	return fits, nil
 }
 
-// ForgetExpired executes command.ForgetExpired: it deletes what is kept of collections that expired before
-// the resurrect window. Only the cluster itself proposes it.
+// ForgetExpired executes command.ForgetExpired: it deletes the data saved for restoring collections that
+// expired before the resurrect window. Only the cluster itself proposes it.
 func ForgetExpired(tx changes.Tx, at kv.Stamp, c *command.ForgetExpired) ([]byte, error) {
 	if err := onlyCluster(at, "forgets what has ended"); err != nil {
 		return nil, err
@@ -384,8 +388,8 @@ func (w *didWork) putForgotten(ref kv.Ref, e *did.Ended) {
 	w.tx.Put(did.EndedAtKey(e.At, ref), nil)
 }
 
-// forget deletes the kept data of an expired collection, as much as the command may, and reports whether
-// that was all.
+// forget deletes the data saved for restoring an expired collection, up to the command's limit. It reports
+// whether it has deleted everything.
 func (w *didWork) forget(ref kv.Ref, e *did.Ended) (all bool, err error) {
 	for _, prefix := range [...][]byte{did.EndedChildrenPrefix(ref), did.EndedParentsPrefix(ref)} {
 		rows, err := did.KeptAttachments(w.tx, prefix, w.left)

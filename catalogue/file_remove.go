@@ -16,17 +16,19 @@ import (
 // file without replicas, and registering a replica keeps it.
 
 type fileStep struct {
-	// gone is set if the file is removed completely. Otherwise it only leaves its datasets.
+	// Gone is set if the file's record is deleted. Otherwise the file only leaves its datasets.
 	Gone bool
 	// endsEmptied is didWork.endsEmptied of the command that began the removal.
 	endsEmptied bool
-	// after is the last dataset that was examined, because the file stays in some.
+	// after is the last dataset examined. The next step resumes after it, because the file stays in some
+	// datasets.
 	after kv.Ref
 }
 
 const (
 	fileStepFormat = 1
-	// fileStepFormatEnding has the same fields, and marks a step with endsEmptied, since kv.Level10.
+	// fileStepFormatEnding is the record format of a fileStep that has endsEmptied set, since kv.Level10.
+	// Its fields are those of fileStepFormat.
 	fileStepFormatEnding = 2
 )
 
@@ -123,14 +125,15 @@ func (w *didWork) goOnWithFile(ref kv.Ref, d *did.DID, step fileStep) error {
 	return w.endFileFrom(ref, d, step.after)
 }
 
-// keeps reports whether a file keeps its record without a replica: the name of lost data is never given to
-// other data. Only the end of its lifetime removes it.
+// keeps reports whether a file's record must be kept after its last replica is deleted. A lost file keeps
+// its record until its lifetime ends, so that its name is not reused for other data.
 func (w *didWork) keeps(d *did.DID) bool { return w.level9 && d.Lost }
 
-// leaveDatasets removes a file from the datasets behind after. Unless all is set, it stays in monotonic and hidden
-// ones. It returns the last dataset that it has examined, and whether that was the last one of the file.
+// leaveDatasets removes a file from the datasets that sort after the key after. Unless all is set, it
+// stays in monotonic and hidden ones. It returns the last dataset that it has examined, and whether that
+// was the last one of the file.
 func (w *didWork) leaveDatasets(ref kv.Ref, d *did.DID, after kv.Ref, all bool) (last kv.Ref, out bool, err error) {
-	limit := 1 // one more shows whether any are left
+	limit := 1 // one extra parent shows whether more are left
 	switch {
 	case all:
 		limit += max(w.left, 0)
@@ -254,7 +257,8 @@ func (w *didWork) removeFile(ref kv.Ref, d *did.DID) error {
 	return nil
 }
 
-// unpack removes the constituents from an archive that is being deleted, and reports whether these were all.
+// unpack removes the constituents from an archive that is being deleted, up to the command's limit. It
+// reports whether the archive is now empty.
 func (w *didWork) unpack(archive kv.Ref) (all bool, err error) {
 	files, err := did.FirstRefs(w.tx, did.ConstituentsPrefix(archive), max(w.left, 0)+1)
 	if err != nil {
@@ -289,8 +293,8 @@ func (w *didWork) unpack(archive kv.Ref) (all bool, err error) {
 	return true, nil
 }
 
-// endFileFrom expires a file, starting with the datasets behind after. The file stays, but leaves its
-// datasets, except for monotonic ones.
+// endFileFrom expires a file, starting with the datasets that sort after the key after. The file stays,
+// but leaves its datasets, except for monotonic ones.
 func (w *didWork) endFileFrom(ref kv.Ref, d *did.DID, after kv.Ref) error {
 	after, out, err := w.leaveDatasets(ref, d, after, false)
 	if err != nil {

@@ -12,9 +12,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Some tables keep what is over: what rules were, and which replicas were bad. Since kv.Level9, a command that
-// adds records to such a table also looks at the next ones in it, and deletes those that are too old. So the
-// table stays in bounds, without work for the leader.
+// The history tables of rules and of bad replicas are pruned as they grow. Since kv.Level9, a command that
+// adds records to such a table also examines the next few records and deletes those that are too old. This
+// bounds the table without a background task on the leader.
 
 // SettingHistory is the setting that says how long the history of rules and of declarations is kept.
 const SettingHistory = "history"
@@ -33,8 +33,9 @@ func checkHistory(_, value string) error {
 	return nil
 }
 
-// ForgetOld looks at the next records of a table to which the running command has added some. forget gets each,
-// and deletes it if it is older than a log time in microseconds and nothing needs it any more.
+// ForgetOld prunes a history table after the command has added records to it. It calls forget for the next
+// few records, in proportion to added. forget must delete the record if it is older than before, a log
+// time in microseconds, and no longer needed.
 func ForgetOld(tx changes.Tx, at kv.Stamp, table byte, added int, forget func(key, value []byte, before int64) error) error {
 	if added == 0 {
 		return nil
@@ -76,7 +77,8 @@ func ForgetOld(tx changes.Tx, at kv.Stamp, table byte, added int, forget func(ke
 	return nil
 }
 
-// forgetDeclarations keeps the table of declarations in bounds. Those that say how a replica is now stay.
+// forgetDeclarations prunes old declarations about bad replicas. It keeps those that describe a replica's
+// current state.
 func forgetDeclarations(tx changes.Tx, at kv.Stamp, added int) error {
 	looks := 10 * looksPerRecord * added
 	return ForgetOld(tx, at, kv.TableBadReplica, added, func(key, value []byte, before int64) error {
@@ -108,7 +110,8 @@ func forgetDeclarations(tx changes.Tx, at kv.Stamp, added int) error {
 	})
 }
 
-// isDamaged reports whether a replica is still there that was found damaged. It counts as such if no looks are left.
+// isDamaged reports whether the replica of a declaration exists and was found damaged. looks is the
+// remaining budget of record reads; if it runs out, the replica counts as damaged.
 func isDamaged(v kv.View, at kv.Stamp, k did.BadKey, looks *int) (bool, error) {
 	d, found, err := did.Load(v, k.Ref)
 	if err != nil || !found {
@@ -122,7 +125,7 @@ func isDamaged(v kv.View, at kv.Stamp, k did.BadKey, looks *int) (bool, error) {
 	return suspicion.Damaged || *looks <= 0, err
 }
 
-// forgetBadPFNs does the same for declarations about PFNs without a known replica.
+// forgetBadPFNs prunes old declarations about PFNs that have no known replica.
 func forgetBadPFNs(tx changes.Tx, at kv.Stamp, added int) error {
 	return ForgetOld(tx, at, kv.TableBadPFN, added, func(key, value []byte, before int64) error {
 		r, err := did.ParseBadPFN(value)

@@ -11,11 +11,12 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Since kv.Level9, a file whose last good copy is declared bad keeps its place in datasets, its
-// rules and its replicas for a grace time: the declaration may be a mistake. If a copy turns out good,
-// nothing has happened. Otherwise package rule gives the file up (rule.LoseFiles).
+// Since kv.Level9, a file whose last good copy is declared bad keeps its datasets, rules and replicas for
+// a grace period, because the declaration may be a mistake. If a copy turns out to be good, nothing
+// changes. Otherwise rule.LoseFiles declares the file lost.
 
-// SettingLostGrace is the setting that says how long a file without any good copy keeps its place.
+// SettingLostGrace is the setting that says how long a file without any good copy stays in its datasets
+// before it is declared lost.
 const SettingLostGrace = "lost-grace"
 
 // DefaultLostGrace is the grace time if the setting is not changed.
@@ -31,7 +32,7 @@ func checkLostGrace(_, value string) error {
 	return nil
 }
 
-// timeSetting returns the value of a setting that is a time, in microseconds.
+// timeSetting returns a duration setting in microseconds, or usual if it is not set.
 func timeSetting(v kv.View, name string, usual time.Duration) (int64, error) {
 	value, err := kv.GetSetting(v, name)
 	if err != nil || value == "" {
@@ -73,8 +74,8 @@ func followCopies(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID, declared b
 	return nil
 }
 
-// checkLost refuses a registration that cannot bring a lost file back, or that may bring other data, and one that
-// would do nothing, because a bad replica stays. Before kv.Level9, nothing was refused.
+// checkLost refuses a registration that cannot recover a lost file, that may give it different content, or
+// that would have no effect because a bad replica exists at the RSE. Below kv.Level9 it refuses nothing.
 func (c *planCheck) checkLost(p *plannedFile, f *command.NewFile) error {
 	i, there := p.d.Replica(c.plan.rse.ID)
 	there = there && p.claim == nil
@@ -91,9 +92,10 @@ func (c *planCheck) checkLost(p *plannedFile, f *command.NewFile) error {
 	return c.checkBadCopy(p, &p.d.Replicas[i], lost)
 }
 
-// mayRepeat reports whether a client may repeat the registration of a replica: it is there or on its way, or as bad as the
-// client says. That of a lost file is on its way only if the client itself uploads it. For other files that are attached, the
-// replica does not matter, unless a mover is deleting it.
+// mayRepeat reports whether a client may register an existing replica again. That is allowed if the
+// replica is present, is being copied, or already has the requested state. For a lost file, it must be
+// present or be the client's own upload. When a file that is not lost is being attached, any replica is
+// accepted unless a mover is deleting it.
 func (c *planCheck) mayRepeat(f *command.NewFile, r *did.Replica, lost bool) bool {
 	switch {
 	case command.LockOf(r.State) == command.LockOK:
@@ -105,8 +107,9 @@ func (c *planCheck) mayRepeat(f *command.NewFile, r *did.Replica, lost bool) boo
 	}
 }
 
-// checkBadCopy refuses to register a file where a replica of it is bad or about to be deleted. That one does not become
-// good by it: the request may be older than the declaration, or repeat what a list says.
+// checkBadCopy refuses to register a file at an RSE where its replica is bad or about to be deleted.
+// Registering must not make that replica good: the request may predate the declaration, or come from an
+// old listing.
 func (c *planCheck) checkBadCopy(p *plannedFile, r *did.Replica, lost bool) error {
 	bad := lost || r.State == command.StateBad
 	if !bad {

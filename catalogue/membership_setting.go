@@ -7,7 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// The settings by which the leader changes the membership. Apply only keeps them.
+// The settings that control automatic membership changes by the leader. Apply only stores them.
 const (
 	// SettingPromoteAfter names the setting for the time that a learner must be stable before it becomes a voter.
 	SettingPromoteAfter = "promote-after"
@@ -17,7 +17,7 @@ const (
 	SettingMinQuorum = "min-quorum"
 )
 
-// Bounds of these settings. A member that restarts, or whose host does, must not count as dead.
+// Bounds of the membership settings. minDeadAfter is long enough for a member or its host to restart.
 const (
 	maxPromoteAfter = 24 * time.Hour
 	minDeadAfter    = time.Minute

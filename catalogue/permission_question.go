@@ -9,8 +9,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// MayDo tells whether an account may apply an action, and why. objects names the targets of the action: an
-// account, an RSE, and a scope or SCOPE:NAME, in this order, omitting those that the action does not take.
+// MayDo reports whether an account may apply an action, and why. objects names the targets of the action:
+// an account, an RSE, and a scope or SCOPE:NAME, in this order, omitting those that the action does not
+// take.
 func MayDo(v kv.View, who, action string, objects []string) (account.Decision, error) {
 	found, about, err := account.FindAction(action)
 	if err != nil {
@@ -41,7 +42,8 @@ func MayDo(v kv.View, who, action string, objects []string) (account.Decision, e
 	return account.Explain(v, who, found, object, objects...)
 }
 
-// objectOf returns what permissions may ask of the objects, or nil.
+// objectOf returns the object that a permission check evaluates for the named targets, or nil if the
+// action concerns no RSE.
 func objectOf(v kv.View, about account.About, objects []string) (account.Object, error) {
 	if about&account.AboutRSE == 0 {
 		return nil, nil

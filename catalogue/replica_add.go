@@ -25,8 +25,9 @@ func AddReplicas(tx changes.Tx, at kv.Stamp, c *command.AddReplicas) ([]byte, er
 	return nil, plan.write(tx, at)
 }
 
-// AddReplicasReporting executes command.AddReplicasReporting: it is AddReplicas without the files that are refused.
-// The answer is a command.AddReport with these, and with replicas that keep a path other than the given one.
+// AddReplicasReporting executes command.AddReplicasReporting: it is like AddReplicas, but skips refused
+// files instead of failing. The result is a command.AddReport that lists the refused files and the
+// replicas that keep a path other than the given one.
 func AddReplicasReporting(tx changes.Tx, at kv.Stamp, c *command.AddReplicasReporting) ([]byte, error) {
 	report := &refusals{}
 	plan, err := planReplicas(tx, at, c.Rse, c.Files, c.IgnoreAvailability, report)

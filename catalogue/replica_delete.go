@@ -56,7 +56,8 @@ func planDeletion(v kv.View, at kv.Stamp, c *command.DeleteReplicas) (*rse.RSE, 
 	if err != nil {
 		return nil, nil, err
 	}
-	// In a folder that was catalogued in place, the switch protects the stored files, which this command does not touch.
+	// In a folder that was catalogued in place, closing the RSE for deletion is meant to protect the
+	// stored files. This command only removes records, so since kv.Level11 it is allowed there.
 	level11, err := kv.Reached(v, kv.Level11)
 	if err != nil {
 		return nil, nil, err

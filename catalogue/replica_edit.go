@@ -20,7 +20,7 @@ type ReplicaEdits struct {
 	scopes   did.ScopeIDs
 	files    map[kv.Ref]*editedFile
 	changed  []kv.Ref            // files to write
-	rses     map[uint32]*rse.RSE // of changed replicas
+	rses     map[uint32]*rse.RSE // the RSEs of the changed replicas
 	counters rse.CounterChanges
 	paths    []movedPath
 	bad      badEdits
@@ -32,7 +32,7 @@ type editedFile struct {
 	was     []did.Replica // before the command
 	changed bool
 	bad     bool              // the command has made a replica BAD
-	filled  custody.Checksums // that the command has given the file
+	filled  custody.Checksums // checksums that the command has added to the file
 }
 
 type movedPath struct {
@@ -41,7 +41,7 @@ type movedPath struct {
 	from, to string
 }
 
-// NewReplicaEdits returns the edits of one command.
+// NewReplicaEdits returns an empty ReplicaEdits for one command.
 func NewReplicaEdits(v kv.View, at kv.Stamp) *ReplicaEdits {
 	return &ReplicaEdits{v: v, at: at, files: map[kv.Ref]*editedFile{}, rses: map[uint32]*rse.RSE{}}
 }
@@ -101,8 +101,8 @@ func (e *ReplicaEdits) Touch(r EditedReplica) {
 	e.store(r)
 }
 
-// ClearChanged removes the mark did.Replica.Changed. The replica keeps its version, so that the mover that has read
-// it can go on to declare it damaged.
+// ClearChanged removes the mark did.Replica.Changed. The replica keeps its version, so that the mover that
+// has read it can still declare it damaged.
 func (e *ReplicaEdits) ClearChanged(r EditedReplica) {
 	if r.Replica.Changed {
 		r.Replica.Changed = false
@@ -110,7 +110,7 @@ func (e *ReplicaEdits) ClearChanged(r EditedReplica) {
 	}
 }
 
-// store has the record of a file written, without an event or a new version.
+// store marks a file's record to be written by Write, without a change event or a new version.
 func (e *ReplicaEdits) store(r EditedReplica) {
 	if !r.file.changed {
 		r.file.changed = true
@@ -193,7 +193,8 @@ func (e *ReplicaEdits) Write(tx changes.Tx) error {
 	return rse.AdjustCounters(tx, e.at, &e.counters)
 }
 
-// follow keeps track of whether a file has a good copy. A lost file that has got one back keeps it.
+// follow updates a file's BadSince and Lost fields. If a lost file has a good copy again, it clears that
+// copy's tombstone and marks its declarations as recovered.
 func (e *ReplicaEdits) follow(tx changes.Tx, ref kv.Ref, f *editedFile) error {
 	lost := f.d.Lost
 	if err := followCopies(tx, e.at, ref, f.d, f.bad); err != nil || !lost || f.d.Lost {
@@ -221,8 +222,8 @@ func (e *ReplicaEdits) note(tx changes.Tx, ref kv.Ref, f *editedFile) error {
 		custody.Track(tx, &e.counters, ref, f.d.Bytes, was, r)
 		noteVouched(tx, e.at, ref, f.d, was, r)
 		element := e.rses[r.RSE]
-		// An older version cannot equal the command's revision. That of a replica at another RSE can, if the
-		// command has made other edits before.
+		// Skip replicas that these edits did not change. The revision alone is not enough: earlier edits
+		// of the same command may have set it on a replica at another RSE.
 		if r.Revision != e.at.Revision || element == nil {
 			continue
 		}

@@ -13,7 +13,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// maxMismatches is the maximum number of items in a VersionMismatch. It is part of the answers.
+// maxMismatches is the maximum number of items in a VersionMismatch. Results are stored, so it must not
+// change.
 const maxMismatches = 1000
 
 // UpdateReplicaStatesIf executes command.UpdateReplicaStatesIf: it is UpdateReplicaStates if every replica
@@ -49,8 +50,9 @@ type fileNamed interface {
 	GetName() string
 }
 
-// checkVersions compares the versions of replicas at an RSE with the given ones. permitted returns the RSE if
-// the issuer may do to the replicas what the command does. It comes first, because the answer reveals versions.
+// checkVersions compares the versions of replicas at an RSE with the given ones. permitted returns the RSE
+// if the issuer may do to the replicas what the command does. It is called first, because the response
+// reveals versions.
 func checkVersions[F fileNamed](v kv.View, permitted func() (*rse.RSE, error), names []F, versions []uint64) error {
 	if len(versions) != len(names) {
 		return command.Errorf(command.CodeInvalidValue, "%d versions are named for %d replicas", len(versions), len(names))

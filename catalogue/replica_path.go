@@ -16,7 +16,8 @@ import (
 type pathCheck struct {
 	rse    *rse.RSE
 	schema *names.Schema
-	// taken contains the paths of files of the same command, since kv.Level9 in their plain form.
+	// taken maps the paths that the command has used so far to their files. Since kv.Level9, the paths are
+	// normalized.
 	taken map[string]kv.Ref
 	// overlaps are the RSEs whose paths the issuer may not use.
 	overlaps custody.Overlaps
@@ -71,8 +72,8 @@ func (c *pathCheck) path(v kv.View, f *command.NewFile) (string, error) {
 	}
 }
 
-// claim refuses a path that another file in the catalogue or in the command has: a mover that deletes one of them would
-// delete both. Since kv.Level9, storage decides whether two paths are the same, not how they are written.
+// claim refuses a path that another file in the catalogue or in the command has: a mover that deletes one
+// of them would delete both. Since kv.Level9, paths are compared in normalized form.
 func (c *pathCheck) claim(v kv.View, ref kv.Ref, path string) error {
 	taken, err := did.CommonPath(v, c.schema, ref, path)
 	if err != nil {
@@ -104,7 +105,8 @@ func (c *pathCheck) claim(v kv.View, ref kv.Ref, path string) error {
 		path, c.rse.Name, scope, other.Name, change)
 }
 
-// claimMade does the same for a new replica at a deterministic RSE whose algorithm may make one path for two files.
+// claimMade is like claim for the computed path of a new replica at a deterministic RSE whose algorithm
+// may map two files to one path.
 func (c *pathCheck) claimMade(v kv.View, ref kv.Ref, scope string) error {
 	if !c.rse.Deterministic || !c.schema.ComparesPlainPaths() || !c.rse.SharesPaths() {
 		return nil

@@ -22,9 +22,10 @@ import (
 type replicaPlan struct {
 	rse     *rse.RSE
 	account uint32
-	// needsRoom is set if the account may register the files only because it has room.
+	// needsRoom is set if only its free quota at the RSE permits the account to register the files.
 	needsRoom bool
-	// witness is the account. bytes is the size of the replicas that it adds.
+	// witness decides which files the issuing account may vouch for. bytes is the total size of the new
+	// replicas.
 	witness custody.Witness
 	bytes   uint64
 	// files are in the order of their keys.
@@ -44,17 +45,18 @@ type plannedFile struct {
 	pathKept bool
 	// item is the index of the file in the command.
 	item int
-	// claim is the stranger's replica that the new one replaces, or nil. adopts is set if an adopted replica is vouched for.
-	// lends is set if a stranger's rule only borrows the replica from now on.
+	// claim is the unvouched replica that the new one replaces, or nil. adopts is set if the registration
+	// vouches for an adopted replica. lends is set if a stranger's rule may no longer make the replica
+	// deletable (did.Replica.Borrowed).
 	claim         *did.Replica
 	adopts, lends bool
-	// filled has the checksums that a known file gets.
+	// filled holds the missing checksums that the registration adds to an existing file.
 	filled custody.Checksums
 }
 
-// checkNewReplicas checks files that are to be registered at an RSE, but no permissions, nor whether the
-// RSE is available. If there is a report, refusals of a single file go there, and the file is left out.
-// attached is nil unless the command also attaches the files.
+// checkNewReplicas validates files for registration at an RSE and returns the plan. It checks neither
+// permissions nor the RSE's availability. If report is not nil, a refused file is recorded there and
+// skipped. attached is nil unless the command also attaches the files.
 func checkNewReplicas(v kv.View, at kv.Stamp, rse *rse.RSE, files []*command.NewFile, attached *attachedFiles, report *refusals) (*replicaPlan, error) {
 	if rse.Volatile {
 		return nil, command.Errorf(command.CodeUnsupportedOperation, "Cannot add replicas on volatile RSE %s ", rse.Name)
@@ -156,7 +158,7 @@ type planCheck struct {
 	paths     pathCheck
 	attached  *attachedFiles
 	tombstone int64
-	// uploads is set if replicas keep who uploads them, since kv.Level9.
+	// uploads is set if new COPYING replicas record the uploading account, since kv.Level9.
 	uploads bool
 	// records and replicas provide the memory for the plan's records in one allocation each.
 	records  []did.DID

@@ -10,8 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Verify records that a mover has read or written a whole replica and found it right, since kv.Level10. The replica
-// gets a new version only if it was claimed or not available.
+// Verify records that a mover has read or written a whole replica and found it intact, since kv.Level10.
+// The replica gets a new version only if it was claimed or not available.
 func (e *ReplicaEdits) Verify(r EditedReplica, reading *custody.Reading) {
 	if r.Replica.State != command.StateAvailable || r.Replica.Claimant != 0 {
 		e.SetState(r, command.StateAvailable)
@@ -21,15 +21,16 @@ func (e *ReplicaEdits) Verify(r EditedReplica, reading *custody.Reading) {
 	e.store(r)
 }
 
-// noteVouched tells rules that copies can come from a replica that was available before, but claimed.
+// noteVouched emits a ReplicaVouched event if an unvouched replica of a locked file has become usable as a
+// source, so that rules can copy from it.
 func noteVouched(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID, was, is *did.Replica) {
 	if was.Claimant != 0 && is.IsSource() && d.IsLocked() {
 		tx.Note(at, changes.Change{Kind: changes.ReplicaVouched, Ref: ref})
 	}
 }
 
-// vouch handles the registration of a known file by an account that may vouch for it. The registration takes the place
-// of a stranger's claim at the RSE, unless that was declared bad or a mover is deleting it.
+// vouch handles the registration of a known file by an account that may vouch for it. The new replica
+// replaces an unvouched one at the RSE, unless that was declared bad or a mover is deleting it.
 func (c *planCheck) vouch(p *plannedFile, f *command.NewFile) error {
 	i, there := p.d.Replica(c.plan.rse.ID)
 	if !there {
@@ -42,7 +43,7 @@ func (c *planCheck) vouch(p *plannedFile, f *command.NewFile) error {
 		return nil
 	}
 	bad, err := did.IsDeclaredBad(c.v, r.RSE, p.ref)
-	// Rules that lock the claim need a replica that is there or on its way.
+	// If rules lock the unvouched replica, its replacement must be present or being copied.
 	suits := len(r.Locks) == 0 || f.State == 0 || command.LockOf(command.ReplicaState(f.State)) != command.LockStuck
 	if err == nil && !bad && !r.IsLeased() && suits {
 		claim := *r
@@ -68,7 +69,8 @@ func (c *planCheck) fill(p *plannedFile, f *command.NewFile) error {
 	return nil
 }
 
-// writeKept stores what a repeated registration changes.
+// writeKept stores the changes that registering an existing replica again makes: vouching, borrowing and
+// added checksums.
 func (p *plannedFile) writeKept(tx changes.Tx, element uint32) {
 	i, _ := p.d.Replica(element)
 	r := &p.d.Replicas[i]
@@ -83,8 +85,8 @@ func (p *plannedFile) writeKept(tx changes.Tx, element uint32) {
 	}
 }
 
-// replaceClaim removes a claim from the counters and the index of paths, and gives its locks to the new replica r.
-// The rules have not brought that replica, so they borrow it.
+// replaceClaim removes the replaced, unvouched replica from the counters and the path index, and moves its
+// locks to the new replica r. The rules did not create r, so it is marked Borrowed.
 func (p *plannedFile) replaceClaim(tx changes.Tx, at kv.Stamp, r *did.Replica, counters *rse.CounterChanges) error {
 	if r.Locks = p.claim.Locks; len(r.Locks) > 0 {
 		r.Borrowed, r.Returns, r.Tombstone = true, r.Tombstone, 0

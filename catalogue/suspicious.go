@@ -9,11 +9,12 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// unknownRSE stands in the answer for the RSE of PFNs that belong to none.
+// unknownRSE is the RSE name under which the response lists PFNs that belong to no RSE.
 const unknownRSE = "unknown"
 
-// DeclareSuspicious executes command.DeclareSuspicious: it stores that replicas look suspicious. Their states do not
-// change, and every declaration counts. The answer is a command.NotDeclared with the unknown replicas.
+// DeclareSuspicious executes command.DeclareSuspicious: it stores that replicas look suspicious. Their
+// states do not change, and every declaration counts. The result is a command.NotDeclared with the unknown
+// replicas.
 func DeclareSuspicious(tx changes.Tx, at kv.Stamp, c *command.DeclareSuspicious) ([]byte, error) {
 	if err := account.Authorize(tx, at.Issuer, account.ActionDeclareSuspicious); err != nil {
 		return nil, err

@@ -13,7 +13,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// expiring is an entry in the index of temporary unavailabilities by end, or of uploads.
+// expiring is an entry of kv.TableExpiry or kv.TableUpload: a replica and the time at which its temporary
+// unavailability or its upload expires.
 type expiring struct {
 	At  int64
 	Rse uint32
@@ -45,8 +46,8 @@ func scanExpiries(v kv.View, table byte, until int64, visit func(e expiring, val
 	})
 }
 
-// NextExpiry returns when the next temporary unavailability ends or the next upload is looked after, in microseconds, or
-// false if there is none.
+// NextExpiry returns when the next temporary unavailability ends or the next upload times out, in
+// microseconds, or false if there is none.
 func NextExpiry(v kv.View) (at int64, found bool, err error) {
 	for _, table := range [...]byte{kv.TableExpiry, kv.TableUpload} {
 		err := scanExpiries(v, table, 1<<62, func(e expiring, _ []byte) (bool, error) {
@@ -64,7 +65,7 @@ func NextExpiry(v kv.View) (at int64, found bool, err error) {
 
 // ExpireUnavailable executes command.ExpireUnavailable: it makes replicas available again whose temporary
 // unavailability has ended, the earliest first. A replica that is in another state by now keeps it. The
-// answer is a command.Expired. Only the cluster itself proposes the command, so it needs no permission.
+// result is a command.Expired. Only the cluster itself proposes the command, so it needs no permission.
 func ExpireUnavailable(tx changes.Tx, at kv.Stamp, c *command.ExpireUnavailable) ([]byte, error) {
 	var ended []expiring
 	err := scanExpiries(tx, kv.TableExpiry, at.Time, func(e expiring, _ []byte) (bool, error) {

@@ -18,16 +18,18 @@ import (
 // AVAILABLE once the storage has the bytes. Since kv.Level9, an account without any privilege may do all three.
 
 const (
-	// uploadTime is the maximum time that an upload may take, in microseconds. Then package rule looks after
-	// it (rule.EndTemporary).
+	// uploadTime is the maximum time that an upload may take, in microseconds. After that, package rule
+	// handles the upload as timed out (rule.EndTemporary).
 	uploadTime = 24 * 3600 * 1_000_000
-	// unlockedLifetime is the lifetime of a replica that no rule locks and that its account could register
-	// only because it had room. In the last hour, it gets a rule if there is still room.
+	// unlockedLifetime is the lifetime, in microseconds, of an unlocked replica whose registration was
+	// permitted only by the account's free quota. In its last hour, the replica gets a rule if the quota
+	// still allows one.
 	unlockedLifetime = uploadTime + 3600*1_000_000
 )
 
-// AuthorizeNewReplicas returns CodeAccessDenied unless the issuer may register files at an RSE. If needsRoom is set,
-// they may stay for unlockedLifetime.
+// AuthorizeNewReplicas returns CodeAccessDenied unless the issuer may register files at an RSE. needsRoom
+// is set if only the issuer's free quota permits it; the replicas then expire after unlockedLifetime
+// unless a rule locks them.
 func AuthorizeNewReplicas(v kv.View, issuer string, element *rse.RSE, files []*command.NewFile) (needsRoom bool, err error) {
 	n := &newReplicas{element, files}
 	needsRoom, err = account.AuthorizeNew(v, issuer, account.ActionAddReplicas, n, element.Name)
@@ -37,19 +39,20 @@ func AuthorizeNewReplicas(v kv.View, issuer string, element *rse.RSE, files []*c
 	return needsRoom, err
 }
 
-// Upload is a replica that a client has registered some time ago, to upload it or because its account had room.
+// Upload is an entry in the index of replicas that are checked uploadTime after their registration:
+// uploads, and replicas that only the account's free quota permitted.
 type Upload struct {
 	File    kv.Ref
 	RSE     uint32
 	Account uint32
-	at      int64 // when it is looked after
+	at      int64 // log time at which the upload times out
 }
 
 // IsOf reports whether the replica is still the one that was registered with the upload.
 func (u *Upload) IsOf(r *did.Replica) bool { return r.Created <= u.at-uploadTime }
 
-// NeedsLock reports whether the replica is about to be deleted, because its account could register it only because it had
-// room and rules have at most borrowed it.
+// NeedsLock reports whether the replica will be deleted at the end of unlockedLifetime unless it gets a
+// rule: only free quota permitted its registration, and rules have at most borrowed it.
 func (u *Upload) NeedsLock(r *did.Replica) bool {
 	end := u.at - uploadTime + unlockedLifetime
 	return len(r.Locks) == 0 && r.Tombstone == end || r.Borrowed && r.Returns == end
@@ -63,7 +66,7 @@ func uploadKey(at int64, element uint32, file kv.Ref) []byte {
 	return kv.AppendRef(kv.AppendID(kv.TimeKey(kv.TableUpload, at), element), file)
 }
 
-// DueUploads returns up to limit uploads to look after at a time, the earliest first.
+// DueUploads returns up to limit uploads whose check is due at the log time now, the earliest first.
 func DueUploads(v kv.View, now int64, limit int) (due []Upload, err error) {
 	err = scanExpiries(v, kv.TableUpload, now, func(e expiring, value []byte) (bool, error) {
 		if len(due) >= limit {
@@ -147,9 +150,9 @@ func ownsScopes[F fileNamed](v kv.View, name string, files []F) (bool, error) {
 	return len(files) > 0, nil
 }
 
-// HaveRoom counts only files that the RSE does not have, so that a client can repeat a request. Those that are
-// registered elsewhere count with the size that they have there.
-// HaveRoom is false at an RSE where the path may be that of another's file.
+// HaveRoom reports whether the files fit into the account's free quota at the RSE. It counts only files
+// that the RSE does not have, so that a client can repeat a request, and uses the stored size of known
+// files. It returns false at an RSE where the path could belong to another account's file.
 func (n *newReplicas) HaveRoom(v kv.View, name string) (bool, error) {
 	if !n.TellsScope() {
 		return false, nil
@@ -197,7 +200,7 @@ func (n *newReplicas) missing(v kv.View) (size uint64, missing bool, err error) 
 // AreUploadsOf is false, since there is no replica yet.
 func (n *newReplicas) AreUploadsOf(kv.View, string) (bool, error) { return false, nil }
 
-// HaveRoom is false: who changes states registers nothing.
+// HaveRoom returns false: a state change registers nothing, so free quota does not permit it.
 func (n *newStates) HaveRoom(kv.View, string) (bool, error) { return false, nil }
 
 func (n *newStates) AreUploadsOf(v kv.View, name string) (bool, error) {
@@ -218,7 +221,8 @@ func (n *newStates) AreUploadsOf(v kv.View, name string) (bool, error) {
 	return len(n.files) > 0, nil
 }
 
-// completes reports whether an account completes its own upload, or repeats that because it got no answer.
+// completes reports whether an account completes its own upload, or retries that request after a lost
+// response.
 func (n *newStates) completes(d *did.DID, uploader uint32, f *command.ReplicaChange) bool {
 	i, found := d.Replica(n.ID)
 	if !found || command.ReplicaState(f.State) != command.StateAvailable {
@@ -231,7 +235,7 @@ func (n *newStates) completes(d *did.DID, uploader uint32, f *command.ReplicaCha
 	switch r.State {
 	case command.StateCopying:
 		return r.Uploader == uploader
-	case command.StateUnavailable: // it took too long
+	case command.StateUnavailable: // the upload timed out
 		return r.Uploader == uploader && !r.MustGo()
 	case command.StateAvailable:
 		return d.Account == uploader

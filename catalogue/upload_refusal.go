@@ -11,8 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// explain adds the cause to a refused registration, since kv.Level10, if the account has a quota at the RSE and lacks
-// only room or a scope. Other refusals keep the text that Rucio has.
+// explain adds the cause to a refused registration, since kv.Level10, if the account has a quota at the
+// RSE and lacks only free quota or ownership of a scope. Other refusals keep the text that Rucio has.
 func (n *newReplicas) explain(v kv.View, issuer string, refusal error) error {
 	if explains, err := kv.Reached(v, kv.Level10); err != nil || !explains {
 		return cmp.Or(err, refusal)
@@ -37,12 +37,12 @@ func (n *newReplicas) explain(v kv.View, issuer string, refusal error) error {
 	return command.Errorf(command.CodeAccessDenied, "%s%s", refusal.Error(), cause)
 }
 
-// withRoom asks a policy what it would decide if the files had room.
+// withRoom is a registration that claims to fit the quota, used to find out why a policy refused it.
 type withRoom struct{ *newReplicas }
 
 func (withRoom) HaveRoom(kv.View, string) (bool, error) { return true, nil }
 
-// ownedWithRoom asks what it would decide if the account owned their scopes too.
+// ownedWithRoom is a withRoom that also claims that the account owns the files' scopes.
 type ownedWithRoom struct{ withRoom }
 
 func (ownedWithRoom) AreOwnedBy(kv.View, string) (bool, error) { return true, nil }

@@ -63,7 +63,7 @@ type shownAccount struct {
 	Unlocked   []client.UnlockedUsage `json:"unlocked,omitempty"`
 }
 
-// Run shows it.
+// Run shows the account.
 func (c *accountShowCmd) Run(ctx context.Context, s *Streams) error {
 	return c.Do(s, func(api *client.Client) error {
 		found, err := api.GetAccount(ctx, c.Name)
@@ -129,7 +129,7 @@ type accountAddCmd struct {
 	Name    string `arg:"" name:"account" help:"Name of the new account."`
 }
 
-// Run adds it.
+// Run adds the account.
 func (a *accountAddCmd) Run(ctx context.Context, s *Streams) error {
 	return a.Do(s, func(api *client.Client) error {
 		return s.done(api.AddAccount(ctx, a.Name, a.Type, a.Email), "added the account %s; to let someone log in to it: dapple account identity %s USER", a.Name, a.Name)
@@ -141,7 +141,7 @@ type accountDeleteCmd struct {
 	Name    string `arg:"" name:"account" help:"The account." predictor:"account"`
 }
 
-// Run deletes it.
+// Run deletes the account.
 func (d *accountDeleteCmd) Run(ctx context.Context, s *Streams) error {
 	return d.Do(s, func(api *client.Client) error {
 		return s.done(api.DeleteAccount(ctx, d.Name), "deleted the account %s", d.Name)
@@ -203,7 +203,7 @@ type accountMayCmd struct {
 	Objects []string `arg:"" optional:"" name:"object" help:"Objects of the action: an account, an RSE, and a scope or SCOPE:NAME. Give those that apply to the action."`
 }
 
-// Run prints the answer with its reason.
+// Run prints whether the account may perform the action, and why.
 func (m *accountMayCmd) Run(ctx context.Context, s *Streams) error {
 	return m.Do(s, func(api *client.Client) error {
 		p, err := api.May(ctx, m.Name, m.Action, m.Objects...)
@@ -258,7 +258,7 @@ func setQuota(ctx context.Context, s *Streams, api *client.Client, account, rse,
 	return s.done(api.SetAccountLimit(ctx, account, rse, limit), "%s may use %s at %s", account, stored, rse)
 }
 
-// usageCmd shows what the rules of an account use.
+// usageCmd shows the space that an account's rules use at each RSE.
 type usageCmd struct {
 	Session `embed:""`
 	Format  `embed:""`

@@ -13,14 +13,14 @@ import (
 const (
 	// attributeMovers is the attribute of an RSE that lists the accounts of its movers.
 	attributeMovers = "mover_accounts"
-	// moverLevel is the feature level from which that attribute gives a permission.
+	// moverLevel is the feature level from which attributeMovers grants a permission.
 	moverLevel = 10
 )
 
 // moverAccount is the account of a site's mover.
 type moverAccount struct {
 	Name string
-	// RSEs are those at which it may work.
+	// RSEs are the RSEs at which the account may act as a mover.
 	RSEs     []string
 	Login    client.Identity
 	Password string
@@ -29,7 +29,8 @@ type moverAccount struct {
 }
 
 // Add adds the account and its login, and names the account at its RSEs. It reports whether it has added
-// the login, also with an error. The RSEs come last, so that an account whose login is refused gets no power.
+// the login, also with an error. The RSEs come last, so that an account whose login is refused gets no
+// permissions.
 func (m *moverAccount) Add(ctx context.Context, api *client.Client) (hasNewLogin bool, err error) {
 	status, err := api.ClusterStatus(ctx)
 	if err != nil {

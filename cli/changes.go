@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// changesCmd shows what happens to the catalogue.
+// changesCmd prints the catalogue's change feed.
 type changesCmd struct {
 	Session `embed:""`
 	Format  `embed:""`
@@ -50,12 +50,12 @@ func (c *changesCmd) Run(ctx context.Context, s *Streams) error {
 		return nil
 	})
 	if c.Follow && errors.Is(err, context.Canceled) {
-		return nil // interrupted, as it should be
+		return nil // an interrupt is the normal way to stop
 	}
 	return err
 }
 
-// changeText writes a change for people.
+// changeText formats a change as one human-readable line.
 func changeText(c *client.Change) string {
 	b := &strings.Builder{}
 	fmt.Fprintf(b, "%s  %-18s", c.Time.Local().Format(time.DateTime), c.Kind)

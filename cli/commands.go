@@ -1,6 +1,6 @@
 package cli
 
-// Commands are the commands with which people use a catalogue, for kong.
+// Commands is the kong grammar of the commands that read and change a catalogue.
 type Commands struct {
 	Login        loginCmd        `cmd:"" help:"Log in, and save the login for the commands that follow."`
 	Logout       logoutCmd       `cmd:"" help:"Revoke and forget the saved login."`
@@ -18,7 +18,7 @@ type Commands struct {
 	Changes      changesCmd      `cmd:"" help:"Print the changes to the catalogue, or follow them live."`
 }
 
-// ShellCommands are about the command line itself.
+// ShellCommands is the kong grammar of the commands for shell completion and the manual page.
 type ShellCommands struct {
 	Completion completionCmd `cmd:"" help:"Generate a shell completion script."`
 	Man        manCmd        `cmd:"" help:"Print the manual page: dapple man | man -l -"`

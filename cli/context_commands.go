@@ -41,7 +41,7 @@ func (c *listedContext) login() string {
 	return "until " + c.Expires.Local().Format(time.DateTime)
 }
 
-// Run lists them by name.
+// Run lists the saved logins by name.
 func (l *contextListCmd) Run(s *Streams) error {
 	all, err := readContexts()
 	if err != nil {
@@ -70,7 +70,7 @@ type contextUseCmd struct {
 	Name string `arg:"" help:"Name of the saved login." predictor:"context"`
 }
 
-// Run switches.
+// Run makes the named saved login the current one.
 func (u *contextUseCmd) Run(s *Streams) error {
 	all, err := readContexts()
 	if err != nil {
@@ -92,7 +92,7 @@ type contextDeleteCmd struct {
 	Name string `arg:"" help:"Name of the saved login." predictor:"context"`
 }
 
-// Run deletes it from the configuration file.
+// Run deletes the saved login from the configuration file.
 func (d *contextDeleteCmd) Run(s *Streams) error {
 	all, err := readContexts()
 	if err != nil {

@@ -21,7 +21,7 @@ type reportTransfersCmd struct {
 	RSE          string `name:"rse" env:"-" help:"Only copies to the RSEs of this expression." placeholder:"EXPRESSION" predictor:"rse"`
 }
 
-// Run shows the RSEs in the order of their names.
+// Run shows the pending transfers of each RSE, sorted by RSE name.
 func (r *reportTransfersCmd) Run(ctx context.Context, s *Streams) error {
 	return r.Do(s, func(api *client.Client) error {
 		now := time.Now()
@@ -41,7 +41,8 @@ func (r *reportTransfersCmd) Run(ctx context.Context, s *Streams) error {
 	})
 }
 
-// noteStuck names the copies that are in no queue, because their rules are stuck.
+// noteStuck prints the number of stuck rules per RSE expression to standard error, because their copies
+// are in no queue.
 func noteStuck(ctx context.Context, s *Streams, api *client.Client) error {
 	const most = 1000
 	rules := map[string]int{}
@@ -76,7 +77,7 @@ func (r *reportLinksCmd) Run(ctx context.Context, s *Streams) error {
 	})
 }
 
-// failures writes how often copies have failed, by cause.
+// failures formats the numbers of failed copies by cause.
 func failures(byCause map[string]uint64) string {
 	var parts []string
 	for _, cause := range slices.Sorted(maps.Keys(byCause)) {
@@ -85,7 +86,7 @@ func failures(byCause map[string]uint64) string {
 	return strings.Join(parts, ", ")
 }
 
-// age writes how long ago a time of the API was, "-" for none.
+// age formats the time elapsed since an API timestamp, or "-" for nil.
 func age(since *string, now time.Time) string {
 	if since == nil {
 		return "-"

@@ -20,7 +20,7 @@ type didAddCmd struct {
 	Children  []didName `arg:"" optional:"" name:"child" help:"DIDs to attach, as SCOPE:NAME."`
 }
 
-// Run adds it with its content, or not at all.
+// Run creates the dataset or container together with its contents, atomically.
 func (a *didAddCmd) Run(ctx context.Context, s *Streams) error {
 	kind := map[string]string{"dataset": "DATASET", "container": "CONTAINER"}[a.Type]
 	return a.Do(s, func(api *client.Client) error {
@@ -37,7 +37,7 @@ type didAttachCmd struct {
 	Children []didName `arg:"" name:"child" help:"DIDs to attach, as SCOPE:NAME."`
 }
 
-// Run attaches all or none.
+// Run attaches the DIDs to the collection, atomically.
 func (a *didAttachCmd) Run(ctx context.Context, s *Streams) error {
 	return a.Do(s, func(api *client.Client) error {
 		return s.done(api.Attach(ctx, client.DIDName(a.DID), clientNames(a.Children)), "attached %s to %s", named(a.Children), a.DID)
@@ -50,7 +50,7 @@ type didDetachCmd struct {
 	Children []didName `arg:"" name:"child" help:"DIDs to detach, as SCOPE:NAME."`
 }
 
-// Run detaches all or none.
+// Run detaches the DIDs from the collection, atomically.
 func (d *didDetachCmd) Run(ctx context.Context, s *Streams) error {
 	return d.Do(s, func(api *client.Client) error {
 		return s.done(api.Detach(ctx, client.DIDName(d.DID), clientNames(d.Children)), "detached %s from %s", named(d.Children), d.DID)
@@ -62,7 +62,7 @@ type didCloseCmd struct {
 	DID     didName `arg:"" name:"scope:name" help:"The dataset or container."`
 }
 
-// Run closes it.
+// Run closes the collection.
 func (c *didCloseCmd) Run(ctx context.Context, s *Streams) error {
 	return c.Do(s, func(api *client.Client) error {
 		return s.done(api.SetOpen(ctx, client.DIDName(c.DID), false), "closed %s", c.DID)
@@ -74,7 +74,7 @@ type didReopenCmd struct {
 	DID     didName `arg:"" name:"scope:name" help:"The dataset or container."`
 }
 
-// Run opens it.
+// Run reopens the collection.
 func (r *didReopenCmd) Run(ctx context.Context, s *Streams) error {
 	return r.Do(s, func(api *client.Client) error {
 		return s.done(api.SetOpen(ctx, client.DIDName(r.DID), true), "%s is open", r.DID)
@@ -87,8 +87,8 @@ type didDeleteCmd struct {
 	DIDs    []didName `arg:"" name:"scope:name" help:"The files, datasets and containers."`
 }
 
-// Run removes the files, and lets the lifetimes of the collections end. That also removes the name of a lost file without
-// a replica. The lifetime of any other file would only detach it from its datasets.
+// Run deletes the named files, and deletes collections by making them expire. Expiry also removes a lost
+// file without replicas; for any other file, it would only detach the file from its datasets.
 func (d *didDeleteCmd) Run(ctx context.Context, s *Streams) error {
 	return d.Do(s, func(api *client.Client) error {
 		var files, ending []didName

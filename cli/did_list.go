@@ -35,7 +35,7 @@ type didShowCmd struct {
 	DID       didName `arg:"" name:"scope:name" help:"The DID."`
 }
 
-// Run shows it.
+// Run shows the DID.
 func (c *didShowCmd) Run(ctx context.Context, s *Streams) error {
 	return c.Do(s, func(api *client.Client) error {
 		get := api.GetDID
@@ -84,7 +84,8 @@ type completeness struct {
 	Completeness client.Completeness `json:"completeness"`
 }
 
-// completeness returns nil if the output must be that of earlier releases, or if the node is too old and the user has not asked.
+// completeness fetches the completeness of a DID. Without --complete, it returns nil for files, for output
+// that is not for a terminal, and if the node is too old.
 func (c *didShowCmd) completeness(ctx context.Context, s *Streams, api *client.Client, d *client.DID) (*completeness, error) {
 	if !c.Complete && (d.Type == "FILE" || c.ForPrograms() || !isTerminal(s.Out)) {
 		return nil, nil
@@ -96,12 +97,14 @@ func (c *didShowCmd) completeness(ctx context.Context, s *Streams, api *client.C
 	return &completeness{found.Complete(), found}, err
 }
 
-// factsFlag asks for the lines that piped output lacks, because scripts read those of earlier releases.
+// factsFlag holds --verification, which adds verification lines to piped output. They are off by default,
+// because scripts parse the output of earlier releases.
 type factsFlag struct {
 	Verification bool `env:"-" help:"Show when replicas were last verified, even in JSON or piped output, and even if counting them is slow."`
 }
 
-// read fills the facts about an RSE or a DID if the output may have them, and returns their lines.
+// read fetches the verification and trash facts about an RSE or a DID into facts, if the output format
+// allows them. It returns the lines to print.
 func (c factsFlag) read(ctx context.Context, s *Streams, api *client.Client, f *Format, facts *safetyFacts, q client.VerificationQuery, ofFile bool) (lines []field, err error) {
 	counts := c.Verification || !f.ForPrograms() && isTerminal(s.Out)
 	if counts {
@@ -113,7 +116,7 @@ func (c factsFlag) read(ctx context.Context, s *Streams, api *client.Client, f *
 	return facts.Lines(ofFile, Moment), err
 }
 
-// exactSize writes bytes for people, with all digits.
+// exactSize formats a size with a unit and as an exact byte count, or "-" for nil.
 func exactSize(bytes *uint64) string {
 	if bytes == nil {
 		return "-"
@@ -142,7 +145,8 @@ func (c *didContentCmd) Run(ctx context.Context, s *Streams) error {
 // countedDatasets is the maximum number of datasets of a list whose files are counted.
 const countedDatasets = 100
 
-// sizeOfChild returns what says how large something attached is. The list of the API has the size of files alone.
+// sizeOfChild returns the formatter of the SIZE column. The API lists sizes only for files, so it queries
+// the size of up to countedDatasets datasets.
 func sizeOfChild(ctx context.Context, api *client.Client) func(*client.Child) string {
 	left := countedDatasets
 	return func(d *client.Child) string {

@@ -20,14 +20,14 @@ type didLocationsCmd struct {
 // location counts the files and bytes of a DID at one RSE.
 type location struct {
 	RSE string `json:"rse"`
-	// Files and Bytes are those that are available there, and AllFiles those of the DID. In a container, a file counts
-	// once for each of its datasets.
+	// Files and Bytes count the DID's files that are available at the RSE. AllFiles counts all its files.
+	// In a container, a file counts once for each of its datasets.
 	Files    uint64 `json:"files"`
 	Bytes    uint64 `json:"bytes"`
 	AllFiles uint64 `json:"all_files"`
 }
 
-// Run lists the RSEs, those that have most first.
+// Run lists the RSEs that hold files of the DID, the most complete first.
 func (l *didLocationsCmd) Run(ctx context.Context, s *Streams) error {
 	return l.Do(s, func(api *client.Client) error {
 		found, err := locationsOf(ctx, api, client.DIDName(l.DID))
@@ -69,7 +69,7 @@ func locationsOf(ctx context.Context, api *client.Client, name client.DIDName) (
 	return found, err
 }
 
-// locationCount adds up what RSEs have of the datasets below a container.
+// locationCount sums the files and bytes per RSE over the datasets below a container.
 type locationCount struct {
 	ctx  context.Context
 	api  *client.Client
@@ -101,7 +101,7 @@ func (c *locationCount) file(name client.DIDName) error {
 // datasetsAtOnce is the maximum number of datasets in one request.
 const datasetsAtOnce = 500
 
-// container looks into a container and those below it, each once.
+// container counts the datasets below a container, visiting each collection once.
 func (c *locationCount) container(top client.DIDName) error {
 	var datasets []client.DIDName
 	for open := []client.DIDName{top}; len(open) > 0; {

@@ -11,7 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// md5sumEscapes are those of md5sum, which marks a line that has one with a leading backslash.
+// md5sumEscapes escapes file names as md5sum does. md5sum marks a line with escapes by a leading
+// backslash.
 var md5sumEscapes = strings.NewReplacer(`\`, `\\`, "\n", `\n`, "\r", `\r`)
 
 // md5sumBatch is the number of files whose checksums one request reads.

@@ -21,8 +21,9 @@ type didRestoreCmd struct {
 	DIDs    []didName                `arg:"" name:"scope:name" help:"The datasets and containers."`
 }
 
-// Run brings back all collections or none, and then their files. With --wait, it can be repeated until the files are
-// back. Without --wait, files that stay missing are only a warning, so that a script goes on to add the rules.
+// Run restores the collections atomically, and then their files. With --wait, it can be repeated until the
+// files are back. Without --wait, files that stay missing are only a warning, so that a script continues
+// and adds the rules.
 func (c *didRestoreCmd) Run(ctx context.Context, s *Streams) error {
 	return c.Do(s, func(api *client.Client) error {
 		deletion, err := undo.Begin(ctx, api, clientNames(c.DIDs), c.Waiting.Wait)

@@ -26,7 +26,7 @@ type didListCmd struct {
 	Names     string   `arg:"" optional:"" name:"scope[:pattern]" help:"Scope, or SCOPE:PATTERN, where * stands for any text in both. Without it, the scopes are listed." predictor:"scope"`
 }
 
-// Run searches the scope, or all scopes that fit.
+// Run searches the scope, or all scopes that match a pattern.
 func (l *didListCmd) Run(ctx context.Context, s *Streams) error {
 	if l.Names == "" {
 		if len(l.Where) > 0 || l.UnreadFor > 0 || l.Limit > 0 || l.Type != "all" || l.Sort != "name" {
@@ -60,10 +60,11 @@ func (l *didListCmd) Run(ctx context.Context, s *Streams) error {
 	})
 }
 
-// searchOptions are keys that the API takes for options of the search, with how to give them.
+// searchOptions maps the keys that the API treats as search options, rather than as metadata, to the
+// arguments that set them.
 var searchOptions = map[string]string{"name": "SCOPE:PATTERN", "type": "--type", "limit": "--limit"}
 
-// search returns what the arguments ask for.
+// search builds the DID search from the command's arguments.
 func (l *didListCmd) search(s *Streams) (client.DIDSearch, error) {
 	search := client.DIDSearch{Type: l.Type, Conditions: map[string]string{}, MixedKeys: true}
 	if search.Scope, search.Name, _ = strings.Cut(l.Names, ":"); search.Scope == "" {
@@ -86,7 +87,7 @@ func (l *didListCmd) search(s *Streams) (client.DIDSearch, error) {
 // parameterKeys are metadata keys that the API would take for parameters of the request, unless they are in its filters.
 var parameterKeys = []string{"after", "consistency", "filters", "long", "max_stale", "offset", "page_size", "page_time"}
 
-// addConditions adds those of --where to a search.
+// addConditions adds the conditions of --where to a search.
 func (l *didListCmd) addConditions(search *client.DIDSearch, s *Streams) error {
 	for _, text := range l.Where {
 		condition, err := where.Parse(text)
@@ -120,8 +121,8 @@ func (l *didListCmd) addConditions(search *client.DIDSearch, s *Streams) error {
 	return nil
 }
 
-// findDIDs searches one scope after the other if that of the search has an asterisk. With mustExist, it
-// warns if nothing is found because the scope does not exist.
+// findDIDs runs a search, scope by scope if its scope contains a wildcard. With mustExist, it warns if the
+// result is empty because the scope does not exist.
 func findDIDs(ctx context.Context, api *client.Client, search client.DIDSearch, warnings io.Writer, mustExist bool) iter.Seq2[client.FoundDID, error] {
 	return func(yield func(client.FoundDID, error) bool) {
 		pattern, scopes := search.Scope, []string{search.Scope}

@@ -16,7 +16,7 @@ import (
 // explainTime bounds the searches that explain an empty result, because each may read a whole scope.
 const explainTime = 3 * time.Second
 
-// ifNone calls then if a list ends without an item or an error.
+// ifNone wraps a list and calls the function then if the list ends without an item or an error.
 func ifNone[T any](list iter.Seq2[T, error], then func()) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		none := true
@@ -31,8 +31,8 @@ func ifNone[T any](list iter.Seq2[T, error], then func()) iter.Seq2[T, error] {
 	}
 }
 
-// explainEmpty warns of the conditions that found nothing because of their key, or of the kind of their value. It says
-// nothing if it cannot find out: the search itself has succeeded.
+// explainEmpty warns of the conditions that found nothing because of their key, or of the kind of their
+// value. It ignores its own errors: the search itself has succeeded.
 func explainEmpty(ctx context.Context, api *client.Client, search client.DIDSearch, conditions []string, warnings io.Writer) {
 	ctx, stop := context.WithTimeout(ctx, explainTime)
 	defer stop()
@@ -66,7 +66,7 @@ func holderOf(ctx context.Context, api *client.Client, search client.DIDSearch, 
 	return nil, nil
 }
 
-// keyHint names the key that may have been meant, or is "".
+// keyHint returns a "did you mean" suffix for a metadata key that no DID has, or "".
 func keyHint(ctx context.Context, api *client.Client, search client.DIDSearch, key string) string {
 	lower := strings.ToLower(key)
 	if lower == "size" {

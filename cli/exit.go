@@ -64,7 +64,7 @@ func usageError(format string, args ...any) error {
 	return &exitError{ExitUsage, fmt.Errorf(format, args...)}
 }
 
-// answerCodes map what a node answered to the exit code. The first that fits applies.
+// answerCodes maps a node's error response to an exit code. The first match applies.
 var answerCodes = [...]struct {
 	cause error
 	code  int
@@ -75,9 +75,9 @@ var answerCodes = [...]struct {
 	{client.ErrBusy, ExitBusy},
 }
 
-// explain gives the error of a request the exit code for what a node answered. An error that comes
-// from the client as it is becomes the node's message alone: people did not write the request. nodes are the
-// base URLs of the nodes, whose names are in the message if they do not answer.
+// explain adds an exit code to a request's error, based on the node's response. An unwrapped client error
+// is reduced to the node's message, because the user did not write the request. nodes are the base URLs,
+// used to name a node that does not respond.
 func explain(err error, nodes ...string) error {
 	var explained *exitError
 	var answered *client.Error
@@ -113,8 +113,8 @@ func explain(err error, nodes ...string) error {
 	return &exitError{code, err}
 }
 
-// explainNoAnswer names the node that a request did not reach, or returns any other error as it is, such as
-// that of a storage that does not answer.
+// explainNoAnswer rewrites a connection error to name the unreachable node. It returns other errors
+// unchanged, such as those of an unreachable storage.
 func explainNoAnswer(err error, nodes []string) error {
 	var request *url.Error
 	if !errors.As(err, &request) || errors.Is(err, context.Canceled) {
@@ -141,7 +141,7 @@ func explainNoAnswer(err error, nodes []string) error {
 	return err
 }
 
-// saidError has a message for people in place of that of the request.
+// saidError wraps a request's error and replaces its text with a message for the user.
 type saidError struct {
 	message string
 	err     error

@@ -97,7 +97,7 @@ func (l *loginCmd) credentials(s *Streams, saved *savedLogin) (cfg client.Config
 	return cfg, err
 }
 
-// withPassword adds what a login with a password needs, and asks for what is missing.
+// withPassword sets the user, account and password in cfg, and prompts for missing values.
 func (l *loginCmd) withPassword(s *Streams, saved *savedLogin, cfg *client.Config) (err error) {
 	if cfg.User = cmp.Or(l.User, saved.User); cfg.User == "" {
 		if cfg.User, err = promptUser(s.Err); err != nil {
@@ -162,7 +162,7 @@ type identity struct {
 	Expires  *time.Time `json:"expires"`
 }
 
-// Run asks a node, so that it also tells whether the login still works.
+// Run shows the current account. It queries a node, so it also verifies that the login still works.
 func (w *whoamiCmd) Run(ctx context.Context, s *Streams) error {
 	return w.Do(s, func(api *client.Client) error {
 		account, err := api.Whoami(ctx)

@@ -16,7 +16,8 @@ const (
 	loginCheck = time.Minute
 )
 
-// keepLogin renews a login while a command works. stop ends that, and returns the token that the client has then.
+// keepLogin renews a saved login in the background while a command runs. stop ends the renewal and returns
+// the client's current token.
 func keepLogin(api *client.Client, name, token string, every time.Duration) (stop func() string) {
 	ctx, cancel := context.WithCancel(context.Background())
 	last := make(chan string)
@@ -38,10 +39,9 @@ func keepLogin(api *client.Client, name, token string, every time.Duration) (sto
 	}
 }
 
-// renewLogin replaces the token of a saved login when half of its time is over, so that a login lasts while it is used,
-// or when the client had to log in again. token is "" for a command that uses no saved login.
-// It returns the token that the client has then. If the renewal fails, the login ends with its token, and the command
-// says nothing.
+// renewLogin renews a saved login's token once half of its lifetime has passed, or saves the new token if
+// the client had to log in again. token is "" if the command uses no saved login. It returns the client's
+// current token. A failed renewal is ignored, and the login then expires with its token.
 func renewLogin(ctx context.Context, api *client.Client, name, token string) string {
 	if token == "" || api.Token() == token && !halfOver(token) {
 		return token
@@ -67,7 +67,8 @@ func renewed(ctx context.Context, api *client.Client) (client.Login, error) {
 	return api.Renew(ctx)
 }
 
-// halfOver reports whether a token says that half of its time is over. Those of other servers may say nothing.
+// halfOver reports whether half of a JWT's lifetime has passed. It returns false for a token without issue
+// and expiry times.
 func halfOver(token string) bool {
 	var times jwt.RegisteredClaims
 	if _, _, err := jwt.NewParser().ParseUnverified(token, &times); err != nil || times.IssuedAt == nil || times.ExpiresAt == nil {

@@ -109,7 +109,7 @@ func valueFields(values map[string]any) []field {
 	return fields
 }
 
-// valueText writes a value of JSON for people: a text without quotes, anything else as it is.
+// valueText formats a JSON value for display: strings without quotes, other values as JSON.
 func valueText(value any) string {
 	switch value := value.(type) {
 	case string:

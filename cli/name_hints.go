@@ -13,11 +13,11 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/text/typo"
 )
 
-// hintTimeout bounds how long an error waits for the names that its item may mean.
+// hintTimeout bounds the lookup of similar names for a "did you mean" hint.
 const hintTimeout = 2 * time.Second
 
-// missingKinds are the classes of errors about something that does not exist, with what lists the names that it may
-// mean.
+// missingKinds maps each "not found" error class to the kind of object and a function that lists the
+// existing names.
 var missingKinds = map[string]struct {
 	kind  string
 	names func(context.Context, *client.Client) ([]string, error)
@@ -39,7 +39,8 @@ func accountNames(ctx context.Context, api *client.Client) (names []string, err 
 
 var quotedName = regexp.MustCompile(`'([^']+)'`)
 
-// withNearest names the RSE, account or scope that a request did not find, and the most similar one that there is.
+// withNearest rewrites a "not found" error for an RSE, account, scope or DID to suggest the most similar
+// existing name.
 func withNearest(api *client.Client, err error) error {
 	var answered *client.Error
 	if !errors.As(err, &answered) || any(errors.Unwrap(err)) != any(answered) {
@@ -84,16 +85,17 @@ func withNearestDID(api *client.Client, err error, message, did string) error {
 // comparedDIDs is the maximum number of names that are compared with a name that was not found.
 const comparedDIDs = 1000
 
-// nearestName returns the name that another one most likely means as a terminal may show it, or "".
+// nearestName returns the entry of names most similar to name, escaped for a terminal, or "" if none is
+// close.
 func nearestName(name string, names []string) string { return visible(typo.Nearest(name, names)) }
 
 // invalidName matches a node's error for a name that the cluster's schema does not allow.
 var invalidName = regexp.MustCompile(`^Problem validating (rse|scope|account|name): '(.*)' does not match '(.*)'(?:: (it .*))?$`)
 
-// kindsOfNames are the names for people of what invalidName finds.
+// kindsOfNames maps the kinds that invalidName captures to their display names.
 var kindsOfNames = map[string]string{"rse": "RSE", "scope": "scope", "account": "account", "name": "DID"}
 
-// syntaxOf says what a name must be like. Most clusters have the same pattern for RSEs.
+// syntaxOf describes a name pattern for an error message. It has plain wording for the usual RSE pattern.
 func syntaxOf(pattern string) string {
 	if pattern == `\A[A-Z0-9]+([_-][A-Z0-9]+)*\z` {
 		return "names of RSEs have capitals and digits, with single _ or - between them"
@@ -101,7 +103,8 @@ func syntaxOf(pattern string) string {
 	return "the name must match " + pattern
 }
 
-// noRSEMatches names the expression that selects no RSE.
+// noRSEMatches rewrites the error for an RSE expression that is invalid or matches nothing, so that it
+// quotes the expression. It returns other errors unchanged.
 func noRSEMatches(err error, expression string) error {
 	var answered *client.Error
 	switch {
@@ -113,7 +116,7 @@ func noRSEMatches(err error, expression string) error {
 	return err
 }
 
-// matched names the expression of a list that selects no RSE.
+// matched applies noRSEMatches to the errors of a list.
 func matched[T any](items iter.Seq2[T, error], expression string) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		for item, err := range items {

@@ -27,7 +27,8 @@ func (s *Streams) colours() bool {
 	return os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb" && isTerminal(s.Out)
 }
 
-// done returns the error of a change. Without one, it says on a terminal what was changed. Scripts see the exit code.
+// done returns err. If err is nil and standard error is a terminal, it first prints a confirmation there.
+// Scripts rely on the exit code instead.
 func (s *Streams) done(err error, format string, args ...any) error {
 	if err == nil && isTerminal(s.Err) {
 		fmt.Fprintf(s.Err, format+"\n", args...)
@@ -35,7 +36,8 @@ func (s *Streams) done(err error, format string, args ...any) error {
 	return err
 }
 
-// Done returns the error of a change. Without one, it says on a terminal what was changed.
+// Done returns err. If err is nil and standard error is a terminal, it first prints the formatted
+// confirmation there.
 func Done(s *Streams, err error, format string, args ...any) error {
 	return s.done(err, format, args...)
 }
@@ -52,20 +54,21 @@ type Format struct {
 	none   string
 }
 
-// IfEmpty sets what a terminal shows for an empty list.
+// IfEmpty sets the message that a terminal shows for an empty list.
 func (f *Format) IfEmpty(text string) { f.none = text }
 
 // ForPrograms reports whether the output is JSON or made from a template.
 func (f *Format) ForPrograms() bool { return f.JSON || f.Output != "" }
 
-// Result gives --json to a command that prints sentences. It has no variable, because a script that has set
-// DAPPLE_JSON for other commands reads these sentences.
+// Result adds --json to a command that prints plain messages. The flag has no environment variable,
+// because a script that sets DAPPLE_JSON for other commands may parse these messages.
 type Result struct {
 	JSON bool `name:"json" env:"-" help:"Print the result as one JSON object, and send the usual messages to standard error."`
 	out  io.Writer
 }
 
-// Text returns the streams for the sentences. Call it before Print.
+// Text returns the streams for the command's messages. With --json, all messages go to standard error.
+// Call it before Print.
 func (r *Result) Text(s *Streams) *Streams {
 	if r.out = s.Out; r.JSON {
 		return &Streams{Out: s.Err, Err: s.Err}
@@ -91,12 +94,12 @@ type Column[T any] struct {
 	id bool
 }
 
-// Col is a column with a title and what it shows of an item.
+// Col returns a table column with a title. cell formats an item's value.
 func Col[T any](title string, cell func(*T) string) Column[T] {
 	return Column[T]{title: title, cell: cell}
 }
 
-// idCol is a column with the ids of rules. Commands take their first digits too.
+// idCol returns a column of rule ids, which a terminal shows shortened. Commands accept such prefixes.
 func idCol[T any](title string, cell func(*T) string) Column[T] {
 	return Column[T]{title: title, cell: cell, id: true}
 }
@@ -114,7 +117,7 @@ func PrintList[T any](s *Streams, f *Format, items iter.Seq2[T, error], columns 
 			err = line(&item)
 		}
 		if err != nil {
-			_ = done() // what came before the error is shown too
+			_ = done() // flush the rows that came before the error
 			return err
 		}
 	}
@@ -124,7 +127,7 @@ func PrintList[T any](s *Streams, f *Format, items iter.Seq2[T, error], columns 
 	return s.done(nil, "%s", cmp.Or(f.none, "nothing found"))
 }
 
-// newLinePrinter returns what prints one item, and what prints the rest at the end.
+// newLinePrinter returns two functions: line prints one item, and done flushes the buffered rows.
 func newLinePrinter[T any](s *Streams, f *Format, columns []Column[T]) (line func(*T) error, done func() error, err error) {
 	if f.ForPrograms() {
 		show, err := f.printer(s.Out)
@@ -152,7 +155,7 @@ func newLinePrinter[T any](s *Streams, f *Format, columns []Column[T]) (line fun
 	}, t.flush, nil
 }
 
-// printer returns what prints an item for programs, on a line of its own.
+// printer returns a function that prints an item on one line, as JSON or through the --output template.
 func (f *Format) printer(w io.Writer) (func(any) error, error) {
 	if f.Output == "" {
 		encoder := json.NewEncoder(w)
@@ -180,7 +183,7 @@ func (f *Format) printer(w io.Writer) (func(any) error, error) {
 	}, nil
 }
 
-// asJSON returns an item as its JSON has it, so that templates use the same keys.
+// asJSON converts an item to generic JSON values, so that templates use the JSON keys.
 func asJSON(item any) (values any, err error) {
 	text, err := json.Marshal(item)
 	if err != nil {
@@ -194,7 +197,7 @@ func asJSON(item any) (values any, err error) {
 // field is one line in the description of a single item.
 type field struct{ name, value string }
 
-// printItem prints one item: its fields for people, all of it for programs.
+// printItem prints one item: all of it with --json or --output, and otherwise the given fields.
 func printItem(s *Streams, f *Format, item any, fields ...field) error {
 	if f.ForPrograms() {
 		show, err := f.printer(s.Out)
@@ -268,8 +271,9 @@ func csvCells(item any) (keys, cells []string, err error) {
 	return keys, cells, nil
 }
 
-// csvCell returns a value as a spreadsheet takes it. Names come from everybody, so control characters are escaped, and a text that would be
-// a formula gets an apostrophe. So does a part after a semicolon, where some spreadsheets begin a new cell.
+// csvCell formats a JSON value as a CSV cell. Names are untrusted, so it escapes control characters and
+// puts an apostrophe before text that a spreadsheet would run as a formula. It does the same after a
+// semicolon, where some spreadsheets begin a new cell.
 func csvCell(value json.RawMessage) string {
 	var text string
 	switch {
@@ -283,8 +287,8 @@ func csvCell(value json.RawMessage) string {
 
 var formulaStart = regexp.MustCompile(`(^|;)([ "]*[=+@-])`)
 
-// visible returns a text for a terminal. Other users have written it, so what would move the cursor, change
-// colours or turn the direction of the text is escaped, as in Go: \n, \x1b.
+// visible escapes untrusted text for a terminal. Characters that would move the cursor, or change colours
+// or text direction, are escaped as in Go: \n, \x1b.
 func visible(text string) string {
 	if !strings.ContainsFunc(text, acts) {
 		return text
@@ -301,7 +305,7 @@ func visible(text string) string {
 	return b.String()
 }
 
-// acts reports whether a terminal does something else with a character than to show it.
+// acts reports whether r is a control character, including those that change text direction.
 func acts(r rune) bool { return unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) }
 
 // warn prints each sentence on the standard error, so that piped output does not change.

@@ -9,8 +9,9 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// The commands for a part of an RSE or an account share one grammar: the owner alone shows the parts, further
-// arguments set one, and --delete deletes one. Those in this file call the commands of earlier releases.
+// The commands for a part of an RSE or an account, such as a protocol or a quota, share one grammar: the
+// owner's name alone lists the parts, further arguments set one, and --delete deletes one. The commands in
+// this file delegate to those of earlier releases.
 
 type rseProtocolCmd struct {
 	Session `embed:""`

@@ -16,7 +16,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/security/password"
 )
 
-// passwordVariable is the variable of --password.
+// passwordVariable is the environment variable for --password.
 const passwordVariable = "DAPPLE_PASSWORD"
 
 // Password holds the flags that supply the password for a user name.
@@ -24,7 +24,7 @@ type Password struct {
 	Password     string `help:"Password. Every user of the host can see it in the list of processes: prefer --password-file, the variable, or the prompt." env:"DAPPLE_PASSWORD"`
 	PasswordFile string `help:"File with the password." placeholder:"FILE"`
 
-	known string // once it was read
+	known string // the password, once it has been read
 }
 
 // given reports whether there is a password without a prompt.
@@ -75,7 +75,7 @@ var ErrNoSecret = errors.New("is empty")
 func ReadSecret(file string) (string, error) {
 	b, err := textfile.Read(file)
 	if err != nil {
-		return "", err // which names the file
+		return "", err // err names the file
 	}
 	secret := strings.TrimRight(string(b), "\r\n")
 	if secret == "" {
@@ -122,7 +122,7 @@ func Ask(ctx context.Context, s *Streams, question string) (string, error) {
 		return "", err
 	}
 	defer tty.Close()
-	defer context.AfterFunc(ctx, func() { tty.Close() })() // which ends the read
+	defer context.AfterFunc(ctx, func() { tty.Close() })() // closing the terminal ends the read
 	fmt.Fprint(s.Err, question)
 	line, err := bufio.NewReader(tty).ReadString('\n')
 	return strings.TrimSpace(line), err

@@ -36,7 +36,7 @@ type replicaListCmd struct {
 // replicaRow is one replica in a table for people.
 type replicaRow struct{ name, rse, state, pfn string }
 
-// Run prints a line for each replica, or for programs for each file.
+// Run prints one table row per replica or, with --json or --output, one item per file.
 func (l *replicaListCmd) Run(ctx context.Context, s *Streams) error {
 	return l.Do(s, func(api *client.Client) error {
 		files := atMost(matched(api.ListReplicas(ctx, client.ReplicaQuery{DIDs: clientNames(l.DIDs), RSEs: l.RSE, AllStates: l.AllStates}), l.RSE), l.Limit)
@@ -108,7 +108,7 @@ var stateLetters = map[string]string{
 	"AVAILABLE": "A", "UNAVAILABLE": "U", "COPYING": "C", "BEING_DELETED": "B", "BAD": "D", "TEMPORARY_UNAVAILABLE": "T",
 }
 
-// Run changes the state.
+// Run sets the replica's state.
 func (c *replicaStateCmd) Run(ctx context.Context, s *Streams) error {
 	return c.Do(s, func(api *client.Client) error {
 		err := api.UpdateStates(ctx, c.RSE, []client.NewState{{Scope: c.DID.Scope, Name: c.DID.Name, State: stateLetters[string(c.State)]}})
@@ -122,7 +122,7 @@ type replicaDeleteCmd struct {
 	DIDs    []didName `arg:"" name:"scope:name" help:"The files."`
 }
 
-// Run deletes all or none.
+// Run deletes the replicas from the catalogue, atomically.
 func (d *replicaDeleteCmd) Run(ctx context.Context, s *Streams) error {
 	return d.Do(s, func(api *client.Client) error {
 		return s.done(api.DeleteReplicas(ctx, d.RSE, clientNames(d.DIDs)), "deleted %s at %s from the catalogue", named(d.DIDs), d.RSE)

@@ -21,7 +21,7 @@ type declaredReplicas struct {
 	Which  []string `arg:"" name:"replica" help:"An RSE followed by the files as SCOPE:NAME, or the PFNs of the replicas."`
 }
 
-// replicas returns what the arguments name: PFNs, or names of files at one RSE.
+// replicas parses the arguments as PFNs, or as an RSE followed by file names.
 func (d *declaredReplicas) replicas() (list []any, err error) {
 	if rse := d.Which[0]; !strings.Contains(rse, ":") && !strings.Contains(rse, "/") {
 		for _, argument := range d.Which[1:] {
@@ -45,7 +45,8 @@ func (d *declaredReplicas) replicas() (list []any, err error) {
 	return list, nil
 }
 
-// declare declares what it can, and names the rest. key is the API's field name for the list of replicas.
+// declare declares the replicas bad or suspicious, as the parameter as says, and prints those that the
+// node refused. key is the API's field name for the list of replicas.
 func (d *declaredReplicas) declare(ctx context.Context, s *Streams, api *client.Client, as, key string) error {
 	replicas, err := d.replicas()
 	if err != nil {
@@ -73,7 +74,7 @@ type replicaBadCmd struct {
 	declaredReplicas `embed:""`
 }
 
-// Run declares them bad.
+// Run declares the replicas bad.
 func (b *replicaBadCmd) Run(ctx context.Context, s *Streams) error {
 	return b.Do(s, func(api *client.Client) error { return b.declare(ctx, s, api, "bad", "replicas") })
 }
@@ -83,7 +84,7 @@ type replicaSuspiciousCmd struct {
 	declaredReplicas `embed:""`
 }
 
-// Run declares them suspicious.
+// Run declares the replicas suspicious.
 func (c *replicaSuspiciousCmd) Run(ctx context.Context, s *Streams) error {
 	return c.Do(s, func(api *client.Client) error { return c.declare(ctx, s, api, "suspicious", "pfns") })
 }
@@ -129,7 +130,7 @@ type waitingCopy struct {
 	client.CopyRequest
 }
 
-// Run lists them by rule.
+// Run lists the copies that rules are waiting for, grouped by rule.
 func (l *replicaListWaitingCmd) Run(ctx context.Context, s *Streams) error {
 	return l.Do(s, func(api *client.Client) error {
 		return PrintList(s, &l.Format, atMost(l.copies(ctx, api), l.Limit),

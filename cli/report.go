@@ -62,7 +62,7 @@ type reportUsageCmd struct {
 	Limit        int    `env:"-" default:"1000" help:"Maximum number of lines." placeholder:"N"`
 }
 
-// Run shows the largest first.
+// Run shows the usage per account and RSE, largest first.
 func (r *reportUsageCmd) Run(ctx context.Context, s *Streams) error {
 	return r.Do(s, func(api *client.Client) error {
 		rows := api.ReportUsage(ctx, client.ReportFilter{Account: r.Owner, RSEExpression: r.RSE})
@@ -89,7 +89,7 @@ type reportGrowthCmd struct {
 	RSE          string `name:"rse" env:"-" help:"Only the RSEs of this expression." placeholder:"EXPRESSION" predictor:"rse"`
 }
 
-// Run shows the oldest week first.
+// Run shows the growth per week, oldest first.
 func (r *reportGrowthCmd) Run(ctx context.Context, s *Streams) error {
 	return r.Do(s, func(api *client.Client) error {
 		weeks, err := api.ReportGrowth(ctx, client.ReportFilter{Account: r.Owner, RSEExpression: r.RSE}, r.Weeks)
@@ -127,7 +127,7 @@ type reportMovedCmd struct {
 	Limit        int    `env:"-" default:"1000" help:"Maximum number of lines." placeholder:"N"`
 }
 
-// movedRow holds the totals copied between two places.
+// movedRow holds the totals copied between two sites or RSEs.
 type movedRow struct {
 	From  string `json:"from"`
 	To    string `json:"to"`
@@ -142,7 +142,7 @@ type movedWeek struct {
 	Bytes uint64 `json:"bytes"`
 }
 
-// Run sums up the weeks, or the places.
+// Run shows the copied files and bytes per week, or per source and destination.
 func (r *reportMovedCmd) Run(ctx context.Context, s *Streams) error {
 	return r.Do(s, func(api *client.Client) error {
 		moved := api.ReportMoved(ctx, r.Weeks)
@@ -224,7 +224,7 @@ type reportDatasetsCmd struct {
 	Limit        int    `env:"-" default:"100" help:"Maximum number of lines, up to 1000." placeholder:"N"`
 }
 
-// Run shows the largest first.
+// Run lists the largest datasets.
 func (r *reportDatasetsCmd) Run(ctx context.Context, s *Streams) error {
 	return r.Do(s, func(api *client.Client) error {
 		datasets, _, err := api.LargestDatasets(ctx, client.DatasetFilter{Scope: r.Scope}, r.Limit)
@@ -249,7 +249,7 @@ type reportSpaceCmd struct {
 	Limit        int    `env:"-" default:"1000" help:"Maximum number of lines." placeholder:"N"`
 }
 
-// Run shows the largest first.
+// Run shows the space that datasets use, grouped as --by says, largest first.
 func (r *reportSpaceCmd) Run(ctx context.Context, s *Streams) error {
 	return r.Do(s, func(api *client.Client) error {
 		groups, _, err := api.ReportSpace(ctx, client.DatasetFilter{Scope: r.Scope}, r.By)

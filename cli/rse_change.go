@@ -68,7 +68,7 @@ func (a *rseAddCmd) Run(ctx context.Context, s *Streams) error {
 	})
 }
 
-// addLocation is the short form.
+// addLocation handles the short form of the command, which gives a path or URL instead of --protocol.
 func (a *rseAddCmd) addLocation(ctx context.Context, s *Streams) error {
 	if len(a.Protocol) > 0 || a.NonDeterministic || a.Volatile || a.Type != "DISK" {
 		return usageError("a path or URL does not go with --protocol, --type, --non-deterministic or --volatile: "+
@@ -88,7 +88,7 @@ func (a *rseAddCmd) addLocation(ctx context.Context, s *Streams) error {
 
 var plainRSEName = regexp.MustCompile(`^[A-Z0-9]+([_-][A-Z0-9]+)*$`)
 
-// suggest adds the command that was probably meant to the refusal of a name.
+// suggest adds a "did you mean" command to the error for an invalid RSE name.
 func (a *rseAddCmd) suggest(err error) error {
 	var answered *client.Error
 	if !errors.As(err, &answered) || !invalidName.MatchString(answered.Message) {
@@ -154,7 +154,7 @@ type rseUpdateCmd struct {
 	RSE     string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
 }
 
-// Run changes what the RSE is available for.
+// Run opens or closes the RSE for reading, writing and deleting.
 func (u *rseUpdateCmd) Run(ctx context.Context, s *Streams) error {
 	update := client.RSEUpdate{Readable: u.Read, Writable: u.Write, Deletable: u.Delete}
 	if update == (client.RSEUpdate{}) {
@@ -234,7 +234,7 @@ type rseImportCmd struct {
 	File    string `arg:"" help:"File written by dapple rse export or rucio-admin data export; - is the standard input."`
 }
 
-// Run imports the document, or shows what it would change.
+// Run imports a document that describes RSEs or, with --dry-run, lists the changes that it would make.
 func (i *rseImportCmd) Run(ctx context.Context, s *Streams) error {
 	document, err := readDocument(i.File)
 	if err != nil {

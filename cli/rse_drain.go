@@ -18,8 +18,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
-// rseDrainCmd moves the rules off an RSE. It keeps no state of its own: a rule that moves names its successor, so
-// the next run goes on where the last one ended.
+// rseDrainCmd moves the rules off an RSE. It keeps no state of its own: a rule that moves names its
+// successor, so the next run resumes where the last one stopped.
 type rseDrainCmd struct {
 	Session  `embed:""`
 	Format   `embed:""`
@@ -46,7 +46,7 @@ type drainedRule struct {
 	Successor     string `json:"successor"`
 }
 
-// drain is one run of the command.
+// drain holds the state of one run of dapple rse drain.
 type drain struct {
 	*rseDrainCmd
 	drainTargets
@@ -56,15 +56,15 @@ type drain struct {
 	report func(*drainedRule) error
 	// stays has the rules that cannot move, by id. They are not tried again in this run.
 	stays map[string]*drainedRule
-	// before has where rules were before this run moved them, by successor. own holds the RSEs of the rule
-	// that was examined last.
+	// before maps each successor rule to the RSEs that its predecessor used before this run moved it. own
+	// holds the RSEs of the rule that was examined last.
 	before map[string]rseSet
 	own    rseSet
 	began  time.Time
-	files  int64 // of the rules that this run has moved
+	files  int64 // number of files of the rules that this run has moved
 }
 
-// Run moves rule after rule, and ends once all have moved, or the others cannot.
+// Run moves the rules off the RSE. It returns once every rule has moved or cannot move.
 func (c *rseDrainCmd) Run(ctx context.Context, s *Streams) error {
 	if c.Rate < 0 || c.Interval <= 0 {
 		return usageError("--rate and --interval must be greater than 0")
@@ -86,7 +86,7 @@ func (c *rseDrainCmd) Run(ctx context.Context, s *Streams) error {
 		d.report = func(*drainedRule) error { return nil }
 	}
 	return c.Do(s, func(api *client.Client) error {
-		d.api = api.Reading(client.Reads{Level: client.Linearizable}) // people switch sites off because of what it says
+		d.api = api.Reading(client.Reads{Level: client.Linearizable}) // operators switch sites off based on the result
 		err := d.run(ctx)
 		if atEnd {
 			for _, id := range slices.Sorted(maps.Keys(d.stays)) {
@@ -130,7 +130,8 @@ func (d *drain) run(ctx context.Context) error {
 	}
 }
 
-// step lets as many rules begin to move as may. It returns how many are moving, and how many wait for their turn.
+// step starts as many rule moves as the limits allow. It returns how many rules are moving and how many
+// are still waiting.
 func (d *drain) step(ctx context.Context) (moving, waiting int, err error) {
 	if err := d.readTargets(ctx); err != nil {
 		return 0, 0, err
@@ -206,7 +207,7 @@ func (d *drain) underWay(ctx context.Context) (files int64, dids map[client.DIDN
 	return files, dids, nil
 }
 
-// inTime reports whether another rule may begin to move at this rate.
+// inTime reports whether --rate allows another rule to start moving.
 func (d *drain) inTime() bool {
 	return d.Rate == 0 || float64(d.files) <= float64(d.Rate)*time.Since(d.began).Hours()
 }
@@ -216,13 +217,14 @@ func filesOfRule(r *client.Rule) int64 {
 	return (r.LocksOK + r.LocksReplicating + r.LocksStuck) / int64(max(r.Copies, 1))
 }
 
-// stay notes that a rule cannot move.
+// stay records and reports that a rule cannot move.
 func (d *drain) stay(r *client.Rule, reason string) error {
 	d.stays[r.ID] = &drainedRule{ID: r.ID, Account: r.Account, DID: r.Scope + ":" + r.Name, Result: "STAYS", Reason: reason}
 	return d.report(d.stays[r.ID])
 }
 
-// move makes the successor of a rule, and reports whether it could. The server ends the rule once the successor is OK.
+// move creates the successor of a rule, and reports whether it could. The server deletes the old rule once
+// the successor is OK.
 func (d *drain) move(ctx context.Context, r *client.Rule) (moves bool, err error) {
 	if r.State == "SUSPENDED" {
 		return false, d.stay(r, "it is suspended")
@@ -260,7 +262,7 @@ func (d *drain) move(ctx context.Context, r *client.Rule) (moves bool, err error
 	return true, d.report(moved)
 }
 
-// held returns what rules keep at the RSE, also those that are ending.
+// held returns the files and bytes that rules lock at the RSE, including rules that are being deleted.
 func (d *drain) held(ctx context.Context) (files, bytes int64, err error) {
 	for account, err := range d.api.RSEAccounts(ctx, d.RSE) {
 		if err != nil {
@@ -271,7 +273,8 @@ func (d *drain) held(ctx context.Context) (files, bytes int64, err error) {
 	return files, bytes, nil
 }
 
-// conclude says whether the RSE may be switched off, and what is to be done before.
+// conclude reports the outcome of the drain. If the RSE cannot be switched off yet, it returns an error
+// that says what to do first.
 func (d *drain) conclude(ctx context.Context, files int64) error {
 	switch {
 	case files > 0 || len(d.stays) > 0:
@@ -297,17 +300,18 @@ func (d *drain) conclude(ctx context.Context, files int64) error {
 // drainTargets finds out where rules may move.
 type drainTargets struct {
 	api *client.Client
-	// rules are those that have copies at the RSE.
+	// rules are the rules that have copies at the drained RSE.
 	rules    []client.Rule
-	left     map[string]string   // those that are moving, by successor
+	left     map[string]string   // ids of the moving rules, by successor id
 	writable map[string]bool     // by RSE
 	selected map[string][]string // names of RSEs, by expression
 }
 
-// rseSet holds the RSEs of a rule.
+// rseSet is a set of RSE names.
 type rseSet map[string]bool
 
-// readTargets reads what may have changed since the last step.
+// readTargets reloads the rules at the RSE and the writable RSEs, which may have changed since the last
+// step.
 func (d *drain) readTargets(ctx context.Context) error {
 	rules, err := client.Collect(d.api.ListRules(ctx, map[string]string{"rse": d.RSE}))
 	if err != nil {
@@ -366,7 +370,8 @@ func (d *drain) target(ctx context.Context, r *client.Rule) (string, error) {
 	return "", nil
 }
 
-// rsesIn returns the names of the RSEs of an expression. One whose RSEs are gone has none.
+// rsesIn returns the names of the RSEs of an expression. An expression that matches nothing yields an
+// empty list.
 func (d *drain) rsesIn(ctx context.Context, expression string) ([]string, error) {
 	if known, found := d.selected[expression]; found {
 		return known, nil
@@ -435,7 +440,7 @@ type rseDeleteCmd struct {
 	RSE     string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
 }
 
-// Run deletes it.
+// Run deletes the RSE.
 func (d *rseDeleteCmd) Run(ctx context.Context, s *Streams) error {
 	return d.Do(s, func(api *client.Client) error {
 		usage, _ := api.TrashUsageAt(ctx, d.RSE) // nil if the node has no trash

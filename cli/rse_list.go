@@ -50,7 +50,7 @@ type rseListCmd struct {
 	Expression string `arg:"" optional:"" help:"RSE expression, such as 'country=CH&type=DISK'."`
 }
 
-// Run lists them.
+// Run lists the RSEs.
 func (l *rseListCmd) Run(ctx context.Context, s *Streams) error {
 	return l.Do(s, func(api *client.Client) error {
 		return PrintList(s, &l.Format, matched(matchingRSEs(ctx, api, l.Expression), l.Expression),
@@ -85,7 +85,7 @@ func matchingRSEs(ctx context.Context, api *client.Client, expression string) it
 	}
 }
 
-// availableFor says what an RSE can be used for now.
+// availableFor formats the operations that an RSE currently allows: read, write and delete.
 func availableFor(r *client.RSE) string {
 	var uses []string
 	for _, use := range []struct {
@@ -124,7 +124,7 @@ type shownRSE struct {
 	safetyFacts
 }
 
-// Run shows it.
+// Run shows the RSE.
 func (c *rseShowCmd) Run(ctx context.Context, s *Streams) error {
 	return c.Do(s, func(api *client.Client) error {
 		details, err := api.GetRSE(ctx, c.RSE)
@@ -178,7 +178,7 @@ func (c *rseShowCmd) Run(ctx context.Context, s *Streams) error {
 	})
 }
 
-// usageText writes what a source says about the space of an RSE in one line.
+// usageText formats a source's usage report as one line.
 func usageText(u *client.Usage) string {
 	parts := []string{size(u.Used) + " used"}
 	if u.Free != nil {
@@ -196,7 +196,7 @@ type rseUsageCmd struct {
 	RSE     string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
 }
 
-// Run lists what each source says.
+// Run lists the RSE's usage as reported by each source.
 func (u *rseUsageCmd) Run(ctx context.Context, s *Streams) error {
 	return u.Do(s, func(api *client.Client) error {
 		return PrintList(s, &u.Format, api.RSEUsage(ctx, u.RSE),
@@ -208,7 +208,7 @@ func (u *rseUsageCmd) Run(ctx context.Context, s *Streams) error {
 	})
 }
 
-// rseAccountsCmd shows who uses an RSE.
+// rseAccountsCmd shows each account's usage at an RSE.
 type rseAccountsCmd struct {
 	Session `embed:""`
 	Format  `embed:""`
@@ -238,7 +238,7 @@ type rseExportCmd struct {
 	Accounts    bool `env:"-" help:"Add the accounts with their identities, without passwords. Beware: if Rucio imports the document, it deletes all other accounts."`
 }
 
-// Run prints the document.
+// Run prints the exported description of the RSEs as JSON.
 func (e *rseExportCmd) Run(ctx context.Context, s *Streams) error {
 	return e.Do(s, func(api *client.Client) error {
 		document, err := api.ExportData(ctx, client.ExportQuery{NoDistances: e.NoDistances, Accounts: e.Accounts})

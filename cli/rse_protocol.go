@@ -19,7 +19,7 @@ type rseProtocolsCmd struct {
 	RSE     string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
 }
 
-// Run lists them.
+// Run lists the RSE's protocols.
 func (l *rseProtocolsCmd) Run(ctx context.Context, s *Streams) error {
 	return l.Do(s, func(api *client.Client) error {
 		rse, err := api.GetRSE(ctx, l.RSE)
@@ -35,7 +35,7 @@ func (l *rseProtocolsCmd) Run(ctx context.Context, s *Streams) error {
 	})
 }
 
-// priority writes the priorities of an operation, which may differ within the site and from elsewhere.
+// priority formats the LAN and WAN priorities of an operation.
 func priority(lan, wan int) string {
 	if lan == wan {
 		return strconv.Itoa(lan)
@@ -119,7 +119,7 @@ type rseDeleteProtocolCmd struct {
 	Address string `arg:"" help:"SCHEME://HOST:PORT, with or without the prefix. If you give a prefix, it must match."`
 }
 
-// Run deletes it.
+// Run deletes the protocol.
 func (d *rseDeleteProtocolCmd) Run(ctx context.Context, s *Streams) error {
 	protocol, err := parseProtocol(d.Address)
 	if err != nil {
@@ -162,7 +162,8 @@ func deleteProtocol(ctx context.Context, api *client.Client, rse string, p clien
 	return api.Call(ctx, http.MethodDelete, []string{"rses", rse, "protocols", p.Scheme}, nil, nil)
 }
 
-// parseProtocol reads a protocol that serves reads, writes and deletions from everywhere.
+// parseProtocol parses a protocol address. The protocol allows reads, writes and deletions from both LAN
+// and WAN.
 func parseProtocol(address string) (client.Protocol, error) {
 	p, err := locations.ParseAddress(address)
 	if err != nil {
@@ -171,7 +172,7 @@ func parseProtocol(address string) (client.Protocol, error) {
 	return p, nil
 }
 
-// addressOf writes a protocol as --protocol of dapple rse add takes it.
+// addressOf formats a protocol as the URL that dapple rse add --protocol accepts.
 func addressOf(p *client.Protocol) string {
 	port := ""
 	if p.Port != 0 {

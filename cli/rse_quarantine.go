@@ -17,7 +17,7 @@ type rseQuarantinedCmd struct {
 	RSE     string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
 }
 
-// Run lists them by path.
+// Run lists the RSE's quarantined files by path.
 func (q *rseQuarantinedCmd) Run(ctx context.Context, s *Streams) error {
 	return q.Do(s, func(api *client.Client) error {
 		return PrintList(s, &q.Format, atMost(api.ListQuarantined(ctx, q.RSE, time.Time{}), q.Limit),
@@ -43,7 +43,7 @@ type rseReleaseCmd struct {
 // releasedAtOnce is the maximum number of files that one request releases.
 const releasedAtOnce = 1000
 
-// Run makes the catalogue forget the files.
+// Run removes the files from the RSE's quarantine list.
 func (r *rseReleaseCmd) Run(ctx context.Context, s *Streams) error {
 	if r.All == (len(r.Paths) > 0) {
 		return usageError("name the paths to release, or give --all")

@@ -55,7 +55,7 @@ func (d *rseDistanceCmd) change(ctx context.Context, api *client.Client, source,
 	return api.SetDistance(ctx, client.Distance{Source: source, Destination: destination, Distance: int(*d.Distance)})
 }
 
-// list yields the distances that are set. The API tells one at a time.
+// list yields the distances that are set. The API returns one distance per request.
 func (d *rseDistanceCmd) list(ctx context.Context, api *client.Client) iter.Seq2[client.Distance, error] {
 	destinations := Each([]client.RSE{{RSE: d.Destination}})
 	if d.Destination == "" {

@@ -148,7 +148,7 @@ type ruleUpdateCmd struct {
 	Retry       bool      `env:"-" help:"Try the copies of a stuck rule again now."`
 }
 
-// Run changes what the flags name.
+// Run updates the rule's options that the flags set.
 func (u *ruleUpdateCmd) Run(ctx context.Context, s *Streams) error {
 	update := client.RuleUpdate{Lifetime: (*time.Duration)(u.Lifetime), Endless: u.Endless, Comment: u.Comment, Locked: u.Locked, Boost: u.Retry}
 	if update == (client.RuleUpdate{}) {
@@ -200,7 +200,7 @@ type ruleApproveCmd struct {
 	ruleSession `embed:""`
 }
 
-// Run approves it.
+// Run approves the rule.
 func (a *ruleApproveCmd) Run(ctx context.Context, s *Streams) error {
 	return a.doRule(ctx, s, func(api *client.Client, id string) error {
 		return s.done(api.JudgeRule(ctx, id, true, ""), "approved the rule %s", a.ID)
@@ -212,7 +212,7 @@ type ruleDenyCmd struct {
 	Reason      string `env:"-" help:"Reason for the denial, which is kept in the rule's history." placeholder:"TEXT"`
 }
 
-// Run denies it.
+// Run denies the rule.
 func (d *ruleDenyCmd) Run(ctx context.Context, s *Streams) error {
 	return d.doRule(ctx, s, func(api *client.Client, id string) error {
 		return s.done(api.JudgeRule(ctx, id, false, d.Reason), "denied the rule %s", d.ID)
@@ -224,7 +224,8 @@ type ruleDeleteCmd struct {
 	Purge       bool `env:"-" help:"Let replicas that no other rule locks be deleted at once."`
 }
 
-// Run deletes it, and says when it ends. Programs read the output, so that is no part of it.
+// Run deletes the rule, and prints when that takes effect. The notice goes to standard error, because
+// scripts parse standard output.
 func (d *ruleDeleteCmd) Run(ctx context.Context, s *Streams) error {
 	return d.doRule(ctx, s, func(api *client.Client, id string) error {
 		err := api.DeleteRule(ctx, id, d.Purge)

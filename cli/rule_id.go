@@ -15,7 +15,7 @@ type ruleSession struct {
 	ID      string `arg:"" name:"id" help:"Id of the rule, or its first digits." predictor:"rule"`
 }
 
-// doRule gives a client and the whole id to work.
+// doRule expands the rule id, which may be a prefix, and calls work with a client and the full id.
 func (r *ruleSession) doRule(ctx context.Context, s *Streams, work func(api *client.Client, id string) error) error {
 	return r.Do(s, func(api *client.Client) error {
 		id, err := wholeRuleID(ctx, api, r.ID)
@@ -29,7 +29,8 @@ func (r *ruleSession) doRule(ctx context.Context, s *Streams, work func(api *cli
 // ruleIDDigits is the length of an id.
 const ruleIDDigits = 32
 
-// wholeRuleID returns the id of the only rule whose id begins with some digits. The server refuses what is no id.
+// wholeRuleID expands a prefix to the id of the only rule that it matches. Text that is not a hexadecimal
+// prefix is returned for the server to validate.
 func wholeRuleID(ctx context.Context, api *client.Client, digits string) (string, error) {
 	digits = strings.ToLower(digits)
 	if _, err := hex.DecodeString(digits + strings.Repeat("0", len(digits)%2)); err != nil || digits == "" || len(digits) >= ruleIDDigits {

@@ -90,14 +90,15 @@ func (l *ruleListCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 const (
-	// noSource is the error of a rule that no attempt explains.
+	// noSource is the generic error of a stuck rule that has no failed transfer to explain it.
 	noSource = "MissingSourceReplica"
-	// explainedRules is the maximum number of such rules that a list examines in detail.
+	// explainedRules is the maximum number of stuck rules for which a list queries the detailed reason.
 	explainedRules = 100
 )
 
-// stuckReasons returns what says why a rule is stuck: the error of its last attempt, or else what is in the way of a copy.
-// It says nothing about other rules.
+// stuckReasons returns a function that gives the reason why a rule is stuck: the error of its last
+// attempt, or else the obstacle that the node reports. The function returns "" for a rule that is not
+// stuck.
 func stuckReasons(ctx context.Context, api *client.Client) func(*client.Rule) string {
 	left := explainedRules
 	return func(r *client.Rule) string {
@@ -157,7 +158,7 @@ type ruleShowCmd struct {
 	Format      `embed:""`
 }
 
-// Run shows it.
+// Run shows the rule.
 func (c *ruleShowCmd) Run(ctx context.Context, s *Streams) error {
 	return c.doRule(ctx, s, func(api *client.Client, id string) error {
 		r, err := api.GetRule(ctx, id)

@@ -13,7 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// explain says what stands against a new rule, and how to get it.
+// explain rewrites the error for a refused rule, to name the missing quota or the invalid RSE expression.
 func (a *ruleAddCmd) explain(ctx context.Context, api *client.Client, err error) error {
 	var answered *client.Error
 	if !errors.As(err, &answered) || answered.Class != "InsufficientAccountLimit" {
@@ -25,8 +25,8 @@ func (a *ruleAddCmd) explain(ctx context.Context, api *client.Client, err error)
 	return err
 }
 
-// missingQuota says how much the owner may use at the RSE that the last copy would go to, and how to set a limit that suffices. It is ""
-// where the limit of an RSE is not what is missing.
+// missingQuota says how much the owner may use at the RSE that the last copy would go to, and how to set a
+// limit that suffices. It returns "" if the cause is not a quota at an RSE.
 func (a *ruleAddCmd) missingQuota(ctx context.Context, api *client.Client) (string, error) {
 	owner := a.Owner
 	if owner == "" {
@@ -72,7 +72,7 @@ func (a *ruleAddCmd) missingQuota(ctx context.Context, api *client.Client) (stri
 		have, a.DID, humanize.Bytes(*did.Bytes), owner, best, roundedUp(uint64(max(used.Bytes, 0))+*did.Bytes)), nil
 }
 
-// roundedUp writes a size that is at least so many bytes with one digit and a unit.
+// roundedUp rounds a size up to one significant digit and formats it with a unit.
 func roundedUp(bytes uint64) string {
 	unit := uint64(1)
 	for next := uint64(1000); bytes >= next && next <= 1e15; next *= 1000 {

@@ -66,7 +66,8 @@ func (f *safetyFacts) ReadTrash(ctx context.Context, api *client.Client, rse str
 	return err
 }
 
-// Lines returns the facts for people. moment writes a time of the API. With ofFile, each sum is one replica.
+// Lines formats the facts as lines for display. moment formats an API timestamp. With ofFile, each
+// verification sum describes one replica.
 func (f *safetyFacts) Lines(ofFile bool, moment func(*string) string) (lines []field) {
 	if t := f.Trash; t != nil {
 		kept := "keeps files for " + strconv.FormatFloat(t.Days, 'f', -1, 64) + " days"

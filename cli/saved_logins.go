@@ -97,7 +97,7 @@ func (c *contexts) choose(name string) (string, *savedLogin, error) {
 	return name, saved, nil
 }
 
-// names says which contexts there are.
+// names lists the names of the saved logins, for an error message.
 func (c *contexts) names() string {
 	if len(c.Saved) == 0 {
 		return "there are none; make one with: dapple login --context NAME"
@@ -105,7 +105,8 @@ func (c *contexts) names() string {
 	return fmt.Sprintf("there are %s", strings.Join(slices.Sorted(maps.Keys(c.Saved)), ", "))
 }
 
-// Target names what a command asks: the saved login, or the nodes if it uses none.
+// Target describes the cluster that a command connects to: the name of the saved login or, without one,
+// the node URLs.
 func (c *Connection) Target() string {
 	saved := &savedLogin{}
 	if all, err := readContexts(); err == nil {

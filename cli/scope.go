@@ -19,7 +19,7 @@ type scopeListCmd struct {
 	Owner   string `env:"-" help:"Only the scopes of this account." placeholder:"ACCOUNT" predictor:"account"`
 }
 
-// Run lists them.
+// Run lists the scopes with their owners.
 func (l *scopeListCmd) Run(ctx context.Context, s *Streams) error {
 	return l.Do(s, func(api *client.Client) error {
 		all, err := api.ScopeOwners(ctx)
@@ -36,7 +36,7 @@ func (l *scopeListCmd) Run(ctx context.Context, s *Streams) error {
 			Col("SCOPE", func(o *client.OwnedScope) string { return o.Scope }),
 			Col("OWNER", func(o *client.OwnedScope) string { return o.Account }),
 		}
-		// Scripts read two columns.
+		// Add a third column only on a terminal: scripts expect two.
 		if slices.ContainsFunc(wanted, func(o client.OwnedScope) bool { return o.PathNames }) && isTerminal(s.Out) {
 			columns = append(columns, Col("PATH NAMES", func(o *client.OwnedScope) string { return yesNo(o.PathNames) }))
 		}
@@ -51,7 +51,7 @@ type scopeAddCmd struct {
 	Scope     string `arg:"" help:"Name of the new scope."`
 }
 
-// Run adds it.
+// Run adds the scope.
 func (a *scopeAddCmd) Run(ctx context.Context, s *Streams) error {
 	return a.Do(s, func(api *client.Client) error {
 		owner := a.Owner

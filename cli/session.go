@@ -19,8 +19,8 @@ const DefaultPort = "8080"
 // defaultURL is the node that is asked if neither flags nor a context name any.
 const defaultURL = "http://127.0.0.1:" + DefaultPort
 
-// Connection says which nodes a command asks and how it logs in there. Flags and variables win over
-// the context.
+// Connection holds the flags that select the nodes and the login of a command. Flags and environment
+// variables override the saved login.
 type Connection struct {
 	Context  string   `group:"login" help:"Saved login to use. The default is the current one." placeholder:"NAME" predictor:"context"`
 	URL      []string `group:"login" name:"url" help:"Base URLs of the nodes; by default those of the saved login, or http://127.0.0.1:${http_port}."`
@@ -35,7 +35,8 @@ type Session struct {
 	Account    string `group:"login" help:"Account to act for. The default is the account of the saved login, or else the user's default or only account."`
 }
 
-// Do gives a client to work, and explains the error that work returns.
+// Do calls work with a client for the session's account. It adds an exit code and a readable message to
+// the error that work returns.
 func (s *Session) Do(to *Streams, work func(*client.Client) error) error {
 	return s.DoAs(to, s.Account, work)
 }
@@ -127,8 +128,8 @@ func (c *Connection) nodes(saved *savedLogin) []string {
 	return []string{defaultURL}
 }
 
-// token returns the token of a saved login if it may be used. No other node gets to see it than those
-// that the user has logged in to.
+// token returns the token of a saved login if it may be used. The token is sent only to the nodes that the
+// user logged in to.
 func (c *Connection) token(saved *savedLogin, account string) (string, error) {
 	if saved.Token == "" {
 		return "", c.loginNeeded("not logged in: log in with")
@@ -147,7 +148,7 @@ func (c *Connection) token(saved *savedLogin, account string) (string, error) {
 	return saved.Token, nil
 }
 
-// loginNeeded says why a saved login cannot be used, and with which command to get another one.
+// loginNeeded returns an ExitLogin error with the reason why, followed by the dapple login command to run.
 func (c *Connection) loginNeeded(why string, flags ...string) error {
 	command := append([]string{"dapple", "login"}, flags...)
 	if c.Context != "" {

@@ -19,13 +19,13 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// completionCmd prints what a shell needs to complete commands. The shell then runs dapple itself with
-// the line in COMP_LINE, which Complete answers.
+// completionCmd prints a shell's completion script. The shell then runs dapple with the line in COMP_LINE,
+// which Complete handles.
 type completionCmd struct {
 	Shell string `arg:"" enum:"bash,zsh,fish" help:"bash, zsh or fish."`
 }
 
-// Help shows how to use it.
+// Help explains how to enable completion in each shell.
 func (completionCmd) Help() string {
 	return `Add one of these lines to the file that your shell reads at its start:
 
@@ -34,13 +34,13 @@ func (completionCmd) Help() string {
   dapple completion fish | source       # ~/.config/fish/config.fish`
 }
 
-// Run prints the code.
+// Run prints the completion script.
 func (c *completionCmd) Run(ctx *kong.Context) error {
 	return (&kongcompletion.Completion{Shell: c.Shell, Code: true}).Run(ctx)
 }
 
-// Complete answers a shell that completes a line, and reports whether one has asked. Names come from the cluster of
-// the current login.
+// Complete handles a completion request from a shell, and reports whether there was one. Names come from
+// the cluster of the current login.
 func Complete(ctx context.Context, parser *kong.Kong) bool {
 	if os.Getenv("COMP_LINE") == "" {
 		return false
@@ -58,8 +58,8 @@ func Complete(ctx context.Context, parser *kong.Kong) bool {
 	return true
 }
 
-// completedNames list what an argument may be, by the name of its predictor. typed is the prefix that the
-// user has typed.
+// completedNames maps each predictor name to a function that lists its completions. typed is the prefix
+// that the user has typed.
 var completedNames = map[string]func(ctx context.Context, api *client.Client, typed string) ([]string, error){
 	"rse":   func(ctx context.Context, api *client.Client, _ string) ([]string, error) { return rsesOf(ctx, api, "") },
 	"scope": func(ctx context.Context, api *client.Client, _ string) ([]string, error) { return api.Scopes(ctx) },
@@ -83,7 +83,8 @@ func ruleIDs(ctx context.Context, api *client.Client, typed string) (ids []strin
 	return ids, nil
 }
 
-// withoutEmpty leaves the empty value out of what flags may be, which stands for a flag that is not given.
+// withoutEmpty removes the empty value, which stands for an unset flag, from the enum of every flag below
+// node.
 func withoutEmpty(node *kong.Node) {
 	for _, flag := range node.Flags {
 		flag.Enum = strings.TrimSuffix(flag.Enum, ",")
@@ -104,7 +105,8 @@ func contextNames() []string {
 // completionTimeout bounds how long a user waits for names after pressing the key.
 const completionTimeout = 2 * time.Second
 
-// namesInTime returns the names if they come in time.
+// namesInTime calls list with the current login and returns its names. It gives up after completionTimeout
+// and ignores errors.
 func namesInTime(ctx context.Context, list func(context.Context, *client.Client) ([]string, error)) (names []string) {
 	ctx, cancel := context.WithTimeout(ctx, completionTimeout)
 	defer cancel()
@@ -125,7 +127,7 @@ Start with "dapple login"; the commands that follow then need no flags for the n
 const manExitStatus = `0 if all went well, 1 for a failure, 2 for wrong flags or arguments.
 Commands that ask a cluster also end with 5 (not logged in), 6 (not allowed), 7 (not found), 8 (conflict) or 9 (try again later).`
 
-// Run prints it in the format of man.
+// Run prints the manual page in roff format.
 func (manCmd) Run(parser *kong.Kong, s *Streams) error {
 	root := *parser.Model.Node
 	root.Help, root.Detail = "replicated catalogue of files", manDescription

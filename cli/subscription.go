@@ -30,7 +30,7 @@ type subscriptionListCmd struct {
 	State   upper  `env:"-" placeholder:"STATE" enum:"ACTIVE,UPDATED,INACTIVE,BROKEN," default:"" help:"Only subscriptions in this state: ACTIVE, UPDATED, INACTIVE or BROKEN."`
 }
 
-// Run lists them.
+// Run lists the subscriptions.
 func (l *subscriptionListCmd) Run(ctx context.Context, s *Streams) error {
 	return l.Do(s, func(api *client.Client) error {
 		wanted := only(api.ListSubscriptions(ctx), func(u *client.Subscription) bool {
@@ -84,7 +84,7 @@ type shownSubscription struct {
 	Made map[string]int `json:"rules_made"` // by state
 }
 
-// Run shows it.
+// Run shows the subscription.
 func (c *subscriptionShowCmd) Run(ctx context.Context, s *Streams) error {
 	return c.Do(s, func(api *client.Client) error {
 		owner, err := c.owner(ctx, api)
@@ -135,7 +135,7 @@ type subscriptionAddCmd struct {
 	namedSubscription `embed:""`
 }
 
-// Run adds it.
+// Run adds the subscription.
 func (a *subscriptionAddCmd) Run(ctx context.Context, s *Streams) error {
 	return a.Do(s, func(api *client.Client) error {
 		owner, err := a.owner(ctx, api)
@@ -160,7 +160,7 @@ type subscriptionUpdateCmd struct {
 	namedSubscription `embed:""`
 }
 
-// Run changes what the flags name.
+// Run updates the subscription's options that the flags set.
 func (u *subscriptionUpdateCmd) Run(ctx context.Context, s *Streams) error {
 	if u.Filter == "" && u.Rules == "" && u.Comment == nil && u.Priority == nil && u.Lifetime == nil && !u.Endless {
 		return usageError("nothing to change: give --filter, --rules, --comment, --priority, --lifetime or --endless")
@@ -183,7 +183,7 @@ type subscriptionEndCmd struct {
 	namedSubscription `embed:""`
 }
 
-// Run ends it.
+// Run ends the subscription. The rules that it created remain.
 func (e *subscriptionEndCmd) Run(ctx context.Context, s *Streams) error {
 	return e.Do(s, func(api *client.Client) error {
 		owner, err := e.owner(ctx, api)
@@ -199,7 +199,7 @@ type subscriptionTouchCmd struct {
 	DIDs    []didName `arg:"" name:"scope:name" help:"The datasets and containers."`
 }
 
-// Run marks all of them as new, or none. The subscriptions are compared with them shortly after.
+// Run marks the DIDs as new, atomically, so that subscriptions evaluate them again shortly.
 func (c *subscriptionTouchCmd) Run(ctx context.Context, s *Streams) error {
 	dids := make([]client.DIDMetadata, len(c.DIDs))
 	for i, d := range c.DIDs {

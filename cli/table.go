@@ -26,7 +26,7 @@ type table struct {
 	rows    int
 	block   [][]string // rows that are not printed yet
 	colours bool
-	width   int // of the terminal, 0 for none
+	width   int // width of the terminal, or 0 for other output
 }
 
 func newTable(s *Streams) *table {
@@ -55,7 +55,7 @@ func (t *table) row(cells []string) error {
 	return nil
 }
 
-// flush prints the rows that came since the last time.
+// flush prints the buffered rows.
 func (t *table) flush() error {
 	if t.width > 0 {
 		columns.Fit(t.block, t.width)
@@ -74,8 +74,8 @@ func (t *table) flush() error {
 	return t.w.Flush()
 }
 
-// trimmer leaves out spaces at the ends of lines. A row needs all its cells, also empty ones, or the columns of
-// the others are not aligned.
+// trimmer is a writer that drops trailing spaces from lines. They arise because rows must include empty
+// cells to keep the columns aligned.
 type trimmer struct {
 	to     io.Writer
 	spaces int // written since the last other byte
@@ -101,7 +101,7 @@ func (t *trimmer) Write(b []byte) (int, error) {
 	return len(b), err
 }
 
-// The codes of the colours have the same length, because the columns are aligned with them.
+// ANSI colour codes. They must have equal length, because they count towards the column width.
 const (
 	plain  = "\x1b[39m"
 	red    = "\x1b[31m"

@@ -10,9 +10,9 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/files/textfile"
 )
 
-// TLSConfig returns the configuration of connections that trusts only the authorities in the file or folder ca, and
-// has the client certificate in cert, whose key may be in the same file. "" is no such file, and without
-// any the configuration is nil. Errors name the flag, which is --ca or --cert after the prefix.
+// TLSConfig returns a client TLS configuration. It trusts only the authorities in the file or folder ca,
+// and presents the certificate in cert, which may also contain the key. "" omits a file; if ca and cert
+// are both "", the result is nil. Errors name the flag: --ca or --cert, with prefix before the name.
 func TLSConfig(prefix, ca, cert, key string) (*tls.Config, error) {
 	if ca == "" && cert == "" {
 		return nil, nil

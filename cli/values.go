@@ -33,7 +33,7 @@ func (d *didName) UnmarshalText(text []byte) error {
 
 func (d didName) String() string { return d.Scope + ":" + d.Name }
 
-// clientNames returns arguments as the client takes them.
+// clientNames converts DID arguments to the client's type.
 func clientNames(dids []didName) []client.DIDName {
 	names := make([]client.DIDName, len(dids))
 	for i, d := range dids {
@@ -42,7 +42,7 @@ func clientNames(dids []didName) []client.DIDName {
 	return names
 }
 
-// named writes arguments for people: the only one, or how many there are.
+// named describes DIDs for a message: the name of a single DID, or else their number.
 func named(dids []didName) string {
 	if len(dids) == 1 {
 		return dids[0].String()
@@ -50,7 +50,8 @@ func named(dids []didName) string {
 	return strconv.Itoa(len(dids)) + " DIDs"
 }
 
-// copies is an argument with a number of copies. Many write the RSE first.
+// copies is the argument for a number of copies. It has its own error message, because users often put the
+// RSE first.
 type copies int
 
 // UnmarshalText reads the argument for kong.
@@ -125,7 +126,7 @@ func (s *setting) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// size writes bytes for people, "-" if they are not known.
+// size formats a byte count with a unit, or "-" for nil.
 func size(bytes *uint64) string {
 	if bytes == nil {
 		return "-"
@@ -154,7 +155,7 @@ func yesNo(value bool) string {
 	return "no"
 }
 
-// Moment writes a time of the API for people, "never" if there is none.
+// Moment formats an API timestamp for display, or "never" for nil.
 func Moment(value *string) string {
 	if value == nil {
 		return "never"
@@ -166,7 +167,7 @@ func Moment(value *string) string {
 	return at.Format("2006-01-02 15:04:05 MST")
 }
 
-// atMost ends a list after so many items, 0 for none.
+// atMost truncates a list after limit items. 0 means no limit.
 func atMost[T any](items iter.Seq2[T, error], limit int) iter.Seq2[T, error] {
 	if limit <= 0 {
 		return items
@@ -182,7 +183,7 @@ func atMost[T any](items iter.Seq2[T, error], limit int) iter.Seq2[T, error] {
 	}
 }
 
-// Each makes a list of a slice.
+// Each returns an iterator over a slice that never yields an error.
 func Each[T any](items []T) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		for _, item := range items {

@@ -6,15 +6,15 @@ import "strconv"
 // results, so numbers are only ever appended; what they mean in HTTP is decided in one table of package httpapi.
 type Code uint16
 
-// Outcomes that the log, the state machine and the transport give themselves.
+// Codes from the log, the state machine and the transport, rather than from the catalogue.
 const (
-	// CodeOK means done.
+	// CodeOK means success.
 	CodeOK Code = 0
 	// CodeInternal is a failure with no better code; its text is logged and not sent to clients.
 	CodeInternal Code = 1
 	// CodeUnknownOutcome means that the command may or may not take effect later.
 	CodeUnknownOutcome Code = 2
-	// CodeNotLeader means that the node asked does not lead; nothing was done.
+	// CodeNotLeader means that the node asked is not the leader; nothing was done.
 	CodeNotLeader Code = 3
 	// CodeNoLeader means that no leader was found within the deadline; nothing was done.
 	CodeNoLeader Code = 4
@@ -25,7 +25,8 @@ const (
 	// CodeSessionUnknown means that the state machine does not know the session: it was closed by a later incarnation of
 	// the same node. Nothing was done by this copy of the command.
 	CodeSessionUnknown Code = 7
-	// CodeStaleSequence means that the proposer had already declared this command answered. Nothing was done by this copy.
+	// CodeStaleSequence means that the proposer had already acknowledged this command's result, so the
+	// duplicate was not executed.
 	CodeStaleSequence Code = 8
 	// CodeFailed means that the state machine has stopped after an error that it cannot recover from.
 	CodeFailed Code = 9
@@ -39,10 +40,10 @@ const (
 	CodeUnknownMethod Code = 13
 	// CodeDuplicateGenesis means that the cluster has been formed already.
 	CodeDuplicateGenesis Code = 14
-	// CodeKeyReused means that the key of a request to be done once belongs to another request. Nothing was done.
+	// CodeKeyReused means that the idempotency key belongs to another request. Nothing was done.
 	CodeKeyReused Code = 15
-	// CodeDiskLow means that disks of the cluster are nearly full and the command needs space. Nothing was done. A member of
-	// an earlier version answers it with 500.
+	// CodeDiskLow means that disks of the cluster are nearly full and the command needs space. Nothing was
+	// done. A member of an earlier version responds to it with 500.
 	CodeDiskLow Code = 16
 	// CodeReplaced means that the peer's cluster was recovered from a member of the caller's, and has taken its place.
 	CodeReplaced Code = 17
@@ -128,7 +129,7 @@ const (
 
 // The change feed.
 const (
-	CodeChangesGone Code = 220 // the position asked for is older than what is kept
+	CodeChangesGone Code = 220 // the requested position has been trimmed from the feed
 	// 221 had another meaning in the first releases.
 )
 
@@ -153,5 +154,5 @@ const (
 	CodeInvalidValueForKey        Code = 256 // a value that the option cannot have
 )
 
-// String returns the number; names and texts belong to the layers that speak to people.
+// String returns the code's number. Higher layers provide names and messages for users.
 func (c Code) String() string { return "code " + strconv.Itoa(int(c)) }

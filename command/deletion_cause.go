@@ -1,6 +1,6 @@
 package command
 
-// DeletionCause says why a file left its place on a storage. The letters are stored.
+// DeletionCause says why a file was deleted or moved to the trash. The letters are stored.
 type DeletionCause byte
 
 // The causes of deletions.

@@ -16,10 +16,12 @@ type SessionID [16]byte
 // Command is one numbered command with its envelope.
 type Command struct {
 	Type Type
-	// Session and Seq name the command once and for all; see package fsm for how repeats are answered.
+	// Session and Seq identify the command uniquely. Package fsm uses them to return the first result for
+	// a duplicate.
 	Session SessionID
 	Seq     uint64
-	// Lowest is the smallest sequence number of the session that was still unanswered when the command was sent.
+	// Lowest is the smallest sequence number of the session that had no result yet when the command was
+	// sent.
 	Lowest uint64
 	// Issuer is the account on whose behalf the command is; empty for the cluster itself.
 	Issuer string
@@ -35,8 +37,8 @@ type Entry struct {
 	Commands []Command
 }
 
-// Sizes of entries. Above CompressAbove an entry is compressed; MaxEntry bounds what is stored, MaxDecoded what a
-// stored entry may grow to, so that a damaged or hostile one cannot exhaust memory.
+// Size limits of log entries. An entry larger than CompressAbove is compressed. MaxEntry bounds the stored
+// size, and MaxDecoded the decompressed size, so that a damaged or hostile entry cannot exhaust memory.
 const (
 	CompressAbove = 16 << 10
 	// MaxEntry is the maximum size of an entry of the Raft log after compression, and so of one command.

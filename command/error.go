@@ -10,14 +10,13 @@ import (
 // errors, and so are proposals that got no result. An error without a code is a failure of the system.
 type Error struct {
 	Code Code
-	// Message is stored with the answers of sessions and of requests with an idempotency key. It is
-	// therefore part of the replicated state: changing the text of a refusal in a command changes
-	// the state that an old log replays to.
+	// Message is stored with the results of sessions and of requests with an idempotency key. It is
+	// therefore part of the replicated state: changing the text of a refusal in a command changes the
+	// state that an old log replays to.
 	Message string
 	// Err is the cause, or nil. It stays on the node that found it.
 	Err error
-	// Details is the encoded answer that some codes carry along with the refusal. It is mostly
-	// empty.
+	// Details is the encoded result that accompanies some refusals. It is usually empty.
 	Details []byte
 }
 

@@ -11,7 +11,7 @@ const (
 	CauseOther FailureCause = iota
 	// CauseNoSource means that no RSE that can be read has the file.
 	CauseNoSource
-	// CauseRefused means that a storage did not allow it.
+	// CauseRefused means that a storage denied access.
 	CauseRefused
 	// CauseDamaged means that the source has another size or checksum than the catalogue.
 	CauseDamaged

@@ -7,7 +7,7 @@ import "encoding/binary"
 type FieldReader struct {
 	// Rest holds the bytes that have not been read yet.
 	Rest []byte
-	// Bad tells that the record is malformed.
+	// Bad is set if the record is malformed.
 	Bad bool
 }
 

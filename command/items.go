@@ -13,9 +13,9 @@ const (
 	keysPerAttribute = 4
 )
 
-// Items returns how many items of a bulk request a command counts for, which is how many it names of the kind that it
-// names most; 0 if it is no bulk command. Only the node that receives a request refuses it for that. Apply takes what is in
-// the log, and has ceilings of its own for the work that a command causes.
+// Items returns the size of a bulk command for the limit on items per request: the largest weighted count
+// of any one kind of item, or 0 for other commands. Only the node that receives a request enforces that
+// limit. Apply accepts any command in the log, and has its own work limits.
 func Items(c proto.Message) int {
 	var n itemCounts
 	n.add(c)
@@ -25,9 +25,9 @@ func Items(c proto.Message) int {
 // itemCounts are the items of a command by kind.
 type itemCounts struct {
 	named       int // files, replicas, children, DIDs, PFNs, jobs; all that an import names
-	collections int // that are made or attached to
-	rules       int // DIDs that get one
-	keys        int // of metadata
+	collections int // collections that are created or attached to
+	rules       int // DIDs that get a rule
+	keys        int // metadata keys
 }
 
 func (n *itemCounts) add(c proto.Message) {
@@ -89,7 +89,7 @@ func (n *itemCounts) addImport(c *Import) {
 	}
 }
 
-// addRuled is add for the commands of rules and movers.
+// addRuled counts the items of the commands for rules and movers.
 func (n *itemCounts) addRuled(c proto.Message) {
 	switch c := c.(type) {
 	case *AddRules:

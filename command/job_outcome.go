@@ -1,6 +1,6 @@
 package command
 
-// JobOutcome says what became of a copy or a deletion that a mover had leased.
+// JobOutcome is the result of a copy or deletion that a mover had leased.
 type JobOutcome byte
 
 // The outcomes of copies and deletions. A new one needs a feature level, and a case in job.ReportCopies and in
@@ -8,7 +8,7 @@ type JobOutcome byte
 const (
 	// JobDone means that the copy is there, or that the replica is gone.
 	JobDone JobOutcome = 'D'
-	// JobFailed means that it is to be tried again later.
+	// JobFailed means that the job failed and will be retried later.
 	JobFailed JobOutcome = 'F'
 	// JobReturned means that the mover has not tried: another one may lease the job at once.
 	JobReturned JobOutcome = 'R'

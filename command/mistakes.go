@@ -16,8 +16,9 @@ type Mistakes struct {
 	texts []string
 }
 
-// Add notes a refusal with its place in the document. It returns an error that is no refusal, and the whole
-// refusal once it is long enough: stop then.
+// Add records a refusal with its position in the document, and normally returns nil. It returns err itself
+// if that is not a refusal, and the combined refusal once maxMistakes is reached. The caller must stop on
+// any error.
 func (m *Mistakes) Add(err error, place ...string) error {
 	var refusal *Error
 	if !errors.As(err, &refusal) || len(m.texts) == maxMistakes { // err may be the whole refusal

@@ -5,27 +5,29 @@ import (
 	"errors"
 )
 
-// Result is the outcome of applying one command. It is the same on every node and is kept with the session,
-// so that a command sent twice is answered as the first time.
+// Result is the outcome of applying one command. It is the same on every node and is kept with the
+// session, so that a command sent twice gets the same result both times.
 type Result struct {
 	// Code is CodeOK where the command took effect.
 	Code Code
 	// Index is the log index of the entry that first carried the command.
 	Index uint64
-	// Revision is the state machine's revision after the command: that of its last event. 0 where it was not executed.
+	// Revision is the state machine's revision after the command's last event, or 0 if the command was not
+	// executed.
 	Revision uint64
-	// Message says for people what was refused and why; empty with CodeOK.
+	// Message explains a refusal to the user. It is empty with CodeOK.
 	Message string
 	// Repeated is set where an earlier command with the same key had been executed: the result is that command's.
 	Repeated bool
-	// Payload is the answer of the command, in the command's own encoding; often empty. Few refusals have one.
+	// Payload is the result of the command, in the command's own encoding; often empty. Few refusals have
+	// one.
 	Payload []byte
 }
 
 // ErrResult is returned for bytes that are no encoded Result.
 var ErrResult = errors.New("malformed command result")
 
-// flagRepeated stands above the code, which has 16 bits.
+// flagRepeated is the bit for Repeated in the encoded code, above the code's own 16 bits.
 const flagRepeated = 1 << 16
 
 // AppendResult appends the encoding of r to b.

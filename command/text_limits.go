@@ -21,15 +21,16 @@ var textLimits = []struct {
 	longest int
 	fields  string
 }{
-	// As in Rucio: people write these, and no handler looks at them.
+	// These limits are Rucio's. Users write these texts, and no handler checks them.
 	{255, "reason schemes hosts folder_expression"},
 	{1024, "password_hash previous_hash root_password folders"},
-	// Handlers refuse these from lower limits on, in words of their own: see package names.
+	// Handlers enforce lower limits for these fields, with their own messages: see package names.
 	{16 << 10, `name new_name type email status account key value identity token_id id scope adler32 md5 pfn pfns path paths rse rse_id rses stuck
 		server_id leader node http_address version root_identity root_email key_id weight subscription activity comment meta filter rules
 		rse_expression source_expression exclude_expression overridden source destination rse_type city region_code country_name continent
 		time_zone isp asn qos_class lfn2pfn_algorithm scheme hostname prefix impl extended_attributes`},
-	// Bounded by what is stored: the metadata of a DID together, and the beginning of a mover's reason.
+	// These texts are limited elsewhere: a DID's metadata has a total limit, and a mover's reason is
+	// truncated.
 	{MaxDecoded, "MetaEntry.key MetaEntry.value SetEntry.key SetEntry.value DIDMetadata.delete JobReport.reason TrashReport.reason"},
 }
 
@@ -55,10 +56,10 @@ type Texts struct {
 	fields []textField
 }
 
-// textField is a field with texts: one itself, or a message that has some.
+// textField is a string field, or a message field that contains strings.
 type textField struct {
 	name    string
-	longest int // nothing shorter needs a look
+	longest int // shorter values need no check
 	message *Texts
 }
 
@@ -77,7 +78,7 @@ var allTexts = sync.OnceValue(func() map[protoreflect.FullName]*Texts {
 	return all
 })
 
-// addTexts adds a message and those that it has. No message contains itself.
+// addTexts adds the limits of a message and of its nested messages to all. No message contains itself.
 func addTexts(all map[protoreflect.FullName]*Texts, message protoreflect.MessageDescriptor) *Texts {
 	if known := all[message.FullName()]; known != nil {
 		return known
@@ -104,8 +105,8 @@ func addTexts(all map[protoreflect.FullName]*Texts, message protoreflect.Message
 	return t
 }
 
-// Check returns CodeInvalidObject if the encoding of a message has a text that is too long. It leaves what it
-// cannot read to the decoder.
+// Check returns CodeInvalidObject if the encoding of a message has a text that is too long. It ignores
+// malformed input, which the decoder reports.
 func (t *Texts) Check(b []byte) error {
 	if len(b) <= t.lowest {
 		return nil

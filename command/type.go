@@ -37,7 +37,8 @@ const (
 	TypeSetScopeOwner          Type = 21
 	// TypeSetSetting sets a setting of the cluster.
 	TypeSetSetting Type = 22
-	// TypeAddJoinToken lets a new member join, TypeUseJoinToken is the leader's: it has let one in.
+	// TypeAddJoinToken stores a token that lets a new member join. The leader proposes TypeUseJoinToken
+	// when it admits that member.
 	TypeAddJoinToken Type = 23
 	TypeUseJoinToken Type = 24
 	// TypeSetPassword changes the password of an identity.
@@ -81,18 +82,20 @@ const (
 	TypeSetTombstones       Type = 76
 	TypeQuarantine          Type = 77
 	TypeExpireUnavailable   Type = 78
-	// TypeAddReplicasReporting is AddReplicas for a caller that wants what can be had.
+	// TypeAddReplicasReporting is like AddReplicas, but skips refused files and reports them instead of
+	// failing.
 	TypeAddReplicasReporting Type = 79
 	// TypeUpdateReplicaStatesIf and TypeDeleteReplicasIf take effect only where the replicas have the versions named.
 	TypeUpdateReplicaStatesIf Type = 80
 	TypeDeleteReplicasIf      Type = 81
-	// TypeReleaseQuarantined forgets what TypeQuarantine has noted.
+	// TypeReleaseQuarantined removes the records that TypeQuarantine has added.
 	TypeReleaseQuarantined Type = 82
-	// TypeLoseFiles is the leader's: it gives up files whose last copy was declared bad, once the grace time is over.
+	// TypeLoseFiles declares files lost whose last copy has been bad for the grace time. Only the leader
+	// proposes it.
 	TypeLoseFiles Type = 83
 	// TypeDeclareDamaged is DeclareBad for movers, who have read the file, and for the leader.
 	TypeDeclareDamaged Type = 87
-	// TypeVerifyReplicas reports replicas that a mover has read and found right.
+	// TypeVerifyReplicas reports replicas that a mover has read and found intact.
 	TypeVerifyReplicas Type = 180
 
 	TypeAddRules   Type = 100
@@ -101,7 +104,7 @@ const (
 	TypeReduceRule Type = 103
 	TypeMoveRule   Type = 104
 	TypeJudgeRule  Type = 105
-	// TypeCarryOutRules is the leader's: it does what rules ask for and no client has asked for.
+	// TypeCarryOutRules continues the background work of rules. Only the leader proposes it.
 	TypeCarryOutRules    Type = 106
 	TypeAddDIDsWithRules Type = 107
 	// TypeAddFilesWithParents registers files as DIRAC does, with the collections that their paths name.
@@ -124,10 +127,10 @@ const (
 	TypeAddSubscription    Type = 140
 	TypeUpdateSubscription Type = 141
 
-	// TypeNoteAccess is the nodes': clients have read data.
+	// TypeNoteAccess records that clients have read data. The nodes propose it themselves.
 	TypeNoteAccess Type = 150
 
-	// TypeImport sets what a document names of RSEs, distances and accounts.
+	// TypeImport creates or updates the RSEs, distances and accounts of a document.
 	TypeImport Type = 160
 
 	// TypeAddTrash and the next four keep deleted files in the trash, restore them and purge them.
@@ -188,7 +191,7 @@ type typeRow struct {
 	since uint64
 }
 
-// types is never written after it is declared; a golden test pins it.
+// types lists all commands. It is never modified, and a golden test pins it.
 var types = [...]typeRow{
 	{TypeTermStart, "TermStart", 0},
 	{TypeRegisterSession, "RegisterSession", 0},

@@ -18,7 +18,8 @@ import (
 const (
 	endingGzip = ".gz"
 	endingZstd = ".zst"
-	// EndingParquet is for replica dumps only, and only to write.
+	// EndingParquet is the file extension of Parquet files. They can hold only replica dumps, and can be
+	// written but not read.
 	EndingParquet = ".parquet"
 )
 
@@ -26,7 +27,7 @@ const (
 	fileBuffer = 64 << 10
 	// zstdWindow bounds the memory of a writer: there is one for each RSE.
 	zstdWindow = 512 << 10
-	// unfinished ends the name of a file that is being written.
+	// unfinished is the suffix of a file's name while it is being written.
 	unfinished = ".part"
 )
 
@@ -49,7 +50,7 @@ type File struct {
 	file   *os.File
 	buffer *bufio.Writer
 	pack   io.WriteCloser // nil for plain text
-	err    error          // of a write
+	err    error          // the error of a failed write
 }
 
 // Create begins a file, compressed if its name ends in .gz or .zst. If it ends in .parquet, the lines of

@@ -18,7 +18,7 @@ const maxLine = 4 << 20
 func EachLine(name string, from io.Reader, visit func(number int, line []byte) error) error {
 	lines := bufio.NewScanner(from)
 	lines.Buffer(make([]byte, 64<<10), maxLine)
-	hadState := false // the line before
+	hadState := false // whether the previous line had a state column
 	lines.Split(func(data []byte, ended bool) (int, []byte, error) {
 		advance, line, err := bufio.ScanLines(data, ended && lines.Err() == nil)
 		if len(line) == 0 {

@@ -30,7 +30,7 @@ const parquetRows = 100_000
 type parquetWriter struct {
 	rows  *parquet.GenericWriter[parquetRow]
 	count int
-	part  []byte // of a line whose end has not come yet
+	part  []byte // an incomplete last line
 }
 
 func newParquetWriter(to io.Writer) *parquetWriter {

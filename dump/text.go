@@ -15,32 +15,33 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// How files begin that are not plain UTF-8, regardless of their names.
+// The magic bytes of files that are not plain UTF-8. They are detected regardless of the file's name.
 var (
 	beginGzip = []byte{0x1f, 0x8b}
 	beginZstd = []byte{0x28, 0xb5, 0x2f, 0xfd}
-	// beginBzip2 has any digit but 0 in place of the question mark. The rest marks a block, or the end of the stream.
+	// beginBzip2 holds the two ways in which a bzip2 file starts: with a block, or with the end of the
+	// stream. The question mark stands for a digit from 1 to 9.
 	beginBzip2 = [...]string{"BZh?1AY&SY", "BZh?\x17rE8P\x90"}
 	// beginUTF8 is a byte order mark. Editors on Windows write it, and it belongs to no line.
 	beginUTF8 = []byte{0xef, 0xbb, 0xbf}
-	// beginZip is also that of an Excel workbook.
+	// beginZip starts a ZIP archive, which may be an Excel workbook.
 	beginZip = []byte("PK\x03")
-	// beginOffice is that of an .xls file.
+	// beginOffice starts an .xls file.
 	beginOffice = []byte{0xd0, 0xcf, 0x11, 0xe0}
 )
 
 // maxWindow bounds the memory for zstd, in bytes. The program zstd has the same limit by default.
 const maxWindow = 128 << 20
 
-// text reads the text in a source. It looks at the beginning on the first read, so that opening a pipe does not wait for
-// its writer.
+// text decompresses and decodes a source. It detects the format on the first read, so that opening a pipe
+// does not wait for its writer.
 type text struct {
 	source   *bufio.Reader
 	unpacked io.Reader // nil until the first read finds out whether the source is compressed
 	plain    *bufio.Reader
 	// returns is set if the lines end in a carriage return alone, as spreadsheets on a Mac write them.
 	returns bool
-	err     error // of the beginning
+	err     error // the error of begin
 	end     func()
 	from    io.Closer
 }
@@ -104,7 +105,7 @@ func isBzip2(magic []byte) bool {
 	return false
 }
 
-// begin finds out what the source is.
+// begin detects the source's compression and encoding.
 func (t *text) begin() (err error) {
 	if t.unpacked == nil {
 		t.unpacked = t.source

@@ -18,7 +18,8 @@ type membership struct {
 	item    *item
 }
 
-// memberships returns the datasets, in order, and which registered files belong to them.
+// memberships returns the (dataset, file) pairs of the registered items, sorted by dataset, and the
+// distinct datasets.
 func memberships(items []*item, there map[*item]bool) (pairs []membership, datasets []client.DIDName) {
 	for _, i := range items {
 		for _, d := range i.datasets {
@@ -38,7 +39,7 @@ func memberships(items []*item, there map[*item]bool) (pairs []membership, datas
 	return pairs, datasets
 }
 
-// batches splits memberships into requests of at most most, or of batchBytes.
+// batches splits memberships into requests that respect both the item limit most and batchBytes.
 func batches(pairs []membership, most int) (all [][]membership) {
 	first, bytes := 0, 0
 	for n, p := range pairs {
@@ -62,7 +63,7 @@ func (m membership) bytes() int {
 	return keys + len(m.dataset.Scope) + len(m.dataset.Name) + len(m.item.file.Scope) + len(m.item.file.Name)
 }
 
-// refusals are datasets that could not be added.
+// refusals maps the datasets that could not be created to the server's errors.
 type refusals struct {
 	mu sync.Mutex
 	by map[client.DIDName]error
@@ -88,7 +89,7 @@ func (r *importRun) addDataset(ctx context.Context, d client.DIDName, refused *r
 	return nil
 }
 
-// taken returns the memberships of datasets that exist, and refuses the others.
+// taken returns the memberships whose dataset exists. It reports the others as refused.
 func (r *importRun) taken(pairs []membership, refused *refusals) []membership {
 	return slices.DeleteFunc(pairs, func(p membership) bool {
 		err := refused.by[p.dataset]
@@ -131,7 +132,8 @@ func (r *importRun) attach(ctx context.Context, pairs []membership) error {
 
 const adviceClosed = "to add files, open it with dapple did reopen, import again, and close it"
 
-// refuseNew refuses the files that are not in a closed dataset already.
+// refuseNew handles a refusal by a closed dataset: it reports only those files as refused that the dataset
+// does not already contain.
 func (r *importRun) refuseNew(ctx context.Context, pairs []membership, why error) error {
 	dataset := pairs[0].dataset
 	query := client.ReplicaQuery{AllStates: true, Parents: true, OnlyOwn: true}

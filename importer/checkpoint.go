@@ -24,8 +24,8 @@ func (p position) covers(source, line int) bool {
 	return source < p.Source || source == p.Source && line <= p.Line
 }
 
-// checkpoint keeps the position of an import in a file, so that a later run can resume. Windows end in any order:
-// the position is before the first one that has not ended.
+// checkpoint keeps the position of an import in a file, so that a later run can resume. Windows of input
+// lines finish in any order, so the saved position precedes the first unfinished one.
 type checkpoint struct {
 	file    string // "" for none
 	saved   savedPosition
@@ -40,7 +40,7 @@ type checkpoint struct {
 type savedPosition struct {
 	// Sources are the input, so that an import does not resume with other files.
 	Sources []savedSource `json:"sources"`
-	// Dataset is that of lines that name none. It must be the same for all of them.
+	// Dataset is the default dataset for lines that name none. A resumed import must use the same one.
 	Dataset client.DIDName `json:"dataset"`
 	// Options are the other settings that change what a line means.
 	Options string `json:"options,omitempty"`
@@ -126,7 +126,8 @@ func sourceNames(sources []savedSource) (all []string) {
 	return all
 }
 
-// begin notes a window that ends at a position. Call end when it is imported.
+// begin registers a window of input lines that ends at a position. Call end once the window is imported,
+// to advance the checkpoint.
 func (c *checkpoint) begin(at position) (end func() error) {
 	w := &windowEnd{at: at}
 	c.mu.Lock()

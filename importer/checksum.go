@@ -24,7 +24,7 @@ const (
 
 var (
 	hexadecimal = regexp.MustCompile(`^[0-9a-fA-F]+$`)
-	// decimalAdler32 has too many digits for a hexadecimal one.
+	// decimalAdler32 matches an Adler-32 written in decimal, which has too many digits to be hexadecimal.
 	decimalAdler32 = regexp.MustCompile(`^[1-9][0-9]{8,9}(\.0)?$`)
 )
 

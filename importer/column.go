@@ -12,7 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/text/units"
 )
 
-// column reads the cells of a table under one title.
+// column describes how the cells of one table column are parsed.
 type column struct {
 	about string // "" for a column that needs no checks of its own
 	set   func(*line, string) error
@@ -27,7 +27,7 @@ const (
 	aboutPath     = "path" // which is the name too, if the table has none
 )
 
-// columns are those of an import by the letters and digits of their titles.
+// columns maps the known column titles, reduced to lower-case letters and digits, to their parsers.
 var columns = map[string]column{
 	"scope":           {"", func(l *line, cell string) error { return agree(&l.Scope, cell) }},
 	"name":            {aboutName, setName},

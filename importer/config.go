@@ -14,26 +14,26 @@ import (
 	"github.com/dapple-catalogue/dapple/importer/internal/mirror"
 )
 
-// Config says where to import to and how. Targets, and User with Password or Token, are required.
+// Config configures an import. Targets is required, and so is either User with Password or Token.
 type Config struct {
 	// Targets are base URLs, http://host:port; requests spread over them.
 	Targets []string
-	// User and Password log in for Account: root.
+	// User and Password are the credentials for Account. The default account is root.
 	User, Password, Account string
-	// Token logs in instead of User and Password. The import fails when it ends.
+	// Token authenticates instead of User and Password. The import fails when the token expires.
 	Token string
 	// TLS is the configuration of https connections.
 	TLS *tls.Config
-	// Clients is the number of concurrent requests, 1 to 64: 8.
+	// Clients is the number of concurrent requests, from 1 to 64. The default is 8.
 	Clients int
-	// Batch is the most items in a request, 1 to 10000: 1000.
+	// Batch is the maximum number of items per request, from 1 to 10000. The default is 1000.
 	Batch int
 	// Create adds scopes and RSEs that lines name and that are missing; without it the first such
 	// line ends the import.
 	Create bool
 	// Dataset is the dataset of lines that name none; the zero value is none.
 	Dataset client.DIDName
-	// Scope and RSE are those of entries that name none; "" for none.
+	// Scope and RSE are the defaults for entries that name none. "" means no default.
 	Scope, RSE string
 	// PathNames makes the scopes that Create adds accept any path as a name.
 	PathNames bool
@@ -44,8 +44,9 @@ type Config struct {
 	// Expiring, if set, is called before files get lifetimes, for thousands of entries at once. An error ends the import
 	// without these entries. Calls may be concurrent.
 	Expiring func(context.Context, []Expiry) error
-	// Folder is the folder on this host to which the paths of a storage listing are relative. By default that is the
-	// RSE's folder, the working folder, or that of the source's name. The files there tell the sizes that the listing lacks.
+	// Folder is the folder on this host to which the paths of a storage listing are relative. By default
+	// that is the RSE's folder, the working folder, or that of the source's name. Sizes that the listing
+	// lacks are read from the files there.
 	Folder string
 	// Warning, if set, is called at the end for each kind of input that had no effect or is doubtful.
 	Warning func(string)
@@ -63,12 +64,12 @@ type Config struct {
 	Progress func(Summary)
 }
 
-// Source is a text to import. Name stands in messages.
+// Source is an input to import. Name identifies it in messages.
 type Source struct {
 	Name string
 	io.Reader
-	// Version changes with the text, such as the size and modification time of a file. It is "" for what
-	// cannot be read again, such as standard input.
+	// Version changes with the text, such as the size and modification time of a file. It is "" for input
+	// that cannot be read again, such as standard input.
 	Version string
 }
 
@@ -78,8 +79,8 @@ var ErrConfig = errors.New("wrong setting")
 const (
 	maxClients = 64
 	maxBatch   = 10000
-	// attempts is the maximum number of times that a request is sent. With the client's pauses, this survives
-	// about three minutes in which a cluster has no room or no leader.
+	// attempts is the maximum number of times that a request is sent. With the client's pauses, this
+	// survives about three minutes in which a cluster is overloaded or has no leader.
 	attempts = 120
 )
 
@@ -102,7 +103,7 @@ func (c Config) withDefaults() (Config, error) {
 	return c, nil
 }
 
-// options writes the settings that change what a line means, as flags.
+// options returns the settings that affect how a line is read, formatted as command-line flags.
 func (c Config) options() string {
 	var flags []string
 	for _, flag := range [][2]string{{"--scope", c.Scope}, {"--rse", c.RSE}, {"--meta", strings.Join(c.Meta, ",")}, {"--folder", c.Folder}} {
@@ -113,7 +114,8 @@ func (c Config) options() string {
 	return strings.Join(flags, " ")
 }
 
-// connect makes a client for each target, which asks that one first and stays with the node that answers.
+// connect returns one client per target. Each tries its own target first and then keeps using the node
+// that responds.
 func (c Config) connect(attempts int) (all []*client.Client, err error) {
 	if len(c.Targets) == 0 {
 		return nil, fmt.Errorf("%w: no target", ErrConfig)

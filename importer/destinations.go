@@ -14,17 +14,18 @@ import (
 // ErrMissing is returned, wrapped, if a scope or an RSE is missing.
 var ErrMissing = errors.New("does not exist")
 
-// destinations are the scopes and RSEs that exist. It is not safe for concurrent use.
+// destinations tracks the scopes and RSEs that exist, and creates missing ones. It is not safe for
+// concurrent use.
 type destinations struct {
 	client  *client.Client
 	account string
 	create  bool
 	scopes  map[string]client.OwnedScope
 	rses    map[string]bool // by name, whether it is deterministic
-	// read caches the RSEs whose paths matter, and settings those of the cluster.
+	// read caches the details of RSEs, for computing paths. settings caches the cluster settings.
 	read     map[string]*rse.RSE
 	settings *mirror.Cluster
-	// rehearsal, if set, is asked instead of adding anything.
+	// rehearsal is set in a dry run. It checks each new scope or RSE instead of creating it.
 	rehearsal *rehearsal
 }
 
@@ -109,7 +110,7 @@ func (p *destinations) readSettings(ctx context.Context) error {
 	return nil
 }
 
-// details returns an RSE that is there. The caller must not modify it.
+// details returns the details of an existing RSE. The caller must not modify it.
 func (p *destinations) details(ctx context.Context, name string) (*rse.RSE, error) {
 	if known := p.read[name]; known != nil {
 		return known, nil
@@ -130,7 +131,7 @@ func (p *destinations) details(ctx context.Context, name string) (*rse.RSE, erro
 	return p.read[name], err
 }
 
-// there ignores the error for an item that exists already.
+// there returns nil if err says that the item already exists, and otherwise err.
 func there(err error) error {
 	if errors.Is(err, client.ErrConflict) {
 		return nil

@@ -27,15 +27,15 @@ func (p itemPosition) in(source string) string {
 type entry struct {
 	itemPosition
 	length int // in bytes
-	// read returns the file of the entry, nil if it has none, or what is wrong with it.
+	// read parses the entry. It returns nil if the entry describes no file.
 	read func() (*item, error)
 }
 
-// reading says what a list leaves unsaid, see Config.
+// reading holds the defaults and options with which a list is parsed; see Config.
 type reading struct {
 	scope, rse string
 	meta       []string
-	// ignored is called with the columns that a table has beyond those of an import.
+	// ignored is called with the table columns that the importer does not recognize.
 	ignored func(Ignored)
 }
 
@@ -44,7 +44,8 @@ func (o reading) textEntry(at itemPosition, text []byte) entry {
 	return entry{itemPosition: at, length: len(text), read: func() (*item, error) { return o.parse(text) }}
 }
 
-// form reads the entries of a list. An error begins with the name of the list and a place in it.
+// form is a parser for one list format. It calls visit for each entry. Its errors begin with the list's
+// name and a position in it.
 type form func(name string, from *bufio.Reader, visit func(entry) error) error
 
 const (
@@ -68,8 +69,8 @@ func (o reading) readList(name string, from io.Reader, visit func(entry) error) 
 	}
 }
 
-// findForm returns the form of a list that begins with head, or nil if it takes more of the list to tell. There is
-// no more if head is complete.
+// findForm detects the format of a list from its first bytes, head. It returns nil if it needs more bytes.
+// complete is set if no more can be read.
 func (o reading) findForm(head []byte, complete bool) form {
 	if read, known := o.findObjects(bytes.TrimSpace(head), complete); read != nil || !known {
 		return read
@@ -103,12 +104,12 @@ func (o reading) findForm(head []byte, complete bool) form {
 	}
 	head = head[:min(offset, len(head))]
 	if lacking != nil && listing.FindForm(head).Name == "" {
-		return lacking.each // which says what it lacks
+		return lacking.each // lacking.each reports the missing columns
 	}
 	return o.findListing(head)
 }
 
-// at notes where the header of a table is. The table may be nil.
+// at records the byte offset and line of the table's header, and returns t, which may be nil.
 func (t *table) at(offset, line int) *table {
 	if t != nil {
 		t.offset, t.line = offset, line
@@ -126,7 +127,8 @@ func (o reading) findListing(head []byte) form {
 	return o.eachLine
 }
 
-// HasHeader reports whether a text is a table that an import with these columns of metadata reads.
+// HasHeader reports whether text begins with a table header that the importer recognizes. meta is
+// Config.Meta.
 func HasHeader(text io.Reader, meta []string) bool {
 	lines, o := bufio.NewScanner(io.LimitReader(text, headLength)), reading{meta: meta}
 	for titles := 0; titles < headLines && lines.Scan(); titles += min(1, len(lines.Bytes())) {
@@ -137,8 +139,8 @@ func HasHeader(text io.Reader, meta []string) bool {
 	return false
 }
 
-// findObjects returns the form of a list that begins with an array, or with an object of several lines, and nil for any
-// other. known is false if it takes more of the list to tell.
+// findObjects returns the form of a list that begins with an array, or with an object of several lines,
+// and nil for any other. known is false if more input is needed to decide.
 func (o reading) findObjects(start []byte, complete bool) (read form, known bool) {
 	if len(start) == 0 || start[0] != '{' && start[0] != '[' {
 		return nil, true
@@ -193,7 +195,7 @@ func (o reading) eachLine(name string, from *bufio.Reader, visit func(entry) err
 	})
 }
 
-// bounded reads at most so many bytes for an entry, so that none without an end is held in memory.
+// bounded is a reader that fails after left bytes, so that an unterminated entry cannot exhaust memory.
 type bounded struct {
 	from io.Reader
 	left int

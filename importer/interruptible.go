@@ -15,8 +15,8 @@ type interruptible struct {
 	ctx    context.Context
 	source io.Reader
 	buffer []byte
-	rest   []byte // of the buffer, read and not yet taken
-	err    error  // of the source or ctx, after the rest
+	rest   []byte // unread part of the buffer
+	err    error  // error of the source or ctx, returned once rest is empty
 }
 
 func newInterruptible(ctx context.Context, source io.Reader) *interruptible {

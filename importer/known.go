@@ -25,7 +25,7 @@ type knownDID struct {
 	Open    bool
 }
 
-// lookUp returns those of some DIDs that exist.
+// lookUp returns the catalogue's entries for the given DIDs, omitting those that do not exist.
 func (r *importRun) lookUp(ctx context.Context, dids []client.DIDName) (map[client.DIDName]knownDID, error) {
 	found := map[client.DIDName]knownDID{}
 	if r.places == nil {
@@ -39,7 +39,8 @@ func (r *importRun) lookUp(ctx context.Context, dids []client.DIDName) (map[clie
 	return found, nil
 }
 
-// lookUpSome sends one request. A refused one is split in halves: no DID has a malformed name.
+// lookUpSome sends one request. If the server refuses it as invalid, it is split in halves, and a
+// malformed name counts as not found.
 func (r *importRun) lookUpSome(ctx context.Context, dids []client.DIDName, found map[client.DIDName]knownDID) error {
 	for meta, err := range r.client().MetadataOfMany(ctx, dids, "DID_COLUMN") {
 		switch {
@@ -81,8 +82,8 @@ func (d *knownDID) agrees(f *client.NewFile) error {
 	return nil
 }
 
-// complete handles the items that depend on a known file: those without a size take it, and those without a replica
-// are there. It returns the items that are not refused.
+// complete looks up the items that refer to an existing file. Items without a size get the stored size,
+// and items without replicas are marked in there. It returns the items that are not refused.
 func (r *importRun) complete(ctx context.Context, items []*item, there map[*item]bool) ([]*item, error) {
 	depends := func(i *item) bool { return i.unsized != nil || len(i.replicas) == 0 }
 	var dids []client.DIDName
@@ -125,7 +126,8 @@ func (r *importRun) complete(ctx context.Context, items []*item, there map[*item
 	}), nil
 }
 
-// noteUnusedChecksums warns of a checksum that only a registration could store.
+// noteUnusedChecksums warns if an item without replicas has a checksum that the existing file lacks: only
+// registering a replica stores checksums.
 func (r *importRun) noteUnusedChecksums(i *item, d *knownDID) {
 	if d.Type != "" && (i.file.Adler32 != "" && d.Adler32 == "" || i.file.MD5 != "" && d.MD5 == "") {
 		r.note(i, "checksums are not stored without an RSE: name it with --rse", "")

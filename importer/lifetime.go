@@ -37,7 +37,7 @@ func (o reading) checkControl(key string) error {
 	return err
 }
 
-// lifetimeOf returns the seconds of a cell of a table, or of a JSON value.
+// lifetimeOf parses a lifetime from a table cell or a JSON value, and returns it in seconds.
 func lifetimeOf(value any) (seconds int64, err error) {
 	switch value := value.(type) {
 	case json.RawMessage:

@@ -71,9 +71,9 @@ func (p *linePFN) UnmarshalJSON(b []byte) error {
 	return err
 }
 
-// item is a file to import and what has become of it.
+// item is a parsed file to import, with its position in the input.
 type item struct {
-	source int // where it stands
+	source int // index of the item's source
 	itemPosition
 	file     client.NewFile
 	replicas []replica
@@ -81,18 +81,22 @@ type item struct {
 	meta     map[string]any
 	// datasetMeta has the metadata that the line gives its datasets.
 	datasetMeta []client.DIDMetadata
-	// pathScopes are the scopes of which the list says that their names are paths. pathNames is set if the file's is one.
+	// pathScopes are the scopes that the list marks as having paths as names. pathNames is set if the
+	// file's own scope is one of them.
 	pathScopes []string
 	pathNames  bool
-	// spaced is the item of the same row with the spaces at the ends of its name and path, or nil if it has none.
+	// spaced is the same row parsed with the leading and trailing spaces of its name and path, or nil if
+	// there are none.
 	spaced *item
-	// unsized says why the file has no size, and badDate why it has no creation time although the list has one.
+	// unsized is the reason why the file has no size, or nil. badDate is the error from parsing its
+	// creation time, or nil.
 	unsized, badDate error
 	// dumped is set for a line of a replica dump, and stored for one of a storage listing. unusable is listing.Entry.Unusable.
 	dumped, stored, unusable bool
 }
 
-// replica is one copy of a file. A listed one has a PFN that is only told where the RSE needs it.
+// replica is one copy of a file. listed is set if it comes from a replica listing; its PFN is then sent
+// only if the RSE needs one.
 type replica struct {
 	rse, state, pfn string
 	listed          bool
@@ -148,9 +152,10 @@ func decodeStrictly(text []byte, into any) error {
 	return decoder.Decode(into)
 }
 
-// again reads a line that was refused once more if only its dataset is a text, as in a table.
+// again handles the error from decoding a JSON line. If dataset is a string rather than an object, as in a
+// table, it decodes the line again to accept that.
 func (l *line) again(text []byte, err error) error {
-	var wrong *json.UnmarshalTypeError // whose own text names types of Go
+	var wrong *json.UnmarshalTypeError // its own text would name Go types
 	if !errors.As(err, &wrong) {
 		return err
 	}
@@ -168,7 +173,7 @@ func (l *line) again(text []byte, err error) error {
 	return fmt.Errorf("%s cannot be a %s", wrong.Field, wrong.Value)
 }
 
-// item returns the file of a line, or what is wrong with it.
+// item validates a decoded line and converts it to an item.
 func (o reading) item(l *line) (*item, error) {
 	if err := l.complete(o.scope); err != nil {
 		return nil, err
@@ -204,7 +209,8 @@ func (o reading) item(l *line) (*item, error) {
 	return i, i.take(l, o)
 }
 
-// takeSize takes the size of a line. With optional, the catalogue may tell it.
+// takeSize parses the size in a line. If optional is set, the size may be missing, and is later read from
+// the catalogue.
 func (i *item) takeSize(l *line, optional bool) (err error) {
 	switch {
 	case l.Bytes == "" && optional:
@@ -222,7 +228,7 @@ func (i *item) takeSize(l *line, optional bool) (err error) {
 	return checkShortAdler32(l.Adler32, i.file.Bytes)
 }
 
-// created notes when a file was made, "" if the list does not say so.
+// created parses text as the file's creation time. It ignores an empty text or a placeholder.
 func (i *item) created(text string) {
 	if listing.IsUnknown(text) {
 		return
@@ -234,7 +240,7 @@ func (i *item) created(text string) {
 	}
 }
 
-// take takes the replicas of a line.
+// take copies the replicas of a line into the item. If the line names none, it uses the default RSE.
 func (i *item) take(l *line, o reading) error {
 	for _, r := range l.Replicas {
 		i.replicas = append(i.replicas, replica{rse: r.RSE, state: r.State, pfn: r.PFN})
@@ -271,7 +277,8 @@ func (i *item) take(l *line, o reading) error {
 	return nil
 }
 
-// takeListed takes the replicas of a listing. Copies inside an archive belong to the archive, not to the file.
+// takeListed copies the replicas from a line of a replica listing into the item. Copies inside an archive
+// belong to the archive, not to the file.
 func (i *item) takeListed(l *line) {
 	var rses []string
 	for rse, pfns := range l.RSEs {

@@ -22,12 +22,13 @@ import (
 const otherColumns = "*"
 
 var (
-	// number has no leading zeros: 007 is a text.
+	// number matches a number without leading zeros, so 007 stays text.
 	number = regexp.MustCompile(`^(?:(-)|\+)?(0|[1-9][0-9]*)?(?:([.,])([0-9]+))?([eE][-+]?[0-9]+)?$`)
-	// printedNumber has separators of thousands, or wide digits. As a text, no comparison would find it.
+	// printedNumber matches a number with thousands separators or full-width digits. Stored as text, it
+	// would match no numeric comparison.
 	printedNumber = regexp.MustCompile(`^[-+]?[1-9][0-9]{0,2}(([,'’\pZ][0-9]{3})+[.,][0-9]+|(,[0-9]{3}){2,}|(['’\x{a0}\x{202f}][0-9]{3})+|(\.[0-9]{3})+,[0-9]+)$|^[０-９．]+$`)
 	threeDecimal  = regexp.MustCompile(`^[-+]?[1-9][0-9]{0,2},[0-9]{3}$`)
-	// groupedByPoints is a whole number in countries that write 1,5.
+	// groupedByPoints matches an integer with points as thousands separators, such as 1.500.
 	groupedByPoints = regexp.MustCompile(`^[-+]?[1-9][0-9]{0,2}(\.[0-9]{3})+$`)
 	failedFormula   = regexp.MustCompile(`^#(DIV/0!|N/A|NAME\?|NULL!|NUM!|REF!|VALUE!|SPILL!|CALC!)$`)
 	// numberOrText matches 12 500, which may be a list, and the negative numbers of accountants: (9) and 9-.
@@ -64,8 +65,8 @@ func metaValue(key, cell string, decimalComma bool) (any, error) {
 	}
 }
 
-// noteIncomparable warns of dates and numbers that no comparison finds. They are not converted, because in most such
-// columns some are ambiguous.
+// noteIncomparable warns about dates and numbers that are stored as text, which comparisons in searches
+// skip. They are not converted, because in most such columns some are ambiguous.
 func (r *importRun) noteIncomparable(i *item) {
 	for key, value := range i.meta {
 		text, isText := value.(string)
@@ -85,7 +86,7 @@ func (r *importRun) noteIncomparable(i *item) {
 	}
 }
 
-// apiTime reads a time, and writes it as the API takes it.
+// apiTime parses a time and formats it for the API.
 func apiTime(text string) (string, error) {
 	at, err := units.ParseTime(text)
 	return at.Format(apiTimeLayout), err
@@ -131,13 +132,14 @@ func (o reading) metaKey(title string, known bool) string {
 	return ""
 }
 
-// description is the metadata of a file, and the first item that has some.
+// description holds the merged metadata of a file, and the first item that set any.
 type description struct {
 	item *item
 	meta map[string]any
 }
 
-// descriptions joins the metadata of the items of each file that is there. It refuses an item that contradicts another.
+// descriptions merges the metadata of all items for each registered file. It refuses an item that
+// contradicts another.
 func (r *importRun) descriptions(items []*item, there map[*item]bool) (all []description) {
 	index := map[client.DIDName]int{}
 	for _, i := range items {

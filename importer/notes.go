@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// notes are warnings, each with the number of items that it is about and the first of them.
+// notes collects warnings, each with the number of affected items and the position of the first.
 type notes struct {
 	mu    sync.Mutex
 	texts []string
@@ -13,7 +13,7 @@ type notes struct {
 	count map[string]int
 }
 
-// note warns of an item that is imported all the same. detail is about this item alone, or "".
+// note records a warning about an item that is imported anyway. detail is specific to this item, or "".
 func (r *importRun) note(i *item, text, detail string) {
 	n := &r.notes
 	n.mu.Lock()
@@ -29,7 +29,7 @@ func (r *importRun) note(i *item, text, detail string) {
 	}
 }
 
-// warn passes the warnings on, when the import has ended.
+// warn passes the collected warnings to Config.Warning at the end of the import.
 func (r *importRun) warn() {
 	if r.cfg.Warning == nil {
 		return
@@ -55,7 +55,7 @@ func (r *importRun) warn() {
 	}
 }
 
-// noteUse notes which of the settings for entries an item has.
+// noteUse records which flags affected an item, so that warn can report flags that had no effect.
 func (r *importRun) noteUse(i *item) {
 	if i.stored {
 		r.used["--folder"] = true

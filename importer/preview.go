@@ -24,7 +24,7 @@ type Replica struct{ RSE, State, PFN string }
 // ErrUnreached is returned, wrapped, by Rehearse if it cannot query the cluster. It has read no source then.
 var ErrUnreached = errors.New("the cluster cannot be asked")
 
-// reachTime is the maximum time that Rehearse waits for the cluster's first answers.
+// reachTime is the maximum time that Rehearse waits for the cluster's first responses.
 const reachTime = 10 * time.Second
 
 // Preview reads the sources as Run does and visits each file, but asks no cluster. It refuses the items that no
@@ -77,7 +77,7 @@ func (r *importRun) rehearse(ctx context.Context) (Summary, error) {
 	return r.run(ctx)
 }
 
-// previewOf returns an item for a visitor.
+// previewOf converts an item to the File that Preview and Rehearse pass to their callback.
 func previewOf(i *item) File {
 	file := File{NewFile: i.file, Datasets: i.datasets}
 	if len(i.meta) > 0 {

@@ -12,18 +12,18 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// batch are the replicas of one request.
+// batch holds the replicas that one request registers at an RSE.
 type batch struct {
 	rse   string
 	items []*item
 	files []client.NewFile
 }
 
-// byRSE sorts the replicas of files into requests of at most most, or of batchBytes. If a file comes twice, it is in
-// two requests: the server refuses one that names it twice.
+// byRSE groups the replicas of files by RSE into requests that respect both the item limit most and
+// batchBytes. If a file comes twice, it is in two requests: the server refuses one that names it twice.
 func byRSE(items []*item, most int) []batch {
 	type open struct {
-		at    int // in batches
+		at    int // index in batches
 		bytes int
 		names map[client.DIDName]bool
 	}
@@ -51,7 +51,7 @@ func byRSE(items []*item, most int) []batch {
 
 // fileBytes estimates the size of a file in a request.
 func fileBytes(f *client.NewFile) int {
-	const keys = 100 // and numbers
+	const keys = 100 // bytes of the JSON keys and numbers
 	return keys + len(f.Scope) + len(f.Name) + len(f.Adler32) + len(f.MD5) + len(f.PFN)
 }
 
@@ -86,7 +86,7 @@ func (r *importRun) register(ctx context.Context, b batch, registered *registry)
 	return nil
 }
 
-// registered notes the results of a request.
+// registered records the per-file results of a registration request, and reports the refused files.
 func (r *importRun) registered(b batch, added []client.Added, registered *registry) {
 	registered.mu.Lock()
 	defer registered.mu.Unlock()
@@ -100,7 +100,7 @@ func (r *importRun) registered(b batch, added []client.Added, registered *regist
 	}
 }
 
-// refuse reports that something about a file was refused.
+// refuse reports an item as refused. where names the part that failed, such as "at RSE".
 func (r *importRun) refuse(i *item, where string, err error) {
 	if strings.Contains(err.Error(), "validating name") && strings.HasPrefix(where, "at ") && !i.pathNames && names.CheckPathName(i.file.Name) == nil {
 		r.note(i, "names were refused that a scope for paths accepts: add one with dapple scope add --path-names, or import with --create --path-names", "")
@@ -119,7 +119,7 @@ func isRefusal(err error) bool {
 		return false
 	case errors.Is(err, client.ErrBlocked):
 		return true
-	case answer.Status == http.StatusInternalServerError: // Rucio's answer to what it does not support under /replicas
+	case answer.Status == http.StatusInternalServerError: // Rucio's response to unsupported operations under /replicas
 		return answer.Class == "UnsupportedOperation"
 	}
 	return answer.Status >= 400 && answer.Status < 500

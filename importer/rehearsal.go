@@ -20,17 +20,17 @@ import (
 // rememberedFiles is the maximum number of earlier files that a rehearsal compares a line with.
 const rememberedFiles = 200_000
 
-// rehearsal takes the place of the writes of an import. It makes the server's checks, with its code where that needs no
-// catalogue. It is not safe for concurrent use.
+// rehearsal replaces the writes of an import in a dry run. It repeats the server's checks, using the
+// server's own code where that needs no catalogue. It is not safe for concurrent use.
 type rehearsal struct {
 	run   *importRun
 	visit func(File)
-	// schemas has the cluster's, or all if there is no cluster.
+	// schemas holds the cluster's name schema, or all schemas if there is no cluster.
 	schemas []*names.Schema
 	// earlier are the files and datasets that the import would have added or found, and paths the owners of its paths.
 	earlier *lru.Cache[client.DIDName, knownDID]
 	paths   *lru.Cache[[2]string, client.DIDName]
-	// added are the scopes and RSEs that it would have added, and denied the answers about permissions.
+	// added holds the scopes and RSEs that the import would have created. denied caches permission checks.
 	added  map[string]bool
 	denied map[string]error
 }
@@ -65,8 +65,8 @@ func (h *rehearsal) allowed(check func(*names.Schema) error) (first error) {
 	return unfit{first}
 }
 
-// may returns an error if the account lacks a permission. It says nothing about objects that are not there yet, or if
-// the node does not tell.
+// may returns an error if the account lacks a permission. It returns nil if an object does not exist yet,
+// or if the node refuses the query.
 func (h *rehearsal) may(ctx context.Context, action string, objects ...string) error {
 	if h.run.places == nil || slices.ContainsFunc(objects, func(o string) bool { return h.added[o] }) {
 		return nil
@@ -97,7 +97,8 @@ func (h *rehearsal) addRSE(ctx context.Context, rse string) error {
 	return err
 }
 
-// passed reports whether a check of an item has no error. It refuses the item, or returns an error that ends the run.
+// passed reports whether err, the result of checking an item, is nil. It reports a refusal of the item,
+// and returns any other error, which ends the run.
 func (h *rehearsal) passed(i *item, where string, err error) (bool, error) {
 	if isRefusal(err) {
 		h.run.refuse(i, where, err)
@@ -106,7 +107,7 @@ func (h *rehearsal) passed(i *item, where string, err error) (bool, error) {
 	return err == nil, err
 }
 
-// window checks what importRun.window writes.
+// window is the dry run of importRun.window: it checks the items and writes nothing.
 func (h *rehearsal) window(ctx context.Context, items []*item, there map[*item]bool) error {
 	for some := range slices.Chunk(items, h.run.cfg.Batch) {
 		if err := h.register(ctx, some, there); err != nil {

@@ -55,7 +55,8 @@ func (l *line) completeName(standard string) error {
 	return nil
 }
 
-// complete says in the words of a line what the row says.
+// complete normalizes a line that came from a table row: it splits the DID and the dataset into scope and
+// name, and parses the checksum. scope is the default scope.
 func (l *line) complete(scope string) error {
 	if err := l.completeName(scope); err != nil {
 		return err
@@ -75,7 +76,8 @@ func (l *line) complete(scope string) error {
 	return agree(&l.Bytes, l.Size)
 }
 
-// agree sets a value that may be there already. It must not differ then.
+// agree sets *to to value, unless value is empty. It returns an error if *to already has a different
+// value.
 func agree[T ~string](to *T, value T) error {
 	if value == "" || *to == value {
 		return nil

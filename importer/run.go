@@ -28,7 +28,8 @@ const (
 	valueBytes = 128
 	// batchBytes bounds a request with long names. Servers take bodies of 64 MiB, but not many at a time.
 	batchBytes = 2 << 20
-	// windowsInFlight keeps the next window's requests going while the last one's end.
+	// windowsInFlight is the number of windows imported concurrently, so that the next one starts while
+	// the previous one finishes.
 	windowsInFlight  = 2
 	knownDatasets    = 100_000
 	progressInterval = 200 * time.Millisecond
@@ -44,27 +45,27 @@ type importRun struct {
 	next     atomic.Uint32
 	requests *semaphore.Weighted
 	places   *destinations
-	// dates is set if the import can say when files were made.
+	// dates is set if the cluster lets this account set the creation times of files.
 	dates bool
-	// datasets are some of those that are known to exist.
+	// datasets caches the datasets that are known to exist.
 	datasets *lru.Cache[client.DIDName, struct{}]
 	// resume is the position at which the run starts.
 	resume     position
 	checkpoint *checkpoint
 	tally      tally
 	notes      notes
-	// used has the flags that had an effect.
+	// used holds the flags that have affected at least one item.
 	used map[string]bool
 	// empty is a cluster without settings, which checks metadata.
 	empty *mirror.Cluster
-	// rehearsal is nil unless nothing is to be written.
+	// rehearsal is set only in a dry run.
 	rehearsal *rehearsal
 }
 
 // Run imports all lines of the sources, in constant memory. It reports and counts refused items and
-// continues. An error ends the import: a source that cannot be read, a missing scope or RSE, a
-// cluster that cannot be reached or has no room for minutes, or the end of ctx. A read of a source
-// may outlast ctx; Run does not wait for it. Importing the same lines again is harmless.
+// continues. An error ends the import: a source that cannot be read, a missing scope or RSE, a cluster
+// that cannot be reached or stays overloaded for minutes, or the end of ctx. A read of a source may
+// outlast ctx; Run does not wait for it. Importing the same lines again is harmless.
 func Run(ctx context.Context, cfg Config, sources ...Source) (Summary, error) {
 	r, err := newRun(cfg, sources)
 	if err != nil {
@@ -99,7 +100,7 @@ func newRun(cfg Config, sources []Source) (*importRun, error) {
 	return r, err
 }
 
-// begin asks the cluster what it has and can do.
+// begin fetches the cluster's scopes and RSEs, and checks whether creation times can be imported.
 func (r *importRun) begin(ctx context.Context) (err error) {
 	if r.places, err = findPlaces(ctx, r.clients[0], r.cfg); err != nil {
 		return err
@@ -149,7 +150,7 @@ func (r *importRun) client() *client.Client {
 	return r.clients[int(r.next.Add(1))%len(r.clients)]
 }
 
-// all reads the sources and imports window after window.
+// all reads the sources and imports them in windows: groups of items that are batched together.
 func (r *importRun) all(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(windowsInFlight)

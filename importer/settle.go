@@ -16,7 +16,7 @@ type unfit struct{ error }
 
 func (u unfit) Unwrap() error { return u.error }
 
-// refusing marks an error, if there is one, as that of an item.
+// refusing wraps a non-nil error in unfit, so that it refuses only one item.
 func refusing(err error) error {
 	if err == nil {
 		return nil
@@ -24,7 +24,7 @@ func refusing(err error) error {
 	return unfit{err}
 }
 
-// settle gives a file its dataset and its PFNs, and checks that the places that it names are there.
+// settle gives a file its default dataset and its PFNs, and checks that its scopes and RSEs exist.
 func (r *importRun) settle(ctx context.Context, i *item) error {
 	if len(i.datasets) == 0 && r.cfg.Dataset.Name != "" {
 		i.datasets = []client.DIDName{r.cfg.Dataset}

@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// recording keeps the text of a table from the current row on, because the CSV reader drops leading spaces.
+// recording is a reader that keeps the raw text of the current table row, because the CSV reader drops
+// leading spaces.
 type recording struct {
 	from  io.Reader
 	text  bytes.Buffer

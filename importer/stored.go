@@ -18,7 +18,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/files/listing"
 )
 
-// errNoPlace ends the import of a storage listing.
+// errNoPlace is the error for a storage listing that is imported without --scope and --rse. It ends the
+// import.
 var errNoPlace = errors.New("names no scope and no RSE: give them with --scope and --rse")
 
 // eachStored reads a listing of a storage with one path per line, such as the output of md5sum.
@@ -85,8 +86,8 @@ func (o reading) storedItem(e *listing.Entry) (*item, error) {
 	return i, nil
 }
 
-// locate gives a file of a storage listing its path at the RSE, its name and, from the file itself, its size. at is
-// nil without a cluster.
+// locate resolves the name and the RSE path of a file from a storage listing, and reads a missing size
+// from the local file. at is nil without a cluster.
 func (r *importRun) locate(i *item, at *rse.RSE) error {
 	if i.unusable {
 		r.note(i, "rounded sizes, and checksums other than Adler-32 and MD5, are not imported", "")

@@ -9,11 +9,11 @@ import (
 
 // Summary reports the progress of an import. Items that already existed count as done.
 type Summary struct {
-	// Read is the number of bytes read, Lines that of lines with something in them.
+	// Read is the number of bytes read. Lines is the number of non-empty lines.
 	Read, Lines int64
-	// Files have at least one replica that was accepted, Replicas were accepted.
+	// Files counts the files with at least one accepted replica. Replicas counts the accepted replicas.
 	Files, Replicas int64
-	// Datasets were created, Attached are files that are in a dataset as their line wants it.
+	// Datasets counts the datasets created. Attached counts the requested attachments that now exist.
 	Datasets, Attached int64
 	// Refused counts refused items: lines, replicas, and files in datasets. It includes those from before the import
 	// resumed.
@@ -36,17 +36,17 @@ func (s Summary) Rate(n int64) float64 {
 
 // Refusal is an item that was refused. The import continues.
 type Refusal struct {
-	// Source and Line, from 1, say where the item stands. If Object is set, Line counts the objects of a JSON array.
+	// Source and Line (from 1) locate the item. If Object is set, Line counts the objects of a JSON array.
 	Source string
 	Line   int
 	Object bool
 	// Item names the file, with RSE or dataset; it is empty for a line that cannot be read.
 	Item string
-	// Err is why.
+	// Err is the reason for the refusal.
 	Err error
 }
 
-// String is one line for people.
+// String formats the refusal as one line: position, item and reason.
 func (r Refusal) String() string {
 	where := itemPosition{r.Line, r.Object}.in(r.Source)
 	if r.Item != "" {
@@ -55,13 +55,13 @@ func (r Refusal) String() string {
 	return fmt.Sprintf("%s: %v", where, r.Err)
 }
 
-// tally counts what many goroutines do.
+// tally holds the counters of an import. It is safe for concurrent use.
 type tally struct {
 	start                                                     time.Time
 	read, lines, files, replicas, datasets, attached, refused atomic.Int64
 	withoutChecksum, described                                atomic.Int64
 
-	mu        sync.Mutex // calls of refusedTo
+	mu        sync.Mutex // serializes the calls of refusedTo
 	refusedTo func(Refusal)
 }
 

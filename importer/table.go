@@ -19,7 +19,7 @@ import (
 // Ignored are columns of a table that an import does not know.
 type Ignored struct {
 	Source  string
-	Line    int // of the header
+	Line    int // line number of the header
 	Columns []string
 }
 
@@ -28,7 +28,7 @@ const separators = ",;\t|"
 
 // table reads rows under a header line, whose titles say what the columns mean.
 type table struct {
-	offset, line int // of the header
+	offset, line int // position of the header
 	separator    rune
 	titles       []string
 	columns      []column // set is nil for one that is ignored
@@ -42,13 +42,14 @@ type table struct {
 	typed []workbook.Cell
 }
 
-// newTable returns the table with this header, or nil if the line is none: it names fewer than two columns of an
-// import, or none with the name of a file. A row of a replica dump stands for the header that it lacks.
+// newTable returns a table for a header line, or nil if the line is not a header. A header needs at least
+// two known columns, one of them for the file's name. A row of a replica dump, which has no header, also
+// yields a table.
 func (o reading) newTable(header string) *table { return o.tableKnowing(header, leastKnown) }
 
 const leastKnown = 2
 
-// tableKnowing is like newTable for a header of which an import must know at least so many columns.
+// tableKnowing is like newTable, with least as the minimum number of known columns.
 func (o reading) tableKnowing(header string, least int) (best *table) {
 	most := least - 1
 	for _, separator := range separators {
@@ -68,8 +69,8 @@ func (o reading) tableKnowing(header string, least int) (best *table) {
 	return best
 }
 
-// tableOf returns the table with some titles, and the number of its columns that an import knows. That is 0 if no column
-// has the name of a file, or if there is no other.
+// tableOf returns a table with the given column titles, and the number of columns that the importer
+// recognizes. The number is 0 unless there is a column for the file's name and at least one other.
 func (o reading) tableOf(titles []string, separator rune) (t *table, known int) {
 	if isDumpRow(titles) {
 		return o.dumpTable(separator, len(titles)), len(dumpTitles)
@@ -149,7 +150,7 @@ func (t *table) reader(from io.Reader) *csv.Reader {
 	return rows
 }
 
-// each reads the rows.
+// each parses the table's rows and calls visit for each.
 func (t *table) each(name string, from *bufio.Reader, visit func(entry) error) error {
 	if err := t.begin(name); err != nil {
 		return err
@@ -202,7 +203,8 @@ func (t *table) begin(name string) error {
 	return nil
 }
 
-// isEmpty reports whether a row says nothing: it is empty, a line of a frame, or the header, also when it is repeated.
+// isEmpty reports whether a row holds no data: it is empty, a line of a frame, or the header, also when it
+// is repeated.
 func (t *table) isEmpty(cells []string) bool {
 	hasText := func(cell string) bool {
 		return strings.ContainsFunc(cell, func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) })

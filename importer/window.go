@@ -44,7 +44,8 @@ func (r *importRun) window(ctx context.Context, items []*item) error {
 	return each(ctx, r, batches(r.taken(pairs, refused), r.cfg.Batch), r.attach)
 }
 
-// each calls do with each item of a list. The number of concurrent calls is that of requests.
+// each calls do concurrently for each element of list, limited by the run's request semaphore. It returns
+// the first error.
 func each[T any](ctx context.Context, r *importRun, list []T, do func(context.Context, T) error) error {
 	group, groupCtx := errgroup.WithContext(ctx)
 	for _, one := range list {

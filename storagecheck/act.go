@@ -42,8 +42,8 @@ func (l *Limit) UnmarshalText(text []byte) (err error) {
 // ErrTooMany is returned, wrapped, by Limit.Check if the limit is exceeded.
 var ErrTooMany = errors.New("too many files")
 
-// Check returns an error if so many files exceed the limit, for an RSE with so many replicas. A share is
-// rounded up.
+// Check returns ErrTooMany if files exceeds the limit for an RSE with the given number of replicas. A
+// percentage is rounded up.
 func (l Limit) Check(files, replicas int64) error {
 	allowed := max(l.files, int64(math.Ceil(l.share/100*float64(replicas))))
 	if files <= allowed {
@@ -52,9 +52,10 @@ func (l Limit) Check(files, replicas int64) error {
 	return fmt.Errorf("%w: %d, where the catalogue has %d replicas and the limit allows %d", ErrTooMany, files, replicas, allowed)
 }
 
-// DeclareLost declares the replicas bad that a list of lost files names, as Run writes it, if the storage still says
-// that it lacks them: the list may be hours old. known are the witnesses of that run. refused is called with
-// the reason for each that is not declared: it may have come back, or been deleted or declared since.
+// DeclareLost declares bad the replicas in a list of lost files that Run wrote. The list may be hours old,
+// so it first confirms with the storage that each file is still missing. known are the Witnesses from that
+// run. refused is called with the reason for each replica that is not declared: it may have reappeared, or
+// been deleted or declared since.
 func DeclareLost(
 	ctx context.Context, c *client.Client, rse, reason string, lost io.Reader, exists storage.Exists, known Witnesses, refused func(string),
 ) (declared int64, err error) {
@@ -132,7 +133,8 @@ func QuarantineDark(ctx context.Context, c *client.Client, rse string, dark io.R
 // errNotThere is the reason for not quarantining a listed file that the storage does not have under that name.
 var errNotThere = errors.New("the storage lists it, but does not have it by this name")
 
-// quarantine quarantines files. If the catalogue refuses them because of one, the halves are tried.
+// quarantine quarantines files and returns their number. If the catalogue refuses the request as invalid,
+// it retries each half to isolate the bad path.
 func quarantine(ctx context.Context, c *client.Client, rse string, paths []string, refused func(string, error)) (int64, error) {
 	if len(paths) == 0 {
 		return 0, nil
@@ -156,7 +158,7 @@ func quarantine(ctx context.Context, c *client.Client, rse string, paths []strin
 	return first + rest, err
 }
 
-// inBatches passes on the lines of a list, actBatch at a time.
+// inBatches calls do with the lines of a list, in batches of actBatch.
 func inBatches(from io.Reader, do func(lines []string) error) error {
 	batch := make([]string, 0, actBatch)
 	err := dump.EachLine("list", from, func(_ int, line []byte) error {

@@ -14,19 +14,20 @@ const (
 	// unsettled stands for the state of a replica that has changed since the storage was listed. The file may have
 	// been written or deleted since then, so it counts neither as lost nor as dark.
 	unsettled = "?"
-	// updated stands for that of an available replica that has been updated since then: perhaps only a rule has
-	// locked or released it. See changedFiles.
+	// updated is the pseudo-state of an available replica that was updated after the storage was listed.
+	// The update may be only a rule's lock or release; see changedFiles.
 	updated = "~"
 )
 
 // replicas reads a replica dump.
 type replicas struct {
 	name string // of the dump, for messages
-	rse  string // whose lines count
+	rse  string // only lines of this RSE count
 	from source
 	// isFile is set if the dump does not come from the catalogue itself.
 	isFile bool
-	// changed is the time from which on a change makes a replica unsettled; the zero time is never.
+	// changed is the cutoff: a replica updated from then on is unsettled. The zero time disables the
+	// cutoff.
 	changed time.Time
 	// measures is set if the sizes and checksums are needed too.
 	measures bool
@@ -44,7 +45,7 @@ func (r *replicas) recordOf(replica *dump.Replica) record {
 	return said
 }
 
-// add passes on the records of a replica.
+// add calls add with the records of one replica: its size and checksum if needed, then its state.
 func (r *replicas) add(replica *dump.Replica, add func(record) error) error {
 	if r.measures {
 		if err := add(knownMeasure(replica.Bytes, replica.Checksum).record(cleanPath(replica.Path), catalogued)); err != nil {
@@ -54,14 +55,14 @@ func (r *replicas) add(replica *dump.Replica, add func(record) error) error {
 	return add(r.recordOf(replica))
 }
 
-// read passes on the records of a dump, and returns how many replicas are available. doubtful is set if the state
-// of one of them is updated.
+// read calls add with the records of a replica dump and returns the number of available replicas. doubtful
+// is set if any has the pseudo-state updated.
 func (r *replicas) read(from io.Reader, add func(record) error) (count int64, doubtful bool, err error) {
 	limit := ""
 	if !r.changed.IsZero() {
 		limit = dump.FormatTime(r.changed)
 	}
-	found, other := false, "" // RSEs
+	found, other := false, "" // whether r.rse occurs, and the name of another RSE that does
 	err = dump.EachLine(r.name, from, func(_ int, text []byte) error {
 		replica, err := dump.ParseReplica(string(text))
 		if err != nil {

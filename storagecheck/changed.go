@@ -14,7 +14,8 @@ import (
 // storage. Only the change feed tells the two apart.
 type changedFiles struct {
 	seed maphash.Seed
-	// files has hashes: there may be millions. One that fits by chance only leaves a file out.
+	// files holds hashes rather than names, because there may be millions. A collision only excludes a
+	// file from the check.
 	files map[uint64]struct{}
 	// all is set if the feed does not reach back so far: any file may have changed.
 	all bool
@@ -50,7 +51,7 @@ func readChanges(ctx context.Context, c *client.Client, rse string, since time.T
 	return changed, nil
 }
 
-// closeRevisions is the maximum number of revisions before a given time that are read needlessly.
+// closeRevisions is the precision of revisionBefore: its result is at most this many revisions too early.
 const closeRevisions = 10_000
 
 // revisionBefore returns a revision from which on the feed has all changes since a time, and not many older

@@ -23,9 +23,9 @@ type darkPath struct {
 
 // darkPaths holds back dark paths until the comparison has passed all paths that could be below them.
 type darkPaths struct {
-	// waiting are in ascending order.
+	// waiting holds the undecided dark paths in ascending order.
 	waiting []*darkPath
-	// open are those of them below which a later path can still be. Each is a prefix of the next one.
+	// open holds the waiting paths that may still turn out to be folders. Each is a prefix of the next.
 	open []*darkPath
 }
 
@@ -34,8 +34,8 @@ func (d *darkPaths) add(e *entry) {
 	d.waiting, d.open = append(d.waiting, one), append(d.open, one)
 }
 
-// passTo decides about the paths that come before a path in the order of the comparison, and writes the
-// dark ones. With the path "", it decides about all.
+// passTo resolves the waiting paths that sort before path: it drops folders and writes the rest as dark.
+// If path is "", it resolves all.
 func (c *check) passTo(path string) error {
 	d := &c.dark
 	for len(d.open) > 0 {

@@ -11,7 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// This file keeps the names of 0.1.0 whose code is now in package storage.
+// Aliases that keep the exported names of 0.1.0 working. The code is now in package storage.
 
 // File is a file in a listing.
 type File = storage.File
@@ -44,7 +44,8 @@ func ListingStorage(location string, access Access) (Listing, error) {
 	return tree.List, nil
 }
 
-// token is a storage.WebAccess.Token in which no host has a token of its own.
+// token implements storage.WebAccess.Token. It returns the default token for the host "", and no per-host
+// tokens.
 func (a Access) token(host string) (string, error) {
 	if host != "" {
 		return "", nil

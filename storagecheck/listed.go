@@ -19,14 +19,16 @@ var ErrNoMatch = errors.New("nothing in the listing matches the catalogue")
 // sampledEntries is the number of listing entries sampled to find the base of the listing's relative paths.
 const sampledEntries = 50_000
 
-// spelling finds out how a listing in a file writes the paths of the catalogue.
+// spelling detects how the paths in a listing file correspond to the catalogue's paths: their base folder
+// and their padding.
 type spelling struct {
 	// bases are the folders with which relative paths may begin, such as rucio/. The first is "".
 	bases []string
-	// sample has the first relative paths. hits counts for each base the paths of the catalogue that are among them.
+	// sample holds the first relative paths of the listing. hits counts, for each base, the catalogue
+	// paths found in sample.
 	sample map[string]bool
 	hits   []int
-	// base is the one with most hits.
+	// base is the entry of bases with the most hits.
 	base string
 	// padded are the paths of the catalogue that really end in white space.
 	padded map[string]bool
@@ -50,7 +52,8 @@ func newSpelling(roots folders, head []listing.Entry) *spelling {
 
 func trimPadding(path string) string { return strings.TrimRight(path, " \t\r") }
 
-// see notes a path of the catalogue.
+// see counts, for each candidate base, whether a path from the catalogue occurs in the sample of the
+// listing.
 func (s *spelling) see(path string) {
 	if trimPadding(path) != path {
 		s.padded[path] = true
@@ -65,8 +68,9 @@ func (s *spelling) see(path string) {
 // decide chooses the base when the catalogue has been read.
 func (s *spelling) decide() { s.base = s.bases[slices.Index(s.hits, slices.Max(s.hits))] }
 
-// readListed adds the records of the catalogue and of a listing in a file. The listing was made before, so it is read
-// last, apart from a sample: the catalogue shows how its paths are meant.
+// readListed adds the records of the catalogue and of a listing in a file. It reads a sample of the
+// listing, then the catalogue, then the rest, because the catalogue's paths reveal the listing's base
+// folder.
 func (c *check) readListed(ctx context.Context, add func(record) error) error {
 	from, err := dump.Open(c.ListingName)
 	if err != nil {
@@ -74,7 +78,7 @@ func (c *check) readListed(ctx context.Context, add func(record) error) error {
 	}
 	defer from.Close()
 	var head []listing.Entry
-	var failed error // of the catalogue, which is no fault of a line
+	var failed error // an error from reading the catalogue, not from a line of the listing
 	begin := func() error {
 		c.spelling = newSpelling(c.folders, head)
 		c.measures = slices.ContainsFunc(head, func(e listing.Entry) bool { return measureOf(&e) != measure{} })
@@ -140,7 +144,7 @@ func (c *check) addListed(e *listing.Entry, add func(record) error) error {
 	return nil
 }
 
-// sides shows a path of the listing and one of the catalogue.
+// sides formats an example path from the listing and one from the catalogue, for error messages.
 func (c *check) sides() string {
 	return fmt.Sprintf("\n  the listing has:   %.300q\n  the catalogue has: %.300q, below %s\n", c.listedPath, c.knownPath, strings.Join(c.folders, " or "))
 }

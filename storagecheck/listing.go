@@ -31,7 +31,7 @@ func ListingFile(name string) storage.Listing {
 	}
 }
 
-// folders are those in which an RSE keeps its files, as its protocols or a listing name them.
+// folders lists the root folders of an RSE, as its protocols or a listing name them.
 type folders []string
 
 // newFolders cleans the names. The longest comes first, because another may be in it.

@@ -61,8 +61,8 @@ func (m measure) lacksChecksum(known measure) bool {
 	return m.adler32+m.md5 != "" && (m.adler32 == "" || known.adler32 == "") && (m.md5 == "" || known.md5 == "")
 }
 
-// weigh compares a listed file with the catalogue's. A replica dump has only one checksum, so the catalogue may have to
-// be asked for the other.
+// weigh compares a listed file's size and checksums with the catalogue's. A replica dump has only one
+// checksum, so files whose other checksum is needed are queued for a lookup.
 func (c *check) weigh(e *entry) error {
 	if e.listed == (measure{}) || e.before != available || e.after != available {
 		return nil

@@ -24,7 +24,7 @@ type overlaps struct {
 // outerRSE is an RSE whose folder contains that of the checked one.
 type outerRSE struct {
 	name string
-	// folder is that of the checked RSE, relative to this one's: "", or a path with a slash at the end.
+	// folder is the checked RSE's folder relative to this RSE's: "", or a path that ends with a slash.
 	folder string
 }
 
@@ -72,7 +72,7 @@ func (o *overlaps) add(name string, own, other *client.Protocol) {
 }
 
 // sameServer reports whether two protocols may reach the same files. Two ports of a host are two servers
-// if they speak the same protocol, and else two doors of one storage.
+// if they speak the same protocol, and else two endpoints of one storage.
 func sameServer(a, b *client.Protocol) bool {
 	if a.Scheme == "file" || b.Scheme == "file" {
 		return a.Scheme == b.Scheme

@@ -8,10 +8,10 @@ import (
 	"unicode/utf8"
 )
 
-// pathLine returns the line of a path in a list. Most are as the storage writes them. One that a terminal or a
-// script could misread is a string as Go, C and Python write it: with control characters, with .. or a - at its
-// beginning, or that begins with a quotation mark. Its dots and that - are escaped too, so that no shell takes it
-// for a path.
+// pathLine formats a path as a line of a list. Most paths are unchanged. A path that a terminal or a
+// script could misread is quoted as in Go, C and Python: one with control characters or .., or with a
+// leading - or quotation mark. Its dots and leading - are escaped too, so that no shell treats it as a
+// path.
 func pathLine(path string) string {
 	if !isOdd(path) {
 		return path

@@ -17,9 +17,9 @@ import (
 const (
 	// askedTogether is the number of files queried between two checks of the storage itself.
 	askedTogether = 256
-	// askedAtOnce is the number of concurrent questions.
+	// askedAtOnce is the number of concurrent existence queries to the storage.
 	askedAtOnce = 16
-	// askTime is the timeout of a question.
+	// askTime is the timeout of one existence query.
 	askTime = time.Minute
 )
 
@@ -27,19 +27,21 @@ const (
 // lists a folder as empty if it cannot read it.
 type prover struct {
 	exists storage.Exists
-	// control returns why the storage cannot be believed, nil if it can.
+	// control is a health check of the storage. It returns an error if the storage's responses cannot be
+	// trusted.
 	control func(ctx context.Context) error
 	// broken is the error that control has returned. After that, the storage is not asked any more.
 	broken error
 }
 
-// answer is the answer to a question. If err is set, it says nothing about the file.
+// answer is the result of one existence query. If err is set, there is meaningless.
 type answer struct {
 	there bool
 	err   error
 }
 
-// ask asks for files. The answers count only if the control passes before and after them.
+// ask queries the storage for the existence of files. The results are valid only if the control check
+// passes before and after the queries.
 func (p *prover) ask(ctx context.Context, paths []string) ([]answer, error) {
 	answers := make([]answer, len(paths))
 	p.check(ctx)
@@ -63,7 +65,8 @@ func (p *prover) ask(ctx context.Context, paths []string) ([]answer, error) {
 	return answers, ctx.Err()
 }
 
-// has asks for a file. To most storage, a path with repeated slashes is the same as one without; either counts.
+// has reports whether a file exists on the storage. If a path with repeated slashes is missing, it also
+// tries the cleaned path.
 func (p *prover) has(ctx context.Context, path string) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()
@@ -74,7 +77,7 @@ func (p *prover) has(ctx context.Context, path string) (bool, error) {
 	return there, err
 }
 
-// check finds out whether the storage can be believed.
+// check runs the control check and stores a failure in p.broken.
 func (p *prover) check(ctx context.Context) {
 	if p.broken != nil {
 		return
@@ -86,8 +89,8 @@ func (p *prover) check(ctx context.Context) {
 	}
 }
 
-// Witnesses are files that the storage has listed. A storage that has none of them by name is not mounted, or is
-// another one: that it lacks other files proves nothing.
+// Witnesses are paths sampled from a storage's listing, used as a health check. If none of them exists,
+// the storage is unmounted or is a different one, so a missing file there is no proof of loss.
 type Witnesses []string
 
 // add remembers some of the listed files: the first, the second, the fourth and so on.

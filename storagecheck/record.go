@@ -21,7 +21,7 @@ const (
 	foreign source = 'f' // the catalogue, about a replica of another RSE
 
 	listedMeasure source = 'l' // the listing, about the size and checksums of a file
-	catalogued    source = 'k' // the catalogue, about the same
+	catalogued    source = 'k' // the catalogue, about the size and checksums of a file
 )
 
 // available is the letter of the state in which a replica must be in the storage.
@@ -111,7 +111,8 @@ func (e *entry) add(said string) error {
 	return nil
 }
 
-// settle decides about a replica that has been updated since the storage was listed.
+// settle resolves the pseudo-state updated: the replica is unsettled if the change feed shows a real
+// change, and otherwise available.
 func (e *entry) settle(changed *changedFiles) {
 	if e.after != updated {
 		return

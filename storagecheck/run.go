@@ -28,9 +28,9 @@ type Config struct {
 	// in it too, and calls Differs, if set, for each file that differs from the catalogue's.
 	ListingName string
 	Differs     func(file client.DIDName, why string)
-	// Exists, if set, is asked for each file that the listing lacks. A file is lost only if the storage says that it
-	// does not have it. Doubtful is called with the others, one at a time: err is nil for a file that is there
-	// although it was not listed, and otherwise says why the storage did not tell.
+	// Exists, if set, is asked for each file that the listing lacks. A file is lost only if the storage
+	// says that it does not have it. Doubtful is called with the others, one at a time: err is nil for a
+	// file that is there although it was not listed, and otherwise says why the storage gave no result.
 	Exists   storage.Exists
 	Doubtful func(path string, err error)
 	// MaxLost, if set, ends Run with ErrTooMany when more files are lost.
@@ -66,8 +66,8 @@ type Summary struct {
 	Dark      int64 `json:"dark"`
 	// Changed are the replicas that are left out because they have changed since the storage was listed.
 	Changed int64 `json:"changed"`
-	// Unlisted are files that are in the storage although it does not list them, Unknown those that are not
-	// listed and of which it does not say whether it has them.
+	// Unlisted counts files that exist although the storage does not list them. Unknown counts unlisted
+	// files whose existence the storage could not confirm or deny.
 	Unlisted int64 `json:"unlisted"`
 	Unknown  int64 `json:"unknown"`
 	// Trashed are the files in the trash. They do not count as listed, and are never dark.
@@ -88,7 +88,7 @@ var ErrConfig = errors.New("wrong setting")
 // check is a comparison under way.
 type check struct {
 	Config
-	ctx     context.Context // of Run, which has made the check
+	ctx     context.Context // the context of Run
 	folders folders
 	others  overlaps
 	dark    darkPaths
@@ -96,12 +96,12 @@ type check struct {
 	changed *changedFiles
 	prover  prover
 	listed  Witnesses
-	missing []*entry // to ask for, in ascending order
+	missing []*entry // unlisted files to query at the storage, in ascending order
 	asked   int64
 	step    string
-	files   int64 // of the step
+	files   int64 // number of files in the current step
 
-	// settled is the time until which a file must have been written to be dark.
+	// settled is the cutoff for dark files: a file written later is too new to be dark.
 	settled time.Time
 	// listedPath and knownPath are examples from the listing and the catalogue; matched is set once both have a path.
 	listedPath, knownPath string
@@ -109,7 +109,7 @@ type check struct {
 	// spelling is nil unless the listing is in a file. measures is set if that has sizes or checksums.
 	spelling *spelling
 	measures bool
-	unsure   []*entry // whose checksums to ask for
+	unsure   []*entry // files whose checksums must be fetched from the catalogue
 }
 
 // The steps of a check, as passed to Progress.
@@ -135,8 +135,8 @@ func (c *check) count() {
 	}
 }
 
-// Run compares the storage of an RSE with the catalogue. It needs room for all paths in the folder for
-// temporary files, but no more memory for more of them.
+// Run compares the storage of an RSE with the catalogue. It needs temporary disk space for all paths, but
+// its memory use is constant.
 func Run(ctx context.Context, cfg Config) (Summary, error) {
 	if (cfg.Before == "") != (cfg.After == "") {
 		return Summary{}, fmt.Errorf("%w: a dump from before the listing and one from after it are needed, not only one", ErrConfig)
@@ -230,7 +230,7 @@ func (c *check) readCatalogue(ctx context.Context, from source, name string, add
 		text, err = dump.Open(name)
 	} else {
 		name = "catalogue"
-		// A node that is behind would not know files that are in the storage already.
+		// Use a linearizable read: a lagging node would not know files that are already in the storage.
 		text, err = c.Client.Reading(client.Reads{Level: client.Linearizable}).DumpReplicas(ctx, c.RSE)
 	}
 	if err != nil {
@@ -252,7 +252,8 @@ func (c *check) readCatalogue(ctx context.Context, from source, name string, add
 	return err
 }
 
-// see notes a record of the catalogue.
+// see counts a record from the catalogue for progress reports, and uses its path to detect the listing's
+// base folder.
 func (c *check) see(r record) {
 	path, said, _ := strings.Cut(string(r), "\x00")
 	if source(said[0]) == catalogued {
@@ -301,15 +302,15 @@ func (c *check) addStored(f storage.File, add func(record) error) (string, error
 	}
 	c.summary.Listed++
 	c.listed.add(own, c.summary.Listed)
-	isRecent := f.Modified.After(c.settled)     // and may still be registered
-	isLine := !strings.ContainsAny(own, "\r\n") // or the list of dark files would name others
+	isRecent := f.Modified.After(c.settled)     // a recent file may still be registered
+	isLine := !strings.ContainsAny(own, "\r\n") // a line break would corrupt the list of dark files
 	return relative, add(storageRecord(relative, own, !isRecent && !f.Alias && isLine))
 }
 
 // exampleAfter is the number of listed files skipped before an example is chosen, because the first may be titles or folders.
 const exampleAfter = 10
 
-// judge tells lost and dark files.
+// judge classifies a path as lost, dark, changed or consistent.
 func (c *check) judge(e *entry) (err error) {
 	c.count()
 	if err := c.passTo(e.path); err != nil {
@@ -335,7 +336,8 @@ func (c *check) judge(e *entry) (err error) {
 	return err
 }
 
-// prove writes down which of the missing files are lost.
+// prove queries the storage for the files that the listing lacks, and writes those that it confirms
+// missing to the list of lost files.
 func (c *check) prove() error {
 	missing := c.missing
 	c.missing = nil

@@ -15,8 +15,8 @@ import (
 // some 200 bytes each.
 const sortedRecords = 100_000
 
-// comparePaths sorts the records that produce adds, and visits what they say, path by path in ascending
-// order.
+// comparePaths sorts the records that produce adds, and calls visit with one merged entry per path, in
+// ascending order.
 func comparePaths(ctx context.Context, produce func(ctx context.Context, add func(record) error) error, visit func(*entry) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -56,7 +56,7 @@ func comparePaths(ctx context.Context, produce func(ctx context.Context, add fun
 	return cmp.Or(err, <-failed, readErr)
 }
 
-// group visits the paths of sorted records.
+// group merges consecutive records with the same path into an entry, and calls visit for each.
 func group(sorted <-chan string, visit func(*entry) error) error {
 	current := &entry{}
 	for r := range sorted {

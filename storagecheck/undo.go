@@ -36,7 +36,8 @@ func UndoLost(ctx context.Context, c *client.Client, rse string, lost io.Reader,
 // undoAttempts is the maximum number of attempts for a batch while movers change its replicas.
 const undoAttempts = 20
 
-// undoBatch looks at the replicas, and changes only those that are still as it has seen them.
+// undoBatch makes a batch of replicas available again. It reads their versions and updates them
+// conditionally, retrying on a conflict.
 func undoBatch(ctx context.Context, c *client.Client, rse string, names []client.DIDName, back Files, refused func(string)) error {
 	for attempt := 1; ; attempt++ {
 		found, err := replicasAt(ctx, c, rse, names)

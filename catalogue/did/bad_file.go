@@ -11,7 +11,8 @@ func (d *DID) HasGoodCopy() bool {
 	return slices.ContainsFunc(d.Replicas, func(r Replica) bool { return r.IsPresent() && r.Claimant == 0 })
 }
 
-// Availability returns what clients call a DID: LOST for a file without any good copy, and else AVAILABLE.
+// Availability returns the DID's availability as the API shows it: LOST for a file without a good copy,
+// otherwise AVAILABLE.
 func (d *DID) Availability() string {
 	if d.Lost || d.BadSince != 0 {
 		return "LOST"
@@ -37,7 +38,8 @@ func BadSinceKey(at int64, ref kv.Ref) []byte {
 // archivesAtOnce is the maximum number of archives of a file that are examined to find a good one.
 const archivesAtOnce = 100
 
-// InGoodArchive reports whether a file can be read from an archive. In very many archives, it counts as readable.
+// InGoodArchive reports whether a file can be read from an archive. It returns true without proof once it
+// has examined archivesAtOnce archives.
 func InGoodArchive(v kv.View, ref kv.Ref, d *DID) (bool, error) {
 	if !d.Constituent {
 		return false, nil

@@ -7,8 +7,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Most DIDs are files, and collections stand between them. So since kv.Level9, there is an index of the collections
-// alone, and a search for them reads no files.
+// Most DIDs are files, and their keys are interleaved with those of collections. Since kv.Level9, a
+// separate index lists only the collections, so that a search for them reads no files.
 
 // CollectionKey returns the key of a collection in the index of collections.
 func CollectionKey(ref kv.Ref) []byte { return kv.AppendRef([]byte{kv.TableCollection}, ref) }

@@ -77,7 +77,7 @@ func (d Decimal) sign() int {
 
 // wholeNumber returns the integer that a text represents, or false if it is none of 64 bits.
 func wholeNumber(text string) (int64, bool) {
-	const mostDigits = 19 // in a number of 64 bits
+	const mostDigits = 19 // digits of the largest 64-bit number
 	d, ok := ParseDecimal(text)
 	switch {
 	case !ok || d.point > mostDigits || d.point < int64(len(d.digits)):

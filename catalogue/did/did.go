@@ -64,7 +64,7 @@ func LoadInto(v kv.View, ref kv.Ref, d *DID) (bool, error) {
 	return loadAt(v, Key(ref), ref, d)
 }
 
-// loadAt does the same with a given key.
+// loadAt is like LoadInto, but takes the record's key.
 func loadAt(v kv.View, key []byte, ref kv.Ref, d *DID) (bool, error) {
 	b, found, err := v.Get(key)
 	if err != nil || !found {
@@ -90,7 +90,8 @@ func Put(tx changes.Tx, ref kv.Ref, d *DID) {
 	tx.Put(Key(ref), AppendRecord(make([]byte, 0, usualRecord), d))
 }
 
-// usualRecord is the size of most records of files: such a record is made without growing.
+// usualRecord is the initial buffer capacity for encoding a DID record, in bytes. Most file records fit
+// into it.
 const usualRecord = 160
 
 // DeleteFile deletes a file that has no replicas left and is in no archive, with everything that belongs to

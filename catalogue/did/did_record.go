@@ -8,23 +8,25 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// DID is the record of a data identifier. Its key has scope and name. That of a file has all its replicas.
+// DID is the record of a data identifier, keyed by scope and name. The record of a file contains all its
+// replicas.
 type DID struct {
 	Type command.DIDType
-	// Revision is that of the last change.
+	// Revision is the revision of the last change to the DID.
 	Revision uint64
 	// Account is the number of the account that owns the DID.
 	Account uint32
 	// Created and Updated are log times in microseconds.
 	Created, Updated int64
 
-	// Bytes, Adler32 and MD5 are those of a file. The checksums are as the client sent them.
+	// Bytes, Adler32 and MD5 are a file's size and checksums. The checksums are stored as the client sent
+	// them.
 	Bytes        uint64
 	Adler32, MD5 string
 	// Archive is set for a file that has constituents, and for a collection once an archive has been
 	// attached. Constituent is set for a file that is in an archive.
 	Archive, Constituent bool
-	// Replicas are those of a file, in ascending order of RSE.
+	// Replicas lists a file's replicas in ascending order of RSE.
 	Replicas []Replica
 
 	// Open and Monotonic belong to collections. A monotonic collection never shrinks.
@@ -49,10 +51,12 @@ type DID struct {
 	holdsEvents bool
 	// Hidden is set for a collection that is being removed or restored. It is in no collection.
 	Hidden bool
-	// Ruled is set while the DID has a rule of its own, and Kept while one of them is locked: it does not expire.
+	// Ruled is set while the DID has a rule of its own. Kept is set while one of these rules is locked,
+	// which keeps the DID from expiring.
 	Ruled, Kept bool
-	// BadSince is the time at which the last good copy of a file was declared bad, or 0. The file keeps its place until
-	// a copy turns out good, or until it is lost. For one that can be read from an archive, it is moved on.
+	// BadSince is the time at which the file's last good copy was declared bad, or 0. The file stays in
+	// its datasets until a copy turns out good or the file is declared lost. The time is advanced while
+	// the file can be read from an archive.
 	BadSince int64
 	// Lost is set for a file whose last copy was bad. It is in no dataset, and no rule applies to it.
 	Lost bool
@@ -65,8 +69,8 @@ type Replica struct {
 	// RSE is the number of the storage element.
 	RSE   uint32
 	State command.ReplicaState
-	// Revision is that of the last change to the replica: the version that conditional writes
-	// compare.
+	// Revision is the revision of the last change to the replica. Conditional writes use it as the
+	// version.
 	Revision uint64
 	// Created and Updated are log times in microseconds.
 	Created, Updated int64
@@ -91,25 +95,28 @@ type Replica struct {
 	// Survivor is the number of the RSE whose replica this deletion relies on, or 0, since kv.Level10. It is stored
 	// only while Leased is.
 	Survivor uint32
-	// Release says who gave the replica up, since kv.Level10. It is stored only with a tombstone.
+	// Release records the account or rule that made the replica deletable, since kv.Level10. It is stored
+	// only with a tombstone.
 	Release Release
 	// Claimant is the number of the account that registered the replica if no account that may vouch for it has done so,
 	// since kv.Level10. It is 0 for a replica that is vouched for.
 	Claimant uint32
-	// Verified is the log time at which a mover last wrote or read the whole file and found it right, since
-	// kv.Level10. It is 0 if no mover has, or if the replica has been put in doubt since.
+	// Verified is the log time at which a mover last wrote or read the whole file and found it intact,
+	// since kv.Level10. It is 0 if no mover has, or if the replica has been put in doubt since.
 	Verified int64
 	// Written is the log time at which the file arrived, if Updated has moved on since, and else 0: see WrittenAt.
 	Written int64
 	// Changed is set if a mover has found that the file was modified after it arrived, since kv.Level10.
 	Changed bool
-	// Adopted is set if a mover has vouched for a stranger's file, or for a copy of one, by its adler32 alone, which
-	// can be forged. Such a replica is the last choice as a source, and no deletion of a sound replica relies on it.
+	// Adopted is set if a mover has vouched for an untrusted account's file, or for a copy of one, by its
+	// adler32 alone, which can be forged. Such a replica is the last choice as a source, and no deletion
+	// of a sound replica relies on it.
 	Adopted bool
-	// Offered is set while rules of other accounts wait for a mover at a replica that its claimant calls available.
+	// Offered is set if the claimant registered the replica as available, but it is treated as absent
+	// while rules of other accounts wait for a mover to verify or replace it.
 	Offered bool
-	// Borrowed is set while a rule locks the replica that may not make it deletable. The replica gets the tombstone
-	// Returns, which may be 0, when its last lock goes.
+	// Borrowed is set while the replica is locked by a rule that may not make it deletable. When the last
+	// lock is removed, the replica's tombstone is set to Returns, which may be 0.
 	Borrowed bool
 	Returns  int64
 	// Registrant is the number of the ordinary account that registered the replica. While no rule locks the replica, it

@@ -104,7 +104,8 @@ func childrenOf(v kv.View, names kv.ScopeNames, ref kv.Ref, parent FullName) ite
 	})
 }
 
-// HoldsFew reports whether the collections under a DID can be visited within a limit, which it spends.
+// HoldsFew reports whether the collections under a DID can be visited within the work limit. It charges
+// the visits to work.
 func HoldsFew(v kv.View, ref kv.Ref, d *DID, work *WorkLimit) (bool, error) {
 	if d.Type != command.TypeContainer || !work.Limited {
 		return true, nil

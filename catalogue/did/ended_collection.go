@@ -19,7 +19,8 @@ const (
 	PhaseRemoving Phase = 1
 	// PhaseEnded means that only the data for restoring it is left.
 	PhaseEnded Phase = 2
-	// PhaseRestoring means that its contents, and then its place in other collections, are being restored.
+	// PhaseRestoring means that the collection's contents, and then its attachments to its parents, are
+	// being restored.
 	PhaseRestoring Phase = 3
 )
 

@@ -80,7 +80,8 @@ func AddEvents(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, more int64) error
 	if err != nil {
 		return err
 	}
-	// Any account can put a file into its datasets. That must not get the writes of the file's owner refused.
+	// Any account can attach a file to its own datasets, so this write must not count against the byte
+	// limit of the file's owner.
 	if counting, ok := tx.(interface{ ExemptBytes() (end func()) }); ok {
 		defer counting.ExemptBytes()()
 	}

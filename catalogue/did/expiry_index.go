@@ -33,8 +33,8 @@ func HasExpired(v kv.View, ref kv.Ref, d *DID, now int64) (bool, error) {
 // IndexesEnds reports whether the catalogue has an index of expiry times.
 func IndexesEnds(v kv.View) (bool, error) { return kv.Reached(v, kv.Level8) }
 
-// SetKept says whether a locked rule keeps a DID beyond its lifetime. A DID that is kept is not in the
-// index of expiry times. The caller stores d.
+// SetKept records whether a locked rule keeps a DID from expiring, and removes the DID from the expiry
+// index or adds it again. The caller stores d.
 func SetKept(tx changes.Tx, ref kv.Ref, d *DID, kept bool) error {
 	if kept == d.Kept {
 		return nil
@@ -101,7 +101,7 @@ func FirstTimes(v kv.View, table byte, until int64, limit int) (refs []kv.Ref, e
 		return nil, nil
 	}
 	err = v.Scan([]byte{table}, kv.TimeKey(table, until+1), func(key, _ []byte) (bool, error) {
-		ref, err := kv.ParseRef(key[min(len(key), 1+8):]) // behind the time
+		ref, err := kv.ParseRef(key[min(len(key), 1+8):]) // skip the table byte and the time
 		if err != nil {
 			return false, fmt.Errorf("time %x: %w", key, err)
 		}

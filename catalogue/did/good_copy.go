@@ -15,7 +15,8 @@ type Verdict string
 // The verdicts, as the API names them.
 const (
 	Good Verdict = "good"
-	// Unvouched is a replica that only a stranger has registered. It counts neither for nor against its file.
+	// Unvouched is a replica that no trusted account has vouched for. It counts neither for nor against
+	// its file.
 	Unvouched Verdict = "unvouched"
 	// Unavailable is a replica in any state but AVAILABLE.
 	Unavailable Verdict = "unavailable"
@@ -24,7 +25,8 @@ const (
 	// Closed is a replica at an RSE that is closed for reading, and Away one whose storage lacks its marker.
 	Closed Verdict = "closed"
 	Away   Verdict = "away"
-	// Suspect is a replica that was found damaged or missing, or was reported lately, and was not verified since.
+	// Suspect is a replica that was found damaged or missing, or was reported recently, and was not
+	// verified since.
 	Suspect Verdict = "suspect"
 )
 
@@ -33,24 +35,28 @@ type CopySearch struct {
 	View kv.View
 	// Now is the log time in microseconds. If it is 0, it is read from the View for the first copy that has reports.
 	Now int64
-	// Trusts reports whether what was said about a copy leaves it trusted. It is not asked about copies without reports.
+	// Trusts decides from the reports about a copy whether the copy is still trusted. It is not called for
+	// copies without reports.
 	Trusts func(s *Suspicion) bool
 	// Looks is the number of replicas and declarations that may still be read. Once none are left, no copy is found.
 	Looks int
-	// Adopted lets replicas count whose content may be forged.
+	// Adopted makes the search accept adopted replicas (see Replica.Adopted), whose content may be forged.
 	Adopted bool
 }
 
-// VerdictOn returns the verdict on a replica for a read. It examines any number of declarations, so that strangers
-// cannot outnumber the others, and it accepts an adopted replica. Apply must use a CopySearch, whose work is limited.
+// VerdictOn returns the verdict on a replica for a read. It examines any number of declarations, so that a
+// flood of untrusted reports cannot hide the others, and it accepts an adopted replica. Apply must use a
+// CopySearch, whose work is limited.
 func VerdictOn(v kv.View, ref kv.Ref, r *Replica) (Verdict, error) {
 	return (&CopySearch{View: v, Trusts: Unsuspected, Looks: math.MaxInt, Adopted: true}).judge(ref, r)
 }
 
-// Unsuspected trusts copies that only strangers have reported lately, and that no mover has found damaged.
+// Unsuspected is a CopySearch.Trusts function. It reports whether no mover has found a copy damaged, and
+// no account that may vouch for it has reported it recently.
 func Unsuspected(s *Suspicion) bool { return s.Reports == s.ByStrangers && !s.Damaged }
 
-// HasOther reports whether a file has such a copy at another RSE. An adopted replica can rely on another adopted one.
+// HasOther reports whether a file has a good copy at an RSE other than but. An adopted replica can rely on
+// another adopted one.
 func (c *CopySearch) HasOther(ref kv.Ref, file *DID, but uint32) (bool, error) {
 	if i, found := file.Replica(but); found && file.Replicas[i].Adopted && !c.Adopted {
 		c.Adopted = true
@@ -112,8 +118,9 @@ func (c *CopySearch) judge(ref kv.Ref, r *Replica) (Verdict, error) {
 	return Good, nil
 }
 
-// CheckDeletable returns CodeReplicaLocked if rules need a replica that a client wants to have deleted: they lock it or, since
-// kv.Level9, it is good, and they lock only copies that were reported as suspicious, or that cannot be read.
+// CheckDeletable returns CodeReplicaLocked if a client may not delete the file's replica at an RSE: a rule
+// locks it, or the deletion of another replica relies on it. Since kv.Level9, it also refuses to delete
+// the last good copy while rules lock other available copies, which are then suspicious or unreadable.
 func (d *DID) CheckDeletable(v kv.View, now int64, ref kv.Ref, element *rse.RSE, name FullName) error {
 	i, _ := d.Replica(element.ID)
 	if err := d.Replicas[i].CheckUnlocked(v, name.Scope, name.Name, element.Name); err != nil {
@@ -130,7 +137,7 @@ func (d *DID) CheckDeletable(v kv.View, now int64, ref kv.Ref, element *rse.RSE,
 		return err
 	}
 	isGood := func(r *Replica) (bool, error) {
-		const looks = 100 // for each copy of many files: reports about one do not hide that the next one is good
+		const looks = 100 // per copy, so that many reports about one copy cannot hide that the next is good
 		copies := CopySearch{View: v, Now: now, Trusts: Unsuspected, Looks: looks}
 		return copies.IsGood(ref, r)
 	}

@@ -33,13 +33,13 @@ func AppendMetadata(b []byte, entries []MetadataEntry) []byte {
 // ParseMetadata decodes a metadata record. The entries do not alias b.
 func ParseMetadata(b []byte) ([]MetadataEntry, error) {
 	r, all := kv.NewRecordReader(b, metadataFormat), string(b)
-	text := func() string { // part of all, so that thousands of texts take one allocation
+	text := func() string { // slices of all, so that thousands of strings need one allocation
 		size := len(r.Take(r.Uvarint()))
 		end := len(all) - len(r.Rest)
 		return all[end-size : end]
 	}
 	n := r.Count(2)
-	entries := make([]MetadataEntry, 0, n+n/16+1) // with room for a few more keys
+	entries := make([]MetadataEntry, 0, n+n/16+1) // spare capacity for a few more keys
 	for range n {
 		e := MetadataEntry{Key: text(), Value: text()}
 		if n := len(entries); n > 0 && entries[n-1].Key >= e.Key {
@@ -152,7 +152,8 @@ func MergeMetadata(old, changes []MetadataEntry) []MetadataEntry {
 	return slices.DeleteFunc(LayMetadata(old, changes), func(e MetadataEntry) bool { return e.Value == "" })
 }
 
-// LayMetadata merges two lists of changes in order of key, of which the later one wins.
+// LayMetadata merges two lists of metadata changes, both sorted by key. If both contain a key, the entry
+// in later wins.
 func LayMetadata(earlier, later []MetadataEntry) []MetadataEntry {
 	laid := make([]MetadataEntry, 0, len(earlier)+len(later))
 	for _, e := range later { // usually few changes to many entries
@@ -187,7 +188,7 @@ func PutMetadataBatched(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, changes 
 const editInPlace = 8
 
 // EditMetadata does the same as MergeMetadata, but may modify entries: for a few changes it copies only
-// those behind them.
+// those after the changed keys.
 func EditMetadata(entries, changes []MetadataEntry) []MetadataEntry {
 	if len(changes) > editInPlace {
 		return MergeMetadata(entries, changes)
@@ -281,7 +282,8 @@ func DeleteMetadata(tx kv.Writer, ref kv.Ref, d *DID) error {
 	return nil
 }
 
-// chargeKeys counts the work on many keys of one record, since kv.Level10.
+// chargeKeys charges the command's work limit for a metadata record with more than 64 keys, since
+// kv.Level10.
 func chargeKeys(v kv.View, keys int) error {
 	const freeKeys, keysPerRecord = 64, 4
 	if keys <= freeKeys {
@@ -293,8 +295,8 @@ func chargeKeys(v kv.View, keys int) error {
 	return kv.Spend(v, keys/keysPerRecord)
 }
 
-// noteEdits tells subscriptions which values of a collection's metadata change, and that it is marked with
-// MetaIsNew. Datasets count their events themselves.
+// noteEdits emits a MetadataEdited event, for subscriptions, for each changed value of a collection's
+// metadata and when MetaIsNew is set to true. It ignores MetaEvents, which the catalogue maintains.
 func noteEdits(tx changes.Tx, at kv.Stamp, ref kv.Ref, old, delta []MetadataEntry) {
 	for _, e := range delta {
 		before, _ := FindMetadata(old, e.Key)

@@ -99,8 +99,8 @@ const (
 	MetaExpiredAt = "expired_at"
 	// MetaAccessedAt is the key of the last access. Reads that were reported are in the record of the DID.
 	MetaAccessedAt = "accessed_at"
-	// MetaIsNew is the key that marks a collection for subscriptions: they are to compare it, even if they
-	// have before.
+	// MetaIsNew is the key that makes subscriptions evaluate a collection, even if they have done so
+	// before.
 	MetaIsNew = "is_new"
 )
 

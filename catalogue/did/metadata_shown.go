@@ -60,11 +60,12 @@ var shownMetadata = [...]ShownField{
 type ShownField struct {
 	Key  string
 	Kind metadataKind
-	// Recorded is set if the record of the DID has the value, not its metadata.
+	// Recorded is set if the value is stored in the DID's record rather than in its metadata.
 	Recorded bool
 }
 
-// ShownFields returns all of them in ascending order of key. The caller must not change them.
+// ShownFields returns the metadata keys that the API shows for every DID, sorted by key. The caller must
+// not modify the slice.
 func ShownFields() []ShownField { return shownMetadata[:] }
 
 // FindShown returns the field with a key, or false if the API does not show such a key of every DID.
@@ -76,8 +77,8 @@ func FindShown(key string) (ShownField, bool) {
 	return shownMetadata[i], true
 }
 
-// Value returns what a DID has under the key as text, a time in microseconds, or false if it has no value.
-// A recorded field needs no metadata.
+// Value returns the field's value for a DID as text, or false if it has none. Times are in microseconds.
+// meta may be nil if the field is Recorded.
 func (f ShownField) Value(d *DID, meta []MetadataEntry) (text string, has bool) {
 	if f.Recorded {
 		return recorded(d, f.Key)

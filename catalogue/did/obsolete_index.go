@@ -7,16 +7,17 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Obsolete is the tombstone of a replica that is to be deleted at once: the first time after 0, which means none.
+// Obsolete is the tombstone of a replica that must be deleted at once. It is the earliest possible time,
+// because 0 means no tombstone.
 const Obsolete = 1
 
-// MustGo reports whether an obsolete replica is to be deleted even while there is space.
+// MustGo reports whether an obsolete replica is to be deleted even if its RSE has enough free space.
 func (r *Replica) MustGo() bool {
 	return r.Tombstone == Obsolete || r.State == command.StateBeingDeleted
 }
 
-// ObsoleteKey returns the entry of a replica in the index of what may be deleted, or nil for one without a
-// tombstone. Those that must go come first, and then those with the oldest tombstone.
+// ObsoleteKey returns a replica's key in the index of deletable replicas, or nil if it has no tombstone.
+// The index lists replicas with MustGo first, and sorts each group by tombstone.
 func ObsoleteKey(ref kv.Ref, r *Replica) []byte {
 	if r.Tombstone == 0 {
 		return nil
@@ -24,7 +25,8 @@ func ObsoleteKey(ref kv.Ref, r *Replica) []byte {
 	return kv.AppendRef(obsoletePrefix(r.RSE, r.MustGo(), r.Tombstone), ref)
 }
 
-// ObsoleteKeyAt returns the entry of a replica at an RSE that may stay, and that has a tombstone.
+// ObsoleteKeyAt returns the key, in the index of deletable replicas, of a replica that has a tombstone but
+// is deleted only when its RSE needs space.
 func ObsoleteKeyAt(rse uint32, tombstone int64, ref kv.Ref) []byte {
 	return kv.AppendRef(obsoletePrefix(rse, false, tombstone), ref)
 }
@@ -33,7 +35,8 @@ func obsoletePrefix(rse uint32, mustGo bool, tombstone int64) []byte {
 	return kv.AppendNumber(kv.AppendBool(kv.IDKey(kv.TableObsolete, rse), !mustGo), uint64(max(tombstone, 0)))
 }
 
-// IndexObsolete updates the index of what may be deleted. The zero value stands for a replica that is new or gone.
+// IndexObsolete updates the index of deletable replicas when a replica changes from was to is. The zero
+// value stands for a replica that does not exist.
 func IndexObsolete(tx kv.Writer, ref kv.Ref, was, is *Replica) error {
 	from, to := ObsoleteKey(ref, was), ObsoleteKey(ref, is)
 	if string(from) == string(to) {
@@ -51,14 +54,15 @@ func IndexObsolete(tx kv.Writer, ref kv.Ref, was, is *Replica) error {
 	return nil
 }
 
-// ObsoleteEntry is an entry of the index of what may be deleted.
+// ObsoleteEntry is an entry of the index of deletable replicas.
 type ObsoleteEntry struct {
 	File kv.Ref
 	Key  []byte
 }
 
-// FirstObsolete returns up to limit entries of replicas at an RSE that may be deleted at a time, the oldest
-// tombstone first, behind the key after: those that must go, or those that may stay.
+// FirstObsolete returns up to limit replicas at an RSE whose tombstones have passed at now, oldest first,
+// starting after the key after. mustGo selects the replicas to delete at once; otherwise it returns those
+// deleted only when space is needed.
 func FirstObsolete(v kv.View, rse uint32, mustGo bool, now int64, after []byte, limit int) (entries []ObsoleteEntry, err error) {
 	low := obsoletePrefix(rse, mustGo, 0)
 	prefix := len(low)

@@ -9,8 +9,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// The times of a DID itself are keys of its metadata, but its record has them. Since kv.Level9, admins can
-// set them, so that a catalogue keeps its history when it moves in.
+// Metadata keys for a DID's own timestamps, which are stored in its record. Since kv.Level9, admins can
+// set them, so that an imported catalogue keeps its history.
 const (
 	MetaCreated = "created_at"
 	MetaClosed  = "closed_at"

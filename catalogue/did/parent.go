@@ -107,7 +107,8 @@ type Ancestors struct {
 	View    kv.View
 	hiding  *HiddenCollections  // nil until first needed
 	parents map[kv.Ref][]kv.Ref // nil until the first is found
-	// Of the files from first to last, only those in several are in more than one dataset.
+	// first and last bound the files that LookAhead scanned. several holds those that are in more than one
+	// dataset.
 	first, last kv.Ref
 	several     map[kv.Ref]bool
 }
@@ -141,10 +142,11 @@ func (l *Ancestors) LivesAlone(ref kv.Ref) bool {
 // Above returns the collections above a DID at any level, nearest first, each once.
 func (l *Ancestors) Above(ref kv.Ref, d *DID) ([]kv.Ref, error) { return l.AboveUpTo(ref, d, 0) }
 
-// ErrCrowded is returned for a DID that has more above it than the caller wants to read.
+// ErrCrowded is returned by AboveUpTo if a DID has more ancestors than the given limit.
 var ErrCrowded = errors.New("too much is above the DID")
 
-// AboveUpTo is Above, but returns ErrCrowded as soon as it finds more than most collections. 0 is no limit.
+// AboveUpTo is like Above, but returns ErrCrowded as soon as the number of collections exceeds most. 0
+// means no limit.
 func (l *Ancestors) AboveUpTo(ref kv.Ref, d *DID, most int) ([]kv.Ref, error) {
 	all, err := l.direct(ref, d, most)
 	if err != nil {
@@ -172,7 +174,7 @@ func (l *Ancestors) AboveUpTo(ref kv.Ref, d *DID, most int) ([]kv.Ref, error) {
 	return all, nil
 }
 
-// Through returns, for each collection above a DID, the first of the DID's parents from which a way leads to it.
+// Through maps each ancestor of a DID to the first direct parent of the DID through which it is reached.
 func (l *Ancestors) Through(ref kv.Ref, d *DID) (map[kv.Ref]kv.Ref, error) {
 	parents, err := l.direct(ref, d, 0)
 	if err != nil {
@@ -240,7 +242,8 @@ func (l *Ancestors) of(collection kv.Ref, most int) ([]kv.Ref, error) {
 	return parents, nil
 }
 
-// FirstParents returns up to limit of the collections that ScanParentRefs visits, starting behind after.
+// FirstParents returns up to limit of the collections that ScanParentRefs visits, starting after the
+// collection after.
 func FirstParents(v kv.View, child kv.Ref, d *DID, after kv.Ref, limit int) (parents []kv.Ref, err error) {
 	prefix := ParentsPrefix(child)
 	low := prefix

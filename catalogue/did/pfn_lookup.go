@@ -38,7 +38,8 @@ func NewPFNFinder(v kv.View) (*PFNFinder, error) {
 type PFNMatch struct {
 	RSE  *rse.RSE
 	path string
-	// whole is the path with what looks like a query, or "" if the PFN has none. It may be that of a file whose name is a path.
+	// whole is the path including the part after "?", or "" if the PFN has none. That part may belong to
+	// the file's name.
 	whole       string
 	Scope, Name string
 	// Ref is set if the scope exists, Exists if the replica does.
@@ -46,8 +47,8 @@ type PFNMatch struct {
 	Exists bool
 }
 
-// find returns the place that a PFN refers to, or false if it belongs to no RSE. One with the replica wins,
-// and then the one with the longest prefix.
+// find returns the RSE and file that a PFN refers to, or false if it belongs to no RSE. It prefers an RSE
+// that has the replica, and then the one with the longest prefix.
 func (f *PFNFinder) find(pfn string) (PFNMatch, bool, error) {
 	candidates, err := f.candidates(pfn)
 	if err != nil || len(candidates) == 0 {
@@ -64,8 +65,9 @@ func (f *PFNFinder) find(pfn string) (PFNMatch, bool, error) {
 	return candidates[0], true, nil
 }
 
-// FindOnly returns the place of a replica that a command changes, or false if the PFN belongs to no RSE. If
-// several RSEs have a replica with the PFN, it is CodeAmbiguousPFN. Below kv.Level8 the first is used.
+// FindOnly returns the RSE and file of a replica that a command changes, or false if the PFN belongs to no
+// RSE. If several RSEs have a replica with the PFN, it is CodeAmbiguousPFN. Below kv.Level8 the first is
+// used.
 func (f *PFNFinder) FindOnly(pfn string) (PFNMatch, bool, error) {
 	candidates, err := f.candidates(pfn)
 	if err != nil || len(candidates) == 0 {

@@ -13,10 +13,11 @@ func (r *Replica) IsPresent() bool { return command.LockOf(r.State) == command.L
 // IsSource reports whether copies may be made from the replica: it is available and vouched for.
 func (r *Replica) IsSource() bool { return r.State == command.StateAvailable && r.Claimant == 0 }
 
-// IsProven reports whether a mover has found the right file at the replica, and nothing has put that in doubt since.
+// IsProven reports whether the replica is a valid source that a mover has verified, and is not merely
+// adopted.
 func (r *Replica) IsProven() bool { return r.IsSource() && r.Verified != 0 && !r.Adopted }
 
-// Vouch makes the replica one that is vouched for.
+// Vouch marks the replica as vouched for: it clears Claimant, Adopted and Offered.
 func (r *Replica) Vouch() { r.Claimant, r.Adopted, r.Offered = 0, false, false }
 
 // ClaimedKey returns the entry of a replica in the index of those that are not vouched for.
@@ -27,8 +28,8 @@ func ClaimedKey(rse uint32, file kv.Ref) []byte {
 // IsLeased reports whether a mover has leased the deletion of the replica and has not reported yet.
 func (r *Replica) IsLeased() bool { return r.State == command.StateBeingDeleted && r.Leased }
 
-// BlocksRules reports whether the replica is being deleted, so that a new copy would be deleted too. That a stranger
-// says so is not enough.
+// BlocksRules reports whether the replica is being deleted, so that a new copy would be deleted too. An
+// unvouched replica blocks rules only once a mover has leased its deletion.
 func (r *Replica) BlocksRules() bool {
 	return r.State == command.StateBeingDeleted && (r.Claimant == 0 || r.Leased)
 }

@@ -38,7 +38,8 @@ func (r *Replica) CheckNoReaper(now int64, name FullName, rse string) error {
 		name, rse, time.UnixMicro(r.Tombstone).UTC().Format(time.RFC3339))
 }
 
-// Release says who or what gave a replica up. The trash shows it.
+// Release records why a replica became deletable, and the account or rule responsible. Listings of the
+// trash show it.
 type Release struct {
 	Cause command.DeletionCause
 	// Account is the number of the account that set the tombstone or owned the rule, or 0.
@@ -47,7 +48,7 @@ type Release struct {
 	Rule [ruleIDBytes]byte
 }
 
-// NoteTombstone records that the issuer of a command gives the replica up, since kv.Level10.
+// NoteTombstone records that the issuer of a command set the replica's tombstone, since kv.Level10.
 func (r *Replica) NoteTombstone(v kv.View, at kv.Stamp) error {
 	if keeps, err := kv.Reached(v, kv.Level10); err != nil || !keeps {
 		return err
@@ -59,8 +60,8 @@ func (r *Replica) NoteTombstone(v kv.View, at kv.Stamp) error {
 	return err
 }
 
-// NoteRule records that the last rule has released the replica, since kv.Level10. If the rule has not ended,
-// the file has left its DID.
+// NoteRule records that the last rule has released the replica, since kv.Level10. ended is true if the
+// rule was removed, and false if the file was detached from the rule's DID.
 func (r *Replica) NoteRule(v kv.View, id [ruleIDBytes]byte, owner uint32, ended bool) error {
 	if keeps, err := kv.Reached(v, kv.Level10); err != nil || !keeps {
 		return err

@@ -45,8 +45,8 @@ func plainPathKey(v kv.View, element uint32, path string, file kv.Ref) ([]byte, 
 	return PlainPathKey(element, path, file), nil
 }
 
-// FileAtPath returns the file at a path of a non-deterministic RSE, or false if there is none. The one whose path is
-// written like that comes first.
+// FileAtPath returns the file at a path of a non-deterministic RSE, or false if there is none. An exact
+// match is preferred to a match of the normalized path.
 func FileAtPath(v kv.View, element uint32, path string) (file kv.Ref, found bool, err error) {
 	err = filesAtPath(v, element, path, func(at kv.Ref) bool {
 		file, found = at, true
@@ -87,7 +87,8 @@ func visitAtPath(v kv.View, element uint32, path string, visit func(kv.Ref) bool
 	return err == nil && visit(file), err
 }
 
-// CommonPath returns what the path of a file has in common with all paths that may lead to the same stored file.
+// CommonPath returns the normalized form of a file's path. All paths that may refer to the same stored
+// file have the same normalized form.
 func CommonPath(v kv.View, s *names.Schema, file kv.Ref, path string) (string, error) {
 	if !s.ComparesPlainPaths() {
 		return path, nil
@@ -164,7 +165,7 @@ func filesMadeAt(v kv.View, element *rse.RSE, file kv.Ref, path string, visit fu
 		d      DID
 	)
 	element.FilesSharing(path, func(scope, name string) bool {
-		if len(scope) > names.MaxScopeName { // and so are the next ones
+		if len(scope) > names.MaxScopeName { // later candidates have longer scopes still
 			return false
 		}
 		var (

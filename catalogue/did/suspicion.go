@@ -10,7 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// OnlyCopy begins the reason of a declaration about a damaged replica that stays, because no other copy can be read.
+// OnlyCopy is the prefix of a declaration's reason when a damaged replica is kept because no other copy
+// can be read.
 const OnlyCopy = "the only copy is damaged: "
 
 // ReportReason returns the reason of a client's report without OnlyCopy at its beginning: a report is no proof of damage.
@@ -33,7 +34,7 @@ type Suspicion struct {
 	Last    string
 	// Damaged is set if a mover has read the file and found it damaged. That does not expire, as reports do.
 	Damaged bool
-	// ByStrangers is the number of the Reports that strangers have made.
+	// ByStrangers counts the Reports from accounts that may not vouch for the replica.
 	ByStrangers uint64
 	// found is set if one of the declarations is a finding. Since kv.Level11, SuspicionOf then sets Damaged.
 	found bool
@@ -65,7 +66,8 @@ func (r *BadReplica) IsFinding() bool {
 	return r.State == command.BadStateSuspicious && !r.ByStranger && command.IsFindingReason(r.Reason)
 }
 
-// SuspicionOf counts the declarations about a replica since it exists, and takes them off the looks. It ends when none are left.
+// SuspicionOf summarizes the declarations made about a replica since it was created. looks is the
+// remaining budget of record reads: SuspicionOf decrements it and stops early at 0.
 func SuspicionOf(v kv.View, ref kv.Ref, r *Replica, now int64, looks *int) (s Suspicion, err error) {
 	*looks--
 	for d, err := range Declarations(v, BadReplicaPrefix(r.RSE, ref)) {
@@ -87,8 +89,8 @@ func SuspicionOf(v kv.View, ref kv.Ref, r *Replica, now int64, looks *int) (s Su
 // copied. A file with a later modification time has been changed.
 func (r *Replica) WrittenAt() int64 { return cmp.Or(r.Written, r.Updated) }
 
-// KeepWritten keeps WrittenAt and Changed right when a replica is updated, since kv.Level10. was and updated are
-// its state and its time of update from before.
+// KeepWritten maintains Written and Changed when a replica is updated, since kv.Level10. was and updated
+// are the replica's previous state and update time.
 func (r *Replica) KeepWritten(was command.ReplicaState, updated int64) {
 	if r.State == command.StateBad || r.State == command.StateCopying { // the file is to be replaced
 		r.Changed = false

@@ -14,7 +14,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// arrivals collects the copies that are done, since kv.Level10: their replicas become available and verified.
+// arrivals collects completed copies by RSE, since kv.Level10. Their replicas become available and
+// verified.
 type arrivals []arrivalsAt
 
 type arrivalsAt struct {
@@ -37,8 +38,8 @@ func checkChecksums(reports []*command.JobReport) error {
 	return nil
 }
 
-// unlessContradicted returns the report of a done copy, or that of a failure if the file has another checksum: it may
-// have got its first one while the copy was running.
+// unlessContradicted returns the report of a done copy, or that of a failure if the file has another
+// checksum: the file may have received its first checksum while the copy was running.
 func unlessContradicted(v kv.View, file kv.Ref, report *command.JobReport) (*command.JobReport, error) {
 	sums := checksumsOf(report)
 	if command.JobOutcome(report.Outcome) != command.JobDone || sums == (custody.Checksums{}) {
@@ -84,8 +85,9 @@ func (a arrivals) write(tx changes.Tx, at kv.Stamp) error {
 	return nil
 }
 
-// readingOf returns what a done copy shows. It is as good as its source. If the report has a checksum that the
-// catalogue knows, it also verifies the source, provided that the reporter is a mover there too.
+// readingOf returns the evidence that a completed copy gives about the new replica, which is trusted only
+// as much as its source. If the report has a checksum that the catalogue knows, it also verifies the
+// source, provided that the reporter is a mover there too.
 func readingOf(v kv.View, at kv.Stamp, report *command.JobReport, r catalogue.EditedReplica) (*custody.Reading, error) {
 	reading := &custody.Reading{Checksums: checksumsOf(report)}
 	source, err := rse.GetShared(v, report.Source)

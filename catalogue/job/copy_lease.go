@@ -12,10 +12,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// LeaseCopies executes command.LeaseTransfers: it gives a mover the most urgent copies that are ready and that it can
-// make, within the limits.
-// When the lease ends, any mover may lease those that have not been reported. The answer is a
-// command.Leased.
+// LeaseCopies executes command.LeaseTransfers: it gives a mover the most urgent copies that are ready and
+// that it can make, within the limits. When the lease ends, any mover may lease those that have not been
+// reported. The result is a command.Leased.
 func LeaseCopies(tx changes.Tx, at kv.Stamp, c *command.LeaseTransfers) ([]byte, error) {
 	destinations, expression, err := moverRSEs(tx, at, "lease transfers", c.RseExpression)
 	if err != nil {
@@ -59,18 +58,20 @@ type copyLease struct {
 	now    int64
 	mover  *transfer.Mover
 	leases *transfer.Leases
-	limit  int // jobs
-	looks  int // that are left
+	limit  int // maximum number of jobs
+	looks  int // remaining budget of copies to examine
 	names  kv.ScopeNames
 	leased *command.Leased
-	// level10 is set if restricted RSEs bar copies, also for movers that do not say what they can do.
+	// level10 is set since kv.Level10, where RSE restrictions also apply to movers that declare no
+	// abilities.
 	level10 bool
-	// neighbours is nil until it is needed.
+	// neighbours finds the movers with local access to a copy. It is nil until first needed.
 	neighbours *transfer.Neighbours
 }
 
-// add leases copies to an RSE. If it passes over too many, the next command for such a mover goes on behind them. Half of the
-// looks are left to the other RSEs. The place stays while a limit holds up all copies behind it.
+// add leases copies to one RSE, using at most half of the remaining scan budget. If it skips too many
+// copies, it stores a cursor from which the next command for such a mover resumes. The cursor is kept
+// while a limit blocks all copies after it.
 func (l *copyLease) add(element *rse.RSE, lease uint64) error {
 	place := scanCursor{key: l.mover.PlaceKey(element.ID)}
 	if err := place.load(l.tx, l.now); err != nil {
@@ -120,8 +121,8 @@ func (l *copyLease) add(element *rse.RSE, lease uint64) error {
 	return nil
 }
 
-// RenewLeases executes command.RenewLeases: it moves the end of leases that the mover still has. The answer
-// is a command.Leased with these.
+// RenewLeases executes command.RenewLeases: it extends the leases that the mover still holds. The result
+// is a command.Leased that lists them.
 func RenewLeases(tx changes.Tx, at kv.Stamp, c *command.RenewLeases) ([]byte, error) {
 	if err := authorizeJobs(tx, at, "renew leases", c.Jobs); err != nil {
 		return nil, err
@@ -151,7 +152,7 @@ type jobFinder struct {
 	rules  map[uint64]*rule.Rule
 }
 
-// rule returns a rule, or nil if it has ended.
+// rule returns a rule, or nil if it no longer exists.
 func (j *jobFinder) rule(number uint64) (*rule.Rule, error) {
 	if r, known := j.rules[number]; known {
 		return r, nil

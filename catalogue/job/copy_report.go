@@ -124,7 +124,8 @@ func (j *jobFinder) keepFailure(tx changes.Tx, at kv.Stamp, r *transfer.Request,
 	return nil
 }
 
-// giveBack ends the lease of a request that has failed, or that the mover has not tried.
+// giveBack releases the lease on a request that failed or that the mover did not attempt. After a failure,
+// the retry is delayed with exponential backoff.
 func giveBack(r *transfer.Request, at kv.Stamp, outcome command.JobOutcome, reason string) {
 	r.Lease, r.Ready = 0, r.Created
 	if outcome == command.JobFailed {

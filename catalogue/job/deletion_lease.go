@@ -21,12 +21,11 @@ import (
 // version that the replica gets with that is the number of the lease. While it lasts, clients cannot
 // change the replica (did.Replica.HasReaper).
 
-// LeaseDeletions executes command.LeaseDeletions: it gives a reaper the replicas that have been
-// obsolete for longest. They may be leased again when the lease ends, unless the reaper has reported
-// them. A file stays if a rule is about to lock it, or if a mover may still write it.
-// Since kv.Level9, replicas that may stay also go if their RSE has too little free space, and a replica
-// whose stored file belongs to another replica at the RSE as well is only forgotten.
-// The answer is a command.Leased.
+// LeaseDeletions executes command.LeaseDeletions: it gives a reaper the replicas that have been obsolete
+// for longest. They may be leased again when the lease ends, unless the reaper has reported them. A file
+// stays if a rule is about to lock it, or if a mover may still write it. Since kv.Level9, replicas that
+// may stay also go if their RSE has too little free space, and a replica whose stored file belongs to
+// another replica at the RSE as well is only forgotten. The result is a command.Leased.
 func LeaseDeletions(tx changes.Tx, at kv.Stamp, c *command.LeaseDeletions) ([]byte, error) {
 	elements, _, err := moverRSEs(tx, at, "lease deletions", c.RseExpression)
 	if err != nil {
@@ -86,13 +85,13 @@ type deletionLease struct {
 	now   int64
 	edits *catalogue.ReplicaEdits
 	names kv.ScopeNames
-	limit int // jobs
+	limit int // maximum number of jobs
 	// looks is the number of replicas that the command may still examine.
 	looks int
 	// copies finds the other copies of files.
 	copies   did.CopySearch
 	leased   *command.Leased
-	replicas []catalogue.EditedReplica // of the jobs
+	replicas []catalogue.EditedReplica // the replicas of the leased jobs
 	// level9 is set since kv.Level9. Before, a file could lose its last good copy while another one was out of reach or damaged.
 	level9 bool
 	// level10 is set since kv.Level10, where deletions hold a survivor. eviction is the cause recorded for
@@ -122,10 +121,11 @@ const (
 	archiveLooks = 40
 )
 
-// isSpent reports whether the command may look at no more replicas.
+// isSpent reports whether the command has used up its budget for examining replicas.
 func (l *deletionLease) isSpent() bool { return l.looks <= 0 || l.copies.Looks <= 0 }
 
-// add leases replicas at an RSE: those that must go, or those that may stay.
+// add leases the deletion of replicas at an RSE. mustGo selects those to delete at once; otherwise it
+// selects the cached replicas.
 func (l *deletionLease) add(element *rse.RSE, mustGo bool) error {
 	if !element.AvailableDelete || !l.mover.Uses(element, rse.OperationDelete) || l.isSpent() {
 		return nil
@@ -138,7 +138,7 @@ func (l *deletionLease) add(element *rse.RSE, mustGo bool) error {
 	began := bytes.Clone(last)
 	place.last = began
 	last, err = l.addAfter(element, mustGo, began)
-	if err == nil && len(began) > 0 && !l.isSpent() && len(l.replicas) < l.limit { // that was the end
+	if err == nil && len(began) > 0 && !l.isSpent() && len(l.replicas) < l.limit { // reached the end of the index, so wrap around
 		place.last = nil
 		last, err = l.addAfter(element, mustGo, nil)
 	}
@@ -178,7 +178,8 @@ func (l *deletionLease) addAfter(element *rse.RSE, mustGo bool, after []byte) (l
 	return last, nil
 }
 
-// take leases a replica, and reports whether its bytes become free. It leaves one that must stay for now.
+// take leases the deletion of a replica unless it must be kept for now. It reports whether the deletion
+// will free the replica's bytes.
 func (l *deletionLease) take(element *rse.RSE, file kv.Ref, r catalogue.EditedReplica) (taken bool, err error) {
 	if stays, err := l.mustStay(file, r); err != nil || stays {
 		return false, err
@@ -220,8 +221,9 @@ func (l *deletionLease) take(element *rse.RSE, file kv.Ref, r catalogue.EditedRe
 	return true, nil
 }
 
-// isShared reports whether the stored file of a replica belongs to another replica at the RSE as well. Then the replica is
-// forgotten, unless the command forgets the other one: the last of them goes with the file.
+// isShared reports whether the stored file of a replica belongs to another replica at the RSE as well. If
+// so, only its record is removed, unless the command also removes the other replica: the stored file is
+// deleted with the last one.
 func (l *deletionLease) isShared(element *rse.RSE, file kv.Ref, r catalogue.EditedReplica, job *command.Job) (bool, error) {
 	if !l.level9 || !element.SharesPaths() {
 		return false, nil
@@ -245,8 +247,9 @@ func (l *deletionLease) isShared(element *rse.RSE, file kv.Ref, r catalogue.Edit
 	return true, err
 }
 
-// mustStay reports whether a replica cannot be deleted yet: it is on its way or out of reach, or the file would lose its
-// last good copy while others are kept. Those may turn out damaged, and their RSEs may not come back.
+// mustStay reports whether a replica cannot be deleted yet: it is being copied or temporarily unavailable,
+// or the file would lose its last good copy while others are kept. Those may turn out damaged, and their
+// RSEs may not come back.
 func (l *deletionLease) mustStay(file kv.Ref, r catalogue.EditedReplica) (bool, error) {
 	switch state := r.Replica.State; {
 	case state == command.StateCopying || state == command.StateTemporarilyUnavailable:
@@ -272,14 +275,15 @@ func (l *deletionLease) mustStay(file kv.Ref, r catalogue.EditedReplica) (bool, 
 	}
 }
 
-// needsCopy reports whether other replicas of the file are kept that need this one, or may need it: an available one is where
-// others can be copied from, and any other may have the only data that is left if the others cannot be read. Replicas that may
-// be deleted themselves need none: a file that no rule keeps does not fill a disk because one of its RSEs is out of reach.
+// needsCopy reports whether the file has other replicas that are kept and may depend on this one. An
+// available replica is a source for them, and one in any other state may hold the only data if they prove
+// unreadable. Deletable replicas do not count, so that an unreachable RSE does not keep an unwanted file
+// on another disk.
 func needsCopy(r catalogue.EditedReplica) bool {
 	all := r.File().Replicas
 	for i := range all {
 		other := &all[i]
-		foreign := other.Claimant != 0 || other.Adopted && r.Replica.State == command.StateAvailable // a stranger keeps no replica
+		foreign := other.Claimant != 0 || other.Adopted && r.Replica.State == command.StateAvailable // untrusted replicas do not keep this one
 		mayGo := other.MustGo() || (other.Tombstone != 0 || foreign) && len(other.Locks) == 0
 		if other == r.Replica || mayGo {
 			continue
@@ -291,7 +295,8 @@ func needsCopy(r catalogue.EditedReplica) bool {
 	return false
 }
 
-// isLastSource reports whether others that rules want can be made only from a replica. Before kv.Level9, it alone had to stay.
+// isLastSource reports whether a replica is the only available source for locked replicas of its file.
+// Below kv.Level9, only such a replica was protected from deletion.
 func isLastSource(r catalogue.EditedReplica) bool {
 	wanted, all := false, r.File().Replicas
 	for i := range all {

@@ -109,7 +109,7 @@ func (g *goneReplicas) add(job *command.Job) {
 	g.byRSE[i].Files = append(g.byRSE[i].Files, &command.ReplicaName{Scope: job.Scope, Name: job.Name})
 }
 
-// delete deletes them from the catalogue.
+// delete removes the collected replicas from the catalogue.
 func (g *goneReplicas) delete(tx changes.Tx, at kv.Stamp) error {
 	for _, deletion := range g.byRSE {
 		if err := catalogue.DeleteReaped(tx, at, deletion); err != nil {

@@ -10,11 +10,12 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Since kv.Level10, a deletion names the replica that survives it. While the lease lasts, no other deletion and no
-// client takes that replica (did.DID.HeldUntil). So two deletions never rely on each other's copy.
+// Since kv.Level10, a deletion names the replica that survives it. While the lease lasts, no other
+// deletion and no client may delete that replica (did.DID.HeldUntil). So two deletions never rely on each
+// other's copy.
 
-// survivorOf returns the RSE of the best copy that survives the deletion of a replica, or 0. If the file is given up as a
-// whole, only a proven copy that may stay is worth holding.
+// survivorOf returns the RSE of the best copy that survives the deletion of a replica, or 0. If all
+// replicas of the file are deletable, only a verified copy that need not be deleted at once qualifies.
 func (l *deletionLease) survivorOf(file kv.Ref, r catalogue.EditedReplica) (survivor uint32, err error) {
 	needed, best := l.isKept(r), -1
 	for i := range r.File().Replicas {
@@ -42,7 +43,8 @@ func (l *deletionLease) survivorOf(file kv.Ref, r catalogue.EditedReplica) (surv
 	return survivor, nil
 }
 
-// rankOf returns a number that orders by qualities, the most important one first.
+// rankOf packs qualities into the bits of a rank, the first as the most significant. A higher rank is
+// better.
 func rankOf(qualities ...bool) (rank int) {
 	for _, has := range qualities {
 		if rank *= 2; has {
@@ -52,14 +54,16 @@ func rankOf(qualities ...bool) (rank int) {
 	return rank
 }
 
-// isKept reports whether the file is to outlive a replica: it needs another copy, or has one whose tombstone is still to come.
+// isKept reports whether the file must remain after this replica is deleted: the deletion needs a
+// survivor, or another source has a tombstone in the future.
 func (l *deletionLease) isKept(r catalogue.EditedReplica) bool {
 	return needsSurvivor(r) || slices.ContainsFunc(r.File().Replicas, func(other did.Replica) bool {
 		return other.IsSource() && other.Tombstone > l.now
 	})
 }
 
-// needsSurvivor is needsCopy since kv.Level10. A replica whose deletion has failed may still be the only source for a rule.
+// needsSurvivor extends needsCopy, since kv.Level10: a replica whose deletion has failed may still be the
+// only source for a rule.
 func needsSurvivor(r catalogue.EditedReplica) bool {
 	return needsCopy(r) || r.Replica.State == command.StateBeingDeleted && !r.Replica.Unproven && r.Replica.Claimant == 0 && r.File().IsLocked()
 }

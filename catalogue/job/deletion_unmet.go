@@ -18,7 +18,8 @@ import (
 // mostAbove is the maximum number of collections above a file for which their rules are still considered.
 const mostAbove = 1000
 
-// unmetRules finds such rules. The zero value is ready for one command.
+// unmetRules finds stuck rules that cover a file but hold no lock on it. The zero value is ready for use
+// by one command.
 type unmetRules struct {
 	above  did.Ancestors
 	rights custody.Rights
@@ -34,7 +35,7 @@ func (u *unmetRules) need(v kv.View, file kv.Ref, r catalogue.EditedReplica) (bo
 	}
 	u.above.View = v
 	parents, err := u.above.AboveUpTo(file, r.File(), mostAbove)
-	if errors.Is(err, did.ErrCrowded) { // strangers can attach a file to any number of collections
+	if errors.Is(err, did.ErrCrowded) { // other accounts can attach a file to any number of collections
 		u.looked += mostAbove
 	} else if err != nil {
 		return false, err

@@ -66,14 +66,15 @@ type Deletion struct {
 	PFNs []string
 	// Others lists the locations of the file's remaining replicas. Two RSEs may have one storage by mistake.
 	Others []transfer.Source
-	// Unproven is that of the replica.
+	// Unproven is the replica's did.Replica.Unproven flag.
 	Unproven bool
 }
 
 // maxOthers is the maximum number of other replicas of a file that are sent to a reaper.
 const maxOthers = 32
 
-// GuardedDeletion is a Deletion with the facts that a mover needs to take the right file.
+// GuardedDeletion is a Deletion with the facts that a mover needs to verify that deleting the file is
+// safe.
 type GuardedDeletion struct {
 	Deletion
 	Element *rse.RSE
@@ -142,7 +143,7 @@ func GuardedDeletions(v kv.View, jobs []*command.Job, abilities *command.Mover) 
 		if d.Path = d.Replica.Path; d.Element.Deterministic {
 			d.Path = d.Element.Path(job.Scope, job.Name)
 		}
-		// All protocols count, because another RSE may have only one of them in common.
+		// Check the PFNs of all protocols, because another RSE may share only one of them.
 		all, paths = append(all, d), append(paths, storedpath.Question{PFNs: storedpath.PFNs(d.Element, d.Path), RSE: d.Element.ID, File: ref})
 	}
 	if err := storedpath.Find(v, paths); err != nil {
@@ -181,7 +182,8 @@ func leasedDeletion(v kv.View, scopes *did.ScopeIDs, job *command.Job) (ref kv.R
 	return ref, d, err
 }
 
-// MayBeLastCopy reports whether a mover must read the file first: it was declared bad, which may be a mistake, and no other copy is held.
+// MayBeLastCopy reports whether a mover must verify the file before deleting it: it was declared bad,
+// which may be a mistake, and no other copy is held.
 func (d *GuardedDeletion) MayBeLastCopy() bool {
 	checked := d.File.Adler32 != "" || d.File.MD5 != ""
 	return d.File.Lost || checked && d.Unproven && d.Survivor == nil && d.Replica.Claimant == 0 && d.Replica.Written != 0
@@ -222,7 +224,8 @@ func (d *GuardedDeletion) decidePurge(v kv.View, ref kv.Ref, now int64) error {
 	return err
 }
 
-// share tells the mover of replicas that have the same stored file. Every mover spares a file whose PFN is in Others.
+// share adds the replicas that share the deletion's stored file to SharedWith and Others. A mover never
+// deletes a file whose PFN is in Others.
 func (d *GuardedDeletion) share(q *storedpath.Question, mover *transfer.Mover) {
 	if trash.Holds(d.Path) { // registered below kv.Level11
 		d.SharedWith, d.Others = "the trash", append(d.Others, transfer.Source{RSE: d.Element.Name, PFNs: d.PFNs})
@@ -231,7 +234,7 @@ func (d *GuardedDeletion) share(q *storedpath.Question, mover *transfer.Mover) {
 		switch {
 		case other.File != q.File:
 			d.SharedWith = other.String() + " at " + other.RSE.Name
-		case other.State == command.StateBeingDeleted: // the file goes with the last of them
+		case other.State == command.StateBeingDeleted: // the stored file is deleted with its last replica
 			continue
 		case strings.HasPrefix(other.PFN, "file:") && !mover.Reaches(other.RSE, other.PFN): // another site has the same folders
 			continue

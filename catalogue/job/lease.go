@@ -20,7 +20,7 @@ const (
 	maxReason = 250
 )
 
-// jobLimit returns how many jobs a command leases if a mover asks for so many.
+// jobLimit clamps the number of jobs that a mover requests to the range 1 to maxJobs.
 func jobLimit(wanted uint32) int { return int(min(max(wanted, 1), maxJobs)) }
 
 // newLease returns an empty lease that begins with the running command.
@@ -28,8 +28,8 @@ func newLease(at kv.Stamp, seconds uint32) *command.Leased {
 	return &command.Leased{Until: at.Time + int64(min(max(seconds, 1), maxLeaseSeconds))*1_000_000}
 }
 
-// jobRSEs returns the RSEs of an expression, all if it is empty. Each command begins with another one, so that
-// every RSE gets its turn.
+// jobRSEs returns the RSEs of an expression, all if it is empty. The order rotates with each command, so
+// that no RSE is starved.
 func jobRSEs(v kv.View, at kv.Stamp, expression string) ([]*rse.RSE, error) {
 	selected, err := rse.ResolveExpression(v, cmp.Or(expression, "*"))
 	if err != nil {

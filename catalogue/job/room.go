@@ -14,11 +14,12 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// A replica that no rule locks any more stays as a cache until its RSE lacks space. The index of obsolete replicas has them by
-// the time when they were last read before they were released. Reading one later does not change the index: if a command
-// comes across it, it moves it to its new place.
+// A replica that no rule locks any more is kept as a cache until its RSE needs space. The index of
+// obsolete replicas orders them by their last read before they were released. A later read does not update
+// the index; a command that comes across such a replica moves its entry.
 
-// attributeGreedy is the RSE attribute that keeps no replicas as a cache, as in Rucio.
+// attributeGreedy is the RSE attribute that makes movers delete unlocked replicas at once instead of
+// caching them, as in Rucio.
 const attributeGreedy = "greedyDeletion"
 
 func isGreedy(element *rse.RSE) bool {
@@ -26,8 +27,9 @@ func isGreedy(element *rse.RSE) bool {
 	return value == "true"
 }
 
-// addUnlocked leases replicas at an RSE that may stay while there is space: all for a greedy reaper. Since kv.Level9, they
-// are all at a greedy RSE, and at others as many as it takes to have enough free space.
+// addUnlocked leases the deletion of cached replicas at an RSE. A greedy reaper gets all of them. Since
+// kv.Level9, other reapers get all at a greedy RSE, and elsewhere as many as are needed to reach the
+// minimum free space.
 func (l *deletionLease) addUnlocked(element *rse.RSE, greedy bool) error {
 	l.eviction = command.DeletedFromCache
 	if greedy {
@@ -60,15 +62,16 @@ func (l *deletionLease) isFull() bool { return l.isSpent() || len(l.replicas) >=
 type unlocked struct {
 	catalogue.EditedReplica
 	file kv.Ref
-	used int64 // when it was last read, or came
+	used int64 // time of the last read, or of the release
 }
 
 func compareUse(a, b unlocked) int {
 	return cmp.Or(cmp.Compare(a.used, b.used), did.CompareRefs(a.file, b.file))
 }
 
-// evictUnread leases the replicas at an RSE that are there only on the word of an ordinary account, until the command
-// frees so many bytes. Since kv.Level11 they go first, so that a file that does not exist evicts only itself.
+// evictUnread leases the deletion of unverified replicas that unprivileged accounts registered at an RSE,
+// until the command frees missing bytes. Since kv.Level11 they are evicted first, so that registering a
+// nonexistent file evicts no other replica.
 func (l *deletionLease) evictUnread(element *rse.RSE, missing uint64) error {
 	if !l.level11 || missing <= l.freed[element.ID] {
 		return nil
@@ -102,7 +105,8 @@ func (l *deletionLease) evictUnread(element *rse.RSE, missing uint64) error {
 	return nil
 }
 
-// makeRoom leases the replicas at an RSE that were read least recently, until so many bytes are about to become free.
+// makeRoom leases the deletion of the least recently read replicas at an RSE, until they add up to missing
+// bytes.
 func (l *deletionLease) makeRoom(element *rse.RSE, missing uint64) error {
 	place := scanCursor{key: kv.SystemKey(fmt.Sprintf("reaper/%d/room", element.ID))}
 	if err := place.load(l.v, l.now); err != nil {
@@ -111,7 +115,7 @@ func (l *deletionLease) makeRoom(element *rse.RSE, missing uint64) error {
 	var (
 		found   []unlocked // in order of their last use
 		after   = place.after
-		horizon int64 // all that were last used before are among those found
+		horizon int64 // found has every replica that was last used before this time
 		more    = true
 	)
 	for more && missing > 0 && !l.isFull() && len(found)+len(l.replicas) < maxJobs {
@@ -163,8 +167,8 @@ func (l *deletionLease) unlocked(element *rse.RSE, entry did.ObsoleteEntry) (unl
 	return unlocked{r, entry.File, max(r.Replica.Tombstone, r.Replica.Accessed)}, nil
 }
 
-// takeUnlocked leases a replica unless it must stay for now, and returns how many bytes become free. Within the grace time of
-// the RSE, what rules have just released stays.
+// takeUnlocked leases a replica unless it must stay for now, and returns how many bytes become free. It
+// skips replicas that rules released less than the RSE's TombstoneDelay ago.
 func (l *deletionLease) takeUnlocked(element *rse.RSE, one unlocked) (freed uint64, err error) {
 	if grace := element.TombstoneDelay(); grace > 0 && one.Replica.Updated+grace*1_000_000 > l.now {
 		return 0, nil
@@ -176,7 +180,8 @@ func (l *deletionLease) takeUnlocked(element *rse.RSE, one unlocked) (freed uint
 	return one.File().Bytes, nil
 }
 
-// postpone moves replicas that were read since they were released to their places in the index.
+// postpone moves the tombstones of replicas that were read after their release to the time of that read,
+// so that they are evicted later.
 func (l *deletionLease) postpone(all []unlocked) {
 	for _, one := range all {
 		if one.used == one.Replica.Tombstone {

@@ -6,14 +6,15 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// scanCursor is up to where commands have looked at the replicas or copies of an RSE. The next one goes on behind it: it does
-// not pass all that has to stay, or to wait, again. After a pause, it starts again at the beginning.
+// scanCursor is the position up to which commands have scanned the replicas or copies of an RSE. The next
+// command resumes after it, so that it does not rescan entries that must wait. The cursor resets to the
+// start after cursorLifetime without use.
 type scanCursor struct {
 	key   []byte
 	after []byte // nil for the beginning
 }
 
-// cursorLifetime is the pause, in microseconds.
+// cursorLifetime is how long an unused scanCursor stays valid, in microseconds.
 const cursorLifetime = 10 * 60 * 1_000_000
 
 func (p *scanCursor) load(v kv.View, now int64) error {
@@ -28,7 +29,7 @@ func (p *scanCursor) load(v kv.View, now int64) error {
 	return err
 }
 
-// at returns what to store at a time.
+// at returns the stored form of the cursor, stamped with the time now.
 func (p *scanCursor) at(now int64) storedCursor {
 	if p.after == nil {
 		return storedCursor{key: p.key}
@@ -36,8 +37,9 @@ func (p *scanCursor) at(now int64) storedCursor {
 	return storedCursor{p.key, append(kv.AppendNumber(nil, uint64(now)), p.after...)}
 }
 
-// storedCursor is the last entry of a part of the index that a command has looked at. The next one goes on
-// behind it: replicas that must stay for long do not keep others from being deleted.
+// storedCursor holds the last index entry that a command examined, and the key under which it is stored.
+// The next command resumes after that entry, so that replicas that must stay do not block the deletion of
+// others.
 type storedCursor struct{ key, last []byte }
 
 func (p storedCursor) store(tx kv.Writer) {

@@ -6,10 +6,11 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Storage is one that is to be asked for its free space.
+// Storage is an RSE's storage whose free space a mover should query.
 type Storage struct {
 	RSE string
-	// PFNs are the folder with all its files, by each protocol for deletions, the preferred one first.
+	// PFNs are the URLs of the RSE's root folder, one per protocol that can delete, the preferred one
+	// first.
 	PFNs []string
 	// Stored is the number of bytes at the storage according to the catalogue.
 	Stored uint64
@@ -18,8 +19,8 @@ type Storage struct {
 // maxStorages is the maximum number of storages returned at once.
 const maxStorages = 1000
 
-// DueStorages returns the storages of an expression, all if it is empty, whose free space decides what is deleted, and that
-// no mover has asked lately.
+// DueStorages returns the storages that are due for a free space query, among the RSEs of an expression
+// or, if it is empty, all RSEs. Only RSEs with a minimum free space are ever due.
 func DueStorages(v kv.View, expression string) ([]Storage, error) {
 	elements, err := jobRSEs(v, kv.Stamp{}, expression)
 	if err != nil {

@@ -22,8 +22,8 @@ type MarkedStorage struct {
 	// Marker is "" if the RSE has none yet.
 	Marker string
 	Away   bool
-	// MayReport is set if the account is a mover of the RSE, and the RSE has a marker or may get one.
-	// Due is set if no mover has seen the marker lately.
+	// MayReport is set if the account is a mover of the RSE, and the RSE has a marker or may get one. Due
+	// is set if no mover has seen the marker recently.
 	MayReport, Due bool
 	// HasFiles is set if the RSE has available replicas.
 	HasFiles bool

@@ -18,9 +18,10 @@ import (
 // oneDay is in microseconds.
 const oneDay = 24 * 60 * 60 * 1_000_000
 
-// AddTrash executes command.AddTrash: it records a file that a mover is about to move to the trash, and leases the
-// entry to that mover. The mover must have the deletion or the copy at that path, or the path must be quarantined.
-// If it does not report, another mover looks for the file. The answer is a command.TrashJobs.
+// AddTrash executes command.AddTrash: it records a file that a mover is about to move to the trash, and
+// leases the entry to that mover. The mover must hold the lease on the deletion or the copy at that path,
+// or the path must be quarantined. If it does not report, another mover looks for the file. The result is
+// a command.TrashJobs.
 func AddTrash(tx changes.Tx, at kv.Stamp, c *command.AddTrash) ([]byte, error) {
 	if err := rse.AuthorizeMover(tx, at.Issuer, "move files to the trash", c.Job.GetRse()); err != nil {
 		return nil, err
@@ -151,5 +152,5 @@ func trashParent(e *trash.Entry, element *rse.RSE, mover *transfer.Mover) string
 	return folder
 }
 
-// maxTrashDepth bounds that search.
+// maxTrashDepth is the maximum number of folder levels that trashParent descends.
 const maxTrashDepth = 32

@@ -53,8 +53,9 @@ func admitRestores(tx changes.Tx, at kv.Stamp, entries []namedEntry) error {
 	return nil
 }
 
-// checkRestore refuses to lease a restore whose name is in use, or whose registrant lacks room. A restore counts against
-// a quota only when it is done, so requests that were each admitted can exceed the quota together.
+// checkRestore refuses to lease a restore whose name is in use, or whose registrant lacks quota. A restore
+// counts against a quota only when it is done, so requests that were each admitted can exceed the quota
+// together.
 func (l *trashLease) checkRestore(e *trash.Entry) error {
 	p, err := planRestore(l.tx, e)
 	if err != nil || l.guard == nil || p.snapshot == nil || p.snapshot.DID.Replicas[0].Registrant == 0 {

@@ -20,7 +20,8 @@ func newPurgeGuard(v kv.View, now int64) *purgeGuard {
 	return &purgeGuard{did.CopySearch{View: v, Now: now, Trusts: did.Unsuspected, Looks: otherLooks}}
 }
 
-// isWanted reports whether a rule locks a file, or a replica has no tombstone. A stranger keeps no file.
+// isWanted reports whether a rule locks a file, or a replica has no tombstone. Unvouched and adopted
+// replicas do not count. A file that awaits a good copy is wanted too.
 func isWanted(d *did.DID) bool {
 	return d.BadSince != 0 || slices.ContainsFunc(d.Replicas, func(r did.Replica) bool {
 		return len(r.Locks) > 0 || r.Tombstone == 0 && r.Claimant == 0 && !r.Adopted
@@ -69,8 +70,8 @@ func (g *purgeGuard) keepsEntry(e *trash.Entry) (bool, error) {
 	return g.keeps(e.File, d)
 }
 
-// isDueAtOnce reports whether a deleted file need not wait in the trash: the RSE keeps no files there, or has evicted
-// the replica to make room. A mover's flag --greedy is no lack of space.
+// isDueAtOnce reports whether a deleted file need not wait in the trash: the RSE keeps no files there, or
+// has evicted the replica to free space. A deletion caused only by a mover's --greedy flag still waits.
 func isDueAtOnce(element *rse.RSE, cause command.DeletionCause) bool {
 	return element.TrashDays() == 0 || cause == command.DeletedForSpace || cause == command.DeletedFromCache && isGreedy(element)
 }

@@ -20,16 +20,18 @@ const (
 	// restoresAtOnce is the maximum number of restores in one lease or one report. Each restore may attach a
 	// file to trash.MaxDatasets datasets.
 	restoresAtOnce = 50
-	// reportWork is the work after which a report finishes no more restores. Movers lease the others again.
+	// reportWork is the work limit of one report, in records. Restores beyond it stay unfinished, and
+	// movers lease them again.
 	reportWork = 20_000
 	// shortestKeep is the minimum time that a file stays in the trash, even if its storage lacks space.
 	shortestKeep = oneDay
 )
 
-// LeaseTrash executes command.LeaseTrash: it gives a mover files to restore, files to look for, and files to purge.
-// A file is purged if an account has emptied it, if it has expired, or if its storage lacks space and it is a day old.
-// Its age must show in both the log time and the mover's clock. Since kv.Level11, only emptying takes the last copy of
-// a wanted file: see purgeGuard. The answer is a command.TrashJobs.
+// LeaseTrash executes command.LeaseTrash: it gives a mover files to restore, files to look for, and files
+// to purge. A file is purged if an account has emptied it, if it has expired, or if its storage lacks
+// space and it is a day old. Its age must show in both the log time and the mover's clock. Since
+// kv.Level11, only emptying takes the last copy of a wanted file: see purgeGuard. The result is a
+// command.TrashJobs.
 func LeaseTrash(tx changes.Tx, at kv.Stamp, c *command.LeaseTrash) ([]byte, error) {
 	elements, _, err := moverRSEs(tx, at, "lease files of the trash", c.RseExpression)
 	if err != nil {
@@ -123,13 +125,15 @@ func (l *trashLease) take(e *trash.Entry, task trash.Task) {
 	l.changed = append(l.changed, e)
 }
 
-// takeUrgent leases a file to look for, or to restore if its name is still free.
+// takeUrgent leases a trash entry whose file a mover must locate, or must restore if its name is still
+// free.
 func (l *trashLease) takeUrgent(e *trash.Entry) (bool, error) {
 	if e.Task == trash.TaskRestore {
 		if l.restores++; l.restores > restoresAtOnce {
 			return false, nil
 		}
-		// After a lease without a report, the file may be back already: then a mover must say so.
+		// If an earlier lease ended without a report, the file may already be restored. Only a mover can
+		// check that, so lease the entry again instead of failing it.
 		if err := l.checkRestore(e); e.Lease == 0 && err != nil {
 			l.changed = append(l.changed, e)
 			return true, failRestore(e, err)
@@ -188,7 +192,7 @@ func (l *trashLease) makeRoom(element *rse.RSE) error {
 	})
 }
 
-// trashPFNs returns the PFNs of a file in the trash and of its own place, in pairs by protocol.
+// trashPFNs returns the PFNs of a file in the trash and at its original path, in pairs by protocol.
 func trashPFNs(e *trash.Entry, element *rse.RSE, mover *transfer.Mover) (files, places []string) {
 	protocols := element.ProtocolsFor(rse.OperationDelete, rse.DomainAll)
 	if e.Task != trash.TaskNone && !e.IsPurging() {

@@ -23,7 +23,8 @@ type namedEntry struct {
 	snapshot *trash.Snapshot
 }
 
-// namedEntries returns the entries that a client names. Those of others are refused.
+// namedEntries loads the trash entries with the given ids. It refuses entries that the issuer neither owns
+// nor manages. what names the action in the error.
 func namedEntries(v kv.View, at kv.Stamp, ids []uint64, what string) ([]namedEntry, error) {
 	if len(ids) > MaxTrashIDs {
 		return nil, command.Errorf(command.CodeTooManyItems, "%d entries of the trash are named, and at most %d can be at once", len(ids), MaxTrashIDs)
@@ -107,8 +108,8 @@ func RestoreTrash(tx changes.Tx, at kv.Stamp, c *command.RestoreTrash) ([]byte, 
 	return nil, nil
 }
 
-// wasGivenUp reports whether an ordinary account could have caused the deletion: by the end of a rule, or by a tombstone
-// in its registration. An owner must not get room outside its limits by restoring such files.
+// wasGivenUp reports whether an ordinary account could have caused the deletion: by the end of a rule, or
+// by a tombstone in its registration. An owner must not exceed its quota by restoring such files.
 func (p *restore) wasGivenUp() bool {
 	if p.Release.Cause == command.DeletedByTombstone {
 		return p.Release.Account == 0 && p.snapshot.DID.Replicas[0].Registrant != 0
@@ -153,7 +154,7 @@ func assign(tx kv.Writer, e *trash.Entry, task trash.Task) error {
 	if e.Lease == 0 && (e.Task == trash.TaskNone || e.Error != "") {
 		e.Until = 0
 	}
-	if e.Task == trash.TaskExpire && task == trash.TaskPurge { // a mover that is purging the file may go on
+	if e.Task == trash.TaskExpire && task == trash.TaskPurge { // a mover that is purging the file may continue
 		e.Task = task
 	}
 	if e.Task != task {

@@ -27,7 +27,7 @@ const (
 	mostRestoreWork = 50_000
 )
 
-// restore is an entry whose name and path are free.
+// restore is the plan for restoring a trash entry whose name and path are free.
 type restore struct {
 	*trash.Entry
 	element *rse.RSE
@@ -178,7 +178,7 @@ func (p *restore) addDID(tx changes.Tx, at kv.Stamp, s *trash.Snapshot) error {
 	if err != nil {
 		return err
 	}
-	// With a lifetime that is over, the file would lose its metadata and datasets again.
+	// Drop an expired lifetime: it would make the restored file lose its metadata and datasets again.
 	meta := slices.DeleteFunc(s.Meta, func(e did.MetadataEntry) bool { return e.Key == did.MetaExpiredAt && ends && end <= at.Time })
 	return did.PutMetadata(tx, at, p.File, p.file, meta)
 }
@@ -275,7 +275,8 @@ func (p *restore) awaitDataset(tx changes.Tx, at kv.Stamp, ref kv.Ref) error {
 	return err
 }
 
-// affords counts the work for a dataset, and reports whether the file may return to it.
+// affords charges the work of reattaching the file to a dataset, and reports whether that fits within
+// mostRestoreWork. Datasets in the file's own scope always fit.
 func (p *restore) affords(ancestors *did.Ancestors, ref kv.Ref, d *did.DID) (bool, error) {
 	if p.work += datasetWork; ref.Scope == p.File.Scope {
 		return true, nil
@@ -292,7 +293,8 @@ func (p *restore) affords(ancestors *did.Ancestors, ref kv.Ref, d *did.DID) (boo
 	return err == nil, err
 }
 
-// fitsInto returns a dataset if it is the one that the file was in, lacks the file, and can count it.
+// fitsInto loads a dataset and reports whether the file can be reattached: it is the same dataset as
+// before, does not contain the file, and its size and event count would not overflow.
 func (p *restore) fitsInto(v kv.View, ref kv.Ref, events int64) (*did.DID, bool, error) {
 	d, found, err := did.Load(v, ref)
 	if err != nil || !found || d.Hidden || d.Type != command.TypeDataset || d.Created > p.seen || p.file.Bytes > did.MaxFileBytes-min(d.Size, did.MaxFileBytes) {

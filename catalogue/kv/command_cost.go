@@ -2,9 +2,10 @@ package kv
 
 type countingView interface{ Spend(records int) error }
 
-// Spend counts work that reads no records, in records that could be read in the same time: about a
-// microsecond each. Call it for work whose price is a product. It returns CodeTooManyItems if the command
-// has done more than any may. Every node must count the same, so count what a cache has saved too.
+// Spend charges CPU work that reads no records to the running command. The unit is one record read, about
+// a microsecond. Call it for work that grows with the product of two inputs. It returns CodeTooManyItems
+// once the command exceeds its work limit. Every node must charge the same amount, so charge on cache hits
+// too.
 func Spend(v View, records int) error {
 	if c, ok := v.(countingView); ok {
 		return c.Spend(records)

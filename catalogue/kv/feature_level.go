@@ -14,9 +14,9 @@ const (
 	//   - a bound on the work of one command (did.WorkLimit);
 	//   - rules, account limits, requests for copies, deletions and subscriptions.
 	Level8 = 8
-	// Level9 is the level of release 0.2.0. Every text has a limit, and so have the bytes that a
-	// command writes. Rules take turns in what the leader does in steps. A file whose last copy was
-	// declared bad keeps its place for a grace time. Subscriptions see metadata that changes later.
+	// Level9 is the level of release 0.2.0. Every text has a limit, and so have the bytes that a command
+	// writes. The leader's incremental work is shared fairly among rules. A file whose last copy was
+	// declared bad stays in its datasets for a grace time. Subscriptions see metadata that changes later.
 	Level9 = 9
 	// Level10 is the level of release 0.3.0. It brings:
 	//   - who vouched for a replica, and when a mover last verified it;

@@ -10,16 +10,15 @@ import (
 // are four or eight bytes, big-endian; a text is followed by a zero byte unless it ends the key (no
 // name contains one). The table bytes are stored and must never change.
 const (
-	// tableLocal holds what belongs to one node (applied index, membership). Only package fsm uses
-	// it, and digests leave it out.
+	// tableLocal holds node-local state (applied index, membership). Only package fsm uses it, and digests
+	// leave it out.
 	tableLocal byte = 0x01
-	// tableSystem holds what the whole cluster shares: schema version, cluster id, revision, log
-	// time and next ids.
+	// tableSystem holds cluster-wide state: schema version, cluster id, revision, log time and next ids.
 	tableSystem byte = 0x02
 	// tableSession holds the sessions of the nodes, by node name.
 	tableSession byte = 0x03
-	// TableAnswer holds the answers to requests with an idempotency key: account 0 key -> answer
-	// record. TableAnswerExpiry orders them by expiry: time(8) account 0 key -> nothing.
+	// TableAnswer holds the responses to requests with an idempotency key: account 0 key -> answer record.
+	// TableAnswerExpiry orders them by expiry: time(8) account 0 key -> nothing.
 	TableAnswer       byte = 0x04
 	TableAnswerExpiry byte = 0x05
 
@@ -76,7 +75,7 @@ const (
 	TableBadPFN     byte = 0x44 // state(1) PFN -> bad PFN record
 	TableQuarantine byte = 0x45 // rse id(4) path -> quarantine record
 	TableExpiry     byte = 0x46 // time(8) rse id(4) scope id(4) name -> nothing
-	TableUpload     byte = 0x49 // time(8) rse id(4) scope id(4) name -> account id(4); when an upload is looked after, since kv.Level9
+	TableUpload     byte = 0x49 // time(8) rse id(4) scope id(4) name -> account id(4); when an upload times out, since kv.Level9
 	TableLostChild  byte = 0x4a // dataset: scope id(4) name 0, file: scope id(4) name -> time(8) at which the lost file left, since kv.Level11
 	TableBadSince   byte = 0x47 // time(8) scope id(4) name -> nothing; files without any good copy, since kv.Level9
 
@@ -92,15 +91,16 @@ const (
 	TableUnsettled   byte = 0x66 // scope id(4) name -> record; DIDs below which locks may not agree with the rules yet
 	TableRuleHistory byte = 0x67 // scope id(4) name 0 time(8) number(8) -> what a rule was when it was applied, or ended
 
-	// TableTurn gives rules their turns: account id(4) number(8) scope id(4) name -> nothing, for what a rule waits for in
-	// TableUnsettled, since kv.Level9. The numbers are 0 if none waits.
+	// TableTurn schedules pending rule work in turns, since kv.Level9: account id(4) number(8) scope id(4)
+	// name -> nothing, for each DID that a rule waits for in TableUnsettled. The numbers are 0 if no rule
+	// waits.
 	TableTurn byte = 0x6c
 
 	TableWaitingRule byte = 0xb6 // account id(4) number(8) -> nothing; rules that wait for approval, since kv.Level10
 	TableComparing   byte = 0xb7 // key of TableUnmatched or TableEdited -> the subscription to compare next, since kv.Level10
 
 	TableTransfer      byte = 0x68 // file: scope id(4) name 0 rse id(4) -> transfer record; a copy that a rule waits for, or that a mover may still write
-	TableTransferQueue byte = 0x69 // rse id(4) 255-priority(1) time(8) scope id(4) name -> nothing; from when on a mover may have it
+	TableTransferQueue byte = 0x69 // rse id(4) 255-priority(1) time(8) scope id(4) name -> nothing; when a mover may lease the copy
 	TableTransferCount byte = 0x6a // rse id(4), and since kv.Level9 activity(8) -> how many copies wait, are leased, and have failed
 	TableObsolete      byte = 0x6b // rse id(4) may stay(1) time(8) scope id(4) name -> nothing; from when on a replica may be deleted
 
@@ -109,7 +109,7 @@ const (
 	TableLinkLoad byte = 0x6e // source rse id(4) destination rse id(4) place(1) -> tries of ten minutes, by activity
 
 	// Since kv.Level9, requests stand here instead of in TableTransferQueue. An activity is a hash of its name.
-	TableActivityQueue byte = 0x90 // rse id(4) activity(8) 255-priority(1) time(8) scope id(4) name -> nothing; from when on a mover may have it
+	TableActivityQueue byte = 0x90 // rse id(4) activity(8) 255-priority(1) time(8) scope id(4) name -> nothing; when a mover may lease the copy
 	TableCopyLease     byte = 0x91 // time(8) rse id(4) scope id(4) name -> nothing; when the lease of a running copy ends
 	TableRunning       byte = 0x92 // direction(1) rse id(4) activity(8) -> running copies
 	TableMover         byte = 0x6f // digest(16) of what a mover can do -> when such a mover last asked for copies; with rse id(4) after it -> where it stopped
@@ -117,7 +117,7 @@ const (
 	// The trash, since kv.Level10.
 	TableTrash         byte = 0xa0 // id(8) -> entry
 	TableTrashAge      byte = 0xa1 // rse id(4) id(8) -> nothing
-	TableTrashDue      byte = 0xa2 // rse id(4) purge(1) time(8) id(8) -> nothing; from when on a mover may have it
+	TableTrashDue      byte = 0xa2 // rse id(4) purge(1) time(8) id(8) -> nothing; when a mover may lease the entry
 	TableTrashName     byte = 0xa3 // scope id(4) name 0 id(8) -> nothing
 	TableTrashSize     byte = 0xa4 // rse id(4) -> files and bytes
 	TableTrashSnapshot byte = 0xa5 // id(8) -> the DID with its metadata and datasets, as it was

@@ -5,9 +5,10 @@ import "bytes"
 // Options of Rucio's configuration that lists of replicas read. They are reference data, so a list
 // reads them from memory. Other options are not: movers write theirs often.
 const (
-	// OptionSiteCache is followed by the name of a site, and has the address of the site's cache.
+	// OptionSiteCache is the prefix of options that hold the address of a site's cache. The site's name
+	// follows it.
 	OptionSiteCache = "root-proxy-internal/"
-	// OptionSignatureLifetime has the seconds that signatures last if the client names none.
+	// OptionSignatureLifetime is the option for the default lifetime of signed URLs, in seconds.
 	OptionSignatureLifetime = "credentials/signature_lifetime"
 )
 

@@ -7,7 +7,7 @@ import "sync"
 // Cached values are shared and must not be modified. It is safe for concurrent use.
 type ReferenceCache struct {
 	mu     sync.RWMutex
-	tables [cacheTables]any // a map each
+	tables [cacheTables]any // one map per table
 }
 
 // CacheTable names a table of a ReferenceCache, which has one type of key and one of value.
@@ -31,7 +31,7 @@ const (
 	cacheTables
 )
 
-// maxCached bounds each table of a ReferenceCache. A full table starts over.
+// maxCached bounds each table of a ReferenceCache. A full table is cleared.
 const maxCached = 8192
 
 type cachingView interface{ ReferenceCache() *ReferenceCache }

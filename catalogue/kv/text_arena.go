@@ -5,11 +5,12 @@ import "unsafe"
 // TextArena builds many short texts with few allocations. The texts stay valid. It is not safe for concurrent use.
 type TextArena struct{ chunk []byte }
 
-// Reset makes the memory of the last chunk free again. No text that the arena has built may be used after that.
+// Reset lets the arena reuse its last chunk. Strings that it returned earlier must not be used afterwards.
 func (a *TextArena) Reset() { a.chunk = a.chunk[:0] }
 
 const (
-	// Each chunk is twice as large as the one before: a list of one file needs little memory.
+	// The minimum and maximum chunk size in bytes. Chunks double in size, so that a short list needs
+	// little memory.
 	leastChunk = 512
 	mostChunk  = 32 << 10
 )
@@ -40,7 +41,7 @@ func (a *TextArena) Copy(text []byte) string {
 	return unsafe.String(&a.chunk[start], len(text))
 }
 
-// reserve makes room for size more bytes and returns the offset at which they begin.
+// reserve ensures capacity for size more bytes and returns the offset at which they begin.
 func (a *TextArena) reserve(size int) int {
 	if size > cap(a.chunk)-len(a.chunk) {
 		a.chunk = make([]byte, 0, max(size, min(max(2*cap(a.chunk), leastChunk), mostChunk)))

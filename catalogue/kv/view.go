@@ -10,15 +10,16 @@ type View interface {
 	Scan(low, high []byte, visit func(key, value []byte) (more bool, err error)) error
 }
 
-// Source does what Scan does, but may skip keys, with the help of other tables of the view.
+// Source scans a key range like View.Scan, but may use other tables of the view, such as an index, to skip
+// keys.
 type Source = func(v View, low, high []byte, visit func(key, value []byte) (more bool, err error)) error
 
 type followingView interface {
 	ScanFrom(source Source, low, high []byte, visit func(key, value []byte) (bool, error)) error
 }
 
-// ScanFrom scans [low, high) with a source. To a view that follows the scans of a list, in order to resume them on the
-// next page, this is one Scan of that range, whatever else the source reads.
+// ScanFrom scans [low, high) with a source. A view that tracks scans for pagination sees this as a single
+// Scan of that range, whatever else the source reads.
 func ScanFrom(v View, source Source, low, high []byte, visit func(key, value []byte) (more bool, err error)) error {
 	if f, ok := v.(followingView); ok {
 		return f.ScanFrom(source, low, high, visit)
@@ -36,8 +37,8 @@ type Writer interface {
 
 // Stamp identifies a command. The state machine sets it, and it is the same on every node.
 type Stamp struct {
-	// Revision is that of the command's first event; each further event adds one. Records store the
-	// revision that last changed them as their version.
+	// Revision is the revision of the command's first event; each further event adds one. Records store
+	// the revision that last changed them as their version.
 	Revision uint64
 	// Time is the log time in microseconds since 1970-01-01 UTC. It increases with every entry.
 	Time int64

@@ -10,7 +10,8 @@ import (
 // attributeMock marks an RSE where accounts need no limit.
 const attributeMock = "mock"
 
-// Allowance tells how much more the rules of an account may lock. UsageChanges.Allowance makes it.
+// Allowance computes how many more bytes the rules of an account may lock under its quotas.
+// UsageChanges.Allowance creates it.
 type Allowance struct {
 	v       kv.View
 	account uint32
@@ -38,7 +39,7 @@ func (r *quota) left() int64 {
 	return r.limit - r.used
 }
 
-// use adds bytes. The sum of what many rules lock may be more than a number holds.
+// use adds bytes to the usage, saturating at math.MaxInt64.
 func (r *quota) use(bytes int64) {
 	if bytes > 0 && r.used > math.MaxInt64-bytes {
 		r.used = math.MaxInt64
@@ -65,7 +66,7 @@ func (r *budget) count(locked, unlocked int64) {
 // rseQuota is the local limit at an RSE.
 type rseQuota struct {
 	budget
-	space int64 // what the limit of the RSE itself leaves
+	space int64 // bytes left under the RSE's own limit
 }
 
 // global is a global limit with the RSEs that it counts.
@@ -123,7 +124,7 @@ func (a *Allowance) newGlobal(limit Global) (*global, error) {
 	return g, nil
 }
 
-// countAt adds what the account has at an RSE to a budget, with the changes of the running command.
+// countAt adds the account's usage at an RSE to a budget, with the changes of the running command.
 func (a *Allowance) countAt(element uint32, r *budget) error {
 	a.cost++
 	u, err := GetUsage(a.v, a.account, element)
@@ -138,7 +139,8 @@ func (a *Allowance) countAt(element uint32, r *budget) error {
 	return err
 }
 
-// add counts changes of the running command.
+// add adds the running command's changes in locked and unlocked bytes at an RSE to the local and global
+// budgets.
 func (a *Allowance) add(rse uint32, locked, unlocked int64) {
 	if p := a.byRSE[rse]; p != nil {
 		p.count(locked, unlocked)
@@ -150,8 +152,8 @@ func (a *Allowance) add(rse uint32, locked, unlocked int64) {
 	}
 }
 
-// Allows reports whether the account may lock so many more bytes at an RSE. As in Rucio, the local
-// limit must leave more than the size, a global one at least the size, and each something.
+// Allows reports whether the account may lock size more bytes at an RSE. As in Rucio, the free local quota
+// must exceed size, and each free global quota must be positive and at least size.
 func (a *Allowance) Allows(r *rse.RSE, size uint64) (bool, error) {
 	return a.allows(r, size, (*budget).left)
 }
@@ -178,8 +180,8 @@ func (a *Allowance) allows(r *rse.RSE, size uint64, leftOf func(*budget) int64) 
 	return true, nil
 }
 
-// AllowsAmong reports whether the account may lock a number of copies of a collection if each file may be at
-// any of some RSEs. It may be too little all the same, because a file is not divided.
+// AllowsAmong reports whether the account's quotas at the given RSEs together allow a number of copies of
+// a collection of size bytes. The result is optimistic, because a file cannot be split between RSEs.
 func (a *Allowance) AllowsAmong(rses []*rse.RSE, size uint64, copies int) (bool, error) {
 	rooms, all := make([]int64, len(rses)), quota{}
 	for i, r := range rses {
@@ -214,8 +216,8 @@ func (a *Allowance) AllowsAmong(rses []*rse.RSE, size uint64, copies int) (bool,
 	return true, nil
 }
 
-// HasSpace reports whether the RSE itself has space for so many more bytes: it may have a limit for
-// all its replicas.
+// HasSpace reports whether size more bytes fit under the RSE's own limit on the total size of its
+// replicas.
 func (a *Allowance) HasSpace(r *rse.RSE, size uint64) (bool, error) {
 	if _, mock := r.Attribute(attributeMock); mock {
 		return true, nil
@@ -253,7 +255,7 @@ func HasSpace(v kv.View, account uint32, r *rse.RSE, size uint64) (bool, error) 
 	return err == nil && space >= clamp(size), err
 }
 
-// spaceLeft returns how many more bytes an RSE takes from an account.
+// spaceLeft returns how many more bytes an account may add to an RSE under the RSE's LimitTotal.
 func spaceLeft(v kv.View, account, element uint32) (int64, error) {
 	total, limited, err := rse.FindLimit(v, element, rse.LimitTotal)
 	if err != nil || !limited {
@@ -268,5 +270,5 @@ func spaceLeft(v kv.View, account, element uint32) (int64, error) {
 	return r.left(), err
 }
 
-// clamp returns a number of bytes as a signed number.
+// clamp converts a byte count to int64, saturating at math.MaxInt64.
 func clamp(bytes uint64) int64 { return int64(min(bytes, math.MaxInt64)) }

@@ -13,7 +13,7 @@ import (
 // Holding combines an account's locked usage at an RSE with its local limit there.
 type Holding struct {
 	Usage
-	// Limit is 0 if there is none, and Limited tells whether there is one.
+	// Limit is the local limit in bytes. Limited is false, and Limit 0, if the account has none.
 	Limit   int64
 	Limited bool
 }
@@ -21,7 +21,7 @@ type Holding struct {
 // Empty reports whether the account has neither locks nor a limit at the RSE.
 func (h *Holding) Empty() bool { return !h.Limited && h.Tally == rse.Tally{} }
 
-// HoldingAt returns what an account locks at an RSE.
+// HoldingAt returns an account's usage and local limit at an RSE.
 func HoldingAt(v kv.View, account, element uint32) (h Holding, err error) {
 	if h.Usage, err = GetUsage(v, account, element); err != nil {
 		return h, err
@@ -30,8 +30,8 @@ func HoldingAt(v kv.View, account, element uint32) (h Holding, err error) {
 	return h, err
 }
 
-// Holdings returns what an account locks at each RSE, in ascending order of RSE number. Empty ones
-// are left out.
+// Holdings returns an account's usage and local limit at each RSE, in ascending order of RSE number. Empty
+// ones are left out.
 func Holdings(v kv.View, account uint32) ([]Holding, error) {
 	var all []Holding
 	for u, err := range UsageOf(v, account) {
@@ -53,8 +53,8 @@ func Holdings(v kv.View, account uint32) ([]Holding, error) {
 	return slices.DeleteFunc(all, func(h Holding) bool { return h.Empty() }), nil
 }
 
-// Holders returns what each account locks at an RSE, in ascending order of account name. Empty ones
-// are left out.
+// Holders returns each account's usage and local limit at an RSE, in ascending order of account name.
+// Empty ones are left out.
 func Holders(v kv.View, element uint32) iter.Seq2[NamedHolding, error] {
 	return func(yield func(NamedHolding, error) bool) {
 		for a, err := range account.All(v) {
@@ -76,7 +76,7 @@ type NamedHolding struct {
 	Holding
 }
 
-// Sum returns what an account locks at several RSEs together.
+// Sum returns the total files and bytes that an account locks at several RSEs.
 func Sum(v kv.View, account uint32, elements []*rse.RSE) (sum rse.Tally, err error) {
 	for _, r := range elements {
 		u, err := GetUsage(v, account, r.ID)

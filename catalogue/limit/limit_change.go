@@ -94,7 +94,8 @@ func changeable(v kv.View, at kv.Stamp, action account.Action, holder, element, 
 	return l, nil
 }
 
-// checkGlobal refuses a new global limit that would be of no use, or too many.
+// checkGlobal refuses a global limit whose expression selects no RSE or is too long, or that would exceed
+// maxGlobals.
 func checkGlobal(v kv.View, l limit) error {
 	if len(l.selected) == 0 {
 		return command.Errorf(command.CodeInvalidRSEExpression, "RSE Expression resulted in an empty set.")

@@ -9,7 +9,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 )
 
-// Apply adds these texts to refusals since kv.Level10, so they are part of the replicated state.
+// Apply adds the texts in this file to refusals since kv.Level10, so they are part of the replicated
+// state.
 
 // namedLimits is the maximum number of limits that a refusal names.
 const namedLimits = 4

@@ -15,7 +15,7 @@ import (
 // Usage counts the files and bytes that the rules of an account lock at an RSE. A file counts once for each
 // rule that locks it there.
 type Usage struct {
-	// Account and RSE are numbers.
+	// Account and RSE are the numbers that identify them in keys.
 	Account, RSE uint32
 	rse.Tally
 	// Updated is the log time of the last change in microseconds.
@@ -49,7 +49,7 @@ func ParseUsage(key, value []byte) (u Usage, err error) {
 	return u, kv.RecordError(r.Done(), "usage of account", fmt.Sprint(account))
 }
 
-// GetUsage returns what the rules of an account lock at an RSE.
+// GetUsage returns the files and bytes that the rules of an account lock at an RSE.
 func GetUsage(v kv.View, account, rse uint32) (Usage, error) {
 	key := usageKey(account, rse)
 	b, found, err := v.Get(key)
@@ -100,7 +100,8 @@ func (c *UsageChanges) Add(account, rse uint32, files, bytes int64) {
 	}
 }
 
-// NoteUnlocked tells allowances of a change of rse.Claims.Unlocked that the caller has not stored yet.
+// NoteUnlocked updates the allowances for a change of rse.Claims.Unlocked that the caller has not stored
+// yet.
 func (c *UsageChanges) NoteUnlocked(account, rse uint32, bytes int64) {
 	if c.unlocked == nil {
 		c.unlocked = map[holder]int64{}

@@ -9,8 +9,8 @@ func historyKey(account, rse uint32) []byte {
 	return kv.AppendID(kv.IDKey(kv.TableUsageHistory, account), rse)
 }
 
-// History returns what an account locked at an RSE at the end of each day on which that changed, the
-// oldest first. The last sample is the present usage.
+// History returns an account's usage at an RSE at the end of each day on which it changed, oldest first.
+// The last sample is the current usage.
 func History(v kv.View, account, element uint32) ([]rse.Sample, error) {
 	samples, err := rse.GetSamples(v, historyKey(account, element))
 	if err != nil {

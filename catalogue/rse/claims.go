@@ -10,14 +10,14 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// Claims are the bytes that are in the counters of an RSE on the word of an ordinary account, since kv.Level10. The
-// account 0 has the sum of all accounts.
+// Claims are the bytes in an RSE's counters that an unprivileged account registered, since kv.Level10. The
+// record of account 0 holds the sum over all accounts.
 type Claims struct {
 	// Unlocked are the bytes that the account has registered, and that no rule locks. They count against its quota.
 	Unlocked uint64
-	// Unread are the bytes of replicas that no mover has read, and that a stranger has registered or no rule locks. They
-	// keep no other account from writing to the RSE, and are evicted first.
-	// Stored is the part of them that is said to be at the storage.
+	// Unread are the bytes of replicas that no mover has read, and that are unvouched or unlocked. They do
+	// not keep other accounts from writing to the RSE, and are evicted first. Stored is the part of them
+	// that is claimed to be present at the storage.
 	Unread, Stored uint64
 	// Reported is the value of Stored when the storage last reported its space. Only the sum has it.
 	Reported uint64
@@ -104,7 +104,7 @@ func (c *CounterChanges) AddClaims(account, rse uint32, claims Claims, n int64) 
 	}
 }
 
-// add relies on the wrap-around of unsigned numbers to subtract.
+// add adds n times other. To subtract, pass a negative n converted to uint64: the arithmetic wraps around.
 func (c *Claims) add(other Claims, n uint64) {
 	c.Unlocked += n * other.Unlocked
 	c.Unread += n * other.Unread

@@ -34,8 +34,8 @@ func (c *Counters) endHistory(tx changes.Tx, rse uint32) error {
 	return appendSample(tx, counterHistoryKey(rse), Sample{Time: c.Updated})
 }
 
-// CounterHistory returns what an RSE held at the end of each day on which that changed, the oldest first. The last
-// sample is what it holds now.
+// CounterHistory returns the files and bytes at an RSE at the end of each day on which they changed,
+// oldest first. The last sample holds the current counters.
 func CounterHistory(v kv.View, rse uint32) ([]Sample, error) {
 	samples, err := GetSamples(v, counterHistoryKey(rse))
 	if err != nil {

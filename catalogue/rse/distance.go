@@ -127,7 +127,8 @@ func DeleteDistance(tx changes.Tx, at kv.Stamp, c *command.DeleteDistance) ([]by
 	return nil, nil
 }
 
-// noteDistance notes the event of a distance, or of its deletion if it is "". back is set for the opposite direction.
+// noteDistance emits the change event of a distance, or of its deletion if distance is "". back is set for
+// the opposite direction.
 func noteDistance(tx changes.Tx, at kv.Stamp, source, destination string, back bool, distance string) {
 	if back {
 		source, destination = destination, source

@@ -6,7 +6,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// SiteDistances tells how far RSEs are from a site. It is not safe for concurrent use.
+// SiteDistances looks up the distances from RSEs to a site. It is not safe for concurrent use.
 type SiteDistances struct {
 	v kv.View
 	// site contains the numbers of the site's RSEs.
@@ -36,7 +36,7 @@ func NewSiteDistances(v kv.View, site string) (*SiteDistances, error) {
 	return s, nil
 }
 
-// From returns the shortest distance from an RSE to one of the site, or false if none is known.
+// From returns the shortest distance from an RSE to any RSE of the site, or false if none is known.
 func (s *SiteDistances) From(r *RSE) (uint32, bool, error) {
 	if slices.Contains(s.site, r.ID) {
 		return 0, true, nil

@@ -70,8 +70,9 @@ func IsPresent(v kv.View, rse uint32, now int64) (bool, error) {
 	return !element.IsAway() && seen != 0 && seen <= now && now-seen <= sightingLife, err
 }
 
-// RecordMarkers records what a mover has found. An RSE without a marker gets the reported one, unless another RSE has
-// it. A report about another id than the recorded one is out of date, and counts for nothing.
+// RecordMarkers records the storage markers that a mover reports as seen or missing. An RSE without a
+// marker gets the reported one, unless another RSE has it. A report whose id differs from the recorded one
+// is stale and is ignored.
 func RecordMarkers(tx changes.Tx, at kv.Stamp, reports []*command.MarkerReport) error {
 	if len(reports) > maxMarkers {
 		return command.Errorf(command.CodeTooManyItems, "one request can report at most %d markers", maxMarkers)

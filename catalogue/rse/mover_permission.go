@@ -76,7 +76,8 @@ func OfMover(v kv.View, issuer, what, expression string) (own []*RSE, limited bo
 	return own, len(own) < len(selected), nil
 }
 
-// notMoverAt continues a refusal with its place and its cause.
+// notMoverAt returns the end of an error message, which says that the account is not a mover of the RSE
+// named by place.
 func notMoverAt(place string) string {
 	return fmt.Sprintf(" at %.255s: the attribute %s of the RSE does not name it", place, account.AttributeMoverAccounts)
 }

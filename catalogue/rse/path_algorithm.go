@@ -59,19 +59,21 @@ func (r *RSE) FilesAt(path string, splitsIdentity bool, visit func(scope, name s
 	return 0, nil
 }
 
-// SharesPaths reports whether this RSE may keep two files at the same path. Those of "hash" have a digest of scope and
-// name.
+// SharesPaths reports whether this RSE may keep two files at the same path. That is false only for the
+// algorithm "hash", whose paths contain a digest of scope and name.
 func (r *RSE) SharesPaths() bool {
 	return !r.Deterministic || r.template != nil || r.PathAlgorithm() != algorithmHash
 }
 
-// TellsScope reports whether clients can register only files of their own scopes at a path of this RSE. At others, it may be
-// that of another's file: clients choose the path, or it does not depend on the scope.
+// TellsScope reports whether a path at this RSE determines the file's scope, so that a client cannot
+// register a file at the path of another scope's file. It is false if clients choose the paths, or if the
+// path template ignores the scope.
 func (r *RSE) TellsScope() bool {
 	return r.Deterministic && (r.template == nil || r.template.tellsScope())
 }
 
-// sharingSteps bounds the search for the files that a template makes the same path for: commands search for each file.
+// sharingSteps is the maximum number of steps in a search for the files that share one path. It is small
+// because commands search once per file.
 const sharingSteps = 1 << 9
 
 // FilesSharing calls visit with the files that a deterministic RSE would keep at a path, until visit returns false. It

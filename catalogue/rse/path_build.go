@@ -39,14 +39,14 @@ func (b *PathBuilder) SetFile(scope, name string) {
 	b.scope, b.name, b.built = scope, name, b.built[:0]
 }
 
-// Reset makes the memory of the paths free again. None that were built may be used after that.
+// Reset lets the builder reuse its memory. Paths that it returned earlier must not be used afterwards.
 func (b *PathBuilder) Reset() {
 	clear(b.built)
 	b.scope, b.name, b.directory, b.built = "", "", "", b.built[:0]
 	b.texts.Reset()
 }
 
-// Path returns the path of the file at an RSE with the PathAlgorithm algorithm.
+// Path returns the path of the current file at an RSE. algorithm must be r.PathAlgorithm().
 func (b *PathBuilder) Path(r *RSE, algorithm string) string {
 	for i := range b.built {
 		if b.built[i].algorithm == algorithm {

@@ -10,9 +10,10 @@ import (
 // AllShared returns the same RSEs as All, maybe from a cache. The caller must not modify them.
 func AllShared(v kv.View) iter.Seq2[*RSE, error] { return allShared(v) }
 
-// Candidates calls visit with the scopes and names from which this deterministic RSE may have made a path. The
-// path has no empty segments, and the real name may have more slashes. Scope or name is "" if the path does not
-// tell it. The caller must make the path of each file that it finds, and compare. Commands do not use this search.
+// Candidates calls visit with the scopes and names from which this deterministic RSE may have made a path.
+// The path has no empty segments, and the real name may have more slashes. Scope or name is "" if the path
+// does not reveal it. The caller must make the path of each file that it finds, and compare. Commands do
+// not use this search.
 func (r *RSE) Candidates(path string, visit func(scope, name string)) {
 	path = strings.TrimLeft(path, "/")
 	each := func(scope, name string) bool {

@@ -145,7 +145,8 @@ func holdsFiles(v kv.View, r *RSE) (bool, error) {
 	return err == nil && held.Total().Files != 0, err
 }
 
-// refuseUsed returns CodeUnsupportedOperation with the names of the RSEs that use what is to be changed, or nil.
+// refuseUsed returns CodeUnsupportedOperation if uses is true for any RSE. The message names these RSEs,
+// and the setting given in what.
 func refuseUsed(v kv.View, what string, uses func(*RSE) (bool, error)) error {
 	const named = 10
 	var users []string

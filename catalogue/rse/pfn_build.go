@@ -10,7 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// module returns what determines the form of PFNs: "gfal" of "rucio.rse.protocols.gfal.Default".
+// module returns the module name from the protocol's Impl, which determines the form of its PFNs: "gfal"
+// for "rucio.rse.protocols.gfal.Default".
 func (p *Protocol) module() string {
 	parts := strings.Split(p.Impl, ".")
 	if len(parts) < 2 {
@@ -52,8 +53,9 @@ type PFNBuilder struct {
 	keepSlash bool
 }
 
-// PFNBuilder follows the implementations that clients use: posix shows no port, and gfal no port 0; gfal puts the web
-// service before the prefix; XRootD keeps the leading slash of a path at a non-deterministic RSE.
+// PFNBuilder returns a builder for the protocol's PFNs. It matches the implementations that clients use:
+// posix omits the port, and gfal omits port 0; gfal puts the web service before the prefix; XRootD keeps
+// the leading slash of a path at a non-deterministic RSE.
 func (p *Protocol) PFNBuilder() PFNBuilder {
 	var (
 		module  = p.module()

@@ -33,7 +33,7 @@ func pathEnds(hashInPath bool) string {
 	return "?#"
 }
 
-// parsePFN parses a PFN whose path ends before the first of some characters.
+// parsePFN parses a PFN. Its path stops at the first character that is in ends.
 func parsePFN(pfn, ends string) (PFN, error) {
 	invalid := func(why string) (PFN, error) {
 		return PFN{}, command.Errorf(command.CodeInvalidPath, "PFN '%.256s' %s", pfn, why)

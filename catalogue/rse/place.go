@@ -5,12 +5,12 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// Places implements account.Object: an action may be about the RSE.
+// Places implements account.Object: it returns the RSE's name and attributes for a permission check.
 func (r *RSE) Places(kv.View) ([]account.Place, error) {
 	return []account.Place{{Name: r.Name, Attributes: r}}, nil
 }
 
-// Several are the RSEs that an action is about.
+// Several is a list of RSEs that a permission check treats as one object.
 type Several []*RSE
 
 // Places implements account.Object.

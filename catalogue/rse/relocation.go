@@ -12,8 +12,8 @@ const relocationFormat = 1
 
 func relocationKey(rse uint32) []byte { return kv.SystemKey(fmt.Sprintf("relocation/%d", rse)) }
 
-// noteRelocation records that a command has taken an address away from the RSE, since kv.Level11. before are the
-// protocols from before the command.
+// noteRelocation records the command's revision if the command removed or changed a protocol address of
+// the RSE, since kv.Level11. before lists the previous protocols.
 func (r *RSE) noteRelocation(tx kv.Writer, at kv.Stamp, before ...Protocol) error {
 	isGone := func(old Protocol) bool {
 		return !slices.ContainsFunc(r.Protocols, func(p Protocol) bool { return p.PFN("") == old.PFN("") })

@@ -53,7 +53,8 @@ type Protocol struct {
 	ExtendedAttributes string
 }
 
-// Priorities are those of the operations in one domain. 1 is tried first, and 0 may disable one (Protocol.Priority).
+// Priorities holds a protocol's priority for each operation in one domain. 1 is tried first, and 0 may
+// disable the operation (see Protocol.Priority).
 type Priorities struct {
 	Read, Write, Delete                     int
 	ThirdPartyCopyRead, ThirdPartyCopyWrite int
@@ -86,7 +87,8 @@ func (r *RSE) textFields() [9]*string {
 	return [...]*string{&r.Type, &r.City, &r.RegionCode, &r.CountryName, &r.Continent, &r.TimeZone, &r.ISP, &r.ASN, &r.QoSClass}
 }
 
-// AppendRecord appends the record of an RSE, which ParseRecord reads. The key has the number.
+// AppendRecord appends the record of an RSE, which ParseRecord reads. The RSE's number is stored in the
+// key instead.
 func AppendRecord(b []byte, r *RSE) []byte {
 	var flags uint64
 	for i, field := range r.flagFields() {
@@ -188,7 +190,8 @@ func readProtocol(r *kv.RecordReader) Protocol {
 // UUIDString returns the id in the API: 32 lower-case hexadecimal digits.
 func (r *RSE) UUIDString() string { return hex.EncodeToString(r.UUID[:]) }
 
-// Attribute returns the value of an attribute, or false. That with the RSE's own name is "true".
+// Attribute returns the value of an attribute, or false. The attribute named after the RSE is always
+// "true".
 func (r *RSE) Attribute(key string) (string, bool) {
 	for i := range r.Attributes {
 		if r.Attributes[i].Key == key {
@@ -201,7 +204,8 @@ func (r *RSE) Attribute(key string) (string, bool) {
 	return "", false
 }
 
-// TombstoneDelay returns the seconds for which a replica stays that no rule locks, as an attribute has them: 0 for none.
+// TombstoneDelay returns the value of the RSE's tombstone delay attribute: the number of seconds for which
+// an unlocked replica is kept. It returns 0 if the attribute is missing or invalid.
 func (r *RSE) TombstoneDelay() int64 {
 	text, _ := r.Attribute(attributeTombstoneDelay)
 	seconds, err := strconv.ParseInt(text, 10, 40)

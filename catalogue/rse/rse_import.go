@@ -14,8 +14,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Import adds the RSE that a document names, or changes what the document names of it. It goes on after a mistake,
-// and notes all of them. If there is one, the caller undoes everything.
+// Import creates the RSE that an import document names, or updates the fields that the document sets. It
+// continues after a validation error and collects all of them in mistakes. If there is any, the caller
+// must roll back the whole import.
 func Import(tx changes.Tx, at kv.Stamp, c *command.ImportedRSE, mistakes *command.Mistakes) error {
 	r, found, err := findRSE(tx, c.Name)
 	if err != nil {
@@ -43,7 +44,7 @@ func Import(tx changes.Tx, at kv.Stamp, c *command.ImportedRSE, mistakes *comman
 	return nil
 }
 
-// rseImport changes an RSE in memory, and notes each change.
+// rseImport changes an RSE in memory, and emits an event for each change.
 type rseImport struct {
 	tx  changes.Tx
 	at  kv.Stamp
@@ -54,12 +55,14 @@ type rseImport struct {
 	mistakes *command.Mistakes
 }
 
-// mistake notes a refusal, and returns any other error.
+// mistake adds a refusal to i.mistakes, with place as its position within the RSE's entry. It returns any
+// other error.
 func (i *rseImport) mistake(err error, place string) error {
 	return i.mistakes.Add(err, "rses", i.rse.Name+place)
 }
 
-// changed notes a change that the issuer may make. old is "" for a part that is new, value is JSON.
+// changed checks that the issuer may make a change to the RSE, and emits its event. old is "" for a new
+// part, and value is JSON.
 func (i *rseImport) changed(action account.Action, what, key, old, value string) error {
 	if err := account.AuthorizeOn(i.tx, i.at.Issuer, action, i.before, i.rse.Name); err != nil {
 		return err
@@ -155,8 +158,8 @@ func (i *rseImport) setAttribute(key, value string) error {
 	return i.changed(account.ActionAddRSEAttribute, changes.ChangedAttribute, key, before, kv.JSONText(value))
 }
 
-// behavesAs reports whether an attribute has a value already. Documents show the defaults of two attributes that
-// need not be set.
+// behavesAs reports whether an attribute already has a value, explicitly or by default. Exported documents
+// include the defaults of the path algorithm and of verify_checksum.
 func (r *RSE) behavesAs(key, value string) bool {
 	if held, found := r.Attribute(key); found {
 		return held == value
@@ -184,7 +187,7 @@ func (i *rseImport) setLimits(c *command.ImportedRSE) error {
 	return nil
 }
 
-// ImportDistance sets a distance that a document names, known or not, in one direction.
+// ImportDistance creates or updates a distance from an import document, in one direction.
 func ImportDistance(tx changes.Tx, at kv.Stamp, c *command.SetDistance) error {
 	from, err := idOf(tx, c.Source)
 	if err != nil {

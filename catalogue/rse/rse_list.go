@@ -9,7 +9,7 @@ import (
 // All returns every RSE in ascending order of name. Deleted ones are left out.
 func All(v kv.View) iter.Seq2[*RSE, error] { return allBy(v, ByID) }
 
-// allShared returns the same from the cache if the view has one. The caller must not modify them.
+// allShared is like All, but uses the view's cache if there is one. The caller must not modify the RSEs.
 func allShared(v kv.View) iter.Seq2[*RSE, error] { return allBy(v, SharedByID) }
 
 func allBy(v kv.View, load func(kv.View, uint32) (*RSE, error)) iter.Seq2[*RSE, error] {

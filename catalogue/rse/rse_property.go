@@ -72,7 +72,7 @@ func (r *RSE) flag(key string) *bool {
 // IsPlace reports whether a property describes the location. Each of these is an attribute too.
 func IsPlace(key string) bool { return new(RSE).place(key) != nil }
 
-// place returns the field of a property of the location, or nil if the key is not one.
+// place returns the field of a location property, such as city, or nil for any other key.
 func (r *RSE) place(key string) *string {
 	switch key {
 	case "city":

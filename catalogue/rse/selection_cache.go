@@ -9,10 +9,10 @@ type selections struct {
 	byText map[string][]*RSE
 }
 
-// maxSelections bounds how many expressions are cached. A full cache starts over.
+// maxSelections bounds how many expressions are cached. A full cache is cleared.
 const maxSelections = 256
 
-// get returns what an expression selects. On a miss it calls resolve.
+// get returns the RSEs that an expression selects. On a miss it calls resolve.
 func (s *selections) get(text string, resolve func() ([]*RSE, error)) ([]*RSE, error) {
 	s.mu.Lock()
 	selected, found := s.byText[text]

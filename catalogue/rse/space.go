@@ -10,12 +10,12 @@ import (
 )
 
 const (
-	// UsageSourceStorage is the source of reports that decide how much is deleted to keep space free: what the storage
-	// itself says.
+	// UsageSourceStorage is the source name of usage reports from the storage itself. They determine how
+	// much is evicted to keep space free.
 	UsageSourceStorage = "storage"
-	// LimitMinFree is the limit of an RSE in bytes that are to stay free.
+	// LimitMinFree names the RSE limit that sets the minimum free space, in bytes.
 	LimitMinFree = "MinFreeSpace"
-	// LimitTotal is the limit of an RSE in bytes, for all its replicas together.
+	// LimitTotal names the RSE limit on the total size of its replicas, in bytes.
 	LimitTotal = "MaxSpaceAvailable"
 )
 
@@ -71,7 +71,8 @@ func getSpaceReport(v kv.View, rse uint32) (r SpaceReport, found bool, err error
 	return r, err == nil, kv.RecordError(err, "free space of", "an RSE")
 }
 
-// noteSpace keeps what the storage says of its space. If that cannot be true, nothing is known from then on.
+// noteSpace stores a storage's report of its free space. An implausible report deletes the stored one, so
+// the free space becomes unknown.
 func noteSpace(tx changes.Tx, at kv.Stamp, rse uint32, c *command.SetRSEUsage) error {
 	if c.Source != UsageSourceStorage {
 		return nil
@@ -104,8 +105,9 @@ func noteSpace(tx changes.Tx, at kv.Stamp, rse uint32, c *command.SetRSEUsage) e
 	return noteClaimsReported(tx, rse)
 }
 
-// isCredible reports whether the figures can be those of the storage of this RSE. Storage that does not know its space may
-// say 0. If a disk is not mounted, the figures are those of another one, which has less than the catalogue knows to be there.
+// isCredible reports whether the reported figures are plausible for this RSE. A storage that does not know
+// its space may report 0. An unmounted disk yields the figures of another file system, whose used space is
+// far below the catalogue's count.
 func (r *SpaceReport) isCredible(c *command.SetRSEUsage) bool {
 	if c.Free == nil || c.GetFree() == 0 && c.GetUsed() == 0 {
 		return false
@@ -113,8 +115,8 @@ func (r *SpaceReport) isCredible(c *command.SetRSEUsage) bool {
 	return c.Used == nil || *c.Used >= r.Stored/2
 }
 
-// owe finds out whether the storage has become emptier by what was deleted since the last report. If it shows less than
-// half, the rest is owed.
+// owe sets Owed to the bytes deleted since the last report that the storage does not yet show as free, if
+// they are more than half of the deleted bytes.
 func (r *SpaceReport) owe(last *SpaceReport) {
 	deleted := plus(last.Owed, minus(last.Stored, r.Stored))
 	expected := minus(plus(plus(last.Free, last.Owed), last.Stored), r.Stored)
@@ -128,20 +130,22 @@ func (r *SpaceReport) owe(last *SpaceReport) {
 	}
 }
 
-// Space is the free space at an RSE that is to keep some.
+// Space describes the free space of an RSE in relation to its LimitMinFree.
 type Space struct {
 	// MinFree is the number of bytes to keep free, or 0 for no minimum.
 	MinFree uint64
-	// Known is set if Free is known: how many bytes are free once everything is deleted that movers are deleting.
+	// Known is set if Free is valid. Free is the number of bytes that will be free once the running
+	// deletions finish.
 	Known bool
 	Free  uint64
-	// Total is 0 if it is unknown.
+	// Total is the size of the storage in bytes, or 0 if it is unknown.
 	Total uint64
 	// measured is the time at which the storage was last queried, or 0 for never.
 	measured int64
 }
 
-// Missing returns how many bytes are to become free.
+// Missing returns the number of bytes that must be freed to reach MinFree, or 0 if the free space is
+// unknown.
 func (s *Space) Missing() uint64 {
 	if !s.Known {
 		return 0
@@ -149,7 +153,8 @@ func (s *Space) Missing() uint64 {
 	return minus(s.MinFree, s.Free)
 }
 
-// Lack returns Missing, or -1 if it is unknown, and whether the RSE is to keep space free at all.
+// Lack returns Missing, or -1 if the free space is unknown, and reports whether the RSE has a minimum free
+// space.
 func (s *Space) Lack() (bytes int64, keeps bool) {
 	if s.MinFree > 0 && !s.Known {
 		return -1, true
@@ -157,8 +162,8 @@ func (s *Space) Lack() (bytes int64, keeps bool) {
 	return int64(s.Missing()), s.MinFree > 0
 }
 
-// Deletable returns how many bytes deletions may free. No deletion helps if the whole storage is smaller than what is to be
-// free.
+// Deletable returns how many bytes deletions may free. It is 0 if the storage's total size is at most
+// MinFree, because no deletion could reach that.
 func (s *Space) Deletable() uint64 {
 	if s.Total > 0 && s.Total <= s.MinFree {
 		return 0
@@ -166,12 +171,12 @@ func (s *Space) Deletable() uint64 {
 	return s.Missing()
 }
 
-// IsDue reports whether the storage is to be asked for its space again.
+// IsDue reports whether a mover should query the storage's free space again.
 func (s *Space) IsDue(now int64) bool {
 	return s.MinFree > 0 && (s.measured == 0 || now-s.measured >= measureInterval)
 }
 
-// add takes in what one source knows. The least free space counts.
+// add merges one source's figures into s, keeping the smallest free and total space.
 func (s *Space) add(free, total uint64) {
 	if !s.Known || free < s.Free {
 		s.Free = free
@@ -182,9 +187,9 @@ func (s *Space) add(free, total uint64) {
 	s.Known = true
 }
 
-// SpaceOf returns the free space at an RSE at a time, since kv.Level9: what the storage has said lately, with what has come and
-// gone since, or what the limit of the RSE leaves if that is less. The trash counts as free, because the purge makes
-// that room: see TrashExcess.
+// SpaceOf estimates the free space at an RSE at the time now, since kv.Level9. It uses the storage's
+// latest report, adjusted for replicas added and deleted since, or the space left under LimitTotal if that
+// is less. The trash counts as free, because it is purged when space is short: see TrashExcess.
 func SpaceOf(v kv.View, rse uint32, now int64) (s Space, err error) {
 	return measureSpace(v, rse, now, false)
 }
@@ -249,5 +254,5 @@ func StoredBytes(v kv.View, rse uint32) (uint64, error) {
 // plus adds numbers of bytes. The sum saturates, because a storage may report any number.
 func plus(a, b uint64) uint64 { return a + min(b, math.MaxUint64-a) }
 
-// minus returns what is left of a number of bytes.
+// minus returns a-b, or 0 if b is larger.
 func minus(a, b uint64) uint64 { return a - min(a, b) }

@@ -44,7 +44,8 @@ const usageFormat = 1
 
 func (u *Usage) fields() [3]**uint64 { return [...]**uint64{&u.Used, &u.Free, &u.Files} }
 
-// AppendUsage appends the record of a report, which ParseUsage reads. The key has the source.
+// AppendUsage appends the record of a report, which ParseUsage reads. The source is stored in the key
+// instead.
 func AppendUsage(b []byte, u *Usage) []byte {
 	b = binary.AppendVarint(append(b, usageFormat), u.Reported)
 	for _, field := range u.fields() {

@@ -50,8 +50,8 @@ func GetSamples(v kv.View, key []byte) ([]Sample, error) {
 	return ParseSamples(b)
 }
 
-// AddSample adds a usage to the history under a key if it is the last one of its day, as the log tells the
-// time. A usage that was never counted has the time 0 and is left out.
+// AddSample appends last, the usage before the current command, to the history under key if the command
+// runs on a later day. It ignores a sample with the time 0, which was never counted.
 func AddSample(tx changes.Tx, at kv.Stamp, key []byte, last Sample) error {
 	if last.Time == 0 || last.Time/sampleInterval == at.Time/sampleInterval {
 		return nil

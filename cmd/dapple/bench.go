@@ -16,7 +16,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cli"
 )
 
-// benchCmd measures a server.
+// benchCmd benchmarks a server.
 type benchCmd struct {
 	Login    workSession   `embed:""`
 	Workload string        `required:"" help:"dataset-rule, delete, exists, list, lookup, mixed, register, register-bulk, rules or state."`
@@ -61,8 +61,8 @@ func (b *benchCmd) Run(ctx context.Context, s *cli.Streams) error {
 	return err
 }
 
-// progress returns what shows the progress of a run, and what ends that: a bar on a terminal,
-// elsewhere nothing.
+// progress returns functions that update and remove a progress bar. If w is not a terminal, show is nil
+// and done does nothing.
 func progress(w io.Writer) (show func(stage string, part float64), done func()) {
 	if !isTerminal(w) {
 		return nil, func() {}

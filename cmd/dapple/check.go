@@ -58,7 +58,7 @@ type checkCmd struct {
 	scheduled bool
 }
 
-// pastTime is a time that is over, as an argument.
+// pastTime is a command-line argument for a time in the past.
 type pastTime struct{ time.Time }
 
 // UnmarshalText reads the argument for kong.
@@ -72,7 +72,7 @@ func (p *pastTime) UnmarshalText(text []byte) (err error) {
 	return nil
 }
 
-// checked is the result as JSON.
+// checked is the result of dapple check, as --json prints it.
 type checked struct {
 	RSE string `json:"rse"`
 	storagecheck.Summary
@@ -93,7 +93,7 @@ func (r *checked) warn(w io.Writer, format string, args ...any) {
 	fmt.Fprintln(w, line)
 }
 
-// warnOfSummary says what makes a result doubtful.
+// warnOfSummary prints warnings about figures in the summary that make the result doubtful.
 func (r *checked) warnOfSummary(w io.Writer) {
 	if r.Lost > 0 && r.Lost == r.Replicas || r.Dark > 0 && r.Dark == r.Listed {
 		r.warn(w, "warning: all replicas look lost, or all files dark: make sure that the listing and the dumps are complete and of this RSE, and that --storage or --prefix names its folder")
@@ -168,8 +168,8 @@ func (k *checkCmd) check(ctx context.Context, s *cli.Streams, c *client.Client, 
 	return result, errors.Join(err, k.report(s.Out, &result, tree.Exists != nil))
 }
 
-// open returns how the storage is listed and asked, and refuses flags that do not go together. Exists is nil for a
-// listing alone, and List too if the flags name no storage.
+// open returns the functions that list and query the storage, and refuses incompatible flags. Exists is
+// nil if there is only a listing file. List is nil too if the flags name no storage.
 func (k *checkCmd) open() (*storage.Tree, error) {
 	dumps := k.BeforeDump != "" && k.AfterDump != ""
 	switch {
@@ -239,7 +239,8 @@ func (k *checkCmd) outputs() (lost, dark string) {
 	return name + ".lost", name + ".dark"
 }
 
-// compare writes the two lists. They appear when both are complete.
+// compare runs the check and writes the lists of lost and dark files. The lists appear only when both are
+// complete.
 func (k *checkCmd) compare(
 	ctx context.Context, terminal io.Writer, c *client.Client, tree *storage.Tree, files *checked, doubtful func(string, error),
 ) (summary storagecheck.Summary, err error) {
@@ -306,7 +307,8 @@ func (k *checkCmd) declare(ctx context.Context, s *cli.Streams, c *client.Client
 	if err != nil {
 		return err
 	}
-	// By this beginning, movers know that no person has given up a file that is put back into a catalogued folder.
+	// This prefix tells movers that the file went missing and no user discarded it, in case it reappears
+	// in a folder catalogued in place.
 	reason := k.Reason
 	if attributes["in_place"] == true && !strings.HasPrefix(reason, command.ReasonMissing) {
 		reason = command.ReasonMissing + ": " + reason
@@ -350,7 +352,7 @@ func withFile(name string, do func(from io.Reader) error) error {
 type unconfirmed struct {
 	warn    func(format string, args ...any)
 	unknown int
-	// folders counts the files that are there although they are not listed.
+	// folders counts, per folder, the files that exist although the listing lacks them.
 	folders map[string]int
 }
 
@@ -367,7 +369,7 @@ func (d *unconfirmed) add(file string, err error) {
 	}
 }
 
-// oneLine returns a text in which others have names, so that it cannot mislead a terminal.
+// oneLine replaces control characters with "?", so that untrusted names in text cannot affect a terminal.
 func oneLine(text string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) {

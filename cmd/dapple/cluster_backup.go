@@ -37,7 +37,7 @@ type clusterBackupCmd struct {
 	Store       storage.S3 `embed:""`
 }
 
-// Run streams the backup to its place. It appears there when it is complete and was checked.
+// Run streams the backup to its destination. The file appears there only once it is complete and verified.
 func (b *clusterBackupCmd) Run(ctx context.Context, s *cli.Streams) error {
 	s = b.Text(s)
 	at, name := storage.Split(b.To)
@@ -72,7 +72,7 @@ func (b *clusterBackupCmd) Run(ctx context.Context, s *cli.Streams) error {
 // only good backup, or no backup at all.
 func checkFree(ctx context.Context, place storage.Place, name string) error {
 	if name == "" {
-		return nil // it gets one of its own
+		return nil // the backup gets a generated name
 	}
 	file, err := place.Open(ctx, name)
 	switch {
@@ -85,7 +85,8 @@ func checkFree(ctx context.Context, place storage.Place, name string) error {
 	return cli.WithCode(cli.ExitConflict, fmt.Errorf("%s exists already: name another file, or a folder, where each backup gets a name of its own", place.Locate(name)))
 }
 
-// save stores a backup and checks it on the way. Without a name it gets its own.
+// save stores a backup and verifies it while streaming. If name is "", it derives a name from the backup's
+// header.
 func save(ctx context.Context, place storage.Place, name string, from io.Reader) (where string, b backup.Summary, err error) {
 	header, whole, err := backup.Peek(from)
 	if err != nil {
@@ -99,7 +100,7 @@ func save(ctx context.Context, place storage.Place, name string, from io.Reader)
 	return place.Locate(name), b, err
 }
 
-// describe prints what a backup holds.
+// describe prints the summary of a backup.
 func describe(w io.Writer, where string, b backup.Summary) error {
 	h := b.Header
 	_, err := fmt.Fprintf(w, "%s\n  %d bytes, made by node %s at %s, version %s\n  cluster %s, index %d, last write at %s\n  digest %s\n",
@@ -107,7 +108,7 @@ func describe(w io.Writer, where string, b backup.Summary) error {
 	return err
 }
 
-// backupResult has the facts of describe for programs.
+// backupResult returns the summary of a backup for --json.
 func backupResult(where string, b backup.Summary) map[string]any {
 	h := b.Header
 	return map[string]any{

@@ -14,7 +14,8 @@ import (
 	"github.com/dapple-catalogue/dapple/node"
 )
 
-// clusterRecoverCmd is the way out if a majority of the nodes is lost for good, or the log of a single server is damaged.
+// clusterRecoverCmd recovers a cluster from one node if a majority of the nodes is lost permanently, or
+// the log of a single server is damaged.
 type clusterRecoverCmd struct {
 	cli.Result `embed:""`
 	DataDir    string `required:"" help:"Data folder of the node that is left. The node must be stopped."`
@@ -24,7 +25,7 @@ type clusterRecoverCmd struct {
 	ResetTime bool `help:"Also set the log time back to the clock of this host, after the alarm log_time_ahead. Check that clock first."`
 }
 
-// Run shows what is left, and makes a cluster of it with --yes.
+// Run describes the surviving node's data and, with --yes, turns the node into a cluster of one.
 func (r *clusterRecoverCmd) Run(ctx context.Context, s *cli.Streams) error {
 	s = r.Text(s)
 	left, err := node.SurveyRemains(ctx, r.DataDir)
@@ -90,7 +91,7 @@ Compare them with 'dapple verify' or 'dapple check', and repeat the lost writes.
 `
 )
 
-// showRemains says what is left of a cluster, and what may be lost.
+// showRemains prints the state of the surviving node, and the writes that a recovery may lose.
 func showRemains(w io.Writer, r *node.Remains) error {
 	voters := 1
 	if r.Learner {

@@ -25,7 +25,7 @@ type clusterRestoreCmd struct {
 	Store      storage.S3 `embed:""`
 }
 
-// Run makes the folder. The backup is checked before anything in it counts.
+// Run creates a data folder from the backup. The backup is verified before the folder becomes usable.
 func (r *clusterRestoreCmd) Run(ctx context.Context, s *cli.Streams) error {
 	s = r.Text(s)
 	made, err := r.restore(ctx, s)
@@ -76,7 +76,7 @@ func (r *clusterRestoreCmd) restore(ctx context.Context, s *cli.Streams) (made n
 	})
 }
 
-// describeReplay prints what the archived log has added to a backup.
+// describeReplay prints how far the archived log was replayed on top of a backup.
 func describeReplay(w io.Writer, made node.Restored) error {
 	_, err := fmt.Fprintf(w, "with the archived log up to index %d, last write at %s\n  digest %s\n", made.Index, made.Written.Format(time.RFC3339Nano), made.Digest)
 	return err

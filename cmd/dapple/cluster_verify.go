@@ -26,7 +26,7 @@ type clusterVerifyCmd struct {
 	Store      storage.S3 `embed:""`
 }
 
-// verified is the result as JSON.
+// verified is the result of dapple cluster verify, as --json prints it.
 type verified struct {
 	Target string `json:"target"`
 	Whole  bool   `json:"whole"`
@@ -44,7 +44,7 @@ type verified struct {
 	LastEntry  uint64 `json:"last_entry,omitempty"`
 }
 
-// Run reads everything, and changes nothing.
+// Run verifies the backup or data folder by reading all of it. It changes nothing.
 func (v *clusterVerifyCmd) Run(ctx context.Context, s *cli.Streams) error {
 	if info, err := os.Stat(v.Target); err == nil && info.IsDir() {
 		return v.folder(ctx, s)

@@ -7,20 +7,20 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// workSession is the Session of commands that run for long. Earlier versions had only logins with a user name
-// there, with root as the default account.
+// workSession is the Session of long-running commands. For compatibility with earlier releases, it accepts
+// --target, and a login by user name defaults to the account root.
 type workSession struct {
 	cli.Session `embed:""`
 	Target      []string `help:"Same as --url." placeholder:"URL"`
 }
 
-// config returns what a client needs.
+// config returns the client configuration for the session.
 func (w *workSession) config(s *cli.Streams) (client.Config, error) {
 	w.settle()
 	return w.ClientConfig(s, w.Account)
 }
 
-// do gives a client to work, and explains the error that work returns.
+// do calls work with a client, like cli.Session.Do.
 func (w *workSession) do(s *cli.Streams, work func(*client.Client) error) error {
 	w.settle()
 	return w.Do(s, work)

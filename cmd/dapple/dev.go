@@ -49,7 +49,7 @@ type devCmd struct {
 	places []devAddresses
 }
 
-// Run starts the nodes, says ready once each of them answers logins, and stops them when ctx ends.
+// Run starts the nodes, reports readiness once each accepts logins, and stops them when ctx ends.
 func (d *devCmd) Run(ctx context.Context, s *cli.Streams, v *service) (err error) {
 	logger := v.startLog(d.LogLevel, "text")
 	if isTerminal(v.stderr) { // a demo must not outlive its terminal
@@ -129,7 +129,7 @@ func (d *devCmd) serve(ctx context.Context, s *cli.Streams, nodes []*node.Node, 
 		if example == nil {
 			return nil
 		}
-		if err := example.run(ctx, logger); err != nil { // the cluster goes on without it
+		if err := example.run(ctx, logger); err != nil { // the cluster keeps running without the demo
 			logger.Warn("the example has ended: no more data arrives, and no files are copied", "error", err)
 		}
 		return nil
@@ -137,7 +137,7 @@ func (d *devCmd) serve(ctx context.Context, s *cli.Streams, nodes []*node.Node, 
 	return group.Wait()
 }
 
-// nextSteps are three lines that say what to try next.
+// nextSteps returns three lines that tell the user how to reach the console, the command line and the API.
 func (d *devCmd) nextSteps() string {
 	url := d.url(0)
 	return fmt.Sprintf("console: %s/ui/ (user %s, password %s)\n"+
@@ -145,7 +145,7 @@ func (d *devCmd) nextSteps() string {
 		"API: %s/docs\n", url, d.User, d.Password, url, quoted(d.User), url)
 }
 
-// quoted is a word of a shell.
+// quoted quotes a word for a POSIX shell, if necessary.
 func quoted(word string) string {
 	if !strings.ContainsFunc(word, func(r rune) bool {
 		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("-_.@", r)
@@ -184,8 +184,8 @@ func (d *devCmd) nodeConfig(i int, dir string, logger *slog.Logger) node.Config 
 	}
 }
 
-// waitLogin waits until root can log in at a node; false where ctx ends before. A folder of an
-// earlier start may hold another password: then any proper answer to the login will do.
+// waitLogin waits until root can log in at a node, and returns false if ctx ends first. A data folder from
+// an earlier start may have another password, so a refused login can also count as ready.
 func (d *devCmd) waitLogin(ctx context.Context, url string) bool {
 	ticker := time.NewTicker(100 * time.Millisecond)
 	defer ticker.Stop()
@@ -209,7 +209,7 @@ func (d *devCmd) login(ctx context.Context, url string) bool {
 	return answers(ctx, url+"/auth/userpass", header, http.StatusOK, http.StatusUnauthorized)
 }
 
-// answers reports whether a GET is answered with one of the statuses.
+// answers sends a GET request and reports whether the response has one of the statuses.
 func answers(ctx context.Context, url string, header http.Header, statuses ...int) bool {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()

@@ -32,11 +32,11 @@ const (
 // is stuck, because WEST_DISK cannot be written to.
 type demo struct {
 	*client.Client
-	// folder has a folder for each RSE.
+	// folder is the parent of the RSEs' storage folders.
 	folder string
 }
 
-// newDemo fills the cluster. The nodes keep their data in dir.
+// newDemo populates the cluster with demo data. The RSEs' folders are created below dir.
 func (d *devCmd) newDemo(ctx context.Context, dir string) (*demo, error) {
 	catalogue, err := client.New(client.Config{URLs: []string{d.url(0)}, Account: "root", User: d.User, Password: d.Password})
 	if err != nil {

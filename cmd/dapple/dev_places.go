@@ -14,8 +14,7 @@ import (
 // clusterPortOffset is added to a development node's HTTP port to give its cluster port.
 const clusterPortOffset = 10000
 
-// devAddresses are the addresses of a development node. The listeners are nil if the node is to listen by
-// itself.
+// devAddresses are the addresses of a development node. The listeners are nil if the node opens its own.
 type devAddresses struct {
 	http, cluster                 string // host:port
 	httpListener, clusterListener net.Listener

@@ -16,7 +16,7 @@ import (
 	"github.com/dapple-catalogue/dapple/dump"
 )
 
-// dumpCmd writes what the catalogue holds.
+// dumpCmd exports the catalogue's files or replicas to a file.
 type dumpCmd struct {
 	To   string `arg:"" name:"file" help:"File to write, compressed if it ends in .gz or .zst; - is standard output. With --rse, it may end in .parquet. {rse} in the name makes one file per RSE."`
 	RSE  string `name:"rse" help:"Write the replicas at the RSEs of this expression, in the format of Rucio's replica dumps; * is every RSE." placeholder:"EXPRESSION"`
@@ -99,7 +99,7 @@ func (d *dumpCmd) open(ctx context.Context, c *client.Client) (*client.Dump, err
 	return c.DumpReplicas(ctx, d.RSE)
 }
 
-// showBytes shows how much is read of something whose size is not known, if w is a terminal.
+// showBytes wraps a reader of unknown size to show the bytes read so far, if w is a terminal.
 func showBytes(from io.Reader, w io.Writer) (shown io.Reader, done func()) {
 	if !isTerminal(w) {
 		return from, func() {}

@@ -92,7 +92,7 @@ const (
 	exitFindings = 21
 )
 
-// exitRow maps a cause to its exit code and its way out.
+// exitRow maps a cause to its exit code and the advice for the operator.
 type exitRow struct {
 	cause error
 	code  int

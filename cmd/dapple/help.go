@@ -17,9 +17,9 @@ var examples string
 // loginGroup is the key of the flags that say which nodes to ask and how to log in there.
 const loginGroup = "login"
 
-// helpPrinter returns the function that prints what a command does with examples of it, and then its arguments and flags.
-// Most commands have the flags of nodes and logins: dapple login explains them, the others name them. Unless all is set,
-// it leaves out what is rarely needed.
+// helpPrinter returns the function that prints a command's description and examples, and then its
+// arguments and flags. Most commands have the flags of nodes and logins: dapple login explains them, the
+// others name them. Unless all is set, it leaves out rarely used commands and flags.
 func helpPrinter(all bool) kong.HelpPrinter {
 	return func(options kong.HelpOptions, ctx *kong.Context) error {
 		command, footer := ctx.Selected(), ""
@@ -30,7 +30,7 @@ func helpPrinter(all bool) kong.HelpPrinter {
 		} else {
 			printExamples(ctx.Stdout, command)
 		}
-		command.Help = "" // it is printed
+		command.Help = "" // the description was printed above
 		if command.FullPath() != "dapple login" {
 			if common := hideLogin(command); len(common) > 0 {
 				footer = fmt.Sprintf("\nNodes and login (see dapple help login):\n  %s\n", strings.Join(common, ", "))
@@ -55,7 +55,8 @@ func printExamples(w io.Writer, command *kong.Node) {
 	fmt.Fprintln(w)
 }
 
-// examplesOf returns the examples of a command. One with further commands has the first one of each.
+// examplesOf returns the help examples of a command. For a command group, it returns the first example of
+// each subcommand.
 func examplesOf(command *kong.Node) (lines []string) {
 	for _, below := range command.Children {
 		if all := examplesOf(below); len(all) > 0 {

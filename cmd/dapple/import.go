@@ -99,7 +99,7 @@ func (i *importCmd) Run(ctx context.Context, s *cli.Streams) error {
 	return cmp.Or(errors.Join(err, rejects.err), result.failure())
 }
 
-// explain says what to do about an error that has ended an import.
+// explain adds advice and an exit code to the error that ended an import.
 func (i *importCmd) explain(ctx context.Context, login *client.Config, err error) error {
 	switch {
 	case errors.Is(err, importer.ErrMissing) && !i.Create:
@@ -114,7 +114,7 @@ func (i *importCmd) explain(ctx context.Context, login *client.Config, err error
 	return err
 }
 
-// login returns how to reach the nodes.
+// login returns the client configuration for the import.
 func (i *importCmd) login(s *cli.Streams) (client.Config, error) {
 	if len(i.Target) > 0 {
 		i.URL = i.Target

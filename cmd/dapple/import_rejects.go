@@ -12,7 +12,7 @@ import (
 // one.
 type rejects struct {
 	file *os.File // nil for none
-	err  error    // of a write
+	err  error    // the error of a failed write
 }
 
 func openRejects(name string) (*rejects, error) {

@@ -33,7 +33,8 @@ type imported struct {
 	WithoutChecksum int64   `json:"files_without_checksum"`
 	Refused         int64   `json:"refused"`
 	Seconds         float64 `json:"seconds"`
-	// Refusals are the first ones. They and the warnings are also printed to standard error.
+	// Refusals holds the first shownRefusals refusals. They and the warnings are also printed to standard
+	// error.
 	Refusals []refusal `json:"refusals,omitempty"`
 	Warnings []string  `json:"warnings,omitempty"`
 
@@ -114,7 +115,7 @@ func (r *imported) print(w io.Writer, s importer.Summary, asJSON bool) (err erro
 	return encoder.Encode(r)
 }
 
-// printFiles shows how the first files are understood.
+// printFiles prints a table of the first files as the importer parsed them.
 func (r *imported) printFiles(out io.Writer) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	withMeta := r.Described > 0

@@ -24,7 +24,7 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// commandLine is the whole command line.
+// commandLine is the kong grammar of all commands.
 type commandLine struct {
 	cli.Commands `embed:"" group:"catalogue"`
 	Put          copycmd.Put       `cmd:"" group:"catalogue" help:"Upload files and folders into a dataset."`
@@ -148,7 +148,7 @@ func namesNoCommand(parser *kong.Kong, args []string) bool {
 // otherNames maps the command names that other programs use to the commands of a group.
 var otherNames = map[string]string{"ls": "list", "rm": "delete", "get": "show"}
 
-// ownNames returns the arguments with the names that this program has for the commands of a group.
+// ownNames replaces an alias from otherNames in args, such as ls, with the real command name.
 func ownNames(parser *kong.Kong, args []string) []string {
 	for _, group := range parser.Model.Children {
 		if len(args) < 2 || group.Name != args[0] {
@@ -173,7 +173,7 @@ func selectsByOwner(parsed *kong.Context) bool {
 	return owner && account
 }
 
-// asCommand returns the arguments of the command that does what people first try on any program.
+// asCommand rewrites "--version" and "help ..." to the equivalent arguments that the parser knows.
 func asCommand(args []string) []string {
 	switch {
 	case len(args) == 1 && args[0] == "--version":
@@ -184,7 +184,7 @@ func asCommand(args []string) []string {
 	return args
 }
 
-// commandOf returns the command in which an argument or a flag is wrong.
+// commandOf returns the full name of the command that a parse error belongs to.
 func commandOf(err error) string {
 	if wrong, ok := errors.AsType[*kong.ParseError](err); ok && wrong.Context != nil {
 		if command := wrong.Context.Selected(); command != nil {

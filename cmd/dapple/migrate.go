@@ -50,7 +50,7 @@ func (m *migrateCmd) Run(ctx context.Context, s *cli.Streams) error {
 			return cli.WithCode(exitUsage, err)
 		}
 		if err != nil {
-			return errors.New("source: " + err.Error()) // exit codes and advice are for answers of the cluster
+			return errors.New("source: " + err.Error()) // exit codes and advice apply only to the cluster's responses
 		}
 		defer done()
 		target, err := patientClient(ctx, to)
@@ -125,7 +125,8 @@ func (m *migrateCmd) step(ctx context.Context, s *cli.Streams, cfg migration.Con
 	return report, errors.Join(err, printMigration(s.Out, &report))
 }
 
-// printer returns what prints a difference: each for a program or --verify, else only the first ones.
+// printer returns a function that prints differences: all of them with --json or --verify, otherwise only
+// the first few.
 func (m *migrateCmd) printer(s *cli.Streams) func(migration.Difference) {
 	if m.JSON {
 		lines := json.NewEncoder(s.Out)
@@ -137,7 +138,7 @@ func (m *migrateCmd) printer(s *cli.Streams) func(migration.Difference) {
 	return first[migration.Difference](s.Err)
 }
 
-// first returns what prints the first items; the report counts all.
+// first returns a function that prints the first shownRefusals items and ignores the rest.
 func first[T fmt.Stringer](w io.Writer) func(T) {
 	n := 0
 	return func(item T) {
@@ -167,7 +168,7 @@ func printMigration(w io.Writer, r *migration.Report) error {
 	return t.Flush()
 }
 
-// printLedger prints what became of the records of the source.
+// printLedger prints, for each table of the source, how many records were copied or left out, and why.
 func printLedger(w io.Writer, r *migration.Report) {
 	if len(r.Tables) > 0 {
 		fmt.Fprintln(w, "TABLE\tRECORDS\tCOPIED\tLEFT OUT")

@@ -26,7 +26,7 @@ type migrationSource struct {
 }
 
 const (
-	// sourceTimeout bounds the wait for the source to begin an answer: large lists take a Rucio a while.
+	// sourceTimeout bounds the wait for the source to begin a response: large lists take a Rucio a while.
 	sourceTimeout = 5 * time.Minute
 	// migrationAttempts is the maximum number of attempts per request. It covers a server outage of about four minutes.
 	migrationAttempts = 120
@@ -37,7 +37,8 @@ const (
 // connector connects to the source. The caller calls done at the end.
 type connector func(context.Context) (source *client.Client, done func(), err error)
 
-// connector returns what connects to the source, or an error for settings that do not go together.
+// connector returns a function that connects to the source, or an error for settings that do not go
+// together.
 func (m *migrationSource) connector(requests *float64, clients int) (connector, error) {
 	if slices.ContainsFunc(m.URL, func(url string) bool { return strings.HasPrefix(url, "postgres") }) {
 		return m.database(requests, clients)
@@ -75,7 +76,7 @@ func (m *migrationSource) server(requests *float64) (client.Config, error) {
 	return cfg, err
 }
 
-// limiter returns what waits before each request, nil for 0.
+// limiter returns a function that blocks to limit the rate to the given requests per second, or nil for 0.
 func limiter(requests float64) func(context.Context) error {
 	if requests <= 0 {
 		return nil
@@ -112,8 +113,8 @@ func (m *migrationSource) database(requests *float64, clients int) (connector, e
 	}, nil
 }
 
-// patientClient returns a client that waits for servers that are away for some minutes, but not for one that
-// does not answer now.
+// patientClient returns a client that retries through outages of several minutes. It fails at once if the
+// server is unreachable now.
 func patientClient(ctx context.Context, cfg client.Config) (*client.Client, error) {
 	first, err := client.New(cfg)
 	if err != nil {

@@ -54,7 +54,7 @@ type moverCmd struct {
 // storageAccess configures a command's storage credentials and the servers that it trusts.
 type storageAccess = storageflags.Flags
 
-// Run works until it is interrupted.
+// Run runs the mover until it is interrupted or, with --once, has no work left.
 func (m *moverCmd) Run(ctx context.Context, s *cli.Streams, v *service) error {
 	level := slog.LevelInfo
 	if m.Verbose {
@@ -174,7 +174,8 @@ type moverSummary struct {
 	Declared int64 `json:"declared"`
 	// Waiting is the number of copies to the mover's RSEs that no mover has started, at the end of --once.
 	Waiting uint64 `json:"waiting"`
-	// Retrying is the number of copies there that have failed, and NotGood that of the suspect or changed replicas.
+	// Retrying is the number of failed copies to the mover's RSEs. NotGood is the number of suspect or
+	// changed replicas.
 	Retrying uint64              `json:"retrying"`
 	NotGood  int                 `json:"not_good"`
 	Trash    mover.TrashProgress `json:"trash"`
@@ -198,7 +199,7 @@ func newMoverSummary(work *mover.Mover, checks *checkTotals) *moverSummary {
 // countLeft counts the copies that are still missing or not good at the RSEs of an expression.
 func (s *moverSummary) countLeft(ctx context.Context, c *client.Client, work *mover.Mover, rses string) error {
 	for at, failed := range c.ReportTransfers(ctx, rses) {
-		if failed != nil { // an earlier version does not tell
+		if failed != nil { // older nodes have no such report
 			break
 		}
 		s.Waiting, s.Retrying = s.Waiting+at.Waiting, s.Retrying+at.Failed
@@ -253,7 +254,8 @@ func (s *moverSummary) printWork(w io.Writer) {
 	}
 }
 
-// printFindings says what was read, so that silence does not stand for both "all is well" and "nothing was done".
+// printFindings prints what the mover read, checked and trashed, so that a clean result differs from
+// having done nothing.
 func (m *moverCmd) printFindings(w io.Writer, s *moverSummary) {
 	if t := s.Trash; t.Trashed+t.Restored+t.Purged > 0 {
 		fmt.Fprintf(w, "trash: %d files moved there, %d restored, %d purged\n", t.Trashed, t.Restored, t.Purged)

@@ -43,7 +43,8 @@ type checkTotals struct {
 	checked, failed, lost, dark, declared atomic.Int64
 }
 
-// checkStorages checks each RSE of the mover once in the time of --check-every, until ctx ends or, with --once, once.
+// checkStorages checks each of the mover's RSEs at the interval of --check-every until ctx ends. With
+// --once, it makes a single pass.
 func (m *moverCmd) checkStorages(ctx context.Context, c *client.Client, log *slog.Logger, totals *checkTotals) {
 	checks := turns{length: checkTurn}
 	longest := max(longestCheck, time.Duration(m.Check))
@@ -83,15 +84,16 @@ func (m *moverCmd) checkStorages(ctx context.Context, c *client.Client, log *slo
 	}
 }
 
-// turns are for work that is done for one name after the other. Work that outlasts its turn continues
-// concurrently with the rest.
+// turns runs named tasks one after another. A task that runs longer than length continues in the
+// background while the next one starts.
 type turns struct {
 	length time.Duration
 	busy   sync.Map // by name
 	work   sync.WaitGroup
 }
 
-// take begins the work for a name, unless that for it has not ended yet, and waits until it or its turn ends.
+// take runs do as the task for name, unless that task is still running. It waits until the task finishes
+// or its turn is over.
 func (t *turns) take(ctx context.Context, name string, do func()) {
 	if _, busy := t.busy.LoadOrStore(name, true); busy {
 		return
@@ -105,8 +107,9 @@ func (t *turns) take(ctx context.Context, name string, do func()) {
 	<-turn.Done()
 }
 
-// wait waits until all work has ended. It returns false if some has not at the given time after ctx, or after the longest time
-// that work may take: no context ends a system call on a disk that hangs.
+// wait waits for all tasks and reports whether they finished. It gives up when the grace period end has
+// passed after ctx is done or longest has elapsed, because a context cannot interrupt a system call on a
+// hung disk.
 func (t *turns) wait(ctx context.Context, longest, end time.Duration) bool {
 	ended := make(chan struct{})
 	go func() {
@@ -194,7 +197,7 @@ func logFirst(log *slog.Logger, message, rse, list string) {
 	})
 }
 
-// openTree returns the files of an RSE, or nil if the mover has no way to them.
+// openTree opens the storage of an RSE, or returns nil if the mover can use none of its protocols.
 func (m *moverCmd) openTree(ctx context.Context, c *client.Client, check *checkCmd) (*storage.Tree, error) {
 	rse, err := c.GetRSE(ctx, check.RSE)
 	if err != nil {

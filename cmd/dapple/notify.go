@@ -17,7 +17,7 @@ import (
 	"github.com/dapple-catalogue/dapple/notify"
 )
 
-// notifyCmd tells other systems what happens to a catalogue.
+// notifyCmd forwards the catalogue's changes to a webhook, a message broker or email.
 type notifyCmd struct {
 	Login      cli.Session `embed:""`
 	StateFile  string      `required:"" help:"File that records the last revision that each target has received." placeholder:"FILE"`
@@ -83,7 +83,7 @@ func (c *notifyCmd) send(ctx context.Context, v *service, logger *slog.Logger, c
 	return err
 }
 
-// targets returns those that flags name.
+// targets returns the notification targets that the flags configure.
 func (c *notifyCmd) targets() (all []notify.Target, err error) {
 	for _, t := range [...]struct {
 		flag, url string

@@ -24,8 +24,8 @@ import (
 const (
 	// shadowHeaderTime bounds how long a client may take to send the headers of a request.
 	shadowHeaderTime = time.Minute
-	// shadowEndTime is the time allowed at shutdown for clients' last answers, and for Dapple to play the
-	// pending requests.
+	// shadowEndTime is the time allowed at shutdown for finishing responses to clients, and for replaying
+	// the pending requests against Dapple.
 	shadowEndTime = 30 * time.Second
 	// shadowFilesPerClient counts the connections of a client: its own, to Rucio and to Dapple.
 	shadowFilesPerClient = 3
@@ -47,7 +47,7 @@ type shadowCmd struct {
 	cli.Password `embed:""`
 }
 
-// Run passes requests on until it is interrupted, and prints the report.
+// Run proxies requests until it is interrupted, and prints the report.
 func (c *shadowCmd) Run(ctx context.Context, s *cli.Streams, v *service) error {
 	cfg := shadow.Config{
 		Upstream: c.Upstream, Targets: c.Target, User: c.User, ReadsOnly: c.ReadsOnly, RecheckAfter: c.RecheckAfter,
@@ -91,7 +91,7 @@ func (c *shadowCmd) Run(ctx context.Context, s *cli.Streams, v *service) error {
 	return nil
 }
 
-// serve runs the proxy and the report until ctx ends, and then lets what has begun end.
+// serve runs the proxy and the report until ctx ends, and then drains the requests in flight.
 func (c *shadowCmd) serve(ctx context.Context, between *shadow.Shadow, reportPages http.Handler, logger *slog.Logger) error {
 	proxy := &http.Server{Handler: between, ReadHeaderTimeout: shadowHeaderTime, ConnState: connlimit.NoteState}
 	report := &http.Server{Handler: reportPages, ReadHeaderTimeout: shadowHeaderTime, ConnState: connlimit.NoteState}

@@ -12,7 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/node"
 )
 
-// skipEntryCmd is the way out if all nodes stop at an entry of the log.
+// skipEntryCmd skips a Raft log entry at which all nodes stop.
 type skipEntryCmd struct {
 	cli.Result `embed:""`
 	DataDir    string `required:"" help:"Folder with the node's log and state. The node must be stopped."`

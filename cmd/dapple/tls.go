@@ -21,7 +21,7 @@ type tlsInitCmd struct {
 	Lifetime   time.Duration `default:"87600h" help:"Lifetime of the authority."`
 }
 
-// Run makes the authority.
+// Run creates the certificate authority.
 func (c *tlsInitCmd) Run(s *cli.Streams) error {
 	s = c.Text(s)
 	if err := authority.Create(c.Dir, c.Lifetime); err != nil {

@@ -13,8 +13,8 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
 
-// undecided is the answer to an identity that has proved itself, names no account, has several and
-// none as its default.
+// undecided is the error for an authenticated identity that named no account, and has several accounts but
+// no default.
 type undecided struct{ accounts []string }
 
 func (e *undecided) Error() string {
@@ -22,18 +22,18 @@ func (e *undecided) Error() string {
 		strings.Join(e.accounts, ", "))
 }
 
-// Unwrap returns an error with the code.
+// Unwrap returns an error with CodeCannotAuthenticate.
 func (e *undecided) Unwrap() error { return &command.Error{Code: command.CodeCannotAuthenticate} }
 
-// isUndecided reports whether an identity has proved itself and must name an account.
+// isUndecided reports whether err says that an authenticated identity must choose an account.
 func isUndecided(err error) bool {
 	var choice *undecided
 	return errors.As(err, &choice)
 }
 
-// Answer names the accounts in a header and, if the request only reads, answers 206 with the list.
-// It returns false for a request that writes: a success of any kind would tell the client that the
-// write took effect.
+// Answer names the accounts in a header and, if the request only reads, responds with 206 with the list.
+// It returns false for a request that writes: a success of any kind would tell the client that the write
+// took effect.
 func (e *undecided) Answer(req *edge.Request) bool {
 	req.Header(rucio.HeaderAccounts, strings.Join(e.accounts, ","))
 	req.Header("Cache-Control", "no-store")

@@ -82,8 +82,8 @@ func bearer(req *edge.Request) string {
 	return strings.TrimSpace(text)
 }
 
-// errUnknownKey is a token that says that it is of this cluster, signed with a key that this node
-// does not have, or not yet.
+// errUnknownKey is returned for a token that claims to be from this cluster, but whose signing key this
+// node does not have (yet).
 var errUnknownKey = errors.New("unknown signing key")
 
 // claimsOf checks signature and expiry of a token and waits until this node is at the index at
@@ -99,8 +99,7 @@ func (t *tokens) claimsOf(req *edge.Request, text string) (*claims, error) {
 func (t *tokens) learn(req *edge.Request, text string) (*claims, error) {
 	held, err := t.parse(text)
 	if errors.Is(err, errUnknownKey) {
-		// A node that lags may not have the key: see again at the index that the token claims,
-		// whether that is true or not.
+		// A lagging node may lack the key. Wait for the token's unverified index, then parse it again.
 		if err = req.WaitApplied(held.Index); err == nil {
 			held, err = t.parse(text)
 		}
@@ -115,8 +114,8 @@ func (t *tokens) learn(req *edge.Request, text string) (*claims, error) {
 	return held, nil
 }
 
-// remember caches what a token says if this node is at the index at which it was issued: a token
-// that is known need not wait.
+// remember caches a token's claims if this node has applied the index at which the token was issued, so
+// that a cache hit never needs to wait.
 func (t *tokens) remember(text string, held *claims) {
 	if held.Index <= t.node.Reader().AppliedIndex() {
 		t.cache.Add(strings.Clone(text), held)
@@ -136,8 +135,9 @@ func (t *tokens) known(text string) *claims {
 	return held
 }
 
-// parse checks a token against the keys that this node has. Its errors are CodeCannotAuthenticate,
-// errUnknownKey, which comes with unverified claims, that of mayJudgeExpiry, and failures of the store.
+// parse verifies a token with the keys that this node has. It returns CodeCannotAuthenticate for an
+// invalid token, and errUnknownKey, with unverified claims, for an unknown key. Other errors come from
+// mayJudgeExpiry or the store.
 func (t *tokens) parse(text string) (*claims, error) {
 	v, err := t.node.Reader().View()
 	if err != nil {
@@ -166,7 +166,7 @@ func (t *tokens) parse(text string) (*claims, error) {
 	case err != nil:
 		return nil, refusalOf(err)
 	case !slices.Contains(held.Audience, t.cluster()):
-		// A cluster that was restored or recovered has the keys of the one before.
+		// A restored or recovered cluster has its predecessor's keys, so a valid signature is not enough.
 		return nil, refused("the token is not one of this cluster")
 	case held.fromTheFuture(t.now()) && held.fromTheFuture(logTime(v)): // this node's time may be the wrong one
 		return nil, refused("the token was issued by a node whose clock was ahead: log in again")

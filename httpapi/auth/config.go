@@ -12,14 +12,14 @@ const (
 	limitLogin      edge.Limit = "login"        // wrong passwords of one user from one source
 	limitLoginQueue edge.Limit = "login_queue"  // passwords to check at a time
 	limitHashQueue  edge.Limit = "new_password" // new passwords to hash at a time
-	limitIssuerKeys edge.Limit = "oidc_keys"    // questions to an OIDC issuer
-	// limitIssuerLogins are logins of one source that wait for an OIDC issuer.
+	limitIssuerKeys edge.Limit = "oidc_keys"    // requests to an OIDC issuer
+	// limitIssuerLogins is the limit on logins from one source that wait for an OIDC issuer.
 	limitIssuerLogins edge.Limit = "oidc_logins"
 )
 
-// Config says how a Service treats logins.
+// Config configures the logins and tokens of a Service.
 type Config struct {
-	// Limits are set apart from the other settings: `dapple dev` takes them too.
+	// Limits is a separate struct because `dapple dev` accepts these settings too.
 	Limits `kong:"-"`
 
 	PasswordLength int               `name:"password-min-length" shared:"" default:"8" help:"Minimum length of a new password. Existing passwords stay valid. A short first password of root only causes a warning."`
@@ -37,7 +37,8 @@ func (c *Config) Check() error {
 	return errors.Join(issuersErr, clientsErr)
 }
 
-// LongestLogin returns the longest lifetime of a token, where that of other logins is given.
+// LongestLogin returns the longest lifetime of any token. other is the lifetime of logins that do not use
+// OIDC.
 func (c *Config) LongestLogin(other time.Duration) time.Duration {
 	if c.OIDCClients == "" {
 		return other

@@ -40,7 +40,8 @@ const namedLater = 9
 // namePart is a part of a distinguished name, such as CN=x.
 type namePart struct{ key, value string }
 
-// parts returns the parts of a name; those beyond the first short names have their numbers as keys.
+// parts returns the parts of a distinguished name. Only the first shortNames entries of attributeNames are
+// used as keys; other attributes get their numeric OID.
 func parts(name pkix.RDNSequence, shortNames int) []namePart {
 	var all []namePart
 	for _, set := range name {
@@ -57,12 +58,12 @@ func parts(name pkix.RDNSequence, shortNames int) []namePart {
 	return all
 }
 
-// ambiguous matches what would look like the beginning of another part, or like escaped characters,
-// within the value of a part once the name is written down. DOMAIN\adam does not look like that.
+// ambiguous matches text inside the value of a name part that could be mistaken for the start of another
+// part, or for an escape sequence. It does not match DOMAIN\adam.
 var ambiguous = regexp.MustCompile(`[/,+;][ ]*[A-Za-z0-9.]+=|\\x?[C-F][0-9A-F]\\x?[89AB][0-9A-F]|\\[,+"<>;]`)
 
-// distinct reports whether a name that is written down can be read in one way only: one with a CN of
-// "x/CN=joe" cannot.
+// distinct reports whether the string form of a distinguished name is unambiguous. One with the CN
+// "x/CN=joe" is not.
 func distinct(parts []namePart) bool {
 	return !slices.ContainsFunc(parts, func(p namePart) bool { return ambiguous.MatchString(p.value) })
 }
@@ -131,7 +132,7 @@ func escapeSigns(value string) string {
 // delegation matches the part that a grid proxy adds to the name of its owner, in both forms.
 var delegation = regexp.MustCompile(`^/.*(/CN=(?:limited proxy|proxy|[0-9]+))$|^(CN=(?:limited proxy|proxy|[0-9]+), *)[^,]`)
 
-// delegations bounds how many grid proxies may have been made of each other.
+// delegations is the maximum depth of a chain of grid proxies.
 const delegations = 16
 
 // distinguishedNames returns the spellings of a name that a proxy has sent. If it is that of a grid
@@ -155,8 +156,8 @@ func distinguishedNames(name string) []string {
 // partStart matches the beginning of a part in the grid's form.
 var partStart = regexp.MustCompile(`/[A-Za-z0-9.]+=`)
 
-// parseName reads a name in either form, with OpenSSL's escapes. It returns false for what it cannot
-// read in one way.
+// parseName parses a distinguished name in grid or RFC 4514 form, with OpenSSL's escapes. It returns false
+// if the name is malformed or ambiguous.
 func parseName(name string) (all []namePart, ok bool) {
 	var texts []string
 	if strings.HasPrefix(name, "/") {
@@ -206,8 +207,8 @@ func splitEscaped(text string) (all []string) {
 	return append(all, text[begin:])
 }
 
-// unescape replaces each mark with two hexadecimal digits by their byte, and a backslash alone, as the
-// mark, also before any other sign.
+// unescape decodes each mark followed by two hexadecimal digits to a byte. If mark is a backslash, it also
+// unescapes any other character.
 func unescape(text, mark string) string {
 	var b strings.Builder
 	for {
@@ -231,7 +232,7 @@ func unescape(text, mark string) string {
 	}
 }
 
-// unique drops what a list has already.
+// unique returns a list without duplicates, in its original order.
 func unique(all []string) []string {
 	var kept []string
 	for _, text := range all {

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// proxyInfo marks the certificates of RFC 3820, which users sign with their own for jobs that act
-// for them.
+// proxyInfo is the OID of the extension that marks an RFC 3820 proxy certificate, which users sign for
+// jobs that act on their behalf.
 var proxyInfo = asn1.ObjectIdentifier{1, 3, 6, 1, 5, 5, 7, 1, 14}
 
 func isProxy(cert *x509.Certificate) bool {
@@ -38,7 +38,7 @@ func checkProxy(chain []*x509.Certificate, now time.Time) error {
 	return nil
 }
 
-// extendsName reports whether a proxy is called like its signer with one name more.
+// extendsName reports whether a proxy's subject is its signer's subject plus one part.
 func extendsName(proxy, signer *x509.Certificate) bool {
 	var long, short pkix.RDNSequence
 	if _, err := asn1.Unmarshal(proxy.RawSubject, &long); err != nil {

@@ -10,7 +10,8 @@ import (
 // maxImportedPasswords bounds the passwords of a document: each costs the node as much as a login.
 const maxImportedPasswords = 100
 
-// ImportedLogins are the user names of one document. Each may be of several accounts.
+// ImportedLogins tracks the user names and passwords of one import document. A user name may belong to
+// several accounts.
 type ImportedLogins struct {
 	service   *Service
 	req       *edge.Request
@@ -22,12 +23,14 @@ type ImportedLogins struct {
 
 // importedLogin is a user name of the document.
 type importedLogin struct {
-	// first brings in the password of a new user name. The others only grant it more accounts.
+	// first is the command that sets the password of a new user name. Later ones only grant it more
+	// accounts.
 	first  *command.AddIdentity
 	secret string
 }
 
-// ImportedLogins returns none yet. This node must have caught up before SetPassword is called.
+// ImportedLogins returns an empty ImportedLogins for a request. This node must have caught up before
+// SetPassword is called.
 func (s *Service) ImportedLogins(req *edge.Request) *ImportedLogins {
 	return &ImportedLogins{service: s, req: req, byName: map[string]importedLogin{}}
 }

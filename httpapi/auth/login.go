@@ -25,7 +25,7 @@ func (s *Service) loginUserpass(req *edge.Request) {
 		if err != nil {
 			return nil, err
 		}
-		failed := true // unless it is known not to be, also when a panic ends it
+		failed := true // a panic counts as a failed attempt
 		defer func() { attempt.settle(failed) }()
 		grant, err := s.login(req, attempt, req.GetHeader("X-Rucio-Account"), username, req.GetHeader("X-Rucio-Password"))
 		failed = edge.CodeOf(err) == command.CodeCannotAuthenticate && !isUndecided(err)
@@ -33,7 +33,7 @@ func (s *Service) loginUserpass(req *edge.Request) {
 	})
 }
 
-// answerLogin answers a login of any method, and counts it.
+// answerLogin runs a login of any method, counts it in the metrics, and writes the response.
 func (s *Service) answerLogin(req *edge.Request, method string, login func() (*granted, error)) {
 	req.Header("Cache-Control", "no-store")
 	grant, err := login()
@@ -61,7 +61,7 @@ func (s *Service) count(method string, err error) {
 	s.logins.WithLabelValues(method, outcome).Inc()
 }
 
-// answerGrant gives a client its token.
+// answerGrant writes the response to a successful login, with the token in its headers.
 func answerGrant(req *edge.Request, grant *granted) {
 	req.Header(rucio.HeaderToken, grant.token)
 	req.Header(rucio.HeaderExpires, rucio.FormatTime(grant.expires))
@@ -72,7 +72,7 @@ func answerGrant(req *edge.Request, grant *granted) {
 // granted is the result of a successful login.
 type granted struct {
 	account, token string
-	// expires in microseconds.
+	// expires is the token's expiry time in microseconds.
 	expires int64
 }
 
@@ -117,8 +117,7 @@ func errNotGranted(account string) error {
 	return command.Errorf(command.CodeCannotAuthenticate, "Cannot authenticate to account %s with given credentials", account)
 }
 
-// grant issues a token for an identity that has proved itself. If the account is empty,
-// chooseAccount finds it.
+// grant issues a token for an authenticated identity. If the account is empty, chooseAccount finds it.
 func (s *Service) grant(req *edge.Request, v state.View, identity *account.Identity, account string) (*granted, error) {
 	account, err := chooseAccount(v, identity, account, nil)
 	if err != nil {

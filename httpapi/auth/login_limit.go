@@ -31,9 +31,9 @@ type loginLimit struct {
 	seen *lru.Cache[string, *attempts]
 }
 
-// attempts are those of one source, or for one user from it.
+// attempts tracks the login attempts of one source address, or of one user from that source.
 type attempts struct {
-	failures *rate.Limiter // a token less for each failure
+	failures *rate.Limiter // each failure takes one token
 	open     int           // attempts that are reserved and not settled
 	waiting  int
 	settled  chan struct{} // closed when the next attempt is settled
@@ -105,8 +105,8 @@ func (l *loginLimit) errLoginsOpen() error {
 		"(the limit is %d at once, less recent failures: --login-failures)", l.burst)
 }
 
-// lacks returns how many failures must be forgotten before an attempt may be made, 0 or less for
-// none; wait is set if those that are open may be as many.
+// lacks returns how many tokens the failure limiter lacks to allow an attempt; 0 or less means none. wait
+// is set if the attempts in flight could use up the remaining tokens.
 func (l *loginLimit) lacks(all, pair *attempts) (missing float64, wait bool) {
 	now, need := l.now(), 1.0
 	if all.failures.TokensAt(now)-float64(all.open) < 1 {
@@ -116,7 +116,7 @@ func (l *loginLimit) lacks(all, pair *attempts) (missing float64, wait bool) {
 	return need - left, left-float64(pair.open) < need
 }
 
-// attempts finds those of a key. The caller holds the lock.
+// attempts returns the entry for a key, and creates it if needed. The caller holds the lock.
 func (l *loginLimit) attempts(key string, burst int) *attempts {
 	known, found := l.seen.Get(key)
 	if !found {
@@ -126,7 +126,7 @@ func (l *loginLimit) attempts(key string, burst int) *attempts {
 	return known
 }
 
-// settle ends an attempt.
+// settle releases a reserved attempt, counts it if it failed, and wakes the waiting logins.
 func (l *loginLimit) settle(counted map[string]*attempts, failed bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -142,7 +142,8 @@ func (l *loginLimit) settle(counted map[string]*attempts, failed bool) {
 	}
 }
 
-// forget drops attempts that say nothing. The caller holds the lock.
+// forget drops an entry that has no recent failures and no open or waiting attempts. The caller holds the
+// lock.
 func (l *loginLimit) forget(key string, a *attempts) {
 	if a.open == 0 && a.waiting == 0 && a.failures.TokensAt(l.now()) >= float64(a.failures.Burst()) {
 		l.seen.Remove(key)

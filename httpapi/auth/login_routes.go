@@ -35,8 +35,8 @@ func (s *Service) Routes() []edge.Route {
 	}
 }
 
-// preflight answers OPTIONS at a login as Rucio does, for any origin. That shows nothing to a page:
-// the answer to the login itself is for the configured origins alone.
+// preflight responds to a CORS preflight request at a login route as Rucio does, for any origin. This
+// reveals nothing: only the configured origins can read the response to the login itself.
 func preflight(req *edge.Request) {
 	header := req.Writer.Header()
 	header.Add("Vary", "Origin, Access-Control-Request-Headers")

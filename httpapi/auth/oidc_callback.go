@@ -17,10 +17,10 @@ import (
 // exchangesOfOne is the maximum number of logins from one source that may wait for an issuer.
 const exchangesOfOne = 16
 
-// consoleCookie is that in which package console keeps its token.
+// consoleCookie is the name of the cookie in which package console keeps its token.
 const consoleCookie = "dapple-console"
 
-// finishOIDC answers a browser that comes back from an issuer.
+// finishOIDC handles the browser's redirect back from an OIDC issuer.
 func (s *Service) finishOIDC(req *edge.Request) {
 	req.Header("Cache-Control", "no-store")
 	login, err := s.unseal(stageAtIssuer, req.Query("state"))
@@ -36,7 +36,7 @@ func (s *Service) finishOIDC(req *edge.Request) {
 	}
 }
 
-// identify has the issuer say who the user of a login is.
+// identify exchanges the authorization code at the issuer, and stores the user's identity in login.
 func (s *Service) identify(req *edge.Request, login *oidcLogin) error {
 	client, err := s.oidcClient(login.Issuer)
 	if err != nil {
@@ -45,7 +45,8 @@ func (s *Service) identify(req *edge.Request, login *oidcLogin) error {
 	if nonceOf(client.browserSecret(req)) != login.Nonce {
 		return errOtherBrowser()
 	}
-	// An issuer that cannot be trusted could have sent the browser on to another one, whose code it would get.
+	// Prevent a mix-up attack: a malicious issuer could redirect the browser to another issuer and then
+	// receive that issuer's code.
 	if answers := req.Query("iss"); answers != "" && answers != client.issuer.url {
 		return refused("the response is from another issuer, %.256s; begin again", answers)
 	}
@@ -62,7 +63,8 @@ func (s *Service) identify(req *edge.Request, login *oidcLogin) error {
 	return err
 }
 
-// handOver gives the web console its token, and other clients a way to theirs.
+// handOver completes an OIDC login. The web console gets its token in a cookie; other clients fetch theirs
+// with a code or by polling.
 func (s *Service) handOver(req *edge.Request, login *oidcLogin) error {
 	grant, err := s.grantOIDC(req, login)
 	if err != nil {
@@ -133,7 +135,7 @@ func (s *Service) grantOIDC(req *edge.Request, login *oidcLogin) (*granted, erro
 func errUsedLogin() error { return refused("this login was used already; begin again") }
 
 // keepOnce stores a text on all nodes for as long as a login may take, and refuses a key that has one. The
-// text is kept as the answer to a request with an idempotency key: such answers are replicated, and
+// text is kept as the response to a request with an idempotency key: such responses are replicated, and
 // forgotten after their time. The request changes no metadata, and is root's, since a client that polls
 // may not know which account it will get.
 func (s *Service) keepOnce(req *edge.Request, key []byte, text string) error {
@@ -165,8 +167,8 @@ func (s *Service) kept(key []byte) (text string, found bool, err error) {
 	return string(answer.Fingerprint), found, err
 }
 
-// secretCookie names the cookie that ties a login to a browser. Other hosts of the domain cannot set one
-// whose name begins so.
+// secretCookie names the cookie that ties a login to a browser. Over HTTPS, the __Host- prefix keeps other
+// hosts of the domain from setting it.
 func (c *oidcClient) secretCookie() string {
 	if c.secure() {
 		return "__Host-dapple-login"
@@ -191,8 +193,8 @@ func (c *oidcClient) setCookie(req *edge.Request, name, path, value string, ends
 	})
 }
 
-// failPage answers a browser with a page if its user can do something about the error, and otherwise as
-// usual. A user with several accounts can choose one.
+// failPage responds to a failed login. A browser gets an HTML page if the user can act on the error, such
+// as by choosing an account; otherwise the response is the usual API error.
 func (s *Service) failPage(req *edge.Request, login *oidcLogin, err error) {
 	status, _ := req.StatusOf(edge.CodeOf(err))
 	var choice *undecided
@@ -212,8 +214,8 @@ func (s *Service) failPage(req *edge.Request, login *oidcLogin, err error) {
 	}
 }
 
-// choosePage lets a user choose one of several accounts. The login begins again with it, which the issuer
-// rarely asks anything for.
+// choosePage lets a user choose one of several accounts. The login then restarts with that account,
+// usually without another prompt from the issuer.
 func (s *Service) choosePage(req *edge.Request, login *oidcLogin, accounts []string) {
 	page := &loginPage{Title: "Choose an account", Text: "You have several accounts, and none is your default."}
 	client, err := s.oidcClient(login.Issuer)

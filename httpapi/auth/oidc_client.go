@@ -75,7 +75,7 @@ func newOIDCClients(file string, refused func()) ([]*oidcClient, error) {
 		}
 		clients = append(clients, &oidcClient{
 			name: name, id: entry.ClientID, secret: entry.ClientSecret, base: base, issuer: newOIDCIssuer(entry.Issuer, nil, refused),
-			// The secret goes to the issuer alone, wherever that may point.
+			// Do not follow redirects: the client secret must go only to the issuer.
 			http: &http.Client{Timeout: issuerTimeout, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }},
 		})
 	}
@@ -83,7 +83,7 @@ func newOIDCClients(file string, refused func()) ([]*oidcClient, error) {
 	return clients, nil
 }
 
-// base returns the URL of the API that the issuer knows.
+// base returns the API's base URL, derived from the redirect URI that is registered at the issuer.
 func (r *registration) base() (string, error) {
 	if r.ClientID == "" || !isWebURL(r.Issuer) {
 		return "", errors.New("needs 'issuer', a URL, and 'client_id'")
@@ -101,7 +101,7 @@ func isWebURL(text string) bool {
 	return err == nil && u.Host != "" && (u.Scheme == "https" || u.Scheme == "http")
 }
 
-// config returns how to speak OAuth 2.0 with the issuer.
+// config returns the OAuth 2.0 configuration for the issuer.
 func (c *oidcClient) config(provider *oidc.Provider, scopes []string) *oauth2.Config {
 	if !slices.Contains(scopes, oidc.ScopeOpenID) {
 		scopes = append([]string{oidc.ScopeOpenID}, scopes...)
@@ -127,7 +127,8 @@ func errOtherBrowser() error {
 	return refused("the login was begun in another browser, or this one keeps no cookies; begin again")
 }
 
-// exchange has the issuer say who has logged in, for the code that a browser brought back.
+// exchange redeems an authorization code at the issuer, verifies the ID token, and returns the user's
+// identity.
 func (s *Service) exchange(ctx context.Context, c *oidcClient, code string, login *oidcLogin) (identity string, err error) {
 	provider, err := c.issuer.find()
 	if err != nil {
@@ -156,8 +157,8 @@ func (s *Service) exchange(ctx context.Context, c *oidcClient, code string, logi
 	return oidcIdentity(token), nil
 }
 
-// exchangeFailure says why an issuer did not exchange a code. A code that is wrong is the user's matter,
-// and everything else the operator's.
+// exchangeFailure converts a failed code exchange to an error for the client. An invalid code asks the
+// user to start again; other causes are logged for the operator.
 func (s *Service) exchangeFailure(c *oidcClient, err error) error {
 	var answered *oauth2.RetrieveError
 	switch {

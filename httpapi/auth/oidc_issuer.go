@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// issuerTimeout bounds every question to an issuer.
+	// issuerTimeout is the timeout of every request to an issuer.
 	issuerTimeout = 5 * time.Second
 	// issuerRetry is the delay before an issuer that did not respond is asked again, so that its failure
 	// does not hold up requests.
@@ -30,7 +30,7 @@ const (
 // when they are first needed.
 type oidcIssuer struct {
 	url string
-	// audiences are those of which a token must have one.
+	// audiences are the accepted audiences. A token must name at least one.
 	audiences []string
 	client    *http.Client
 	now       func() time.Time
@@ -49,8 +49,8 @@ func newOIDCIssuer(url string, audiences []string, refused func()) *oidcIssuer {
 	}
 }
 
-// newOIDCIssuers makes issuers of a map from the issuer's URL to the audiences, with commas between
-// them, of which its tokens must have one. refused is called for each question that is not asked because there were too many.
+// newOIDCIssuers creates issuers from a map of issuer URLs to comma-separated accepted audiences. refused
+// is called for each request to an issuer that the rate limit suppresses.
 func newOIDCIssuers(audiences map[string]string, refused func()) (map[string]*oidcIssuer, error) {
 	all := make(map[string]*oidcIssuer, len(audiences))
 	for url, texts := range audiences {
@@ -66,10 +66,11 @@ func newOIDCIssuers(audiences map[string]string, refused func()) (map[string]*oi
 	return all, nil
 }
 
-// errAwayBefore is an issuer that was not asked, since it did not answer within issuerRetry.
+// errAwayBefore is returned without contacting an issuer if a request to it failed within the last
+// issuerRetry.
 var errAwayBefore = errors.New("it did not answer a moment ago")
 
-// find returns where the issuer answers and its keys. It asks the issuer the first time, and again after
+// find returns the issuer's endpoints and keys. It runs OIDC discovery on first use, and again after
 // keysFresh.
 func (i *oidcIssuer) find() (*oidc.Provider, error) {
 	i.mu.Lock()

@@ -19,25 +19,25 @@ const (
 	// issuer, and a changed key is still found soon.
 	keyFetches  = 4
 	keyInterval = 10 * time.Second
-	// issuerAnswer bounds what is read of an issuer's answer.
+	// issuerAnswer is the maximum size of an issuer's response, in bytes.
 	issuerAnswer = 1 << 20
 	// issuerRedirects bounds the redirects of one request to an issuer.
 	issuerRedirects = 5
 )
 
-// issuerTransport asks an issuer for its configuration and keys. If it is asked too often, or the
-// issuer has no good answer, it returns the last one again. The caller keeps an answer for keysFresh, so
-// the transport repeats it for the rest of keysStale.
+// issuerTransport is an http.RoundTripper for an issuer's configuration and keys. It serves the last good
+// response if requests exceed the rate limit or the issuer fails. The caller caches a response for
+// keysFresh, so the transport serves it for the rest of keysStale.
 type issuerTransport struct {
 	base    http.RoundTripper
-	refused func() // counts a question that was not asked
+	refused func() // counts a request that the rate limit suppressed
 	now     func() time.Time
 
 	mu      sync.Mutex
 	answers map[string]*issuerAnswers // by URL, of which an issuer has two
 }
 
-// issuerAnswers are those to one URL.
+// issuerAnswers holds the rate limiter and the last good response for one URL.
 type issuerAnswers struct {
 	turns *rate.Limiter
 	last  *http.Response // without a body; nil if none was good
@@ -68,8 +68,8 @@ func (t *issuerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return withBody(response, body), nil
 }
 
-// ask returns an answer of the issuer that can be one; a page that says that it is being repaired is
-// none.
+// ask sends a request to the issuer and returns the response with its body. It fails unless the body is a
+// key set or a discovery document, so that a maintenance page is never cached.
 func (t *issuerTransport) ask(r *http.Request) (*http.Response, []byte, error) {
 	response, err := (&http.Client{Transport: t.base, CheckRedirect: checkIssuerRedirect}).Do(r)
 	if err != nil {
@@ -110,7 +110,7 @@ func (t *issuerTransport) known(url string) *issuerAnswers {
 	return known
 }
 
-// repeat returns the last good answer.
+// repeat returns the cached last good response, or an error if there is none or it is too old.
 func (t *issuerTransport) repeat(known *issuerAnswers) (*http.Response, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

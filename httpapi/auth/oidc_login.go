@@ -21,14 +21,14 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// oidcLogin is the state of a login at an issuer. No node stores it: it travels with the browser and with
-// the client, sealed. So any node can go on with it, and no client can fill a node with logins.
+// oidcLogin is the state of a login at an issuer. No node stores it: the browser and the client carry it,
+// encrypted. So any node can continue the login, and clients cannot exhaust a node's memory.
 type oidcLogin struct {
 	Ends   int64  `json:"e"` // in seconds since 1970
 	Issuer string `json:"i"` // name of the oidcClient
 	// Account is the one that the client named, "" for the default.
 	Account string `json:"a,omitempty"`
-	// Poll is the key under which the result waits for a client that asks for it, nil for none.
+	// Poll is the key under which the result is stored for a polling client, or nil.
 	Poll []byte `json:"p,omitempty"`
 	// From is the address of a client that polls.
 	From string `json:"f,omitempty"`
@@ -37,12 +37,13 @@ type oidcLogin struct {
 	// Verifier is the secret of PKCE, and Nonce ties the login to a browser. They are set on the way to the issuer.
 	Verifier string `json:"v,omitempty"`
 	Nonce    string `json:"n,omitempty"`
-	// Identity is set once the issuer has said who the user is, with the log time of then.
+	// Identity is set once the issuer has authenticated the user. Proved is the log time at that moment.
 	Identity string `json:"s,omitempty"`
 	Proved   int64  `json:"t,omitempty"`
 }
 
-// stage says what a sealed login is good for. The text of one stage cannot be used as another.
+// stage names the step of a login for which a sealed text is valid. The text of one stage cannot be used
+// for another.
 type stage string
 
 const (
@@ -73,7 +74,7 @@ func (s *Service) seal(now stage, login oidcLogin) (string, error) {
 }
 
 // unseal returns the login of a text that seal made for the same stage. It refuses other texts, and logins
-// that have ended.
+// that have expired.
 func (s *Service) unseal(now stage, text string) (login oidcLogin, err error) {
 	keys, err := s.signingKeys()
 	if err != nil {
@@ -109,7 +110,7 @@ func (s *Service) signingKeys() ([]account.SigningKey, error) {
 	return keys, err
 }
 
-// newBox returns the encryption that goes with a signing key, under a key of its own.
+// newBox returns an AES-GCM cipher with a key derived from a signing key.
 func newBox(key *account.SigningKey) (cipher.AEAD, error) {
 	secret, err := hkdf.Key(sha256.New, key.Seed, nil, "dapple: logins at issuers", 32)
 	if err != nil {
@@ -135,7 +136,8 @@ const (
 // consoleRoot is the path below which all pages of the console are.
 const consoleRoot = "/ui/"
 
-// beginOIDC tells a client the address at which its user logs in. It neither asks the issuer nor stores anything.
+// beginOIDC responds with the URL at which its user logs in. It neither contacts the issuer nor stores
+// anything.
 func (s *Service) beginOIDC(req *edge.Request) {
 	req.Header("Cache-Control", "no-store")
 	client, err := s.oidcClient(req.GetHeader(headerIssuer))
@@ -180,8 +182,8 @@ func (s *Service) oidcClient(name string) (*oidcClient, error) {
 	return nil, refused("there is no issuer %.64q to log in at, only %s", name, strings.Join(known, ", "))
 }
 
-// redirectOIDC sends a browser to the issuer. To a client that asks for it, it gives the token of a login
-// that has succeeded.
+// redirectOIDC redirects a browser to the issuer. If the request has headerFetch, it instead returns the
+// token of a completed login.
 func (s *Service) redirectOIDC(req *edge.Request) {
 	req.Header("Cache-Control", "no-store")
 	if strings.EqualFold(req.GetHeader(headerFetch), "true") {
@@ -196,7 +198,8 @@ func (s *Service) redirectOIDC(req *edge.Request) {
 		req.Header("Location", target)
 		req.WriteText(http.StatusSeeOther, "")
 	default:
-		// The program gets a token of the user who opens this address, and anyone can send it to them.
+		// Ask for confirmation: the polling program gets a token for any user who opens this URL, and an
+		// attacker can send the URL to a victim.
 		writeLoginPage(req, http.StatusOK, &loginPage{
 			Title: "Log in a program?",
 			Text: "A program at " + login.From + " asks to act as you. If you have not started it yourself just now, close this page: " +
@@ -206,7 +209,8 @@ func (s *Service) redirectOIDC(req *edge.Request) {
 	}
 }
 
-// issuerURL returns where a browser logs in, and gives the browser the secret that the login is tied to.
+// issuerURL returns the issuer's login URL for a browser, and gives the browser the secret that the login
+// is tied to.
 func (s *Service) issuerURL(req *edge.Request) (login oidcLogin, target string, err error) {
 	if login, err = s.unseal(stageBegun, req.Request.URL.RawQuery); err != nil {
 		return login, "", err

@@ -10,7 +10,7 @@ import (
 // loginPage holds the content of the page that a user sees during a login at an issuer.
 type loginPage struct {
 	Title, Text string
-	// Code is to be copied, "" for none.
+	// Code is the code for the user to copy, or "".
 	Code  string
 	Links []loginLink
 }

@@ -18,8 +18,8 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// foreignIssuer returns the issuer that a token says it is from, "" for one of this program's own
-// and for what is no JWT.
+// foreignIssuer returns the unverified issuer claim of a token, or "" for a Dapple token or a text that is
+// not a JWT.
 func foreignIssuer(text string) string {
 	var stated jwt.RegisteredClaims
 	if _, _, err := jwt.NewParser().ParseUnverified(text, &stated); err != nil || stated.Issuer == tokenIssuer {
@@ -79,8 +79,8 @@ func (s *Service) verifyOIDC(ctx context.Context, issuer, text string) (*oidc.ID
 	return token, nil
 }
 
-// issuerAway logs why an issuer cannot be asked, and returns what the client learns of it. Strangers ask
-// too, so it logs an issuer that stays away only every issuerRetry.
+// issuerAway logs why an issuer is unreachable, and returns the error for the client. Unauthenticated
+// requests can trigger it, so it logs at most once per issuerRetry for an issuer that stays down.
 func (s *Service) issuerAway(issuer string, cause error) error {
 	if !errors.Is(cause, errAwayBefore) {
 		s.node.Logger().Warn("an OIDC issuer does not answer", "issuer", issuer, "error", cause)
@@ -99,15 +99,15 @@ func hasScopes(texts, needed []string) bool {
 	return !slices.ContainsFunc(needed, func(scope string) bool { return !slices.Contains(held, scope) })
 }
 
-// oidcTokenID names a token of another issuer where it is revoked: by what is signed, for the
-// signature itself has other spellings.
+// oidcTokenID returns the id under which a foreign token is revoked. It hashes only the signed part,
+// because one signature can have several encodings.
 func oidcTokenID(text string) string {
 	signed := text[:max(0, strings.LastIndexByte(text, '.'))]
 	digest := sha256.Sum256([]byte(signed))
 	return "oidc/" + base64.RawURLEncoding.EncodeToString(digest[:])
 }
 
-// oidcIdentity is the name of the identity that a token is of.
+// oidcIdentity returns the identity name for a token's subject and issuer.
 func oidcIdentity(token *oidc.IDToken) string {
 	return fmt.Sprintf("SUB=%s, ISS=%s", token.Subject, token.Issuer)
 }
@@ -142,7 +142,7 @@ func (s *Service) authenticateOIDC(req *edge.Request, issuer, text string) (*edg
 		from, err := account.TokensValidFrom(v, accountName)
 		return from == 0 || token.IssuedAt.Add(-clockLeeway).UnixMicro() >= from, err
 	}
-	// A token that was revoked for an account must not learn of that account.
+	// Do not reveal an account to a token that was revoked for it.
 	account, err := chooseAccount(v, identity, req.GetHeader("X-Rucio-Account"), stands)
 	if edge.CodeOf(err) == command.CodeCannotAuthenticate && !isUndecided(err) {
 		return nil, refused("the identity %.512s may not act as account %.64s", name, account)

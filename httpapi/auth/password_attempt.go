@@ -12,7 +12,7 @@ import (
 type passwordAttempt struct {
 	service *Service
 	req     *edge.Request
-	// settle must be called once.
+	// settle records the outcome of the attempt. It must be called exactly once.
 	settle func(failed bool)
 }
 
@@ -24,7 +24,7 @@ func (s *Service) beginAttempt(req *edge.Request, username string) (passwordAtte
 	return passwordAttempt{s, req, settle}, err
 }
 
-// matches reports whether a password fits a hash. Without a hash, it takes as long and returns false.
+// matches reports whether a password matches a hash. Without a hash, it takes as long and returns false.
 func (a passwordAttempt) matches(secret, hash string) (bool, error) {
 	s, source := a.service, a.req.ClientNetwork()
 	ctx, cancel := context.WithTimeout(a.req.Context(), s.node.Limits().Wait)
@@ -40,7 +40,8 @@ func (a passwordAttempt) matches(secret, hash string) (bool, error) {
 	return password.Verify(secret, hash)
 }
 
-// provePassword makes a whole attempt. A wrong password counts like that of a login.
+// provePassword checks a password under the limit on failed logins. A wrong password counts as a failed
+// login.
 func (s *Service) provePassword(req *edge.Request, username, secret, hash string) (good bool, err error) {
 	attempt, err := s.beginAttempt(req, username)
 	if err != nil {

@@ -46,7 +46,7 @@ func (s *Service) newPassword(req *edge.Request, body rucio.Object, secret strin
 	return set, err
 }
 
-// proveOwner checks the present password of a change. Wrong ones count like those of logins.
+// proveOwner verifies the current password for a password change. A wrong one counts as a failed login.
 func (s *Service) proveOwner(req *edge.Request, body rucio.Object, set *command.SetPassword) error {
 	current, err := body.RequiredString("current")
 	if err != nil {

@@ -8,16 +8,16 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// passwordQueue limits how many passwords are checked or hashed at the same time: each takes tens
-// of milliseconds of a core and 19 MiB. A few more requests may wait; one client can use at most
-// half of the places.
+// passwordQueue limits how many passwords are checked or hashed at the same time: each takes tens of
+// milliseconds of a core and 19 MiB. A few more requests may wait; one client can use at most half of the
+// slots.
 type passwordQueue struct {
 	name    edge.Limit
 	turns   chan struct{}
 	waiting atomic.Int64
-	places  int64 // that may wait
+	places  int64 // maximum number of waiting requests
 	clients *edge.Shares
-	left    atomic.Pointer[chan struct{}] // closed when a client gives a place back
+	left    atomic.Pointer[chan struct{}] // closed when a client releases a slot
 }
 
 // hashPlaces is the maximum number of new passwords that may wait to be hashed. Only administrators
@@ -35,9 +35,9 @@ func newPasswordQueue(name edge.Limit, places int) *passwordQueue {
 	return g
 }
 
-// enter waits for a turn; leave ends it. If too many wait already, or if the context ends, it returns
-// an edge.LimitError. A client that has all of its places waits for one of them first: many jobs
-// behind one address log in at the same time.
+// enter waits for a slot; leave releases it. It returns an edge.LimitError if the queue is full or the
+// context ends. A client that has used up its share of the slots waits for one of its own first, because
+// many jobs behind one address may log in at once.
 func (g *passwordQueue) enter(ctx context.Context, client string) error {
 	for {
 		left := *g.left.Load()
@@ -62,7 +62,7 @@ func (g *passwordQueue) enter(ctx context.Context, client string) error {
 	return edge.OverLimit(g.name, 0, "too many passwords to check at one time; try again later (%d may wait)", g.places)
 }
 
-// leave ends the turn of a client.
+// leave releases the slot that enter acquired for a client.
 func (g *passwordQueue) leave(client string) {
 	<-g.turns
 	g.release(client)

@@ -9,8 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/process/settings"
 )
 
-// Service finds out who makes a request, and gives tokens to those who prove who they are. It is
-// safe for concurrent use.
+// Service authenticates requests, and issues tokens to clients that log in. It is safe for concurrent use.
 type Service struct {
 	node       *edge.Node
 	tokens     *tokens
@@ -18,13 +17,14 @@ type Service struct {
 	hashQueue  *passwordQueue
 	loginLimit *loginLimit
 	issuers    map[string]*oidcIssuer
-	scopes     []string // that tokens of issuers must have
+	scopes     []string // scopes that OIDC tokens must have
 	clients    []*oidcClient
 	exchanges  *edge.Shares // logins that wait for an issuer, by source
 	// passwordLength is the minimum number of characters in a new password.
 	passwordLength int
 	logins         *prometheus.CounterVec
-	// ignoredCertificate logs once that a proxy's word about a certificate does not count.
+	// ignoredCertificate ensures that the warning about an untrusted proxy's certificate headers is logged
+	// only once.
 	ignoredCertificate sync.Once
 }
 

@@ -12,7 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
-// SigningKeyRoutes returns the rows of the keys that sign tokens.
+// SigningKeyRoutes returns the routes that manage the keys that sign tokens.
 func SigningKeyRoutes() []edge.Route {
 	return []edge.Route{
 		edge.Get("/cluster/signing-keys", listSigningKeys),
@@ -28,7 +28,7 @@ type signingKeyAnswer struct {
 	Signs bool `json:"signs"`
 }
 
-// listSigningKeys lists the keys, the newest last, without what is secret of them.
+// listSigningKeys lists the keys, the newest last, without their secrets.
 func listSigningKeys(req *edge.Request) {
 	req.ReadJSON(func(v state.View) (any, error) {
 		if err := account.Authorize(v, req.Issuer(), account.ActionManageSigningKeys); err != nil {

@@ -24,19 +24,18 @@ type claims struct {
 	jwt.RegisteredClaims        // iss, sub (the account), aud (the cluster's id), iat, exp, jti
 	Identity             string `json:"identity"`
 	IdentityType         string `json:"identity_type"`
-	// Index is the log index that the issuing node had applied: a node that has not gets there
-	// before it judges the token.
+	// Index is the log index that the issuing node had applied. Other nodes wait for that index before
+	// they validate the token.
 	Index uint64 `json:"index"`
-	// LogTime is the log time then, in microseconds. Revocations are compared with it, for it is
-	// free of the nodes' clocks.
+	// LogTime is the log time at issue, in microseconds. Revocations are compared with it, because it does
+	// not depend on the nodes' clocks.
 	LogTime int64 `json:"log_time"`
 	// LoggedIn is the time of the login, on a token that renews another.
 	LoggedIn *jwt.NumericDate `json:"auth_time,omitempty"`
 
-	// validIn is the generation of the catalogue in which the token was last found to stand, 0 for
-	// none.
+	// validIn is the catalogue generation in which the token was last found valid, or 0.
 	validIn atomic.Uint64
-	// key signed the token.
+	// key is the id of the key that signed the token.
 	key string
 	// principal is the caller that the token authenticates. All requests with the token share it.
 	principal *edge.Principal
@@ -48,7 +47,7 @@ type claims struct {
 type tokens struct {
 	node     *edge.Node
 	lifetime time.Duration
-	// oidcLifetime is that of tokens for logins at issuers.
+	// oidcLifetime is the lifetime of tokens from OIDC logins.
 	oidcLifetime time.Duration
 	// loginLifetime is the time for which a login with a password can be renewed.
 	loginLifetime time.Duration
@@ -65,7 +64,7 @@ func newTokens(node *edge.Node, lifetime time.Duration) (*tokens, error) {
 	return t, err
 }
 
-// newParser returns a parser that refuses tokens that have ended at a time.
+// newParser returns a JWT parser that refuses tokens that have expired at the time that at returns.
 func newParser(at func() time.Time) *jwt.Parser {
 	return jwt.NewParser(
 		jwt.WithValidMethods([]string{jwt.SigningMethodEdDSA.Alg()}), jwt.WithIssuer(tokenIssuer), jwt.WithExpirationRequired(), jwt.WithTimeFunc(at),

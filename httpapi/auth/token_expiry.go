@@ -9,8 +9,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 )
 
-// expiry returns when a token ends that is issued now for an identity of a type. The claim has whole
-// seconds.
+// expiry returns the expiry time, in whole seconds, of a token issued now for an identity of the given
+// type.
 func (t *tokens) expiry(now time.Time, of account.IdentityType) time.Time {
 	lifetime := t.lifetime
 	if of == account.IdentityOIDC {
@@ -29,7 +29,7 @@ func (held *claims) fromTheFuture(now time.Time) bool {
 	return held.IssuedAt != nil && held.IssuedAt.After(now.Add(issueLeeway))
 }
 
-// expired reports whether a token has ended.
+// expired reports whether a token has expired.
 func (held *claims) expired(now time.Time) bool { return !now.Before(held.ExpiresAt.Time) }
 
 // refusalOf returns the refusal of a token that jwt did not accept.

@@ -11,8 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// renewToken answers a token with one that ends later, and with the same one if its login cannot last longer. It writes
-// nothing to the log.
+// renewToken responds with a token that expires later, or with the same token if the login cannot be
+// extended. It writes nothing to the log.
 func (s *Service) renewToken(req *edge.Request) {
 	req.Header("Cache-Control", "no-store")
 	who := req.Principal
@@ -26,8 +26,8 @@ func (s *Service) renewToken(req *edge.Request) {
 	answerGrant(req, grant)
 }
 
-// renew replaces a token of this cluster by one with the same id and the same key, which ends later. So whatever makes
-// one of them void does that to all: a revocation, a deleted key, another password.
+// renew replaces a token of this cluster with one that has the same id and key but expires later. So a
+// revocation, a deleted key or a changed password invalidates both.
 func (t *tokens) renew(req *edge.Request, grant *granted) error {
 	held, err := t.claimsOf(req, grant.token)
 	if err != nil {
@@ -68,7 +68,7 @@ func (t *tokens) renew(req *edge.Request, grant *granted) error {
 	return err
 }
 
-// loggedIn returns when the login was of which a token is.
+// loggedIn returns the time of the login that the token belongs to.
 func (held *claims) loggedIn() time.Time {
 	if held.LoggedIn != nil {
 		return held.LoggedIn.Time
@@ -76,8 +76,8 @@ func (held *claims) loggedIn() time.Time {
 	return held.IssuedAt.Time
 }
 
-// loginEnds returns when the last token of a login ends. Only logins with a password can be renewed: a certificate may
-// have ended by then, and an issuer may have removed the user.
+// loginEnds returns the latest time to which a login's tokens can be renewed. Only password logins are
+// renewable: a certificate may have expired meanwhile, and an issuer may have removed the user.
 func (held *claims) loginEnds(lifetime time.Duration) time.Time {
 	end := held.ExpiresAt.Time
 	if held.IdentityType != account.IdentityUserpass.String() || held.IssuedAt == nil {

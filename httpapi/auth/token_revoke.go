@@ -37,8 +37,7 @@ func (s *Service) revokeToken(req *edge.Request) {
 	req.ProposeEmpty(command.TypeRevokeToken, revoke)
 }
 
-// revocationOf returns what makes a token void, one of this cluster or one of an issuer that is
-// trusted.
+// revocationOf returns the command that revokes a token of this cluster or of a trusted issuer.
 func (s *Service) revocationOf(req *edge.Request, text string) (*command.RevokeToken, error) {
 	if issuer := foreignIssuer(text); issuer != "" {
 		return s.oidcRevocation(req, issuer, text)
@@ -51,7 +50,8 @@ func (s *Service) revocationOf(req *edge.Request, text string) (*command.RevokeT
 	return &command.RevokeToken{TokenId: held.ID, Account: held.Subject, Expires: ends.UnixMicro()}, nil
 }
 
-// revocable returns what a token says whose login goes on. The token may have ended: those that renewed it have not.
+// revocable returns the claims of a token whose login is still active. It accepts an expired token,
+// because its renewals may still be valid.
 func (t *tokens) revocable(req *edge.Request, text string) (*claims, error) {
 	endless := *t
 	endless.parser = newParser(func() time.Time { return time.Time{} })
@@ -62,8 +62,8 @@ func (t *tokens) revocable(req *edge.Request, text string) (*claims, error) {
 	return held, err
 }
 
-// oidcRevocation returns what makes a token of another issuer void, for all accounts. Each of its
-// accounts may ask for it.
+// oidcRevocation returns the command that revokes an OIDC issuer's token for all accounts. Any account of
+// the token's identity may request it.
 func (s *Service) oidcRevocation(req *edge.Request, issuedBy, text string) (*command.RevokeToken, error) {
 	token, err := s.verifyOIDC(req.Context(), issuedBy, text)
 	if edge.CodeOf(err) == command.CodeCannotAuthenticate {
@@ -90,8 +90,8 @@ func (s *Service) oidcRevocation(req *edge.Request, issuedBy, text string) (*com
 	return revoke, nil
 }
 
-// endOfTime asks for what is before the command itself: the state machine takes its own log time
-// where that is earlier.
+// endOfTime is a revocation time that covers all tokens issued so far: the state machine lowers it to the
+// command's log time.
 const endOfTime = 1<<63 - 1
 
 func (s *Service) revokeAccount(req *edge.Request, fields rucio.Object) {

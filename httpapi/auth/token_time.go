@@ -7,7 +7,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Tokens are issued and checked by the time of the cluster, so one wrong clock neither ends nor extends them.
+// Tokens are issued and checked by the time of the cluster, so one wrong clock neither shortens nor
+// extends them.
 
 // clusterTime returns the time of the cluster.
 func (t *tokens) clusterTime() time.Time {

@@ -8,7 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
 
-// validateToken tells the owner of a token what it is good for.
+// validateToken responds with the account, identity and expiry time of the request's token.
 func (s *Service) validateToken(req *edge.Request) {
 	who := req.Principal
 	body := append([]byte(`{"account": `), rucio.AppendJSONString(nil, who.Account)...)
@@ -19,8 +19,8 @@ func (s *Service) validateToken(req *edge.Request) {
 	req.Write(http.StatusOK, edge.TypeBytes, body)
 }
 
-// refreshToken tells Rucio's clients when their token ends. It never has another one: a login at an
-// issuer lasts as long as its token.
+// refreshToken responds to Rucio's refresh request with the same token and its expiry time. It never
+// issues a new token: an OIDC login lasts as long as its token.
 func (s *Service) refreshToken(req *edge.Request) {
 	req.Header("Cache-Control", "no-store")
 	req.Header(rucio.HeaderToken, bearer(req))

@@ -53,8 +53,8 @@ func (s *Service) CertificateName(req *edge.Request) (string, error) {
 	return names[0], nil
 }
 
-// certificateNames returns the ways in which the catalogue may know the holder of the client's
-// certificate.
+// certificateNames returns the spellings of the client certificate's subject under which the catalogue may
+// store the identity.
 func (s *Service) certificateNames(req *edge.Request) ([]string, error) {
 	if s.believesCertificate(req) {
 		name, given, err := proxiedName(req.Request.Header)
@@ -85,8 +85,8 @@ func (s *Service) certificateNames(req *edge.Request) ([]string, error) {
 	return names, nil
 }
 
-// verifyCertificate returns the certificate that an authority has signed, after the proxies signed
-// with it.
+// verifyCertificate verifies a client's certificate chain, and returns the holder's certificate: the first
+// one that is not a grid proxy.
 func (s *Service) verifyCertificate(chain []*x509.Certificate, now time.Time) (*x509.Certificate, error) {
 	authorities := s.node.ClientAuthorities()
 	if authorities == nil {

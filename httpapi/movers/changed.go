@@ -11,7 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// reportChanged answers POST /replicas/changed with whether the file was modified after it arrived.
+// reportChanged handles POST /replicas/changed. The response says whether the file was modified after it
+// arrived.
 func reportChanged(req *edge.Request) {
 	needed := command.FieldFeatures("dapple.command.DeclareDamaged.modified")
 	body := req.Fields()

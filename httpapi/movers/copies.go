@@ -24,21 +24,21 @@ func copyRoutes() []edge.Route {
 	}
 }
 
-// rsePFNs is an RSE with PFNs there.
+// rsePFNs is an RSE with the PFNs of a file at it.
 type rsePFNs struct {
 	RSE  string   `json:"rse"`
 	PFNs []string `json:"pfns"`
 }
 
-// copyAnswer is a copy to make.
+// copyAnswer describes a leased copy in the response to a mover.
 type copyAnswer struct {
 	jobAnswer
 	Activity string `json:"activity"`
 	Priority uint32 `json:"priority"`
 	Attempts uint32 `json:"attempts"`
-	// Sources begin with the nearest.
+	// Sources are the replicas to copy from, nearest first.
 	Sources []rsePFNs `json:"sources"`
-	// Unvouched is set if a stranger says that the file is at the destination already.
+	// Unvouched is set if the destination already has a replica that no trusted account has vouched for.
 	Unvouched bool `json:"unvouched,omitempty"`
 }
 
@@ -50,7 +50,7 @@ func placesOf(replicas []transfer.Source) []rsePFNs {
 	return all
 }
 
-// leaseCopies answers POST /transfers/lease with the copies that the mover may make now.
+// leaseCopies handles POST /transfers/lease. It responds with the copies that the mover may make now.
 func leaseCopies(req *edge.Request) {
 	l := readLease(req)
 	c := &command.LeaseTransfers{RseExpression: l.expression, Limit: l.limit, Seconds: l.seconds, Mover: l.mover}
@@ -68,7 +68,8 @@ func leaseCopies(req *edge.Request) {
 	})
 }
 
-// renewCopies answers POST /transfers/renew with the jobs that the mover still has, and how long.
+// renewCopies handles POST /transfers/renew. It responds with the jobs that the mover still holds, and the
+// new end of their lease.
 func renewCopies(req *edge.Request) {
 	body := req.Fields()
 	renew := &command.RenewLeases{Seconds: leaseSeconds(body)}
@@ -95,7 +96,7 @@ func renewCopies(req *edge.Request) {
 	writeLeased(req, leased, kept)
 }
 
-// reportCopies answers POST /transfers/report.
+// reportCopies handles POST /transfers/report.
 func reportCopies(req *edge.Request) {
 	req.ProposeEmpty(command.TypeReportTransfers, &command.ReportTransfers{Reports: readReports(req)})
 }

@@ -14,7 +14,8 @@ func damageRoutes() []edge.Route {
 	return []edge.Route{edge.Post("/replicas/damaged", declareDamaged), edge.Post("/replicas/changed", reportChanged)}
 }
 
-// declareDamaged answers POST /replicas/damaged with what the replica was declared to be.
+// declareDamaged handles POST /replicas/damaged. It responds with the state that the replica was declared
+// to have.
 func declareDamaged(req *edge.Request) {
 	body := req.Fields()
 	result, ok := req.Propose(command.TypeDeclareDamaged, &command.DeclareDamaged{

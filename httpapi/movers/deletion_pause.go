@@ -5,8 +5,8 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// deletionsPaused reports whether the mover of a request must get nothing to delete or purge. If ok is
-// false, the request has been answered with an error.
+// deletionsPaused reports whether deletions and purges are paused. If ok is false, it has already written
+// an error response.
 func deletionsPaused(req *edge.Request) (paused, ok bool) {
 	v, ok := req.View()
 	if !ok {

@@ -19,18 +19,19 @@ func deletionRoutes() []edge.Route {
 	}
 }
 
-// deletionAnswer is a replica to delete.
+// deletionAnswer describes a leased deletion in the response to a mover.
 type deletionAnswer struct {
 	jobAnswer
 	// Lost is set if the replica was declared bad and may be the last copy: a reaper should make sure that it is damaged.
 	Lost bool `json:"lost"`
-	// Others are the replicas that stay. Unproven is set if this one was UNAVAILABLE, so that no copy has shown it to be
-	// a file of its own.
+	// Others are the replicas that stay. Unproven is set if this one was UNAVAILABLE, so its stored file
+	// may belong to another replica.
 	Others   []rsePFNs `json:"others"`
 	Unproven bool      `json:"unproven"`
-	// Trash is one of the constants of trashMode.
+	// Trash is the RSE's trash mode, as trashMode returns it.
 	Trash string `json:"trash"`
-	// Purge is set if the mover may purge the file where it lies. Path is that of the file below the RSE's prefix.
+	// Purge is set if the mover may delete the file directly, without using the trash. Path is the file's
+	// path below the RSE's prefix.
 	Purge bool   `json:"purge"`
 	Path  string `json:"path"`
 	// UnchangedSince is the log time after which nothing should have modified the file, in microseconds.
@@ -64,7 +65,8 @@ func newDeletionAnswer(d *job.GuardedDeletion, level uint64) deletionAnswer {
 	return a
 }
 
-// leaseDeletions answers POST /deletions/lease with the replicas that the reaper may delete now.
+// leaseDeletions handles POST /deletions/lease. It responds with the replicas that the reaper may delete
+// now.
 func leaseDeletions(req *edge.Request) {
 	l := readLease(req)
 	c := &command.LeaseDeletions{RseExpression: l.expression, Limit: l.limit, Seconds: l.seconds, Greedy: l.greedy, Mover: l.mover}
@@ -91,7 +93,7 @@ func leaseDeletions(req *edge.Request) {
 	})
 }
 
-// reportDeletions answers POST /deletions/report.
+// reportDeletions handles POST /deletions/report.
 func reportDeletions(req *edge.Request) {
 	req.ProposeEmpty(command.TypeReportDeletions, &command.ReportDeletions{Reports: readReports(req)})
 }
@@ -99,7 +101,7 @@ func reportDeletions(req *edge.Request) {
 // maxPaths is the maximum number of PFNs that one request may ask for.
 const maxPaths = 1000
 
-// pathAnswer is a replica whose file has a PFN.
+// pathAnswer describes a replica that is stored at a requested PFN.
 type pathAnswer struct {
 	PFN   string `json:"pfn"`
 	Scope string `json:"scope"`
@@ -108,7 +110,8 @@ type pathAnswer struct {
 	State string `json:"state"`
 }
 
-// findPaths answers POST /deletions/paths with the replicas at any RSE whose files have the PFNs.
+// findPaths handles POST /deletions/paths. It responds with the replicas at any RSE whose files have the
+// PFNs.
 func findPaths(req *edge.Request) {
 	body := req.Fields()
 	body.Require("pfns")

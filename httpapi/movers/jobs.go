@@ -19,7 +19,7 @@ const (
 	defaultSeconds = 600
 )
 
-// jobName names a job and its lease. Requests must have all of it.
+// jobName identifies a job and its lease. All fields are required in requests.
 type jobName struct {
 	Scope *string `json:"scope"`
 	Name  *string `json:"name"`
@@ -34,7 +34,7 @@ func (j *jobName) job() (*command.Job, error) {
 	return &command.Job{Scope: *j.Scope, Name: *j.Name, Rse: *j.RSE, Lease: *j.Lease}, nil
 }
 
-// jobAnswer is a job with what to do it on.
+// jobAnswer describes a leased job in a response: the file, its size and checksums, and its PFNs.
 type jobAnswer struct {
 	jobName
 	Bytes   uint64 `json:"bytes"`
@@ -60,7 +60,8 @@ type leaseBody struct {
 	mover          *command.Mover
 }
 
-// readLease reads the body. Its errors are answered when the lease is proposed.
+// readLease parses the body of a lease request. Parse errors are kept in the request, and req.Propose
+// reports them.
 func readLease(req *edge.Request) leaseBody {
 	body := req.OptionalFields()
 	return leaseBody{
@@ -69,7 +70,7 @@ func readLease(req *edge.Request) leaseBody {
 	}
 }
 
-// readMover reads what the mover can do, nil if it does not say it.
+// readMover parses the mover's abilities from the body. It returns nil if the body has none.
 func readMover(body *rucio.Fields) *command.Mover {
 	object, err := body.OptionalObject("mover")
 	body.Check(err)
@@ -90,7 +91,8 @@ func leaseSeconds(body *rucio.Fields) uint32 {
 	return uint32(body.OptionalUint("seconds", 24*60*60, defaultSeconds))
 }
 
-// lease proposes a lease and answers with what show makes of its jobs, once this node has them.
+// lease proposes a lease command, waits until this node has applied it, and responds with the jobs as show
+// formats them.
 func lease(req *edge.Request, t command.Type, message proto.Message, show func(v state.View, jobs []*command.Job) (any, error)) {
 	result, ok := req.Propose(t, message)
 	if !ok {
@@ -123,7 +125,7 @@ func readLeased(result command.Result) (*command.Leased, error) {
 	return leased, proto.Unmarshal(result.Payload, leased)
 }
 
-// writeLeased answers with jobs and when their lease ends.
+// writeLeased writes a response with the jobs and the end of their lease.
 func writeLeased(req *edge.Request, leased *command.Leased, jobs any) {
 	answer := map[string]any{"until": rucio.FormatTime(leased.Until), "jobs": jobs, "more": leased.More}
 	if with, is := jobs.(withFolders); is {
@@ -138,7 +140,7 @@ type withFolders struct {
 	folders []string
 }
 
-// reportItem says what became of a job.
+// reportItem is a mover's report on the outcome of one job.
 type reportItem struct {
 	jobName
 	Outcome string `json:"outcome"`
@@ -149,7 +151,8 @@ type reportItem struct {
 	MD5     string `json:"md5"`
 }
 
-// readReports reads the body. Its errors are answered when the reports are proposed.
+// readReports parses the reports in the request body. Parse errors are kept in the request, and
+// req.Propose reports them.
 func readReports(req *edge.Request) []*command.JobReport {
 	body := req.Fields()
 	items, err := rucio.RequiredItems[reportItem](body.Object, "reports", req.Limits().Items)

@@ -11,14 +11,14 @@ func storageRoutes() []edge.Route {
 	return []edge.Route{edge.Get("/deletions/storages", listStorages)}
 }
 
-// storageAnswer is a storage to ask for its free space.
+// storageAnswer describes a storage whose free space a mover should query.
 type storageAnswer struct {
 	RSE    string   `json:"rse"`
 	PFNs   []string `json:"pfns"`
 	Stored uint64   `json:"stored"`
 }
 
-// markedAnswer is a storage whose marker a mover checks.
+// markedAnswer describes a storage whose marker a mover should check.
 type markedAnswer struct {
 	RSE       string   `json:"rse"`
 	PFNs      []string `json:"pfns"`
@@ -40,7 +40,7 @@ func listMarked(req *edge.Request) {
 	})
 }
 
-// listStorages answers GET /deletions/storages.
+// listStorages handles GET /deletions/storages.
 func listStorages(req *edge.Request) {
 	switch markers := req.Query("markers"); {
 	case markers == "true" && req.Query("rse_expression") == "":

@@ -29,7 +29,8 @@ func trashRoutes() []edge.Route {
 	}
 }
 
-// readTrashIDs reads the body. Its errors are answered when the command is proposed.
+// readTrashIDs parses the trash entry ids in the request body. Parse errors are kept in the request, and
+// req.Propose reports them.
 func readTrashIDs(req *edge.Request) []uint64 {
 	body := req.Fields()
 	ids, err := rucio.RequiredItems[uint64](body.Object, "ids", job.MaxTrashIDs)
@@ -85,7 +86,7 @@ func newTrashAnswer(v kv.View, e *trash.Entry, element *rse.RSE) (a trashAnswer,
 type trashFilter struct {
 	issuer *account.Account
 	rses   map[uint32]*rse.RSE
-	// whole has the RSEs at which the account sees all entries.
+	// whole holds the RSEs at which the account may see all entries, not only its own.
 	whole map[uint32]bool
 }
 
@@ -121,7 +122,7 @@ func (f *trashFilter) shows(v kv.View, e *trash.Entry) (bool, error) {
 	return e.IsOwnedBy(v, f.issuer)
 }
 
-// entries returns the entries among which those of a query are, from the narrowest index.
+// entries returns the candidate trash entries for a query, using the narrowest index.
 func (f *trashFilter) entries(v kv.View, scope, name string) (iter.Seq2[*trash.Entry, error], error) {
 	if scope != "" {
 		s, err := account.GetScope(v, scope)
@@ -141,7 +142,7 @@ func (f *trashFilter) entries(v kv.View, scope, name string) (iter.Seq2[*trash.E
 	return trash.All(v), nil
 }
 
-// listTrash answers GET /trash.
+// listTrash handles GET /trash.
 func listTrash(req *edge.Request) {
 	req.ReadLines(func(v state.View, line func(value any) error) error {
 		filter, err := newTrashFilter(v, req.Issuer(), req.Query("rse_expression"))
@@ -182,7 +183,7 @@ type trashUsage struct {
 	Alarm any     `json:"alarm"`
 }
 
-// listTrashUsage answers GET /trash/usage.
+// listTrashUsage handles GET /trash/usage.
 func listTrashUsage(req *edge.Request) {
 	req.ReadJSON(func(v state.View) (any, error) { return trashUsages(v, req.Query("rse")) })
 }

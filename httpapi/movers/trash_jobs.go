@@ -25,7 +25,7 @@ func trashJobRoutes() []edge.Route {
 	}
 }
 
-// trashMode tells a mover whether an RSE has a trash: "on", "off", or "unsupported" below kv.Level10.
+// trashMode returns the trash mode of an RSE for movers: "on", "off", or "unsupported" below kv.Level10.
 func trashMode(element *rse.RSE, level uint64) string {
 	switch {
 	case level < kv.Level10:
@@ -36,8 +36,9 @@ func trashMode(element *rse.RSE, level uint64) string {
 	return "on"
 }
 
-// proposeTrash proposes a command that leases entries, and answers with what show makes of them. Below kv.Level10, it
-// proposes nothing, and show gets no entries: movers go on during an upgrade.
+// proposeTrash proposes a command that leases trash entries, and responds with them as show formats them.
+// Below kv.Level10 it proposes nothing and passes no entries to show, so that movers keep working during
+// an upgrade.
 func proposeTrash(req *edge.Request, body *rucio.Fields, t command.Type, c proto.Message, show func(state.View, *command.TrashJobs) (any, error)) {
 	level, err := req.FeatureLevel()
 	if err != nil {
@@ -74,7 +75,8 @@ func proposeTrash(req *edge.Request, body *rucio.Fields, t command.Type, c proto
 	req.WriteJSON(http.StatusOK, answer)
 }
 
-// addedAnswer tells a mover where to move a file. If the trash is not on, it has what the mover needs to decide on a repair.
+// addedAnswer is the response to POST /trash/add: where the mover must move the file. If the trash is not
+// on, it has the facts that the mover needs to decide on a repair.
 type addedAnswer struct {
 	Trash          string `json:"trash"`
 	ID             uint64 `json:"id,omitempty"`
@@ -87,7 +89,7 @@ type addedAnswer struct {
 	MayStay bool `json:"may_stay,omitempty"`
 }
 
-// addTrash answers POST /trash/add.
+// addTrash handles POST /trash/add.
 func addTrash(req *edge.Request) {
 	body := req.Fields()
 	body.Require("bytes", "mover_time")
@@ -161,7 +163,7 @@ type trashJobAnswer struct {
 	PFNs  []string `json:"pfns"`
 }
 
-// leaseTrash answers POST /trash/lease.
+// leaseTrash handles POST /trash/lease.
 func leaseTrash(req *edge.Request) {
 	body := req.Fields()
 	body.Require("mover_time")
@@ -197,7 +199,7 @@ func leaseTrash(req *edge.Request) {
 	})
 }
 
-// trashReportItem says what became of the task of an entry.
+// trashReportItem is a mover's report on the outcome of its task for one trash entry.
 type trashReportItem struct {
 	ID      *uint64 `json:"id"`
 	Lease   *uint64 `json:"lease"`
@@ -214,7 +216,7 @@ type markerItem struct {
 	Missing bool   `json:"missing"`
 }
 
-// reportTrash answers POST /trash/report.
+// reportTrash handles POST /trash/report.
 func reportTrash(req *edge.Request) {
 	body := req.Fields()
 	items, err := rucio.RequiredItems[trashReportItem](body.Object, "reports", job.MaxTrashIDs)

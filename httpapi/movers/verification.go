@@ -32,7 +32,8 @@ type readItem struct {
 	Compared bool    `json:"compared"`
 }
 
-// reportVerified answers POST /replicas/verified with the files whose readings do not count.
+// reportVerified handles POST /replicas/verified. It responds with the files whose verification was not
+// accepted.
 func reportVerified(req *edge.Request) {
 	body := req.Fields()
 	c := &command.VerifyReplicas{Rse: body.RequiredString("rse")}
@@ -83,7 +84,7 @@ func timeOrNil(micros int64) any {
 	return rucio.FormatTime(micros)
 }
 
-// listVerification answers GET /verification with a sum for each RSE.
+// listVerification handles GET /verification. It responds with totals for each RSE.
 func listVerification(req *edge.Request) {
 	element, of := req.Query("rse"), did.FullName{Scope: req.Query("scope"), Name: req.Query("name")}
 	if (of.Scope == "") != (of.Name == "") {
@@ -111,7 +112,8 @@ type unvouchedLine struct {
 	Version  uint64 `json:"version"`
 }
 
-// listUnvouched answers GET /verification/unvouched with the replicas that only strangers have registered.
+// listUnvouched handles GET /verification/unvouched. It responds with the replicas that only strangers
+// have registered.
 func listUnvouched(req *edge.Request) {
 	element := req.Query("rse")
 	req.ReadLines(func(v state.View, line func(any) error) error {

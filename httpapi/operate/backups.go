@@ -11,12 +11,13 @@ import (
 
 // BackupSource makes backups of the state of this node.
 type BackupSource interface {
-	// Begin holds on to the state as it is now. It returns CodeOverloaded while the node makes
-	// another backup.
+	// Begin starts a backup of the current state; later writes do not affect it. It returns CodeOverloaded
+	// while another backup is running on the node.
 	Begin(ctx context.Context) (Backup, error)
 }
 
-// Backup is one that has been begun. The caller must close it.
+// Backup is a backup in progress: a fixed view of the state that can be written out. The caller must close
+// it.
 type Backup interface {
 	// Name is the file name to suggest, Index the log index of the last entry that is in it.
 	Name() string
@@ -60,7 +61,7 @@ func mayBackUp(req *edge.Request) error {
 	return account.AuthorizeBackup(v, req.Issuer())
 }
 
-// backupBody is a stream as a writer.
+// backupBody adapts a response stream to io.Writer.
 type backupBody struct{ st *edge.Stream }
 
 // Write implements io.Writer. It sends at once: package backup writes some bytes now and then so that

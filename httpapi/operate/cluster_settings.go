@@ -17,7 +17,7 @@ func settingRoutes() []edge.Route {
 	}
 }
 
-// listSettings answers the settings that have not their defaults, by name.
+// listSettings responds with the settings that differ from their defaults, by name.
 func listSettings(req *edge.Request) {
 	req.ReadJSON(func(v state.View) (any, error) {
 		settings, err := kv.ListSettings(v)
@@ -29,7 +29,7 @@ func listSettings(req *edge.Request) {
 	})
 }
 
-// getSetting answers one setting; the value of one that has its default is null.
+// getSetting responds with one setting. Its value is null if it has its default.
 func getSetting(req *edge.Request) {
 	name := req.Param("setting")
 	req.ReadJSON(func(v state.View) (any, error) {

@@ -72,14 +72,14 @@ func (o *Operator) showStatus(req *edge.Request) {
 	ctx, cancel := context.WithTimeout(req.Context(), o.probeLimit())
 	defer cancel()
 	status := newStatus(o.Cluster.Status(ctx))
-	if level, err := req.FeatureLevel(); err == nil { // a node whose state cannot be read still tells the rest
+	if level, err := req.FeatureLevel(); err == nil { // a node whose state cannot be read still reports the rest
 		status.FeatureLevel = level
 	}
 	req.WriteJSON(http.StatusOK, status)
 }
 
-// showDigest answers this node's digest of the state as of one entry. Without index= it makes all nodes
-// digest theirs first, so that the answers of the others to the same index can be compared.
+// showDigest responds with this node's digest of the state at a log index. Without the index parameter, it
+// first makes all nodes compute a digest, so that their responses for the same index can be compared.
 func (o *Operator) showDigest(req *edge.Request) {
 	index, err := req.QueryUint("index", 1<<63)
 	if err != nil {

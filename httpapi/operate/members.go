@@ -41,7 +41,7 @@ func (o *Operator) setMemberRole(req *edge.Request) {
 	o.changeMember(req, body, c)
 }
 
-// transferLeader makes another member lead.
+// transferLeader transfers leadership to another member.
 func (o *Operator) transferLeader(req *edge.Request) {
 	body := req.OptionalFields()
 	o.changeMember(req, body, cluster.MemberChange{Action: members.Lead, Member: body.OptionalString("member")})

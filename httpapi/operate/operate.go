@@ -28,7 +28,7 @@ type Config struct {
 
 // Cluster is this node's part of the cluster. *cluster.Node implements it.
 type Cluster interface {
-	// Status describes the cluster as this node sees it. It answers within the context's deadline.
+	// Status describes the cluster as this node sees it. It returns within the context's deadline.
 	Status(ctx context.Context) cluster.Status
 	// ReadyWithout returns an error with the reason if the node cannot serve reads or knows no leader
 	// that takes writes. Otherwise it returns the members that the leader cannot reach.
@@ -40,7 +40,7 @@ type Cluster interface {
 	JoinFlags() []string
 }
 
-// Operator answers the requests of operators.
+// Operator handles the requests of operators.
 type Operator struct {
 	Config
 	node, version string

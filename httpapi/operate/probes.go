@@ -24,7 +24,7 @@ func (o *Operator) probeRoutes() []edge.Route {
 	}
 }
 
-// probeTime bounds what the operator's endpoints wait for; probes give up soon.
+// probeTime is the timeout of the probe and status endpoints. It is short because probes give up quickly.
 const probeTime = 2 * time.Second
 
 // probeLimit returns probeTime plus the time that a new connection to a distant leader takes.
@@ -37,18 +37,18 @@ func (o *Operator) probeLimit() time.Duration {
 	return probeTime
 }
 
-// ping tells the version, as Rucio's clients expect it.
+// ping responds with the version, as Rucio's clients expect it.
 func (o *Operator) ping(req *edge.Request) {
 	req.WriteJSON(http.StatusOK, map[string]string{"version": o.version})
 }
 
-// alive answers as long as the process does.
+// alive is the liveness probe. It always responds with 200.
 func alive(req *edge.Request) {
 	req.Write(http.StatusOK, "text/plain; charset=utf-8", []byte("ok\n"))
 }
 
-// ready answers 200 where this node can serve, with a line for each member that does not answer,
-// otherwise 503 with the reason.
+// ready is the readiness probe. If this node can serve, it responds with 200 and a line for each
+// unreachable member. Otherwise it responds with 503 and the reason.
 func (o *Operator) ready(req *edge.Request) {
 	if req.Node.Leaving() {
 		req.Fail(command.Errorf(command.CodeNotReady, "not ready: the node is stopping"))
@@ -74,7 +74,7 @@ func (o *Operator) showMetrics(req *edge.Request) {
 	o.metrics.ServeHTTP(req.Writer, req.Request)
 }
 
-// newMetricsPage shows metrics. A collector that fails does not hide the others.
+// newMetricsPage returns the handler of /metrics. A collector that fails does not hide the others.
 func newMetricsPage(metrics prometheus.Gatherer) http.Handler {
 	return promhttp.HandlerFor(metrics, promhttp.HandlerOpts{
 		ErrorHandling: promhttp.ContinueOnError, MaxRequestsInFlight: 4, Timeout: 10 * time.Second,

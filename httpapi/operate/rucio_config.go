@@ -19,8 +19,9 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
-// configRoutes are for clients of Rucio's configuration, a table of sections with options. Its section policy has
-// settings of the cluster under Rucio's names. All other options are only kept.
+// configRoutes are for clients of Rucio's configuration, a table of sections with options. Its section
+// policy has settings of the cluster under Rucio's names. All other options are stored but do not affect
+// apply.
 func configRoutes() []edge.Route {
 	return []edge.Route{
 		edge.Get("/config", showConfig),
@@ -42,7 +43,7 @@ var policySettings = map[string]struct{ setting, byDefault string }{
 	"lfn2pfn_algorithm_default": {rse.SettingDefaultPathAlgorithm, "hash"},
 }
 
-// showConfig answers all sections, one of them, or one option. As in Rucio, that is for admins.
+// showConfig responds with all sections, one section or one option. As in Rucio, it is for admins.
 func showConfig(req *edge.Request) {
 	section, option := req.Param("section"), req.Param("option")
 	req.ReadJSON(func(v state.View) (any, error) {
@@ -95,7 +96,7 @@ func readConfig(v kv.View) (map[string]map[string]any, error) {
 	return all, err
 }
 
-// addToConfig answers POST /config, whose body has options by section.
+// addToConfig handles POST /config, whose body has options by section.
 func addToConfig(req *edge.Request) {
 	sections, ok := req.DecodeObject()
 	if !ok {
@@ -119,18 +120,19 @@ func addToConfig(req *edge.Request) {
 	changeConfig(req, options, req.WriteCreated)
 }
 
-// setOption answers PUT /config/<section>/<option>/<value>.
+// setOption handles PUT /config/<section>/<option>/<value>.
 func setOption(req *edge.Request) {
 	value := optionValue([]byte(kv.JSONText(req.Param("value"))))
 	changeConfig(req, []*command.Setting{{Name: req.Param("section") + "/" + req.Param("option"), Value: value}}, req.WriteCreated)
 }
 
-// removeFromConfig answers DELETE for a section or an option.
+// removeFromConfig handles DELETE for a section or an option.
 func removeFromConfig(req *edge.Request) {
 	changeConfig(req, []*command.Setting{{Name: req.Param("section") + "/" + req.Param("option")}}, req.WriteEmpty)
 }
 
-// changeConfig proposes what becomes of options. One of the section policy is a setting of the cluster, and stands alone.
+// changeConfig proposes changes to options, and calls answer on success. An option of the section policy
+// is a cluster setting, and must be the only change in its request.
 func changeConfig(req *edge.Request, options []*command.Setting, answer func()) {
 	change := &command.SetSetting{Options: options}
 	for _, o := range options {

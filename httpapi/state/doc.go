@@ -1,4 +1,3 @@
-// Package state is what the API needs from the node that it runs in: views of the catalogue, how
-// fresh they are, and a way to propose commands. Package node implements the interfaces, and
-// apitest does so in memory.
+// Package state defines the interfaces that the API needs from its node: views of the catalogue, their
+// freshness, and proposing commands. Package node implements them, and package apitest does so in memory.
 package state

@@ -34,7 +34,8 @@ type View interface {
 	Close()
 }
 
-// ErrStopped is in the chain of an error of View if the state has failed or is closed. Another node can answer.
+// ErrStopped is in the chain of an error of View if the state has failed or is closed. Another node can
+// serve the request.
 var ErrStopped = errors.New("the state of this node has stopped")
 
 // Reader opens views of this node's own copy of the catalogue.
@@ -50,8 +51,8 @@ type Reader interface {
 	WaitApplied(ctx context.Context, index uint64) error
 }
 
-// Freshness tells how far this node's state can be behind the cluster's. Errors have a
-// command.Error in their chain.
+// Freshness reports how far this node's state can be behind the cluster's. Errors have a command.Error in
+// their chain.
 type Freshness interface {
 	// ReadIndex returns an index that is at least that of any state shown by any node before the
 	// call. A state that has applied it is linearizable. The context's deadline bounds the call.

@@ -24,7 +24,8 @@ import (
 // is only shortened to that.
 const longestLease = int64(24 * time.Hour / time.Microsecond)
 
-// sweepKey has the progress of the search through stuck rules. Without it, the next event starts a new search.
+// sweepKey has the progress of the search through stuck rules. Records deletes it, so that the next event
+// starts a new search.
 var sweepKey = kv.SystemKey("stuck-sweep")
 
 // Records reads the records in from, and writes those with times after now to tx, corrected. now is in
@@ -42,7 +43,7 @@ func Records(from kv.View, tx kv.Writer, now int64, next func() error) error {
 		table byte
 		fix   func(key, value []byte) error
 	}{
-		// A later identity or revocation would make all new tokens invalid.
+		// An identity or revocation with a time in the future would make all new tokens invalid.
 		{kv.TableIdentity, r.leadingTime},
 		{kv.TableIdentityAccount, r.leadingTime},
 		{kv.TableSigningKey, r.leadingTime},
@@ -259,8 +260,8 @@ func (r rewinder) traffic(key, value []byte) error {
 	return nil
 }
 
-// edited moves a collection that waits for its next comparison with the subscriptions. If it waits twice,
-// the first entry has its older metadata, and stays.
+// edited moves a collection's pending subscription check from a future time to now. If the collection has
+// two entries, the first one is kept, because it has the older metadata.
 func (r rewinder) edited(key, value []byte) error {
 	at, rest, err := kv.ParseNumber(key[1:])
 	if err != nil || int64(at) <= r.now {

@@ -25,7 +25,8 @@ func (r rewinder) trashEntry(key, value []byte) error {
 	return nil
 }
 
-// trashSnapshot corrects a DID as did does, so that a restore still knows it for the same file.
+// trashSnapshot corrects the times in a trash snapshot in the same way as the DID's own record, so that a
+// restore still recognizes the file.
 func (r rewinder) trashSnapshot(key, value []byte) error {
 	s, err := trash.ParseSnapshot(value)
 	if err != nil {

@@ -23,8 +23,9 @@ const (
 	stepsPerRecord = 16
 )
 
-// Census checks that one account stays within RulesAbove and CollectionsAbove. It counts only the rules and
-// collections of that account, so others cannot use up its share. It serves one command, after all of its changes.
+// Census checks that one account stays within RulesAbove and CollectionsAbove. It counts only the rules
+// and collections of that account, so others cannot use up its share. Use one Census per command, after
+// all of the command's changes.
 type Census struct {
 	tx                         changes.Tx
 	holder                     *account.Account
@@ -40,7 +41,7 @@ type Census struct {
 	next, reached []*node         // memory for count
 	round         int
 	read, steps   int
-	foreign       int                     // towards maxForeign
+	foreign       int                     // records counted towards maxForeign
 	below         map[command.DIDType]int // how many more children of containers and of datasets it may visit
 }
 
@@ -57,7 +58,7 @@ type node struct {
 	own     bool
 	rules   int
 	parents []*node
-	round   int // of the last count that has reached it
+	round   int // the last round of count that reached this node
 }
 
 // NewCensus returns a census for an account, or nil if shares do not limit that account.
@@ -130,8 +131,9 @@ func (c *Census) lookAhead(refs []kv.Ref) error {
 	return c.ahead.LookAhead(children)
 }
 
-// descend checks the DIDs, unless they are known to pass, and those below them. It reports whether it has come to all
-// collections. Files need no complete check, because locking a file is limited too.
+// descend checks the DIDs, unless pass says that they are within the share, and all DIDs below them. It
+// reports whether it has reached every collection. Files need no complete check, because locking a file is
+// limited too.
 func (c *Census) descend(refs []kv.Ref, pass bool) (complete bool, err error) {
 	complete = true
 	for i, named := 0, len(refs); i < len(refs); i++ {
@@ -169,8 +171,9 @@ func (c *Census) descend(refs []kv.Ref, pass bool) (complete bool, err error) {
 	return complete, nil
 }
 
-// allowUnchecked counts rules or collections that the account may have put above collections which the census has not
-// reached. It refuses more than one share of these per day. The stored time is when the earlier ones are forgotten.
+// allowUnchecked charges n rules or collections that the account may have put above collections that the
+// census did not reach. It refuses more than one share of these per day. The stored value is the log time
+// at which the earlier charges have expired.
 func (c *Census) allowUnchecked(l Limit, most, n int, now int64) error {
 	if n == 0 {
 		return nil
@@ -181,7 +184,7 @@ func (c *Census) allowUnchecked(l Limit, most, n int, now int64) error {
 		return err
 	}
 	owed := int64(stored) - now
-	if owed < 0 || owed > day { // the second only after log time was set back
+	if owed < 0 || owed > day { // owed > day only after log time was set back
 		owed = 0
 	}
 	if owed += int64(n) * day / int64(most); owed > day {
@@ -206,7 +209,8 @@ func (c *Census) refuse(t tally, ref kv.Ref) error {
 	}
 }
 
-// count adds up what the account has on and above some DIDs, each rule and collection once. It stops beyond a share.
+// count counts the account's rules and collections on and above the given DIDs, each once. It stops as
+// soon as a share is exceeded.
 func (c *Census) count(from ...*node) (t tally, err error) {
 	c.round++
 	c.reached = c.reached[:0]

@@ -6,15 +6,18 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// Any account can put collections and rules above the DIDs of another. A census passes over most of such a crowd, which
-// would otherwise slow down that account's writes, and leave the census incomplete. The price is that it misses the account's
-// own rules and collections behind the crowd. These stay within the share for each collection of the crowd.
+// Any account can put collections and rules above another account's DIDs. A census skips most of these
+// foreign records, which would otherwise slow down the owner's writes and leave the census incomplete. As
+// a result, it misses the account's own rules and collections above a skipped collection. These stay
+// within the share for each such collection.
 const (
 	// maxForeign is how many rules of other accounts, and collections in their scopes, one census reads.
 	maxForeign = 1000
-	// leastForeignRules is how many rules of other accounts it still reads on each DID after that.
+	// leastForeignRules is the number of other accounts' rules that a census still reads per DID once
+	// maxForeign is used up.
 	leastForeignRules = 4
-	// seekCost is how many parents it can read for the cost of a seek past the rest of a scope.
+	// seekCost is the number of parents that can be read for the cost of one seek past the rest of a
+	// scope.
 	seekCost = 4
 )
 
@@ -86,7 +89,8 @@ func (c *Census) addParent(n *node, parent kv.Ref) (added bool, err error) {
 	return true, nil
 }
 
-// skips reports whether a parent begins a crowd: maxForeign is used up, and neither the parent nor its scope concerns the account.
+// skips reports whether the census ignores a parent: maxForeign is used up, and neither the parent nor its
+// scope concerns the account.
 func (c *Census) skips(parent kv.Ref) (bool, error) {
 	if c.nodes[parent] != nil || c.usedScopes[parent.Scope] || c.workScopes[parent.Scope] {
 		return false, nil

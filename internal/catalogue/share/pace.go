@@ -31,7 +31,8 @@ func (p *Pace) Begin(account string, now time.Time) {
 	p.running, p.started = account, now
 }
 
-// End notes the end of that command. After a slow command, the account pauses for twice its duration.
+// End records the end of the command that Begin started. After a slow command with much work, the account
+// is paused for twice its duration, up to maxPause.
 func (p *Pace) End(took time.Duration, work int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

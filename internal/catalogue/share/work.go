@@ -23,8 +23,8 @@ const (
 	debtFormat = 1
 )
 
-// Debts has, for each account, the log time at which its share of Work has paid for its commands. It is a copy of
-// stored records, so that a command reads nothing to be admitted.
+// Debts maps each account to the log time at which its Work rate will have covered its past commands. It
+// is an in-memory copy of stored records, so that admitting a command reads nothing.
 type Debts map[string]int64
 
 // LoadDebts reads the debts of a state.
@@ -41,7 +41,7 @@ func LoadDebts(v kv.View) (Debts, error) {
 // owed returns for how many microseconds an account has used its share in advance.
 func (d Debts) owed(at kv.Stamp) int64 {
 	owed := d[at.Issuer] - at.Time
-	if owed < 0 || owed > maxDebt { // the second only after log time was set back
+	if owed < 0 || owed > maxDebt { // owed > maxDebt only after log time was set back
 		return 0
 	}
 	return owed
@@ -62,8 +62,9 @@ func (d Debts) Admit(v kv.View, at kv.Stamp) error {
 	return refusal
 }
 
-// Forgive ends the debt of an account that Admit has refused while log time stands still, and so pays nothing. The
-// account still pays: the node that gets the refusal lets its writes wait for as long as the refusal says.
+// Forgive clears the debt of an account that Admit refused while log time stands still, because such a
+// debt would never shrink. The account is still throttled: the node that gets the refusal delays its
+// writes for the time that the refusal names.
 func (d Debts) Forgive(tx kv.Writer, name string) {
 	if _, owes := d[name]; owes {
 		delete(d, name)

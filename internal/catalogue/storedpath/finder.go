@@ -12,24 +12,24 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Question asks for the replicas that have a file.
+// Question is a query for the replicas that are stored at a file's PFNs. Find fills in the result.
 type Question struct {
 	// PFNs are the URLs of the file.
 	PFNs []string
 	// RSE and File name the replica that the caller knows to be there, if there is one.
 	RSE  uint32
 	File kv.Ref
-	// Found has the other replicas after Find.
+	// Found is set by Find to the other replicas that are stored at the PFNs.
 	Found []Replica
 }
 
-// Replica is a replica that has a file.
+// Replica is a replica that is stored at a queried PFN.
 type Replica struct {
 	did.FullName
 	File  kv.Ref
 	RSE   *rse.RSE
 	State command.ReplicaState
-	// PFN is the URL of the question that led to it.
+	// PFN is the queried URL at which the replica was found.
 	PFN string
 }
 
@@ -52,11 +52,12 @@ type finder struct {
 	scopes did.ScopeIDs
 	names  kv.ScopeNames
 	d      did.DID
-	// opaque has the paths that do not tell the name of their file, by RSE and path.
+	// opaque holds the lookups whose paths do not reveal the file's name, by RSE and path.
 	opaque map[*rse.RSE]map[string][]lookup
 }
 
-// Find answers questions. If a path fits a template that has only a digest of the name, it reads all DIDs once.
+// Find sets Found in each question. If a path matches a template that contains only a digest of the name,
+// it scans all DIDs once.
 func Find(v kv.View, questions []Question) error {
 	if len(questions) == 0 {
 		return nil
@@ -202,7 +203,7 @@ func (f *finder) lookAtPath(l lookup, own bool) error {
 	return f.add(l, other)
 }
 
-// lookInScopes looks for a name in its scope, or in all scopes if the path does not tell it.
+// lookInScopes looks for a name in its scope, or in all scopes if the path does not reveal the scope.
 func (f *finder) lookInScopes(l lookup, name did.FullName) error {
 	parts := strings.Split(name.Name, "/")
 	if name.Scope != "" {
@@ -223,8 +224,8 @@ func (f *finder) lookInScopes(l lookup, name did.FullName) error {
 	return nil
 }
 
-// spell looks for the files whose names begin with a text and go on with parts. Any number of slashes may stand
-// before, between and behind the parts. It follows only spellings with which the name of some DID begins.
+// spell finds the files whose names consist of the prefix begun followed by parts, with any number of
+// slashes before, between and after the parts. It follows only prefixes with which some DID's name begins.
 func (f *finder) spell(l lookup, begun kv.Ref, parts []string) error {
 	for {
 		var err error
@@ -265,7 +266,8 @@ func (f *finder) add(l lookup, file kv.Ref) error {
 	return err
 }
 
-// scanOpaque makes the paths of all replicas at the RSEs whose paths do not tell the name.
+// scanOpaque scans all DIDs and computes their paths at the RSEs in f.opaque, whose paths do not reveal
+// the name.
 func (f *finder) scanOpaque() error {
 	if len(f.opaque) == 0 {
 		return nil

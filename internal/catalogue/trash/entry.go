@@ -31,7 +31,7 @@ const (
 
 // Entry is a file in the trash.
 type Entry struct {
-	// ID is the revision of the command that added the entry. The key has it.
+	// ID is the revision of the command that added the entry. It is stored in the key.
 	ID  uint64
 	RSE uint32
 	// File is zero for a quarantined file. Owner is the number of the account that owned the DID.
@@ -54,7 +54,7 @@ type Entry struct {
 	Until int64
 	// Permanent is set if the restored replica gets no tombstone.
 	Permanent bool
-	// Error says why the last task failed.
+	// Error is the reason why the last task failed.
 	Error string
 }
 
@@ -100,16 +100,17 @@ func (e *Entry) IsPurging() bool { return e.Task == TaskPurge || e.Task == TaskE
 // Expires returns the log time from which the file may be purged.
 func (e *Entry) Expires() int64 { return e.Deleted + e.Keep }
 
-// PathIn returns the place of the entry's file in the trash below a folder, which is "" or ends with a slash. The file
-// keeps its path, so that a person can move it back without the catalogue. The time keeps names apart if a cluster
-// was restored from a backup, and uses its revisions again.
+// PathIn returns the path of the entry's file in the trash below a folder, which is "" or ends with a
+// slash. The file keeps its path, so that a person can move it back without the catalogue. The time keeps
+// names apart if a cluster was restored from a backup, and uses its revisions again.
 func (e *Entry) PathIn(folder string) string {
 	deleted := time.UnixMicro(e.Deleted).UTC().Format("20060102T150405Z")
 	rest := path.Clean("/" + strings.TrimPrefix(strings.TrimLeft(e.Path, "/"), folder))
 	return fmt.Sprintf("%s%s/%s-%d%s", folder, Folder, deleted, e.ID, rest)
 }
 
-// NamelessPathIn is PathIn below kv.Level11.
+// NamelessPathIn is the variant of PathIn for feature levels below kv.Level11. Its result does not contain
+// the file's original path.
 func (e *Entry) NamelessPathIn(folder string) string {
 	return fmt.Sprintf("%s%s/%02x/%d-%d", folder, Folder, e.ID%256, e.Deleted/1_000_000, e.ID)
 }
@@ -212,7 +213,8 @@ func Replace(tx kv.Writer, was, e *Entry) {
 	tx.Put(Key(e.ID), AppendEntry(nil, e))
 }
 
-// Delete forgets an entry, which must be as it is stored.
+// Delete removes an entry, its indexes and its snapshot, and updates the size of the trash. e must equal
+// the stored entry.
 func Delete(tx kv.Writer, e *Entry) error {
 	size, err := rse.TrashSizeOf(tx, e.RSE)
 	if err != nil {

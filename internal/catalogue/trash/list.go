@@ -55,7 +55,8 @@ func From(v kv.View, element uint32, path string) iter.Seq2[*Entry, error] {
 	return indexed(v, prefix, kv.PrefixEnd(prefix))
 }
 
-// Due returns the entries at an RSE that a mover may have at a log time: those to purge, or the others.
+// Due returns the entries at an RSE that are ready to be leased at a log time. purge selects the entries
+// to purge; otherwise it returns those with other tasks.
 func Due(v kv.View, element uint32, purge bool, now int64) iter.Seq2[*Entry, error] {
 	return indexed(v, duePrefix(element, purge), kv.AppendNumber(duePrefix(element, purge), uint64(now+1)))
 }

@@ -14,7 +14,7 @@ const MaxDatasets = 1000
 
 // Snapshot holds the catalogue's data about a file at the time that one of its replicas went to the trash.
 type Snapshot struct {
-	// DID has only that replica.
+	// DID is the file's record, with only the trashed replica.
 	DID      *did.DID
 	Meta     []did.MetadataEntry
 	Datasets []kv.Ref
@@ -91,9 +91,9 @@ func LoadSnapshot(v kv.View, id uint64) (*Snapshot, error) {
 // entriesOfAFile is the maximum number of entries that AddDataset examines.
 const entriesOfAFile = 100
 
-// AddDataset lets a file that is in the trash return to a dataset that is being restored. attached is the log
-// time at which the dataset got the file, which tells the file from others of its name. AddDataset returns
-// the number of bytes of snapshots that it has read.
+// AddDataset lets a file that is in the trash return to a dataset that is being restored. attached is the
+// log time at which the dataset got the file, which distinguishes it from other files that had the same
+// name. AddDataset returns the number of bytes of snapshots that it has read.
 func AddDataset(tx kv.Writer, file, dataset kv.Ref, attached int64) (read int, err error) {
 	var ids []uint64
 	looks := entriesOfAFile

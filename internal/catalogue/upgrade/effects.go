@@ -9,14 +9,14 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// Effect is one setting that starts or stops to act.
+// Effect describes a stored setting whose effect starts or stops when the feature level rises.
 type Effect struct {
-	// Level is the feature level from which it acts.
+	// Level is the feature level at which the change happens.
 	Level uint64 `json:"level"`
 	// RSE is "" for a setting of the whole catalogue.
 	RSE     string `json:"rse"`
 	Setting string `json:"setting"`
-	// Action says what will happen.
+	// Action describes the effect in a sentence for the operator.
 	Action string `json:"action"`
 	// Files and Bytes are the totals of the affected files, and Records counts anything else.
 	Files   uint64 `json:"files"`
@@ -37,7 +37,7 @@ type Plan struct {
 // gives exact figures for larger catalogues, and delays the rise of the level for longer.
 const Looks = 200_000
 
-// survey is the input of the functions that find effects.
+// survey holds the inputs of the functions that find effects.
 type survey struct {
 	v     kv.View
 	now   int64

@@ -45,7 +45,8 @@ func (s *survey) lifetimes() ([]Effect, error) {
 // pastPerDID is the number of entries that the rule history of one DID keeps since kv.Level9.
 const pastPerDID = 100
 
-// oldest returns the time before which history is deleted. The setting cannot be changed below kv.Level9.
+// oldest returns the time before which history is deleted. It uses the default, because the history
+// setting cannot be changed below kv.Level9.
 func (s *survey) oldest() int64 { return s.now - catalogue.DefaultHistory.Microseconds() }
 
 // ruleHistory counts the entries that are too old, or too many for their DID.
@@ -75,7 +76,7 @@ func (s *survey) ruleHistory() ([]Effect, error) {
 	return unlessEmpty(e), err
 }
 
-// declarations counts the old declarations that no longer say how a replica is.
+// declarations counts the old declarations that no longer describe a replica's current state.
 func (s *survey) declarations() ([]Effect, error) {
 	e := Effect{Setting: catalogue.SettingHistory, Action: "declarations about suspicious, recovered and lost replicas are deleted after 90 days"}
 	err := s.scan(&e, []byte{kv.TableBadReplica}, s.looks, func(_, value []byte) error {
@@ -110,7 +111,8 @@ func (s *survey) subscriptions() (found []Effect, err error) {
 	return found, nil
 }
 
-// strangerLocks counts the files that only rules of strangers keep. Unlike newer locks, theirs do not borrow the replicas.
+// strangerLocks counts the files that are kept only by rules of accounts that may not delete them. Unlike
+// newer locks, these locks do not borrow the replicas.
 func (s *survey) strangerLocks() ([]Effect, error) {
 	e := Effect{Setting: "rules of other accounts", Action: "these files still lose their last copy when the rules end, " +
 		"although the accounts may not delete them; add a rule of the owner"}

@@ -16,7 +16,7 @@ const (
 	attributeRecovery = "enable_suspicious_file_recovery"
 )
 
-// rseEffect is an effect at an RSE that is yet to be counted.
+// rseEffect is an effect at an RSE whose affected files have not been counted yet.
 type rseEffect struct {
 	Effect
 	rse   uint32
@@ -84,7 +84,8 @@ func (s *survey) settingsOf(element *rse.RSE) (found []rseEffect, err error) {
 	return found, err
 }
 
-// countUnlocked counts the replicas that stayed as a cache, however full the RSE was.
+// countUnlocked counts the unlocked replicas at an RSE, which lower feature levels kept as a cache however
+// full the RSE was.
 func (s *survey) countUnlocked(e *Effect, id uint32, looks int) error {
 	entries, err := did.FirstObsolete(s.v, id, false, math.MaxInt64-1, nil, looks+1)
 	if err != nil {

@@ -10,7 +10,7 @@ type Sum struct {
 	sums uint64 // of all values that sum has had
 }
 
-// New returns the checksum of no bytes.
+// New returns an Adler-32 hash in its initial state.
 func New() *Sum { return &Sum{sum: 1} }
 
 const (

@@ -110,7 +110,8 @@ func (h *Hasher) Sums() Sums {
 	return sums
 }
 
-// piece is read at a time. It is small enough to stay in the processor's cache for both checksums.
+// piece is a read buffer. It is small enough to stay in the processor's cache while both checksums are
+// computed.
 type piece [128 << 10]byte
 
 var pieces = sync.Pool{New: func() any { return new(piece) }}
@@ -123,7 +124,8 @@ func Read(r io.Reader, limit uint64) (Sums, error) {
 	return h.Sums(), err
 }
 
-// Check reads content. If it differs from want, the error wraps damaged and says how.
+// Check reads r and compares it with want. If they differ, the error wraps damaged and describes the
+// difference.
 func Check(r io.Reader, want Sums, damaged error) error {
 	got, err := Read(r, want.Bytes+1)
 	if mismatch := Compare(got, want); err == nil && mismatch != nil {

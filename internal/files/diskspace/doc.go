@@ -1,2 +1,2 @@
-// Package diskspace tells in what file systems count their space.
+// Package diskspace returns the unit in which file systems report their space.
 package diskspace

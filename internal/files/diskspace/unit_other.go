@@ -4,5 +4,5 @@ package diskspace
 
 import "golang.org/x/sys/unix"
 
-// Unit returns what the blocks of a file system are counted in.
+// Unit returns the size in bytes of the unit in which a file system counts its blocks.
 func Unit(s *unix.Statfs_t) uint64 { return uint64(s.Bsize) }

@@ -10,13 +10,14 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/files/watchdog"
 )
 
-// ErrNoAnswer is a disk that hangs.
+// ErrNoAnswer is returned if a call on a disk hangs.
 var ErrNoAnswer = errors.New("does not answer")
 
 // answerTime is the maximum time that Ask waits. A disk that has spun down needs some seconds.
 const answerTime = 15 * time.Second
 
-// Ask returns the result of a short question about a path, or ErrNoAnswer.
+// Ask runs question, a short file system call on path, and returns its result. It returns ErrNoAnswer if
+// the call takes longer than answerTime.
 func Ask[T any](path string, question func() (T, error)) (T, error) {
 	var answer T
 	err := Guard(context.Background(), answerTime, func(ctx context.Context) (err error) {
@@ -24,7 +25,7 @@ func Ask[T any](path string, question func() (T, error)) (T, error) {
 		answer, err = question()
 		return err
 	})
-	if err != nil { // the question may still write its answer
+	if err != nil { // question may still write to answer
 		return *new(T), err
 	}
 	return answer, nil
@@ -38,7 +39,7 @@ func Guard(ctx context.Context, limit time.Duration, work func(context.Context) 
 	})
 }
 
-// Await marks one call as Busy.
+// Await runs call and marks it with watchdog.Busy, so that a Guard on ctx notices if it hangs.
 func Await[T any](ctx context.Context, path string, call func() (T, error)) (T, error) {
 	defer watchdog.Busy(ctx, path)()
 	return call()

@@ -21,7 +21,7 @@ type File struct {
 	Modified time.Time
 }
 
-// ErrChanging is a file that was written while it was read.
+// ErrChanging is returned if a file was modified while it was being read.
 var ErrChanging = errors.New("the file changed while it was read")
 
 // Read reads a regular file once. If progress is not nil, it gets the size of each piece.

@@ -51,7 +51,7 @@ type walk struct {
 	busy    func(path string) (done func())
 }
 
-// folder returns false if the walk is to end.
+// folder walks a folder recursively. It returns false if the walk must stop.
 func (w *walk) folder(path string) bool {
 	if w.leave != nil && path != "." {
 		if why := w.leave(path); why != "" {
@@ -126,7 +126,7 @@ func checkName(name string) error {
 	return nil
 }
 
-// kindOf names what is no regular file.
+// kindOf describes the type of a file that is not regular. It returns "" for a regular file.
 func kindOf(mode fs.FileMode) string {
 	switch {
 	case mode.IsRegular():

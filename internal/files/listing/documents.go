@@ -13,7 +13,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/files/xmlstream"
 )
 
-// maxEntry bounds the length of an element or object in bytes, so that none without an end is held in memory.
+// maxEntry bounds the length of an element or object in bytes, so that an unterminated one cannot exhaust
+// memory.
 const maxEntry = 4 << 20
 
 var errBreaksOff = fmt.Errorf("the listing breaks off, or has an entry of more than %d bytes: copy it again", maxEntry)

@@ -26,7 +26,8 @@ var forms = []Form{
 	{Name: "paths and sizes with tabs", pattern: regexp.MustCompile(`^(?P<path>[^\t]+)\t(?P<size>[0-9]+) *(?:\t[^\t]*(?:\t(?P<sum>[^\t]*).*)?)?$`)},
 }
 
-// address is the part of a URL before the path. The bucket of s3:// is in its place, and SRM has a service behind it.
+// address matches the part of a URL before the path, including the bucket of s3:// and the web service of
+// SRM.
 var address = regexp.MustCompile(`^(?:s3://[^/]+/|[a-z][a-z0-9+]*://[^/]*(?:/[^?]*\?SFN=)?)`)
 
 func (e *Entry) setPath(path string) {
@@ -43,7 +44,7 @@ func (e *Entry) setSize(text string) {
 	}
 }
 
-// IsUnknown reports whether a text is what programs write in the place of a value that they lack.
+// IsUnknown reports whether a text is a placeholder for a missing value, such as "None" or "-".
 func IsUnknown(text string) bool {
 	switch strings.ToLower(text) {
 	case "", "-", "none", "null", "nan", "n/a", "na", `\n`:
@@ -52,7 +53,8 @@ func IsUnknown(text string) bool {
 	return false
 }
 
-// setChecksum takes a checksum that may name its kind, as in AD:0cc737eb. Without a kind, its length tells.
+// setChecksum parses a checksum that may name its kind, as in AD:0cc737eb. Without a kind, its length
+// decides.
 func (e *Entry) setChecksum(kind, text string) {
 	text = strings.ToLower(strings.TrimSpace(text))
 	if named, digits, found := strings.Cut(text, ":"); found {
@@ -82,7 +84,7 @@ func unescapeSum(e *Entry, group func(string) string) {
 	}
 }
 
-// takeKeys reads the KEY=VALUE behind a path.
+// takeKeys parses the KEY=VALUE pairs after a path.
 func takeKeys(e *Entry, group func(string) string) {
 	values := map[string]string{}
 	for pair := range strings.FieldsSeq(group("more")) {
@@ -93,8 +95,8 @@ func takeKeys(e *Entry, group func(string) string) {
 	e.setChecksum(values["checksumtype"], values["checksum"]+values["xs"])
 }
 
-// takeInventory reads the columns behind a key, which is URL-encoded. An inventory of all versions has three more
-// before the size. The ETag behind the time is not always an MD5.
+// takeInventory parses the columns of an S3 inventory after the URL-encoded key. An inventory of all
+// versions has three more columns before the size. The ETag is ignored, because it is not always an MD5.
 func takeInventory(e *Entry, group func(string) string) {
 	if key, err := url.QueryUnescape(e.Path); err == nil {
 		e.setPath(key)

@@ -64,9 +64,10 @@ func Read(name string, from io.Reader, visit func(Entry) error) error {
 	return nil
 }
 
-// Form is a way to write one entry per line.
+// Form is a line-based listing format, such as the output of md5sum.
 type Form struct {
-	// Name says in messages who writes this form. It is "" for bare paths.
+	// Name identifies the format in messages, usually by the program that writes it. It is "" for bare
+	// paths.
 	Name string
 	// Ambiguous is set if the lines can also be bare paths that begin with a number.
 	Ambiguous bool
@@ -105,7 +106,7 @@ func FindForm(head []byte) Form {
 	return Form{}
 }
 
-// numbered has the number at the start of a line and, if it follows, the time of rclone lsl.
+// numbered matches the number at the start of a line and, if it follows, the time that rclone lsl prints.
 var numbered = regexp.MustCompile(`^([0-9]+) (` + dateTime + `\.)?`)
 
 // areNumbered reports whether all lines begin with the same number of digits, as dates and ids do.
@@ -117,7 +118,7 @@ func areNumbered(lines []string) bool {
 	})
 }
 
-// remark is a line beside the entries: empty, a comment, a header, or a total.
+// remark matches a line that is not an entry: an empty line, a comment, a header or a total.
 var remark = regexp.MustCompile(`^\s*$|^#|^(?i)\W*(bucket\W+)?(path|name|key|file)\W+(size|bytes)\b|^\s*Total (Objects|Size): `)
 
 // Parse reads a line without its line break. The path is "" if the line names no file.

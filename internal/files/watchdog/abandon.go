@@ -39,7 +39,7 @@ func (w *Watchdog) Await(grace time.Duration, work func() error) error {
 
 type guardKey struct{}
 
-// guard has the calls that are in flight.
+// guard tracks the Busy calls that are in flight.
 type guard struct {
 	mu    sync.Mutex
 	calls map[*call]bool
@@ -64,7 +64,7 @@ func Guard(ctx context.Context, limit time.Duration, work func(context.Context) 
 		if ctx.Err() != nil {
 			limit = min(limit, EndingTime)
 		}
-		// Two looks, because all calls seem long after the process was suspended.
+		// Require two consecutive checks, because every call seems slow after the process was suspended.
 		late := g.longerThan(limit)
 		if late != nil && late == suspect {
 			return hung(late.path, limit)

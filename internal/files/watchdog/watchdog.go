@@ -27,8 +27,8 @@ type Watchdog struct {
 	paused  sync.Mutex
 }
 
-// Start returns a context that ends with cause if no step is noted for the time limit. The caller must
-// call Stop.
+// Start returns a context that is cancelled with cause if Step is not called for the duration limit. The
+// caller must call Stop.
 func Start(ctx context.Context, limit time.Duration, cause error) (context.Context, *Watchdog) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	return ctx, &Watchdog{ctx: ctx, cancel: cancel, limit: limit, timer: time.AfterFunc(limit, func() { cancel(cause) })}
@@ -45,7 +45,7 @@ func (w *Watchdog) Stop() {
 // Err returns why the context has ended, or nil.
 func (w *Watchdog) Err() error { return context.Cause(w.ctx) }
 
-// Step notes progress.
+// Step records progress, which restarts the timeout.
 func (w *Watchdog) Step() {
 	w.pending.Store(0)
 	w.timer.Reset(w.limit)

@@ -20,7 +20,7 @@ var errTooLarge = fmt.Errorf("the XML has a text or nested tags of more than %d 
 type Reader struct {
 	decoder *xml.Decoder
 	limited io.LimitedReader
-	// held has, for the document and for each open element, the bytes of all tags that are open there.
+	// held is a stack with the total size of the open tags at each nesting depth.
 	held []int64
 }
 

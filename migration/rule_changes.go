@@ -102,7 +102,9 @@ func (r *ruleCopier) unchangeableDifferences(p rulePair) (names []string) {
 		name    string
 		differs bool
 	}{
-		{"notify", notifyOf(want) != notifyOf(is)}, {"grouping", want.Grouping != is.Grouping}, {"weight", stringOrEmpty(want.Weight) != stringOrEmpty(is.Weight)},
+		{"notify", notifyOf(want) != notifyOf(is)},
+		{"grouping", want.Grouping != is.Grouping},
+		{"weight", stringOrEmpty(want.Weight) != stringOrEmpty(is.Weight)},
 		{"ignore_availability", want.IgnoreAvailability != is.IgnoreAvailability && !r.system.rucio},
 		{"ignore_account_limit", want.IgnoresQuota != is.IgnoresQuota && !r.system.rucio},
 	} {

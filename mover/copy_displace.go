@@ -81,15 +81,8 @@ func (c *copier) recordDisplaced(ctx context.Context, job *copyJob, file storage
 		return none, err
 	}
 	isRepair := job.Unvouched || c.isDeclaredBad(ctx, job.Job)
-	if !isRepair {
-		if err := c.checkContained(ctx, file, from); err != nil {
-			return none, fmt.Errorf("the catalogue does not know it; move it away, or quarantine it with dapple check: %w", err)
-		}
-	}
-	if isRepair && job.Adler32 != "" && job.MD5 != "" && !job.md5OfSource { // the copy itself compares only one checksum
-		if _, err := c.readChecksums(ctx, from, &job.DeletionJob); err != nil {
-			return none, fmt.Errorf("the source must match both checksums: %w", err)
-		}
+	if err := c.checkContents(ctx, job, file, from, isRepair); err != nil {
+		return none, err
 	}
 	entry, err := c.deleter.addTrash(ctx, trashRequest{Job: job.Job, Repair: true, oldNode: oldNode}, info)
 	switch {
@@ -105,4 +98,20 @@ func (c *copier) recordDisplaced(ctx context.Context, job *copyJob, file storage
 		}
 	}
 	return none, c.probeShared(ctx, file, []storage.Replica{from})
+}
+
+// checkContents returns an error unless the source may replace a file. A repair needs a source that matches every known
+// checksum. For a first copy, the file must be the beginning of the source.
+func (c *copier) checkContents(ctx context.Context, job *copyJob, file storage.Stored, from storage.Replica, isRepair bool) error {
+	if !isRepair {
+		if err := c.checkContained(ctx, file, from); err != nil {
+			return fmt.Errorf("the catalogue does not know it; move it away, or quarantine it with dapple check: %w", err)
+		}
+	}
+	if isRepair && job.Adler32 != "" && job.MD5 != "" && !job.md5OfSource { // the copy itself compares only one checksum
+		if _, err := c.readChecksums(ctx, from, &job.DeletionJob); err != nil {
+			return fmt.Errorf("the source must match both checksums: %w", err)
+		}
+	}
+	return nil
 }

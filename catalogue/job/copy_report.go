@@ -54,11 +54,9 @@ func ReportCopies(tx changes.Tx, at kv.Stamp, c *command.ReportTransfers) ([]byt
 				return nil, err
 			}
 		}
-		outcome := command.JobOutcome(report.Outcome)
-		if relocated, err := rse.IsRelocatedSince(tx, element, r.Lease); err != nil {
+		outcome, err := copyOutcome(tx, element, r.Lease, report)
+		if err != nil {
 			return nil, err
-		} else if relocated { // the next mover looks for the file at the new address
-			outcome = command.JobReturned
 		}
 		if outcome == command.JobDone {
 			if verifies {
@@ -90,6 +88,15 @@ func ReportCopies(tx changes.Tx, at kv.Stamp, c *command.ReportTransfers) ([]byt
 		return nil, err
 	}
 	return nil, copied.write(at)
+}
+
+// copyOutcome returns the outcome of a report. If the RSE has changed its address since the lease, the job counts as
+// returned, so that the next mover looks for the file at the new address.
+func copyOutcome(v kv.View, element *rse.RSE, lease uint64, report *command.JobReport) (command.JobOutcome, error) {
+	if relocated, err := rse.IsRelocatedSince(v, element, lease); err != nil || relocated {
+		return command.JobReturned, err
+	}
+	return command.JobOutcome(report.Outcome), nil
 }
 
 // checkCopyReports refuses invalid reports. It returns whether a done copy verifies its replica, as it does since kv.Level10.

@@ -25,8 +25,12 @@ func TestWhoAddsAChecksumByRegistering(t *testing.T) {
 		level        uint64
 		issuer, want string
 	}{
-		{kv.Level10, "joe", md5}, {kv.Level10, "eve", md5},
-		{kv.Level11, "joe", ""}, {kv.Level11, "eve", ""}, {kv.Level11, "ann", md5}, {kv.Level11, "root", md5},
+		{kv.Level10, "joe", md5},
+		{kv.Level10, "eve", md5},
+		{kv.Level11, "joe", ""},
+		{kv.Level11, "eve", ""},
+		{kv.Level11, "ann", md5},
+		{kv.Level11, "root", md5},
 	} {
 		s, f := newCustody(t, c.level), fileF('A')
 		s.trust("joe")

@@ -23,7 +23,7 @@ func authorizeImport(v kv.View, at kv.Stamp) error {
 		return err
 	}
 	admin, err := account.IsAdmin(v, at.Issuer)
-	if err == nil && !(reached && admin) {
+	if err == nil && (!reached || !admin) {
 		err = command.Errorf(command.CodeAccessDenied, "only admins can import a rule or set its locks, from feature level 11 on")
 	}
 	return err

@@ -16,6 +16,8 @@ import (
 var gone = map[string]string{
 	`needs body POST /trash/report \.markers\[\]\.(id|rse)`: "the list markers is new, and optional",
 
+	`needs body PUT /rules/{rule} \.options\.locks\[\]\.(name|scope)`: "the list locks is new, and optional",
+
 	`answer GET /dids/{scope}/{name}/(associated_)?rules 200  \w+`: "the list was always empty; now it has rules",
 	`body POST /dids/{scope}/{name} \.rules \w+`:                   "any value was ignored; now it is a list of rules",
 

@@ -85,11 +85,8 @@ func (r *run) reportUnlisted(ctx context.Context, isNew func(scope, name string)
 
 const noCopy = "the catalogue has no copy of it"
 
-// chooseCopies returns the PFNs of the copies of a file that should be readable, by RSE, and reports its other copies.
-func (r *run) chooseCopies(ctx context.Context, file *client.Replicas) map[string][]string {
-	did, pfns := client.DIDName{Scope: file.Scope, Name: file.Name}, map[string][]string{}
-	maps.DeleteFunc(file.States, func(_, state string) bool { return state == "BEING_DELETED" })
-	var states []string // of the copies that count
+// separateClaims records the copies of a file that strangers have only registered, and returns the states of the others.
+func (r *run) separateClaims(did client.DIDName, file *client.Replicas) (states []string) {
 	for rse, state := range file.States {
 		if file.Verdicts[rse] == client.VerdictUnvouched {
 			r.claims.Store(copyAt{did, rse}, true)
@@ -97,6 +94,14 @@ func (r *run) chooseCopies(ctx context.Context, file *client.Replicas) map[strin
 			states = append(states, state)
 		}
 	}
+	return states
+}
+
+// chooseCopies returns the PFNs of the copies of a file that should be readable, by RSE, and reports its other copies.
+func (r *run) chooseCopies(ctx context.Context, file *client.Replicas) map[string][]string {
+	did, pfns := client.DIDName{Scope: file.Scope, Name: file.Name}, map[string][]string{}
+	maps.DeleteFunc(file.States, func(_, state string) bool { return state == "BEING_DELETED" })
+	states := r.separateClaims(did, file)
 	if len(file.States) == 0 && r.expression != "" {
 		return nil
 	}

@@ -22,8 +22,6 @@ import (
 type Stopped struct {
 	// Index and Term are those of the last entry whose effect is in the state.
 	Index, Term uint64
-	// Members is Raft's membership at that entry.
-	Members []raft.Server
 	// Keys is the number of keys in the tables. A key with several versions is counted more than once.
 	Keys uint64
 
@@ -31,7 +29,12 @@ type Stopped struct {
 	cache  *pebble.Cache
 	store  *store    // nil if it cannot be opened
 	reader *dbReader // nil until everything is verified
+	// members is a pointer, because the exported type must stay comparable.
+	members *[]raft.Server
 }
+
+// Members returns Raft's membership at the last entry of the state.
+func (s *Stopped) Members() []raft.Server { return *s.members }
 
 // OpenStopped verifies every block of every table of a stopped node's state, and opens it. It changes
 // nothing in the folder. If files are damaged, it returns an error per file in damage, and no state.
@@ -96,7 +99,7 @@ func (s *Stopped) openAndVerify(check tableCheck) (damage []error, err error) {
 	if err != nil {
 		return []error{damagedFile(s.folder.path(s.folder.current), err)}, nil
 	}
-	s.Index, s.Term, s.Members = st.applied.index, st.applied.term, st.members.servers
+	s.Index, s.Term, s.members = st.applied.index, st.applied.term, &st.members.servers
 	return nil, nil
 }
 

@@ -168,6 +168,8 @@ type Verdict string
 const (
 	VerdictGood      Verdict = "good"
 	VerdictUnvouched Verdict = "unvouched"
+	// VerdictChanged is a copy whose file was edited after its registration.
+	VerdictChanged Verdict = "changed"
 )
 
 // Replicas is a file with its replicas.

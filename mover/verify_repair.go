@@ -16,7 +16,8 @@ import (
 // Verify only reports a damaged or missing copy. A mover that makes copies reads that copy again, and declares it bad
 // if the file has a good copy elsewhere. The rules that lock the copy then request a new one.
 
-// OpenReports returns the latest report about each replica at the mover's RSEs that is suspect or changed.
+// OpenReports returns the latest report about each replica at the mover's RSEs that was read and found damaged,
+// changed or missing. A mere suspicion, such as a failed download, is left out.
 func (m *Mover) OpenReports(ctx context.Context) ([]client.Declaration, error) {
 	return m.scrubber.listOpenReports(ctx)
 }
@@ -31,10 +32,20 @@ func (scr *scrubber) listOpenReports(ctx context.Context) (open []client.Declara
 		if err != nil {
 			return nil, err
 		}
+		reports = slices.DeleteFunc(reports, isSuspicion)
 		slices.Reverse(reports)
 		open = append(open, slices.CompactFunc(reports, func(a, b client.Declaration) bool { return a.RSE == b.RSE && a.Scope == b.Scope && a.Name == b.Name })...)
 	}
 	return slices.DeleteFunc(open, func(d client.Declaration) bool { return d.Verdict == "" }), err // an older node lists all reports
+}
+
+// onlyCopyReason begins the reason of a report that the catalogue keeps in place of a declaration about an only copy.
+const onlyCopyReason = "the only copy is damaged: "
+
+// isSuspicion reports whether a report comes from no reading of the whole file.
+func isSuspicion(d client.Declaration) bool {
+	isFinding := d.Reason != nil && (command.IsFindingReason(*d.Reason) || strings.HasPrefix(*d.Reason, onlyCopyReason))
+	return !isFinding && d.Verdict != client.VerdictChanged
 }
 
 // watchFindings declares the findings of Verify bad until the context ends, or only once with Config.Once.

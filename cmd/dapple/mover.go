@@ -174,7 +174,7 @@ type moverSummary struct {
 	Declared int64 `json:"declared"`
 	// Waiting is the number of copies to the mover's RSEs that no mover has started, at the end of --once.
 	Waiting uint64 `json:"waiting"`
-	// Retrying is the number of failed copies to the mover's RSEs. NotGood is the number of suspect or
+	// Retrying is the number of failed copies to the mover's RSEs. NotGood is the number of damaged, missing or
 	// changed replicas.
 	Retrying uint64              `json:"retrying"`
 	NotGood  int                 `json:"not_good"`

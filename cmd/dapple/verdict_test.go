@@ -65,6 +65,13 @@ func TestNoAllClearWhileAFindingStays(t *testing.T) {
 	require.Equal(t, map[string]string{"original": "1", "both": "2", "edited": "more"}, l.disk("backup/lab"))
 }
 
+// Scripts rely on exit code 0 when all jobs are done, and a report of a failed read proves no damage.
+func TestMoverSucceedsDespiteASuspicion(t *testing.T) {
+	l := newBackedUp(t, map[string]string{"file": "1"})
+	l.prints("replica suspicious DISK2 lab:file --reason timeout")
+	l.prints("mover --once --folder data --folder backup")
+}
+
 func TestMoverFailsWhileAFailedCopyIsMissing(t *testing.T) {
 	l := newLaboratory(t, map[string]string{"a": "1"})
 	l.prints("add data lab:all")

@@ -49,6 +49,9 @@ func Genesis(tx changes.Tx, at kv.Stamp, c *command.Genesis) ([]byte, error) {
 	if c.Features >= kv.Level10 {
 		metaindex.Start(tx)
 	}
+	if c.Features >= kv.Level11 {
+		kv.PutIndexProgress(tx, kv.SystemIndexes, nil, true)
+	}
 	for _, s := range c.Settings {
 		kv.PutSetting(tx, s.Name, s.Value)
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/indexes"
 )
 
 // The maximum number of records per command. Clients' writes wait while a command is applied.
@@ -26,6 +27,9 @@ func unavailabilityDue(v kv.View, now int64, size *stepSize) (due, error) {
 // indexDue finds indexes that are not complete after an upgrade, or after a change of the indexed keys.
 func indexDue(v kv.View, now int64, size *stepSize) (due, error) {
 	work, err := catalogue.LifetimesDue(v, now)
+	if err == nil && !work.Index {
+		work.Index, err = indexes.Due(v)
+	}
 	if err != nil || !work.Index {
 		return due{}, err
 	}

@@ -33,6 +33,7 @@ const (
 	//   - imported files that count as changed only from their import on, and none at RSEs with hashed paths;
 	//   - reports of strangers that leave a copy good, and findings of movers that do not expire;
 	//   - datasets that remember their lost files;
+	//   - the indexes by RSE and of rules;
 	//   - replicas in a folder in place that clients may delete while movers may not;
 	//   - attachments that return whether the dataset or the trashed file is restored first;
 	//   - a purge that keeps the last copy of a wanted file, and that also follows MaxSpaceAvailable;

@@ -22,6 +22,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/subscription"
 	"github.com/dapple-catalogue/dapple/catalogue/transfer"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/indexes"
 )
 
 // Command is a command of the catalogue.
@@ -80,7 +81,7 @@ var All = []Command{
 	of(command.TypeExpireDIDs, catalogue.ExpireDIDs),
 	of(command.TypeResurrectDIDs, catalogue.ResurrectDIDs),
 	of(command.TypeForgetExpired, catalogue.ForgetExpired),
-	of(command.TypeIndexLifetimes, catalogue.IndexLifetimes),
+	of(command.TypeIndexLifetimes, indexes.Build),
 	of(command.TypeAddReplicas, catalogue.AddReplicas),
 	of(command.TypeUpdateReplicaStates, catalogue.UpdateReplicaStates),
 	of(command.TypeDeleteReplicas, catalogue.DeleteReplicas),

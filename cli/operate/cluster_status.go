@@ -108,6 +108,9 @@ func printStatus(s *cli.Streams, status client.ClusterStatus) error {
 	if text := upgradeState(status); text != "" {
 		fmt.Fprintln(w, text)
 	}
+	if status.IndexedPercent != nil {
+		fmt.Fprintf(w, "upgrade: new indexes are %d %% built; reads about RSEs and rules are slower until they are complete\n", *status.IndexedPercent)
+	}
 	if status.LastBackup != "" {
 		fmt.Fprintf(w, "last backup: %s\n", cli.Moment(&status.LastBackup))
 	}

@@ -35,14 +35,19 @@ func (req *Request) FeatureLevel() (uint64, error) {
 	if level := req.Node.level.Load(); level == kv.NewestFeatureLevel {
 		return level, nil
 	}
-	v, err := req.Node.reader.View()
-	if err != nil {
-		return 0, err
-	}
-	defer v.Close()
-	level, err := kv.FeatureLevel(v)
+	level, err := ReadLocal(req, kv.FeatureLevel)
 	if err == nil {
 		req.Node.level.Store(level)
 	}
 	return level, err
+}
+
+// ReadLocal reads a value from the state as this node has applied it. An error does not fail the request.
+func ReadLocal[T any](req *Request, read func(kv.View) (T, error)) (value T, err error) {
+	v, err := req.Node.reader.View()
+	if err != nil {
+		return value, err
+	}
+	defer v.Close()
+	return read(v)
 }

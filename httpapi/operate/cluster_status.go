@@ -13,6 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/indexes"
 )
 
 // newStatus returns a status as the API shows it.
@@ -74,6 +75,7 @@ func (o *Operator) showStatus(req *edge.Request) {
 	status := newStatus(o.Cluster.Status(ctx))
 	if level, err := req.FeatureLevel(); err == nil { // a node whose state cannot be read still reports the rest
 		status.FeatureLevel = level
+		status.IndexedPercent, _ = edge.ReadLocal(req, indexes.Percent)
 	}
 	req.WriteJSON(http.StatusOK, status)
 }

@@ -73,6 +73,7 @@ components:
               fault: {type: string, description: 'What is wrong with the member, if it is not healthy.'}
               unreachable_since: {type: string, description: 'The time since which the member has not responded, such as Mon, 02 Jan 2006 15:04:05 UTC.'}
               unreachable_seconds: {type: number, description: The number of seconds for which the member has not responded.}
+        indexed_percent: {type: integer, description: 'An estimate of how far the indexes of a new feature level are built after an upgrade. It is omitted if they are complete.'}
         last_backup: {type: string, description: 'The start time of the latest complete backup that any member knows, whether scheduled or manual, such as Mon, 02 Jan 2006 15:04:05 UTC. It is omitted if there is none.'}
         membership: {type: string, description: 'Identifies the current members and their roles. Send it with a membership change, so that the change fails if another operator has made one in the meantime.'}
         writes:

@@ -61,7 +61,7 @@ var imports = map[string][]string{
 	},
 	"catalogue/registry": {
 		"catalogue", "catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/limit", "catalogue/transfer", "catalogue/rule",
-		"catalogue/subscription", "catalogue/damage", "catalogue/exchange", "catalogue/job", "command",
+		"catalogue/subscription", "catalogue/damage", "catalogue/exchange", "catalogue/job", "command", "internal/catalogue/indexes",
 	},
 
 	"fsm/disk":    {},
@@ -80,6 +80,7 @@ var imports = map[string][]string{
 	"internal/catalogue/trash":      {"catalogue/kv", "catalogue/names", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
 	"internal/catalogue/rewind":     {"internal/catalogue/trash", "catalogue/kv", "catalogue/account", "catalogue/did", "catalogue/rse", "catalogue/rule", "catalogue/transfer", "command"},
 
+	"internal/catalogue/indexes": {"catalogue", "catalogue/changes", "catalogue/kv", "catalogue/did", "catalogue/rse", "catalogue/rule", "command"},
 	"internal/catalogue/upgrade": {
 		"catalogue", "catalogue/kv", "catalogue/did", "catalogue/rse", "catalogue/rule", "catalogue/subscription", "command",
 	},
@@ -138,7 +139,7 @@ var imports = map[string][]string{
 	"httpapi/auth":   {"internal/files/textfile", "httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/account", "command", "internal/security/password", "internal/process/settings"},
 	"httpapi/operate": {
 		"httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/account", "catalogue/rse",
-		"client", "cluster", "cluster/members", "cluster/voters", "command", "internal/catalogue/upgrade",
+		"client", "cluster", "cluster/members", "cluster/voters", "command", "internal/catalogue/upgrade", "internal/catalogue/indexes",
 	},
 	"httpapi/rules": {
 		"httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue", "catalogue/query", "catalogue/kv", "catalogue/names",
@@ -173,6 +174,7 @@ var imports = map[string][]string{
 	"console/load": {},
 
 	"node": {
+		"internal/catalogue/indexes",
 		"internal/files/textfile", "console", "backup", "backup/segment", "storage", "cluster", "cluster/health", "cluster/nodefile", "cluster/raftlog", "cluster/recovery", "cluster/voters", "fsm", "httpapi", "httpapi/auth", "httpapi/edge", "httpapi/operate", "httpapi/server", "httpapi/signing", "httpapi/state", "httpapi/traces", "transport",
 		"catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/damage", "catalogue/invariants", "catalogue/subscription",
 		"command", "internal/limits/connlimit", "internal/process/halt", "internal/logging/logfile", "internal/logging/logqueue", "internal/limits/openfiles", "internal/security/password", "internal/process/settings", "node/internal/tracing", "internal/catalogue/upgrade", "internal/process/timing",

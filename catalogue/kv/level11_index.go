@@ -1,0 +1,52 @@
+package kv
+
+import "bytes"
+
+// Commands maintain the indexes of Level11 from that level on. One pass over their source tables, in the order
+// of keys, adds the older records. See internal/catalogue/indexes.
+
+// SystemIndexes is the stored name of the IndexProgress of that pass.
+const SystemIndexes = "level-11-indexes"
+
+// Indexed reports whether the indexes of Level11 are complete. Until then, readers scan the source tables.
+func Indexed(v View) (bool, error) {
+	_, done, err := IndexProgress(v, SystemIndexes)
+	return done, err
+}
+
+// IndexCovers reports whether the record with a key must have its entries in the indexes of Level11.
+func IndexCovers(v View, key []byte) (bool, error) {
+	last, done, err := IndexProgress(v, SystemIndexes)
+	return done || bytes.Compare(key, last) <= 0, err
+}
+
+// IndexSource returns a Source for a range within one table. It visits the records that the entries with a prefix name: an
+// entry is the prefix, followed by the record's key without its table. While the index is incomplete, it visits all records.
+func IndexSource(prefix []byte) Source {
+	return func(v View, low, high []byte, visit func(key, value []byte) (bool, error)) error {
+		indexed, err := Indexed(v)
+		if err != nil {
+			return err
+		}
+		if !indexed {
+			return v.Scan(low, high, visit)
+		}
+		key, end := []byte{low[0]}, PrefixEnd(prefix)
+		if high[0] == low[0] {
+			end = append(bytes.Clone(prefix), high[1:]...)
+		}
+		return v.Scan(append(bytes.Clone(prefix), low[1:]...), end, func(entry, _ []byte) (bool, error) {
+			key = append(key[:1], entry[len(prefix):]...)
+			return VisitRecord(v, key, visit)
+		})
+	}
+}
+
+// VisitRecord visits the record with a key, if it exists. As in a Scan, visit may read the view.
+func VisitRecord(v View, key []byte, visit func(key, value []byte) (bool, error)) (more bool, err error) {
+	value, found, err := v.Get(key)
+	if err != nil || !found {
+		return err == nil, err
+	}
+	return visit(key, bytes.Clone(value))
+}

@@ -1,0 +1,99 @@
+// Package indexes adds the records that are older than kv.Level11 to the indexes of that level.
+//
+// The leader does this in bounded steps. The packages that own the records maintain and read the indexes.
+package indexes
+
+import (
+	"bytes"
+
+	"github.com/dapple-catalogue/dapple/catalogue"
+	"github.com/dapple-catalogue/dapple/catalogue/changes"
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// sources are the tables whose records have index entries, in ascending order. The function add writes the entries of
+// one record, which may exist already.
+var sources = []struct {
+	table byte
+	add   func(tx kv.Writer, key, value []byte) error
+}{
+	{kv.TableDID, countReplicas},
+}
+
+// countIndexed is the stored name of the number of replicas that the pass has read.
+const countIndexed = "indexed-replicas"
+
+// Due reports whether Build has records to add.
+func Due(v kv.View) (bool, error) {
+	if reached, err := kv.Reached(v, kv.Level11); err != nil || !reached {
+		return false, err
+	}
+	done, err := kv.Indexed(v)
+	return !done, err
+}
+
+// Percent estimates how much of its work Build has done, from 0 to 99. It returns nil if no work is due.
+func Percent(v kv.View) (*int, error) {
+	if due, err := Due(v); err != nil || !due {
+		return nil, err
+	}
+	var all uint64
+	for c, err := range rse.AllCounters(v) {
+		if err != nil {
+			return nil, err
+		}
+		all += c.Total().Files
+	}
+	read, err := kv.SystemCount(v, countIndexed)
+	return new(int(min(100*read/max(all, 1), 99))), err
+}
+
+// Build executes command.IndexLifetimes. It continues the indexes of earlier levels, and reads up to c.Limit
+// more records for those of kv.Level11.
+func Build(tx changes.Tx, at kv.Stamp, c *command.IndexLifetimes) ([]byte, error) {
+	if _, err := catalogue.IndexLifetimes(tx, at, c); err != nil {
+		return nil, err
+	}
+	if due, err := Due(tx); err != nil || !due {
+		return nil, err
+	}
+	last, _, err := kv.IndexProgress(tx, kv.SystemIndexes)
+	if err != nil {
+		return nil, err
+	}
+	left := c.Limit
+	for _, source := range sources {
+		low, high := []byte{source.table}, []byte{source.table + 1}
+		if left == 0 || bytes.Compare(last, high) >= 0 {
+			continue
+		}
+		if bytes.Compare(last, low) >= 0 {
+			low = append(bytes.Clone(last), 0)
+		}
+		err := tx.Scan(low, high, func(key, value []byte) (bool, error) {
+			last, left = bytes.Clone(key), left-1
+			return left > 0, source.add(tx, last, bytes.Clone(value))
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	if left > 0 {
+		last = nil
+	}
+	kv.PutIndexProgress(tx, kv.SystemIndexes, last, left > 0)
+	return nil, nil
+}
+
+func countReplicas(tx kv.Writer, _, value []byte) error {
+	d, err := did.ParseRecord(value)
+	if err != nil {
+		return err
+	}
+	read, err := kv.SystemCount(tx, countIndexed)
+	kv.PutSystemCount(tx, countIndexed, read+uint64(len(d.Replicas)))
+	return err
+}

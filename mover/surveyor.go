@@ -242,7 +242,10 @@ func (sv *surveyor) markStorage(ctx context.Context, s *knownStorage) {
 	err := sv.findWitnesses(ctx, s)
 	if err == nil {
 		err = sv.useMarker(ctx, s, func(ctx context.Context, at *marker.Storage) error {
-			id, err := at.Ensure(ctx)
+			id, err := sv.chooseMarkerID(ctx, s)
+			if err == nil {
+				id, err = at.Ensure(ctx, id)
+			}
 			if err != nil {
 				return err
 			}
@@ -253,6 +256,16 @@ func (sv *surveyor) markStorage(ctx context.Context, s *knownStorage) {
 		sv.cfg.Logger.Debug("the storage gets no marker", "rse", s.RSE, "error", err)
 		sv.unmarkable.avoidRSE(s.RSE)
 	}
+}
+
+// chooseMarkerID returns the id for the first marker of a storage. On a server that is the id of the RSE, so that movers
+// that write at the same time write the same. A folder gets a random id, because another host may have a clone at its path.
+func (sv *surveyor) chooseMarkerID(ctx context.Context, s *knownStorage) (string, error) {
+	if marker.LocalPath(s.PFNs[0]) != "" {
+		return marker.RandomID(), nil
+	}
+	element, err := sv.cfg.Client.GetRSE(ctx, s.RSE)
+	return element.ID, err
 }
 
 // findWitnesses returns an error unless a storage has most of its RSE's first files itself. Behind a redirector, a

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -138,6 +139,28 @@ func TestServerGetsAMarkerUnlessItIsSharedReadOnlyOrARedirector(t *testing.T) {
 	require.ErrorContains(t, m.Run(t.Context()), "lacks the marker of OWN")
 	requireText(t, "content", own, "data", "OWN")
 	require.Equal(t, []string{"OWN"}, s.awayRSEs())
+}
+
+// Apache checks that a name is free and then renames, so the second of two markers can replace the first.
+func TestTwoMoversMarkAServerAtOnce(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	var overtaken atomic.Bool
+	served := s.guardedFolder("DISK", func(_ http.ResponseWriter, r *http.Request) bool {
+		if r.Method == "MOVE" && !overtaken.Swap(true) {
+			other, err := New(s.cfg)
+			if assert.NoError(t, err) {
+				assert.NoError(t, other.Run(t.Context()))
+			}
+			r.Header.Set("Overwrite", "T")
+		}
+		return false
+	})
+	s.put("DISK", served, "f", "content")
+	s.run()
+	require.True(t, overtaken.Load())
+	s.run()
+	require.Empty(t, s.awayRSEs())
 }
 
 // The disk was unmounted before it got a marker.

@@ -54,7 +54,7 @@ func (f folder) write(t testing.TB, name, content string) {
 }
 
 func (f folder) remove(t testing.TB, name string) {
-	require.NoError(t, os.Remove(filepath.Join(string(f), name)))
+	require.NoError(t, os.RemoveAll(filepath.Join(string(f), name))) // a mover may have renamed it
 }
 
 func (f folder) names(t testing.TB) (all []string) {

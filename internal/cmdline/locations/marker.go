@@ -163,7 +163,7 @@ func markNew(ctx context.Context, api *client.Client, name, folder string, say f
 		return
 	}
 	err = useFolder(name, folder, func(s *marker.Storage) error {
-		id, err := filetree.Ask(folder, func() (string, error) { return s.Ensure(ctx) })
+		id, err := filetree.Ask(folder, func() (string, error) { return s.Ensure(ctx, marker.RandomID()) })
 		if err != nil {
 			return err
 		}

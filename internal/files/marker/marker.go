@@ -123,18 +123,28 @@ func parse(file io.ReadCloser, err error) (string, error) {
 
 // Ensure returns the id of the marker on the storage, and writes a marker if there is none. A marker that is there
 // stays, because another catalogue may rely on it.
-func (s *Storage) Ensure(ctx context.Context) (string, error) {
+//
+// A new marker gets newID. Some servers let the second of two concurrent writes replace the first, so all callers must
+// pass the same id for a storage on a server.
+func (s *Storage) Ensure(ctx context.Context, newID string) (string, error) {
 	if id, err := s.Read(ctx); id != "" || err != nil {
 		return id, err
 	}
-	return s.write(ctx, func(context.Context) error { return storage.ErrExists })
+	return s.write(ctx, newID, func(context.Context) error { return storage.ErrExists })
 }
 
-// Replace writes a marker with a new id, and returns that id.
-func (s *Storage) Replace(ctx context.Context) (string, error) { return s.write(ctx, nil) }
+// Replace writes a marker with a random id, and returns that id.
+func (s *Storage) Replace(ctx context.Context) (string, error) { return s.write(ctx, RandomID(), nil) }
 
-// write writes a marker with a new id, and reads it back. displace is storage.Content.Displace.
-func (s *Storage) write(ctx context.Context, displace func(context.Context) error) (string, error) {
+// RandomID returns an id that no other marker has.
+func RandomID() string {
+	random := make([]byte, idBytes)
+	_, _ = rand.Read(random) // it never fails
+	return hex.EncodeToString(random)
+}
+
+// write writes a marker, and reads it back. displace is storage.Content.Displace.
+func (s *Storage) write(ctx context.Context, id string, displace func(context.Context) error) (string, error) {
 	file, err := s.Files.Find([]string{s.Root + Path})
 	if err != nil {
 		return "", err
@@ -151,9 +161,6 @@ func (s *Storage) write(ctx context.Context, displace func(context.Context) erro
 		// Every account must be able to read the marker, whatever the umask is. Some file systems have no modes.
 		defer func() { _ = root.Chmod(Path, 0o644) }()
 	}
-	random := make([]byte, idBytes)
-	_, _ = rand.Read(random) // it never fails
-	id := hex.EncodeToString(random)
 	text := fmt.Sprintf("%s\nThis file identifies the storage of the RSE %s to Dapple. Do not delete or copy it.\n", id, s.RSE)
 	err = file.Write(ctx, storage.Content{
 		Size: int64(len(text)),

@@ -38,15 +38,15 @@ func serve(t *testing.T, folder string, hides *atomic.Bool) *Storage {
 
 func TestMarkerStaysUntilItIsReplaced(t *testing.T) {
 	ctx, local, served := t.Context(), t.TempDir(), t.TempDir()
-	_, err := openStorage(t, "file://localhost"+local+"/missing", local).Ensure(ctx)
+	_, err := openStorage(t, "file://localhost"+local+"/missing", local).Ensure(ctx, RandomID())
 	require.ErrorIs(t, err, os.ErrNotExist)
 
 	for folder, s := range map[string]*Storage{local: openStorage(t, "file://localhost"+local, local), served: serve(t, served, new(atomic.Bool))} {
 		_, err := s.Check(ctx, "lab/f")
 		require.ErrorIs(t, err, ErrEmpty)
-		s.ID, err = s.Ensure(ctx)
+		s.ID, err = s.Ensure(ctx, RandomID())
 		require.NoError(t, err)
-		again, err := s.Ensure(ctx)
+		again, err := s.Ensure(ctx, RandomID())
 		require.NoError(t, err)
 		require.Equal(t, s.ID, again)
 		seen, err := s.Check(ctx, "lab/f")
@@ -73,7 +73,7 @@ func TestHiddenMarkerIsNeitherSeenNorMissing(t *testing.T) {
 	var hides atomic.Bool
 	s := serve(t, t.TempDir(), &hides)
 	var err error
-	s.ID, err = s.Ensure(t.Context())
+	s.ID, err = s.Ensure(t.Context(), RandomID())
 	require.NoError(t, err)
 	hides.Store(true)
 	seen, err := s.Check(t.Context(), "")

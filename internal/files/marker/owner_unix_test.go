@@ -21,7 +21,7 @@ func TestTrashInheritsTheAccessOfItsFolder(t *testing.T) {
 			require.NoError(t, os.Chown(folder, 1234, 5678))
 		}
 		require.NoError(t, os.Chmod(folder, mode))
-		_, err := openStorage(t, "file://localhost"+folder, folder).Ensure(t.Context())
+		_, err := openStorage(t, "file://localhost"+folder, folder).Ensure(t.Context(), RandomID())
 		require.NoError(t, err)
 
 		stat := func(name string) (fs.FileMode, [2]uint32) {

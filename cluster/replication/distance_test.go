@@ -10,13 +10,15 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// startWithFarMember returns a leader with one near voter, and a third voter at a distance.
-func startWithFarMember(t *testing.T, roundTrip time.Duration) (w *wires, leader, far *wiredNode) {
+// startWithFarMember returns a leader with one near voter, and a third voter at a distance. The far disk has its
+// writeTime before the election, because the window may measure it with the leader's first entry.
+func startWithFarMember(t *testing.T, roundTrip, writeTime time.Duration) (w *wires, leader, far *wiredNode) {
 	w = startWires(t, map[string]time.Duration{"far": roundTrip}, func(c *raft.Config) {
 		if c.LocalID == "far" {
 			c.HeartbeatTimeout, c.ElectionTimeout = time.Hour, time.Hour
 		}
 	}, "a", "b", "far")
+	w.nodes["far"].log.writeTime.Store(int64(writeTime))
 	leader = w.leader("a", "b")
 	time.Sleep(10 * time.Second)
 	return w, leader, w.nodes["far"]
@@ -32,8 +34,7 @@ func (n *wiredNode) write(rate, seconds int) {
 
 func TestFarMemberKeepsUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		_, leader, far := startWithFarMember(t, 150*time.Millisecond)
-		far.log.writeTime.Store(int64(2 * time.Millisecond))
+		_, leader, far := startWithFarMember(t, 150*time.Millisecond, 2*time.Millisecond)
 		leader.write(3000, 2)
 		require.Less(t, leader.raft.LastIndex()-far.raft.LastIndex(), uint64(3000*150/1000), "entries of one round trip")
 	})
@@ -42,8 +43,7 @@ func TestFarMemberKeepsUp(t *testing.T) {
 // A wide window must not queue many small requests in front of a slow disk.
 func TestFarMemberWithSlowDiskKeepsUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		_, leader, far := startWithFarMember(t, 400*time.Millisecond)
-		far.log.writeTime.Store(int64(600 * time.Millisecond))
+		_, leader, far := startWithFarMember(t, 400*time.Millisecond, 600*time.Millisecond)
 		leader.write(100, 20)
 		require.Less(t, leader.raft.LastIndex()-far.raft.LastIndex(), uint64(300), "entries of three seconds")
 	})
@@ -51,7 +51,7 @@ func TestFarMemberWithSlowDiskKeepsUp(t *testing.T) {
 
 func TestFarMemberCatchesUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, leader, far := startWithFarMember(t, 400*time.Millisecond)
+		w, leader, far := startWithFarMember(t, 400*time.Millisecond, 0)
 		w.set(false, []string{"far"}, w.names...)
 		leader.write(1000, 5)
 		w.set(true, []string{"far"}, w.names...)

@@ -16,7 +16,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// accountCmd are the commands about accounts and how they log in.
+// accountCmd groups the commands for accounts and their logins.
 type accountCmd struct {
 	List           accountListCmd     `cmd:"" help:"List the accounts."`
 	Show           accountShowCmd     `cmd:"" help:"Show an account with its quotas and the space that its rules use."`
@@ -72,19 +72,19 @@ func (c *accountShowCmd) Run(ctx context.Context, s *Streams) error {
 		}
 		a := shownAccount{Account: found}
 		fields := []field{{"account", found.Account}, {"type", found.Type}, {"status", found.Status}, {"email", found.Email}}
-		if a.Identities, err = permitted(api.Identities(ctx, c.Name)); err != nil {
+		if a.Identities, err = collectIfPermitted(api.Identities(ctx, c.Name)); err != nil {
 			return err
 		}
 		for _, identity := range a.Identities {
 			fields = append(fields, field{"identity", identity.Identity + " (" + identity.Type + ")"})
 		}
-		if a.Usage, err = permitted(api.AccountUsage(ctx, c.Name, "")); err != nil {
+		if a.Usage, err = collectIfPermitted(api.AccountUsage(ctx, c.Name, "")); err != nil {
 			return err
 		}
 		for _, usage := range a.Usage {
-			fields = append(fields, field{"usage", usage.RSE + ": " + used(&usage) + " of " + limitText(usage.Limit)})
+			fields = append(fields, field{"usage", usage.RSE + ": " + formatUsed(&usage) + " of " + formatLimit(usage.Limit)})
 		}
-		if a.Unlocked, err = permitted(api.UnlockedUsage(ctx, c.Name)); err != nil {
+		if a.Unlocked, err = collectIfPermitted(api.UnlockedUsage(ctx, c.Name)); err != nil {
 			return err
 		}
 		a.Unlocked = slices.DeleteFunc(a.Unlocked, func(u client.UnlockedUsage) bool { return u.Bytes == 0 })
@@ -97,9 +97,9 @@ func (c *accountShowCmd) Run(ctx context.Context, s *Streams) error {
 	})
 }
 
-// permitted returns the items of a short list, and none if the account may not see them. An account that is
-// suspended or deleted has none either.
-func permitted[T any](list iter.Seq2[T, error]) ([]T, error) {
+// collectIfPermitted returns the items of a short list. It returns an empty list if the user may
+// not see the items, or if their account is suspended or deleted.
+func collectIfPermitted[T any](list iter.Seq2[T, error]) ([]T, error) {
 	items := []T{}
 	for item, err := range list {
 		if errors.Is(err, client.ErrDenied) || errors.Is(err, client.ErrNotFound) {
@@ -113,9 +113,9 @@ func permitted[T any](list iter.Seq2[T, error]) ([]T, error) {
 	return items, nil
 }
 
-func used(u *client.AccountUsage) string { return humanize.Bytes(uint64(max(u.Bytes, 0))) }
+func formatUsed(u *client.AccountUsage) string { return humanize.Bytes(uint64(max(u.Bytes, 0))) }
 
-func limitText(limit client.ByteLimit) string {
+func formatLimit(limit client.ByteLimit) string {
 	if limit < 0 {
 		return "unlimited"
 	}
@@ -177,7 +177,7 @@ func (c *addMoverCmd) Run(ctx context.Context, s *Streams) (err error) {
 	}
 	m.WantsLogin = c.Identity != "" || c.NewPasswordFile != ""
 	return c.Do(s, func(api *client.Client) error {
-		for rse, err := range matched(api.ListRSEs(ctx, c.RSEs), c.RSEs) {
+		for rse, err := range explainExpressionErrors(api.ListRSEs(ctx, c.RSEs), c.RSEs) {
 			if err != nil {
 				return err
 			}
@@ -234,7 +234,8 @@ func (l *accountLimitCmd) Run(ctx context.Context, s *Streams) error {
 	return l.Do(s, func(api *client.Client) error { return setQuota(ctx, s, api, l.Name, l.RSE, text) })
 }
 
-// parseQuota reads a size, "unlimited" or "none", and returns it with its text for a notice.
+// parseQuota parses a size, "unlimited" or "none". It returns the limit in bytes, -1 for both
+// words, and its text for a confirmation.
 func parseQuota(text string) (limit int64, stored string, err error) {
 	if text == "none" || text == "unlimited" {
 		return -1, text, nil
@@ -269,20 +270,20 @@ type usageCmd struct {
 // Run lists the usage by RSE.
 func (u *usageCmd) Run(ctx context.Context, s *Streams) error {
 	return u.Do(s, func(api *client.Client) error {
-		usage, err := u.list(ctx, api)
+		usage, err := u.listUsage(ctx, api)
 		if err != nil {
 			return err
 		}
 		return PrintList(s, &u.Format, usage,
 			Col("RSE", func(u *client.AccountUsage) string { return u.RSE }),
 			Col("FILES", func(u *client.AccountUsage) string { return strconv.FormatInt(u.Files, 10) }),
-			Col("USED", used),
-			Col("LIMIT", func(u *client.AccountUsage) string { return limitText(u.Limit) }),
+			Col("USED", formatUsed),
+			Col("LIMIT", func(u *client.AccountUsage) string { return formatLimit(u.Limit) }),
 		)
 	})
 }
 
-func (u *usageCmd) list(ctx context.Context, api *client.Client) (iter.Seq2[client.AccountUsage, error], error) {
+func (u *usageCmd) listUsage(ctx context.Context, api *client.Client) (iter.Seq2[client.AccountUsage, error], error) {
 	name := u.Name
 	if name == "" {
 		me, err := api.Whoami(ctx)
@@ -328,7 +329,7 @@ type deleteIdentityCmd struct {
 func (d *deleteIdentityCmd) Run(ctx context.Context, s *Streams) error {
 	return d.Do(s, func(api *client.Client) error {
 		if d.Name == "root" {
-			identities, err := permitted(api.Identities(ctx, d.Name))
+			identities, err := collectIfPermitted(api.Identities(ctx, d.Name))
 			if err != nil {
 				return err
 			}

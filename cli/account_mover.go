@@ -28,9 +28,9 @@ type moverAccount struct {
 	Existing, WantsLogin bool
 }
 
-// Add adds the account and its login, and names the account at its RSEs. It reports whether it has added
-// the login, also with an error. The RSEs come last, so that an account whose login is refused gets no
-// permissions.
+// Add adds the account and its login, and makes the account a mover of its RSEs. hasNewLogin
+// reports whether the login was added, even if err is not nil. The RSEs come last, so that an
+// account whose login is refused gets no permissions.
 func (m *moverAccount) Add(ctx context.Context, api *client.Client) (hasNewLogin bool, err error) {
 	status, err := api.ClusterStatus(ctx)
 	if err != nil {
@@ -39,7 +39,7 @@ func (m *moverAccount) Add(ctx context.Context, api *client.Client) (hasNewLogin
 	if status.FeatureLevel < moverLevel {
 		return false, fmt.Errorf("the account of a site's mover needs feature level %d, and the cluster has %d: upgrade all nodes", moverLevel, status.FeatureLevel)
 	}
-	needsLogin, err := m.prepare(ctx, api)
+	needsLogin, err := m.ensureAccount(ctx, api)
 	if err != nil {
 		return false, err
 	}
@@ -49,15 +49,15 @@ func (m *moverAccount) Add(ctx context.Context, api *client.Client) (hasNewLogin
 		}
 	}
 	for _, rse := range m.RSEs {
-		if err := m.nameAt(ctx, api, rse); err != nil {
+		if err := m.addToMovers(ctx, api, rse); err != nil {
 			return needsLogin, fmt.Errorf("%s is not the mover of %s yet; repeat the command with --existing: %w", m.Name, rse, err)
 		}
 	}
 	return needsLogin, nil
 }
 
-// prepare adds or finds the account, and reports whether it lacks a login.
-func (m *moverAccount) prepare(ctx context.Context, api *client.Client) (needsLogin bool, err error) {
+// ensureAccount adds or finds the account, and reports whether it lacks a login.
+func (m *moverAccount) ensureAccount(ctx context.Context, api *client.Client) (needsLogin bool, err error) {
 	if !m.Existing {
 		err = api.AddAccount(ctx, m.Name, "SERVICE", "")
 		if errors.Is(err, client.ErrConflict) {
@@ -78,8 +78,8 @@ func (m *moverAccount) prepare(ctx context.Context, api *client.Client) (needsLo
 	return needsLogin, nil
 }
 
-// nameAt adds the account to the movers of an RSE, and keeps the others.
-func (m *moverAccount) nameAt(ctx context.Context, api *client.Client, rse string) error {
+// addToMovers adds the account to the movers of an RSE, and keeps the others.
+func (m *moverAccount) addToMovers(ctx context.Context, api *client.Client, rse string) error {
 	attributes, err := api.Reading(client.Reads{Level: client.Linearizable}).RSEAttributes(ctx, rse)
 	if err != nil {
 		return err

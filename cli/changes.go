@@ -29,12 +29,12 @@ func (c *changesCmd) Run(ctx context.Context, s *Streams) error {
 		query.Since = *c.Since
 	}
 	show := func(item any) error {
-		_, err := fmt.Fprintln(s.Out, changeText(item.(*client.Change)))
+		_, err := fmt.Fprintln(s.Out, formatChange(item.(*client.Change)))
 		return err
 	}
 	if c.JSON || c.Output != "" {
 		var err error
-		if show, err = c.printer(s.Out); err != nil {
+		if show, err = c.newItemPrinter(s.Out); err != nil {
 			return err
 		}
 	}
@@ -55,8 +55,8 @@ func (c *changesCmd) Run(ctx context.Context, s *Streams) error {
 	return err
 }
 
-// changeText formats a change as one human-readable line.
-func changeText(c *client.Change) string {
+// formatChange formats a change as one human-readable line.
+func formatChange(c *client.Change) string {
 	b := &strings.Builder{}
 	fmt.Fprintf(b, "%s  %-18s", c.Time.Local().Format(time.DateTime), c.Kind)
 	part := func(before, text string) {
@@ -87,5 +87,5 @@ func changeText(c *client.Change) string {
 		part(" ", c.New)
 	}
 	part(" by ", c.Account)
-	return visible(b.String())
+	return escapeControls(b.String())
 }

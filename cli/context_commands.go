@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// contextCmd are the commands about saved logins.
+// contextCmd groups the commands for saved logins.
 type contextCmd struct {
 	List   contextListCmd   `cmd:"" help:"List the saved logins."`
 	Use    contextUseCmd    `cmd:"" help:"Make a saved login the current one."`
@@ -29,7 +29,7 @@ type listedContext struct {
 	Expires  *time.Time `json:"expires"`
 }
 
-func (c *listedContext) login() string {
+func (c *listedContext) loginState() string {
 	switch {
 	case !c.LoggedIn && c.Expires == nil:
 		return "logged out"
@@ -61,7 +61,7 @@ func (l *contextListCmd) Run(s *Streams) error {
 		Col("CURRENT", func(c *listedContext) string { return map[bool]string{true: "*"}[c.Current] }),
 		Col("NAME", func(c *listedContext) string { return c.Name }),
 		Col("ACCOUNT", func(c *listedContext) string { return c.Account }),
-		Col("LOGIN", func(c *listedContext) string { return c.login() }),
+		Col("LOGIN", func(c *listedContext) string { return c.loginState() }),
 		Col("NODES", func(c *listedContext) string { return strings.Join(c.URLs, ",") }),
 	)
 }
@@ -76,7 +76,7 @@ func (u *contextUseCmd) Run(s *Streams) error {
 	if err != nil {
 		return err
 	}
-	name, saved, err := all.choose(u.Name)
+	name, saved, err := all.selectLogin(u.Name)
 	if err != nil {
 		return err
 	}
@@ -98,7 +98,7 @@ func (d *contextDeleteCmd) Run(s *Streams) error {
 	if err != nil {
 		return err
 	}
-	name, _, err := all.choose(d.Name)
+	name, _, err := all.selectLogin(d.Name)
 	if err != nil {
 		return err
 	}

@@ -40,7 +40,7 @@ type didAttachCmd struct {
 // Run attaches the DIDs to the collection, atomically.
 func (a *didAttachCmd) Run(ctx context.Context, s *Streams) error {
 	return a.Do(s, func(api *client.Client) error {
-		return s.done(api.Attach(ctx, client.DIDName(a.DID), clientNames(a.Children)), "attached %s to %s", named(a.Children), a.DID)
+		return s.done(api.Attach(ctx, client.DIDName(a.DID), clientNames(a.Children)), "attached %s to %s", describeDIDs(a.Children), a.DID)
 	})
 }
 
@@ -53,7 +53,7 @@ type didDetachCmd struct {
 // Run detaches the DIDs from the collection, atomically.
 func (d *didDetachCmd) Run(ctx context.Context, s *Streams) error {
 	return d.Do(s, func(api *client.Client) error {
-		return s.done(api.Detach(ctx, client.DIDName(d.DID), clientNames(d.Children)), "detached %s from %s", named(d.Children), d.DID)
+		return s.done(api.Detach(ctx, client.DIDName(d.DID), clientNames(d.Children)), "detached %s from %s", describeDIDs(d.Children), d.DID)
 	})
 }
 
@@ -117,13 +117,13 @@ func (d *didDeleteCmd) Run(ctx context.Context, s *Streams) error {
 		}
 		for _, name := range ending {
 			if err := api.SetLifetime(ctx, client.DIDName(name), (*time.Duration)(&d.After)); err != nil {
-				return fmt.Errorf("%s: %w", name, explain(err))
+				return fmt.Errorf("%s: %w", name, explainError(err))
 			}
 		}
 		if d.After > 0 {
-			return s.done(nil, "%s will be deleted after %s", named(ending), time.Duration(d.After))
+			return s.done(nil, "%s will be deleted after %s", describeDIDs(ending), time.Duration(d.After))
 		}
-		return s.done(nil, "deleted %s; dapple did restore brings datasets and containers back", named(ending))
+		return s.done(nil, "deleted %s; dapple did restore brings datasets and containers back", describeDIDs(ending))
 	})
 }
 
@@ -139,7 +139,7 @@ func deleteFiles(ctx context.Context, s *Streams, api *client.Client, files []di
 	if len(left) > 0 {
 		fmt.Fprintln(s.Err, "a name stays in use until a mover has moved its copies to the trash, at", strings.Join(left, ", "))
 	}
-	return s.done(err, "deleted %s; originals in catalogued folders stay, and dapple trash restore brings other copies back", named(files))
+	return s.done(err, "deleted %s; originals in catalogued folders stay, and dapple trash restore brings other copies back", describeDIDs(files))
 }
 
 // isGone reports whether a file is lost and has no replica in any state.

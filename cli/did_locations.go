@@ -54,11 +54,11 @@ func locationsOf(ctx context.Context, api *client.Client, name client.DIDName) (
 	count := locationCount{ctx: ctx, api: api, seen: map[client.DIDName]bool{name: true}, at: map[string]*location{}}
 	switch did.Type {
 	case "FILE":
-		err = count.file(name)
+		err = count.countFile(name)
 	case "DATASET":
-		err = count.datasets([]client.DIDName{name})
+		err = count.countDatasets([]client.DIDName{name})
 	default:
-		err = count.container(name)
+		err = count.countContainer(name)
 	}
 	found := make([]location, 0, len(count.at))
 	for _, at := range count.at {
@@ -86,7 +86,7 @@ func (c *locationCount) add(rse string, files, bytes uint64) {
 	at.Files, at.Bytes = at.Files+files, at.Bytes+bytes
 }
 
-func (c *locationCount) file(name client.DIDName) error {
+func (c *locationCount) countFile(name client.DIDName) error {
 	for found, err := range c.api.ListReplicas(c.ctx, client.ReplicaQuery{DIDs: []client.DIDName{name}, IgnoreAvailability: true}) {
 		if err != nil {
 			return err
@@ -101,8 +101,8 @@ func (c *locationCount) file(name client.DIDName) error {
 // datasetsAtOnce is the maximum number of datasets in one request.
 const datasetsAtOnce = 500
 
-// container counts the datasets below a container, visiting each collection once.
-func (c *locationCount) container(top client.DIDName) error {
+// countContainer counts the datasets below a container, visiting each collection once.
+func (c *locationCount) countContainer(top client.DIDName) error {
 	var datasets []client.DIDName
 	for open := []client.DIDName{top}; len(open) > 0; {
 		next := open[len(open)-1]
@@ -123,14 +123,14 @@ func (c *locationCount) container(top client.DIDName) error {
 		}
 	}
 	for some := range slices.Chunk(datasets, datasetsAtOnce) {
-		if err := c.datasets(some); err != nil {
+		if err := c.countDatasets(some); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (c *locationCount) datasets(names []client.DIDName) error {
+func (c *locationCount) countDatasets(names []client.DIDName) error {
 	for found, err := range c.api.DatasetReplicas(c.ctx, names) {
 		if err != nil {
 			return err

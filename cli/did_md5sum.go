@@ -45,7 +45,7 @@ func printMD5Sums(ctx context.Context, s *Streams, api *client.Client, did clien
 	if err := out.Flush(); err != nil || len(unknown) == 0 {
 		return err
 	}
-	return fmt.Errorf("the list is incomplete: the catalogue has no MD5 for %d of the files, first %s; dapple verify checks them by their other checksum", len(unknown), visible(unknown[0]))
+	return fmt.Errorf("the list is incomplete: the catalogue has no MD5 for %d of the files, first %s; dapple verify checks them by their other checksum", len(unknown), escapeControls(unknown[0]))
 }
 
 // md5sumLine returns the line of a file, with the path that dapple get gives it.

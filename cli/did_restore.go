@@ -29,7 +29,7 @@ func (c *didRestoreCmd) Run(ctx context.Context, s *Streams) error {
 		deletion, err := undo.Begin(ctx, api, clientNames(c.DIDs), c.Waiting.Wait)
 		if errors.Is(err, client.ErrConflict) {
 			return &exitError{ExitConflict, fmt.Errorf("%w. Do not delete the new DID to free the name: only the latest deletion of a name "+
-				"can be undone. Restore the old files with dapple trash restore, and attach them with dapple did attach", explain(err))}
+				"can be undone. Restore the old files with dapple trash restore, and attach them with dapple did attach", explainError(err))}
 		}
 		if err != nil {
 			return err
@@ -54,7 +54,7 @@ func (c *didRestoreCmd) Run(ctx context.Context, s *Streams) error {
 		} else if err == nil && shortfall != nil {
 			fmt.Fprintln(s.Err, "warning:", filetree.Printable(shortfall.Error()))
 		}
-		return s.done(err, "restored %s", named(c.DIDs))
+		return s.done(err, "restored %s", describeDIDs(c.DIDs))
 	})
 }
 

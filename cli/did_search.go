@@ -34,23 +34,23 @@ func (l *didListCmd) Run(ctx context.Context, s *Streams) error {
 		}
 		return (&scopeListCmd{Session: l.Session, Format: l.Format}).Run(ctx, s)
 	}
-	search, err := l.search(s)
+	search, err := l.buildSearch(s)
 	if err != nil {
 		return err
 	}
 	columns := []Column[client.FoundDID]{
 		Col("NAME", func(d *client.FoundDID) string { return d.Scope + ":" + d.Name }),
 		Col("TYPE", func(d *client.FoundDID) string { return d.Type }),
-		Col("FILES", func(d *client.FoundDID) string { return count(d.Length) }),
-		Col("SIZE", func(d *client.FoundDID) string { return size(d.Bytes) }),
+		Col("FILES", func(d *client.FoundDID) string { return formatCount(d.Length) }),
+		Col("SIZE", func(d *client.FoundDID) string { return formatSize(d.Bytes) }),
 	}
 	if l.UnreadFor > 0 {
 		columns = append(columns, Col("LAST READ", func(d *client.FoundDID) string { return Moment(d.AccessedAt) }))
 	}
 	return l.Do(s, func(api *client.Client) error {
-		found := ifNone(findDIDs(ctx, api, search, s.Err, !l.ForPrograms()), func() { explainEmpty(ctx, api, search, l.Where, s.Err) })
+		found := onEmpty(findDIDs(ctx, api, search, s.Err, !l.ForPrograms()), func() { explainEmpty(ctx, api, search, l.Where, s.Err) })
 		if l.Sort == "size" {
-			largest, _, err := largest(found, cmp.Or(l.Limit, 100), bytesOfFound)
+			largest, _, err := keepLargest(found, cmp.Or(l.Limit, 100), bytesOfFound)
 			if err != nil {
 				return err
 			}
@@ -64,8 +64,8 @@ func (l *didListCmd) Run(ctx context.Context, s *Streams) error {
 // arguments that set them.
 var searchOptions = map[string]string{"name": "SCOPE:PATTERN", "type": "--type", "limit": "--limit"}
 
-// search builds the DID search from the command's arguments.
-func (l *didListCmd) search(s *Streams) (client.DIDSearch, error) {
+// buildSearch builds the DID search from the command's arguments.
+func (l *didListCmd) buildSearch(s *Streams) (client.DIDSearch, error) {
 	search := client.DIDSearch{Type: l.Type, Conditions: map[string]string{}, MixedKeys: true}
 	if search.Scope, search.Name, _ = strings.Cut(l.Names, ":"); search.Scope == "" {
 		return search, usageError("%q has no scope: give SCOPE or SCOPE:PATTERN", l.Names)
@@ -84,7 +84,8 @@ func (l *didListCmd) search(s *Streams) (client.DIDSearch, error) {
 	return search, nil
 }
 
-// parameterKeys are metadata keys that the API would take for parameters of the request, unless they are in its filters.
+// parameterKeys are the metadata keys that clash with the API's query parameters. Conditions on
+// them must be sent in the parameter filters.
 var parameterKeys = []string{"after", "consistency", "filters", "long", "max_stale", "offset", "page_size", "page_time"}
 
 // addConditions adds the conditions of --where to a search.

@@ -13,11 +13,12 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/text/where"
 )
 
-// explainTime bounds the searches that explain an empty result, because each may read a whole scope.
-const explainTime = 3 * time.Second
+// explainTimeout bounds the searches that explain an empty result, because each may read a whole
+// scope.
+const explainTimeout = 3 * time.Second
 
-// ifNone wraps a list and calls the function then if the list ends without an item or an error.
-func ifNone[T any](list iter.Seq2[T, error], then func()) iter.Seq2[T, error] {
+// onEmpty wraps a list, and calls the callback if the list ends without an item or an error.
+func onEmpty[T any](list iter.Seq2[T, error], then func()) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		none := true
 		for item, err := range list {
@@ -31,10 +32,10 @@ func ifNone[T any](list iter.Seq2[T, error], then func()) iter.Seq2[T, error] {
 	}
 }
 
-// explainEmpty warns of the conditions that found nothing because of their key, or of the kind of their
-// value. It ignores its own errors: the search itself has succeeded.
+// explainEmpty warns of each condition whose key no DID has, or whose value has another type than
+// the stored one. It ignores its own errors, because the search itself has succeeded.
 func explainEmpty(ctx context.Context, api *client.Client, search client.DIDSearch, conditions []string, warnings io.Writer) {
-	ctx, stop := context.WithTimeout(ctx, explainTime)
+	ctx, stop := context.WithTimeout(ctx, explainTimeout)
 	defer stop()
 	for _, text := range conditions {
 		c, err := where.Parse(text)
@@ -42,12 +43,12 @@ func explainEmpty(ctx context.Context, api *client.Client, search client.DIDSear
 			continue // a GUID is looked up without reading the scope, and the other two are no keys
 		}
 		var warning string
-		switch holder, err := holderOf(ctx, api, search, c.Key); {
+		switch holder, err := findDIDWithKey(ctx, api, search, c.Key); {
 		case err != nil:
 		case holder == nil:
 			warning = fmt.Sprintf("none of the searched DIDs has a value for the key %q%s", c.Key, keyHint(ctx, api, search, c.Key))
 		default:
-			if stored, isText := ownText(ctx, api, *holder, c.Key); isText {
+			if stored, isText := readCustomText(ctx, api, *holder, c.Key); isText {
 				warning = c.Mismatch(stored)
 			}
 		}
@@ -57,8 +58,8 @@ func explainEmpty(ctx context.Context, api *client.Client, search client.DIDSear
 	}
 }
 
-// holderOf returns the first of the searched DIDs that has a value for a key, or nil.
-func holderOf(ctx context.Context, api *client.Client, search client.DIDSearch, key string) (*client.DIDName, error) {
+// findDIDWithKey returns the first of the searched DIDs that has a value for a key, or nil.
+func findDIDWithKey(ctx context.Context, api *client.Client, search client.DIDSearch, key string) (*client.DIDName, error) {
 	probe := client.DIDSearch{Scope: search.Scope, Name: search.Name, Type: search.Type, Limit: 1, Conditions: map[string]string{key + ".ne": "None"}}
 	for d, err := range findDIDs(ctx, api, probe, io.Discard, false) {
 		return &client.DIDName{Scope: d.Scope, Name: d.Name}, err
@@ -76,15 +77,15 @@ func keyHint(ctx context.Context, api *client.Client, search client.DIDSearch, k
 		if other == key {
 			continue
 		}
-		if holder, err := holderOf(ctx, api, search, other); err == nil && holder != nil {
+		if holder, err := findDIDWithKey(ctx, api, search, other); err == nil && holder != nil {
 			return fmt.Sprintf("; did you mean %q?", other)
 		}
 	}
 	return ""
 }
 
-// ownText returns the value of a key that is not built in, if it is a text.
-func ownText(ctx context.Context, api *client.Client, did client.DIDName, key string) (text string, isText bool) {
+// readCustomText returns the value of a DID's custom metadata key, if that value is a string.
+func readCustomText(ctx context.Context, api *client.Client, did client.DIDName, key string) (text string, isText bool) {
 	for meta, err := range api.MetadataOfMany(ctx, []client.DIDName{did}, "JSON") {
 		isText = err == nil && json.Unmarshal(meta[key], &text) == nil
 	}

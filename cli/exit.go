@@ -64,8 +64,8 @@ func usageError(format string, args ...any) error {
 	return &exitError{ExitUsage, fmt.Errorf(format, args...)}
 }
 
-// answerCodes maps a node's error response to an exit code. The first match applies.
-var answerCodes = [...]struct {
+// responseCodes maps a node's error response to an exit code. The first match applies.
+var responseCodes = [...]struct {
 	cause error
 	code  int
 }{
@@ -75,23 +75,23 @@ var answerCodes = [...]struct {
 	{client.ErrBusy, ExitBusy},
 }
 
-// explain adds an exit code to a request's error, based on the node's response. An unwrapped client error
-// is reduced to the node's message, because the user did not write the request. nodes are the base URLs,
-// used to name a node that does not respond.
-func explain(err error, nodes ...string) error {
+// explainError adds an exit code to a request's error, based on the node's response. An unwrapped
+// client error is reduced to the node's message, because the user did not write the request. nodes
+// are the base URLs, used to name a node that does not respond.
+func explainError(err error, nodes ...string) error {
 	var explained *exitError
 	var answered *client.Error
 	if errors.As(err, &explained) {
 		return err
 	}
 	if !errors.As(err, &answered) {
-		return explainNoAnswer(err, nodes)
+		return explainUnreachable(err, nodes)
 	}
 	if len(answered.Accounts) > 0 {
 		return usageError("you have several accounts: choose one with --account: %s", strings.Join(answered.Accounts, ", "))
 	}
 	code := ExitFailure
-	for _, row := range answerCodes {
+	for _, row := range responseCodes {
 		if errors.Is(answered, row.cause) {
 			code = row.code
 			break
@@ -108,14 +108,14 @@ func explain(err error, nodes ...string) error {
 		message = "no RSE matches the expression"
 	}
 	if any(errors.Unwrap(err)) == any(answered) && message != "" {
-		err = &saidError{message, err}
+		err = &rewordedError{message, err}
 	}
 	return &exitError{code, err}
 }
 
-// explainNoAnswer rewrites a connection error to name the unreachable node. It returns other errors
-// unchanged, such as those of an unreachable storage.
-func explainNoAnswer(err error, nodes []string) error {
+// explainUnreachable rewrites a connection error to name the unreachable node. It returns other
+// errors unchanged, such as those of an unreachable storage.
+func explainUnreachable(err error, nodes []string) error {
 	var request *url.Error
 	if !errors.As(err, &request) || errors.Is(err, context.Canceled) {
 		return err
@@ -131,7 +131,7 @@ func explainNoAnswer(err error, nodes []string) error {
 	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
 		message += "; name the CA that has signed it with --ca"
 	}
-	err = &saidError{message, err}
+	err = &rewordedError{message, err}
 	var network net.Error
 	var name *net.DNSError
 	noHost := errors.As(request.Err, &name) && name.IsNotFound
@@ -141,11 +141,11 @@ func explainNoAnswer(err error, nodes []string) error {
 	return err
 }
 
-// saidError wraps a request's error and replaces its text with a message for the user.
-type saidError struct {
+// rewordedError wraps a request's error and replaces its text with a message for the user.
+type rewordedError struct {
 	message string
 	err     error
 }
 
-func (e *saidError) Error() string { return e.message }
-func (e *saidError) Unwrap() error { return e.err }
+func (e *rewordedError) Error() string { return e.message }
+func (e *rewordedError) Unwrap() error { return e.err }

@@ -21,12 +21,13 @@ type loginCmd struct {
 	TokenFile string `env:"-" help:"Log in with the token that this file contains, such as one from an OpenID Connect issuer." placeholder:"FILE"`
 }
 
-// Help explains the flags that most commands have.
+// Help explains the login flags, which most commands share.
 func (loginCmd) Help() string {
 	return `The flags under "Nodes and login" also work with each command that connects to a cluster. They override the saved login and variables such as DAPPLE_URL.`
 }
 
-// Run logs in and makes the context the current one. The password is not kept.
+// Run logs in, saves the token, and makes that saved login the current one. It does not save the
+// password.
 func (l *loginCmd) Run(ctx context.Context, s *Streams) error {
 	s = l.Text(s)
 	all, err := readContexts()
@@ -38,7 +39,7 @@ func (l *loginCmd) Run(ctx context.Context, s *Streams) error {
 	if saved == nil {
 		saved = &savedLogin{}
 	}
-	cfg, err := l.credentials(s, saved)
+	cfg, err := l.buildConfig(s, saved)
 	if err != nil {
 		return err
 	}
@@ -52,7 +53,7 @@ func (l *loginCmd) Run(ctx context.Context, s *Streams) error {
 		return loginRefused(err)
 	}
 	if err != nil {
-		return explain(err, cfg.URLs...)
+		return explainError(err, cfg.URLs...)
 	}
 	fresh := &savedLogin{CA: cmp.Or(l.CA, saved.CA), User: cfg.User, Account: login.Account, Token: login.Token, Expires: login.Expires}
 	for _, url := range cfg.URLs {
@@ -74,10 +75,10 @@ func (l *loginCmd) Run(ctx context.Context, s *Streams) error {
 	return l.Print(err, map[string]any{"context": name, "url": api.Node(), "account": login.Account, "expires": login.Expires})
 }
 
-// credentials returns the configuration of a client that logs in. Values not given by flags come from the
-// last login.
-func (l *loginCmd) credentials(s *Streams, saved *savedLogin) (cfg client.Config, err error) {
-	cfg = client.Config{URLs: l.nodes(saved), Account: l.Account}
+// buildConfig returns the configuration of a client that logs in. Values not given by flags come
+// from the last login.
+func (l *loginCmd) buildConfig(s *Streams, saved *savedLogin) (cfg client.Config, err error) {
+	cfg = client.Config{URLs: l.nodeURLs(saved), Account: l.Account}
 	ca := cmp.Or(l.CA, saved.CA)
 	if cfg.TLS, err = TLSConfig("", ca, "", ""); err != nil {
 		return cfg, err
@@ -116,14 +117,14 @@ type logoutCmd struct {
 	Context string `help:"Saved login to forget; by default the current one." placeholder:"NAME" predictor:"context"`
 }
 
-// Run revokes the token, so that a copy of it is worthless, and removes it from the file. The rest of
-// the context stays for the next login.
+// Run revokes the token, so that copies of it stop working, and deletes it from the configuration
+// file. The nodes and the user name stay saved for the next login.
 func (l *logoutCmd) Run(ctx context.Context, s *Streams) error {
 	all, err := readContexts()
 	if err != nil {
 		return err
 	}
-	name, saved, err := all.choose(l.Context)
+	name, saved, err := all.selectLogin(l.Context)
 	if err != nil {
 		return err
 	}
@@ -154,8 +155,8 @@ type whoamiCmd struct {
 	Format  `embed:""`
 }
 
-// identity is the output of whoami.
-type identity struct {
+// whoamiResult is the output of whoami.
+type whoamiResult struct {
 	client.Account
 	Identity string     `json:"identity"`
 	Nodes    []string   `json:"nodes"`
@@ -173,7 +174,7 @@ func (w *whoamiCmd) Run(ctx context.Context, s *Streams) error {
 		if err != nil {
 			return err
 		}
-		who := identity{Account: account, Identity: login.Identity, Nodes: api.URLs()}
+		who := whoamiResult{Account: account, Identity: login.Identity, Nodes: api.URLs()}
 		until := ""
 		if !login.Expires.IsZero() {
 			who.Expires = &login.Expires

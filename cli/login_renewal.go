@@ -10,10 +10,11 @@ import (
 )
 
 const (
-	// renewalTimeout bounds how long a command waits for another token once its work is done.
+	// renewalTimeout bounds how long a command waits for a renewed token.
 	renewalTimeout = 3 * time.Second
-	// loginCheck is the interval at which a long-running command checks whether it needs a new token.
-	loginCheck = time.Minute
+	// renewalCheckInterval is the interval at which a long-running command checks whether it needs
+	// a new token.
+	renewalCheckInterval = time.Minute
 )
 
 // keepLogin renews a saved login in the background while a command runs. stop ends the renewal and returns
@@ -43,10 +44,10 @@ func keepLogin(api *client.Client, name, token string, every time.Duration) (sto
 // the client had to log in again. token is "" if the command uses no saved login. It returns the client's
 // current token. A failed renewal is ignored, and the login then expires with its token.
 func renewLogin(ctx context.Context, api *client.Client, name, token string) string {
-	if token == "" || api.Token() == token && !halfOver(token) {
+	if token == "" || api.Token() == token && !isHalfExpired(token) {
 		return token
 	}
-	login, err := renewed(ctx, api)
+	login, err := requestRenewal(ctx, api)
 	if err != nil || login.Token == token {
 		return token
 	}
@@ -54,22 +55,22 @@ func renewLogin(ctx context.Context, api *client.Client, name, token string) str
 	if err != nil {
 		return login.Token
 	}
-	if _, saved, err := all.choose(name); err == nil && saved.Token == token {
+	if _, saved, err := all.selectLogin(name); err == nil && saved.Token == token {
 		saved.Token, saved.Expires = login.Token, login.Expires
 		_ = all.write()
 	}
 	return login.Token
 }
 
-func renewed(ctx context.Context, api *client.Client) (client.Login, error) {
+func requestRenewal(ctx context.Context, api *client.Client) (client.Login, error) {
 	ctx, cancel := context.WithTimeout(ctx, renewalTimeout)
 	defer cancel()
 	return api.Renew(ctx)
 }
 
-// halfOver reports whether half of a JWT's lifetime has passed. It returns false for a token without issue
-// and expiry times.
-func halfOver(token string) bool {
+// isHalfExpired reports whether half of a JWT's lifetime has passed. It returns false for a token
+// without issue and expiry times.
+func isHalfExpired(token string) bool {
 	var times jwt.RegisteredClaims
 	if _, _, err := jwt.NewParser().ParseUnverified(token, &times); err != nil || times.IssuedAt == nil || times.ExpiresAt == nil {
 		return false

@@ -62,10 +62,11 @@ func withNearest(api *client.Client, err error) error {
 			message += "; did you mean " + near + "?"
 		}
 	}
-	return explain(&saidError{message, err})
+	return explainError(&rewordedError{message, err})
 }
 
-// withNearestDID adds the most similar name of the same scope that begins like the one that was not found.
+// withNearestDID adds a "did you mean" hint to the error for a missing DID. It searches the scope
+// for names that share the first half of the missing name.
 func withNearestDID(api *client.Client, err error, message, did string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), hintTimeout)
 	defer cancel()
@@ -79,7 +80,7 @@ func withNearestDID(api *client.Client, err error, message, did string) error {
 	if listErr != nil || near == "" {
 		return err
 	}
-	return explain(&saidError{fmt.Sprintf("%s; did you mean %s:%s?", message, scope, near), err})
+	return explainError(&rewordedError{fmt.Sprintf("%s; did you mean %s:%s?", message, scope, near), err})
 }
 
 // comparedDIDs is the maximum number of names that are compared with a name that was not found.
@@ -87,7 +88,9 @@ const comparedDIDs = 1000
 
 // nearestName returns the entry of names most similar to name, escaped for a terminal, or "" if none is
 // close.
-func nearestName(name string, names []string) string { return visible(typo.Nearest(name, names)) }
+func nearestName(name string, names []string) string {
+	return escapeControls(typo.Nearest(name, names))
+}
 
 // invalidName matches a node's error for a name that the cluster's schema does not allow.
 var invalidName = regexp.MustCompile(`^Problem validating (rse|scope|account|name): '(.*)' does not match '(.*)'(?:: (it .*))?$`)
@@ -109,15 +112,15 @@ func noRSEMatches(err error, expression string) error {
 	var answered *client.Error
 	switch {
 	case errors.Is(err, client.ErrNoRSE):
-		return explain(&saidError{fmt.Sprintf("no RSE matches %q", expression), err})
+		return explainError(&rewordedError{fmt.Sprintf("no RSE matches %q", expression), err})
 	case errors.As(err, &answered) && answered.Class == "InvalidRSEExpression":
-		return explain(&saidError{fmt.Sprintf("%q is no RSE expression: write it like tier=2&country=DE or CERN_DISK|DESY_DISK", expression), err})
+		return explainError(&rewordedError{fmt.Sprintf("%q is no RSE expression: write it like tier=2&country=DE or CERN_DISK|DESY_DISK", expression), err})
 	}
 	return err
 }
 
-// matched applies noRSEMatches to the errors of a list.
-func matched[T any](items iter.Seq2[T, error], expression string) iter.Seq2[T, error] {
+// explainExpressionErrors applies noRSEMatches to the errors of a list.
+func explainExpressionErrors[T any](items iter.Seq2[T, error], expression string) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		for item, err := range items {
 			if !yield(item, noRSEMatches(err, expression)) {

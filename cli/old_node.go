@@ -15,7 +15,8 @@ import (
 // lacksFeature matches the errors of earlier releases for a route, a setting or a filter that they do not have.
 var lacksFeature = regexp.MustCompile(`^nothing is served|not served here|^unknown setting|^rules cannot be filtered by rse=|^Could not parse '/quarantine'`)
 
-// withUpgradeHint adds the node's version to an error if the node lacks what was asked for, and is older than this program.
+// withUpgradeHint adds the node's version to an error if the node lacks the requested feature and
+// is older than this program.
 func withUpgradeHint(api *client.Client, err error) error {
 	var answered *client.Error
 	if !errors.As(err, &answered) {
@@ -28,12 +29,13 @@ func withUpgradeHint(api *client.Client, err error) error {
 	ctx, cancel := context.WithTimeout(context.Background(), hintTimeout)
 	defer cancel()
 	if theirs, _ := api.Ping(ctx); isOlder(theirs, version.Number) {
-		return fmt.Errorf("%w\nthe node runs version %s, which may lack this: %w", err, visible(theirs), client.ErrNeedsUpgrade)
+		return fmt.Errorf("%w\nthe node runs version %s, which may lack this: %w", err, escapeControls(theirs), client.ErrNeedsUpgrade)
 	}
 	return err
 }
 
-// isOlder compares the first two numbers of versions. It reports false if either lacks them.
+// isOlder reports whether version one is older than other, by major and minor number. It returns
+// false if either version lacks these numbers.
 func isOlder(one, other string) bool {
 	var a, b [2]int
 	_, errA := fmt.Sscanf(one, "%d.%d", &a[0], &a[1])

@@ -22,8 +22,9 @@ import (
 // Streams holds the writers to which commands print.
 type Streams struct{ Out, Err io.Writer }
 
-// colours reports whether the output is a terminal whose user wants colours (https://no-color.org).
-func (s *Streams) colours() bool {
+// wantsColours reports whether the output is a terminal whose user wants colours
+// (https://no-color.org).
+func (s *Streams) wantsColours() bool {
 	return os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb" && isTerminal(s.Out)
 }
 
@@ -90,7 +91,7 @@ func (r *Result) Print(err error, result map[string]any) error {
 type Column[T any] struct {
 	title string
 	cell  func(*T) string
-	// id is set on a column of ids, of which a terminal shows the first digits.
+	// id marks a column of ids. A terminal shows only their first digits.
 	id bool
 }
 
@@ -104,7 +105,8 @@ func idCol[T any](title string, cell func(*T) string) Column[T] {
 	return Column[T]{title: title, cell: cell, id: true}
 }
 
-// PrintList prints items as they come. It returns the first error of the list or the output.
+// PrintList prints each item as it arrives, as a table row or in the format that f selects. It
+// returns the first error of the list or the output.
 func PrintList[T any](s *Streams, f *Format, items iter.Seq2[T, error], columns ...Column[T]) error {
 	line, done, err := newLinePrinter(s, f, columns)
 	if err != nil {
@@ -130,7 +132,7 @@ func PrintList[T any](s *Streams, f *Format, items iter.Seq2[T, error], columns 
 // newLinePrinter returns two functions: line prints one item, and done flushes the buffered rows.
 func newLinePrinter[T any](s *Streams, f *Format, columns []Column[T]) (line func(*T) error, done func() error, err error) {
 	if f.ForPrograms() {
-		show, err := f.printer(s.Out)
+		show, err := f.newItemPrinter(s.Out)
 		return func(item *T) error { return show(item) }, func() error { return nil }, err
 	}
 	t := newTable(s)
@@ -147,16 +149,17 @@ func newLinePrinter[T any](s *Streams, f *Format, columns []Column[T]) (line fun
 			}
 		}
 		if t.rows == 0 { // an empty list has no heading
-			if err := t.row(titles); err != nil {
+			if err := t.addRow(titles); err != nil {
 				return err
 			}
 		}
-		return t.row(cells)
+		return t.addRow(cells)
 	}, t.flush, nil
 }
 
-// printer returns a function that prints an item on one line, as JSON or through the --output template.
-func (f *Format) printer(w io.Writer) (func(any) error, error) {
+// newItemPrinter returns a function that prints an item on one line, as JSON or through the
+// --output template.
+func (f *Format) newItemPrinter(w io.Writer) (func(any) error, error) {
 	if f.Output == "" {
 		encoder := json.NewEncoder(w)
 		encoder.SetEscapeHTML(false)
@@ -200,7 +203,7 @@ type field struct{ name, value string }
 // printItem prints one item: all of it with --json or --output, and otherwise the given fields.
 func printItem(s *Streams, f *Format, item any, fields ...field) error {
 	if f.ForPrograms() {
-		show, err := f.printer(s.Out)
+		show, err := f.newItemPrinter(s.Out)
 		if err != nil {
 			return err
 		}
@@ -209,13 +212,14 @@ func printItem(s *Streams, f *Format, item any, fields ...field) error {
 	w := tabwriter.NewWriter(s.Out, 0, 0, 2, ' ', 0)
 	for _, line := range fields {
 		if line.value != "" {
-			fmt.Fprintf(w, "%s:\t%s\n", visible(line.name), visible(line.value))
+			fmt.Fprintf(w, "%s:\t%s\n", escapeControls(line.name), escapeControls(line.value))
 		}
 	}
 	return w.Flush()
 }
 
-// PrintIndented prints one item for programs. Its JSON has several lines, which scripts may read one by one.
+// PrintIndented prints one item through the --output template, or else as indented JSON, which
+// scripts may read line by line.
 func PrintIndented(s *Streams, f *Format, item any) error {
 	if f.Output != "" {
 		return printItem(s, f, item)
@@ -280,22 +284,22 @@ func csvCell(value json.RawMessage) string {
 	case string(value) == "null":
 		return ""
 	case json.Unmarshal(value, &text) != nil:
-		return visible(string(value))
+		return escapeControls(string(value))
 	}
-	return formulaStart.ReplaceAllString(visible(text), "$1'$2")
+	return formulaStart.ReplaceAllString(escapeControls(text), "$1'$2")
 }
 
 var formulaStart = regexp.MustCompile(`(^|;)([ "]*[=+@-])`)
 
-// visible escapes untrusted text for a terminal. Characters that would move the cursor, or change colours
-// or text direction, are escaped as in Go: \n, \x1b.
-func visible(text string) string {
-	if !strings.ContainsFunc(text, acts) {
+// escapeControls escapes untrusted text for a terminal. Characters that would move the cursor, or
+// change colours or text direction, are escaped as in Go: \n, \x1b.
+func escapeControls(text string) string {
+	if !strings.ContainsFunc(text, isControl) {
 		return text
 	}
 	b := strings.Builder{}
 	for _, r := range text {
-		if acts(r) {
+		if isControl(r) {
 			quoted := strconv.QuoteRuneToASCII(r)
 			b.WriteString(quoted[1 : len(quoted)-1])
 		} else {
@@ -305,12 +309,12 @@ func visible(text string) string {
 	return b.String()
 }
 
-// acts reports whether r is a control character, including those that change text direction.
-func acts(r rune) bool { return unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) }
+// isControl reports whether r is a control character, including those that change text direction.
+func isControl(r rune) bool { return unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) }
 
-// warn prints each sentence on the standard error, so that piped output does not change.
+// warn prints each sentence as a warning to standard error, so that piped output does not change.
 func (s *Streams) warn(sentences []string) {
 	for _, sentence := range sentences {
-		fmt.Fprintln(s.Err, "dapple: warning:", visible(sentence))
+		fmt.Fprintln(s.Err, "dapple: warning:", escapeControls(sentence))
 	}
 }

@@ -20,9 +20,9 @@ func TestTextOfUsersIsShownAndNotObeyed(t *testing.T) {
 
 	out.Reset()
 	table := newTable(s)
-	require.NoError(t, table.row([]string{hostile, "x"}))
+	require.NoError(t, table.addRow([]string{hostile, "x"}))
 	require.NoError(t, table.flush())
 	require.Equal(t, shown+"  x\n", out.String())
-	require.Contains(t, changeText(&client.Change{Kind: "did.changed", Key: hostile}), shown)
+	require.Contains(t, formatChange(&client.Change{Kind: "did.changed", Key: hostile}), shown)
 	require.Equal(t, shown, nearestName(hostile+"x", []string{hostile}))
 }

@@ -27,19 +27,19 @@ type Password struct {
 	known string // the password, once it has been read
 }
 
-// given reports whether there is a password without a prompt.
-func (p *Password) given() bool { return p.PasswordFile != "" || p.Password != "" }
+// isGiven reports whether a flag or variable supplies the password, so that no prompt is needed.
+func (p *Password) isGiven() bool { return p.PasswordFile != "" || p.Password != "" }
 
 // ReadPassword returns the password from the file, the variable, the flag or, on a terminal, a prompt. It
 // warns about the flag, which other users of the host can see. Only the first call asks or warns.
 func (p *Password) ReadPassword(s *Streams, user string) (secret string, err error) {
 	if p.known == "" {
-		p.known, err = p.find(s, user)
+		p.known, err = p.findPassword(s, user)
 	}
 	return p.known, err
 }
 
-func (p *Password) find(s *Streams, user string) (string, error) {
+func (p *Password) findPassword(s *Streams, user string) (string, error) {
 	switch {
 	case p.PasswordFile != "":
 		return readPassword(p.PasswordFile, password.CheckSendable)
@@ -64,14 +64,14 @@ func readPassword(file string, check func(string) error) (string, error) {
 	return secret, nil
 }
 
-// readNewPassword reads a password that is to be set.
+// readNewPassword reads a password from a file, and checks it against the rules for new passwords.
 func readNewPassword(file string) (string, error) { return readPassword(file, password.CheckNew) }
 
-// ErrNoSecret is the error of a file without any content.
+// ErrNoSecret means that the file of a secret is empty.
 var ErrNoSecret = errors.New("is empty")
 
-// ReadSecret returns the content of a file without the line break at its end. If there is none, the error is
-// ErrNoSecret. A byte order mark, as programs on Windows write it, selects UTF-8 or UTF-16.
+// ReadSecret returns the content of a file without its trailing line breaks. It returns ErrNoSecret
+// if nothing is left. A byte order mark, as programs on Windows write it, selects UTF-8 or UTF-16.
 func ReadSecret(file string) (string, error) {
 	b, err := textfile.Read(file)
 	if err != nil {
@@ -128,8 +128,8 @@ func Ask(ctx context.Context, s *Streams, question string) (string, error) {
 	return strings.TrimSpace(line), err
 }
 
-// openTerminal opens the terminal of a command that prints to one, for input. It is not the standard input:
-// that may carry data.
+// openTerminal opens the controlling terminal for input, or fails if w is not a terminal. Prompts
+// do not read standard input, which may carry data.
 func openTerminal(w io.Writer) (*os.File, error) {
 	if !isTerminal(w) {
 		return nil, errors.New("no terminal")

@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// replicaCmd are the commands about copies of files at RSEs.
+// replicaCmd groups the commands for copies of files at RSEs.
 type replicaCmd struct {
 	List   replicaListCmd   `cmd:"" help:"List the replicas of files, or of all files in datasets and containers."`
 	Add    replicaAddCmd    `cmd:"" help:"Register a file that already exists at an RSE."`
@@ -39,7 +39,7 @@ type replicaRow struct{ name, rse, state, pfn string }
 // Run prints one table row per replica or, with --json or --output, one item per file.
 func (l *replicaListCmd) Run(ctx context.Context, s *Streams) error {
 	return l.Do(s, func(api *client.Client) error {
-		files := atMost(matched(api.ListReplicas(ctx, client.ReplicaQuery{DIDs: clientNames(l.DIDs), RSEs: l.RSE, AllStates: l.AllStates}), l.RSE), l.Limit)
+		files := atMost(explainExpressionErrors(api.ListReplicas(ctx, client.ReplicaQuery{DIDs: clientNames(l.DIDs), RSEs: l.RSE, AllStates: l.AllStates}), l.RSE), l.Limit)
 		if l.JSON || l.Output != "" {
 			return PrintList(s, &l.Format, files)
 		}
@@ -90,7 +90,7 @@ func (a *replicaAddCmd) Run(ctx context.Context, s *Streams) error {
 			Scope: a.DID.Scope, Name: a.DID.Name, Bytes: uint64(a.Size), Adler32: a.Adler32, MD5: a.MD5, PFN: a.PFN,
 		}})
 		if answered, ok := errors.AsType[*client.Error](err); a.PFN == "" && ok && answered.Class == "UnsupportedOperation" {
-			return explain(&saidError{a.RSE + " is not deterministic: say where the file is with --pfn URL", err})
+			return explainError(&rewordedError{a.RSE + " is not deterministic: say where the file is with --pfn URL", err})
 		}
 		return s.done(err, "registered %s at %s", a.DID, a.RSE)
 	})
@@ -125,6 +125,6 @@ type replicaDeleteCmd struct {
 // Run deletes the replicas from the catalogue, atomically.
 func (d *replicaDeleteCmd) Run(ctx context.Context, s *Streams) error {
 	return d.Do(s, func(api *client.Client) error {
-		return s.done(api.DeleteReplicas(ctx, d.RSE, clientNames(d.DIDs)), "deleted %s at %s from the catalogue", named(d.DIDs), d.RSE)
+		return s.done(api.DeleteReplicas(ctx, d.RSE, clientNames(d.DIDs)), "deleted %s at %s from the catalogue", describeDIDs(d.DIDs), d.RSE)
 	})
 }

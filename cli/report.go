@@ -15,7 +15,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// reportCmd are the commands that sum up the catalogue.
+// reportCmd groups the commands that print totals of the catalogue.
 type reportCmd struct {
 	Usage     reportUsageCmd     `cmd:"" help:"Show the space that the rules of each account use at each RSE."`
 	Growth    reportGrowthCmd    `cmd:"" help:"Show how much was stored at the end of each week."`
@@ -42,7 +42,7 @@ func printReport[T any](s *Streams, f *reportFormat, rows iter.Seq2[T, error], c
 
 // printLargest prints the largest rows of a report, and says if there are more.
 func printLargest[T any](s *Streams, f *reportFormat, limit int, bytes func(T) uint64, rows iter.Seq2[T, error], columns ...Column[T]) error {
-	shown, all, err := largest(rows, limit, bytes)
+	shown, all, err := keepLargest(rows, limit, bytes)
 	if err == nil {
 		err = printReport(s, f, Each(shown), columns...)
 	}
@@ -52,7 +52,7 @@ func printLargest[T any](s *Streams, f *reportFormat, limit int, bytes func(T) u
 	return err
 }
 
-func files(n uint64) string { return strconv.FormatUint(n, 10) }
+func formatUint(n uint64) string { return strconv.FormatUint(n, 10) }
 
 type reportUsageCmd struct {
 	Session      `embed:""`
@@ -69,13 +69,13 @@ func (r *reportUsageCmd) Run(ctx context.Context, s *Streams) error {
 		return printLargest(s, &r.reportFormat, r.Limit, func(u client.ReportedUsage) uint64 { return u.Bytes }, rows,
 			Col("ACCOUNT", func(u *client.ReportedUsage) string { return u.Account }),
 			Col("RSE", func(u *client.ReportedUsage) string { return u.RSE }),
-			Col("FILES", func(u *client.ReportedUsage) string { return files(u.Files) }),
+			Col("FILES", func(u *client.ReportedUsage) string { return formatUint(u.Files) }),
 			Col("USED", func(u *client.ReportedUsage) string { return humanize.Bytes(u.Bytes) }),
 			Col("LIMIT", func(u *client.ReportedUsage) string {
 				if u.Limit == nil {
 					return "none"
 				}
-				return limitText(client.ByteLimit(*u.Limit))
+				return formatLimit(client.ByteLimit(*u.Limit))
 			}),
 		)
 	})
@@ -98,9 +98,9 @@ func (r *reportGrowthCmd) Run(ctx context.Context, s *Streams) error {
 		}
 		err = printReport(s, &r.reportFormat, Each(weeks),
 			Col("WEEK OF", func(w *client.ReportedWeek) string { return w.Week }),
-			Col("FILES", func(w *client.ReportedWeek) string { return files(w.Files) }),
+			Col("FILES", func(w *client.ReportedWeek) string { return formatUint(w.Files) }),
 			Col("SIZE", func(w *client.ReportedWeek) string { return humanize.Bytes(w.Bytes) }),
-			Col("GROWN BY", func(w *client.ReportedWeek) string { return grown(w.Grown) }),
+			Col("GROWN BY", func(w *client.ReportedWeek) string { return formatGrowth(w.Grown) }),
 		)
 		if err == nil && len(weeks) > 0 && !weeks[0].Complete {
 			fmt.Fprintln(s.Err, "the first weeks are incomplete: some RSEs held files before their history began")
@@ -109,7 +109,7 @@ func (r *reportGrowthCmd) Run(ctx context.Context, s *Streams) error {
 	})
 }
 
-func grown(bytes *int64) string {
+func formatGrowth(bytes *int64) string {
 	switch {
 	case bytes == nil:
 		return "-"
@@ -164,7 +164,7 @@ func (r *reportMovedCmd) printWeeks(s *Streams, moved iter.Seq2[client.ReportedT
 	}
 	return printReport(s, &r.reportFormat, Each(weeks),
 		Col("WEEK OF", func(w *movedWeek) string { return w.Week }),
-		Col("FILES", func(w *movedWeek) string { return files(w.Files) }),
+		Col("FILES", func(w *movedWeek) string { return formatUint(w.Files) }),
 		Col("COPIED", func(w *movedWeek) string { return humanize.Bytes(w.Bytes) }),
 	)
 }
@@ -172,9 +172,9 @@ func (r *reportMovedCmd) printWeeks(s *Streams, moved iter.Seq2[client.ReportedT
 func (r *reportMovedCmd) printPlaces(s *Streams, moved iter.Seq2[client.ReportedTraffic, error]) error {
 	sums, err := sumBy(moved, func(t *client.ReportedTraffic) [2]string {
 		if r.By == "rse" {
-			return [2]string{place(nil, t.Source), place(nil, t.Destination)}
+			return [2]string{siteOrRSE(nil, t.Source), siteOrRSE(nil, t.Destination)}
 		}
-		return [2]string{place(t.SourceSite, t.Source), place(t.DestinationSite, t.Destination)}
+		return [2]string{siteOrRSE(t.SourceSite, t.Source), siteOrRSE(t.DestinationSite, t.Destination)}
 	})
 	if err != nil {
 		return err
@@ -187,13 +187,13 @@ func (r *reportMovedCmd) printPlaces(s *Streams, moved iter.Seq2[client.Reported
 	return printLargest(s, &r.reportFormat, r.Limit, func(m movedRow) uint64 { return m.Bytes }, Each(rows),
 		Col("FROM", func(m *movedRow) string { return m.From }),
 		Col("TO", func(m *movedRow) string { return m.To }),
-		Col("FILES", func(m *movedRow) string { return files(m.Files) }),
+		Col("FILES", func(m *movedRow) string { return formatUint(m.Files) }),
 		Col("COPIED", func(m *movedRow) string { return humanize.Bytes(m.Bytes) }),
 	)
 }
 
-// place returns the site of an RSE, or its name if it has none.
-func place(site, rse *string) string {
+// siteOrRSE returns the site of an RSE, or its name if it has none.
+func siteOrRSE(site, rse *string) string {
 	switch {
 	case site != nil:
 		return *site
@@ -234,7 +234,7 @@ func (r *reportDatasetsCmd) Run(ctx context.Context, s *Streams) error {
 		return printReport(s, &r.reportFormat, Each(datasets),
 			Col("DATASET", func(d *client.ReportedDataset) string { return d.Scope + ":" + d.Name }),
 			Col("ACCOUNT", func(d *client.ReportedDataset) string { return d.Account }),
-			Col("FILES", func(d *client.ReportedDataset) string { return files(d.Files) }),
+			Col("FILES", func(d *client.ReportedDataset) string { return formatUint(d.Files) }),
 			Col("SIZE", func(d *client.ReportedDataset) string { return humanize.Bytes(d.Bytes) }),
 			Col("LAST READ", func(d *client.ReportedDataset) string { return Moment(d.AccessedAt) }),
 		)
@@ -263,8 +263,8 @@ func (r *reportSpaceCmd) Run(ctx context.Context, s *Streams) error {
 				}
 				return *g.Value
 			}),
-			Col("DATASETS", func(g *client.ReportedSpace) string { return files(g.Datasets) }),
-			Col("FILES", func(g *client.ReportedSpace) string { return files(g.Files) }),
+			Col("DATASETS", func(g *client.ReportedSpace) string { return formatUint(g.Datasets) }),
+			Col("FILES", func(g *client.ReportedSpace) string { return formatUint(g.Files) }),
 			Col("SIZE", func(g *client.ReportedSpace) string { return humanize.Bytes(g.Bytes) }),
 		)
 	})

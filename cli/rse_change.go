@@ -59,7 +59,7 @@ func (a *rseAddCmd) Run(ctx context.Context, s *Streams) error {
 			}
 		}
 		if a.JSON {
-			return a.print(ctx, s, api)
+			return a.printRSE(ctx, s, api)
 		}
 		if len(protocols) == 0 {
 			return s.done(nil, "added the RSE %s; to tell clients how to reach it: dapple rse protocol %s ADDRESS", a.RSE, a.RSE)
@@ -80,16 +80,16 @@ func (a *rseAddCmd) addLocation(ctx context.Context, s *Streams) error {
 	}
 	return a.Do(s, func(api *client.Client) error {
 		if err := locations.Add(ctx, api, a.RSE, protocol, func(text string) { fmt.Fprintln(s.Err, text) }); err != nil || !a.JSON {
-			return a.suggest(err)
+			return a.suggestName(err)
 		}
-		return a.print(ctx, s, api)
+		return a.printRSE(ctx, s, api)
 	})
 }
 
 var plainRSEName = regexp.MustCompile(`^[A-Z0-9]+([_-][A-Z0-9]+)*$`)
 
-// suggest adds a "did you mean" command to the error for an invalid RSE name.
-func (a *rseAddCmd) suggest(err error) error {
+// suggestName adds a "did you mean" command to the error for an invalid RSE name.
+func (a *rseAddCmd) suggestName(err error) error {
 	var answered *client.Error
 	if !errors.As(err, &answered) || !invalidName.MatchString(answered.Message) {
 		return err
@@ -101,10 +101,10 @@ func (a *rseAddCmd) suggest(err error) error {
 	if !plainRSEName.MatchString(name) {
 		return err
 	}
-	return explain(&saidError{fmt.Sprintf("%s; did you mean: dapple rse add %s %s", explain(err), name, locations.Quote(location)), err})
+	return explainError(&rewordedError{fmt.Sprintf("%s; did you mean: dapple rse add %s %s", explainError(err), name, locations.Quote(location)), err})
 }
 
-func (a *rseAddCmd) print(ctx context.Context, s *Streams, api *client.Client) error {
+func (a *rseAddCmd) printRSE(ctx context.Context, s *Streams, api *client.Client) error {
 	added, err := api.GetRSE(ctx, a.RSE)
 	if err != nil {
 		return err
@@ -279,4 +279,24 @@ func readDocument(file string) (json.RawMessage, error) {
 		return nil, fmt.Errorf("%s is no JSON document: line %d: %w", file, 1+bytes.Count(document[:wrong.Offset], []byte("\n")), wrong)
 	}
 	return document, nil
+}
+
+type rseDeleteCmd struct {
+	Session `embed:""`
+	RSE     string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
+}
+
+// Run deletes the RSE.
+func (d *rseDeleteCmd) Run(ctx context.Context, s *Streams) error {
+	return d.Do(s, func(api *client.Client) error {
+		usage, _ := api.TrashUsageAt(ctx, d.RSE) // nil if the node has no trash
+		err := api.DeleteRSE(ctx, d.RSE)
+		if answer := (*client.Error)(nil); errors.As(err, &answer) && strings.Contains(answer.Message, "is not empty") {
+			fmt.Fprintf(s.Err, "to delete the replicas that no rule needs, run: dapple mover --once --greedy --rses %s\n", d.RSE)
+		}
+		if err == nil && usage != nil && usage.Files > 0 {
+			fmt.Fprintf(s.Err, "%d deleted files stay in the folder .dapple-trash on the storage of %s, and no mover purges them\n", usage.Files, d.RSE)
+		}
+		return s.done(err, "deleted the RSE %s", d.RSE)
+	})
 }

@@ -30,8 +30,9 @@ type rseDrainCmd struct {
 	RSE      string   `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
 }
 
-// filesMoving is the maximum number of files that may be in transit when the next rule starts. A larger rule moves alone.
-const filesMoving = 10_000
+// maxFilesMoving is the maximum number of files that may be in transit when the next rule starts. A
+// larger rule moves alone.
+const maxFilesMoving = 10_000
 
 // drainedRule is the command's output for one rule.
 type drainedRule struct {
@@ -54,7 +55,7 @@ type drain struct {
 	progress io.Writer
 	// report prints a rule at once, for programs and for a dry run.
 	report func(*drainedRule) error
-	// stays has the rules that cannot move, by id. They are not tried again in this run.
+	// stays holds the rules that cannot move, by id. They are not tried again in this run.
 	stays map[string]*drainedRule
 	// before maps each successor rule to the RSEs that its predecessor used before this run moved it. own
 	// holds the RSEs of the rule that was examined last.
@@ -107,11 +108,11 @@ func (d *drain) run(ctx context.Context) error {
 		}
 	}
 	for said := ""; ; {
-		moving, waiting, err := d.step(ctx)
+		moving, waiting, err := d.startMoves(ctx)
 		if err != nil || d.DryRun {
 			return err
 		}
-		files, bytes, err := d.held(ctx)
+		files, bytes, err := d.countLocked(ctx)
 		if err != nil {
 			return err
 		}
@@ -122,7 +123,7 @@ func (d *drain) run(ctx context.Context) error {
 			fmt.Fprint(d.progress, now)
 		}
 		if moving+waiting == 0 && (files == 0 || len(d.stays) > 0) {
-			return d.conclude(ctx, files)
+			return d.reportOutcome(ctx, files)
 		}
 		if err := timing.Sleep(ctx, time.Duration(d.Interval)); err != nil {
 			return err
@@ -130,13 +131,13 @@ func (d *drain) run(ctx context.Context) error {
 	}
 }
 
-// step starts as many rule moves as the limits allow. It returns how many rules are moving and how many
-// are still waiting.
-func (d *drain) step(ctx context.Context) (moving, waiting int, err error) {
+// startMoves starts as many rule moves as the limits allow. It returns how many rules are moving
+// and how many are still waiting.
+func (d *drain) startMoves(ctx context.Context) (moving, waiting int, err error) {
 	if err := d.readTargets(ctx); err != nil {
 		return 0, 0, err
 	}
-	files, dids, err := d.underWay(ctx)
+	files, dids, err := d.countMoving(ctx)
 	if err != nil {
 		return 0, 0, err
 	}
@@ -149,11 +150,11 @@ func (d *drain) step(ctx context.Context) (moving, waiting int, err error) {
 		case r.ChildID != nil:
 			moving++
 			continue
-		case !d.DryRun && !dids[did] && (files >= filesMoving || !d.inTime()): // rules of one DID move together, to the same copies
+		case !d.DryRun && !dids[did] && (files >= maxFilesMoving || !d.isWithinRate()): // rules of one DID move together, to the same copies
 			waiting++
 			continue
 		}
-		moves, err := d.move(ctx, r)
+		moves, err := d.moveRule(ctx, r)
 		if err != nil && !errors.Is(err, client.ErrNotFound) { // else the rule or its DID has just ended
 			return 0, 0, err
 		}
@@ -167,9 +168,9 @@ func (d *drain) step(ctx context.Context) (moving, waiting int, err error) {
 	return moving, waiting, nil
 }
 
-// underWay returns how many files are on the move, and the DIDs of their rules. Rules whose successor is stuck or
-// suspended stay until the new copies are there.
-func (d *drain) underWay(ctx context.Context) (files int64, dids map[client.DIDName]bool, err error) {
+// countMoving returns the number of files in transit, and the DIDs of the rules that are moving. It
+// marks a rule as staying while its successor is stuck or suspended.
+func (d *drain) countMoving(ctx context.Context) (files int64, dids map[client.DIDName]bool, err error) {
 	halted, stays := map[string]string{}, d.stays
 	for _, state := range [...]string{"STUCK", "SUSPENDED"} {
 		for r, err := range d.api.ListRules(ctx, map[string]string{"state": state}) {
@@ -199,7 +200,7 @@ func (d *drain) underWay(ctx context.Context) (files int64, dids map[client.DIDN
 		case stays[r.ID] != nil:
 			d.stays[r.ID] = stays[r.ID]
 		default:
-			if err := d.stay(r, reason); err != nil {
+			if err := d.markStaying(r, reason); err != nil {
 				return 0, nil, err
 			}
 		}
@@ -207,8 +208,8 @@ func (d *drain) underWay(ctx context.Context) (files int64, dids map[client.DIDN
 	return files, dids, nil
 }
 
-// inTime reports whether --rate allows another rule to start moving.
-func (d *drain) inTime() bool {
+// isWithinRate reports whether --rate allows another rule to start moving.
+func (d *drain) isWithinRate() bool {
 	return d.Rate == 0 || float64(d.files) <= float64(d.Rate)*time.Since(d.began).Hours()
 }
 
@@ -217,32 +218,32 @@ func filesOfRule(r *client.Rule) int64 {
 	return (r.LocksOK + r.LocksReplicating + r.LocksStuck) / int64(max(r.Copies, 1))
 }
 
-// stay records and reports that a rule cannot move.
-func (d *drain) stay(r *client.Rule, reason string) error {
+// markStaying records and reports that a rule cannot move.
+func (d *drain) markStaying(r *client.Rule, reason string) error {
 	d.stays[r.ID] = &drainedRule{ID: r.ID, Account: r.Account, DID: r.Scope + ":" + r.Name, Result: "STAYS", Reason: reason}
 	return d.report(d.stays[r.ID])
 }
 
-// move creates the successor of a rule, and reports whether it could. The server deletes the old rule once
-// the successor is OK.
-func (d *drain) move(ctx context.Context, r *client.Rule) (moves bool, err error) {
+// moveRule creates the successor of a rule, and reports whether it could. The server deletes the
+// old rule once the successor is OK.
+func (d *drain) moveRule(ctx context.Context, r *client.Rule) (moves bool, err error) {
 	if r.State == "SUSPENDED" {
-		return false, d.stay(r, "it is suspended")
+		return false, d.markStaying(r, "it is suspended")
 	}
-	expression, err := d.target(ctx, r)
+	expression, err := d.chooseExpression(ctx, r)
 	var refused *client.Error
 	if errors.As(err, &refused) && refused.Status == http.StatusRequestEntityTooLarge { // too many rules share its files
-		return false, d.stay(r, refused.Message)
+		return false, d.markStaying(r, refused.Message)
 	}
 	if err != nil {
 		return false, err
 	}
 	if expression == "" {
-		return false, d.stay(r, fmt.Sprintf("it needs %d other RSEs that can be written to and have no copy for another rule: name some with --to", r.Copies))
+		return false, d.markStaying(r, fmt.Sprintf("it needs %d other RSEs that can be written to and have no copy for another rule: name some with --to", r.Copies))
 	}
 	moved := &drainedRule{ID: r.ID, Account: r.Account, DID: r.Scope + ":" + r.Name, Result: "MOVES", RSEExpression: expression}
 	if d.DryRun {
-		if err := d.forecast(ctx, r, expression); err != nil {
+		if err := d.warnIfRefused(ctx, r, expression); err != nil {
 			return false, err
 		}
 		return true, d.report(moved)
@@ -253,7 +254,7 @@ func (d *drain) move(ctx context.Context, r *client.Rule) (moves bool, err error
 			if refused.Class == "RuleReplaceFailed" { // another run has just moved it
 				return true, nil
 			}
-			return false, d.stay(r, refused.Message)
+			return false, d.markStaying(r, refused.Message)
 		}
 		return false, err
 	}
@@ -262,8 +263,9 @@ func (d *drain) move(ctx context.Context, r *client.Rule) (moves bool, err error
 	return true, d.report(moved)
 }
 
-// held returns the files and bytes that rules lock at the RSE, including rules that are being deleted.
-func (d *drain) held(ctx context.Context) (files, bytes int64, err error) {
+// countLocked returns the files and bytes that rules lock at the RSE, including rules that are
+// being deleted.
+func (d *drain) countLocked(ctx context.Context) (files, bytes int64, err error) {
 	for account, err := range d.api.RSEAccounts(ctx, d.RSE) {
 		if err != nil {
 			return 0, 0, err
@@ -273,16 +275,16 @@ func (d *drain) held(ctx context.Context) (files, bytes int64, err error) {
 	return files, bytes, nil
 }
 
-// conclude reports the outcome of the drain. If the RSE cannot be switched off yet, it returns an error
-// that says what to do first.
-func (d *drain) conclude(ctx context.Context, files int64) error {
+// reportOutcome reports the outcome of the drain. If the RSE cannot be switched off yet, it returns
+// an error that says what to do first.
+func (d *drain) reportOutcome(ctx context.Context, files int64) error {
 	switch {
 	case files > 0 || len(d.stays) > 0:
 		return fmt.Errorf("%s is still needed: %d rules stay there. Solve their problems, and run this command again", d.RSE, len(d.stays))
 	case d.writable[d.RSE]:
 		return fmt.Errorf("no rule needs %s, but new files may come: close it with dapple rse update %s --no-write, and run this command again", d.RSE, d.RSE)
 	}
-	one, n, err := d.lastCopies(ctx)
+	one, n, err := d.countLastCopies(ctx)
 	if err != nil {
 		return fmt.Errorf("no rule needs %s, but it may have the last copies of files: %w", d.RSE, err)
 	}
@@ -297,14 +299,14 @@ func (d *drain) conclude(ctx context.Context, files int64) error {
 	return nil
 }
 
-// drainTargets finds out where rules may move.
+// drainTargets caches the rules and RSEs that one round of a drain uses to choose destinations.
 type drainTargets struct {
 	api *client.Client
 	// rules are the rules that have copies at the drained RSE.
-	rules    []client.Rule
-	left     map[string]string   // ids of the moving rules, by successor id
-	writable map[string]bool     // by RSE
-	selected map[string][]string // names of RSEs, by expression
+	rules        []client.Rule
+	predecessors map[string]string   // ids of the moving rules, by successor id
+	writable     map[string]bool     // by RSE
+	selected     map[string][]string // names of RSEs, by expression
 }
 
 // rseSet is a set of RSE names.
@@ -318,11 +320,11 @@ func (d *drain) readTargets(ctx context.Context) error {
 		return err
 	}
 	d.drainTargets = drainTargets{
-		api: d.api, rules: rules, left: map[string]string{}, writable: map[string]bool{}, selected: map[string][]string{},
+		api: d.api, rules: rules, predecessors: map[string]string{}, writable: map[string]bool{}, selected: map[string][]string{},
 	}
 	for i := range rules {
 		if rules[i].ChildID != nil {
-			d.left[*rules[i].ChildID] = rules[i].ID
+			d.predecessors[*rules[i].ChildID] = rules[i].ID
 		}
 	}
 	for r, err := range d.api.ListRSEs(ctx, "") {
@@ -334,10 +336,10 @@ func (d *drain) readTargets(ctx context.Context) error {
 	return nil
 }
 
-// target returns an RSE expression for the successor of a rule, or "" if there are not enough RSEs. The rule's own
-// expression comes first, and then --to.
-func (d *drain) target(ctx context.Context, r *client.Rule) (string, error) {
-	taken, err := d.taken(ctx, r)
+// chooseExpression returns an RSE expression for the successor of a rule, or "" if there are not
+// enough RSEs. The rule's own expression comes first, and then --to.
+func (d *drain) chooseExpression(ctx context.Context, r *client.Rule) (string, error) {
+	taken, err := d.findOccupiedRSEs(ctx, r)
 	if err != nil {
 		return "", err
 	}
@@ -384,17 +386,18 @@ func (d *drain) rsesIn(ctx context.Context, expression string) ([]string, error)
 	return rses, err
 }
 
-// taken returns the RSEs where other rules keep copies of the same files. If a rule moved there, the files would have
-// fewer copies than before. It may stay where it has its own other copies, and join rules that have left the RSE too.
-func (d *drain) taken(ctx context.Context, r *client.Rule) (rseSet, error) {
-	all, err := d.placesOfAll(ctx, r)
+// findOccupiedRSEs returns the RSEs where other rules keep copies of the files of r. If r moved
+// there, the files would have fewer copies than before. RSEs that r already uses do not count, nor
+// do the new RSEs of rules that have left the drained RSE too.
+func (d *drain) findOccupiedRSEs(ctx context.Context, r *client.Rule) (rseSet, error) {
+	all, err := d.findRSEsByRule(ctx, r)
 	if err != nil {
 		return nil, err
 	}
 	taken := rseSet{}
 	for id, at := range all {
 		before, moved := d.before[id]
-		if left := all[d.left[id]]; !moved && left[d.RSE] { // an earlier run has moved it
+		if left := all[d.predecessors[id]]; !moved && left[d.RSE] { // an earlier run has moved it
 			before, moved = left, true
 		}
 		for rse := range at {
@@ -407,8 +410,9 @@ func (d *drain) taken(ctx context.Context, r *client.Rule) (rseSet, error) {
 	return taken, nil
 }
 
-// placesOfAll returns where the rules on the files of a rule keep copies, by id. A collection may have no files yet.
-func (d *drain) placesOfAll(ctx context.Context, r *client.Rule) (map[string]rseSet, error) {
+// findRSEsByRule returns, by rule id, the RSEs at which each rule on the files of r keeps copies.
+// It also reads dataset locks, because a collection may have no files yet.
+func (d *drain) findRSEsByRule(ctx context.Context, r *client.Rule) (map[string]rseSet, error) {
 	neighbours, err := d.api.RuleNeighbours(ctx, r.ID)
 	if err != nil {
 		return nil, err
@@ -433,24 +437,4 @@ func (d *drain) placesOfAll(ctx context.Context, r *client.Rule) (map[string]rse
 		add(lock.RuleID, lock.RSE)
 	}
 	return all, nil
-}
-
-type rseDeleteCmd struct {
-	Session `embed:""`
-	RSE     string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
-}
-
-// Run deletes the RSE.
-func (d *rseDeleteCmd) Run(ctx context.Context, s *Streams) error {
-	return d.Do(s, func(api *client.Client) error {
-		usage, _ := api.TrashUsageAt(ctx, d.RSE) // nil if the node has no trash
-		err := api.DeleteRSE(ctx, d.RSE)
-		if answer := (*client.Error)(nil); errors.As(err, &answer) && strings.Contains(answer.Message, "is not empty") {
-			fmt.Fprintf(s.Err, "to delete the replicas that no rule needs, run: dapple mover --once --greedy --rses %s\n", d.RSE)
-		}
-		if err == nil && usage != nil && usage.Files > 0 {
-			fmt.Fprintf(s.Err, "%d deleted files stay in the folder .dapple-trash on the storage of %s, and no mover purges them\n", usage.Files, d.RSE)
-		}
-		return s.done(err, "deleted the RSE %s", d.RSE)
-	})
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/dustin/go-humanize"
 )
 
-// rseCmd are the commands about storage elements.
+// rseCmd groups the commands for storage elements.
 type rseCmd struct {
 	List      rseListCmd      `cmd:"" help:"List the RSEs, or those that match an expression."`
 	Show      rseShowCmd      `cmd:"" help:"Show an RSE with its attributes, protocols and usage."`
@@ -53,7 +53,7 @@ type rseListCmd struct {
 // Run lists the RSEs.
 func (l *rseListCmd) Run(ctx context.Context, s *Streams) error {
 	return l.Do(s, func(api *client.Client) error {
-		return PrintList(s, &l.Format, matched(matchingRSEs(ctx, api, l.Expression), l.Expression),
+		return PrintList(s, &l.Format, explainExpressionErrors(matchingRSEs(ctx, api, l.Expression), l.Expression),
 			Col("RSE", func(r *client.RSE) string { return r.RSE }),
 			Col("TYPE", func(r *client.RSE) string { return r.Type }),
 			Col("DETERMINISTIC", func(r *client.RSE) string { return yesNo(r.Deterministic) }),
@@ -62,7 +62,8 @@ func (l *rseListCmd) Run(ctx context.Context, s *Streams) error {
 	})
 }
 
-// matchingRSEs lists the RSEs of an expression with their settings, which the API lists only for all.
+// matchingRSEs lists the RSEs of an expression with their settings. It filters the list of all
+// RSEs, because the API returns settings only in that list.
 func matchingRSEs(ctx context.Context, api *client.Client, expression string) iter.Seq2[client.RSE, error] {
 	all := api.ListRSEs(ctx, "")
 	if expression == "" {
@@ -170,7 +171,7 @@ func (c *rseShowCmd) Run(ctx context.Context, s *Streams) error {
 			}
 			fields = append(fields, field{"usage", usageText(&usage)})
 		}
-		more, err := c.read(ctx, s, api, &c.Format, &r.safetyFacts, client.VerificationQuery{RSE: c.RSE}, false)
+		more, err := c.readFacts(ctx, s, api, &c.Format, &r.safetyFacts, client.VerificationQuery{RSE: c.RSE}, false)
 		if err != nil {
 			return err
 		}
@@ -180,12 +181,12 @@ func (c *rseShowCmd) Run(ctx context.Context, s *Streams) error {
 
 // usageText formats a source's usage report as one line.
 func usageText(u *client.Usage) string {
-	parts := []string{size(u.Used) + " used"}
+	parts := []string{formatSize(u.Used) + " used"}
 	if u.Free != nil {
-		parts = append(parts, size(u.Free)+" free")
+		parts = append(parts, formatSize(u.Free)+" free")
 	}
 	if u.Files != nil {
-		parts = append(parts, count(u.Files)+" files")
+		parts = append(parts, formatCount(u.Files)+" files")
 	}
 	return strings.Join(parts, ", ") + " (" + u.Source + ")"
 }
@@ -201,9 +202,9 @@ func (u *rseUsageCmd) Run(ctx context.Context, s *Streams) error {
 	return u.Do(s, func(api *client.Client) error {
 		return PrintList(s, &u.Format, api.RSEUsage(ctx, u.RSE),
 			Col("SOURCE", func(u *client.Usage) string { return u.Source }),
-			Col("USED", func(u *client.Usage) string { return size(u.Used) }),
-			Col("FREE", func(u *client.Usage) string { return size(u.Free) }),
-			Col("FILES", func(u *client.Usage) string { return count(u.Files) }),
+			Col("USED", func(u *client.Usage) string { return formatSize(u.Used) }),
+			Col("FREE", func(u *client.Usage) string { return formatSize(u.Free) }),
+			Col("FILES", func(u *client.Usage) string { return formatCount(u.Files) }),
 		)
 	})
 }
@@ -227,7 +228,7 @@ func (u *rseAccountsCmd) Run(ctx context.Context, s *Streams) error {
 			Col("ACCOUNT", func(u *client.RSEAccount) string { return u.Account }),
 			Col("FILES", func(u *client.RSEAccount) string { return strconv.FormatInt(u.Files, 10) }),
 			Col("USED", func(u *client.RSEAccount) string { return humanize.Bytes(uint64(max(u.Bytes, 0))) }),
-			Col("LIMIT", func(u *client.RSEAccount) string { return limitText(u.Limit) }),
+			Col("LIMIT", func(u *client.RSEAccount) string { return formatLimit(u.Limit) }),
 		)
 	})
 }

@@ -28,15 +28,15 @@ func (l *rseProtocolsCmd) Run(ctx context.Context, s *Streams) error {
 		}
 		return PrintList(s, &l.Format, Each(rse.Protocols),
 			Col("ADDRESS", addressOf),
-			Col("READ", func(p *client.Protocol) string { return priority(p.LAN.Read, p.WAN.Read) }),
-			Col("WRITE", func(p *client.Protocol) string { return priority(p.LAN.Write, p.WAN.Write) }),
-			Col("DELETE", func(p *client.Protocol) string { return priority(p.LAN.Delete, p.WAN.Delete) }),
+			Col("READ", func(p *client.Protocol) string { return formatPriorities(p.LAN.Read, p.WAN.Read) }),
+			Col("WRITE", func(p *client.Protocol) string { return formatPriorities(p.LAN.Write, p.WAN.Write) }),
+			Col("DELETE", func(p *client.Protocol) string { return formatPriorities(p.LAN.Delete, p.WAN.Delete) }),
 		)
 	})
 }
 
-// priority formats the LAN and WAN priorities of an operation.
-func priority(lan, wan int) string {
+// formatPriorities formats the LAN and WAN priorities of an operation.
+func formatPriorities(lan, wan int) string {
 	if lan == wan {
 		return strconv.Itoa(lan)
 	}
@@ -77,10 +77,10 @@ func (c *rseSetProtocolCmd) Run(ctx context.Context, s *Streams) error {
 		}
 		wanted.Impl = cmp.Or(c.Impl, wanted.Impl)
 		if c.Only != "WAN" {
-			c.prioritize(&wanted.LAN)
+			c.setPriorities(&wanted.LAN)
 		}
 		if c.Only != "LAN" {
-			c.prioritize(&wanted.WAN)
+			c.setPriorities(&wanted.WAN)
 		}
 		if known != nil {
 			return s.done(api.UpdateProtocol(ctx, c.RSE, wanted), "changed %s of %s", addressOf(&wanted), c.RSE)
@@ -89,7 +89,7 @@ func (c *rseSetProtocolCmd) Run(ctx context.Context, s *Streams) error {
 	})
 }
 
-func (c *rseSetProtocolCmd) prioritize(p *client.Priorities) {
+func (c *rseSetProtocolCmd) setPriorities(p *client.Priorities) {
 	for _, one := range []struct{ from, to *int }{{c.Read, &p.Read}, {c.Write, &p.Write}, {c.Delete, &p.Delete}} {
 		if one.from != nil {
 			*one.to = *one.from
@@ -147,7 +147,8 @@ func (d *rseDeleteProtocolCmd) checkPrefix(ctx context.Context, api *client.Clie
 		d.RSE, d.Address, addressOf(known)))
 }
 
-// deleteProtocol deletes one protocol. The API has no path for one without a host, except that of its whole scheme.
+// deleteProtocol deletes one protocol. The API can delete a protocol without a host only together
+// with all protocols of its scheme, so deleteProtocol refuses if there are others.
 func deleteProtocol(ctx context.Context, api *client.Client, rse string, p client.Protocol) error {
 	if p.Hostname != "" {
 		return api.DeleteProtocol(ctx, rse, p)

@@ -15,18 +15,18 @@ import (
 
 type ruleAddCmd struct {
 	Session     `embed:""`
-	Owner       string   `env:"-" help:"Account that owns the rule, and whose quota the rule uses; by default yours." placeholder:"ACCOUNT" predictor:"account"`
-	Lifetime    Duration `env:"-" help:"How long to keep the copies; by default until the rule is deleted." placeholder:"30d"`
-	Grouping    upper    `env:"-" placeholder:"GROUPING" enum:"ALL,DATASET,NONE," default:"" help:"Which files must stay together at the same RSEs: ALL, those of each DATASET, or NONE."`
-	Activity    string   `env:"-" help:"The purpose of the copies. Movers share their transfers between activities." placeholder:"NAME"`
-	Comment     string   `env:"-" help:"Why the rule is needed." placeholder:"TEXT"`
-	AskApproval bool     `env:"-" help:"Let the rule wait until an admin approves it."`
-	Notify      upper    `env:"-" placeholder:"Y" enum:"Y,C,P,N," default:"" help:"Y notifies the owner when all copies exist. C also waits until the dataset is closed. P is like C, and adds a progress message at 100 %. N, the default, does not notify."`
-	Wait        bool     `env:"-" help:"Show progress until the copies exist. The command itself makes the copies in your local folders."`
-	Waiting     waiting  `embed:""`
-	DID         didName  `arg:"" name:"scope:name" help:"The file, dataset or container."`
-	Copies      copies   `arg:"" help:"Number of copies of each file."`
-	Expression  string   `arg:"" help:"RSE expression that selects the RSEs for the copies." predictor:"rse"`
+	Owner       string    `env:"-" help:"Account that owns the rule, and whose quota the rule uses; by default yours." placeholder:"ACCOUNT" predictor:"account"`
+	Lifetime    Duration  `env:"-" help:"How long to keep the copies; by default until the rule is deleted." placeholder:"30d"`
+	Grouping    upper     `env:"-" placeholder:"GROUPING" enum:"ALL,DATASET,NONE," default:"" help:"Which files must stay together at the same RSEs: ALL, those of each DATASET, or NONE."`
+	Activity    string    `env:"-" help:"The purpose of the copies. Movers share their transfers between activities." placeholder:"NAME"`
+	Comment     string    `env:"-" help:"Why the rule is needed." placeholder:"TEXT"`
+	AskApproval bool      `env:"-" help:"Let the rule wait until an admin approves it."`
+	Notify      upper     `env:"-" placeholder:"Y" enum:"Y,C,P,N," default:"" help:"Y notifies the owner when all copies exist. C also waits until the dataset is closed. P is like C, and adds a progress message at 100 %. N, the default, does not notify."`
+	Wait        bool      `env:"-" help:"Show progress until the copies exist. The command itself makes the copies in your local folders."`
+	Waiting     waitFlags `embed:""`
+	DID         didName   `arg:"" name:"scope:name" help:"The file, dataset or container."`
+	Copies      copies    `arg:"" help:"Number of copies of each file."`
+	Expression  string    `arg:"" help:"RSE expression that selects the RSEs for the copies." predictor:"rse"`
 }
 
 // Run adds the rule and prints its id.
@@ -36,7 +36,7 @@ func (a *ruleAddCmd) Run(ctx context.Context, s *Streams) error {
 	}
 	wait, err := localcopies.Config{}, error(nil)
 	if a.Wait {
-		if wait, err = a.Waiting.config(s); err != nil {
+		if wait, err = a.Waiting.buildConfig(s); err != nil {
 			return err
 		}
 	}
@@ -53,20 +53,20 @@ func (a *ruleAddCmd) Run(ctx context.Context, s *Streams) error {
 			}
 		}
 		if err != nil {
-			return a.explain(ctx, api, err)
+			return a.explainRefusal(ctx, api, err)
 		}
 		if !a.Waiting.JSON {
 			fmt.Fprintln(s.Out, strings.Join(ids, "\n"))
 		}
 		if a.Wait {
-			return a.Waiting.wait(ctx, s, api, wait, ids)
+			return a.Waiting.waitForRules(ctx, s, api, wait, ids)
 		}
-		return a.report(ctx, s, api, ids)
+		return a.printRules(ctx, s, api, ids)
 	})
 }
 
-// report describes the new rules to a program or on a terminal.
-func (a *ruleAddCmd) report(ctx context.Context, s *Streams, api *client.Client, ids []string) error {
+// printRules prints the new rules as JSON, or a summary of each on a terminal.
+func (a *ruleAddCmd) printRules(ctx context.Context, s *Streams, api *client.Client, ids []string) error {
 	for _, id := range ids {
 		if a.Waiting.JSON {
 			made, err := api.GetRule(ctx, id)
@@ -85,14 +85,14 @@ func (a *ruleAddCmd) report(ctx context.Context, s *Streams, api *client.Client,
 	return nil
 }
 
-// waiting has the flags of the commands that wait for rules.
-type waiting struct {
+// waitFlags has the flags of the commands that wait for rules.
+type waitFlags struct {
 	JSON    bool               `name:"json" env:"-" help:"Print the rule as JSON."`
 	Folder  []string           `env:"-" sep:"none" help:"Local folder to allow for copies, besides those that you named with dapple add or rse add." placeholder:"PATH"`
 	Storage storageflags.Flags `embed:"" prefix:"storage-"`
 }
 
-func (w *waiting) config(s *Streams) (localcopies.Config, error) {
+func (w *waitFlags) buildConfig(s *Streams) (localcopies.Config, error) {
 	web, err := w.Storage.OpenForUser(TLSConfig, ReadSecret)
 	if err != nil {
 		err = &exitError{ExitUsage, err}
@@ -100,7 +100,7 @@ func (w *waiting) config(s *Streams) (localcopies.Config, error) {
 	return localcopies.Config{Folders: w.Folder, Web: web, Hosts: w.Storage.Hosts, Err: s.Err}, err
 }
 
-func (w *waiting) wait(ctx context.Context, s *Streams, api *client.Client, cfg localcopies.Config, ids []string) error {
+func (w *waitFlags) waitForRules(ctx context.Context, s *Streams, api *client.Client, cfg localcopies.Config, ids []string) error {
 	cfg.Client = api
 	rules, err := localcopies.Wait(ctx, cfg, ids)
 	for i := range rules {
@@ -115,27 +115,27 @@ func (w *waiting) wait(ctx context.Context, s *Streams, api *client.Client, cfg 
 
 type ruleWaitCmd struct {
 	Session `embed:""`
-	Waiting waiting `embed:""`
-	Rule    string  `arg:"" help:"Id of the rule or its first digits, or SCOPE:NAME for all rules of a DID." predictor:"rule"`
+	Waiting waitFlags `embed:""`
+	Rule    string    `arg:"" help:"Id of the rule or its first digits, or SCOPE:NAME for all rules of a DID." predictor:"rule"`
 }
 
 // Run waits until the rules are OK.
 func (c *ruleWaitCmd) Run(ctx context.Context, s *Streams) error {
-	wait, err := c.Waiting.config(s)
+	wait, err := c.Waiting.buildConfig(s)
 	if err != nil {
 		return err
 	}
 	return c.Do(s, func(api *client.Client) (err error) {
 		ids := []string{""}
 		if scope, name, isDID := strings.Cut(c.Rule, ":"); !isDID {
-			ids[0], err = wholeRuleID(ctx, api, c.Rule)
+			ids[0], err = expandRuleID(ctx, api, c.Rule)
 		} else if ids, err = localcopies.RulesOf(ctx, api, client.DIDName{Scope: scope, Name: name}); err == nil && len(ids) == 0 {
 			err = &exitError{ExitNotFound, fmt.Errorf("%s has no rule: add one with dapple rule add", c.Rule)}
 		}
 		if err != nil {
 			return err
 		}
-		return c.Waiting.wait(ctx, s, api, wait, ids)
+		return c.Waiting.waitForRules(ctx, s, api, wait, ids)
 	})
 }
 

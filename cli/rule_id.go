@@ -9,7 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// ruleSession is a Session about one rule.
+// ruleSession is a Session with the rule id argument of the commands for one rule.
 type ruleSession struct {
 	Session `embed:""`
 	ID      string `arg:"" name:"id" help:"Id of the rule, or its first digits." predictor:"rule"`
@@ -18,7 +18,7 @@ type ruleSession struct {
 // doRule expands the rule id, which may be a prefix, and calls work with a client and the full id.
 func (r *ruleSession) doRule(ctx context.Context, s *Streams, work func(api *client.Client, id string) error) error {
 	return r.Do(s, func(api *client.Client) error {
-		id, err := wholeRuleID(ctx, api, r.ID)
+		id, err := expandRuleID(ctx, api, r.ID)
 		if err != nil {
 			return err
 		}
@@ -26,12 +26,12 @@ func (r *ruleSession) doRule(ctx context.Context, s *Streams, work func(api *cli
 	})
 }
 
-// ruleIDDigits is the length of an id.
+// ruleIDDigits is the number of hexadecimal digits in a rule id.
 const ruleIDDigits = 32
 
-// wholeRuleID expands a prefix to the id of the only rule that it matches. Text that is not a hexadecimal
-// prefix is returned for the server to validate.
-func wholeRuleID(ctx context.Context, api *client.Client, digits string) (string, error) {
+// expandRuleID expands a prefix to the id of the only rule that it matches. Text that is not a
+// hexadecimal prefix is returned for the server to validate.
+func expandRuleID(ctx context.Context, api *client.Client, digits string) (string, error) {
 	digits = strings.ToLower(digits)
 	if _, err := hex.DecodeString(digits + strings.Repeat("0", len(digits)%2)); err != nil || digits == "" || len(digits) >= ruleIDDigits {
 		return digits, nil

@@ -12,7 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// ruleCmd are the commands about replication rules.
+// ruleCmd groups the commands for replication rules.
 type ruleCmd struct {
 	List    ruleListCmd    `cmd:"" help:"List rules."`
 	Show    ruleShowCmd    `cmd:"" help:"Show a rule, and why it is stuck."`
@@ -38,8 +38,8 @@ type ruleListCmd struct {
 	Limit   int      `env:"-" help:"Maximum number of lines." placeholder:"N"`
 }
 
-// Run lists the rules that fit all filters. Scripts of earlier versions depend on its columns and on its exit code for an
-// account that does not exist, so only people on a terminal get help that they have not asked for.
+// Run lists the rules that match all filters. Scripts depend on the columns, and on the exit code
+// for an unknown account, so extra columns and hints appear by default only on a terminal.
 func (l *ruleListCmd) Run(ctx context.Context, s *Streams) error {
 	l.IfEmpty("no rules match")
 	filters := map[string]string{}
@@ -55,13 +55,13 @@ func (l *ruleListCmd) Run(ctx context.Context, s *Streams) error {
 	return l.Do(s, func(api *client.Client) error {
 		if l.Owner != "" && isTerminal(s.Err) {
 			if _, err := api.GetAccount(ctx, l.Owner); errors.Is(err, client.ErrNotFound) {
-				fmt.Fprintf(s.Err, "dapple: %v\n", explain(withNearest(api, err)))
+				fmt.Fprintf(s.Err, "dapple: %v\n", explainError(withNearest(api, err)))
 				return nil
 			}
 		}
 		rules := api.ListRules(ctx, filters)
 		if l.Keeps != nil {
-			rules = only(api.RulesKeeping(ctx, client.DIDName(*l.Keeps)), func(r *client.Rule) bool {
+			rules = filterItems(api.RulesKeeping(ctx, client.DIDName(*l.Keeps)), func(r *client.Rule) bool {
 				return (l.Owner == "" || r.Account == l.Owner) && (l.State == "" || r.State == string(l.State))
 			})
 		}
@@ -105,19 +105,19 @@ func stuckReasons(ctx context.Context, api *client.Client) func(*client.Rule) st
 		if r.State != "STUCK" {
 			return ""
 		}
-		if failed := text(r.Error); failed != "" && failed != noSource || left == 0 {
+		if failed := textOrEmpty(r.Error); failed != "" && failed != noSource || left == 0 {
 			return failed
 		}
 		left--
 		if why, err := api.WhyStuck(ctx, r.ID, 1); err == nil && len(why) > 0 {
 			return why[0].Reason
 		}
-		return text(r.Error)
+		return textOrEmpty(r.Error)
 	}
 }
 
-// rulesAt leaves out the rules that can have no copy at the RSEs of an expression. Many rules share one, which is
-// resolved once.
+// rulesAt keeps only the rules whose RSE expression shares an RSE with expression. It resolves each
+// distinct expression once.
 func rulesAt(ctx context.Context, api *client.Client, rules iter.Seq2[client.Rule, error], expression string) (iter.Seq2[client.Rule, error], error) {
 	wanted, err := rsesOf(ctx, api, expression)
 	if err != nil {
@@ -171,7 +171,7 @@ func (c *ruleShowCmd) Run(ctx context.Context, s *Streams) error {
 				return err
 			}
 		}
-		if len(why) > 0 && text(r.Error) == noSource {
+		if len(why) > 0 && textOrEmpty(r.Error) == noSource {
 			r.Error = &why[0].Reason
 		}
 		var waiting []string
@@ -183,14 +183,14 @@ func (c *ruleShowCmd) Run(ctx context.Context, s *Streams) error {
 		locks := fmt.Sprintf("%d OK, %d replicating, %d stuck", r.LocksOK, r.LocksReplicating, r.LocksStuck)
 		err = printItem(s, &c.Format, r,
 			field{"id", r.ID}, field{"account", r.Account}, field{"did", r.Scope + ":" + r.Name},
-			field{"state", r.State}, field{"error", text(r.Error)}, field{"waits", strings.Join(waiting, "; ")},
+			field{"state", r.State}, field{"error", textOrEmpty(r.Error)}, field{"waits", strings.Join(waiting, "; ")},
 			field{"locks", locks},
 			field{"copies", strconv.Itoa(r.Copies)}, field{"rses", r.RSEExpression}, field{"grouping", r.Grouping},
-			field{"activity", r.Activity}, field{"comment", text(r.Comment)}, field{"locked", yesNo(r.Locked)},
-			field{"expires", Moment(r.ExpiresAt)}, field{"moves to", text(r.ChildID)})
+			field{"activity", r.Activity}, field{"comment", textOrEmpty(r.Comment)}, field{"locked", yesNo(r.Locked)},
+			field{"expires", Moment(r.ExpiresAt)}, field{"moves to", textOrEmpty(r.ChildID)})
 		for _, stuck := range why {
 			fmt.Fprintf(s.Out, "\n%s\n  is missing at %s since %s\n  %s\n  %s\n",
-				visible(stuck.Scope+":"+stuck.Name), stuck.RSE, Moment(&stuck.Since), visible(stuck.Reason), visible(stuck.Help))
+				escapeControls(stuck.Scope+":"+stuck.Name), stuck.RSE, Moment(&stuck.Since), escapeControls(stuck.Reason), escapeControls(stuck.Help))
 		}
 		return err
 	})
@@ -209,7 +209,7 @@ type ruleLocksCmd struct {
 // Run lists the locks.
 func (l *ruleLocksCmd) Run(ctx context.Context, s *Streams) error {
 	return l.doRule(ctx, s, func(api *client.Client, id string) error {
-		inState := only(api.LocksOf(ctx, id), func(k *client.Lock) bool { return l.State == "" || k.State == string(l.State) })
+		inState := filterItems(api.LocksOf(ctx, id), func(k *client.Lock) bool { return l.State == "" || k.State == string(l.State) })
 		return PrintList(s, &l.Format, atMost(inState, l.Limit),
 			Col("FILE", func(k *client.Lock) string { return k.Scope + ":" + k.Name }),
 			Col("RSE", func(k *client.Lock) string { return k.RSE }),

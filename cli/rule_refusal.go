@@ -13,14 +13,15 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// explain rewrites the error for a refused rule, to name the missing quota or the invalid RSE expression.
-func (a *ruleAddCmd) explain(ctx context.Context, api *client.Client, err error) error {
+// explainRefusal rewrites the error for a refused rule, to name the missing quota or the invalid
+// RSE expression.
+func (a *ruleAddCmd) explainRefusal(ctx context.Context, api *client.Client, err error) error {
 	var answered *client.Error
 	if !errors.As(err, &answered) || answered.Class != "InsufficientAccountLimit" {
 		return noRSEMatches(err, a.Expression)
 	}
 	if message, lookErr := a.missingQuota(ctx, api); lookErr == nil && message != "" {
-		return explain(&saidError{message, err})
+		return explainError(&rewordedError{message, err})
 	}
 	return err
 }
@@ -69,11 +70,11 @@ func (a *ruleAddCmd) missingQuota(ctx context.Context, api *client.Client) (stri
 		have = fmt.Sprintf("%s has %s of quota left at %s", owner, humanize.Bytes(uint64(max(most, 0))), best)
 	}
 	return fmt.Sprintf("%s, and %s has %s. An admin can raise the quota: dapple account quota %s %s=%s",
-		have, a.DID, humanize.Bytes(*did.Bytes), owner, best, roundedUp(uint64(max(used.Bytes, 0))+*did.Bytes)), nil
+		have, a.DID, humanize.Bytes(*did.Bytes), owner, best, formatRoundedUp(uint64(max(used.Bytes, 0))+*did.Bytes)), nil
 }
 
-// roundedUp rounds a size up to one significant digit and formats it with a unit.
-func roundedUp(bytes uint64) string {
+// formatRoundedUp rounds a size up to one significant digit and formats it with a unit.
+func formatRoundedUp(bytes uint64) string {
 	unit := uint64(1)
 	for next := uint64(1000); bytes >= next && next <= 1e15; next *= 1000 {
 		unit = next

@@ -39,7 +39,8 @@ type savedLogin struct {
 	Expires time.Time `yaml:"expires,omitempty"`
 }
 
-// readContexts reads the configuration file. One that does not exist has no contexts.
+// readContexts reads the saved logins from the configuration file. A missing file yields an empty
+// set.
 func readContexts() (*contexts, error) {
 	c := &contexts{Saved: map[string]*savedLogin{}}
 	folder, err := os.UserConfigDir()
@@ -67,7 +68,8 @@ func readContexts() (*contexts, error) {
 	return c, nil
 }
 
-// write replaces the configuration file as a whole. Only its owner may read it, since it has tokens.
+// write replaces the configuration file atomically. Only its owner may read the file, since it
+// holds tokens.
 func (c *contexts) write() error {
 	if c.path == "" {
 		return usageError("no folder for the configuration: set HOME or XDG_CONFIG_HOME")
@@ -82,8 +84,9 @@ func (c *contexts) write() error {
 	return durable.WriteFile(c.path, text)
 }
 
-// choose returns a context by its name, or the current one for "". Without a current one it is empty.
-func (c *contexts) choose(name string) (string, *savedLogin, error) {
+// selectLogin returns the saved login with this name, or the current one for "". If there is no
+// current login, it returns an empty one named defaultContext.
+func (c *contexts) selectLogin(name string) (string, *savedLogin, error) {
 	if name == "" {
 		name = c.Current
 		if c.Saved[name] == nil {
@@ -92,13 +95,13 @@ func (c *contexts) choose(name string) (string, *savedLogin, error) {
 	}
 	saved := c.Saved[name]
 	if saved == nil {
-		return "", nil, usageError("no context %s: %s", name, c.names())
+		return "", nil, usageError("no context %s: %s", name, c.describeNames())
 	}
 	return name, saved, nil
 }
 
-// names lists the names of the saved logins, for an error message.
-func (c *contexts) names() string {
+// describeNames lists the names of the saved logins, for an error message.
+func (c *contexts) describeNames() string {
 	if len(c.Saved) == 0 {
 		return "there are none; make one with: dapple login --context NAME"
 	}
@@ -110,7 +113,7 @@ func (c *contexts) names() string {
 func (c *Connection) Target() string {
 	saved := &savedLogin{}
 	if all, err := readContexts(); err == nil {
-		name, chosen, err := all.choose(c.Context)
+		name, chosen, err := all.selectLogin(c.Context)
 		if err == nil && c.User == "" && chosen.Token != "" {
 			return "login " + name
 		}
@@ -118,5 +121,5 @@ func (c *Connection) Target() string {
 			saved = chosen
 		}
 	}
-	return strings.Join(c.nodes(saved), ", ")
+	return strings.Join(c.nodeURLs(saved), ", ")
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// scopeCmd are the commands about scopes.
+// scopeCmd groups the commands for scopes.
 type scopeCmd struct {
 	List scopeListCmd `cmd:"" help:"List the scopes with their owners."`
 	Add  scopeAddCmd  `cmd:"" help:"Add a scope."`

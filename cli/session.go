@@ -41,7 +41,7 @@ func (s *Session) Do(to *Streams, work func(*client.Client) error) error {
 	return s.DoAs(to, s.Account, work)
 }
 
-// DoAs is like Session.Do for one account, "" for that of the login.
+// DoAs is like Session.Do for the given account. "" selects the account of the login.
 func (c *Connection) DoAs(s *Streams, account string, work func(*client.Client) error) error {
 	cfg, err := c.ClientConfig(s, account)
 	if err != nil {
@@ -52,7 +52,7 @@ func (c *Connection) DoAs(s *Streams, account string, work func(*client.Client) 
 		return &exitError{ExitUsage, err}
 	}
 	defer api.Close()
-	stop := keepLogin(api, c.Context, cfg.Token, loginCheck)
+	stop := keepLogin(api, c.Context, cfg.Token, renewalCheckInterval)
 	err = work(api)
 	token := stop()
 	if err != nil {
@@ -62,7 +62,8 @@ func (c *Connection) DoAs(s *Streams, account string, work func(*client.Client) 
 	return nil
 }
 
-// Explain gives an error of a client with this configuration its exit code, and a message for people.
+// Explain adds an exit code and a readable message to an error from a client with the configuration
+// cfg.
 func (c *Connection) Explain(cfg *client.Config, err error) error {
 	if errors.Is(err, client.ErrUnauthenticated) {
 		if cfg.Token != "" {
@@ -70,13 +71,13 @@ func (c *Connection) Explain(cfg *client.Config, err error) error {
 		}
 		return loginRefused(err)
 	}
-	return explain(err, cfg.URLs...)
+	return explainError(err, cfg.URLs...)
 }
 
 // loginRefused returns an ExitLogin error with the node's message for a rejected login.
 func loginRefused(err error) error {
 	if answered, ok := errors.AsType[*client.Error](err); ok && answered.Message != "" {
-		err = &saidError{answered.Message, err}
+		err = &rewordedError{answered.Message, err}
 	}
 	return &exitError{ExitLogin, err}
 }
@@ -88,20 +89,20 @@ func (c *Connection) ClientConfig(s *Streams, account string) (client.Config, er
 	if err != nil {
 		return client.Config{}, err
 	}
-	_, saved, err := all.choose(c.Context)
+	_, saved, err := all.selectLogin(c.Context)
 	if err != nil {
 		return client.Config{}, err
 	}
-	cfg := client.Config{URLs: c.nodes(saved), Account: account}
+	cfg := client.Config{URLs: c.nodeURLs(saved), Account: account}
 	if cfg.TLS, err = TLSConfig("", cmp.Or(c.CA, saved.CA), "", ""); err != nil {
 		return cfg, err
 	}
 	if c.User == "" {
 		if saved.Token == "" && all.Saved[all.Current] == nil && c.Context == "" && len(all.Saved) > 0 {
-			return cfg, &exitError{ExitLogin, fmt.Errorf("no saved login is the current one: choose one with: dapple context use NAME; %s", all.names())}
+			return cfg, &exitError{ExitLogin, fmt.Errorf("no saved login is the current one: choose one with: dapple context use NAME; %s", all.describeNames())}
 		}
 		cfg.Account = saved.Account
-		if cfg.Token, err = c.token(saved, account); err == nil && c.canRepeat(saved) {
+		if cfg.Token, err = c.savedToken(saved, account); err == nil && c.canLogInAgain(saved) {
 			if password, readErr := c.ReadPassword(s, saved.User); readErr == nil { // else the token may suffice
 				cfg.User, cfg.Password = saved.User, password
 			}
@@ -115,10 +116,11 @@ func (c *Connection) ClientConfig(s *Streams, account string) (client.Config, er
 	return cfg, err
 }
 
-// canRepeat reports whether the client can log in again by itself when the nodes refuse the token of a saved login.
-func (c *Connection) canRepeat(saved *savedLogin) bool { return saved.User != "" && c.given() }
+// canLogInAgain reports whether the client can log in again by itself when the nodes refuse the
+// token of a saved login.
+func (c *Connection) canLogInAgain(saved *savedLogin) bool { return saved.User != "" && c.isGiven() }
 
-func (c *Connection) nodes(saved *savedLogin) []string {
+func (c *Connection) nodeURLs(saved *savedLogin) []string {
 	switch {
 	case len(c.URL) > 0:
 		return c.URL
@@ -128,9 +130,9 @@ func (c *Connection) nodes(saved *savedLogin) []string {
 	return []string{defaultURL}
 }
 
-// token returns the token of a saved login if it may be used. The token is sent only to the nodes that the
-// user logged in to.
-func (c *Connection) token(saved *savedLogin, account string) (string, error) {
+// savedToken returns the token of a saved login if it may be used. The token is sent only to the
+// nodes that the user logged in to.
+func (c *Connection) savedToken(saved *savedLogin, account string) (string, error) {
 	if saved.Token == "" {
 		return "", c.loginNeeded("not logged in: log in with")
 	}
@@ -142,7 +144,7 @@ func (c *Connection) token(saved *savedLogin, account string) (string, error) {
 	switch {
 	case account != "" && account != saved.Account:
 		return "", c.loginNeeded(fmt.Sprintf("your login is for the account %s, not for %s: log in again with", saved.Account, account), "--account", account)
-	case !saved.Expires.IsZero() && time.Now().After(saved.Expires) && !c.canRepeat(saved):
+	case !saved.Expires.IsZero() && time.Now().After(saved.Expires) && !c.canLogInAgain(saved):
 		return "", c.loginNeeded("your login ended at " + saved.Expires.Local().Format(time.DateTime) + ": log in again with")
 	}
 	return saved.Token, nil

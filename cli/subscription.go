@@ -13,7 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// subscriptionCmd are the commands about subscriptions.
+// subscriptionCmd groups the commands for subscriptions.
 type subscriptionCmd struct {
 	List   subscriptionListCmd   `cmd:"" help:"List subscriptions."`
 	Show   subscriptionShowCmd   `cmd:"" help:"Show a subscription, and how many rules it has added."`
@@ -33,7 +33,7 @@ type subscriptionListCmd struct {
 // Run lists the subscriptions.
 func (l *subscriptionListCmd) Run(ctx context.Context, s *Streams) error {
 	return l.Do(s, func(api *client.Client) error {
-		wanted := only(api.ListSubscriptions(ctx), func(u *client.Subscription) bool {
+		wanted := filterItems(api.ListSubscriptions(ctx), func(u *client.Subscription) bool {
 			return (l.Owner == "" || u.Account == l.Owner) && (l.State == "" || u.State == string(l.State))
 		})
 		return PrintList(s, &l.Format, wanted,
@@ -47,8 +47,8 @@ func (l *subscriptionListCmd) Run(ctx context.Context, s *Streams) error {
 	})
 }
 
-// only leaves out the items of a list that are not wanted.
-func only[T any](items iter.Seq2[T, error], wanted func(*T) bool) iter.Seq2[T, error] {
+// filterItems yields the items for which wanted returns true, and all errors.
+func filterItems[T any](items iter.Seq2[T, error], wanted func(*T) bool) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		for item, err := range items {
 			if (err != nil || wanted(&item)) && !yield(item, err) {
@@ -58,13 +58,13 @@ func only[T any](items iter.Seq2[T, error], wanted func(*T) bool) iter.Seq2[T, e
 	}
 }
 
-// namedSubscription is a subscription that a command is about.
+// namedSubscription holds the arguments that select one subscription.
 type namedSubscription struct {
 	Owner string `env:"-" help:"Account that owns the subscription. The default is your account." placeholder:"ACCOUNT" predictor:"account"`
 	Name  string `arg:"" name:"name" help:"Name of the subscription."`
 }
 
-func (n *namedSubscription) owner(ctx context.Context, api *client.Client) (string, error) {
+func (n *namedSubscription) resolveOwner(ctx context.Context, api *client.Client) (string, error) {
 	if n.Owner != "" {
 		return n.Owner, nil
 	}
@@ -87,7 +87,7 @@ type shownSubscription struct {
 // Run shows the subscription.
 func (c *subscriptionShowCmd) Run(ctx context.Context, s *Streams) error {
 	return c.Do(s, func(api *client.Client) error {
-		owner, err := c.owner(ctx, api)
+		owner, err := c.resolveOwner(ctx, api)
 		if err != nil {
 			return err
 		}
@@ -107,7 +107,7 @@ func (c *subscriptionShowCmd) Run(ctx context.Context, s *Streams) error {
 		}
 		return printItem(s, &c.Format, u,
 			field{"name", u.Name}, field{"account", u.Account}, field{"state", u.State}, field{"filter", u.Filter}, field{"rules", u.Rules},
-			field{"priority", strconv.Itoa(u.Priority)}, field{"comment", text(u.Comment)}, field{"expires", Moment(u.ExpiresAt)},
+			field{"priority", strconv.Itoa(u.Priority)}, field{"comment", textOrEmpty(u.Comment)}, field{"expires", Moment(u.ExpiresAt)},
 			field{"rules made", cmp.Or(strings.Join(made, ", "), "none")})
 	})
 }
@@ -138,7 +138,7 @@ type subscriptionAddCmd struct {
 // Run adds the subscription.
 func (a *subscriptionAddCmd) Run(ctx context.Context, s *Streams) error {
 	return a.Do(s, func(api *client.Client) error {
-		owner, err := a.owner(ctx, api)
+		owner, err := a.resolveOwner(ctx, api)
 		if err != nil {
 			return err
 		}
@@ -166,7 +166,7 @@ func (u *subscriptionUpdateCmd) Run(ctx context.Context, s *Streams) error {
 		return usageError("nothing to change: give --filter, --rules, --comment, --priority, --lifetime or --endless")
 	}
 	return u.Do(s, func(api *client.Client) error {
-		owner, err := u.owner(ctx, api)
+		owner, err := u.resolveOwner(ctx, api)
 		if err != nil {
 			return err
 		}
@@ -186,7 +186,7 @@ type subscriptionEndCmd struct {
 // Run ends the subscription. The rules that it created remain.
 func (e *subscriptionEndCmd) Run(ctx context.Context, s *Streams) error {
 	return e.Do(s, func(api *client.Client) error {
-		owner, err := e.owner(ctx, api)
+		owner, err := e.resolveOwner(ctx, api)
 		if err != nil {
 			return err
 		}
@@ -206,6 +206,6 @@ func (c *subscriptionTouchCmd) Run(ctx context.Context, s *Streams) error {
 		dids[i] = client.DIDMetadata{Scope: d.Scope, Name: d.Name, Meta: map[string]any{"is_new": true}}
 	}
 	return c.Do(s, func(api *client.Client) error {
-		return s.done(api.SetMetadataOfMany(ctx, dids), "subscriptions will look at %s again", named(c.DIDs))
+		return s.done(api.SetMetadataOfMany(ctx, dids), "subscriptions will look at %s again", describeDIDs(c.DIDs))
 	})
 }

@@ -30,7 +30,7 @@ type table struct {
 }
 
 func newTable(s *Streams) *table {
-	return &table{w: tabwriter.NewWriter(&trimmer{to: s.Out}, 0, 0, columns.Gap, ' ', 0), colours: s.colours(), width: terminalWidth(s.Out)}
+	return &table{w: tabwriter.NewWriter(&trimmer{to: s.Out}, 0, 0, columns.Gap, ' ', 0), colours: s.wantsColours(), width: terminalWidth(s.Out)}
 }
 
 // terminalWidth returns how many characters a line of a terminal has, and 0 for any other output.
@@ -43,10 +43,10 @@ func terminalWidth(w io.Writer) int {
 	return 0
 }
 
-func (t *table) row(cells []string) error {
+func (t *table) addRow(cells []string) error {
 	shown := make([]string, len(cells))
 	for i, cell := range cells {
-		shown[i] = visible(cell)
+		shown[i] = escapeControls(cell)
 	}
 	t.block = append(t.block, shown)
 	if t.rows++; t.rows%tableBlock == 0 {
@@ -109,7 +109,7 @@ const (
 	yellow = "\x1b[33m"
 )
 
-// colourOf returns the colour of a cell: states have one.
+// colourOf returns the ANSI colour code for a cell. Only states, such as OK or STUCK, are coloured.
 func colourOf(cell string) string {
 	switch severity.Of(cell) {
 	case severity.Good:

@@ -42,8 +42,8 @@ func clientNames(dids []didName) []client.DIDName {
 	return names
 }
 
-// named describes DIDs for a message: the name of a single DID, or else their number.
-func named(dids []didName) string {
+// describeDIDs describes DIDs for a message: the name of a single DID, or else their number.
+func describeDIDs(dids []didName) string {
 	if len(dids) == 1 {
 		return dids[0].String()
 	}
@@ -64,7 +64,7 @@ func (c *copies) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// upper is an argument in capitals, such as a state, which may be given in any case.
+// upper is an argument, such as a state, that is converted to upper case.
 type upper string
 
 // UnmarshalText reads the argument for kong.
@@ -86,10 +86,10 @@ func (b *byteSize) UnmarshalText(text []byte) error {
 	return err
 }
 
-// String writes the size for a notice, without rounding it.
+// String formats the size for a message, without rounding it.
 func (b byteSize) String() string { return units.FormatSize(uint64(b)) }
 
-// Duration is an argument such as 12h, 3d or 2w, for how long data stays or has been there.
+// Duration is an argument for a lifetime or an age, such as 12h, 3d or 2w.
 type Duration time.Duration
 
 // UnmarshalText reads the argument for kong.
@@ -99,8 +99,8 @@ func (d *Duration) UnmarshalText(text []byte) error {
 	return err
 }
 
-// setting is an argument KEY=VALUE. A value that is a number, true, false or null in JSON is taken as
-// that, and anything else as a text.
+// setting is an argument KEY=VALUE. A JSON number, true, false or null keeps its type, and any
+// other value is a string.
 type setting struct {
 	key   string
 	value any
@@ -126,22 +126,22 @@ func (s *setting) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// size formats a byte count with a unit, or "-" for nil.
-func size(bytes *uint64) string {
+// formatSize formats a byte count with a unit, or "-" for nil.
+func formatSize(bytes *uint64) string {
 	if bytes == nil {
 		return "-"
 	}
 	return humanize.Bytes(*bytes)
 }
 
-func count[T int64 | uint64](n *T) string {
+func formatCount[T int64 | uint64](n *T) string {
 	if n == nil {
 		return "-"
 	}
 	return strconv.FormatInt(int64(*n), 10)
 }
 
-func text(value *string) string {
+func textOrEmpty(value *string) string {
 	if value == nil {
 		return ""
 	}
@@ -194,9 +194,9 @@ func Each[T any](items []T) iter.Seq2[T, error] {
 	}
 }
 
-// largest returns the n items with most bytes, or all if n is 0, the largest first, and how many there are. It keeps
-// at most twice as many in memory.
-func largest[T any](items iter.Seq2[T, error], n int, bytes func(T) uint64) (kept []T, all int, err error) {
+// keepLargest returns the n items with the most bytes, largest first, and the number of all items.
+// If n is 0, it returns all items. It holds at most 2n items in memory.
+func keepLargest[T any](items iter.Seq2[T, error], n int, bytes func(T) uint64) (kept []T, all int, err error) {
 	if n <= 0 {
 		n = math.MaxInt / 2
 	}

@@ -42,16 +42,16 @@ func TestDIDNames(t *testing.T) {
 func TestExplain(t *testing.T) {
 	for status, code := range map[int]int{400: ExitFailure, 404: ExitNotFound, 409: ExitConflict, 503: ExitBusy} {
 		answered := &client.Error{Status: status, Class: "SomeError", Message: "no such thing"}
-		err := explain(fmt.Errorf("GET /x: %w", answered))
+		err := explainError(fmt.Errorf("GET /x: %w", answered))
 		require.EqualError(t, err, "no such thing")
-		require.Equal(t, err, explain(err))
+		require.Equal(t, err, explainError(err))
 		var exit *exitError
 		require.ErrorAs(t, err, &exit)
 		require.Equal(t, code, exit.ExitCode())
-		require.ErrorContains(t, explain(fmt.Errorf("only root may do that: %w", fmt.Errorf("GET /x: %w", answered))), "only root may do that: GET /x: SomeError")
+		require.ErrorContains(t, explainError(fmt.Errorf("only root may do that: %w", fmt.Errorf("GET /x: %w", answered))), "only root may do that: GET /x: SomeError")
 	}
 	other := errors.New("no such file")
-	require.Equal(t, other, explain(other))
+	require.Equal(t, other, explainError(other))
 }
 
 // A node that does not answer is named, without the request. Scripts try again later, unless that cannot help.
@@ -71,8 +71,8 @@ func TestExplainNoAnswer(t *testing.T) {
 		require.NoError(t, err)
 		defer api.Close()
 		_, err = api.Whoami(t.Context())
-		require.Equal(t, err, explain(err, "http://storage.example.org"), "errors of other servers stay as they are")
-		err = explain(err, c.url)
+		require.Equal(t, err, explainError(err, "http://storage.example.org"), "errors of other servers stay as they are")
+		err = explainError(err, c.url)
 		require.ErrorContains(t, err, c.want)
 		require.NotContains(t, err.Error(), "auth/userpass")
 		code := ExitFailure
@@ -115,8 +115,8 @@ func TestColours(t *testing.T) {
 	var out strings.Builder
 	table := newTable(&Streams{Out: &out})
 	table.colours = true
-	require.NoError(t, table.row([]string{"STUCK", "x"}))
-	require.NoError(t, table.row([]string{"OK", "x"}))
+	require.NoError(t, table.addRow([]string{"STUCK", "x"}))
+	require.NoError(t, table.addRow([]string{"OK", "x"}))
 	require.NoError(t, table.flush())
 	require.Equal(t, red+"STUCK\x1b[0m  "+plain+"x\x1b[0m\n"+green+"OK\x1b[0m     "+plain+"x\x1b[0m\n", out.String())
 }

@@ -5,12 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"os"
 	"time"
-
-	"github.com/schollz/progressbar/v3"
-	"golang.org/x/term"
 
 	"github.com/dapple-catalogue/dapple/bench"
 	"github.com/dapple-catalogue/dapple/cli"
@@ -33,11 +28,11 @@ type benchCmd struct {
 
 // Run measures and prints the report. Requests that failed are a failure of the command.
 func (b *benchCmd) Run(ctx context.Context, s *cli.Streams) error {
-	login, err := b.Login.config(s)
+	login, err := b.Login.buildConfig(s)
 	if err != nil {
 		return err
 	}
-	show, done := progress(s.Err)
+	show, done := startProgress(s.Err)
 	report, err := bench.Run(ctx, bench.Config{
 		Targets: login.URLs, User: login.User, Password: login.Password, Token: login.Token, Account: login.Account, TLS: login.TLS,
 		Workload: b.Workload, Clients: b.Clients, Batch: b.Batch,
@@ -59,31 +54,4 @@ func (b *benchCmd) Run(ctx context.Context, s *cli.Streams) error {
 		err = fmt.Errorf("%d requests failed", report.Failed())
 	}
 	return err
-}
-
-// progress returns functions that update and remove a progress bar. If w is not a terminal, show is nil
-// and done does nothing.
-func progress(w io.Writer) (show func(stage string, part float64), done func()) {
-	if !isTerminal(w) {
-		return nil, func() {}
-	}
-	return progressBar(w)
-}
-
-func isTerminal(w io.Writer) bool {
-	f, ok := w.(*os.File)
-	return ok && term.IsTerminal(int(f.Fd()))
-}
-
-// progressBar draws a bar on w, which leads to a terminal.
-func progressBar(w io.Writer) (show func(stage string, part float64), done func()) {
-	const steps = 1000
-	bar := progressbar.NewOptions(steps,
-		progressbar.OptionSetWriter(w), progressbar.OptionSetPredictTime(false), progressbar.OptionClearOnFinish(), progressbar.OptionSetWidth(30),
-	)
-	show = func(stage string, part float64) {
-		bar.Describe(stage)
-		_ = bar.Set(int(part * (steps - 1))) // a bar that cannot be drawn is no reason to stop
-	}
-	return show, func() { _ = bar.Finish() }
 }

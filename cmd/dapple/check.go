@@ -54,7 +54,8 @@ type checkCmd struct {
 	Access  storageAccess `embed:"" prefix:"storage-"`
 	Store   storage.S3    `embed:""`
 
-	// scheduled is set for the check of a mover, which removes the two lists afterwards.
+	// scheduled is set if a mover runs the check. The mover deletes the lists of lost and dark
+	// files afterwards.
 	scheduled bool
 }
 
@@ -72,8 +73,8 @@ func (p *pastTime) UnmarshalText(text []byte) (err error) {
 	return nil
 }
 
-// checked is the result of dapple check, as --json prints it.
-type checked struct {
+// checkResult is the result of dapple check, as --json prints it.
+type checkResult struct {
 	RSE string `json:"rse"`
 	storagecheck.Summary
 	LostFile    string `json:"lost_file"`
@@ -86,15 +87,15 @@ type checked struct {
 	witnesses storagecheck.Witnesses
 }
 
-// warn prints a line, and keeps it for the JSON.
-func (r *checked) warn(w io.Writer, format string, args ...any) {
-	line := oneLine(fmt.Sprintf(format, args...))
+// warn prints a warning, and keeps it for the JSON output.
+func (r *checkResult) warn(w io.Writer, format string, args ...any) {
+	line := maskControls(fmt.Sprintf(format, args...))
 	r.Warnings = append(r.Warnings, strings.TrimPrefix(line, "warning: "))
 	fmt.Fprintln(w, line)
 }
 
 // warnOfSummary prints warnings about figures in the summary that make the result doubtful.
-func (r *checked) warnOfSummary(w io.Writer) {
+func (r *checkResult) warnOfSummary(w io.Writer) {
 	if r.Lost > 0 && r.Lost == r.Replicas || r.Dark > 0 && r.Dark == r.Listed {
 		r.warn(w, "warning: all replicas look lost, or all files dark: make sure that the listing and the dumps are complete and of this RSE, and that --storage or --prefix names its folder")
 	}
@@ -109,9 +110,9 @@ func (r *checked) warnOfSummary(w io.Writer) {
 // Run writes the lists of lost and dark files, and acts on them if it was asked to.
 func (k *checkCmd) Run(ctx context.Context, s *cli.Streams) error {
 	if k.Undo != "" {
-		return k.undo(ctx, s)
+		return k.undoLost(ctx, s)
 	}
-	tree, err := k.open()
+	tree, err := k.openTree()
 	if err != nil {
 		return cli.WithCode(exitUsage, err)
 	}
@@ -125,7 +126,7 @@ func (k *checkCmd) Run(ctx context.Context, s *cli.Streams) error {
 				tree.List = own.List
 			}
 		}
-		result, err := k.check(ctx, s, c, tree)
+		result, err := k.checkStorage(ctx, s, c, tree)
 		if err == nil && k.Strict && result.Lost+result.Dark > 0 {
 			err = cli.WithCode(exitFindings, fmt.Errorf("%d files are lost and %d are dark at %s", result.Lost, result.Dark, k.RSE))
 		}
@@ -136,8 +137,8 @@ func (k *checkCmd) Run(ctx context.Context, s *cli.Streams) error {
 	})
 }
 
-// check compares a storage with the catalogue, and acts on the result.
-func (k *checkCmd) check(ctx context.Context, s *cli.Streams, c *client.Client, tree *storage.Tree) (result checked, err error) {
+// checkStorage compares a storage with the catalogue, and acts on the result.
+func (k *checkCmd) checkStorage(ctx context.Context, s *cli.Streams, c *client.Client, tree *storage.Tree) (result checkResult, err error) {
 	if k.DeclareLost || k.QuarantineDark {
 		web, err := k.Access.Open(cli.TLSConfig, cli.ReadSecret)
 		if err == nil {
@@ -148,12 +149,12 @@ func (k *checkCmd) check(ctx context.Context, s *cli.Streams, c *client.Client, 
 		}
 	}
 	result.RSE = k.RSE
-	result.LostFile, result.DarkFile = k.outputs()
-	doubts := unconfirmed{warn: func(format string, args ...any) { result.warn(s.Err, format, args...) }}
-	if result.Summary, err = k.compare(ctx, s.Err, c, tree, &result, doubts.add); err != nil {
+	result.LostFile, result.DarkFile = k.listPaths()
+	doubts := unconfirmedLosses{warn: func(format string, args ...any) { result.warn(s.Err, format, args...) }}
+	if result.Summary, err = k.writeLists(ctx, s.Err, c, tree, &result, doubts.add); err != nil {
 		return result, err
 	}
-	doubts.print()
+	doubts.warnOfFolders()
 	if result.Trashed > 0 {
 		fmt.Fprintf(s.Err, "%d files are in the trash, and were left out\n", result.Trashed)
 	}
@@ -161,16 +162,16 @@ func (k *checkCmd) check(ctx context.Context, s *cli.Streams, c *client.Client, 
 		fmt.Fprintf(s.Err, "%d files belong to other RSEs with an overlapping prefix, and are not dark\n", result.Foreign)
 	}
 	result.warnOfSummary(s.Err)
-	err = k.act(ctx, s, c, tree.Exists, &result)
+	err = k.actOnFindings(ctx, s, c, tree.Exists, &result)
 	if result.Unknown > 0 {
 		err = errors.Join(err, fmt.Errorf("%d files are not listed, and the storage does not say whether it has them: nothing was done about them", result.Unknown))
 	}
-	return result, errors.Join(err, k.report(s.Out, &result, tree.Exists != nil))
+	return result, errors.Join(err, k.printResult(s.Out, &result, tree.Exists != nil))
 }
 
-// open returns the functions that list and query the storage, and refuses incompatible flags. Exists is
-// nil if there is only a listing file. List is nil too if the flags name no storage.
-func (k *checkCmd) open() (*storage.Tree, error) {
+// openTree returns the functions that list and query the storage, and refuses incompatible flags.
+// Exists is nil if there is only a listing file. List is nil too if the flags name no storage.
+func (k *checkCmd) openTree() (*storage.Tree, error) {
 	dumps := k.BeforeDump != "" && k.AfterDump != ""
 	switch {
 	case k.Datasets != "":
@@ -203,7 +204,7 @@ func (k *checkCmd) openStorage(location string) (*storage.Tree, error) {
 	return storage.OpenTree(location, storage.Access{Web: web, S3: k.Store})
 }
 
-// openProtocols returns the storage as one of the RSE's protocols reaches it.
+// openProtocols opens the RSE's storage through the first protocol that works on this host.
 func (k *checkCmd) openProtocols(ctx context.Context, c *client.Client) (*storage.Tree, error) {
 	rse, err := c.GetRSE(ctx, k.RSE)
 	if err != nil {
@@ -222,7 +223,7 @@ func (k *checkCmd) openProtocols(ctx context.Context, c *client.Client) (*storag
 		"a listing alone does not prove that a file is lost or dark, and %s has no protocol by which its storage can be asked here: name the storage with --storage, or leave out --declare-lost and --quarantine-dark", k.RSE))
 }
 
-// openProtocol returns the files of an RSE as one of its protocols reaches them.
+// openProtocol opens the storage at the address of a protocol.
 func (k *checkCmd) openProtocol(p *client.Protocol) (*storage.Tree, error) {
 	if p.Scheme == "s3" {
 		return nil, errors.New("the bucket may be part of the host")
@@ -234,15 +235,15 @@ func (k *checkCmd) openProtocol(p *client.Protocol) (*storage.Tree, error) {
 	return k.openStorage(location.String())
 }
 
-func (k *checkCmd) outputs() (lost, dark string) {
+func (k *checkCmd) listPaths() (lost, dark string) {
 	name := cmp.Or(k.Output, k.RSE)
 	return name + ".lost", name + ".dark"
 }
 
-// compare runs the check and writes the lists of lost and dark files. The lists appear only when both are
-// complete.
-func (k *checkCmd) compare(
-	ctx context.Context, terminal io.Writer, c *client.Client, tree *storage.Tree, files *checked, doubtful func(string, error),
+// writeLists runs the check and writes the lists of lost and dark files. The lists appear only when
+// both are complete.
+func (k *checkCmd) writeLists(
+	ctx context.Context, terminal io.Writer, c *client.Client, tree *storage.Tree, files *checkResult, doubtful func(string, error),
 ) (summary storagecheck.Summary, err error) {
 	lost, err := dump.Create(files.LostFile)
 	if err != nil {
@@ -263,7 +264,7 @@ func (k *checkCmd) compare(
 			files.warn(terminal, "differs: %s:%s: %s", file.Scope, file.Name, why)
 		}
 	}
-	show, done := progress(terminal)
+	show, done := startProgress(terminal)
 	summary, err = storagecheck.Run(ctx, storagecheck.Config{
 		Client: c, RSE: k.RSE, Listing: tree.List, Exists: tree.Exists, Doubtful: doubtful, Folders: k.Prefix, Before: k.BeforeDump, After: k.AfterDump, ListedAt: k.ListedAt.Time, MinAge: time.Duration(k.MinAge),
 		ListingName: k.StorageDump, Differs: differs, MaxLost: most, Witnesses: &files.witnesses, Lost: lost, Dark: dark, Progress: func(step string, files int64) {
@@ -284,14 +285,15 @@ func (k *checkCmd) compare(
 	return summary, errors.Join(lost.Close(), dark.Close())
 }
 
-// act declares lost files and quarantines dark ones, if it was asked to.
-func (k *checkCmd) act(ctx context.Context, s *cli.Streams, c *client.Client, exists storage.Exists, result *checked) error {
+// actOnFindings declares the lost files bad and quarantines the dark files, as far as the flags ask
+// for it.
+func (k *checkCmd) actOnFindings(ctx context.Context, s *cli.Streams, c *client.Client, exists storage.Exists, result *checkResult) error {
 	var lost, dark error
 	if k.DeclareLost {
-		lost = k.declare(ctx, s, c, exists, result)
+		lost = k.declareLost(ctx, s, c, exists, result)
 	}
 	if k.QuarantineDark {
-		dark = k.quarantine(ctx, s, c, exists, result)
+		dark = k.quarantineDark(ctx, s, c, exists, result)
 	}
 	return errors.Join(lost, dark)
 }
@@ -299,7 +301,7 @@ func (k *checkCmd) act(ctx context.Context, s *cli.Streams, c *client.Client, ex
 // adviceLimit is the advice printed when a limit is exceeded.
 const adviceLimit = "make sure that the listing is complete and of this RSE before you raise"
 
-func (k *checkCmd) declare(ctx context.Context, s *cli.Streams, c *client.Client, exists storage.Exists, result *checked) error {
+func (k *checkCmd) declareLost(ctx context.Context, s *cli.Streams, c *client.Client, exists storage.Exists, result *checkResult) error {
 	if err := k.MaxLost.Check(result.Lost, result.Replicas); err != nil {
 		return fmt.Errorf("nothing was declared bad: %w; %s --max-lost", err, adviceLimit)
 	}
@@ -313,7 +315,7 @@ func (k *checkCmd) declare(ctx context.Context, s *cli.Streams, c *client.Client
 	if attributes["in_place"] == true && !strings.HasPrefix(reason, command.ReasonMissing) {
 		reason = command.ReasonMissing + ": " + reason
 	}
-	return withFile(result.LostFile, func(from io.Reader) (err error) {
+	return readDumpFile(result.LostFile, func(from io.Reader) (err error) {
 		refused := 0
 		result.Declared, err = storagecheck.DeclareLost(ctx, c, k.RSE, reason, from, exists, result.witnesses, func(why string) {
 			if refused++; refused <= shownRefusals {
@@ -324,11 +326,11 @@ func (k *checkCmd) declare(ctx context.Context, s *cli.Streams, c *client.Client
 	})
 }
 
-func (k *checkCmd) quarantine(ctx context.Context, s *cli.Streams, c *client.Client, exists storage.Exists, result *checked) error {
+func (k *checkCmd) quarantineDark(ctx context.Context, s *cli.Streams, c *client.Client, exists storage.Exists, result *checkResult) error {
 	if err := k.MaxDark.Check(result.Dark, result.Replicas); err != nil {
 		return fmt.Errorf("nothing was quarantined: %w; %s --max-dark", err, adviceLimit)
 	}
-	return withFile(result.DarkFile, func(from io.Reader) (err error) {
+	return readDumpFile(result.DarkFile, func(from io.Reader) (err error) {
 		refused := 0
 		result.Quarantined, err = storagecheck.QuarantineDark(ctx, c, k.RSE, from, exists, func(path string, why error) {
 			if refused++; refused <= shownRefusals {
@@ -339,7 +341,7 @@ func (k *checkCmd) quarantine(ctx context.Context, s *cli.Streams, c *client.Cli
 	})
 }
 
-func withFile(name string, do func(from io.Reader) error) error {
+func readDumpFile(name string, do func(from io.Reader) error) error {
 	from, err := dump.Open(name)
 	if err != nil {
 		return err
@@ -348,15 +350,15 @@ func withFile(name string, do func(from io.Reader) error) error {
 	return do(from)
 }
 
-// unconfirmed collects unlisted files whose loss the storage did not confirm.
-type unconfirmed struct {
+// unconfirmedLosses collects unlisted files whose loss the storage did not confirm.
+type unconfirmedLosses struct {
 	warn    func(format string, args ...any)
 	unknown int
 	// folders counts, per folder, the files that exist although the listing lacks them.
 	folders map[string]int
 }
 
-func (d *unconfirmed) add(file string, err error) {
+func (d *unconfirmedLosses) add(file string, err error) {
 	if err == nil {
 		if d.folders == nil {
 			d.folders = map[string]int{}
@@ -369,8 +371,9 @@ func (d *unconfirmed) add(file string, err error) {
 	}
 }
 
-// oneLine replaces control characters with "?", so that untrusted names in text cannot affect a terminal.
-func oneLine(text string) string {
+// maskControls replaces control characters with "?", so that untrusted names in text cannot affect
+// a terminal.
+func maskControls(text string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) {
 			return '?'
@@ -379,8 +382,8 @@ func oneLine(text string) string {
 	}, text)
 }
 
-// print names the folders that the storage does not list completely.
-func (d *unconfirmed) print() {
+// warnOfFolders warns of each folder whose listing lacks files that exist.
+func (d *unconfirmedLosses) warnOfFolders() {
 	for i, folder := range slices.Sorted(maps.Keys(d.folders)) {
 		if i == shownRefusals {
 			d.warn("warning: the same in %d more folders", len(d.folders)-i)
@@ -390,7 +393,7 @@ func (d *unconfirmed) print() {
 	}
 }
 
-func (k *checkCmd) report(w io.Writer, r *checked, asked bool) error {
+func (k *checkCmd) printResult(w io.Writer, r *checkResult, asked bool) error {
 	if k.JSON {
 		encoder := json.NewEncoder(w)
 		encoder.SetIndent("", "  ")

@@ -32,7 +32,7 @@ func TestCheckReadsListingsOfSites(t *testing.T) {
 	do, output := asRoot(t), filepath.Join(t.TempDir(), "out")
 	do(0, "rse", "add", "R", "--non-deterministic", "--protocol", "root://se.example:1094//disk/rucio")
 	do(0, "import", "--create", writeFile(t, "did,size,adler32,md5,rse,path\nmc:f1,1000,0cc737eb,"+md5+",R,mc/aa/f1\nmc:lost,1000,,,R,mc/aa/lost\n"))
-	var result checked
+	var result checkResult
 	dumped := filepath.Join(t.TempDir(), "dump")
 	stdout, _ := do(0, "dump", "--rse", "R", "-")
 	require.NoError(t, os.WriteFile(dumped, []byte(strings.ReplaceAll(stdout, "\n", "\t2026-02-01 00:00:00\t\n")), 0o600))
@@ -42,7 +42,7 @@ func TestCheckReadsListingsOfSites(t *testing.T) {
 			"check", "--rse", "R", "--json", "--output", output, "--before-dump", dumped, "--after-dump", dumped,
 			"--storage-dump", writeFile(t, listing),
 		}, more...)...)
-		if result = (checked{}); stdout != "" {
+		if result = (checkResult{}); stdout != "" {
 			require.NoError(t, json.Unmarshal([]byte(stdout), &result))
 		}
 		return stderr

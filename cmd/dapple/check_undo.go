@@ -10,17 +10,17 @@ import (
 	"github.com/dapple-catalogue/dapple/storagecheck"
 )
 
-// undo takes back declarations of lost files that were wrong.
-func (k *checkCmd) undo(ctx context.Context, s *cli.Streams) error {
+// undoLost makes replicas available again that an earlier check wrongly declared lost.
+func (k *checkCmd) undoLost(ctx context.Context, s *cli.Streams) error {
 	return k.Session.Do(s, func(c *client.Client) error {
 		not := 0
 		refused := func(why string) {
 			if not++; not <= shownRefusals {
-				fmt.Fprintln(s.Err, "not restored:", oneLine(why))
+				fmt.Fprintln(s.Err, "not restored:", maskControls(why))
 			}
 		}
 		var files storagecheck.Files
-		err := withFile(k.Undo, func(from io.Reader) (err error) {
+		err := readDumpFile(k.Undo, func(from io.Reader) (err error) {
 			files, err = storagecheck.UndoLost(ctx, c, k.RSE, from, refused)
 			return err
 		})
@@ -30,7 +30,7 @@ func (k *checkCmd) undo(ctx context.Context, s *cli.Streams) error {
 		fmt.Fprintf(s.Out, "%d replicas are available, %d are gone\n", len(files), not)
 		if k.Datasets != "" {
 			var attached int64
-			err := withFile(k.Datasets, func(from io.Reader) (err error) {
+			err := readDumpFile(k.Datasets, func(from io.Reader) (err error) {
 				attached, err = storagecheck.AttachAgain(ctx, c, files, from, refused)
 				return err
 			})

@@ -15,7 +15,7 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// openBackup opens a file at a location, which may be in a bucket.
+// openBackup opens the backup at location, which is a local path or a URL in a bucket.
 func openBackup(ctx context.Context, store storage.S3, location string) (io.ReadCloser, error) {
 	at, name := storage.Split(location)
 	if name == "" {
@@ -48,7 +48,7 @@ func (b *clusterBackupCmd) Run(ctx context.Context, s *cli.Streams) error {
 	if err := storage.CheckFolder(at); err != nil {
 		return cli.WithCode(cli.ExitNotFound, fmt.Errorf("no backup was made: %w", err))
 	}
-	if err := checkFree(ctx, place, name); err != nil {
+	if err := checkNameUnused(ctx, place, name); err != nil {
 		return err
 	}
 	return b.Do(s, func(c *client.Client) error {
@@ -57,20 +57,20 @@ func (b *clusterBackupCmd) Run(ctx context.Context, s *cli.Streams) error {
 			return err
 		}
 		defer from.Close()
-		where, summary, err := save(ctx, place, name, from)
+		where, summary, err := saveBackup(ctx, place, name, from)
 		if errors.Is(err, io.ErrUnexpectedEOF) {
 			err = fmt.Errorf("%w; the node stopped sending: read its log, or try another node", err)
 		}
 		if err != nil {
 			return fmt.Errorf("no backup was made: %w", err)
 		}
-		return b.Print(describe(s.Out, where, summary), backupResult(where, summary))
+		return b.Print(printBackup(s.Out, where, summary), backupResult(where, summary))
 	})
 }
 
-// checkFree returns an error if there is a file with the name that a backup is to get: it may be the
-// only good backup, or no backup at all.
-func checkFree(ctx context.Context, place storage.Place, name string) error {
+// checkNameUnused returns an error if a file with this name exists. That file must not be
+// overwritten: it may be the only good backup, or an unrelated file.
+func checkNameUnused(ctx context.Context, place storage.Place, name string) error {
 	if name == "" {
 		return nil // the backup gets a generated name
 	}
@@ -85,9 +85,9 @@ func checkFree(ctx context.Context, place storage.Place, name string) error {
 	return cli.WithCode(cli.ExitConflict, fmt.Errorf("%s exists already: name another file, or a folder, where each backup gets a name of its own", place.Locate(name)))
 }
 
-// save stores a backup and verifies it while streaming. If name is "", it derives a name from the backup's
-// header.
-func save(ctx context.Context, place storage.Place, name string, from io.Reader) (where string, b backup.Summary, err error) {
+// saveBackup stores a backup and verifies it while streaming. If name is "", it derives a name from
+// the backup's header.
+func saveBackup(ctx context.Context, place storage.Place, name string, from io.Reader) (where string, b backup.Summary, err error) {
 	header, whole, err := backup.Peek(from)
 	if err != nil {
 		return "", b, err
@@ -100,8 +100,8 @@ func save(ctx context.Context, place storage.Place, name string, from io.Reader)
 	return place.Locate(name), b, err
 }
 
-// describe prints the summary of a backup.
-func describe(w io.Writer, where string, b backup.Summary) error {
+// printBackup prints the summary of a backup.
+func printBackup(w io.Writer, where string, b backup.Summary) error {
 	h := b.Header
 	_, err := fmt.Fprintf(w, "%s\n  %d bytes, made by node %s at %s, version %s\n  cluster %s, index %d, last write at %s\n  digest %s\n",
 		where, b.Bytes, h.Node, h.Time.Format(time.RFC3339), h.Version, h.Cluster, h.Index, h.Written.Format(time.RFC3339), b.Trailer.Digest)

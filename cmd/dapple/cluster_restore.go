@@ -14,7 +14,8 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// clusterRestoreCmd makes a new cluster from a backup, and from the archived log if that is wanted.
+// clusterRestoreCmd makes a new cluster from a backup. With --to-time or --to-index, it also
+// applies the archived log.
 type clusterRestoreCmd struct {
 	cli.Result `embed:""`
 	File       string     `arg:"" help:"The backup: a file, or s3://BUCKET/PREFIX/NAME.backup. With --to-time or --to-index, it may be the folder or s3://BUCKET/PREFIX of the backups. The command then uses the last backup before that point."`
@@ -28,15 +29,15 @@ type clusterRestoreCmd struct {
 // Run creates a data folder from the backup. The backup is verified before the folder becomes usable.
 func (r *clusterRestoreCmd) Run(ctx context.Context, s *cli.Streams) error {
 	s = r.Text(s)
-	made, err := r.restore(ctx, s)
+	made, err := r.restoreFolder(ctx, s)
 	if err != nil {
 		return fmt.Errorf("restore %s: %w", r.File, err)
 	}
-	if err := describe(s.Out, cmp.Or(made.Source, r.File), made.Backup); err != nil {
+	if err := printBackup(s.Out, cmp.Or(made.Source, r.File), made.Backup); err != nil {
 		return err
 	}
 	if made.Index > made.Backup.Header.Index {
-		if err := describeReplay(s.Out, made); err != nil {
+		if err := printReplay(s.Out, made); err != nil {
 			return err
 		}
 	}
@@ -52,7 +53,7 @@ func (r *clusterRestoreCmd) Run(ctx context.Context, s *cli.Streams) error {
 	})
 }
 
-func (r *clusterRestoreCmd) restore(ctx context.Context, s *cli.Streams) (made node.Restored, err error) {
+func (r *clusterRestoreCmd) restoreFolder(ctx context.Context, s *cli.Streams) (made node.Restored, err error) {
 	to := node.Point{Index: r.ToIndex, Time: r.ToTime}
 	if to == (node.Point{}) {
 		from, err := openBackup(ctx, r.Store, r.File)
@@ -67,7 +68,7 @@ func (r *clusterRestoreCmd) restore(ctx context.Context, s *cli.Streams) (made n
 	if err != nil {
 		return made, cli.WithCode(exitUsage, err)
 	}
-	show, done := progress(s.Err)
+	show, done := startProgress(s.Err)
 	defer done()
 	return node.RestoreTo(ctx, place, name, to, r.DataDir, r.NodeID, func(part float64) {
 		if show != nil {
@@ -76,8 +77,8 @@ func (r *clusterRestoreCmd) restore(ctx context.Context, s *cli.Streams) (made n
 	})
 }
 
-// describeReplay prints how far the archived log was replayed on top of a backup.
-func describeReplay(w io.Writer, made node.Restored) error {
+// printReplay prints how far the archived log was replayed on top of a backup.
+func printReplay(w io.Writer, made node.Restored) error {
 	_, err := fmt.Fprintf(w, "with the archived log up to index %d, last write at %s\n  digest %s\n", made.Index, made.Written.Format(time.RFC3339Nano), made.Digest)
 	return err
 }

@@ -26,11 +26,11 @@ type clusterVerifyCmd struct {
 	Store      storage.S3 `embed:""`
 }
 
-// verified is the result of dapple cluster verify, as --json prints it.
-type verified struct {
+// verifyResult is the result of dapple cluster verify, as --json prints it.
+type verifyResult struct {
 	Target string `json:"target"`
 	Whole  bool   `json:"whole"`
-	// Damage has a text for each damaged file.
+	// Damage has one error message per damaged file.
 	Damage []string `json:"damage"`
 
 	Node    string    `json:"node,omitempty"`
@@ -39,7 +39,7 @@ type verified struct {
 	Term    uint64    `json:"term,omitempty"`
 	Written time.Time `json:"written,omitzero"`
 	Digest  string    `json:"digest,omitempty"`
-	// FirstEntry and LastEntry are the ends of the log in a data folder.
+	// FirstEntry and LastEntry are the first and last index of the Raft log in a data folder.
 	FirstEntry uint64 `json:"first_entry,omitempty"`
 	LastEntry  uint64 `json:"last_entry,omitempty"`
 }
@@ -47,15 +47,15 @@ type verified struct {
 // Run verifies the backup or data folder by reading all of it. It changes nothing.
 func (v *clusterVerifyCmd) Run(ctx context.Context, s *cli.Streams) error {
 	if info, err := os.Stat(v.Target); err == nil && info.IsDir() {
-		return v.folder(ctx, s)
+		return v.verifyFolder(ctx, s)
 	}
 	if v.Invariants {
 		return cli.WithCode(exitUsage, errors.New("--invariants is for data folders: to check those of a backup, name a folder for its state with --state"))
 	}
-	return v.backup(ctx, s)
+	return v.verifyBackup(ctx, s)
 }
 
-func (v *clusterVerifyCmd) backup(ctx context.Context, s *cli.Streams) error {
+func (v *clusterVerifyCmd) verifyBackup(ctx context.Context, s *cli.Streams) error {
 	from, err := openBackup(ctx, v.Store, v.Target)
 	if err != nil {
 		return err
@@ -68,7 +68,7 @@ func (v *clusterVerifyCmd) backup(ctx context.Context, s *cli.Streams) error {
 	}
 	summary, err := node.CheckBackup(ctx, from, v.State)
 	h := summary.Header
-	result := verified{
+	result := verifyResult{
 		Node: h.Node, Cluster: h.Cluster, Index: h.Index, Term: h.Term, Written: h.Written, Digest: summary.Trailer.Digest,
 	}
 	if err != nil {
@@ -77,8 +77,8 @@ func (v *clusterVerifyCmd) backup(ctx context.Context, s *cli.Streams) error {
 			result.Damage = []string{err.Error()}
 		}
 	}
-	return v.report(s.Out, result, err, func(w io.Writer) error {
-		if err := describe(w, v.Target, summary); err != nil {
+	return v.printResult(s.Out, result, err, func(w io.Writer) error {
+		if err := printBackup(w, v.Target, summary); err != nil {
 			return err
 		}
 		_, err := fmt.Fprintln(w, "The backup is whole.")
@@ -86,17 +86,17 @@ func (v *clusterVerifyCmd) backup(ctx context.Context, s *cli.Streams) error {
 	})
 }
 
-func (v *clusterVerifyCmd) folder(ctx context.Context, s *cli.Streams) error {
+func (v *clusterVerifyCmd) verifyFolder(ctx context.Context, s *cli.Streams) error {
 	if v.State != "" {
 		return cli.WithCode(exitUsage, errors.New("--state is for backups: a data folder has its state already"))
 	}
-	show, done := progress(s.Err)
+	show, done := startProgress(s.Err)
 	found, err := node.CheckFolder(ctx, v.Target, node.FolderCheckOptions{Invariants: v.Invariants, Progress: show})
 	done()
 	if err != nil {
 		return withExitCode(err, v.Target)
 	}
-	result := verified{
+	result := verifyResult{
 		Node: found.Node, Cluster: found.Cluster, Index: found.Index, Term: found.Term, Written: found.Written, Digest: found.Digest,
 		FirstEntry: found.FirstEntry, LastEntry: found.LastEntry,
 	}
@@ -106,7 +106,7 @@ func (v *clusterVerifyCmd) folder(ctx context.Context, s *cli.Streams) error {
 	for _, damage := range found.Damage {
 		result.Damage = append(result.Damage, damage.Error())
 	}
-	return v.report(s.Out, result, err, func(w io.Writer) error {
+	return v.printResult(s.Out, result, err, func(w io.Writer) error {
 		written := "last write at " + found.Written.Format(time.RFC3339)
 		if found.Written.Unix() <= 0 {
 			written = "all writes are still in the log"
@@ -118,8 +118,8 @@ func (v *clusterVerifyCmd) folder(ctx context.Context, s *cli.Streams) error {
 	})
 }
 
-// report prints a result as JSON, or as text if err is nil. It returns err.
-func (v *clusterVerifyCmd) report(w io.Writer, result verified, err error, text func(io.Writer) error) error {
+// printResult prints a result as JSON, or as text if err is nil. It returns err.
+func (v *clusterVerifyCmd) printResult(w io.Writer, result verifyResult, err error, text func(io.Writer) error) error {
 	if !v.JSON {
 		if err != nil {
 			return err

@@ -78,7 +78,7 @@ func TestVerifyFolder(t *testing.T) {
 			require.Equal(t, tt.code, code, problem)
 			require.Regexp(t, "Do not empty |or a part of it was moved", problem)
 			require.NotContains(t, problem, "other node")
-			var result verified
+			var result verifyResult
 			require.NoError(t, json.Unmarshal([]byte(out), &result), out)
 			require.False(t, result.Whole)
 			require.Len(t, result.Damage, len(files), out)
@@ -109,7 +109,7 @@ func TestVerifyRestoredFolder(t *testing.T) {
 	require.NoError(t, os.WriteFile(file, []byte(content), 0o600))
 	code, out, problem := verify(t, file, "--json", "--state", filepath.Join(dir, "new", "scratch"))
 	require.Zero(t, code, problem)
-	var ofBackup, ofFolder verified
+	var ofBackup, ofFolder verifyResult
 	require.NoError(t, json.Unmarshal([]byte(out), &ofBackup))
 	require.True(t, ofBackup.Whole)
 	var output bytes.Buffer

@@ -51,8 +51,8 @@ func (c configFile) BeforeResolve(ctx *kong.Context, trace *kong.Path) error {
 	return nil
 }
 
-// checkKeys refuses keys that are no flag of the command: a misspelt setting must not be passed
-// over.
+// checkKeys returns an error for a key that is not a flag of the command, so that a misspelt
+// setting is not ignored.
 func checkKeys(name string, values map[string]yaml.Node, command *kong.Node) error {
 	var known, all []string
 	for _, group := range command.AllFlags(false) {
@@ -63,7 +63,7 @@ func checkKeys(name string, values map[string]yaml.Node, command *kong.Node) err
 	}
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		if !slices.Contains(all, key) {
-			return fmt.Errorf("%s: unknown setting %q; did you mean %q?", name, key, nearest(key, known))
+			return fmt.Errorf("%s: unknown setting %q; did you mean %q?", name, key, nearestSetting(key, known))
 		}
 	}
 	return nil

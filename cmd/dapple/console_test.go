@@ -40,7 +40,7 @@ func TestCommandsOfTheConsole(t *testing.T) {
 		require.NotEmpty(t, found, page)
 		for _, line := range found {
 			words := strings.Fields(strings.ReplaceAll(html.UnescapeString(string(line[1])), "'", ""))
-			parser, err := newParser(&commandLine{}, oneCommand(words))
+			parser, err := newParser(&commandLine{}, buildOnlyNamedCommand(words))
 			require.NoError(t, err)
 			_, err = parser.Parse(words)
 			require.NoError(t, err, "%s offers %q", page, words)

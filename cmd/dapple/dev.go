@@ -46,11 +46,12 @@ type devCmd struct {
 
 	Tuning node.Tuning `embed:""`
 
-	places []devAddresses
+	addresses []devAddresses
 }
 
-// Run starts the nodes, reports readiness once each accepts logins, and stops them when ctx ends.
-func (d *devCmd) Run(ctx context.Context, s *cli.Streams, v *service) (err error) {
+// Run starts the nodes, prints "ready" once each node accepts logins, and stops the nodes when ctx
+// ends.
+func (d *devCmd) Run(ctx context.Context, s *cli.Streams, v *serviceOutput) (err error) {
 	logger := v.startLog(d.LogLevel, "text")
 	if isTerminal(v.stderr) { // a demo must not outlive its terminal
 		var stop context.CancelFunc
@@ -60,11 +61,11 @@ func (d *devCmd) Run(ctx context.Context, s *cli.Streams, v *service) (err error
 	if err = d.checkPorts(); err != nil {
 		return err
 	}
-	defer d.closePlaces()
-	if err = d.choosePlaces(); err != nil {
+	defer d.closeListeners()
+	if err = d.chooseAddresses(); err != nil {
 		return err
 	}
-	dir, cleanup, err := d.dataDir()
+	dir, cleanup, err := d.prepareDataDir()
 	if err != nil {
 		return err
 	}
@@ -72,23 +73,24 @@ func (d *devCmd) Run(ctx context.Context, s *cli.Streams, v *service) (err error
 
 	d.shareOpenFiles(logger)
 	var nodes []*node.Node
-	defer func() { err = withExitCode(errors.Join(err, closeAll(ctx, nodes)), dir) }()
+	defer func() { err = withExitCode(errors.Join(err, closeNodes(ctx, nodes)), dir) }()
 	for i := range d.Nodes {
 		n, startErr := node.Start(ctx, d.nodeConfig(i, dir, logger))
 		if errors.Is(startErr, syscall.EADDRINUSE) {
-			at := d.places[i]
+			at := d.addresses[i]
 			return fmt.Errorf("another process uses %s or %s: choose other ports with --http-port, or free ones with --http-port 0", at.http, at.cluster)
 		}
 		if startErr != nil {
 			return startErr
 		}
 		nodes = append(nodes, n)
-		fmt.Fprintf(s.Out, "node %d: %s\n", i+1, d.url(i))
+		fmt.Fprintf(s.Out, "node %d: %s\n", i+1, d.nodeURL(i))
 	}
-	return d.serve(ctx, s, nodes, dir, logger)
+	return d.superviseNodes(ctx, s, nodes, dir, logger)
 }
 
-// shareOpenFiles lowers the connections of each node to its part of the process's limit on open files.
+// shareOpenFiles lowers each node's connection limit, so that all nodes together fit the process's
+// limit on open files.
 func (d *devCmd) shareOpenFiles(logger *slog.Logger) {
 	limits, limit := &d.Tuning.Limits, openfiles.Limit()
 	if fit := openfiles.ForNode(limit/d.Nodes, limits.Connections).Connections; fit < limits.Connections {
@@ -98,8 +100,9 @@ func (d *devCmd) shareOpenFiles(logger *slog.Logger) {
 	}
 }
 
-// serve waits until every node is ready, and then for the end of ctx or the failure of a node.
-func (d *devCmd) serve(ctx context.Context, s *cli.Streams, nodes []*node.Node, dir string, logger *slog.Logger) error {
+// superviseNodes waits until every node is ready, and then for the end of ctx or the failure of a
+// node.
+func (d *devCmd) superviseNodes(ctx context.Context, s *cli.Streams, nodes []*node.Node, dir string, logger *slog.Logger) error {
 	group, ctx := errgroup.WithContext(ctx)
 	for _, n := range nodes {
 		group.Go(func() error {
@@ -113,7 +116,7 @@ func (d *devCmd) serve(ctx context.Context, s *cli.Streams, nodes []*node.Node, 
 	}
 	group.Go(func() error {
 		for i := range nodes {
-			if !d.waitLogin(ctx, d.url(i)) {
+			if !d.waitLogin(ctx, d.nodeURL(i)) {
 				return nil // interrupted
 			}
 		}
@@ -139,14 +142,14 @@ func (d *devCmd) serve(ctx context.Context, s *cli.Streams, nodes []*node.Node, 
 
 // nextSteps returns three lines that tell the user how to reach the console, the command line and the API.
 func (d *devCmd) nextSteps() string {
-	url := d.url(0)
+	url := d.nodeURL(0)
 	return fmt.Sprintf("console: %s/ui/ (user %s, password %s)\n"+
 		"command line: dapple login --url %s --user %s\n"+
-		"API: %s/docs\n", url, d.User, d.Password, url, quoted(d.User), url)
+		"API: %s/docs\n", url, d.User, d.Password, url, quoteForShell(d.User), url)
 }
 
-// quoted quotes a word for a POSIX shell, if necessary.
-func quoted(word string) string {
+// quoteForShell quotes a word for a POSIX shell, if necessary.
+func quoteForShell(word string) string {
 	if !strings.ContainsFunc(word, func(r rune) bool {
 		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("-_.@", r)
 	}) {
@@ -155,7 +158,7 @@ func quoted(word string) string {
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
-func (d *devCmd) dataDir() (dir string, cleanup func() error, err error) {
+func (d *devCmd) prepareDataDir() (dir string, cleanup func() error, err error) {
 	if d.DataDir != "" {
 		return d.DataDir, func() error { return nil }, nil
 	}
@@ -163,20 +166,20 @@ func (d *devCmd) dataDir() (dir string, cleanup func() error, err error) {
 	return dir, func() error { return os.RemoveAll(dir) }, err
 }
 
-func (d *devCmd) url(i int) string {
-	return "http://" + d.places[i].http
+func (d *devCmd) nodeURL(i int) string {
+	return "http://" + d.addresses[i].http
 }
 
 func (d *devCmd) nodeConfig(i int, dir string, logger *slog.Logger) node.Config {
 	name := "node" + strconv.Itoa(i+1)
 	var join []string
-	for _, p := range d.places {
+	for _, p := range d.addresses {
 		join = append(join, p.cluster)
 	}
-	at := d.places[i]
+	at := d.addresses[i]
 	return node.Config{
 		NodeID: name, DataDir: filepath.Join(dir, name),
-		HTTPAddr: at.http, HTTPAdvertise: d.url(i), HTTPListener: at.httpListener,
+		HTTPAddr: at.http, HTTPAdvertise: d.nodeURL(i), HTTPListener: at.httpListener,
 		ClusterAddr: at.cluster, ClusterAdvertise: at.cluster, ClusterListener: at.clusterListener,
 		BootstrapExpect: d.Nodes, Join: join,
 		RootUser: d.User, RootPassword: d.Password, NameSchema: d.NameSchema, Console: true,
@@ -190,7 +193,7 @@ func (d *devCmd) waitLogin(ctx context.Context, url string) bool {
 	ticker := time.NewTicker(100 * time.Millisecond)
 	defer ticker.Stop()
 	for {
-		if d.login(ctx, url) {
+		if d.tryLogin(ctx, url) {
 			return true
 		}
 		select {
@@ -201,16 +204,16 @@ func (d *devCmd) waitLogin(ctx context.Context, url string) bool {
 	}
 }
 
-func (d *devCmd) login(ctx context.Context, url string) bool {
-	if !answers(ctx, url+"/readyz", nil, http.StatusOK) {
+func (d *devCmd) tryLogin(ctx context.Context, url string) bool {
+	if !respondsWith(ctx, url+"/readyz", nil, http.StatusOK) {
 		return false
 	}
 	header := http.Header{"X-Rucio-Account": {"root"}, "X-Rucio-Username": {d.User}, "X-Rucio-Password": {d.Password}}
-	return answers(ctx, url+"/auth/userpass", header, http.StatusOK, http.StatusUnauthorized)
+	return respondsWith(ctx, url+"/auth/userpass", header, http.StatusOK, http.StatusUnauthorized)
 }
 
-// answers sends a GET request and reports whether the response has one of the statuses.
-func answers(ctx context.Context, url string, header http.Header, statuses ...int) bool {
+// respondsWith sends a GET request and reports whether the response has one of the statuses.
+func respondsWith(ctx context.Context, url string, header http.Header, statuses ...int) bool {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
@@ -228,9 +231,9 @@ func answers(ctx context.Context, url string, header http.Header, statuses ...in
 	return slices.Contains(statuses, response.StatusCode)
 }
 
-// closeAll stops the nodes one after the other, so that each can hand its leadership over to one
-// that still runs.
-func closeAll(ctx context.Context, nodes []*node.Node) error {
+// closeNodes stops the nodes one after the other, so that each leader can transfer leadership to a
+// node that still runs.
+func closeNodes(ctx context.Context, nodes []*node.Node) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 8*time.Second)
 	defer cancel()
 	var errs []error

@@ -23,7 +23,7 @@ const (
 	demoScope = "demo"
 	// demoGroup is a second account, with a quota.
 	demoGroup = "analysis"
-	// demoRuns bounds the datasets that arrive, one every demoPause.
+	// The demo adds demoRuns datasets, one every demoPause.
 	demoRuns  = 200
 	demoPause = 15 * time.Second
 )
@@ -38,7 +38,7 @@ type demo struct {
 
 // newDemo populates the cluster with demo data. The RSEs' folders are created below dir.
 func (d *devCmd) newDemo(ctx context.Context, dir string) (*demo, error) {
-	catalogue, err := client.New(client.Config{URLs: []string{d.url(0)}, Account: "root", User: d.User, Password: d.Password})
+	catalogue, err := client.New(client.Config{URLs: []string{d.nodeURL(0)}, Account: "root", User: d.User, Password: d.Password})
 	if err != nil {
 		return nil, err
 	}
@@ -58,7 +58,7 @@ func (c *demo) run(ctx context.Context, logger *slog.Logger) error {
 	}
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return work.Run(ctx) })
-	group.Go(func() error { return c.takeData(ctx) })
+	group.Go(func() error { return c.addDatasets(ctx) })
 	return group.Wait()
 }
 
@@ -102,8 +102,8 @@ func (c *demo) addRSE(ctx context.Context, rse string) error {
 	return errors.Join(c.SetRSEAttribute(ctx, rse, "site", site), c.SetAccountLimit(ctx, "root", rse, 1e9))
 }
 
-// takeData adds a dataset from time to time.
-func (c *demo) takeData(ctx context.Context) error {
+// addDatasets adds a dataset every demoPause, until there are demoRuns of them or ctx ends.
+func (c *demo) addDatasets(ctx context.Context) error {
 	pause := time.NewTicker(demoPause)
 	defer pause.Stop()
 	for run := range demoRuns {

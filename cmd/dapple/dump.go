@@ -40,11 +40,11 @@ func (d *dumpCmd) Run(ctx context.Context, s *cli.Streams) error {
 		return cli.WithCode(exitUsage, fmt.Errorf("%s: a Parquet file has all RSEs; leave out %s", d.To, dump.Placeholder))
 	}
 	return d.Session.Do(s, func(c *client.Client) error {
-		rses, err := d.rses(ctx, c, perRSE)
+		rses, err := d.listRSEs(ctx, c, perRSE)
 		if err != nil {
 			return err
 		}
-		from, err := d.open(ctx, c)
+		from, err := d.openDump(ctx, c)
 		if err != nil {
 			return err
 		}
@@ -75,8 +75,8 @@ func (d *dumpCmd) Run(ctx context.Context, s *cli.Streams) error {
 	})
 }
 
-// rses returns the names of the RSEs, if each gets a file.
-func (d *dumpCmd) rses(ctx context.Context, c *client.Client, perRSE bool) (names []string, err error) {
+// listRSEs returns the names of the RSEs of --rse if each RSE gets its own file, and otherwise nil.
+func (d *dumpCmd) listRSEs(ctx context.Context, c *client.Client, perRSE bool) (names []string, err error) {
 	if !perRSE {
 		return nil, nil
 	}
@@ -92,7 +92,7 @@ func (d *dumpCmd) rses(ctx context.Context, c *client.Client, perRSE bool) (name
 	return names, nil
 }
 
-func (d *dumpCmd) open(ctx context.Context, c *client.Client) (*client.Dump, error) {
+func (d *dumpCmd) openDump(ctx context.Context, c *client.Client) (*client.Dump, error) {
 	if d.RSE == "" {
 		return c.DumpFiles(ctx)
 	}

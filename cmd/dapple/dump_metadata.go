@@ -18,7 +18,8 @@ import (
 // metadataBatch is the number of files whose metadata one request reads.
 const metadataBatch = 500
 
-// withMetadata returns a dump of files whose lines have the keys created_at and meta too. Closing it ends the work.
+// withMetadata returns a reader that adds the keys created_at and meta to each line of a file dump.
+// Closing the reader stops the goroutine that fetches the metadata.
 func withMetadata(ctx context.Context, api *client.Client, from io.Reader) io.ReadCloser {
 	reader, writer := io.Pipe()
 	go func() { writer.CloseWithError(addMetadata(ctx, api, from, writer)) }()
@@ -35,14 +36,14 @@ func addMetadata(ctx context.Context, api *client.Client, from io.Reader, to io.
 			return err
 		}
 		if batch = append(batch, line); len(batch) == metadataBatch {
-			if err := writeDescribed(ctx, api, batch, seen, out); err != nil {
+			if err := writeWithMetadata(ctx, api, batch, seen, out); err != nil {
 				return err
 			}
 			batch = batch[:0]
 		}
 	}
 	if len(batch) > 0 {
-		if err := writeDescribed(ctx, api, batch, seen, out); err != nil {
+		if err := writeWithMetadata(ctx, api, batch, seen, out); err != nil {
 			return err
 		}
 	}
@@ -64,10 +65,11 @@ func linesOf(from io.Reader) iter.Seq2[[]byte, error] {
 	}
 }
 
-// datasetsKey begins the last key of a line. It cannot stand in a name, whose quotation marks are escaped.
+// datasetsKey marks the start of the last key in a line of a dump. A DID name cannot contain this
+// text, because JSON escapes the quotation marks in names.
 const datasetsKey = `,"datasets":[`
 
-// dumpedFile has the keys of a line of a dump that name DIDs.
+// dumpedFile holds the file and its datasets from one line of a dump.
 type dumpedFile struct {
 	client.DIDName
 	Datasets []struct {
@@ -77,9 +79,9 @@ type dumpedFile struct {
 	}
 }
 
-// writeDescribed writes some lines of a dump with the metadata of their files. A dataset gets its metadata in the
-// first line that names it. seen has the datasets of earlier lines.
-func writeDescribed(ctx context.Context, api *client.Client, lines [][]byte, seen map[client.DIDName]bool, to io.Writer) error {
+// writeWithMetadata writes some lines of a dump with the metadata of their files. A dataset gets
+// its metadata in the first line that names it. seen has the datasets of earlier lines.
+func writeWithMetadata(ctx context.Context, api *client.Client, lines [][]byte, seen map[client.DIDName]bool, to io.Writer) error {
 	files := make([]dumpedFile, len(lines))
 	var names []client.DIDName
 	for i, line := range lines {

@@ -14,12 +14,12 @@ import (
 // variablePrefix is the prefix of this program's environment variables.
 const variablePrefix = "DAPPLE_"
 
-// rootPasswordVariable holds the password of root's first identity. No flag stands for it: the
-// flags of a process can be seen by every user of the host.
+// rootPasswordVariable holds the password of root's first identity. There is no such flag, because
+// every user of the host can see the flags of a process.
 const rootPasswordVariable = "DAPPLE_ROOT_PASSWORD"
 
-// joinTokenVariable holds the token with which the node joins a cluster. No flag stands for it
-// either.
+// joinTokenVariable holds the token with which the node joins a cluster. Like the password, the
+// token has no flag.
 const joinTokenVariable = "DAPPLE_JOIN_TOKEN"
 
 // Kubernetes gives every container the addresses of the services of its namespace:
@@ -31,8 +31,8 @@ var (
 	servicePort     = regexp.MustCompile(`^DAPPLE(_[A-Z0-9_]+)?_PORT=(tcp|udp|sctp)://`)
 )
 
-// variableWarnings returns the unknownVariables of this process. The parser may have only one
-// command; the others are built only if that one does not know a variable.
+// variableWarnings returns a warning for each unknown DAPPLE_ variable of this process. The parser
+// may know only one command, so a variable that it does not know is checked against all commands.
 func variableWarnings(parser *kong.Kong) []string {
 	lines := unknownVariables(parser.Model.Node, os.Environ())
 	if len(lines) == 0 {
@@ -45,26 +45,26 @@ func variableWarnings(parser *kong.Kong) []string {
 	return unknownVariables(all.Model.Node, os.Environ())
 }
 
-// unknownVariables returns a line for each variable with this program's prefix that no flag of any
-// command has: it may be a misspelt setting. environ is a list of NAME=VALUE.
-// Variables of other commands are let through, since commands may share an environment, and so is
-// what Kubernetes sets for its services.
+// unknownVariables returns a warning for each DAPPLE_ variable that belongs to no flag, because it
+// may be a misspelt setting. environ is a list of NAME=VALUE. Variables of other commands are
+// accepted, since commands may share an environment. So are the variables that Kubernetes sets for
+// services.
 func unknownVariables(model *kong.Node, environ []string) (lines []string) {
-	known, all := variables(model)
+	known, all := listVariables(model)
 	for _, entry := range slices.Sorted(slices.Values(environ)) {
 		name, _, _ := strings.Cut(entry, "=")
 		if !strings.HasPrefix(name, variablePrefix) || slices.Contains(all, name) ||
 			serviceVariable.MatchString(name) || servicePort.MatchString(entry) {
 			continue
 		}
-		lines = append(lines, fmt.Sprintf("unknown environment variable %s; the most similar setting is %s", name, nearest(name, known)))
+		lines = append(lines, fmt.Sprintf("unknown environment variable %s; the most similar setting is %s", name, nearestSetting(name, known)))
 	}
 	return lines
 }
 
-// variables returns the variables of all flags as they are documented, and those with the spellings
-// of earlier versions.
-func variables(model *kong.Node) (known, all []string) {
+// listVariables returns the environment variables of all flags. known has the documented names, and
+// all also has the names of earlier versions.
+func listVariables(model *kong.Node) (known, all []string) {
 	known, all = []string{rootPasswordVariable, joinTokenVariable}, []string{rootPasswordVariable, joinTokenVariable}
 	var visit func(*kong.Node)
 	visit = func(node *kong.Node) {
@@ -81,8 +81,9 @@ func variables(model *kong.Node) (known, all []string) {
 	return known, all
 }
 
-// nearest returns the one of known, which is not empty, that a misspelt name most likely means.
-func nearest(name string, known []string) string {
+// nearestSetting returns the entry of known that is most similar to a misspelt name. known must not
+// be empty.
+func nearestSetting(name string, known []string) string {
 	distance := func(other string) int {
 		return min(levenshtein.Distance(name, other, nil), 1+levenshtein.Distance(sortedWords(name), sortedWords(other), nil))
 	}

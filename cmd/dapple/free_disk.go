@@ -11,8 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/flagvalue"
 )
 
-// freeDisk reads --min-free-disk: 0 stands for auto, a negative number for off.
-func freeDisk(ctx *kong.DecodeContext, target reflect.Value) error {
+// decodeFreeDisk parses the value of --min-free-disk. It stores "auto" as 0, and 0 (off) as -1.
+func decodeFreeDisk(ctx *kong.DecodeContext, target reflect.Value) error {
 	token, err := ctx.Scan.PopValue("bytes")
 	if err != nil {
 		return err

@@ -14,12 +14,12 @@ import (
 //go:embed examples.txt
 var examples string
 
-// loginGroup is the key of the flags that say which nodes to ask and how to log in there.
+// loginGroup is the key of kong's group for the flags that select the nodes and the login.
 const loginGroup = "login"
 
-// helpPrinter returns the function that prints a command's description and examples, and then its
-// arguments and flags. Most commands have the flags of nodes and logins: dapple login explains them, the
-// others name them. Unless all is set, it leaves out rarely used commands and flags.
+// helpPrinter returns the function that prints a command's description, examples, arguments and
+// flags. The login flags are explained only for dapple login; other commands list just their names.
+// Unless all is set, rarely used commands and flags are left out.
 func helpPrinter(all bool) kong.HelpPrinter {
 	return func(options kong.HelpOptions, ctx *kong.Context) error {
 		command, footer := ctx.Selected(), ""
@@ -64,7 +64,7 @@ func examplesOf(command *kong.Node) (lines []string) {
 		}
 	}
 	if len(command.Children) > 0 {
-		return lines[:min(mostExamples, len(lines))]
+		return lines[:min(maxExamples, len(lines))]
 	}
 	for line := range strings.Lines(examples) {
 		if strings.HasPrefix(strings.TrimSuffix(line, "\n")+" ", command.FullPath()+" ") {
@@ -74,8 +74,8 @@ func examplesOf(command *kong.Node) (lines []string) {
 	return lines
 }
 
-// mostExamples is the maximum number of examples in the help of a command group.
-const mostExamples = 5
+// maxExamples is the maximum number of examples in the help of a command group.
+const maxExamples = 5
 
 // hideLogin hides the flags of nodes and logins, and returns their names.
 func hideLogin(command *kong.Node) (names []string) {

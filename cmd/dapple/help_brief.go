@@ -8,7 +8,7 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// firstScreen begins the help of the program.
+// firstScreen is the introduction at the top of dapple help.
 const firstScreen = `Dapple catalogues your files, keeps copies of them, and checks the copies.
 
 Example, with a running server (dapple help serve):
@@ -35,7 +35,8 @@ var rareCommands = []string{
 // rareFlags are aliases and flags for developers.
 var rareFlags = []string{"debug-addr", "net-http", "no-log-journal", "write-log-first"}
 
-// storagePrefix begins the flags for access to storage servers, which dapple mover explains.
+// storagePrefix is the prefix of the flags for access to storage servers. Only the help of dapple
+// mover explains them.
 const storagePrefix = "storage-"
 
 // putEverydayFirst moves the everyday commands into a group at the beginning.
@@ -51,7 +52,8 @@ func putEverydayFirst(program *kong.Node) {
 	slices.SortStableFunc(program.Children, func(a, b *kong.Node) int { return rank(a) - rank(b) })
 }
 
-// hideRare hides the rare commands and flags of a command. It returns the text that says where they are, or "".
+// hideRare hides the rare subcommands and flags of a command. It returns a footer that says how to
+// see them, or "" if it hid none.
 func hideRare(command *kong.Node) (footer string) {
 	hidden, storage := false, false
 	for _, below := range command.Children {

@@ -50,7 +50,7 @@ func TestExamples(t *testing.T) {
 		}
 		var c commandLine
 		args := shellWords(command)[1:]
-		parser, err := newParser(&c, oneCommand(args))
+		parser, err := newParser(&c, buildOnlyNamedCommand(args))
 		require.NoError(t, err)
 		parsed, err := parser.Parse(args)
 		require.NoError(t, err, command)
@@ -94,7 +94,7 @@ func TestFirstScreenIsForNewUsers(t *testing.T) {
 	for line := range strings.Lines(firstScreen) {
 		if command, _, _ := strings.Cut(line, "#"); strings.HasPrefix(line, "  dapple ") {
 			args := shellWords(command)[1:]
-			parser, err := newParser(&commandLine{}, oneCommand(args))
+			parser, err := newParser(&commandLine{}, buildOnlyNamedCommand(args))
 			require.NoError(t, err)
 			_, err = parser.Parse(args)
 			require.NoError(t, err, line)

@@ -44,15 +44,15 @@ const shownRefusals = 100
 
 // Run imports and prints a summary. Items that were refused are a failure of the command.
 func (i *importCmd) Run(ctx context.Context, s *cli.Streams) error {
-	dataset, err := didName(i.Dataset)
+	dataset, err := parseDatasetFlag(i.Dataset)
 	if err != nil {
 		return cli.WithCode(exitUsage, err)
 	}
-	login, offline := i.login(s)
+	login, offline := i.buildConfig(s)
 	if offline != nil && !i.DryRun {
 		return offline
 	}
-	result := &imported{DryRun: i.DryRun, stderr: s.Err}
+	result := &importResult{DryRun: i.DryRun, stderr: s.Err}
 	sources, size, closeAll, err := openSources(ctx, i.Files, i.Meta, result.warn)
 	if err != nil {
 		return err
@@ -74,17 +74,17 @@ func (i *importCmd) Run(ctx context.Context, s *cli.Streams) error {
 		Warning: func(text string) { result.warn("warning: " + text) },
 		Refused: func(r importer.Refusal) {
 			rejects.add(r)
-			result.refuse(r)
+			result.addRefusal(r)
 		},
 	}
-	show, done := progress(s.Err)
+	show, done := startProgress(s.Err)
 	cfg.Expiring = i.confirmLifetimes(s, result.warn)
 	if !slices.Contains(i.Meta, "lifetime") { // the bar would overwrite the question
 		cfg.Progress = importProgress(show, size)
 	}
 	var summary importer.Summary
 	if i.DryRun {
-		summary, err = result.rehearse(ctx, cfg, sources, offline)
+		summary, err = result.runDry(ctx, cfg, sources, offline)
 	} else {
 		summary, err = importer.Run(ctx, cfg, sources...)
 	}
@@ -92,15 +92,15 @@ func (i *importCmd) Run(ctx context.Context, s *cli.Streams) error {
 	if errors.Is(err, importer.ErrConfig) {
 		return cli.WithCode(exitUsage, err)
 	}
-	err = i.explain(ctx, &login, err)
+	err = i.explainError(ctx, &login, err)
 	if err == nil || summary.Lines > 0 || i.DryRun {
-		err = errors.Join(err, result.print(s.Out, summary, i.JSON))
+		err = errors.Join(err, result.printSummary(s.Out, summary, i.JSON))
 	}
-	return cmp.Or(errors.Join(err, rejects.err), result.failure())
+	return cmp.Or(errors.Join(err, rejects.err), result.checkRefusals())
 }
 
-// explain adds advice and an exit code to the error that ended an import.
-func (i *importCmd) explain(ctx context.Context, login *client.Config, err error) error {
+// explainError adds advice and an exit code to the error that ended an import.
+func (i *importCmd) explainError(ctx context.Context, login *client.Config, err error) error {
 	switch {
 	case errors.Is(err, importer.ErrMissing) && !i.Create:
 		err = fmt.Errorf("%w; --create adds it", err)
@@ -114,16 +114,16 @@ func (i *importCmd) explain(ctx context.Context, login *client.Config, err error
 	return err
 }
 
-// login returns the client configuration for the import.
-func (i *importCmd) login(s *cli.Streams) (client.Config, error) {
+// buildConfig returns the client configuration for the import.
+func (i *importCmd) buildConfig(s *cli.Streams) (client.Config, error) {
 	if len(i.Target) > 0 {
 		i.URL = i.Target
 	}
 	return i.ClientConfig(s, i.Account)
 }
 
-// importProgress shows how much of the input is read. Where its size is not known the bar stays
-// empty and counts.
+// importProgress returns a function that shows how much of the input has been read. If size is 0
+// (unknown), the bar stays empty and only the counts change.
 func importProgress(show func(string, float64), size int64) func(importer.Summary) {
 	if show == nil {
 		return nil
@@ -137,8 +137,8 @@ func importProgress(show func(string, float64), size int64) func(importer.Summar
 	}
 }
 
-// didName reads a dataset's name as scope:name; "" is none.
-func didName(text string) (client.DIDName, error) {
+// parseDatasetFlag parses the SCOPE:NAME of --dataset. It returns the zero value for "".
+func parseDatasetFlag(text string) (client.DIDName, error) {
 	scope, name, found := strings.Cut(text, ":")
 	if text != "" && (!found || scope == "" || name == "") {
 		return client.DIDName{}, fmt.Errorf("--dataset %q is not SCOPE:NAME", text)
@@ -146,8 +146,8 @@ func didName(text string) (client.DIDName, error) {
 	return client.DIDName{Scope: scope, Name: name}, nil
 }
 
-// openSources opens the files of an import, and returns their size together, 0 where it is not
-// known. A workbook has a source for each sheet with a table; warn is called for the others.
+// openSources opens the input files, and returns their total size, or 0 if it is unknown. Each
+// sheet of a workbook that has a table becomes a source; warn is called for the other sheets.
 func openSources(ctx context.Context, names, meta []string, warn func(string)) (sources []importer.Source, size int64, closeAll func(), err error) {
 	var opened []io.Closer
 	closeAll = func() {

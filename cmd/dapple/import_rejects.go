@@ -8,22 +8,22 @@ import (
 	"github.com/dapple-catalogue/dapple/importer"
 )
 
-// rejects is the file of --rejects. Each item is written at once, so that a resumed import never lacks
-// one.
-type rejects struct {
+// rejectsFile is the file of --rejects. Each item is written at once, so that a resumed import
+// never lacks one.
+type rejectsFile struct {
 	file *os.File // nil for none
 	err  error    // the error of a failed write
 }
 
-func openRejects(name string) (*rejects, error) {
+func openRejects(name string) (*rejectsFile, error) {
 	if name == "" {
-		return &rejects{}, nil
+		return &rejectsFile{}, nil
 	}
 	file, err := os.OpenFile(name, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o666)
-	return &rejects{file: file}, err
+	return &rejectsFile{file: file}, err
 }
 
-func (r *rejects) add(refused importer.Refusal) {
+func (r *rejectsFile) add(refused importer.Refusal) {
 	if r.file != nil {
 		_, err := fmt.Fprintln(r.file, refused)
 		r.err = errors.Join(r.err, err)
@@ -31,7 +31,7 @@ func (r *rejects) add(refused importer.Refusal) {
 }
 
 // Close closes the file.
-func (r *rejects) Close() {
+func (r *rejectsFile) Close() {
 	if r.file != nil {
 		r.file.Close()
 	}

@@ -19,8 +19,8 @@ import (
 // shownFiles is the number of files that --dry-run shows; it reads them all.
 const shownFiles = 10
 
-// imported is the result of an import or of a dry run, as JSON.
-type imported struct {
+// importResult is the result of an import or of a dry run, as JSON.
+type importResult struct {
 	DryRun bool `json:"dry_run"`
 	// Offline is set for a dry run that has not compared the catalogue.
 	Offline         bool    `json:"offline,omitempty"`
@@ -50,24 +50,25 @@ type refusal struct {
 	Reason string `json:"reason"`
 }
 
-func (r *imported) warn(text string) {
+func (r *importResult) warn(text string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.Warnings = append(r.Warnings, strings.TrimPrefix(text, "warning: "))
-	fmt.Fprintln(r.stderr, filetree.Printable(oneLine(text)))
+	fmt.Fprintln(r.stderr, filetree.Printable(maskControls(text)))
 }
 
-func (r *imported) refuse(one importer.Refusal) {
+func (r *importResult) addRefusal(one importer.Refusal) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if len(r.Refusals) < shownRefusals {
 		r.Refusals = append(r.Refusals, refusal{one.Source, one.Line, one.Item, one.Err.Error()})
-		fmt.Fprintln(r.stderr, filetree.Printable(oneLine(one.String())))
+		fmt.Fprintln(r.stderr, filetree.Printable(maskControls(one.String())))
 	}
 }
 
-// rehearse makes a dry run. offline says why the cluster cannot be asked, if that is known.
-func (r *imported) rehearse(ctx context.Context, cfg importer.Config, sources []importer.Source, offline error) (importer.Summary, error) {
+// runDry does a dry run and compares the input with the catalogue. If offline is an error, such as
+// a missing login, or the cluster is unreachable, it only parses the input.
+func (r *importResult) runDry(ctx context.Context, cfg importer.Config, sources []importer.Source, offline error) (importer.Summary, error) {
 	keep := func(f importer.File) {
 		if len(r.shown) < shownFiles {
 			r.shown = append(r.shown, f)
@@ -85,8 +86,8 @@ func (r *imported) rehearse(ctx context.Context, cfg importer.Config, sources []
 	return importer.Preview(ctx, cfg, keep, sources...)
 }
 
-// print prints the result, as text or as JSON.
-func (r *imported) print(w io.Writer, s importer.Summary, asJSON bool) (err error) {
+// printSummary prints the result, as text or as JSON.
+func (r *importResult) printSummary(w io.Writer, s importer.Summary, asJSON bool) (err error) {
 	r.Lines, r.Files, r.Replicas, r.Datasets, r.Attached = s.Lines, s.Files, s.Replicas, s.Datasets, s.Attached
 	r.Described, r.WithoutChecksum, r.Refused, r.Seconds = s.Described, s.WithoutChecksum, s.Refused, s.Elapsed.Seconds()
 	described := ""
@@ -116,7 +117,7 @@ func (r *imported) print(w io.Writer, s importer.Summary, asJSON bool) (err erro
 }
 
 // printFiles prints a table of the first files as the importer parsed them.
-func (r *imported) printFiles(out io.Writer) error {
+func (r *importResult) printFiles(out io.Writer) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	withMeta := r.Described > 0
 	row := func(cells ...string) {
@@ -124,7 +125,7 @@ func (r *imported) printFiles(out io.Writer) error {
 			cells = cells[:len(cells)-1]
 		}
 		for n := range cells {
-			cells[n] = cmp.Or(oneLine(cells[n]), "-")
+			cells[n] = cmp.Or(maskControls(cells[n]), "-")
 		}
 		fmt.Fprintln(w, strings.Join(cells, "\t"))
 	}
@@ -149,8 +150,8 @@ func (r *imported) printFiles(out io.Writer) error {
 	return w.Flush()
 }
 
-// failure returns an error if items were refused.
-func (r *imported) failure() error {
+// checkRefusals returns an error if items were refused.
+func (r *importResult) checkRefusals() error {
 	switch {
 	case r.Refused == 0:
 		return nil

@@ -65,8 +65,8 @@ func main() {
 // does.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) (code int) {
 	wholeHelp := len(args) > 0 && args[0] == "help" && slices.Contains(args, "--all")
-	args = asCommand(args)
-	output, streams := newService(stdout, stderr), &cli.Streams{Out: stdout, Err: stderr}
+	args = rewriteHelpAndVersion(args)
+	output, streams := newServiceOutput(stdout, stderr), &cli.Streams{Out: stdout, Err: stderr}
 	defer output.close()
 	if isService(args) {
 		streams, stderr = output.streams(), output.err
@@ -74,7 +74,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (code int
 	var c commandLine
 	done := false
 	parser, err := newParser(&c,
-		oneCommand(args),
+		buildOnlyNamedCommand(args),
 		kong.Writers(stdout, stderr),
 		kong.Exit(func(status int) { done, code = true, status }),
 		kong.BindTo(ctx, (*context.Context)(nil)),
@@ -92,12 +92,12 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (code int
 		_, _ = parser.Parse(append(args, "--help"))
 		return exitUsage
 	}
-	parsed, err := parser.Parse(ownNames(parser, args))
+	parsed, err := parser.Parse(replaceAliases(parser, args))
 	if done { // help was asked for and printed
 		return code
 	}
-	// Others set variables with our prefix too, such as DAPPLE_VERSION, so this is no error. But it may
-	// be why a required flag is missing.
+	// An unknown variable is only a warning, because other programs also set variables such as
+	// DAPPLE_VERSION. The warning may explain why a required flag is missing.
 	if parsed == nil || parsed.Command() != "version" {
 		for _, line := range variableWarnings(parser) {
 			fmt.Fprintln(stderr, "dapple: warning:", line)
@@ -138,24 +138,25 @@ func runCommand(ctx context.Context, parsed *kong.Context, stderr io.Writer) int
 	return 0
 }
 
-// namesNoCommand reports whether the arguments are none, or only a group of commands.
+// namesNoCommand reports whether args is empty, or names only a command group.
 func namesNoCommand(parser *kong.Kong, args []string) bool {
 	return len(args) == 0 || len(args) == 1 && slices.ContainsFunc(parser.Model.Children, func(group *kong.Node) bool {
 		return group.Name == args[0] && len(group.Children) > 0
 	})
 }
 
-// otherNames maps the command names that other programs use to the commands of a group.
-var otherNames = map[string]string{"ls": "list", "rm": "delete", "get": "show"}
+// commandAliases maps subcommand names that are common in other programs to Dapple's names.
+var commandAliases = map[string]string{"ls": "list", "rm": "delete", "get": "show"}
 
-// ownNames replaces an alias from otherNames in args, such as ls, with the real command name.
-func ownNames(parser *kong.Kong, args []string) []string {
+// replaceAliases replaces an alias from commandAliases in args, such as ls, with the real command
+// name.
+func replaceAliases(parser *kong.Kong, args []string) []string {
 	for _, group := range parser.Model.Children {
 		if len(args) < 2 || group.Name != args[0] {
 			continue
 		}
 		for _, command := range group.Children {
-			if command.Name == otherNames[args[1]] {
+			if command.Name == commandAliases[args[1]] {
 				return slices.Concat(args[:1], []string{command.Name}, args[2:])
 			}
 		}
@@ -173,8 +174,9 @@ func selectsByOwner(parsed *kong.Context) bool {
 	return owner && account
 }
 
-// asCommand rewrites "--version" and "help ..." to the equivalent arguments that the parser knows.
-func asCommand(args []string) []string {
+// rewriteHelpAndVersion rewrites "--version" and "help ..." to the equivalent arguments that the
+// parser knows.
+func rewriteHelpAndVersion(args []string) []string {
 	switch {
 	case len(args) == 1 && args[0] == "--version":
 		return []string{"version"}
@@ -203,7 +205,7 @@ func newParser(c *commandLine, options ...kong.Option) (*kong.Kong, error) {
 		kong.Description("A replicated catalogue of file replicas that speaks Rucio's REST API."),
 		kong.DefaultEnvars("DAPPLE"),
 		kong.Vars{"http_port": cli.DefaultPort, "reason_missing": command.ReasonMissing},
-		declarations(),
+		declareServerTags(),
 		flagvalue.Mappers(),
 		kong.ExplicitGroups([]kong.Group{
 			{Key: "catalogue", Title: "Catalogue commands:"},
@@ -218,7 +220,7 @@ func newParser(c *commandLine, options ...kong.Option) (*kong.Kong, error) {
 	}, options...)...)
 }
 
-// helpText is the help of a flag with its variable.
+// helpText returns the help of a flag, naming only its first environment variable.
 func helpText(value *kong.Value) string {
 	if len(value.Tag.Envs) > 1 {
 		shown, tag := *value, *value.Tag

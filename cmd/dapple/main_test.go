@@ -32,7 +32,7 @@ func parseServe(t *testing.T, args ...string) (*serveCmd, error) {
 	t.Helper()
 	var c commandLine
 	args = append([]string{"serve"}, args...)
-	parser, err := newParser(&c, oneCommand(args))
+	parser, err := newParser(&c, buildOnlyNamedCommand(args))
 	require.NoError(t, err)
 	_, err = parser.Parse(args)
 	return &c.Serve, err

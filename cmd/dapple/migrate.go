@@ -33,7 +33,7 @@ type migrateCmd struct {
 
 // Run copies and compares. Any difference that is left at the end is a failure.
 func (m *migrateCmd) Run(ctx context.Context, s *cli.Streams) error {
-	connect, err := m.Source.connector(m.Rate, m.Clients)
+	connect, err := m.Source.newConnector(m.Rate, m.Clients)
 	if err != nil {
 		return cli.WithCode(exitUsage, err)
 	}
@@ -53,14 +53,14 @@ func (m *migrateCmd) Run(ctx context.Context, s *cli.Streams) error {
 			return errors.New("source: " + err.Error()) // exit codes and advice apply only to the cluster's responses
 		}
 		defer done()
-		target, err := patientClient(ctx, to)
+		target, err := newRetryingClient(ctx, to)
 		if err != nil {
 			return err
 		}
 		defer target.Close()
-		err = m.run(ctx, s, migration.Config{
+		err = m.copyAndCompare(ctx, s, migration.Config{
 			Source: source, Target: target, Scopes: m.Scope, Clients: m.Clients, MaxDelete: m.MaxDelete, FixedMetadata: m.FixedMetadata,
-			UnlockedAsCache: m.UnlockedAsCache, Reaping: func(r migration.Reaping) { announce(s.Err, &r) },
+			UnlockedAsCache: m.UnlockedAsCache, Reaping: func(r migration.Reaping) { printReaping(s.Err, &r) },
 		})
 		switch {
 		case ctx.Err() != nil && errors.Is(err, context.Canceled):
@@ -74,18 +74,18 @@ func (m *migrateCmd) Run(ctx context.Context, s *cli.Streams) error {
 	})
 }
 
-// announce prints what Rucio's reaper will delete, and what it may delete.
-func announce(w io.Writer, r *migration.Reaping) {
+// printReaping prints what Rucio's reaper will delete, and what it may delete.
+func printReaping(w io.Writer, r *migration.Reaping) {
 	fmt.Fprintln(w, r)
 	if warning := r.Warning(); warning != "" {
 		fmt.Fprintln(w, warning)
 	}
 }
 
-func (m *migrateCmd) run(ctx context.Context, s *cli.Streams, cfg migration.Config) error {
+func (m *migrateCmd) copyAndCompare(ctx context.Context, s *cli.Streams, cfg migration.Config) error {
 	if !m.Verify {
-		cfg.Refused = first[migration.Refusal](s.Err)
-		report, err := m.step(ctx, s, cfg, migration.Copy)
+		cfg.Refused = newLimitedPrinter[migration.Refusal](s.Err)
+		report, err := m.runPass(ctx, s, cfg, migration.Copy)
 		switch {
 		case errors.Is(err, migration.ErrTooManyRemovals):
 			return fmt.Errorf("%w; look at them with --verify, and raise --max-delete if they are right", err)
@@ -100,17 +100,17 @@ func (m *migrateCmd) run(ctx context.Context, s *cli.Streams, cfg migration.Conf
 		}
 		cfg.Refused, cfg.Reaping = nil, nil
 	}
-	cfg.Differs = m.printer(s)
-	report, err := m.step(ctx, s, cfg, migration.Compare)
+	cfg.Differs = m.newDifferencePrinter(s)
+	report, err := m.runPass(ctx, s, cfg, migration.Compare)
 	if n := report.Differences(); err == nil && n > 0 {
 		err = fmt.Errorf("%d items differ; the next run copies those that have changed at the source since", n)
 	}
 	return err
 }
 
-// step copies or compares, and prints the report.
-func (m *migrateCmd) step(ctx context.Context, s *cli.Streams, cfg migration.Config, do func(context.Context, migration.Config) (migration.Report, error)) (migration.Report, error) {
-	show, done := progress(s.Err)
+// runPass runs do, which copies or compares the catalogues, and prints its report.
+func (m *migrateCmd) runPass(ctx context.Context, s *cli.Streams, cfg migration.Config, do func(context.Context, migration.Config) (migration.Report, error)) (migration.Report, error) {
+	show, done := startProgress(s.Err)
 	if show != nil {
 		cfg.Progress = func(kind string, compared int64) { show(fmt.Sprintf("%d compared, now %ss", compared, kind), 0) }
 	}
@@ -125,9 +125,9 @@ func (m *migrateCmd) step(ctx context.Context, s *cli.Streams, cfg migration.Con
 	return report, errors.Join(err, printMigration(s.Out, &report))
 }
 
-// printer returns a function that prints differences: all of them with --json or --verify, otherwise only
-// the first few.
-func (m *migrateCmd) printer(s *cli.Streams) func(migration.Difference) {
+// newDifferencePrinter returns a function that prints differences: all of them with --json or
+// --verify, otherwise only the first few.
+func (m *migrateCmd) newDifferencePrinter(s *cli.Streams) func(migration.Difference) {
 	if m.JSON {
 		lines := json.NewEncoder(s.Out)
 		return func(d migration.Difference) { _ = lines.Encode(d) } // if this fails, so does the report
@@ -135,11 +135,12 @@ func (m *migrateCmd) printer(s *cli.Streams) func(migration.Difference) {
 	if m.Verify {
 		return func(d migration.Difference) { fmt.Fprintln(s.Out, d) }
 	}
-	return first[migration.Difference](s.Err)
+	return newLimitedPrinter[migration.Difference](s.Err)
 }
 
-// first returns a function that prints the first shownRefusals items and ignores the rest.
-func first[T fmt.Stringer](w io.Writer) func(T) {
+// newLimitedPrinter returns a function that prints the first shownRefusals items and ignores the
+// rest.
+func newLimitedPrinter[T fmt.Stringer](w io.Writer) func(T) {
 	n := 0
 	return func(item T) {
 		if n++; n <= shownRefusals {
@@ -163,13 +164,14 @@ func printMigration(w io.Writer, r *migration.Report) error {
 	if err := t.Flush(); err != nil {
 		return err
 	}
-	printLedger(t, r)
+	printTableCounts(t, r)
 	fmt.Fprintf(t, "%.1f s\n", r.Seconds)
 	return t.Flush()
 }
 
-// printLedger prints, for each table of the source, how many records were copied or left out, and why.
-func printLedger(w io.Writer, r *migration.Report) {
+// printTableCounts prints, for each table of the source, how many records were copied or left out,
+// and why.
+func printTableCounts(w io.Writer, r *migration.Report) {
 	if len(r.Tables) > 0 {
 		fmt.Fprintln(w, "TABLE\tRECORDS\tCOPIED\tLEFT OUT")
 	}
@@ -186,18 +188,18 @@ func printLedger(w io.Writer, r *migration.Report) {
 		fmt.Fprintln(w, "not readable:", what)
 	}
 	if r.Reaper != nil {
-		fmt.Fprintf(w, "%s%s\n", r.Reaper, someItems(r.Reaper.Items, r.Reaper.Files+r.Reaper.CachedFiles))
+		fmt.Fprintf(w, "%s%s\n", r.Reaper, formatFirstItems(r.Reaper.Items, r.Reaper.Files+r.Reaper.CachedFiles))
 	}
 }
 
 func printNotes(w io.Writer, label string, notes []migration.Note) {
 	for _, n := range notes {
-		fmt.Fprintf(w, "%s%s: %d: %s%s\n", label, n.Kind, n.Count, n.Reason, someItems(n.Items, n.Count))
+		fmt.Fprintf(w, "%s%s: %d: %s%s\n", label, n.Kind, n.Count, n.Reason, formatFirstItems(n.Items, n.Count))
 	}
 }
 
-// someItems returns the first names of n items as the end of a line.
-func someItems(items []string, n int64) string {
+// formatFirstItems formats the first names of a list of n items, to be appended to a line.
+func formatFirstItems(items []string, n int64) string {
 	const shown = 10
 	if len(items) == 0 {
 		return ""

@@ -14,7 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/ruciodb"
 )
 
-// migrationSource says where to copy from and how to log in there.
+// migrationSource holds the flags for the address of the source and the login there.
 type migrationSource struct {
 	URL           []string `name:"from" required:"" help:"Base URLs of the Rucio or Dapple to copy from, or postgres://USER@HOST/DATABASE of Rucio's database." placeholder:"URL"`
 	User          string   `name:"from-user" help:"User name for the login at the source."`
@@ -26,7 +26,8 @@ type migrationSource struct {
 }
 
 const (
-	// sourceTimeout bounds the wait for the source to begin a response: large lists take a Rucio a while.
+	// sourceTimeout bounds the wait for the start of a response from the source. Rucio is slow to
+	// start large lists.
 	sourceTimeout = 5 * time.Minute
 	// migrationAttempts is the maximum number of attempts per request. It covers a server outage of about four minutes.
 	migrationAttempts = 120
@@ -34,18 +35,19 @@ const (
 	sourceRate = 20
 )
 
-// connector connects to the source. The caller calls done at the end.
+// connector is a function that connects to the source. The caller must call done to close the
+// connection.
 type connector func(context.Context) (source *client.Client, done func(), err error)
 
-// connector returns a function that connects to the source, or an error for settings that do not go
-// together.
-func (m *migrationSource) connector(requests *float64, clients int) (connector, error) {
+// newConnector returns a function that connects to the source, or an error for settings that do not
+// go together.
+func (m *migrationSource) newConnector(requests *float64, clients int) (connector, error) {
 	if slices.ContainsFunc(m.URL, func(url string) bool { return strings.HasPrefix(url, "postgres") }) {
-		return m.database(requests, clients)
+		return m.databaseConnector(requests, clients)
 	}
-	cfg, err := m.server(requests)
+	cfg, err := m.serverConfig(requests)
 	return func(ctx context.Context) (*client.Client, func(), error) {
-		source, err := patientClient(ctx, cfg)
+		source, err := newRetryingClient(ctx, cfg)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -53,7 +55,7 @@ func (m *migrationSource) connector(requests *float64, clients int) (connector, 
 	}, err
 }
 
-func (m *migrationSource) server(requests *float64) (client.Config, error) {
+func (m *migrationSource) serverConfig(requests *float64) (client.Config, error) {
 	cfg := client.Config{URLs: m.URL, User: m.User, Account: m.Account, Timeout: sourceTimeout}
 	var err error
 	switch {
@@ -72,20 +74,21 @@ func (m *migrationSource) server(requests *float64) (client.Config, error) {
 	if requests != nil {
 		limit = *requests
 	}
-	cfg.Wait = limiter(limit)
+	cfg.Wait = newRateLimiter(limit)
 	return cfg, err
 }
 
-// limiter returns a function that blocks to limit the rate to the given requests per second, or nil for 0.
-func limiter(requests float64) func(context.Context) error {
+// newRateLimiter returns a function that blocks to limit the rate to the given requests per second,
+// or nil for 0.
+func newRateLimiter(requests float64) func(context.Context) error {
 	if requests <= 0 {
 		return nil
 	}
 	return rate.NewLimiter(rate.Limit(requests), 1).Wait
 }
 
-// database connects to Rucio's database.
-func (m *migrationSource) database(requests *float64, clients int) (connector, error) {
+// databaseConnector returns a connector for Rucio's database.
+func (m *migrationSource) databaseConnector(requests *float64, clients int) (connector, error) {
 	if m.TokenFile != "" || m.CA != "" {
 		return nil, errors.New("--from-token-file and --from-ca are for servers: the URL of a database can have sslmode=verify-full&sslrootcert=FILE")
 	}
@@ -106,16 +109,16 @@ func (m *migrationSource) database(requests *float64, clients int) (connector, e
 		}
 		settings := database.ClientConfig()
 		if requests != nil {
-			settings.Wait = limiter(*requests)
+			settings.Wait = newRateLimiter(*requests)
 		}
 		source, err := client.New(settings)
 		return source, database.Close, err
 	}, nil
 }
 
-// patientClient returns a client that retries through outages of several minutes. It fails at once if the
-// server is unreachable now.
-func patientClient(ctx context.Context, cfg client.Config) (*client.Client, error) {
+// newRetryingClient returns a client that retries through outages of several minutes. It fails at
+// once if the server is unreachable now.
+func newRetryingClient(ctx context.Context, cfg client.Config) (*client.Client, error) {
 	first, err := client.New(cfg)
 	if err != nil {
 		return nil, err

@@ -55,7 +55,7 @@ type moverCmd struct {
 type storageAccess = storageflags.Flags
 
 // Run runs the mover until it is interrupted or, with --once, has no work left.
-func (m *moverCmd) Run(ctx context.Context, s *cli.Streams, v *service) error {
+func (m *moverCmd) Run(ctx context.Context, s *cli.Streams, v *serviceOutput) error {
 	level := slog.LevelInfo
 	if m.Verbose {
 		level = slog.LevelDebug
@@ -74,11 +74,11 @@ func (m *moverCmd) Run(ctx context.Context, s *cli.Streams, v *service) error {
 	if err != nil {
 		return cli.WithCode(exitUsage, err)
 	}
-	return m.Login.do(s, func(catalogue *client.Client) error { return m.move(ctx, v, log, catalogue, web) })
+	return m.Login.withClient(s, func(catalogue *client.Client) error { return m.runMover(ctx, v, log, catalogue, web) })
 }
 
-// move copies and deletes files until ctx ends or, with --once, nothing is left.
-func (m *moverCmd) move(ctx context.Context, v *service, log *slog.Logger, catalogue *client.Client, web storage.WebAccess) error {
+// runMover copies and deletes files until ctx ends or, with --once, nothing is left.
+func (m *moverCmd) runMover(ctx context.Context, v *serviceOutput, log *slog.Logger, catalogue *client.Client, web storage.WebAccess) error {
 	if err := m.allowNamedFolders(ctx, catalogue); err != nil {
 		return err
 	}
@@ -109,12 +109,12 @@ func (m *moverCmd) move(ctx context.Context, v *service, log *slog.Logger, catal
 		}
 		checks.Wait()
 	}()
-	m.watch(v, work, ended)
+	m.showProgress(v, work, ended)
 	summary := newMoverSummary(work, &totals)
 	if m.Once && m.Copy && err == nil {
 		err = summary.countLeft(ctx, catalogue, work, m.RSEs)
 	}
-	return m.conclude(v, summary, err)
+	return m.printOutcome(v, summary, err)
 }
 
 // allowNamedFolders adds the folders of --named-folders to those of --folder. It leaves out paths that no RSE has any more.
@@ -134,13 +134,13 @@ func (m *moverCmd) allowNamedFolders(ctx context.Context, catalogue *client.Clie
 	return err
 }
 
-// watch shows the progress on a terminal until the mover ends.
-func (m *moverCmd) watch(v *service, work *mover.Mover, ended <-chan struct{}) {
+// showProgress shows the progress on a terminal until the mover ends.
+func (m *moverCmd) showProgress(v *serviceOutput, work *mover.Mover, ended <-chan struct{}) {
 	if !isTerminal(v.stderr) {
 		<-ended
 		return
 	}
-	show, done := progressBar(v.err)
+	show, done := drawProgressBar(v.err)
 	defer done()
 	ticks := time.NewTicker(time.Second)
 	defer ticks.Stop()
@@ -209,8 +209,8 @@ func (s *moverSummary) countLeft(ctx context.Context, c *client.Client, work *mo
 	return err
 }
 
-// conclude prints the summary, and returns the error with which the command ends.
-func (m *moverCmd) conclude(v *service, s *moverSummary, err error) error {
+// printOutcome prints the summary, and returns the error with which the command ends.
+func (m *moverCmd) printOutcome(v *serviceOutput, s *moverSummary, err error) error {
 	if m.JSON {
 		encoder := json.NewEncoder(v.out)
 		encoder.SetIndent("", "  ")

@@ -24,16 +24,20 @@ import (
 )
 
 const (
-	// checkLook is the interval at which a mover looks for RSEs that are due for a check.
-	checkLook = 10 * time.Minute
-	// checkSection is the section of the configuration that says when each RSE was checked, for all movers.
+	// checkPollInterval is the interval at which a mover looks for RSEs that are due for a check.
+	checkPollInterval = 10 * time.Minute
+	// checkSection is the section of the catalogue's configuration in which all movers record when
+	// each RSE was last checked.
 	checkSection = "check"
-	// checkTurn is the maximum time that the check of one RSE delays the other RSEs. After that, it runs beside theirs.
-	checkTurn = time.Hour
-	// longestCheck is the time limit of a check. If the next check is due later, the limit extends until then.
-	longestCheck = 24 * time.Hour
-	// checkEnd is the time that a check gets to finish after its time limit, or after the mover was stopped.
-	checkEnd = 15 * time.Second
+	// checkForegroundTime is the maximum time that the check of one RSE delays the next RSE. After
+	// that, the check continues in the background.
+	checkForegroundTime = time.Hour
+	// checkTimeout is the time limit of a check. If the next check is due later, the limit extends
+	// until then.
+	checkTimeout = 24 * time.Hour
+	// checkGracePeriod is the time that a check gets to finish after its time limit, or after the
+	// mover was stopped.
+	checkGracePeriod = 15 * time.Second
 	// listingStalls is the multiple of --stall for which a listing may yield no file. Large folders are slow to list.
 	listingStalls = 5
 )
@@ -46,10 +50,10 @@ type checkTotals struct {
 // checkStorages checks each of the mover's RSEs at the interval of --check-every until ctx ends. With
 // --once, it makes a single pass.
 func (m *moverCmd) checkStorages(ctx context.Context, c *client.Client, log *slog.Logger, totals *checkTotals) {
-	checks := turns{length: checkTurn}
-	longest := max(longestCheck, time.Duration(m.Check))
+	checks := taskQueue{foregroundTime: checkForegroundTime}
+	longest := max(checkTimeout, time.Duration(m.Check))
 	defer func() {
-		if !checks.wait(ctx, longest, checkEnd) {
+		if !checks.wait(ctx, longest, checkGracePeriod) {
 			log.Warn("a storage check has not ended: its disk does not answer")
 		}
 	}()
@@ -66,7 +70,7 @@ func (m *moverCmd) checkStorages(ctx context.Context, c *client.Client, log *slo
 			rses = append(rses, rse.RSE)
 		}
 		for _, rse := range rses {
-			checks.take(ctx, rse, func() {
+			checks.runTask(ctx, rse, func() {
 				bounded, cancel := context.WithTimeout(ctx, longest)
 				defer cancel()
 				if err := m.checkIfDue(bounded, c, log, rse, totals); err != nil && !errors.Is(bounded.Err(), context.Canceled) {
@@ -78,27 +82,27 @@ func (m *moverCmd) checkStorages(ctx context.Context, c *client.Client, log *slo
 		if m.Once {
 			return
 		}
-		if timing.Sleep(ctx, checkLook) != nil {
+		if timing.Sleep(ctx, checkPollInterval) != nil {
 			return
 		}
 	}
 }
 
-// turns runs named tasks one after another. A task that runs longer than length continues in the
-// background while the next one starts.
-type turns struct {
-	length time.Duration
-	busy   sync.Map // by name
-	work   sync.WaitGroup
+// taskQueue runs named tasks one after another. A task that runs longer than foregroundTime
+// continues in the background while the next one starts.
+type taskQueue struct {
+	foregroundTime time.Duration
+	busy           sync.Map // by name
+	work           sync.WaitGroup
 }
 
-// take runs do as the task for name, unless that task is still running. It waits until the task finishes
-// or its turn is over.
-func (t *turns) take(ctx context.Context, name string, do func()) {
+// runTask runs do as the task for name, unless that task is still running. It returns when the task
+// finishes or foregroundTime has passed.
+func (t *taskQueue) runTask(ctx context.Context, name string, do func()) {
 	if _, busy := t.busy.LoadOrStore(name, true); busy {
 		return
 	}
-	turn, end := context.WithTimeout(ctx, t.length)
+	turn, end := context.WithTimeout(ctx, t.foregroundTime)
 	t.work.Go(func() {
 		defer end()
 		defer t.busy.Delete(name)
@@ -110,7 +114,7 @@ func (t *turns) take(ctx context.Context, name string, do func()) {
 // wait waits for all tasks and reports whether they finished. It gives up when the grace period end has
 // passed after ctx is done or longest has elapsed, because a context cannot interrupt a system call on a
 // hung disk.
-func (t *turns) wait(ctx context.Context, longest, end time.Duration) bool {
+func (t *taskQueue) wait(ctx context.Context, longest, end time.Duration) bool {
 	ended := make(chan struct{})
 	go func() {
 		t.work.Wait()
@@ -131,15 +135,15 @@ func (t *turns) wait(ctx context.Context, longest, end time.Duration) bool {
 	}
 }
 
-// checkIfDue checks an RSE if that is due and the mover reaches its storage. One that fails is checked again when it is
-// due the next time.
+// checkIfDue checks an RSE if its check is due and the mover can reach its storage. A failed check
+// is not repeated before the next interval.
 func (m *moverCmd) checkIfDue(ctx context.Context, c *client.Client, log *slog.Logger, rse string, totals *checkTotals) error {
 	var last time.Time
 	err := c.GetOption(ctx, checkSection, rse, &last)
 	if errors.Is(err, client.ErrDenied) && m.RSEs == "" { // the RSE of another site
 		return nil
 	}
-	// A time far in the future comes from a wrong clock, and must not put the checks off.
+	// A time far in the future comes from a wrong clock, and must not postpone the checks.
 	if err != nil && !errors.Is(err, client.ErrNotFound) || time.Since(last).Abs() < time.Duration(m.Check) {
 		return err
 	}
@@ -164,16 +168,16 @@ func (m *moverCmd) checkIfDue(ctx context.Context, c *client.Client, log *slog.L
 	}
 	tree.List = storage.UntilSilent(tree.List, listingStalls*cmp.Or(m.Stall, mover.DefaultStall))
 	var said bytes.Buffer
-	result, err := check.check(ctx, &cli.Streams{Out: &said, Err: &said}, c, tree)
+	result, err := check.checkStorage(ctx, &cli.Streams{Out: &said, Err: &said}, c, tree)
 	totals.checked.Add(1)
 	totals.lost.Add(result.Lost)
 	totals.dark.Add(result.Dark)
 	totals.declared.Add(result.Declared)
 	if result.Lost > 0 {
-		logFirst(log, "lost file", rse, result.LostFile)
+		logFirstPaths(log, "lost file", rse, result.LostFile)
 	}
 	if result.Dark > 0 {
-		logFirst(log, "dark file", rse, result.DarkFile)
+		logFirstPaths(log, "dark file", rse, result.DarkFile)
 	}
 	for line := range strings.Lines(said.String()) {
 		log.Info("storage check", "rse", rse, "result", strings.TrimSpace(line))
@@ -184,9 +188,10 @@ func (m *moverCmd) checkIfDue(ctx context.Context, c *client.Client, log *slog.L
 // loggedFindings is the maximum number of lost files, and also of dark files, that a check names in the log.
 const loggedFindings = 20
 
-// logFirst logs the first lines of a list. A check that has ended early has written none.
-func logFirst(log *slog.Logger, message, rse, list string) {
-	_ = withFile(list, func(from io.Reader) error {
+// logFirstPaths logs the first loggedFindings paths in the file list. It ignores a missing file,
+// because a check that ended early writes none.
+func logFirstPaths(log *slog.Logger, message, rse, list string) {
+	_ = readDumpFile(list, func(from io.Reader) error {
 		return dump.EachLine(list, from, func(number int, line []byte) error {
 			if number > loggedFindings {
 				return io.EOF

@@ -11,13 +11,13 @@ import (
 // A storage that does not answer keeps the others waiting for one turn only.
 func TestTurnsOfChecks(t *testing.T) {
 	t.Parallel()
-	checks, answer, began := turns{length: 10 * time.Millisecond}, make(chan struct{}), 0
+	checks, answer, began := taskQueue{foregroundTime: 10 * time.Millisecond}, make(chan struct{}), 0
 	for range 2 {
-		checks.take(t.Context(), "SLOW", func() { began++; <-answer })
+		checks.runTask(t.Context(), "SLOW", func() { began++; <-answer })
 	}
 	checked := false
-	checks.length = time.Hour
-	checks.take(t.Context(), "OTHER", func() { checked = true })
+	checks.foregroundTime = time.Hour
+	checks.runTask(t.Context(), "OTHER", func() { checked = true })
 	require.True(t, checked)
 	stopped, stop := context.WithCancel(t.Context())
 	stop()

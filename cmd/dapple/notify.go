@@ -49,16 +49,16 @@ type targetAccess struct {
 }
 
 // Run sends messages until it is interrupted.
-func (c *notifyCmd) Run(ctx context.Context, s *cli.Streams, v *service) error {
+func (c *notifyCmd) Run(ctx context.Context, s *cli.Streams, v *serviceOutput) error {
 	logger := v.startLog(slog.LevelInfo, "text")
-	targets, err := c.targets()
+	targets, err := c.openTargets()
 	if err != nil {
 		return cli.WithCode(exitUsage, err)
 	}
-	return c.Login.Do(s, func(catalogue *client.Client) error { return c.send(ctx, v, logger, catalogue, targets) })
+	return c.Login.Do(s, func(catalogue *client.Client) error { return c.deliverEvents(ctx, v, logger, catalogue, targets) })
 }
 
-func (c *notifyCmd) send(ctx context.Context, v *service, logger *slog.Logger, catalogue *client.Client, targets []notify.Target) error {
+func (c *notifyCmd) deliverEvents(ctx context.Context, v *serviceOutput, logger *slog.Logger, catalogue *client.Client, targets []notify.Target) error {
 	work, err := notify.New(notify.Config{
 		Client: catalogue, Targets: targets, State: c.StateFile, Since: c.Since, Once: c.Once, Logger: logger,
 	})
@@ -71,7 +71,7 @@ func (c *notifyCmd) send(ctx context.Context, v *service, logger *slog.Logger, c
 			return fmt.Errorf("--metrics-addr: %w", err)
 		}
 		mux := http.NewServeMux()
-		mux.Handle("/metrics", v.metrics(work, nil))
+		mux.Handle("/metrics", v.metricsHandler(work, nil))
 		server := &http.Server{Handler: mux, ReadHeaderTimeout: time.Minute, ConnState: connlimit.NoteState}
 		defer func() { _ = server.Close() }()
 		go func() { _ = server.Serve(listener) }()
@@ -83,8 +83,8 @@ func (c *notifyCmd) send(ctx context.Context, v *service, logger *slog.Logger, c
 	return err
 }
 
-// targets returns the notification targets that the flags configure.
-func (c *notifyCmd) targets() (all []notify.Target, err error) {
+// openTargets returns the notification targets that the flags configure.
+func (c *notifyCmd) openTargets() (all []notify.Target, err error) {
 	for _, t := range [...]struct {
 		flag, url string
 		access    *targetAccess

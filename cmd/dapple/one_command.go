@@ -8,10 +8,10 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// oneCommand makes a parser for the top-level command that the arguments begin with, without the
-// other commands: all of them together take longer to build than most commands run. Where the
-// arguments begin with no command, or with one that needs the others, it changes nothing.
-func oneCommand(args []string) kong.Option {
+// buildOnlyNamedCommand returns an option that leaves all top-level commands but args[0] out of the
+// parser. Building all of them takes longer than most commands run. The option does nothing if
+// args[0] is not a command, or for the manual page and completion, which need all commands.
+func buildOnlyNamedCommand(args []string) kong.Option {
 	everything := kong.OptionFunc(func(*kong.Kong) error { return nil })
 	if len(args) == 0 || args[0] == "man" || os.Getenv("COMP_LINE") != "" {
 		return everything

@@ -25,14 +25,14 @@ func TestParserOfOneCommand(t *testing.T) {
 		if command.Name == "man" {
 			continue // it prints all commands
 		}
-		one, err := newParser(&commandLine{}, append(options, oneCommand([]string{command.Name}))...)
+		one, err := newParser(&commandLine{}, append(options, buildOnlyNamedCommand([]string{command.Name}))...)
 		require.NoError(t, err)
 		require.Len(t, one.Model.Children, 1, command.Name)
 		require.Equal(t, says(all, command.Name, "--help"), says(one, command.Name, "--help"))
 		require.Equal(t, says(all, command.Name, "--none"), says(one, command.Name, "--none"))
 	}
 	for _, args := range [][]string{nil, {"man"}, {"--help"}, {"none"}} {
-		parser, err := newParser(&commandLine{}, oneCommand(args))
+		parser, err := newParser(&commandLine{}, buildOnlyNamedCommand(args))
 		require.NoError(t, err)
 		require.Len(t, parser.Model.Children, len(all.Model.Children), args)
 	}

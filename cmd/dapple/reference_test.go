@@ -103,7 +103,7 @@ const commandsIntroduction = "# Commands\n\n" +
 const commonFrom = 4
 
 func TestReferenceOfCommands(t *testing.T) {
-	tuning, err := kong.New(&struct{ node.Tuning }{}, declarations())
+	tuning, err := kong.New(&struct{ node.Tuning }{}, declareServerTags())
 	require.NoError(t, err)
 	page := commandsPage{tuning: flagsIn(tuning.Model.Node), uses: map[string]int{}}
 	page.WriteString(commandsIntroduction + testpage.Header("command", "purpose"))

@@ -29,7 +29,7 @@ type serveCmd struct {
 }
 
 // Run serves until ctx ends or the node fails.
-func (c *serveCmd) Run(ctx context.Context, v *service) error {
+func (c *serveCmd) Run(ctx context.Context, v *serviceOutput) error {
 	c.Logger = v.startLog(c.LogLevel, c.LogFormat)
 	password, err := rootPassword(c.RootPasswordFile)
 	if err != nil {

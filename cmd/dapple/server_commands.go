@@ -12,7 +12,8 @@ import (
 	"github.com/dapple-catalogue/dapple/node"
 )
 
-// serverCommands are those that need the server or locks on files. Windows has neither.
+// serverCommands are the commands that need the server code or file locks. The Windows build has
+// neither.
 type serverCommands struct {
 	Serve     serveCmd     `cmd:"" group:"node" help:"Run one node of a cluster."`
 	Dev       devCmd       `cmd:"" group:"node" help:"Run a whole cluster in one process, for development and for trying it out."`
@@ -20,7 +21,8 @@ type serverCommands struct {
 	SkipEntry skipEntryCmd `cmd:"" group:"cluster" help:"Show a log entry of a stopped node, or skip it. Read docs/operate/troubleshooting.md first."`
 }
 
-// folderCommands are those of `dapple cluster` that read or write the data folder of a node.
+// folderCommands are the subcommands of `dapple cluster` that read or write the data folder of a
+// node.
 type folderCommands struct {
 	Verify  clusterVerifyCmd  `cmd:"" help:"Check a backup, or the data folder of a stopped node."`
 	Restore clusterRestoreCmd `cmd:"" help:"Restore a backup into the data folder of a new cluster's first node."`
@@ -29,12 +31,13 @@ type folderCommands struct {
 	CheckUpgrade upgradecmd.Command `cmd:"" help:"List the stored settings that start to delete data or declare replicas bad, or lose their effect, after an upgrade to this version."`
 }
 
-// declarations returns the variables and mappers that the struct tags of a node's settings refer to.
-func declarations() kong.Option {
+// declareServerTags returns the variables and mappers that the struct tags of a node's settings
+// refer to.
+func declareServerTags() kong.Option {
 	return kong.OptionFunc(func(k *kong.Kong) error {
 		return errors.Join(
 			kong.Vars{"cache_bytes": strconv.Itoa(node.DefaultCacheBytes)}.Apply(k),
-			kong.NamedMapper("free-disk", kong.MapperFunc(freeDisk)).Apply(k),
+			kong.NamedMapper("free-disk", kong.MapperFunc(decodeFreeDisk)).Apply(k),
 		)
 	})
 }

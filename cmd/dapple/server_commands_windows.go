@@ -19,4 +19,4 @@ const (
 	exitFindings = 21
 )
 
-func declarations() kong.Option { return kong.Vars{} }
+func declareServerTags() kong.Option { return kong.Vars{} }

@@ -89,7 +89,7 @@ func TestDocumentedFlagsExist(t *testing.T) {
 	pages := documentation(t)
 	var all strings.Builder
 	flags := map[string]bool{}
-	_, variableNames := variables(model(t))
+	_, variableNames := listVariables(model(t))
 	for _, node := range model(t).Children {
 		for name, flag := range flagsIn(node) {
 			flags[name] = true

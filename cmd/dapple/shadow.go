@@ -22,12 +22,13 @@ import (
 )
 
 const (
-	// shadowHeaderTime bounds how long a client may take to send the headers of a request.
-	shadowHeaderTime = time.Minute
-	// shadowEndTime is the time allowed at shutdown for finishing responses to clients, and for replaying
-	// the pending requests against Dapple.
-	shadowEndTime = 30 * time.Second
-	// shadowFilesPerClient counts the connections of a client: its own, to Rucio and to Dapple.
+	// shadowHeaderTimeout bounds how long a client may take to send the headers of a request.
+	shadowHeaderTimeout = time.Minute
+	// shadowShutdownTimeout is the time allowed at shutdown for finishing responses to clients, and
+	// for replaying the pending requests against Dapple.
+	shadowShutdownTimeout = 30 * time.Second
+	// shadowFilesPerClient is the number of open files per client: its connection, one to Rucio and
+	// one to Dapple.
 	shadowFilesPerClient = 3
 )
 
@@ -48,7 +49,7 @@ type shadowCmd struct {
 }
 
 // Run proxies requests until it is interrupted, and prints the report.
-func (c *shadowCmd) Run(ctx context.Context, s *cli.Streams, v *service) error {
+func (c *shadowCmd) Run(ctx context.Context, s *cli.Streams, v *serviceOutput) error {
 	cfg := shadow.Config{
 		Upstream: c.Upstream, Targets: c.Target, User: c.User, ReadsOnly: c.ReadsOnly, RecheckAfter: c.RecheckAfter,
 		Logger: v.startLog(slog.LevelInfo, "text"),
@@ -76,9 +77,9 @@ func (c *shadowCmd) Run(ctx context.Context, s *cli.Streams, v *service) error {
 		return cli.WithCode(exitUsage, err)
 	}
 	reports := http.NewServeMux()
-	reports.Handle("GET /metrics", v.metrics(between.Report(), files))
+	reports.Handle("GET /metrics", v.metricsHandler(between.Report(), files))
 	reports.Handle("/", between.Report().Handler())
-	if err := c.serve(ctx, between, reports, cfg.Logger); err != nil {
+	if err := c.serveProxy(ctx, between, reports, cfg.Logger); err != nil {
 		return err
 	}
 	var report bytes.Buffer
@@ -91,10 +92,10 @@ func (c *shadowCmd) Run(ctx context.Context, s *cli.Streams, v *service) error {
 	return nil
 }
 
-// serve runs the proxy and the report until ctx ends, and then drains the requests in flight.
-func (c *shadowCmd) serve(ctx context.Context, between *shadow.Shadow, reportPages http.Handler, logger *slog.Logger) error {
-	proxy := &http.Server{Handler: between, ReadHeaderTimeout: shadowHeaderTime, ConnState: connlimit.NoteState}
-	report := &http.Server{Handler: reportPages, ReadHeaderTimeout: shadowHeaderTime, ConnState: connlimit.NoteState}
+// serveProxy runs the proxy and the report until ctx ends, and then drains the requests in flight.
+func (c *shadowCmd) serveProxy(ctx context.Context, between *shadow.Shadow, reportPages http.Handler, logger *slog.Logger) error {
+	proxy := &http.Server{Handler: between, ReadHeaderTimeout: shadowHeaderTimeout, ConnState: connlimit.NoteState}
+	report := &http.Server{Handler: reportPages, ReadHeaderTimeout: shadowHeaderTimeout, ConnState: connlimit.NoteState}
 	connections := openfiles.Tasks(openfiles.Limit(), shadowFilesPerClient)
 	listener, err := listenLimited(c.HTTPAddr, connections)
 	if err != nil {
@@ -130,7 +131,7 @@ func (c *shadowCmd) serve(ctx context.Context, between *shadow.Shadow, reportPag
 	case <-ctx.Done():
 	case err = <-failed:
 	}
-	ending, cancel := context.WithTimeout(context.WithoutCancel(ctx), shadowEndTime)
+	ending, cancel := context.WithTimeout(context.WithoutCancel(ctx), shadowShutdownTimeout)
 	defer cancel()
 	_ = proxy.Shutdown(ending) // clients that are still there are cut off
 	between.Stop()

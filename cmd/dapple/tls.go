@@ -9,7 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/security/authority"
 )
 
-// tlsCmd makes certificates for clusters whose operators have no authority.
+// tlsCmd makes certificates for clusters whose operators have no certificate authority.
 type tlsCmd struct {
 	Init tlsInitCmd `cmd:"" help:"Make a private certificate authority."`
 	Node tlsNodeCmd `cmd:"" help:"Make the certificate of a node, or renew it."`

@@ -9,9 +9,9 @@ import (
 const (
 	// Gap is the number of spaces between columns.
 	Gap = 2
-	// narrowest is the minimum width to which a column is truncated. If that does not suffice, lines are
-	// longer than the terminal.
-	narrowest = 12
+	// minWidth is the minimum width to which a column is truncated. If that does not suffice, lines
+	// are longer than the terminal.
+	minWidth = 12
 )
 
 // Fit cuts the cells of the widest columns until a line has at most width characters.
@@ -36,20 +36,21 @@ func Fit(rows [][]string, width int) {
 				widest = i
 			}
 		}
-		if columns[widest] <= narrowest {
+		if columns[widest] <= minWidth {
 			break
 		}
 		columns[widest]--
 	}
 	for _, cells := range rows {
 		for i, cell := range cells {
-			cells[i] = shorten(cell, columns[i])
+			cells[i] = shortenCell(cell, columns[i])
 		}
 	}
 }
 
-// shorten leaves out the middle of a name, whose end often tells it from others, and the end of a text.
-func shorten(cell string, width int) string {
+// shortenCell cuts a cell to width characters. It removes the end of a text with spaces, and
+// otherwise the middle, because names often differ only at the end.
+func shortenCell(cell string, width int) string {
 	letters := []rune(cell)
 	if len(letters) <= width {
 		return cell

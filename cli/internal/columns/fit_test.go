@@ -31,6 +31,6 @@ func TestTablesFitTheTerminal(t *testing.T) {
 
 	narrow := rows()
 	Fit(narrow, 10)
-	require.Len(t, []rune(narrow[1][0]), narrowest, "no cell is cut to nothing")
+	require.Len(t, []rune(narrow[1][0]), minWidth, "no cell is cut to nothing")
 	Fit(nil, 10)
 }

@@ -16,22 +16,23 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
-// Deletion is the deletion of some collections while it is being undone.
+// Deletion holds the state of undoing the deletion of some collections.
 type Deletion struct {
-	// MissingRules ended with the collections, and have not been added again.
+	// MissingRules are the rules that ended with the collections, and have not been added again.
 	MissingRules []client.Rule
 
 	api *client.Client
 	// rules are all rules that ended with the collections.
 	rules []client.Rule
-	// absent has the files that the datasets had when they were deleted, and that are not on their way back.
+	// absent holds the files that the datasets had when they were deleted, and that neither have a
+	// replica nor are being restored.
 	absent map[client.DIDName]bool
 	// unfinished says why replicas may still be deleted.
 	unfinished error
 }
 
-// Begin restores collections, all or none. If resume is set, and they are back already but have lost rules, it
-// continues an earlier attempt.
+// Begin restores the collections atomically. If resume is set, and the collections exist again but
+// have ended rules, it continues an earlier attempt instead of failing.
 func Begin(ctx context.Context, api *client.Client, collections []client.DIDName, resume bool) (*Deletion, error) {
 	d := &Deletion{api: api, absent: map[client.DIDName]bool{}}
 	for _, c := range collections {

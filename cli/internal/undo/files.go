@@ -17,8 +17,8 @@ import (
 const (
 	// filesAtOnce is the number of files in one request.
 	filesAtOnce = 1000
-	// patience is how long RestoreFiles waits for movers that are deleting replicas.
-	patience = 30 * time.Second
+	// deletionTimeout is how long RestoreFiles waits for movers that are deleting replicas.
+	deletionTimeout = 30 * time.Second
 	// pollInterval is the pause before the catalogue is asked again.
 	pollInterval = time.Second / 2
 )
@@ -55,7 +55,7 @@ func (d *Deletion) RestoreFiles(ctx context.Context, restore *localcopies.Restor
 func (d *Deletion) keepReplicas(ctx context.Context, r *client.Rule) error {
 	var end time.Time
 	for {
-		doomed, deleting, err := d.findDoomed(ctx, r)
+		doomed, deleting, err := d.findTombstoned(ctx, r)
 		if errors.Is(err, client.ErrNoRSE) || err == nil && len(doomed)+deleting == 0 {
 			return nil
 		}
@@ -65,7 +65,7 @@ func (d *Deletion) keepReplicas(ctx context.Context, r *client.Rule) error {
 			}
 		}
 		if end.IsZero() { // the first round may take long
-			end = time.Now().Add(patience)
+			end = time.Now().Add(deletionTimeout)
 		}
 		switch {
 		case errors.Is(err, client.ErrDenied):
@@ -85,16 +85,16 @@ func (d *Deletion) keepReplicas(ctx context.Context, r *client.Rule) error {
 	}
 }
 
-// noTombstone is an item of the request that removes tombstones.
-type noTombstone struct {
+// tombstoneRemoval is an item of the request that removes tombstones.
+type tombstoneRemoval struct {
 	client.DIDName
 	RSE       string  `json:"rse"`
 	Tombstone *string `json:"tombstone"`
 }
 
-// findDoomed examines the replicas of a rule's files at the rule's RSEs. It returns those that movers may delete,
-// and counts those whose deletion has begun.
-func (d *Deletion) findDoomed(ctx context.Context, r *client.Rule) (doomed []noTombstone, deleting int, err error) {
+// findTombstoned examines the replicas of a rule's files at the rule's RSEs. It returns those that
+// movers may delete, and counts those whose deletion has begun.
+func (d *Deletion) findTombstoned(ctx context.Context, r *client.Rule) (doomed []tombstoneRemoval, deleting int, err error) {
 	var files []client.DIDName
 	for file, err := range d.api.ListFiles(ctx, client.DIDName{Scope: r.Scope, Name: r.Name}) {
 		if err != nil {
@@ -119,7 +119,7 @@ func (d *Deletion) findDoomed(ctx context.Context, r *client.Rule) (doomed []noT
 				if replica.State == "BEING_DELETED" {
 					deleting++
 				} else if replica.Tombstone != nil && (replica.State == "AVAILABLE" || replica.State == "TEMPORARY_UNAVAILABLE") {
-					doomed = append(doomed, noTombstone{DIDName: file.DIDName, RSE: replica.RSE})
+					doomed = append(doomed, tombstoneRemoval{DIDName: file.DIDName, RSE: replica.RSE})
 				}
 			}
 		}

@@ -15,10 +15,11 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 )
 
-// ExitCode says that a file is not as the catalogue knows it.
+// ExitCode is the exit code of a command that found a file that differs from the catalogue.
 const ExitCode = 21
 
-// Finding is about one file. It has a Path, or a DID and mostly an RSE. One with only an RSE is about all files there.
+// Finding is a result for one file, named by its Path or by its DID and usually an RSE. A finding
+// with only an RSE applies to all files there.
 type Finding struct {
 	Result string `json:"result"`
 	Path   string `json:"path,omitempty"`
@@ -35,16 +36,18 @@ type Report struct {
 
 	mu     sync.Mutex
 	counts map[string]int64
-	// held is the last finding in JSON, which does not know yet whether a comma follows.
-	held string
+	// pending is the last finding as JSON. It is printed once it is known whether a comma must
+	// follow.
+	pending string
 }
 
-// New returns a report. In JSON, it is one object whose key findings comes first, so that it needs no memory.
+// New returns a report that prints to out. As JSON, the report is one object that starts with the
+// key findings, so that findings are streamed and not kept in memory.
 func New(out io.Writer, asJSON bool, line *progress.Line) *Report {
 	return &Report{out: out, asJSON: asJSON, line: line, counts: map[string]int64{}}
 }
 
-const opening = `{"findings": [`
+const jsonOpening = `{"findings": [`
 
 // Add prints a finding.
 func (r *Report) Add(f Finding) {
@@ -52,12 +55,12 @@ func (r *Report) Add(f Finding) {
 	defer r.mu.Unlock()
 	r.counts[f.Result]++
 	if r.asJSON {
-		if r.held == "" {
-			r.line.Println(r.out, opening)
+		if r.pending == "" {
+			r.line.Println(r.out, jsonOpening)
 		} else {
-			r.line.Println(r.out, r.held+",")
+			r.line.Println(r.out, r.pending+",")
 		}
-		r.held = encode(f)
+		r.pending = encodeJSON(f)
 		return
 	}
 	text := strings.ReplaceAll(f.Result, "_", " ") + ": " + filetree.Printable(f.Path+f.DID)
@@ -71,28 +74,29 @@ func (r *Report) Add(f Finding) {
 	r.line.Println(r.out, text)
 }
 
-// Count returns how many findings have a result.
+// Count returns the number of findings with this result.
 func (r *Report) Count(result string) int64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.counts[result]
 }
 
-// Close ends the progress line, and prints the summary: its text, or the fields of a struct.
+// Close stops the progress line and prints the summary. As JSON, the summary's fields end the
+// report's object.
 func (r *Report) Close(summary fmt.Stringer) error {
 	r.line.Stop()
 	text := summary.String()
 	if r.asJSON {
-		if text = r.held; text == "" {
-			text = opening
+		if text = r.pending; text == "" {
+			text = jsonOpening
 		}
-		text += "], " + strings.TrimPrefix(encode(summary), "{")
+		text += "], " + strings.TrimPrefix(encodeJSON(summary), "{")
 	}
 	_, err := fmt.Fprintln(r.out, text)
 	return err
 }
 
-func encode(value any) string {
+func encodeJSON(value any) string {
 	var text bytes.Buffer
 	encoder := json.NewEncoder(&text)
 	encoder.SetEscapeHTML(false)
@@ -100,7 +104,7 @@ func encode(value any) string {
 	return strings.TrimSpace(text.String())
 }
 
-// Number writes a count with its noun, which has its plural after a slash.
+// Number formats a count with its noun, given as "singular/plural", such as "copy/copies".
 func Number(n int64, noun string) string {
 	one, many, _ := strings.Cut(noun, "/")
 	if n == 1 {

@@ -21,9 +21,9 @@ import (
 func Mappers() kong.Option {
 	return kong.OptionFunc(func(k *kong.Kong) error {
 		for _, option := range []kong.Option{
-			kong.TypeMapper(reflect.TypeFor[time.Duration](), mapper("duration", setDuration)),
-			kong.TypeMapper(reflect.TypeFor[time.Time](), mapper("time", setTime)),
-			kong.NamedMapper("size", mapper("size", setSize)),
+			kong.TypeMapper(reflect.TypeFor[time.Duration](), newMapper("duration", setDuration)),
+			kong.TypeMapper(reflect.TypeFor[time.Time](), newMapper("time", setTime)),
+			kong.NamedMapper("size", newMapper("size", setSize)),
 			kong.PostBuild(mapSizes),
 		} {
 			if err := option.Apply(k); err != nil {
@@ -34,7 +34,7 @@ func Mappers() kong.Option {
 	})
 }
 
-func mapper(what string, set func(text string, target reflect.Value) error) kong.MapperFunc {
+func newMapper(what string, set func(text string, target reflect.Value) error) kong.MapperFunc {
 	return func(ctx *kong.DecodeContext, target reflect.Value) error {
 		token, err := ctx.Scan.PopValue(what)
 		if err != nil {
@@ -47,7 +47,7 @@ func mapper(what string, set func(text string, target reflect.Value) error) kong
 func mapSizes(k *kong.Kong) error {
 	return kong.Visit(k.Model, func(node kong.Visitable, next kong.Next) error {
 		if flag, ok := node.(*kong.Flag); ok && isSize(flag) {
-			flag.Mapper = mapper("size", setSize)
+			flag.Mapper = newMapper("size", setSize)
 		}
 		return next(nil)
 	})
@@ -74,10 +74,10 @@ func setTime(text string, target reflect.Value) error {
 	return err
 }
 
-// goInteger is an integer that only Go's syntax allows, such as -1, 0x400 or 1_000.
+// goInteger matches integers that only Go's syntax allows, such as -1, 0x400 or 1_000.
 var goInteger = regexp.MustCompile(`^[-+]|^0[xXoObB][0-9a-fA-F]|_`)
 
-// Size reads a size for a signed integer. As any integer flag, it takes Go's syntax too.
+// Size parses a size in bytes. Like any integer flag, it also accepts Go's syntax for integers.
 func Size(text string) (int64, error) {
 	if n, err := strconv.ParseInt(text, 0, 64); err == nil && goInteger.MatchString(text) {
 		return n, nil

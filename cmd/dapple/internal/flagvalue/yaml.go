@@ -15,7 +15,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/text/units"
 )
 
-// ReadYAML returns the keys of a configuration file with their values as they are written.
+// ReadYAML returns the keys of a configuration file with their unparsed values.
 func ReadYAML(from io.Reader) (map[string]yaml.Node, error) {
 	values := map[string]yaml.Node{}
 	decoder := yaml.NewDecoder(from)
@@ -32,15 +32,15 @@ func ReadYAML(from io.Reader) (map[string]yaml.Node, error) {
 	return values, err
 }
 
-// FromYAML returns a value of a configuration file for the parser of its flag, or nil if it is empty.
-// A scalar is its text, so that 01 stays 01, and a list is in the comma-separated form of list flags.
+// FromYAML converts a YAML value to the input of the flag's parser, or to nil if it is empty. A
+// scalar keeps its text, so that 01 stays 01. A list becomes comma-separated text.
 func FromYAML(flag *kong.Flag, node *yaml.Node) (any, error) {
-	node = unaliased(node)
+	node = resolveAlias(node)
 	switch {
 	case node.ShortTag() == "!!null":
 		return nil, nil
 	case node.Kind == yaml.ScalarNode:
-		return scalar(flag, node), nil
+		return scalarText(flag, node), nil
 	case node.Kind == yaml.MappingNode:
 		var pairs map[string]any
 		err := node.Decode(&pairs)
@@ -48,7 +48,7 @@ func FromYAML(flag *kong.Flag, node *yaml.Node) (any, error) {
 	}
 	items := make([]string, len(node.Content))
 	for i, item := range node.Content {
-		if item = unaliased(item); item.Kind != yaml.ScalarNode {
+		if item = resolveAlias(item); item.Kind != yaml.ScalarNode {
 			return nil, errors.New("an item of the list is a list or has a colon and a space: put it into quotation marks")
 		}
 		items[i] = item.Value
@@ -56,20 +56,20 @@ func FromYAML(flag *kong.Flag, node *yaml.Node) (any, error) {
 	return strings.Join(items, ","), nil
 }
 
-func unaliased(node *yaml.Node) *yaml.Node {
+func resolveAlias(node *yaml.Node) *yaml.Node {
 	if node.Kind == yaml.AliasNode {
 		return node.Alias
 	}
 	return node
 }
 
-// nanoseconds is a number that would be too round and too long in any other unit, or a negative one, whose unit
-// does not matter.
+// nanoseconds matches the durations without a unit that are read as nanoseconds: numbers that end
+// in at least eight zeros, and negative numbers, whose unit does not matter.
 var nanoseconds = regexp.MustCompile(`^([1-9][0-9]*0{8}|-[0-9]+)$`)
 
-// scalar returns the text of a scalar. Numbers that YAML allows and that have one reading become what
-// the flag takes.
-func scalar(flag *kong.Flag, node *yaml.Node) string {
+// scalarText returns the text of a scalar. It rewrites unambiguous YAML numbers that the flag would
+// refuse: a duration in nanoseconds, or an integer written as 1e6.
+func scalarText(flag *kong.Flag, node *yaml.Node) string {
 	switch {
 	case flag.Target.Type() == reflect.TypeFor[time.Duration]():
 		if nanoseconds.MatchString(node.Value) {

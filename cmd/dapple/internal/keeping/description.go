@@ -14,13 +14,15 @@ import (
 // descriptionBatch is the number of DIDs whose metadata one request reads.
 const descriptionBatch = 500
 
-// Description has the keys that a line of a dump gets. The values of Meta are of the type json.RawMessage.
+// Description holds the keys that dapple dump --meta adds to a line. The values of Meta are of the
+// type json.RawMessage.
 type Description struct {
 	Created time.Time      `json:"created_at,omitzero"`
 	Meta    map[string]any `json:"meta"`
 }
 
-// Descriptions returns the metadata that describe some DIDs. An import could not set the other keys, or would act on them.
+// Descriptions returns the descriptive metadata of DIDs. It leaves out the keys that an import
+// cannot set or would act on, such as lifetime.
 func Descriptions(ctx context.Context, api *client.Client, dids []client.DIDName) (map[client.DIDName]Description, error) {
 	found := make(map[client.DIDName]Description, len(dids))
 	for some := range slices.Chunk(dids, descriptionBatch) {

@@ -15,35 +15,35 @@ import (
 // All reads a list to its end, and then yields its items. T must have exported fields.
 func All[T any](items iter.Seq2[T, error]) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
-		if err := through(items, yield); err != nil {
+		if err := spoolAndYield(items, yield); err != nil {
 			var none T
 			yield(none, err)
 		}
 	}
 }
 
-// inMemory is the maximum number of items held in memory without a file.
-const inMemory = 10_000
+// maxInMemory is the maximum number of items held in memory without a file.
+const maxInMemory = 10_000
 
-func through[T any](items iter.Seq2[T, error], yield func(T, error) bool) error {
+func spoolAndYield[T any](items iter.Seq2[T, error], yield func(T, error) bool) error {
 	var (
 		first []T
-		rest  file
+		rest  tempFile
 	)
 	defer rest.close()
 	for item, err := range items {
 		if err != nil {
 			return err
 		}
-		if len(first) < inMemory {
+		if len(first) < maxInMemory {
 			first = append(first, item)
 		} else if err := rest.write(&item); err != nil {
-			return failed(err)
+			return explainFileError(err)
 		}
 	}
 	decoder, err := rest.rewind()
 	if err != nil {
-		return failed(err)
+		return explainFileError(err)
 	}
 	for _, item := range first {
 		if !yield(item, nil) {
@@ -53,7 +53,7 @@ func through[T any](items iter.Seq2[T, error], yield func(T, error) bool) error 
 	for range rest.items {
 		var item T
 		if err := decoder.Decode(&item); err != nil {
-			return failed(err)
+			return explainFileError(err)
 		}
 		if !yield(item, nil) {
 			break
@@ -62,19 +62,19 @@ func through[T any](items iter.Seq2[T, error], yield func(T, error) bool) error 
 	return nil
 }
 
-func failed(err error) error {
+func explainFileError(err error) error {
 	return fmt.Errorf("keep a long list in a temporary file; TMPDIR names another folder: %w", err)
 }
 
-// file is made by its first write.
-type file struct {
+// tempFile holds gob-encoded items. The first write creates the file.
+type tempFile struct {
 	disk    *os.File
 	buffer  *bufio.Writer
 	encoder *gob.Encoder
 	items   int
 }
 
-func (f *file) write(item any) (err error) {
+func (f *tempFile) write(item any) (err error) {
 	if f.disk == nil {
 		if f.disk, err = os.CreateTemp("", ".dapple-*.part"); err != nil {
 			return err
@@ -87,7 +87,7 @@ func (f *file) write(item any) (err error) {
 	return f.encoder.Encode(item)
 }
 
-func (f *file) rewind() (decoder *gob.Decoder, err error) {
+func (f *tempFile) rewind() (decoder *gob.Decoder, err error) {
 	if f.disk != nil {
 		flushed := f.buffer.Flush()
 		_, err = f.disk.Seek(0, io.SeekStart)
@@ -96,7 +96,7 @@ func (f *file) rewind() (decoder *gob.Decoder, err error) {
 	return decoder, err
 }
 
-func (f *file) close() {
+func (f *tempFile) close() {
 	if f.disk != nil {
 		_ = f.disk.Close()
 		_ = os.Remove(f.disk.Name())

@@ -26,10 +26,10 @@ func numbers(n int, made *int, last error) iter.Seq2[item, error] {
 
 func TestListIsReadFirst(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir())
-	for _, stop := range []int{1, inMemory + 1, inMemory + 5} {
+	for _, stop := range []int{1, maxInMemory + 1, maxInMemory + 5} {
 		made, got := 0, 0
-		for one, err := range All(numbers(inMemory+5, &made, nil)) {
-			require.True(t, err == nil && one.N == got%3 && made == inMemory+5)
+		for one, err := range All(numbers(maxInMemory+5, &made, nil)) {
+			require.True(t, err == nil && one.N == got%3 && made == maxInMemory+5)
 			if got++; got == stop {
 				break
 			}
@@ -43,7 +43,7 @@ func TestListIsReadFirst(t *testing.T) {
 
 func TestErrors(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir()+"/none")
-	for n, want := range map[int]string{3: "unexpected EOF", inMemory + 1: "TMPDIR names another folder"} {
+	for n, want := range map[int]string{3: "unexpected EOF", maxInMemory + 1: "TMPDIR names another folder"} {
 		var got []error
 		for _, err := range All(numbers(n, new(int), io.ErrUnexpectedEOF)) {
 			got = append(got, err)

@@ -40,7 +40,7 @@ func (c *restoreCmd) Run(ctx context.Context, s *cli.Streams) error {
 		outcome := "restored %s; rules that have ended are not restored"
 		switch {
 		case c.Replace:
-			outcome, err = "restored %s; catalogued folders keep their files until you run dapple get --overwrite", c.replace(ctx, s, &r, found)
+			outcome, err = "restored %s; catalogued folders keep their files until you run dapple get --overwrite", c.replaceFiles(ctx, s, &r, found)
 		case c.Waiting.Wait:
 			err = restoreNow(ctx, &r, found)
 		default:
@@ -63,9 +63,10 @@ func restoreNow(ctx context.Context, r *localcopies.Restore, entries []client.Tr
 	return r.Wait(ctx)
 }
 
-// replace restores entries in the place of the files that have taken their names. It replaces only a file whose MD5
-// differs from that of an entry, so that an entry without a known content displaces nothing.
-func (c *restoreCmd) replace(ctx context.Context, s *cli.Streams, r *localcopies.Restore, entries []client.TrashEntry) error {
+// replaceFiles restores entries in the place of the files that have taken their names. It replaces
+// only a file whose MD5 differs from that of an entry, so that an entry without a known content
+// displaces nothing.
+func (c *restoreCmd) replaceFiles(ctx context.Context, s *cli.Streams, r *localcopies.Restore, entries []client.TrashEntry) error {
 	web, err := c.Storage.OpenForUser(cli.TLSConfig, cli.ReadSecret)
 	if err != nil {
 		return cli.WithCode(cli.ExitUsage, err)

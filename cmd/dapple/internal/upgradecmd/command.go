@@ -26,7 +26,7 @@ type Command struct {
 
 // Run lists the effects, and changes nothing.
 func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
-	read := c.ask
+	read := c.askNodes
 	if c.Folder != "" {
 		read = func(ctx context.Context, _ *cli.Streams) (upgrade.Plan, error) { return planOfFolder(ctx, c.Folder) }
 	}
@@ -35,28 +35,29 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 		return err
 	}
 	if !c.ForPrograms() && len(plan.Effects) == 0 {
-		_, err := fmt.Fprintln(s.Out, nothing(plan))
+		_, err := fmt.Fprintln(s.Out, describeEmptyPlan(plan))
 		return err
 	}
 	return cli.PrintList(s, &c.Format, cli.Each(plan.Effects),
 		cli.Col("RSE", func(e *upgrade.Effect) string { return e.RSE }),
 		cli.Col("SETTING", func(e *upgrade.Effect) string { return e.Setting }),
-		cli.Col("FILES", func(e *upgrade.Effect) string { return figure(e, e.Files, strconv.FormatUint(e.Files, 10)) }),
-		cli.Col("SIZE", func(e *upgrade.Effect) string { return figure(e, e.Files, humanize.Bytes(e.Bytes)) }),
-		cli.Col("RECORDS", func(e *upgrade.Effect) string { return figure(e, e.Records, strconv.FormatUint(e.Records, 10)) }),
+		cli.Col("FILES", func(e *upgrade.Effect) string { return formatCount(e, e.Files, strconv.FormatUint(e.Files, 10)) }),
+		cli.Col("SIZE", func(e *upgrade.Effect) string { return formatCount(e, e.Files, humanize.Bytes(e.Bytes)) }),
+		cli.Col("RECORDS", func(e *upgrade.Effect) string { return formatCount(e, e.Records, strconv.FormatUint(e.Records, 10)) }),
 		cli.Col("WHAT WILL HAPPEN", func(e *upgrade.Effect) string { return e.Action }),
 	)
 }
 
-func nothing(plan upgrade.Plan) string {
+func describeEmptyPlan(plan upgrade.Plan) string {
 	if plan.From == plan.To {
 		return fmt.Sprintf("The feature level is %d already.", plan.From)
 	}
 	return fmt.Sprintf("No stored setting starts to delete or declare anything when the feature level rises from %d to %d.", plan.From, plan.To)
 }
 
-// figure returns the text of a count n, with a + if the count is incomplete.
-func figure(e *upgrade.Effect, n uint64, text string) string {
+// formatCount returns text, the formatted form of the effect's count n, with a + if the count is
+// incomplete. It returns "" if n is 0 and the effect has another count.
+func formatCount(e *upgrade.Effect, n uint64, text string) string {
 	switch {
 	case n == 0 && e.Files+e.Records > 0:
 		return ""
@@ -66,8 +67,9 @@ func figure(e *upgrade.Effect, n uint64, text string) string {
 	return text
 }
 
-// ask asks one node after the other, because only those of this version know the route.
-func (c *Command) ask(ctx context.Context, s *cli.Streams) (plan upgrade.Plan, err error) {
+// askNodes requests the plan from one node after the other, because only upgraded nodes have the
+// route.
+func (c *Command) askNodes(ctx context.Context, s *cli.Streams) (plan upgrade.Plan, err error) {
 	cfg, err := c.ClientConfig(s, c.Account)
 	if err != nil {
 		return plan, err

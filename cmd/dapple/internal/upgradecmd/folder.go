@@ -44,7 +44,7 @@ func planOfFolder(ctx context.Context, dir string) (plan upgrade.Plan, err error
 		return plan, err
 	}
 	defer func() { err = errors.Join(err, machine.Close()) }()
-	if err := replay(ctx, log, machine); err != nil {
+	if err := replayLog(ctx, log, machine); err != nil {
 		return plan, err
 	}
 	v, err := machine.View()
@@ -79,8 +79,8 @@ func linkState(state, to string) error {
 	})
 }
 
-// replay applies the entries that the state lacks.
-func replay(ctx context.Context, log *raftlog.Store, machine *fsm.Machine) error {
+// replayLog applies the log entries that the state machine has not applied yet.
+func replayLog(ctx context.Context, log *raftlog.Store, machine *fsm.Machine) error {
 	last, err := log.LastIndex()
 	for index := machine.AppliedIndex() + 1; err == nil && index <= last; index++ {
 		var entry raft.Log

@@ -33,8 +33,9 @@ type Command struct {
 	DID         string             `arg:"" name:"scope:name" help:"The file, dataset or container."`
 }
 
-// mostParallel keeps the open files below the usual limit.
-const mostParallel = 256
+// maxParallel is the maximum of --parallel. It keeps the number of open files below the usual
+// limit.
+const maxParallel = 256
 
 // Run reads the copies, and prints those that are not right.
 func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
@@ -43,8 +44,8 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 	switch {
 	case scope == "" || name == "":
 		err = fmt.Errorf("%q is not SCOPE:NAME", c.DID)
-	case c.Parallel < 1 || c.Parallel > mostParallel:
-		err = fmt.Errorf("--parallel must be from 1 to %d", mostParallel)
+	case c.Parallel < 1 || c.Parallel > maxParallel:
+		err = fmt.Errorf("--parallel must be from 1 to %d", maxParallel)
 	case c.Stall <= 0:
 		err = errors.New("--stall must be more than 0")
 	}

@@ -18,7 +18,7 @@ import (
 	"github.com/dapple-catalogue/dapple/mover"
 )
 
-// notCopied is a copy that a rule or an upload has announced.
+// notCopied is the result for a copy that a rule or an upload has registered, but not written yet.
 const notCopied mover.Result = "not_copied"
 
 // copyAt names the copy of a file at an RSE.
@@ -98,7 +98,7 @@ func (r *run) surveyFolders(ctx context.Context, more []string) (folders []strin
 	return folders, err
 }
 
-// recordsAt reports whether the catalogue is to learn the results at an RSE.
+// recordsAt reports whether the results at an RSE are recorded in the catalogue.
 func (r *run) recordsAt(rse string) bool { return r.unnamed[rse] == "" }
 
 // addFinding prints what is wrong with a copy. It prints a storage that is away only once. A stranger's copy is only

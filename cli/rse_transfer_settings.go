@@ -34,29 +34,29 @@ func (d *rseDistanceCmd) Run(ctx context.Context, s *Streams) error {
 	}
 	return d.Do(s, func(api *client.Client) error {
 		if !changes {
-			return PrintList(s, &d.Format, d.list(ctx, api),
+			return PrintList(s, &d.Format, d.listDistances(ctx, api),
 				Col("FROM", func(d *client.Distance) string { return d.Source }),
 				Col("TO", func(d *client.Distance) string { return d.Destination }),
 				Col("DISTANCE", func(d *client.Distance) string { return strconv.Itoa(d.Distance) }),
 			)
 		}
-		err := d.change(ctx, api, d.Source, d.Destination)
+		err := d.changeDistance(ctx, api, d.Source, d.Destination)
 		if err == nil && d.Both {
-			err = d.change(ctx, api, d.Destination, d.Source)
+			err = d.changeDistance(ctx, api, d.Destination, d.Source)
 		}
 		return s.done(err, "changed the distance from %s to %s", d.Source, d.Destination)
 	})
 }
 
-func (d *rseDistanceCmd) change(ctx context.Context, api *client.Client, source, destination string) error {
+func (d *rseDistanceCmd) changeDistance(ctx context.Context, api *client.Client, source, destination string) error {
 	if d.Delete {
 		return api.DeleteDistance(ctx, source, destination)
 	}
 	return api.SetDistance(ctx, client.Distance{Source: source, Destination: destination, Distance: int(*d.Distance)})
 }
 
-// list yields the distances that are set. The API returns one distance per request.
-func (d *rseDistanceCmd) list(ctx context.Context, api *client.Client) iter.Seq2[client.Distance, error] {
+// listDistances yields the distances that are set. The API returns one distance per request.
+func (d *rseDistanceCmd) listDistances(ctx context.Context, api *client.Client) iter.Seq2[client.Distance, error] {
 	destinations := Each([]client.RSE{{RSE: d.Destination}})
 	if d.Destination == "" {
 		destinations = api.ListRSEs(ctx, "")
@@ -113,7 +113,7 @@ func (t *rseTransfersCmd) Run(ctx context.Context, s *Streams) error {
 			}
 			return s.done(api.SetTransferLimit(ctx, limit), "set the limit of %s%s", t.Expression, speed)
 		}
-		return PrintList(s, &t.Format, t.list(ctx, api),
+		return PrintList(s, &t.Format, t.listLimits(ctx, api),
 			Col("RSES", func(l *client.TransferLimit) string {
 				if l.SourceRSEExpression != "" {
 					return l.SourceRSEExpression + " to " + l.RSEExpression
@@ -150,8 +150,8 @@ func (t *rseTransfersCmd) Run(ctx context.Context, s *Streams) error {
 	})
 }
 
-// list yields the limits that the arguments name.
-func (t *rseTransfersCmd) list(ctx context.Context, api *client.Client) iter.Seq2[client.TransferLimit, error] {
+// listLimits yields the transfer limits that match the arguments and flags.
+func (t *rseTransfersCmd) listLimits(ctx context.Context, api *client.Client) iter.Seq2[client.TransferLimit, error] {
 	return func(yield func(client.TransferLimit, error) bool) {
 		for l, err := range api.ListTransferLimits(ctx) {
 			named := (t.Expression == "" || l.RSEExpression == t.Expression) && (t.Activity == "" || l.Activity == t.Activity) &&

@@ -15,14 +15,14 @@ import (
 // exemptions from quotas, so these are warnings and not results.
 type drainForecast struct {
 	streams *Streams
-	// asked has the owners for whose rules the permission was checked.
+	// asked holds the rule owners for whom the permission move_rule has been checked.
 	asked map[string]bool
-	// planned has the bytes of the earlier moves, by owner and RSE expression.
+	// planned holds the bytes of the moves planned so far, by owner and RSE expression.
 	planned map[[2]string]float64
 }
 
-// forecast warns if the permission or the quota for a move is missing.
-func (d *drain) forecast(ctx context.Context, r *client.Rule, expression string) error {
+// warnIfRefused warns if the permission or the quota for a move is missing.
+func (d *drain) warnIfRefused(ctx context.Context, r *client.Rule, expression string) error {
 	if !d.asked[r.Account] {
 		d.asked[r.Account] = true
 		me, err := d.api.Whoami(ctx)

@@ -50,10 +50,10 @@ func Complete(ctx context.Context, parser *kong.Kong) bool {
 	}
 	for kind, names := range completedNames {
 		options = append(options, kongcompletion.WithPredictor(kind, complete.PredictFunc(func(typed complete.Args) []string {
-			return namesInTime(ctx, func(ctx context.Context, api *client.Client) ([]string, error) { return names(ctx, api, typed.Last) })
+			return listCompletions(ctx, func(ctx context.Context, api *client.Client) ([]string, error) { return names(ctx, api, typed.Last) })
 		})))
 	}
-	withoutEmpty(parser.Model.Node)
+	removeEmptyEnums(parser.Model.Node)
 	kongcompletion.Register(parser, options...)
 	return true
 }
@@ -69,12 +69,13 @@ var completedNames = map[string]func(ctx context.Context, api *client.Client, ty
 	"rule": ruleIDs,
 }
 
-// mostCompleted is the maximum number of rule ids offered as completions. A longer list would not help to choose.
-const mostCompleted = 100
+// maxCompletions is the maximum number of rule ids offered as completions. A longer list would not
+// help to choose.
+const maxCompletions = 100
 
 // ruleIDs lists ids that begin with what was typed, as short as tables show them.
 func ruleIDs(ctx context.Context, api *client.Client, typed string) (ids []string, err error) {
-	for rule, err := range atMost(api.ListRules(ctx, map[string]string{"id": typed + "*"}), mostCompleted) {
+	for rule, err := range atMost(api.ListRules(ctx, map[string]string{"id": typed + "*"}), maxCompletions) {
 		if err != nil {
 			return nil, err
 		}
@@ -83,14 +84,14 @@ func ruleIDs(ctx context.Context, api *client.Client, typed string) (ids []strin
 	return ids, nil
 }
 
-// withoutEmpty removes the empty value, which stands for an unset flag, from the enum of every flag below
-// node.
-func withoutEmpty(node *kong.Node) {
+// removeEmptyEnums removes the empty value, which stands for an unset flag, from the enum of every
+// flag below node.
+func removeEmptyEnums(node *kong.Node) {
 	for _, flag := range node.Flags {
 		flag.Enum = strings.TrimSuffix(flag.Enum, ",")
 	}
 	for _, child := range node.Children {
-		withoutEmpty(child)
+		removeEmptyEnums(child)
 	}
 }
 
@@ -105,9 +106,9 @@ func contextNames() []string {
 // completionTimeout bounds how long a user waits for names after pressing the key.
 const completionTimeout = 2 * time.Second
 
-// namesInTime calls list with the current login and returns its names. It gives up after completionTimeout
-// and ignores errors.
-func namesInTime(ctx context.Context, list func(context.Context, *client.Client) ([]string, error)) (names []string) {
+// listCompletions calls list with the current login and returns its names. It gives up after
+// completionTimeout and ignores errors.
+func listCompletions(ctx context.Context, list func(context.Context, *client.Client) ([]string, error)) (names []string) {
 	ctx, cancel := context.WithTimeout(ctx, completionTimeout)
 	defer cancel()
 	quiet := &Streams{Out: io.Discard, Err: io.Discard}

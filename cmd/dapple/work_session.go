@@ -14,19 +14,19 @@ type workSession struct {
 	Target      []string `help:"Same as --url." placeholder:"URL"`
 }
 
-// config returns the client configuration for the session.
-func (w *workSession) config(s *cli.Streams) (client.Config, error) {
-	w.settle()
+// buildConfig returns the client configuration for the session.
+func (w *workSession) buildConfig(s *cli.Streams) (client.Config, error) {
+	w.applyOldDefaults()
 	return w.ClientConfig(s, w.Account)
 }
 
-// do calls work with a client, like cli.Session.Do.
-func (w *workSession) do(s *cli.Streams, work func(*client.Client) error) error {
-	w.settle()
+// withClient calls work with a client, like cli.Session.Do.
+func (w *workSession) withClient(s *cli.Streams, work func(*client.Client) error) error {
+	w.applyOldDefaults()
 	return w.Do(s, work)
 }
 
-func (w *workSession) settle() {
+func (w *workSession) applyOldDefaults() {
 	if len(w.Target) > 0 {
 		w.URL = w.Target
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// didCmd are the commands about data identifiers: files, datasets and containers.
+// didCmd groups the commands for data identifiers: files, datasets and containers.
 type didCmd struct {
 	List      didListCmd      `cmd:"" help:"List the DIDs of a scope."`
 	Show      didShowCmd      `cmd:"" help:"Show one DID."`
@@ -51,10 +51,10 @@ func (c *didShowCmd) Run(ctx context.Context, s *Streams) error {
 		}
 		fields := []field{{"name", c.DID.String()}, {"type", d.Type}, {"owner", d.Account}}
 		if d.Type == "FILE" {
-			fields = append(fields, field{"size", exactSize(d.Bytes)}, field{"adler32", text(d.Adler32)}, field{"md5", text(d.MD5)})
+			fields = append(fields, field{"size", formatExactSize(d.Bytes)}, field{"adler32", textOrEmpty(d.Adler32)}, field{"md5", textOrEmpty(d.MD5)})
 		} else {
 			fields = append(fields,
-				field{"files", count(d.Length)}, field{"size", exactSize(d.Bytes)}, field{"open", yesNo(d.Open)},
+				field{"files", formatCount(d.Length)}, field{"size", formatExactSize(d.Bytes)}, field{"open", yesNo(d.Open)},
 				field{"monotonic", yesNo(d.Monotonic)}, field{"expires", Moment(d.ExpiredAt)})
 		}
 		shown := struct {
@@ -62,14 +62,14 @@ func (c *didShowCmd) Run(ctx context.Context, s *Streams) error {
 			safetyFacts
 			*completeness
 		}{DID: d}
-		if shown.completeness, err = c.completeness(ctx, s, api, &d); err != nil {
+		if shown.completeness, err = c.fetchCompleteness(ctx, s, api, &d); err != nil {
 			return err
 		} else if shown.completeness != nil {
 			fields = append(fields, field{"complete", shown.Completeness.String()})
 		}
 		var more []field
 		if d.Type != "CONTAINER" || c.Verification { // the node says why it cannot count a container
-			more, err = c.read(ctx, s, api, &c.Format, &shown.safetyFacts, client.VerificationQuery{Scope: c.DID.Scope, Name: c.DID.Name}, d.Type == "FILE")
+			more, err = c.readFacts(ctx, s, api, &c.Format, &shown.safetyFacts, client.VerificationQuery{Scope: c.DID.Scope, Name: c.DID.Name}, d.Type == "FILE")
 		}
 		if err != nil {
 			return err
@@ -84,9 +84,9 @@ type completeness struct {
 	Completeness client.Completeness `json:"completeness"`
 }
 
-// completeness fetches the completeness of a DID. Without --complete, it returns nil for files, for output
-// that is not for a terminal, and if the node is too old.
-func (c *didShowCmd) completeness(ctx context.Context, s *Streams, api *client.Client, d *client.DID) (*completeness, error) {
+// fetchCompleteness fetches the completeness of a DID. Without --complete, it returns nil for
+// files, for output that is not for a terminal, and if the node is too old.
+func (c *didShowCmd) fetchCompleteness(ctx context.Context, s *Streams, api *client.Client, d *client.DID) (*completeness, error) {
 	if !c.Complete && (d.Type == "FILE" || c.ForPrograms() || !isTerminal(s.Out)) {
 		return nil, nil
 	}
@@ -103,9 +103,9 @@ type factsFlag struct {
 	Verification bool `env:"-" help:"Show when replicas were last verified, even in JSON or piped output, and even if counting them is slow."`
 }
 
-// read fetches the verification and trash facts about an RSE or a DID into facts, if the output format
-// allows them. It returns the lines to print.
-func (c factsFlag) read(ctx context.Context, s *Streams, api *client.Client, f *Format, facts *safetyFacts, q client.VerificationQuery, ofFile bool) (lines []field, err error) {
+// readFacts fetches the verification and trash facts about an RSE or a DID into facts, if the
+// output format allows them. It returns the lines to print.
+func (c factsFlag) readFacts(ctx context.Context, s *Streams, api *client.Client, f *Format, facts *safetyFacts, q client.VerificationQuery, ofFile bool) (lines []field, err error) {
 	counts := c.Verification || !f.ForPrograms() && isTerminal(s.Out)
 	if counts {
 		err = facts.ReadVerification(ctx, api, q, c.Verification)
@@ -116,12 +116,12 @@ func (c factsFlag) read(ctx context.Context, s *Streams, api *client.Client, f *
 	return facts.Lines(ofFile, Moment), err
 }
 
-// exactSize formats a size with a unit and as an exact byte count, or "-" for nil.
-func exactSize(bytes *uint64) string {
+// formatExactSize formats a size with a unit and as an exact byte count, or "-" for nil.
+func formatExactSize(bytes *uint64) string {
 	if bytes == nil {
 		return "-"
 	}
-	return fmt.Sprintf("%s (%d bytes)", size(bytes), *bytes)
+	return fmt.Sprintf("%s (%d bytes)", formatSize(bytes), *bytes)
 }
 
 type didContentCmd struct {
@@ -151,14 +151,14 @@ func sizeOfChild(ctx context.Context, api *client.Client) func(*client.Child) st
 	left := countedDatasets
 	return func(d *client.Child) string {
 		if d.Type != "DATASET" || d.Bytes != nil || left == 0 {
-			return size(d.Bytes)
+			return formatSize(d.Bytes)
 		}
 		left--
 		counted, err := api.CountDID(ctx, client.DIDName{Scope: d.Scope, Name: d.Name})
 		if err != nil {
 			return "-"
 		}
-		return size(counted.Bytes)
+		return formatSize(counted.Bytes)
 	}
 }
 
@@ -182,7 +182,7 @@ func (c *didFilesCmd) Run(ctx context.Context, s *Streams) error {
 		return PrintList(s, &c.Format, atMost(api.ListFiles(ctx, client.DIDName(c.DID)), c.Limit),
 			Col("NAME", func(f *client.File) string { return f.Scope + ":" + f.Name }),
 			Col("BYTES", func(f *client.File) string { return strconv.FormatUint(f.Bytes, 10) }),
-			Col("ADLER32", func(f *client.File) string { return text(f.Adler32) }),
+			Col("ADLER32", func(f *client.File) string { return textOrEmpty(f.Adler32) }),
 		)
 	})
 }

@@ -39,9 +39,9 @@ func isService(args []string) bool {
 // surviveSignals keeps SIGPIPE and SIGHUP from ending the process, from now until it exits.
 func surviveSignals() { signal.Ignore(syscall.SIGPIPE, syscall.SIGHUP) }
 
-// service is the output of a long-running command. Everything goes through queues, so a reader
+// serviceOutput is the output of a long-running command. Everything goes through queues, so a reader
 // that stalls or exits cannot stop the command.
-type service struct {
+type serviceOutput struct {
 	stderr   io.Writer // without the queue
 	out, err *logqueue.Queue
 	handler  atomic.Pointer[slog.Handler] // formats the log for stderr; nil before startLog
@@ -50,8 +50,8 @@ type service struct {
 	reopens sync.WaitGroup
 }
 
-func newService(stdout, stderr io.Writer) *service {
-	v := &service{stderr: stderr, hangups: make(chan os.Signal, 1)}
+func newServiceOutput(stdout, stderr io.Writer) *serviceOutput {
+	v := &serviceOutput{stderr: stderr, hangups: make(chan os.Signal, 1)}
 	v.err = logqueue.New(logqueue.Config{Out: stderr, Bytes: logqueue.LogBytes, Resumed: func(dropped int) {
 		if handler := v.handler.Load(); handler != nil {
 			logqueue.ReportDropped(*handler, dropped)
@@ -76,8 +76,9 @@ func sameOutput(a, b io.Writer) bool {
 	return errA == nil && errB == nil && os.SameFile(infoA, infoB)
 }
 
-// streams returns the queued streams. A terminal stays as it is, for the password prompt.
-func (v *service) streams() *cli.Streams {
+// streams returns the queued streams. If standard error is a terminal, it bypasses the queue, so
+// that the password prompt works.
+func (v *serviceOutput) streams() *cli.Streams {
 	if isTerminal(v.stderr) {
 		return &cli.Streams{Out: v.out, Err: v.stderr}
 	}
@@ -86,7 +87,7 @@ func (v *service) streams() *cli.Streams {
 
 // startLog returns the command's logger, and reopens the log files on each SIGHUP from now on.
 // Call it once, before the command opens a log file.
-func (v *service) startLog(level slog.Level, format string) *slog.Logger {
+func (v *serviceOutput) startLog(level slog.Level, format string) *slog.Logger {
 	options := &slog.HandlerOptions{Level: level}
 	var handler slog.Handler = slog.NewTextHandler(v.stderr, options)
 	if format == "json" {
@@ -108,10 +109,11 @@ func (v *service) startLog(level slog.Level, format string) *slog.Logger {
 	return logger
 }
 
-// close writes the last lines. It returns within a few seconds, even if the reader is blocked.
-func (v *service) close() {
+// close flushes the queued output. It returns within a few seconds, even if the reader is blocked.
+func (v *serviceOutput) close() {
 	if v.handler.Load() != nil {
-		// signal.Stop restores the default action, which ends the process, unless a channel is left.
+		// Register another channel first. Otherwise signal.Stop restores the default action of
+		// SIGHUP, which ends the process.
 		signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP)
 		signal.Stop(v.hangups)
 		close(v.hangups)
@@ -124,15 +126,16 @@ func (v *service) close() {
 	flushes.Wait()
 }
 
-// metrics serves the metrics of a command together with those of its logs.
-func (v *service) metrics(command prometheus.Collector, files logqueue.Metrics) http.Handler {
+// metricsHandler serves the metrics of a command together with those of its logs.
+func (v *serviceOutput) metricsHandler(command prometheus.Collector, files logqueue.Metrics) http.Handler {
 	registry, logs := prometheus.NewRegistry(), logqueue.Metrics{"main": v.err}
 	maps.Copy(logs, files)
 	registry.MustRegister(command, logs)
 	return promhttp.HandlerFor(registry, promhttp.HandlerOpts{})
 }
 
-// listenLimited listens with a limit on connections. The server needs connlimit.NoteState.
+// listenLimited returns a listener that limits the number of open connections. The HTTP server must
+// set ConnState to connlimit.NoteState.
 func listenLimited(address string, connections int) (net.Listener, error) {
 	listener, err := net.Listen("tcp", address)
 	if err != nil {

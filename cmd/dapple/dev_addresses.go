@@ -20,15 +20,15 @@ type devAddresses struct {
 	httpListener, clusterListener net.Listener
 }
 
-// choosePlaces decides where the nodes listen: at --http-port and the ports after it, or at any
+// chooseAddresses decides where the nodes listen: at --http-port and the ports after it, or at any
 // free ports if that is 0.
-func (d *devCmd) choosePlaces() error {
+func (d *devCmd) chooseAddresses() error {
 	if d.HTTPPort == 0 {
 		return d.listenAnywhere()
 	}
 	for i := range d.Nodes {
 		at := func(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port+i)) }
-		d.places = append(d.places, devAddresses{http: at(d.HTTPPort), cluster: at(d.HTTPPort + clusterPortOffset)})
+		d.addresses = append(d.addresses, devAddresses{http: at(d.HTTPPort), cluster: at(d.HTTPPort + clusterPortOffset)})
 	}
 	return nil
 }
@@ -46,15 +46,14 @@ func (d *devCmd) listenAnywhere() error {
 			_ = clients.Close()
 			return fmt.Errorf("no free port for node %d: %w", i+1, err)
 		}
-		d.places = append(d.places, devAddresses{clients.Addr().String(), nodes.Addr().String(), clients, nodes})
+		d.addresses = append(d.addresses, devAddresses{clients.Addr().String(), nodes.Addr().String(), clients, nodes})
 	}
 	return nil
 }
 
-// closePlaces closes the listeners, also those that no node has closed because none was started
-// with them.
-func (d *devCmd) closePlaces() {
-	for _, p := range d.places {
+// closeListeners closes all listeners, including those of nodes that were never started.
+func (d *devCmd) closeListeners() {
+	for _, p := range d.addresses {
 		for _, l := range []net.Listener{p.httpListener, p.clusterListener} {
 			if l != nil {
 				_ = l.Close() // its node has closed it, if it had one

@@ -11,9 +11,10 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// lastCopies returns how many files have no good copy at another RSE, and the name of one. It counts replicas that are
-// temporarily unavailable too: sites are often drained because they are down.
-func (d *drain) lastCopies(ctx context.Context) (one string, n int, err error) {
+// countLastCopies returns the number of files that have no good copy at another RSE, and the name
+// of one such file. It includes temporarily unavailable replicas, because sites are often drained
+// while they are down.
+func (d *drain) countLastCopies(ctx context.Context) (one string, n int, err error) {
 	dump, err := d.api.DumpReplicas(ctx, d.RSE)
 	if err != nil {
 		return "", 0, err
@@ -40,7 +41,7 @@ func (d *drain) lastCopies(ctx context.Context) (one string, n int, err error) {
 			if len(file.Verdicts) < len(file.States) {
 				return "", 0, fmt.Errorf("the nodes do not say which copies are good: %w", client.ErrNeedsUpgrade)
 			}
-			if d.isLast(&file) {
+			if d.hasLastCopy(&file) {
 				one = file.Scope + ":" + file.Name
 				n++
 			}
@@ -50,8 +51,8 @@ func (d *drain) lastCopies(ctx context.Context) (one string, n int, err error) {
 	return one, n, nil
 }
 
-// isLast reports whether the RSE has a copy of a file, and no other RSE has a good one.
-func (d *drain) isLast(file *client.Replicas) bool {
+// hasLastCopy reports whether the RSE has a copy of a file, and no other RSE has a good one.
+func (d *drain) hasLastCopy(file *client.Replicas) bool {
 	for rse, verdict := range file.Verdicts {
 		if rse != d.RSE && verdict == client.VerdictGood {
 			return false

@@ -15,14 +15,14 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// declaredReplicas are the arguments of a command that declares something about replicas.
+// declaredReplicas holds the arguments of the commands that declare replicas bad or suspicious.
 type declaredReplicas struct {
 	Reason string   `env:"-" required:"" help:"What is wrong with the replicas." placeholder:"TEXT"`
 	Which  []string `arg:"" name:"replica" help:"An RSE followed by the files as SCOPE:NAME, or the PFNs of the replicas."`
 }
 
-// replicas parses the arguments as PFNs, or as an RSE followed by file names.
-func (d *declaredReplicas) replicas() (list []any, err error) {
+// parseReplicas parses the arguments as PFNs, or as an RSE followed by file names.
+func (d *declaredReplicas) parseReplicas() (list []any, err error) {
 	if rse := d.Which[0]; !strings.Contains(rse, ":") && !strings.Contains(rse, "/") {
 		for _, argument := range d.Which[1:] {
 			var file didName
@@ -45,10 +45,10 @@ func (d *declaredReplicas) replicas() (list []any, err error) {
 	return list, nil
 }
 
-// declare declares the replicas bad or suspicious, as the parameter as says, and prints those that the
-// node refused. key is the API's field name for the list of replicas.
-func (d *declaredReplicas) declare(ctx context.Context, s *Streams, api *client.Client, as, key string) error {
-	replicas, err := d.replicas()
+// declareReplicas declares the replicas, and prints those that the node refused. The parameter as
+// is "bad" or "suspicious". key is the API's field name for the list of replicas.
+func (d *declaredReplicas) declareReplicas(ctx context.Context, s *Streams, api *client.Client, as, key string) error {
+	replicas, err := d.parseReplicas()
 	if err != nil {
 		return err
 	}
@@ -60,7 +60,7 @@ func (d *declaredReplicas) declare(ctx context.Context, s *Streams, api *client.
 	for _, rse := range slices.Sorted(maps.Keys(refused)) {
 		for _, problem := range refused[rse] {
 			n++
-			fmt.Fprintf(s.Err, "dapple: %s: %s\n", rse, visible(problem))
+			fmt.Fprintf(s.Err, "dapple: %s: %s\n", rse, escapeControls(problem))
 		}
 	}
 	if n > 0 {
@@ -76,7 +76,7 @@ type replicaBadCmd struct {
 
 // Run declares the replicas bad.
 func (b *replicaBadCmd) Run(ctx context.Context, s *Streams) error {
-	return b.Do(s, func(api *client.Client) error { return b.declare(ctx, s, api, "bad", "replicas") })
+	return b.Do(s, func(api *client.Client) error { return b.declareReplicas(ctx, s, api, "bad", "replicas") })
 }
 
 type replicaSuspiciousCmd struct {
@@ -86,7 +86,7 @@ type replicaSuspiciousCmd struct {
 
 // Run declares the replicas suspicious.
 func (c *replicaSuspiciousCmd) Run(ctx context.Context, s *Streams) error {
-	return c.Do(s, func(api *client.Client) error { return c.declare(ctx, s, api, "suspicious", "pfns") })
+	return c.Do(s, func(api *client.Client) error { return c.declareReplicas(ctx, s, api, "suspicious", "pfns") })
 }
 
 type replicaListBadCmd struct {
@@ -111,7 +111,7 @@ func (l *replicaListBadCmd) Run(ctx context.Context, s *Streams) error {
 			Col("STATE", func(d *client.Declaration) string { return d.State }),
 			Col("DECLARED", func(d *client.Declaration) string { return Moment(&d.CreatedAt) }),
 			Col("BY", func(d *client.Declaration) string { return d.Account }),
-			Col("REASON", func(d *client.Declaration) string { return text(d.Reason) }),
+			Col("REASON", func(d *client.Declaration) string { return textOrEmpty(d.Reason) }),
 		)
 	})
 }
@@ -133,28 +133,28 @@ type waitingCopy struct {
 // Run lists the copies that rules are waiting for, grouped by rule.
 func (l *replicaListWaitingCmd) Run(ctx context.Context, s *Streams) error {
 	return l.Do(s, func(api *client.Client) error {
-		return PrintList(s, &l.Format, atMost(l.copies(ctx, api), l.Limit),
+		return PrintList(s, &l.Format, atMost(l.listCopies(ctx, api), l.Limit),
 			Col("NAME", func(w *waitingCopy) string { return w.Scope + ":" + w.Name }),
 			Col("RSE", func(w *waitingCopy) string { return w.RSE }),
 			Col("STATE", func(w *waitingCopy) string { return w.State }),
 			Col("FAILED", func(w *waitingCopy) string { return strconv.Itoa(w.Attempts) }),
 			idCol("RULE", func(w *waitingCopy) string { return w.RuleID }),
-			Col("ERROR", func(w *waitingCopy) string { return text(w.Error) }),
+			Col("ERROR", func(w *waitingCopy) string { return textOrEmpty(w.Error) }),
 		)
 	})
 }
 
-// copies yields the copies that unfinished rules wait for, the stuck ones first. If several rules want the same copy,
-// it belongs to one of them.
-func (l *replicaListWaitingCmd) copies(ctx context.Context, api *client.Client) iter.Seq2[waitingCopy, error] {
+// listCopies yields the copies that unfinished rules wait for, the stuck ones first. If several
+// rules want the same copy, it belongs to one of them.
+func (l *replicaListWaitingCmd) listCopies(ctx context.Context, api *client.Client) iter.Seq2[waitingCopy, error] {
 	return func(yield func(waitingCopy, error) bool) {
 		for _, state := range []string{"STUCK", "REPLICATING"} {
-			for rule, err := range l.rules(ctx, api, state) {
+			for rule, err := range l.listRules(ctx, api, state) {
 				if err != nil {
 					yield(waitingCopy{}, err)
 					return
 				}
-				missing := only(api.LocksOf(ctx, rule.ID), func(k *client.Lock) bool { return k.State != "OK" && (l.RSE == "" || k.RSE == l.RSE) })
+				missing := filterItems(api.LocksOf(ctx, rule.ID), func(k *client.Lock) bool { return k.State != "OK" && (l.RSE == "" || k.RSE == l.RSE) })
 				for lock, err := range missing {
 					var w *waitingCopy
 					if err == nil {
@@ -173,9 +173,9 @@ func (l *replicaListWaitingCmd) copies(ctx context.Context, api *client.Client) 
 	}
 }
 
-// rules yields the rules in a state that may wait for copies to the RSE. If the node refuses that filter, because it does
-// not know the filter or the RSE, it yields all rules in the state.
-func (l *replicaListWaitingCmd) rules(ctx context.Context, api *client.Client, state string) iter.Seq2[client.Rule, error] {
+// listRules yields the rules in a state that may wait for copies to the RSE. If the node refuses
+// that filter, because it does not know the filter or the RSE, it yields all rules in the state.
+func (l *replicaListWaitingCmd) listRules(ctx context.Context, api *client.Client, state string) iter.Seq2[client.Rule, error] {
 	all := api.ListRules(ctx, map[string]string{"state": state})
 	if l.RSE == "" {
 		return all
@@ -194,8 +194,8 @@ func (l *replicaListWaitingCmd) rules(ctx context.Context, api *client.Client, s
 	}
 }
 
-// copyOf returns the copy that a lock waits for, or nil if it has arrived or belongs to another rule. For a stuck lock,
-// there may be no request: the rule says why.
+// copyOf returns the copy that a lock waits for, or nil if the copy has arrived or belongs to
+// another rule. A stuck lock may have no copy request; the result then has the rule's error.
 func copyOf(ctx context.Context, api *client.Client, rule *client.Rule, lock *client.Lock) (*waitingCopy, error) {
 	w := &waitingCopy{Scope: lock.Scope, Name: lock.Name}
 	var err error

@@ -27,12 +27,12 @@ func (r *reportTransfersCmd) Run(ctx context.Context, s *Streams) error {
 		now := time.Now()
 		err := printReport(s, &r.reportFormat, api.ReportTransfers(ctx, r.RSE),
 			Col("RSE", func(t *client.ReportedTransfers) string { return t.RSE }),
-			Col("WAITING", func(t *client.ReportedTransfers) string { return files(t.Waiting) }),
-			Col("RUNNING", func(t *client.ReportedTransfers) string { return files(t.Running) }),
-			Col("TO RETRY", func(t *client.ReportedTransfers) string { return files(t.Failed) }),
-			Col("OLDEST", func(t *client.ReportedTransfers) string { return age(t.WaitingSince, now) }),
+			Col("WAITING", func(t *client.ReportedTransfers) string { return formatUint(t.Waiting) }),
+			Col("RUNNING", func(t *client.ReportedTransfers) string { return formatUint(t.Running) }),
+			Col("TO RETRY", func(t *client.ReportedTransfers) string { return formatUint(t.Failed) }),
+			Col("OLDEST", func(t *client.ReportedTransfers) string { return formatAge(t.WaitingSince, now) }),
 			Col("LAST 24H", func(t *client.ReportedTransfers) string { return humanize.Bytes(t.Bytes) }),
-			Col("FAILURES", func(t *client.ReportedTransfers) string { return failures(t.Failures) }),
+			Col("FAILURES", func(t *client.ReportedTransfers) string { return formatFailures(t.Failures) }),
 		)
 		if err != nil {
 			return err
@@ -53,7 +53,7 @@ func noteStuck(ctx context.Context, s *Streams, api *client.Client) error {
 		rules[rule.RSEExpression]++
 	}
 	for _, expression := range slices.Sorted(maps.Keys(rules)) {
-		fmt.Fprintf(s.Err, "stuck rules for %s: %d; dapple replica list-waiting shows their copies\n", visible(expression), rules[expression])
+		fmt.Fprintf(s.Err, "stuck rules for %s: %d; dapple replica list-waiting shows their copies\n", escapeControls(expression), rules[expression])
 	}
 	return nil
 }
@@ -68,17 +68,17 @@ type reportLinksCmd struct {
 func (r *reportLinksCmd) Run(ctx context.Context, s *Streams) error {
 	return r.Do(s, func(api *client.Client) error {
 		return printLargest(s, &r.reportFormat, r.Limit, func(l client.ReportedLink) uint64 { return l.Bytes }, api.ReportLinks(ctx),
-			Col("FROM", func(l *client.ReportedLink) string { return place(nil, l.Source) }),
-			Col("TO", func(l *client.ReportedLink) string { return place(nil, l.Destination) }),
-			Col("FILES", func(l *client.ReportedLink) string { return files(l.Files) }),
+			Col("FROM", func(l *client.ReportedLink) string { return siteOrRSE(nil, l.Source) }),
+			Col("TO", func(l *client.ReportedLink) string { return siteOrRSE(nil, l.Destination) }),
+			Col("FILES", func(l *client.ReportedLink) string { return formatUint(l.Files) }),
 			Col("LAST 24H", func(l *client.ReportedLink) string { return humanize.Bytes(l.Bytes) }),
-			Col("FAILURES", func(l *client.ReportedLink) string { return failures(l.Failures) }),
+			Col("FAILURES", func(l *client.ReportedLink) string { return formatFailures(l.Failures) }),
 		)
 	})
 }
 
-// failures formats the numbers of failed copies by cause.
-func failures(byCause map[string]uint64) string {
+// formatFailures formats the numbers of failed copies by cause.
+func formatFailures(byCause map[string]uint64) string {
 	var parts []string
 	for _, cause := range slices.Sorted(maps.Keys(byCause)) {
 		parts = append(parts, fmt.Sprintf("%d %s", byCause[cause], strings.ReplaceAll(cause, "_", " ")))
@@ -86,8 +86,8 @@ func failures(byCause map[string]uint64) string {
 	return strings.Join(parts, ", ")
 }
 
-// age formats the time elapsed since an API timestamp, or "-" for nil.
-func age(since *string, now time.Time) string {
+// formatAge formats the time elapsed since an API timestamp, or "-" for nil.
+func formatAge(since *string, now time.Time) string {
 	if since == nil {
 		return "-"
 	}
@@ -123,16 +123,16 @@ func (h *replicaHistoryCmd) Run(ctx context.Context, s *Streams) error {
 	return h.Do(s, func(api *client.Client) error {
 		attempts := api.CopyHistory(ctx, client.CopyHistoryQuery{From: h.From, To: h.To, Failed: h.Failed, Limit: h.Limit})
 		if h.File != nil {
-			attempts = only(attemptsOf(ctx, api, client.DIDName(*h.File)), func(a *client.PastCopy) bool { return !h.Failed || a.State == "FAILED" })
+			attempts = filterItems(attemptsOf(ctx, api, client.DIDName(*h.File)), func(a *client.PastCopy) bool { return !h.Failed || a.State == "FAILED" })
 		}
 		return PrintList(s, &h.Format, attempts,
 			Col("ENDED", func(a *client.PastCopy) string { return Moment(&a.EndedAt) }),
 			Col("FILE", func(a *client.PastCopy) string { return a.Scope + ":" + a.Name }),
-			Col("FROM", func(a *client.PastCopy) string { return place(nil, a.Source) }),
+			Col("FROM", func(a *client.PastCopy) string { return siteOrRSE(nil, a.Source) }),
 			Col("TO", func(a *client.PastCopy) string { return a.RSE }),
 			Col("STATE", func(a *client.PastCopy) string { return a.State }),
-			Col("SIZE", func(a *client.PastCopy) string { return size(&a.Bytes) }),
-			Col("ERROR", func(a *client.PastCopy) string { return text(a.Error) }),
+			Col("SIZE", func(a *client.PastCopy) string { return formatSize(&a.Bytes) }),
+			Col("ERROR", func(a *client.PastCopy) string { return textOrEmpty(a.Error) }),
 		)
 	})
 }

@@ -29,7 +29,7 @@ func TestListWaitingAsksForTheRulesOfItsRSE(t *testing.T) {
 		api, err := client.New(client.Config{URLs: []string{server.URL}, Token: "t"})
 		require.NoError(t, err)
 		t.Cleanup(api.Close)
-		for _, err := range (&replicaListWaitingCmd{RSE: rse}).copies(t.Context(), api) {
+		for _, err := range (&replicaListWaitingCmd{RSE: rse}).listCopies(t.Context(), api) {
 			require.NoError(t, err)
 		}
 		require.Len(t, locks, wantLocks, rse)

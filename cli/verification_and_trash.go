@@ -22,8 +22,9 @@ type safetyFacts struct {
 	tooSlow bool
 }
 
-// countTimeout is the maximum time that a command waits for a count that the user has not asked for. The node
-// reads every file of the dataset, or for an RSE of the catalogue.
+// countTimeout is the maximum time that a command waits for a count that the user has not asked
+// for. To count, the node reads the record of every file in the dataset or, for an RSE, in the
+// catalogue.
 const countTimeout = 2 * time.Second
 
 // ReadVerification counts the verified replicas. If asked is false, it gives up after a short time, and

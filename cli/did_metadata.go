@@ -41,7 +41,7 @@ func (m *didMetaCmd) Run(ctx context.Context, s *Streams) error {
 				values[set.key] = where.Value(set.key, text)
 			}
 		}
-		if err := m.settleLifetime(ctx, s, api, values); err != nil {
+		if err := m.convertAndConfirmLifetime(ctx, s, api, values); err != nil {
 			return err
 		}
 		for _, key := range m.Delete {
@@ -60,8 +60,9 @@ func (m *didMetaCmd) Run(ctx context.Context, s *Streams) error {
 	})
 }
 
-// settleLifetime converts the lifetime among some values to seconds. It prints what will be deleted and when, and asks on a terminal.
-func (m *didMetaCmd) settleLifetime(ctx context.Context, s *Streams, api *client.Client, values map[string]any) error {
+// convertAndConfirmLifetime converts values["lifetime"], if it is set, to seconds. It prints what
+// will be deleted and when, and asks for confirmation on a terminal.
+func (m *didMetaCmd) convertAndConfirmLifetime(ctx context.Context, s *Streams, api *client.Client, values map[string]any) error {
 	if values["lifetime"] == nil {
 		return nil
 	}
@@ -98,7 +99,7 @@ func ConfirmLifetime(ctx context.Context, s *Streams) error {
 	return nil
 }
 
-// valueFields returns the keys that have a value, sorted.
+// valueFields returns a field for each key whose value is not nil, sorted by key.
 func valueFields(values map[string]any) []field {
 	var fields []field
 	for _, key := range slices.Sorted(maps.Keys(values)) {

@@ -43,7 +43,7 @@ func (a *attacher) write(tx changes.Tx) error {
 
 func (a *attacher) check() error {
 	if a.work.Limited {
-		if err := a.checkCircles(); err != nil {
+		if err := a.checkCycles(); err != nil {
 			return err
 		}
 	}
@@ -75,7 +75,7 @@ func (a *attacher) attachTo(r *command.Attachment) error {
 		return err
 	}
 	parent.allowed |= a.named
-	name, children := did.FullName{Scope: r.Scope, Name: r.Name}, eachOnce(r.Children)
+	name, children := did.FullName{Scope: r.Scope, Name: r.Name}, uniqueChildren(r.Children)
 	switch {
 	case parent.did.Type == command.TypeFile && IsArchiveName(r.Name):
 		return a.attachToArchive(parent, name, children)
@@ -95,9 +95,9 @@ func (a *attacher) attachTo(r *command.Attachment) error {
 	return a.attachToContainer(parent, name, children)
 }
 
-// eachOnce removes duplicate names from children. The last duplicate is kept, at the index of the first.
-func eachOnce(children []*command.Child) []*command.Child {
-	if ascending(children) {
+// uniqueChildren removes duplicate names from children. The last duplicate is kept, at the index of the first.
+func uniqueChildren(children []*command.Child) []*command.Child {
+	if areNamesAscending(children) {
 		return children
 	}
 	once := make([]*command.Child, 0, len(children))
@@ -114,8 +114,8 @@ func eachOnce(children []*command.Child) []*command.Child {
 	return once
 }
 
-// ascending reports whether the names of the children strictly ascend, so that none is named twice.
-func ascending(children []*command.Child) bool {
+// areNamesAscending reports whether the names of the children strictly ascend, so that none is named twice.
+func areNamesAscending(children []*command.Child) bool {
 	for i := 1; i < len(children); i++ {
 		a, b := children[i-1].GetFile(), children[i].GetFile()
 		if cmp.Or(cmp.Compare(a.GetScope(), b.GetScope()), cmp.Compare(a.GetName(), b.GetName())) >= 0 {
@@ -140,7 +140,7 @@ func (a *attacher) attachToDataset(parent *changedDID, name did.FullName, childr
 		if err := a.checkLost(child, file.did); err != nil {
 			return err
 		}
-		if err := checkSame(child, file.did); err != nil {
+		if err := checkAttachedFile(child, file.did); err != nil {
 			return err
 		}
 		files[i] = file
@@ -172,7 +172,8 @@ func (a *attacher) checkLost(child *command.Child, d *did.DID) error {
 	return command.Errorf(command.CodeUnsupportedOperation, "File %s:%s is LOST and cannot be attached", child.File.Scope, child.File.Name)
 }
 
-// attachOnce attaches a DID. One that is already attached is skipped, or refused with the code twice.
+// attachOnce attaches a DID. If the DID is already attached, it is skipped, or refused with the error code
+// in the parameter twice.
 func (a *attacher) attachOnce(parent, child *changedDID, twice command.Code, name did.FullName) error {
 	there, err := a.attached(parent, child.ref)
 	switch {
@@ -261,7 +262,7 @@ func (a *attacher) attachToArchive(parent *changedDID, name did.FullName, childr
 				return command.Errorf(command.CodeUnsupportedOperation, "Circular attachment detected. %s:%s holds %s", f.Scope, f.Name, name)
 			}
 		}
-		if err := a.packOnce(parent, file, name); err != nil {
+		if err := a.addToArchiveOnce(parent, file, name); err != nil {
 			return err
 		}
 	}
@@ -271,8 +272,8 @@ func (a *attacher) attachToArchive(parent *changedDID, name did.FullName, childr
 	return a.markArchive(parent)
 }
 
-// packOnce puts a file into an archive unless it is already there.
-func (a *attacher) packOnce(parent, file *changedDID, name did.FullName) error {
+// addToArchiveOnce puts a file into an archive unless it is already there.
+func (a *attacher) addToArchiveOnce(parent, file *changedDID, name did.FullName) error {
 	e := edge{parent.ref, file.ref}
 	there, err := a.inArchive(e)
 	switch {

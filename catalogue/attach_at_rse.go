@@ -14,7 +14,7 @@ type filesAtRSE struct {
 	// sizeless says for each file whether its size is missing. sized is set while every file has had its size.
 	sizeless []bool
 	sized    bool
-	places   map[did.FullName]int // indexes in files
+	indexes  map[did.FullName]int // indexes in files
 }
 
 // atRSE queues the children of a dataset for registration as replicas at an RSE. It does nothing if rse is
@@ -28,7 +28,7 @@ func (a *attacher) atRSE(rse string, children []*command.Child) {
 		if a.atRSEs == nil {
 			a.atRSEs, a.firstRSE = map[string]*filesAtRSE{}, map[did.FullName]*filesAtRSE{}
 		}
-		at = &filesAtRSE{rse: rse, sized: true, places: map[did.FullName]int{}}
+		at = &filesAtRSE{rse: rse, sized: true, indexes: map[did.FullName]int{}}
 		a.atRSEs[rse] = at
 		a.rses = append(a.rses, at)
 	}
@@ -40,20 +40,20 @@ func (a *attacher) atRSE(rse string, children []*command.Child) {
 		case first != at && a.twice == nil:
 			a.twice = &name
 		}
-		at.add(name, child)
+		at.addFile(name, child)
 	}
 }
 
-// add records a file. If the file is named again, it fills in a missing size.
-func (r *filesAtRSE) add(name did.FullName, child *command.Child) {
+// addFile records a file. If the file is named again, it fills in a missing size.
+func (r *filesAtRSE) addFile(name did.FullName, child *command.Child) {
 	file := child.GetFile()
 	if file == nil { // no client omits the file; if one does, it is refused like a file without a name
 		file = &command.NewFile{}
 	}
-	place, again := r.places[name]
+	place, again := r.indexes[name]
 	switch {
 	case !again:
-		r.places[name] = len(r.files)
+		r.indexes[name] = len(r.files)
 		r.files = append(r.files, file)
 		r.sizeless = append(r.sizeless, !child.HasBytes)
 		r.sized = r.sized && child.HasBytes
@@ -76,14 +76,14 @@ func (a *attacher) planReplicas() error {
 		return command.Errorf(command.CodeInvalidValue, "File %s is to be registered at two RSEs", *a.twice)
 	}
 	for _, r := range a.rses {
-		if err := a.planAt(r, known); err != nil {
+		if err := a.planReplicasAt(r, known); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (a *attacher) planAt(r *filesAtRSE, known bool) error {
+func (a *attacher) planReplicasAt(r *filesAtRSE, known bool) error {
 	rse, err := rse.GetShared(a.v, r.rse)
 	if err != nil {
 		return a.schema.MissingRSE(r.rse, err)
@@ -105,7 +105,7 @@ func (a *attacher) planAt(r *filesAtRSE, known bool) error {
 	if err != nil {
 		return err
 	}
-	if err := plan.admit(a.at, needsRoom); err != nil {
+	if err := plan.applyLimits(a.at, needsRoom); err != nil {
 		return err
 	}
 	if err := plan.authorizeNewFiles(a.v, a.at); err != nil {

@@ -30,8 +30,8 @@ func (t *badTarget) label() string {
 	return t.scope + ":" + t.name
 }
 
-// unknown returns the text in the response for a replica that does not exist.
-func (t *badTarget) unknown() string {
+// unknownMessage returns the text in the response for a replica that does not exist.
+func (t *badTarget) unknownMessage() string {
 	if t.pfn != "" {
 		return t.pfn + " Unknown replica"
 	}
@@ -74,7 +74,7 @@ func findTargets(v kv.View, pfns []string, replicas []*command.ReplicaAt) (targe
 	}
 	rses := rseCache{v: v}
 	for _, r := range replicas {
-		rse, err := rses.find(r.Rse, r.RseId)
+		rse, err := rses.findRSE(r.Rse, r.RseId)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -153,12 +153,12 @@ func DeclareBad(tx changes.Tx, at kv.Stamp, c *command.DeclareBad) ([]byte, erro
 		if item == unknownReplica && c.ByDids {
 			answer.add(t.rse.Name, t.label()+" "+unknownReplica)
 		} else if item == unknownReplica {
-			answer.add(t.rse.Name, t.unknown())
+			answer.add(t.rse.Name, t.unknownMessage())
 		} else if item != "" {
 			answer.add(t.rse.Name, t.label()+" "+item)
 		}
 	}
-	return declared(tx, edits, &answer)
+	return writeDeclarations(tx, edits, &answer)
 }
 
 // The reasons that the response gives for not declaring a replica.
@@ -194,9 +194,9 @@ func declareBad(edits *ReplicaEdits, t *badTarget, declaration did.BadReplica, f
 	return "", nil
 }
 
-// report stores a client's report that a replica is suspicious. Since kv.Level11, the report is marked
+// reportSuspicious stores a client's report that a replica is suspicious. Since kv.Level11, the report is marked
 // ByStranger if the account may not vouch for the replica.
-func (e *ReplicaEdits) report(r EditedReplica, declaration did.BadReplica) error {
+func (e *ReplicaEdits) reportSuspicious(r EditedReplica, declaration did.BadReplica) error {
 	asks, err := kv.Reached(e.v, kv.Level11)
 	if asks {
 		var vouches bool
@@ -212,14 +212,14 @@ func (e *ReplicaEdits) report(r EditedReplica, declaration did.BadReplica) error
 func (e *ReplicaEdits) Declare(r EditedReplica, declaration did.BadReplica) {
 	if r.Replica.Verified != 0 && !declaration.ByStranger {
 		r.Replica.Verified = 0
-		e.store(r)
+		e.markForWrite(r)
 	}
 	declaration.Bytes = r.file.d.Bytes
 	declaration.Created, declaration.Updated = e.at.Time, e.at.Time
-	e.bad.add(r.rse, did.BadKey{RSE: r.rse.ID, Ref: r.ref, Revision: e.at.Revision}, declaration)
+	e.bad.addDeclaration(r.rse, did.BadKey{RSE: r.rse.ID, Ref: r.ref, Revision: e.at.Revision}, declaration)
 }
 
-func declared(tx changes.Tx, edits *ReplicaEdits, answer *notDeclared) ([]byte, error) {
+func writeDeclarations(tx changes.Tx, edits *ReplicaEdits, answer *notDeclared) ([]byte, error) {
 	payload, err := answer.encode()
 	if err != nil {
 		return nil, err

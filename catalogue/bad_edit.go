@@ -23,7 +23,7 @@ type badEdit struct {
 	from, to command.BadState
 }
 
-func (e *badEdits) add(rse *rse.RSE, k did.BadKey, r did.BadReplica) {
+func (e *badEdits) addDeclaration(rse *rse.RSE, k did.BadKey, r did.BadReplica) {
 	if _, found := e.added[k]; found {
 		return
 	}
@@ -34,7 +34,7 @@ func (e *badEdits) add(rse *rse.RSE, k did.BadKey, r did.BadReplica) {
 	e.list = append(e.list, badEdit{key: k, rse: rse, declared: r})
 }
 
-func (e *badEdits) renew(rse *rse.RSE, k did.BadKey, r did.BadReplica) {
+func (e *badEdits) renewDeclaration(rse *rse.RSE, k did.BadKey, r did.BadReplica) {
 	e.list = append(e.list, badEdit{key: k, rse: rse, declared: r, renews: true})
 }
 

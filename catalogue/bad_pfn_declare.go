@@ -87,7 +87,7 @@ func checkBadPFNs(v kv.View, at kv.Stamp, c *command.DeclareBadPFNs) error {
 			return err
 		}
 	}
-	return checkEnd(v, c.ExpiresAt)
+	return checkExpiryTime(v, c.ExpiresAt)
 }
 
 // importsLoss reports whether the command is an import of LOST declarations from another catalogue. Only
@@ -102,8 +102,8 @@ func importsLoss(v kv.View, at kv.Stamp, c *command.DeclareBadPFNs) (bool, error
 	return did.MayImport(v, at)
 }
 
-// checkEnd refuses an expiry time before 1970, which the expiry index cannot represent, since kv.Level8.
-func checkEnd(v kv.View, expires int64) error {
+// checkExpiryTime refuses an expiry time before 1970, which the expiry index cannot represent, since kv.Level8.
+func checkExpiryTime(v kv.View, expires int64) error {
 	if expires >= 0 {
 		return nil
 	}
@@ -114,7 +114,8 @@ func checkEnd(v kv.View, expires int64) error {
 	return err
 }
 
-// declarePFN applies a declaration to a replica. It returns false if the replica does not accept it.
+// declarePFN applies a declaration to a replica. It returns false if the declaration does not apply to the
+// replica.
 func declarePFN(edits *ReplicaEdits, m did.PFNMatch, declaration did.BadReplica) (bool, error) {
 	r, found, err := edits.FindRef(m.RSE, m.Ref)
 	if err != nil || !found {
@@ -125,7 +126,7 @@ func declarePFN(edits *ReplicaEdits, m did.PFNMatch, declaration did.BadReplica)
 		_, err := declareBad(edits, &badTarget{rse: m.RSE, scope: m.Scope, name: m.Name}, declaration, false)
 		return true, err
 	case command.BadStateSuspicious:
-		return true, edits.report(r, declaration)
+		return true, edits.reportSuspicious(r, declaration)
 	case command.BadStateLost:
 		if r.File().Lost {
 			edits.Declare(r, declaration)
@@ -153,7 +154,7 @@ func (e *ReplicaEdits) declareUnavailable(r EditedReplica, declaration did.BadRe
 			return false, err
 		}
 		renewed = true
-		e.bad.renew(r.rse, k, declaration)
+		e.bad.renewDeclaration(r.rse, k, declaration)
 		return false, nil
 	})
 	if err == nil && !renewed {

@@ -25,14 +25,14 @@ func (c *didChanges) takeChecksums(d *changedDID, set map[string]string) (rest m
 		return set, err
 	}
 	rest = maps.Clone(set)
-	if d.corrected.Adler32, err = takeChecksum(rest, "adler32", 8, d.did.Adler32); err == nil {
-		d.corrected.MD5, err = takeChecksum(rest, "md5", 32, d.did.MD5)
+	if d.corrected.Adler32, err = extractChecksum(rest, "adler32", 8, d.did.Adler32); err == nil {
+		d.corrected.MD5, err = extractChecksum(rest, "md5", 32, d.did.MD5)
 	}
 	return rest, err
 }
 
-// takeChecksum removes a key from metadata. It returns the key's checksum, or "" if that is absent or the known one.
-func takeChecksum(set map[string]string, key string, digits int, known string) (string, error) {
+// extractChecksum removes a key from metadata. It returns the key's checksum, or "" if that is absent or the known one.
+func extractChecksum(set map[string]string, key string, digits int, known string) (string, error) {
 	value, given := set[key]
 	delete(set, key)
 	text, isText := did.TextOf(value)

@@ -7,8 +7,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// checkSame returns CodeFileMismatch if an attachment contradicts what the catalogue knows about the file.
-func checkSame(child *command.Child, d *did.DID) error {
+// checkAttachedFile returns CodeFileMismatch if an attachment contradicts what the catalogue knows about the file.
+func checkAttachedFile(child *command.Child, d *did.DID) error {
 	f := child.File
 	switch {
 	case child.HasBytes && f.Bytes != d.Bytes:

@@ -7,11 +7,11 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// checkCircles refuses attachments of containers that form a cycle. It first searches above the parents of
+// checkCycles refuses attachments of containers that form a cycle. It first searches above the parents of
 // the new attachments and, if that exceeds the work limit, below their children: so a small container can
 // always be attached.
-func (c *didChanges) checkCircles() error {
-	edges, up, down := c.newPaths()
+func (c *didChanges) checkCycles() error {
+	edges, up, down := c.newContainerEdges()
 	if len(edges) == 0 {
 		return nil
 	}
@@ -23,7 +23,7 @@ func (c *didChanges) checkCircles() error {
 	for _, e := range edges {
 		cycle, known, err := above.From(e.parent)
 		if err != nil || cycle != nil {
-			return c.circular(edges, cycle, err)
+			return c.refuseCycle(edges, cycle, err)
 		}
 		if told = known; !told {
 			break
@@ -32,18 +32,18 @@ func (c *didChanges) checkCircles() error {
 	for i := 0; i < len(edges) && !told; i++ {
 		cycle, known, err := below.From(edges[i].child)
 		if err != nil || cycle != nil {
-			return c.circular(edges, cycle, err)
+			return c.refuseCycle(edges, cycle, err)
 		}
 		if !known {
-			return c.tooDeep(edges[i])
+			return c.refuseTooDeep(edges[i])
 		}
 	}
 	return nil
 }
 
-// newPaths returns the new attachments that can be part of a cycle. up and down are the adjacency lists of
+// newContainerEdges returns the new attachments that can be part of a cycle. up and down are the adjacency lists of
 // all new attachments between containers, from child to parents and from parent to children.
-func (c *didChanges) newPaths() (edges []edge, up, down map[kv.Ref][]kv.Ref) {
+func (c *didChanges) newContainerEdges() (edges []edge, up, down map[kv.Ref][]kv.Ref) {
 	up, down = map[kv.Ref][]kv.Ref{}, map[kv.Ref][]kv.Ref{}
 	for _, e := range c.written {
 		if c.edges[e] && c.dids[e.child].did.Type == command.TypeContainer {
@@ -80,8 +80,8 @@ func (c *didChanges) storedChildren(ref kv.Ref, visit func(kv.Ref) (bool, error)
 	})
 }
 
-// circular refuses the first of the new attachments that is part of a cycle.
-func (c *didChanges) circular(edges []edge, cycle map[kv.Ref]bool, err error) error {
+// refuseCycle refuses the first of the new attachments that is part of a cycle.
+func (c *didChanges) refuseCycle(edges []edge, cycle map[kv.Ref]bool, err error) error {
 	for _, e := range edges {
 		if err != nil || !cycle[e.parent] || !cycle[e.child] {
 			continue
@@ -102,7 +102,7 @@ func (c *didChanges) namesOf(e edge) (parent, child did.FullName, err error) {
 	return parent, child, err
 }
 
-func (c *didChanges) tooDeep(e edge) error {
+func (c *didChanges) refuseTooDeep(e edge) error {
 	parent, child, err := c.namesOf(e)
 	if err != nil {
 		return err

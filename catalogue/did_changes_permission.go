@@ -28,7 +28,7 @@ type scopeEffect struct {
 // It does not matter how the command came to a DID: by its name, as a child, or through a path or an archive.
 //
 // Changes that follow from others need no permission: the events and the archive flag of a dataset, and the list
-// of the collections that a DID is in.
+// of the collections that contain a DID.
 func (c *didChanges) authorize() error {
 	for _, d := range c.order {
 		var err error
@@ -90,7 +90,7 @@ func (c *didChanges) authorizeEffect(d *changedDID, effect didEffect) error {
 		}
 	}
 	if effect == effectAttach && c.creatorsAttach {
-		if shared, err := c.isSharedTop(d, name.Scope); err != nil || shared {
+		if shared, err := c.isSharedRoot(d, name.Scope); err != nil || shared {
 			return err
 		}
 	}
@@ -98,10 +98,10 @@ func (c *didChanges) authorizeEffect(d *changedDID, effect didEffect) error {
 		c.at.Issuer, name, actions[0].Name(), name.Scope)
 }
 
-// isSharedTop reports whether a container is the shared root directory under which each account adds its
+// isSharedRoot reports whether a container is the shared root directory under which each account adds its
 // own, as in Rucio. Root must own its scope, and it must have no rule and no parent, so that no rule locks
 // the new contents.
-func (c *didChanges) isSharedTop(d *changedDID, scope string) (bool, error) {
+func (c *didChanges) isSharedRoot(d *changedDID, scope string) (bool, error) {
 	if ofRoot, err := account.OwnsScope(c.v, account.Root, scope); err != nil || !ofRoot || d.did.Type != command.TypeContainer {
 		return false, err
 	}

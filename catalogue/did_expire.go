@@ -16,38 +16,38 @@ import (
 // command names and then the earliest, and continues what earlier commands have not finished. Only the
 // cluster itself proposes it. The result is a command.ExpiredDIDs.
 func ExpireDIDs(tx changes.Tx, at kv.Stamp, c *command.ExpireDIDs) ([]byte, error) {
-	if err := onlyCluster(at, "ends DIDs"); err != nil {
+	if err := requireClusterIssuer(at, "ends DIDs"); err != nil {
 		return nil, err
 	}
 	w, err := newDIDWork(tx, at, int(c.Limit))
 	if err != nil {
 		return nil, err
 	}
-	named, err := w.named(c.Dids)
+	named, err := w.findNamedRefs(c.Dids)
 	if err != nil {
 		return nil, err
 	}
-	if err := w.each(named, w.endOrGoOn); err != nil {
+	if err := w.forEachDID(named, w.expireOrResume); err != nil {
 		return nil, err
 	}
 	due, err := did.FirstTimes(tx, kv.TableEnd, at.Time, w.left)
 	if err != nil {
 		return nil, err
 	}
-	if err := w.each(due, w.endOrGoOn); err != nil {
+	if err := w.forEachDID(due, w.expireOrResume); err != nil {
 		return nil, err
 	}
 	begun, err := did.FirstRefs(tx, []byte{kv.TableEnding}, w.left)
 	if err != nil {
 		return nil, err
 	}
-	if err := w.each(begun, w.goOn); err != nil {
+	if err := w.forEachDID(begun, w.resumeCollection); err != nil {
 		return nil, err
 	}
-	if err := w.goOnWithFiles(); err != nil {
+	if err := w.resumeFiles(); err != nil {
 		return nil, err
 	}
-	return w.answer(named)
+	return w.encodeResult(named)
 }
 
 // didWork holds the state of one command that expires and restores DIDs. left is the number of changes that
@@ -74,8 +74,8 @@ func newDIDWork(tx changes.Tx, at kv.Stamp, limit int) (*didWork, error) {
 	return &didWork{tx: tx, at: at, left: max(limit, 1), level9: level9, looks: did.MaxExtraWork / 2}, err
 }
 
-// named returns the references of the named DIDs, each once, without those in unknown scopes.
-func (w *didWork) named(names []*command.DIDName) (refs []kv.Ref, err error) {
+// findNamedRefs returns the references of the named DIDs, each once, without those in unknown scopes.
+func (w *didWork) findNamedRefs(names []*command.DIDName) (refs []kv.Ref, err error) {
 	var scopes did.ScopeIDs
 	seen := map[kv.Ref]bool{}
 	for _, n := range names {
@@ -91,20 +91,20 @@ func (w *didWork) named(names []*command.DIDName) (refs []kv.Ref, err error) {
 	return refs, nil
 }
 
-// shares is the maximum number of parts into which a command's limit is divided among pending DIDs.
-const shares = 4
+// maxLimitParts is the maximum number of parts into which a command's limit is divided among pending DIDs.
+const maxLimitParts = 4
 
-// mixer is a multiplicative hash constant. It scatters revisions, which may grow by a fixed step, so that
+// hashMultiplier is a multiplicative hash constant. It scatters revisions, which may grow by a fixed step, so that
 // successive commands start with different DIDs.
-const mixer = 0x9e3779b97f4a7c15
+const hashMultiplier = 0x9e3779b97f4a7c15
 
-// each calls do for every DID until the command has used up its limit. Since kv.Level9, a large collection
-// gets only a share of that while others wait, and each command begins with another one.
-func (w *didWork) each(refs []kv.Ref, do func(kv.Ref) error) error {
+// forEachDID calls do for every DID until the command has used up its limit. Since kv.Level9, a large collection
+// gets only a part of the limit while other DIDs wait, and each command begins with a different DID.
+func (w *didWork) forEachDID(refs []kv.Ref, do func(kv.Ref) error) error {
 	share := w.left
 	if w.level9 && len(refs) > 1 {
-		share = max(w.left/min(len(refs), shares), 1)
-		first := int(w.at.Revision * mixer >> 32 % uint64(len(refs)))
+		share = max(w.left/min(len(refs), maxLimitParts), 1)
+		first := int(w.at.Revision * hashMultiplier >> 32 % uint64(len(refs)))
 		refs = slices.Concat(refs[first:], refs[:first])
 	}
 	for _, ref := range refs {
@@ -121,47 +121,47 @@ func (w *didWork) each(refs []kv.Ref, do func(kv.Ref) error) error {
 	return nil
 }
 
-// endOrGoOn removes a DID whose lifetime has ended, or continues if an earlier command has begun.
-func (w *didWork) endOrGoOn(ref kv.Ref) error {
+// expireOrResume removes a DID whose lifetime has ended, or continues if an earlier command has begun.
+func (w *didWork) expireOrResume(ref kv.Ref) error {
 	e, kept, err := did.LoadEnded(w.tx, ref)
 	if err != nil {
 		return err
 	}
 	if kept && e.Phase != did.PhaseEnded {
-		return w.goOn(ref)
+		return w.resumeCollection(ref)
 	}
 	d, found, err := did.Load(w.tx, ref)
 	if err != nil || !found {
 		return err
 	}
-	over, err := w.isOver(ref, d)
+	over, err := w.hasExpired(ref, d)
 	if err != nil || !over {
 		return err
 	}
-	if err := w.endRules(ref, d); err != nil {
+	if err := w.expireRules(ref, d); err != nil {
 		return err
 	}
 	defer func() { w.left-- }() // only afterwards, so that a limit of 1 makes progress too
 	if d.Type == command.TypeFile {
-		return w.endFile(ref, d)
+		return w.expireFile(ref, d)
 	}
 	if kept { // an earlier collection with the same name
-		if forgotten, err := w.forget(ref, e); err != nil || !forgotten {
+		if forgotten, err := w.forgetCollection(ref, e); err != nil || !forgotten {
 			return err
 		}
 	}
 	did.PutPhase(w.tx, ref, did.PhaseRemoving)
-	return w.remove(ref, d)
+	return w.removeCollection(ref, d)
 }
 
-func (w *didWork) isOver(ref kv.Ref, d *did.DID) (bool, error) {
+func (w *didWork) hasExpired(ref kv.Ref, d *did.DID) (bool, error) {
 	if d.Kept {
 		return false, nil
 	}
 	return did.HasExpired(w.tx, ref, d, w.at.Time)
 }
 
-func (w *didWork) endRules(ref kv.Ref, d *did.DID) error {
+func (w *didWork) expireRules(ref kv.Ref, d *did.DID) error {
 	if !d.Ruled {
 		return nil
 	}
@@ -174,7 +174,7 @@ func (w *didWork) endRules(ref kv.Ref, d *did.DID) error {
 	return nil
 }
 
-func (w *didWork) goOn(ref kv.Ref) error {
+func (w *didWork) resumeCollection(ref kv.Ref) error {
 	e, found, err := did.LoadEnded(w.tx, ref)
 	if err != nil || !found || e.Phase == did.PhaseEnded {
 		return err
@@ -185,22 +185,22 @@ func (w *didWork) goOn(ref kv.Ref) error {
 	}
 	defer func() { w.left-- }()
 	if e.Phase == did.PhaseRestoring {
-		return w.restore(ref, d)
+		return w.restoreCollection(ref, d)
 	}
-	return w.remove(ref, d)
+	return w.removeCollection(ref, d)
 }
 
-// remove continues the removal of an expired collection. The collection stays visible until it has left
+// removeCollection continues the removal of an expired collection. The collection stays visible until it has left
 // all its parents. If its lifetime was extended meanwhile, it is restored instead.
-func (w *didWork) remove(ref kv.Ref, d *did.DID) error {
+func (w *didWork) removeCollection(ref kv.Ref, d *did.DID) error {
 	if !d.Hidden {
-		over, err := w.isOver(ref, d)
+		over, err := w.hasExpired(ref, d)
 		if err != nil {
 			return err
 		}
 		if !over {
 			did.PutPhase(w.tx, ref, did.PhaseRestoring)
-			return w.restore(ref, d)
+			return w.restoreCollection(ref, d)
 		}
 		out, err := w.leaveParents(ref, d)
 		if err != nil {
@@ -222,7 +222,7 @@ func (w *didWork) remove(ref kv.Ref, d *did.DID) error {
 		did.Put(w.tx, ref, d)
 		return nil
 	}
-	return w.finish(ref, d)
+	return w.finishRemoval(ref, d)
 }
 
 // leaveParents detaches a collection from its parents, including monotonic ones, and saves the attachments
@@ -290,8 +290,8 @@ func fileEvents(v kv.View, ref kv.Ref, d *did.DID) (int64, error) {
 	return did.StoredEvents(v, ref, d)
 }
 
-// finish completes the removal of a collection that has no children left.
-func (w *didWork) finish(ref kv.Ref, d *did.DID) error {
+// finishRemoval completes the removal of a collection that has no children left.
+func (w *didWork) finishRemoval(ref kv.Ref, d *did.DID) error {
 	meta, err := did.LoadMetadata(w.tx, ref, d)
 	if err != nil {
 		return err
@@ -320,19 +320,19 @@ func (w *didWork) finish(ref kv.Ref, d *did.DID) error {
 	return nil
 }
 
-// endFile expires a file, or continues if an earlier command has begun.
-func (w *didWork) endFile(ref kv.Ref, d *did.DID) error {
+// expireFile expires a file, or continues if an earlier command has begun.
+func (w *didWork) expireFile(ref kv.Ref, d *did.DID) error {
 	step, _, err := LoadFileStep(w.tx, ref)
 	if err != nil {
 		return err
 	}
-	return w.goOnWithFile(ref, d, step)
+	return w.resumeFile(ref, d, step)
 }
 
-func (w *didWork) answer(named []kv.Ref) ([]byte, error) {
+func (w *didWork) encodeResult(named []kv.Ref) ([]byte, error) {
 	done := &command.ExpiredDIDs{Ended: w.ended}
 	for _, ref := range named {
-		waits, err := w.waits(ref)
+		waits, err := w.hasPendingWork(ref)
 		if err != nil {
 			return nil, err
 		}
@@ -343,9 +343,9 @@ func (w *didWork) answer(named []kv.Ref) ([]byte, error) {
 	return proto.MarshalOptions{Deterministic: true}.Marshal(done)
 }
 
-// waits reports whether a DID has pending work: it has expired but is still visible, or it is being
+// hasPendingWork reports whether a DID has pending work: it has expired but is still visible, or it is being
 // restored.
-func (w *didWork) waits(ref kv.Ref) (bool, error) {
+func (w *didWork) hasPendingWork(ref kv.Ref) (bool, error) {
 	d, found, err := did.Load(w.tx, ref)
 	if err != nil || !found {
 		return false, err
@@ -359,5 +359,5 @@ func (w *didWork) waits(ref kv.Ref) (bool, error) {
 	case d.Hidden:
 		return false, nil
 	}
-	return w.isOver(ref, d)
+	return w.hasExpired(ref, d)
 }

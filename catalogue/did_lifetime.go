@@ -34,14 +34,15 @@ func checkResurrectWindow(_, value string) error {
 
 // resurrectWindow returns how long an expired DID can be restored, in microseconds.
 func resurrectWindow(v kv.View) (int64, error) {
-	return timeSetting(v, SettingResurrectWindow, DefaultResurrectWindow)
+	return durationSetting(v, SettingResurrectWindow, DefaultResurrectWindow)
 }
 
-// endOfWindow returns the time up to which expired DIDs cannot be restored any more. Time 0 marks
+// restoreCutoff returns the time up to which expired DIDs cannot be restored any more. Time 0 marks
 // collections that have been partly forgotten.
-func endOfWindow(now, window int64) int64 { return max(now-window, 0) }
+func restoreCutoff(now, window int64) int64 { return max(now-window, 0) }
 
-// LifetimeWork says which commands the leader must propose for lifetimes.
+// LifetimeWork says which commands the leader must propose: IndexLifetimes, ExpireDIDs, ForgetExpired and
+// LoseFiles.
 type LifetimeWork struct{ Index, Expire, Forget, Lose bool }
 
 // LifetimesDue returns the commands that are due at a time in microseconds.
@@ -80,7 +81,7 @@ func LifetimesDue(v kv.View, now int64) (work LifetimeWork, err error) {
 	if err != nil {
 		return work, err
 	}
-	old, err := did.FirstTimes(v, kv.TableEndedAt, endOfWindow(now, window), 1)
+	old, err := did.FirstTimes(v, kv.TableEndedAt, restoreCutoff(now, window), 1)
 	if err != nil {
 		return work, err
 	}
@@ -102,12 +103,12 @@ func LifetimesIndexed(v kv.View) (last []byte, done bool, err error) {
 // that were set before there was an index. Then it does the same for paths, collections and metadata. Only the
 // cluster itself proposes it.
 func IndexLifetimes(tx changes.Tx, at kv.Stamp, c *command.IndexLifetimes) ([]byte, error) {
-	if err := onlyCluster(at, "reads lifetimes into their index"); err != nil {
+	if err := requireClusterIssuer(at, "reads lifetimes into their index"); err != nil {
 		return nil, err
 	}
 	last, done, err := LifetimesIndexed(tx)
 	if err == nil && done {
-		err = indexMore(tx, c.Limit)
+		err = continueIndexing(tx, c.Limit)
 	}
 	if err != nil || done {
 		return nil, err
@@ -121,7 +122,7 @@ func IndexLifetimes(tx changes.Tx, at kv.Stamp, c *command.IndexLifetimes) ([]by
 	err = tx.Scan(low, kv.PrefixEnd([]byte{kv.TableMetadata}), func(key, value []byte) (bool, error) {
 		last = bytes.Clone(key)
 		read++
-		end, err := endOfMetadata(tx, key, value)
+		end, err := expiryKeyOfMetadata(tx, key, value)
 		if end != nil {
 			ends = append(ends, end)
 		}
@@ -137,7 +138,7 @@ func IndexLifetimes(tx changes.Tx, at kv.Stamp, c *command.IndexLifetimes) ([]by
 	if read == c.Limit {
 		return nil, nil
 	}
-	return nil, indexMore(tx, c.Limit-read)
+	return nil, continueIndexing(tx, c.Limit-read)
 }
 
 // IndexQueue returns the numbers of the first chunk of new entries that IndexLifetimes has yet to move into the metadata
@@ -147,9 +148,9 @@ func IndexQueue(v kv.View) (head, end uint64, err error) {
 	return q.Head, q.End, err
 }
 
-// indexMore continues to build the indexes of paths, collections and metadata, in that order, reading up
+// continueIndexing continues to build the indexes of paths, collections and metadata, in that order, reading up
 // to limit records.
-func indexMore(tx kv.Writer, limit uint32) error {
+func continueIndexing(tx kv.Writer, limit uint32) error {
 	for _, index := range [...]func(tx kv.Writer, limit uint32) (read uint32, err error){indexPaths, did.IndexCollections} {
 		read, err := index(tx, limit)
 		if err != nil || read == limit {
@@ -160,8 +161,8 @@ func indexMore(tx kv.Writer, limit uint32) error {
 	return metaindex.Step(tx, limit, did.TermsOf)
 }
 
-// endOfMetadata returns the key in the index of expiry times that belongs to a metadata record, or nil.
-func endOfMetadata(v kv.View, key, value []byte) ([]byte, error) {
+// expiryKeyOfMetadata returns the key in the index of expiry times that belongs to a metadata record, or nil.
+func expiryKeyOfMetadata(v kv.View, key, value []byte) ([]byte, error) {
 	ref, err := kv.ParseRef(key[1:])
 	if err != nil {
 		return nil, err
@@ -181,9 +182,9 @@ func endOfMetadata(v kv.View, key, value []byte) ([]byte, error) {
 	return did.EndKey(at, ref), nil
 }
 
-// onlyCluster returns CodeAccessDenied if an account, rather than the cluster, proposed the command. does
+// requireClusterIssuer returns CodeAccessDenied if an account, rather than the cluster, proposed the command. does
 // describes the command in the error message.
-func onlyCluster(at kv.Stamp, does string) error {
+func requireClusterIssuer(at kv.Stamp, does string) error {
 	if at.Issuer != "" {
 		return command.Errorf(command.CodeAccessDenied, "the cluster itself %s, not %s", does, at.Issuer)
 	}

@@ -31,29 +31,29 @@ func ResurrectDIDs(tx changes.Tx, at kv.Stamp, c *command.ResurrectDIDs) ([]byte
 		return nil, command.Errorf(command.CodeTooManyItems, "%d data identifiers are to be brought back, and at most %d can be at once", len(c.Dids), maxResurrected)
 	}
 	for _, n := range c.Dids {
-		if err := w.checkReturn(n, window); err != nil {
+		if err := w.checkRestorable(n, window); err != nil {
 			return nil, err
 		}
 	}
-	named, err := w.named(c.Dids)
+	named, err := w.findNamedRefs(c.Dids)
 	if err != nil {
 		return nil, err
 	}
 	for _, ref := range named {
-		if err := w.beginReturn(ref); err != nil {
+		if err := w.beginRestore(ref); err != nil {
 			return nil, err
 		}
 	}
-	if err := w.each(named, w.goOn); err != nil {
+	if err := w.forEachDID(named, w.resumeCollection); err != nil {
 		return nil, err
 	}
-	return w.answer(named)
+	return w.encodeResult(named)
 }
 
 // maxResurrected is the maximum number of expired DIDs that one command may restore.
 const maxResurrected = 1000
 
-func (w *didWork) checkReturn(n *command.DIDName, window int64) error {
+func (w *didWork) checkRestorable(n *command.DIDName, window int64) error {
 	missing := command.Errorf(command.CodeDIDNotFound, "Deleted Data identifier '%s:%s' not found", n.GetScope(), n.GetName())
 	id, found, err := account.FindScopeID(w.tx, n.GetScope())
 	if err != nil {
@@ -81,14 +81,14 @@ func (w *didWork) checkReturn(n *command.DIDName, window int64) error {
 		}
 		return missing
 	}
-	if !kept || e.At <= endOfWindow(w.at.Time, window) {
+	if !kept || e.At <= restoreCutoff(w.at.Time, window) {
 		return missing
 	}
 	return nil
 }
 
-// beginReturn begins to restore a DID that checkReturn has accepted.
-func (w *didWork) beginReturn(ref kv.Ref) error {
+// beginRestore begins to restore a DID that checkRestorable has accepted.
+func (w *didWork) beginRestore(ref kv.Ref) error {
 	e, kept, err := did.LoadEnded(w.tx, ref)
 	if err != nil {
 		return err
@@ -101,7 +101,7 @@ func (w *didWork) beginReturn(ref kv.Ref) error {
 		if kept && e.Phase == did.PhaseRemoving {
 			did.PutPhase(w.tx, ref, did.PhaseRestoring)
 		}
-		return w.takeLifetime(ref, d)
+		return w.removeLifetime(ref, d)
 	}
 	if !kept || e.Phase != did.PhaseEnded {
 		return fmt.Errorf("%w: %d:%s has not ended", kv.ErrRecord, ref.Scope, ref.Name)
@@ -121,7 +121,7 @@ func (w *didWork) beginReturn(ref kv.Ref) error {
 	return did.IndexNew(w.tx, ref, d.Type)
 }
 
-func (w *didWork) takeLifetime(ref kv.Ref, d *did.DID) error {
+func (w *didWork) removeLifetime(ref kv.Ref, d *did.DID) error {
 	meta, err := did.LoadMetadata(w.tx, ref, d)
 	if err != nil {
 		return err
@@ -136,7 +136,7 @@ func (w *didWork) takeLifetime(ref kv.Ref, d *did.DID) error {
 	return nil
 }
 
-func (w *didWork) restore(ref kv.Ref, d *did.DID) error {
+func (w *didWork) restoreCollection(ref kv.Ref, d *did.DID) error {
 	if d.Hidden {
 		whole, err := w.restoreChildren(ref, d)
 		if err != nil {
@@ -179,7 +179,7 @@ func (w *didWork) restoreChildren(ref kv.Ref, d *did.DID) (whole bool, err error
 		}
 		w.left--
 		w.tx.Delete(did.EndedChildKey(ref, row.Other))
-		if err := w.handToTrash(ref, row); err != nil {
+		if err := w.saveAttachmentInTrash(ref, row); err != nil {
 			return false, err
 		}
 		child, found, err := did.Load(w.tx, row.Other)
@@ -188,7 +188,7 @@ func (w *didWork) restoreChildren(ref kv.Ref, d *did.DID) (whole bool, err error
 		}
 		if !found || child.Hidden {
 			// The child has expired too: save the attachment, so that restoring the child restores it.
-			if err := w.hand(row, did.EndedParentKey(row.Other, ref), row.Attachment.Child); err != nil {
+			if err := w.saveAttachment(row, did.EndedParentKey(row.Other, ref), row.Attachment.Child); err != nil {
 				return false, err
 			}
 			continue
@@ -204,7 +204,7 @@ func (w *didWork) restoreChildren(ref kv.Ref, d *did.DID) (whole bool, err error
 		if with.Add(n); !with.Fits() {
 			continue // dropped like a file whose bytes no longer fit
 		}
-		attached, err := w.attach(ref, d, row.Other, child, row.Attachment)
+		attached, err := w.restoreAttachment(ref, d, row.Other, child, row.Attachment)
 		if err != nil {
 			return false, err
 		}
@@ -234,7 +234,7 @@ func (w *didWork) restoreParents(ref kv.Ref, d *did.DID) (whole bool, err error)
 		}
 		there, fits := found && !parent.Hidden, true
 		if there && d.Type == command.TypeContainer { // only a container can be above another collection
-			if fits, err = w.mayHold(&search, row.Other, parent); err != nil {
+			if fits, err = w.canAttachWithoutCycle(&search, row.Other, parent); err != nil {
 				return false, err
 			}
 			if search.work.Exceeded() && i > 0 {
@@ -244,7 +244,7 @@ func (w *didWork) restoreParents(ref kv.Ref, d *did.DID) (whole bool, err error)
 		w.left--
 		w.tx.Delete(did.EndedParentKey(ref, row.Other))
 		if !there {
-			if err := w.hand(row, did.EndedChildKey(row.Other, ref), command.TypeContainer); err != nil {
+			if err := w.saveAttachment(row, did.EndedChildKey(row.Other, ref), command.TypeContainer); err != nil {
 				return false, err
 			}
 			continue
@@ -252,7 +252,7 @@ func (w *didWork) restoreParents(ref kv.Ref, d *did.DID) (whole bool, err error)
 		if !fits {
 			continue
 		}
-		attached, err := w.attach(row.Other, parent, ref, d, row.Attachment)
+		attached, err := w.restoreAttachment(row.Other, parent, ref, d, row.Attachment)
 		if err != nil {
 			return false, err
 		}
@@ -263,9 +263,9 @@ func (w *didWork) restoreParents(ref kv.Ref, d *did.DID) (whole bool, err error)
 	return whole, nil
 }
 
-// hand saves an attachment under key, which belongs to the expired collection at its other end, if that
+// saveAttachment saves an attachment under key, which belongs to the expired collection at its other end, if that
 // collection is restorable and still has type t.
-func (w *didWork) hand(row did.KeptAttachment, key []byte, t command.DIDType) error {
+func (w *didWork) saveAttachment(row did.KeptAttachment, key []byte, t command.DIDType) error {
 	if t == command.TypeFile {
 		return nil // a deleted file returns only from the trash
 	}
@@ -276,9 +276,9 @@ func (w *didWork) hand(row did.KeptAttachment, key []byte, t command.DIDType) er
 	return err
 }
 
-// handToTrash lets a file return to a restored dataset when the file is restored from the trash, since kv.Level11.
+// saveAttachmentInTrash lets a file return to a restored dataset when the file is restored from the trash, since kv.Level11.
 // A file that still exists needs that too, because a mover may be about to report its deletion.
-func (w *didWork) handToTrash(dataset kv.Ref, row did.KeptAttachment) error {
+func (w *didWork) saveAttachmentInTrash(dataset kv.Ref, row did.KeptAttachment) error {
 	if reached, err := kv.Reached(w.tx, kv.Level11); err != nil || !reached || row.Attachment.Child != command.TypeFile {
 		return err
 	}
@@ -287,9 +287,9 @@ func (w *didWork) handToTrash(dataset kv.Ref, row did.KeptAttachment) error {
 	return err
 }
 
-// attach restores an attachment, unless it exists, the types of the DIDs no longer match or the parent's
+// restoreAttachment restores an attachment, unless it exists, the types of the DIDs no longer match or the parent's
 // size would overflow. The caller stores both DIDs.
-func (w *didWork) attach(parent kv.Ref, p *did.DID, child kv.Ref, d *did.DID, a did.Attachment) (attached bool, err error) {
+func (w *didWork) restoreAttachment(parent kv.Ref, p *did.DID, child kv.Ref, d *did.DID, a did.Attachment) (attached bool, err error) {
 	if d.Type != a.Child || p.Type != did.ParentType(d.Type) || d.Type == command.TypeFile && d.Bytes > did.MaxFileBytes-min(p.Size, did.MaxFileBytes) {
 		return false, nil
 	}
@@ -312,9 +312,9 @@ type ancestorSearch struct {
 	none map[kv.Ref]bool
 }
 
-// mayHold reports whether the collection s.of can be attached to parent without forming a cycle. d is the
+// canAttachWithoutCycle reports whether the collection s.of can be attached to parent without forming a cycle. d is the
 // record of parent. It returns false if the search exceeds its work limit.
-func (w *didWork) mayHold(s *ancestorSearch, parent kv.Ref, d *did.DID) (bool, error) {
+func (w *didWork) canAttachWithoutCycle(s *ancestorSearch, parent kv.Ref, d *did.DID) (bool, error) {
 	if parent == s.of {
 		return false, nil
 	}
@@ -350,14 +350,14 @@ func (w *didWork) mayHold(s *ancestorSearch, parent kv.Ref, d *did.DID) (bool, e
 // ForgetExpired executes command.ForgetExpired: it deletes the data saved for restoring collections that
 // expired before the resurrect window. Only the cluster itself proposes it.
 func ForgetExpired(tx changes.Tx, at kv.Stamp, c *command.ForgetExpired) ([]byte, error) {
-	if err := onlyCluster(at, "forgets what has ended"); err != nil {
+	if err := requireClusterIssuer(at, "forgets what has ended"); err != nil {
 		return nil, err
 	}
 	window, err := resurrectWindow(tx)
 	if err != nil {
 		return nil, err
 	}
-	old, err := did.FirstTimes(tx, kv.TableEndedAt, endOfWindow(at.Time, window), int(c.Limit))
+	old, err := did.FirstTimes(tx, kv.TableEndedAt, restoreCutoff(at.Time, window), int(c.Limit))
 	if err != nil {
 		return nil, err
 	}
@@ -365,7 +365,7 @@ func ForgetExpired(tx changes.Tx, at kv.Stamp, c *command.ForgetExpired) ([]byte
 	if err != nil {
 		return nil, err
 	}
-	return nil, w.each(old, func(ref kv.Ref) error {
+	return nil, w.forEachDID(old, func(ref kv.Ref) error {
 		e, found, err := did.LoadEnded(tx, ref)
 		if err == nil && !found {
 			err = kv.ErrRecord
@@ -373,24 +373,24 @@ func ForgetExpired(tx changes.Tx, at kv.Stamp, c *command.ForgetExpired) ([]byte
 		if err != nil {
 			return err
 		}
-		_, err = w.forget(ref, e)
+		_, err = w.forgetCollection(ref, e)
 		w.left--
 		return err
 	})
 }
 
-// putForgotten gives the rest of a partly forgotten collection the earliest possible expiry time, so that
+// markPartlyForgotten gives the rest of a partly forgotten collection the earliest possible expiry time, so that
 // it can never be restored.
-func (w *didWork) putForgotten(ref kv.Ref, e *did.Ended) {
+func (w *didWork) markPartlyForgotten(ref kv.Ref, e *did.Ended) {
 	w.tx.Delete(did.EndedAtKey(e.At, ref))
 	e.At = 0
 	w.tx.Put(did.EndedKey(ref), did.AppendEnded(nil, e))
 	w.tx.Put(did.EndedAtKey(e.At, ref), nil)
 }
 
-// forget deletes the data saved for restoring an expired collection, up to the command's limit. It reports
+// forgetCollection deletes the data saved for restoring an expired collection, up to the command's limit. It reports
 // whether it has deleted everything.
-func (w *didWork) forget(ref kv.Ref, e *did.Ended) (all bool, err error) {
+func (w *didWork) forgetCollection(ref kv.Ref, e *did.Ended) (all bool, err error) {
 	for _, prefix := range [...][]byte{did.EndedChildrenPrefix(ref), did.EndedParentsPrefix(ref)} {
 		rows, err := did.KeptAttachments(w.tx, prefix, w.left)
 		if err != nil {
@@ -401,7 +401,7 @@ func (w *didWork) forget(ref kv.Ref, e *did.Ended) (all bool, err error) {
 			w.tx.Delete(kv.AppendRef(prefix, row.Other))
 		}
 		if w.left <= 0 {
-			w.putForgotten(ref, e)
+			w.markPartlyForgotten(ref, e)
 			return false, nil
 		}
 	}

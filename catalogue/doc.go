@@ -1,11 +1,11 @@
-// Package catalogue executes the commands on DIDs and replicas. Package query, above it, answers
+// Package catalogue executes the commands on DIDs and replicas. Package query, which imports it, serves
 // lists and searches, and package invariants checks the stored state.
 //
 // It is pure: no disk, clock, random number, network or goroutine, and no map iteration that could
 // affect a result. Every node runs the same commands in the order of the log and must reach the
 // same state. A command checks everything before it writes, because a refusal must leave no trace.
-// The texts of refusals are stored with the answers, so they must not change either
-// (command.Error). invariants.Check lists what is always true of the stored records.
+// The texts of refusals are stored with the responses, so they must not change either (command.Error).
+// invariants.Check lists what is always true of the stored records.
 //
 // The packages below it have one area each. Every package imports only those before it:
 //

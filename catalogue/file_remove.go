@@ -79,13 +79,13 @@ func putFileStep(tx changes.Tx, ref kv.Ref, step fileStep) {
 	tx.Put(fileStepKey(ref), AppendFileStep(nil, step))
 }
 
-// goOnWithFiles continues with files whose removal an earlier command has begun.
-func (w *didWork) goOnWithFiles() error {
+// resumeFiles continues with files whose removal an earlier command has begun.
+func (w *didWork) resumeFiles() error {
 	begun, err := did.FirstRefs(w.tx, []byte{kv.TableFileStep}, w.left)
 	if err != nil {
 		return err
 	}
-	return w.each(begun, func(ref kv.Ref) error {
+	return w.forEachDID(begun, func(ref kv.Ref) error {
 		step, found, err := LoadFileStep(w.tx, ref)
 		if err != nil || !found {
 			return err // it was removed together with an archive
@@ -95,13 +95,13 @@ func (w *didWork) goOnWithFiles() error {
 			return err
 		}
 		defer func() { w.left-- }() // only afterwards, so that a limit of 1 makes progress too
-		return w.goOnWithFile(ref, d, step)
+		return w.resumeFile(ref, d, step)
 	})
 }
 
-func (w *didWork) goOnWithFile(ref kv.Ref, d *did.DID, step fileStep) error {
+func (w *didWork) resumeFile(ref kv.Ref, d *did.DID, step fileStep) error {
 	if step.Gone {
-		if w.keeps(d) || len(d.Replicas) == 0 && !d.Constituent {
+		if w.keepsRecord(d) || len(d.Replicas) == 0 && !d.Constituent {
 			w.endsEmptied = step.endsEmptied
 			defer func() { w.endsEmptied = false }()
 			return w.removeFiles(ref, d)
@@ -109,7 +109,7 @@ func (w *didWork) goOnWithFile(ref kv.Ref, d *did.DID, step fileStep) error {
 		w.tx.Delete(fileStepKey(ref)) // it was registered again or put into an archive
 		return nil
 	}
-	over, err := w.isOver(ref, d)
+	over, err := w.hasExpired(ref, d)
 	if err != nil {
 		return err
 	}
@@ -117,17 +117,17 @@ func (w *didWork) goOnWithFile(ref kv.Ref, d *did.DID, step fileStep) error {
 		w.tx.Delete(fileStepKey(ref))
 		return nil
 	}
-	if w.keeps(d) && len(d.Replicas) == 0 && !d.Constituent {
+	if w.keepsRecord(d) && len(d.Replicas) == 0 && !d.Constituent {
 		w.ended++
 		d.Lost = false // nothing keeps the name any more
 		return w.removeFiles(ref, d)
 	}
-	return w.endFileFrom(ref, d, step.after)
+	return w.expireFileFrom(ref, d, step.after)
 }
 
-// keeps reports whether a file's record must be kept after its last replica is deleted. A lost file keeps
+// keepsRecord reports whether a file's record must be kept after its last replica is deleted. A lost file keeps
 // its record until its lifetime ends, so that its name is not reused for other data.
-func (w *didWork) keeps(d *did.DID) bool { return w.level9 && d.Lost }
+func (w *didWork) keepsRecord(d *did.DID) bool { return w.level9 && d.Lost }
 
 // leaveDatasets removes a file from the datasets that sort after the key after. Unless all is set, it
 // stays in monotonic and hidden ones. It returns the last dataset that it has examined, and whether that
@@ -169,7 +169,7 @@ func (w *didWork) leaveDatasets(ref kv.Ref, d *did.DID, after kv.Ref, all bool) 
 			return after, false, err
 		}
 		if w.endsEmptied && !d.Lost {
-			if err := w.endIfEmptied(parent); err != nil {
+			if err := w.expireIfEmptied(parent); err != nil {
 				return after, false, err
 			}
 		}
@@ -180,9 +180,9 @@ func (w *didWork) leaveDatasets(ref kv.Ref, d *did.DID, after kv.Ref, all bool) 
 // metadataPerChange is the number of bytes of rewritten metadata that count as one more change.
 const metadataPerChange = 2 << 10
 
-// endIfEmptied ends the lifetime of a closed dataset that has no files left, as Rucio removes one. A
-// dataset with a rule stays, because the rule would go with it.
-func (w *didWork) endIfEmptied(ref kv.Ref) error {
+// expireIfEmptied ends the lifetime of a closed dataset that has no files left, as Rucio removes one. A
+// dataset with a rule stays, because the rule would be deleted with it.
+func (w *didWork) expireIfEmptied(ref kv.Ref) error {
 	d, err := did.MustLoad(w.tx, ref)
 	if err != nil || d.Open || d.Length > 0 || d.Hidden || d.Ruled {
 		return err
@@ -226,8 +226,8 @@ func (w *didWork) removeFiles(ref kv.Ref, d *did.DID) error {
 // removeFile removes one file, or as much of it as the command may. A lost file only leaves its datasets.
 func (w *didWork) removeFile(ref kv.Ref, d *did.DID) error {
 	_, out, err := w.leaveDatasets(ref, d, kv.Ref{}, true)
-	if err == nil && out && d.Archive && !w.keeps(d) {
-		out, err = w.unpack(ref)
+	if err == nil && out && d.Archive && !w.keepsRecord(d) {
+		out, err = w.emptyArchive(ref)
 	}
 	if err != nil {
 		return err
@@ -237,7 +237,7 @@ func (w *didWork) removeFile(ref kv.Ref, d *did.DID) error {
 		putFileStep(w.tx, ref, fileStep{Gone: true, endsEmptied: w.endsEmptied})
 		return nil
 	}
-	if w.keeps(d) {
+	if w.keepsRecord(d) {
 		did.Put(w.tx, ref, d)
 		w.tx.Delete(fileStepKey(ref))
 		return nil
@@ -257,9 +257,9 @@ func (w *didWork) removeFile(ref kv.Ref, d *did.DID) error {
 	return nil
 }
 
-// unpack removes the constituents from an archive that is being deleted, up to the command's limit. It
+// emptyArchive removes the constituents from an archive that is being deleted, up to the command's limit. It
 // reports whether the archive is now empty.
-func (w *didWork) unpack(archive kv.Ref) (all bool, err error) {
+func (w *didWork) emptyArchive(archive kv.Ref) (all bool, err error) {
 	files, err := did.FirstRefs(w.tx, did.ConstituentsPrefix(archive), max(w.left, 0)+1)
 	if err != nil {
 		return false, err
@@ -293,9 +293,9 @@ func (w *didWork) unpack(archive kv.Ref) (all bool, err error) {
 	return true, nil
 }
 
-// endFileFrom expires a file, starting with the datasets that sort after the key after. The file stays,
+// expireFileFrom expires a file, starting with the datasets that sort after the key after. The file stays,
 // but leaves its datasets, except for monotonic ones.
-func (w *didWork) endFileFrom(ref kv.Ref, d *did.DID, after kv.Ref) error {
+func (w *didWork) expireFileFrom(ref kv.Ref, d *did.DID, after kv.Ref) error {
 	after, out, err := w.leaveDatasets(ref, d, after, false)
 	if err != nil {
 		return err
@@ -306,11 +306,11 @@ func (w *didWork) endFileFrom(ref kv.Ref, d *did.DID, after kv.Ref) error {
 		return nil
 	}
 	w.tx.Delete(fileStepKey(ref))
-	return w.bareFile(ref, d)
+	return w.clearFileMetadata(ref, d)
 }
 
-// bareFile deletes the lifetime of an expired file and its metadata under the clients' own keys.
-func (w *didWork) bareFile(ref kv.Ref, d *did.DID) error {
+// clearFileMetadata deletes the lifetime of an expired file and its metadata under the clients' own keys.
+func (w *didWork) clearFileMetadata(ref kv.Ref, d *did.DID) error {
 	meta, err := did.LoadMetadata(w.tx, ref, d)
 	if err != nil {
 		return err

@@ -48,7 +48,7 @@ func noteAccess(tx changes.Tx, at kv.Stamp, a *command.Access) error {
 		return err
 	}
 	i, found := d.Replica(element.ID)
-	if !found || !outdated(d.Replicas[i].Accessed, at) {
+	if !found || !isAccessOutdated(d.Replicas[i].Accessed, at) {
 		return nil
 	}
 	d.Replicas[i].Accessed = at.Time
@@ -68,10 +68,12 @@ func noteAccess(tx changes.Tx, at kv.Stamp, a *command.Access) error {
 }
 
 func noteCollectionAccess(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID) {
-	if outdated(d.Accessed, at) {
+	if isAccessOutdated(d.Accessed, at) {
 		d.Accessed = at.Time
 		did.Put(tx, ref, d)
 	}
 }
 
-func outdated(last int64, at kv.Stamp) bool { return last == 0 || at.Time-last >= accessPrecision }
+func isAccessOutdated(last int64, at kv.Stamp) bool {
+	return last == 0 || at.Time-last >= accessPrecision
+}

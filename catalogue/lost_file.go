@@ -32,8 +32,8 @@ func checkLostGrace(_, value string) error {
 	return nil
 }
 
-// timeSetting returns a duration setting in microseconds, or usual if it is not set.
-func timeSetting(v kv.View, name string, usual time.Duration) (int64, error) {
+// durationSetting returns a duration setting in microseconds, or usual if it is not set.
+func durationSetting(v kv.View, name string, usual time.Duration) (int64, error) {
 	value, err := kv.GetSetting(v, name)
 	if err != nil || value == "" {
 		return usual.Microseconds(), err
@@ -47,7 +47,7 @@ func timeSetting(v kv.View, name string, usual time.Duration) (int64, error) {
 
 // FilesToLose returns up to limit files whose grace time is over, the earliest first.
 func FilesToLose(v kv.View, now int64, limit int) ([]kv.Ref, error) {
-	grace, err := timeSetting(v, SettingLostGrace, DefaultLostGrace)
+	grace, err := durationSetting(v, SettingLostGrace, DefaultLostGrace)
 	if err != nil {
 		return nil, err
 	}
@@ -80,23 +80,23 @@ func (c *planCheck) checkLost(p *plannedFile, f *command.NewFile) error {
 	i, there := p.d.Replica(c.plan.rse.ID)
 	there = there && p.claim == nil
 	lost := p.d.Lost || p.d.BadSince != 0
-	if !there && !lost || there && c.mayRepeat(f, &p.d.Replicas[i], lost) {
+	if !there && !lost || there && c.mayRegisterAgain(f, &p.d.Replicas[i], lost) {
 		return nil
 	}
 	if refuses, err := kv.Reached(c.v, kv.Level9); err != nil || !refuses {
 		return err
 	}
 	if !there {
-		return checkProven(f, p.d)
+		return checkComparableChecksum(f, p.d)
 	}
 	return c.checkBadCopy(p, &p.d.Replicas[i], lost)
 }
 
-// mayRepeat reports whether a client may register an existing replica again. That is allowed if the
+// mayRegisterAgain reports whether a client may register an existing replica again. That is allowed if the
 // replica is present, is being copied, or already has the requested state. For a lost file, it must be
 // present or be the client's own upload. When a file that is not lost is being attached, any replica is
 // accepted unless a mover is deleting it.
-func (c *planCheck) mayRepeat(f *command.NewFile, r *did.Replica, lost bool) bool {
+func (c *planCheck) mayRegisterAgain(f *command.NewFile, r *did.Replica, lost bool) bool {
 	switch {
 	case command.LockOf(r.State) == command.LockOK:
 		return true
@@ -130,9 +130,9 @@ func (c *planCheck) checkBadCopy(p *plannedFile, r *did.Replica, lost bool) erro
 	}
 }
 
-// checkProven refuses a new replica of a lost file without a checksum to compare. Once the file is found, movers delete
-// copies that may have been declared bad by mistake.
-func checkProven(f *command.NewFile, d *did.DID) error {
+// checkComparableChecksum refuses a new replica of a lost file without a checksum to compare. Once the
+// file counts as recovered, movers delete copies that may have been declared bad by mistake.
+func checkComparableChecksum(f *command.NewFile, d *did.DID) error {
 	var known []string
 	for _, sum := range [...]struct{ name, known, given string }{{"adler32", d.Adler32, f.Adler32}, {"md5", d.MD5, f.Md5}} {
 		if sum.known != "" && sum.given != "" { // they are equal (checkKnown)

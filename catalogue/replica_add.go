@@ -37,7 +37,7 @@ func AddReplicasReporting(tx changes.Tx, at kv.Stamp, c *command.AddReplicasRepo
 	if err != nil {
 		return nil, err
 	}
-	report.keptPaths(plan)
+	report.recordKeptPaths(plan)
 	payload, err := report.encode()
 	if err != nil {
 		return nil, err
@@ -63,7 +63,7 @@ func planReplicas(v kv.View, at kv.Stamp, name string, files []*command.NewFile,
 	if err != nil {
 		return nil, err
 	}
-	return plan, plan.admit(at, needsRoom)
+	return plan, plan.applyLimits(at, needsRoom)
 }
 
 // checkBlocked refuses an operation for which an RSE is not available, unless the issuer may ignore that.

@@ -98,7 +98,7 @@ func (e *ReplicaEdits) Touch(r EditedReplica) {
 	r.Replica.Revision, r.Replica.Updated = e.at.Revision, e.at.Time
 	r.file.d.Revision = e.at.Revision
 	e.rses[r.rse.ID] = r.rse
-	e.store(r)
+	e.markForWrite(r)
 }
 
 // ClearChanged removes the mark did.Replica.Changed. The replica keeps its version, so that the mover that
@@ -106,12 +106,12 @@ func (e *ReplicaEdits) Touch(r EditedReplica) {
 func (e *ReplicaEdits) ClearChanged(r EditedReplica) {
 	if r.Replica.Changed {
 		r.Replica.Changed = false
-		e.store(r)
+		e.markForWrite(r)
 	}
 }
 
-// store marks a file's record to be written by Write, without a change event or a new version.
-func (e *ReplicaEdits) store(r EditedReplica) {
+// markForWrite marks a file's record to be written by Write, without a change event or a new version.
+func (e *ReplicaEdits) markForWrite(r EditedReplica) {
 	if !r.file.changed {
 		r.file.changed = true
 		e.changed = append(e.changed, r.ref)
@@ -155,16 +155,16 @@ func (e *ReplicaEdits) setPath(r EditedReplica, path string) {
 	e.Touch(r)
 }
 
-// Write stores the changes. An error is a failure of the store.
+// Write stores the changed replicas and emits their events. An error is a failure of the store.
 func (e *ReplicaEdits) Write(tx changes.Tx) error {
 	slices.SortFunc(e.changed, did.CompareRefs) // fast, because most commands name files in this order
 	var key, value []byte
 	for _, ref := range e.changed {
 		f := e.files[ref]
-		if err := e.follow(tx, ref, f); err != nil {
+		if err := e.updateLostState(tx, ref, f); err != nil {
 			return err
 		}
-		if err := e.note(tx, ref, f); err != nil {
+		if err := e.emitChanges(tx, ref, f); err != nil {
 			return err
 		}
 		f.filled.Note(tx, e.at, ref, f.d)
@@ -193,9 +193,9 @@ func (e *ReplicaEdits) Write(tx changes.Tx) error {
 	return rse.AdjustCounters(tx, e.at, &e.counters)
 }
 
-// follow updates a file's BadSince and Lost fields. If a lost file has a good copy again, it clears that
+// updateLostState updates a file's BadSince and Lost fields. If a lost file has a good copy again, it clears that
 // copy's tombstone and marks its declarations as recovered.
-func (e *ReplicaEdits) follow(tx changes.Tx, ref kv.Ref, f *editedFile) error {
+func (e *ReplicaEdits) updateLostState(tx changes.Tx, ref kv.Ref, f *editedFile) error {
 	lost := f.d.Lost
 	if err := followCopies(tx, e.at, ref, f.d, f.bad); err != nil || !lost || f.d.Lost {
 		return err
@@ -210,8 +210,8 @@ func (e *ReplicaEdits) follow(tx changes.Tx, ref kv.Ref, f *editedFile) error {
 	return nil
 }
 
-// note adds one event for each changed replica, however often it was changed, and updates the versions.
-func (e *ReplicaEdits) note(tx changes.Tx, ref kv.Ref, f *editedFile) error {
+// emitChanges adds one event for each changed replica, however often it was changed, and updates the versions.
+func (e *ReplicaEdits) emitChanges(tx changes.Tx, ref kv.Ref, f *editedFile) error {
 	locked := f.d.IsLocked()
 	level10, err := kv.Reached(tx, kv.Level10)
 	if err != nil {
@@ -255,8 +255,8 @@ type rseCache struct {
 	known map[string]*rse.RSE
 }
 
-// find returns the RSE with an id in hexadecimal digits or, if id is "", with a name.
-func (c *rseCache) find(name, id string) (*rse.RSE, error) {
+// findRSE returns the RSE with an id in hexadecimal digits or, if id is "", with a name.
+func (c *rseCache) findRSE(name, id string) (*rse.RSE, error) {
 	key := "n" + name
 	if id != "" {
 		key = "i" + id

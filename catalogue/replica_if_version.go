@@ -83,7 +83,7 @@ func checkVersions[F fileNamed](v kv.View, permitted func() (*rse.RSE, error), n
 			})
 		}
 	}
-	return mismatch(rse.Name, &other)
+	return refuseVersionMismatch(rse.Name, &other)
 }
 
 // replicaVersion returns the version of a replica, or 0 if there is none.
@@ -97,8 +97,8 @@ func replicaVersion(v kv.View, scopes *did.ScopeIDs, d *did.DID, rse *rse.RSE, n
 	return 0, nil
 }
 
-// mismatch returns the refusal, or nil if all versions match.
-func mismatch(rse string, other *command.VersionMismatch) error {
+// refuseVersionMismatch returns the refusal, or nil if all versions match.
+func refuseVersionMismatch(rse string, other *command.VersionMismatch) error {
 	if other.Count == 0 {
 		return nil
 	}

@@ -38,9 +38,9 @@ func (c *pathCheck) schemaIn(v kv.View, scope string) (*names.Schema, error) {
 	return c.scopeSchema, nil
 }
 
-// path returns the path that is stored with the replica. At a deterministic RSE there is none, and a PFN
+// storedPath returns the path that is stored with the replica. At a deterministic RSE there is none, and a PFN
 // must only be the expected one.
-func (c *pathCheck) path(v kv.View, f *command.NewFile) (string, error) {
+func (c *pathCheck) storedPath(v kv.View, f *command.NewFile) (string, error) {
 	if c.rse.Deterministic {
 		if err := c.rse.CheckTemplatePath(f.Scope, f.Name); err != nil {
 			return "", err
@@ -72,9 +72,9 @@ func (c *pathCheck) path(v kv.View, f *command.NewFile) (string, error) {
 	}
 }
 
-// claim refuses a path that another file in the catalogue or in the command has: a mover that deletes one
+// reservePath refuses a path that another file in the catalogue or in the command has: a mover that deletes one
 // of them would delete both. Since kv.Level9, paths are compared in normalized form.
-func (c *pathCheck) claim(v kv.View, ref kv.Ref, path string) error {
+func (c *pathCheck) reservePath(v kv.View, ref kv.Ref, path string) error {
 	taken, err := did.CommonPath(v, c.schema, ref, path)
 	if err != nil {
 		return err
@@ -105,17 +105,17 @@ func (c *pathCheck) claim(v kv.View, ref kv.Ref, path string) error {
 		path, c.rse.Name, scope, other.Name, change)
 }
 
-// claimMade is like claim for the computed path of a new replica at a deterministic RSE whose algorithm
-// may map two files to one path.
+// claimMade is like reservePath for the computed path of a new replica at a deterministic RSE whose
+// algorithm may map two files to one path.
 func (c *pathCheck) claimMade(v kv.View, ref kv.Ref, scope string) error {
 	if !c.rse.Deterministic || !c.schema.ComparesPlainPaths() || !c.rse.SharesPaths() {
 		return nil
 	}
-	return c.claim(v, ref, "/"+c.rse.Path(scope, ref.Name))
+	return c.reservePath(v, ref, "/"+c.rse.Path(scope, ref.Name))
 }
 
-// release gives back a path that a file does not use after all.
-func (c *pathCheck) release(ref kv.Ref, path string) {
+// releasePath undoes reservePath for a path that a file does not use after all.
+func (c *pathCheck) releasePath(ref kv.Ref, path string) {
 	for _, taken := range [...]string{path, names.PlainPath(path), names.LiteralPath(path)} { // the forms of did.CommonPath
 		if c.taken[taken] == ref {
 			delete(c.taken, taken)
@@ -153,11 +153,11 @@ func (c *planCheck) needPFN(f *command.NewFile) error {
 // path returns the path that a file asks for. If another file has it, path also returns that conflict,
 // which does not matter if the replica exists and keeps its own path. Below kv.Level8 it is an error.
 func (c *planCheck) path(n namedFile) (path string, conflict, err error) {
-	path, err = c.paths.path(c.v, n.file)
+	path, err = c.paths.storedPath(c.v, n.file)
 	if err != nil || path == "" {
 		return "", nil, err
 	}
-	conflict = c.paths.claim(c.v, n.ref, path)
+	conflict = c.paths.reservePath(c.v, n.ref, path)
 	if conflict == nil {
 		return path, nil, nil
 	}
@@ -182,6 +182,6 @@ func (c *planCheck) keepPath(p *plannedFile, f *command.NewFile, has, named stri
 		return command.Errorf(command.CodeReplicaExists, "File replica %s:%s already exists at %s with path %s", f.Scope, f.Name, c.plan.rse.Name, has)
 	}
 	p.pathKept = named != ""
-	c.paths.release(p.ref, named)
+	c.paths.releasePath(p.ref, named)
 	return nil
 }

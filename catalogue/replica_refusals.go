@@ -45,8 +45,8 @@ func (r *refusals) encode() ([]byte, error) {
 	return proto.MarshalOptions{Deterministic: true}.Marshal(&command.AddReport{Refused: r.list, PathKept: r.pathKept})
 }
 
-// keptPaths records the replicas of a plan that keep a path other than the given one.
-func (r *refusals) keptPaths(plan *replicaPlan) {
+// recordKeptPaths records the replicas of a plan that keep a path other than the given one.
+func (r *refusals) recordKeptPaths(plan *replicaPlan) {
 	for i := range plan.files {
 		if plan.files[i].pathKept {
 			r.pathKept = append(r.pathKept, uint32(plan.files[i].item))

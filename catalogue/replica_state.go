@@ -75,7 +75,7 @@ func changeState(edits *ReplicaEdits, paths *pathCheck, witness *custody.Witness
 		}
 	}
 	if state == command.StateAvailable {
-		if err := reprieve(edits.v, r.Replica); err != nil {
+		if err := clearTombstone(edits.v, r.Replica); err != nil {
 			return err
 		}
 	}
@@ -89,9 +89,9 @@ func changeState(edits *ReplicaEdits, paths *pathCheck, witness *custody.Witness
 	return nil
 }
 
-// reprieve removes the tombstone of a replica that is about to become available, if the replica was to be deleted only
+// clearTombstone removes the tombstone of a replica that is about to become available, if the replica was to be deleted only
 // because it was bad or had not arrived.
-func reprieve(v kv.View, r *did.Replica) (err error) {
+func clearTombstone(v kv.View, r *did.Replica) (err error) {
 	stays := false
 	switch {
 	case r.State == command.StateUnavailable && r.Tombstone == did.Obsolete:
@@ -132,7 +132,7 @@ func changePath(edits *ReplicaEdits, paths *pathCheck, r EditedReplica, scope, p
 	if paths.rse.Deterministic || keeps {
 		return nil
 	}
-	if err := paths.claim(edits.v, r.ref, path); err != nil {
+	if err := paths.reservePath(edits.v, r.ref, path); err != nil {
 		return err
 	}
 	overlaps, err := custody.OverlapsOf(edits.v, edits.at.Issuer, r.rse)
@@ -157,7 +157,7 @@ func SetTombstones(tx changes.Tx, at kv.Stamp, c *command.SetTombstones) ([]byte
 	}
 	edits, rses := NewReplicaEdits(tx, at), rseCache{v: tx}
 	for i, named := range c.Replicas {
-		rse, err := rses.find(named.Rse, named.RseId)
+		rse, err := rses.findRSE(named.Rse, named.RseId)
 		if err != nil {
 			return nil, err
 		}
@@ -171,7 +171,7 @@ func SetTombstones(tx changes.Tx, at kv.Stamp, c *command.SetTombstones) ([]byte
 		if err := r.Replica.CheckUnlocked(tx, named.Scope, named.Name, rse.Name); err != nil {
 			return nil, err
 		}
-		if !r.Replica.HasReaper(at.Time) { // else a second mover would get it
+		if !r.Replica.HasReaper(at.Time) { // otherwise a second mover could lease the deletion
 			r.Replica.Tombstone = did.Obsolete
 			if times != nil && r.Replica.State != command.StateBeingDeleted {
 				r.Replica.Tombstone = times[i]

@@ -18,7 +18,7 @@ func (e *ReplicaEdits) Verify(r EditedReplica, reading *custody.Reading) {
 	}
 	filled := reading.Apply(r.file.d, r.Replica, e.at.Time)
 	r.file.filled = custody.Checksums{Adler32: r.file.filled.Adler32 + filled.Adler32, MD5: r.file.filled.MD5 + filled.MD5}
-	e.store(r)
+	e.markForWrite(r)
 }
 
 // noteVouched emits a ReplicaVouched event if an unvouched replica of a locked file has become usable as a

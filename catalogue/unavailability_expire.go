@@ -13,16 +13,16 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// expiring is an entry of kv.TableExpiry or kv.TableUpload: a replica and the time at which its temporary
+// expiryEntry is an entry of kv.TableExpiry or kv.TableUpload: a replica and the time at which its temporary
 // unavailability or its upload expires.
-type expiring struct {
+type expiryEntry struct {
 	At  int64
 	Rse uint32
 	Ref kv.Ref
 }
 
 // ParseExpiryKey decodes a key of kv.TableExpiry or kv.TableUpload.
-func ParseExpiryKey(key []byte) (e expiring, err error) {
+func ParseExpiryKey(key []byte) (e expiryEntry, err error) {
 	at, rest, err := kv.ParseNumber(key[1:])
 	if err == nil {
 		e.Rse, rest, err = kv.ParseID(rest)
@@ -35,7 +35,7 @@ func ParseExpiryKey(key []byte) (e expiring, err error) {
 }
 
 // scanExpiries visits the entries of a table up to a time in microseconds, the earliest first.
-func scanExpiries(v kv.View, table byte, until int64, visit func(e expiring, value []byte) (more bool, err error)) error {
+func scanExpiries(v kv.View, table byte, until int64, visit func(e expiryEntry, value []byte) (more bool, err error)) error {
 	high := binary.BigEndian.AppendUint64([]byte{table}, uint64(until)+1)
 	return v.Scan([]byte{table}, high, func(key, value []byte) (bool, error) {
 		e, err := ParseExpiryKey(key)
@@ -50,7 +50,7 @@ func scanExpiries(v kv.View, table byte, until int64, visit func(e expiring, val
 // microseconds, or false if there is none.
 func NextExpiry(v kv.View) (at int64, found bool, err error) {
 	for _, table := range [...]byte{kv.TableExpiry, kv.TableUpload} {
-		err := scanExpiries(v, table, 1<<62, func(e expiring, _ []byte) (bool, error) {
+		err := scanExpiries(v, table, 1<<62, func(e expiryEntry, _ []byte) (bool, error) {
 			if !found || e.At < at {
 				at, found = e.At, true
 			}
@@ -67,8 +67,8 @@ func NextExpiry(v kv.View) (at int64, found bool, err error) {
 // unavailability has ended, the earliest first. A replica that is in another state by now keeps it. The
 // result is a command.Expired. Only the cluster itself proposes the command, so it needs no permission.
 func ExpireUnavailable(tx changes.Tx, at kv.Stamp, c *command.ExpireUnavailable) ([]byte, error) {
-	var ended []expiring
-	err := scanExpiries(tx, kv.TableExpiry, at.Time, func(e expiring, _ []byte) (bool, error) {
+	var ended []expiryEntry
+	err := scanExpiries(tx, kv.TableExpiry, at.Time, func(e expiryEntry, _ []byte) (bool, error) {
 		if len(ended) < int(c.Limit) {
 			ended = append(ended, e)
 		}
@@ -107,7 +107,7 @@ func ExpireUnavailable(tx changes.Tx, at kv.Stamp, c *command.ExpireUnavailable)
 	return payload, nil
 }
 
-func removeUnavailable(tx changes.Tx, at kv.Stamp, e expiring, rse *rse.RSE) error {
+func removeUnavailable(tx changes.Tx, at kv.Stamp, e expiryEntry, rse *rse.RSE) error {
 	tx.Delete(did.ExpiryKey(e.At, e.Rse, e.Ref))
 	keys, err := did.DeclarationKeys(tx, command.BadStateTemporarilyUnavailable, e.Rse, e.Ref)
 	if err != nil {

@@ -34,7 +34,7 @@ func AuthorizeNewReplicas(v kv.View, issuer string, element *rse.RSE, files []*c
 	n := &newReplicas{element, files}
 	needsRoom, err = account.AuthorizeNew(v, issuer, account.ActionAddReplicas, n, element.Name)
 	if command.CodeOf(err) == command.CodeAccessDenied {
-		err = n.explain(v, issuer, err)
+		err = n.explainRefusal(v, issuer, err)
 	}
 	return needsRoom, err
 }
@@ -68,7 +68,7 @@ func uploadKey(at int64, element uint32, file kv.Ref) []byte {
 
 // DueUploads returns up to limit uploads whose check is due at the log time now, the earliest first.
 func DueUploads(v kv.View, now int64, limit int) (due []Upload, err error) {
-	err = scanExpiries(v, kv.TableUpload, now, func(e expiring, value []byte) (bool, error) {
+	err = scanExpiries(v, kv.TableUpload, now, func(e expiryEntry, value []byte) (bool, error) {
 		if len(due) >= limit {
 			return false, nil
 		}
@@ -82,18 +82,19 @@ func DueUploads(v kv.View, now int64, limit int) (due []Upload, err error) {
 // Forget removes an upload from the index.
 func (u *Upload) Forget(tx kv.Writer) { tx.Delete(uploadKey(u.at, u.RSE, u.File)) }
 
-// admit applies the limits on the new replicas of a plan. needsRoom is the result of AuthorizeNewReplicas, which has
-// checked the quota then.
-func (p *replicaPlan) admit(at kv.Stamp, needsRoom bool) error {
+// applyLimits applies the limits on the new replicas of a plan. needsRoom is the result of
+// AuthorizeNewReplicas. If it is set, that function has already checked the quota.
+func (p *replicaPlan) applyLimits(at kv.Stamp, needsRoom bool) error {
 	if !needsRoom {
 		return p.witness.CheckRoom(p.rse, p.bytes)
 	}
-	p.endBy(at.Time + unlockedLifetime)
+	p.setTombstones(at.Time + unlockedLifetime)
 	return nil
 }
 
-// endBy gives the new replicas a tombstone at a time, or keeps an earlier one. A lock removes it.
-func (p *replicaPlan) endBy(end int64) {
+// setTombstones sets the tombstones of the new replicas to the log time end, unless they are earlier. A
+// lock removes a tombstone.
+func (p *replicaPlan) setTombstones(end int64) {
 	p.needsRoom = true
 	for i := range p.files {
 		f := &p.files[i]
@@ -161,7 +162,7 @@ func (n *newReplicas) HaveRoom(v kv.View, name string) (bool, error) {
 	if err != nil || !found {
 		return false, err
 	}
-	size, missing, err := n.missing(v)
+	size, missing, err := n.missingBytes(v)
 	if err != nil || !missing {
 		return err == nil && len(n.files) > 0, err
 	}
@@ -175,8 +176,8 @@ func (n *newReplicas) HaveRoom(v kv.View, name string) (bool, error) {
 	return allowance.HasSpace(n.RSE, size)
 }
 
-// missing returns the bytes of the files that the RSE does not have, and whether there are such files.
-func (n *newReplicas) missing(v kv.View) (size uint64, missing bool, err error) {
+// missingBytes returns the bytes of the files that the RSE does not have, and whether there are such files.
+func (n *newReplicas) missingBytes(v kv.View) (size uint64, missing bool, err error) {
 	var (
 		scopes did.ScopeIDs
 		d      did.DID
@@ -197,7 +198,7 @@ func (n *newReplicas) missing(v kv.View) (size uint64, missing bool, err error) 
 	return size, missing, nil
 }
 
-// AreUploadsOf is false, since there is no replica yet.
+// AreUploadsOf returns false, because the replicas do not exist yet.
 func (n *newReplicas) AreUploadsOf(kv.View, string) (bool, error) { return false, nil }
 
 // HaveRoom returns false: a state change registers nothing, so free quota does not permit it.
@@ -214,16 +215,16 @@ func (n *newStates) AreUploadsOf(v kv.View, name string) (bool, error) {
 	)
 	for _, f := range n.files {
 		found, err := loadNamed(v, &scopes, f, &d)
-		if err != nil || !found || !n.completes(&d, uploader.ID, f) {
+		if err != nil || !found || !n.completesUpload(&d, uploader.ID, f) {
 			return false, err
 		}
 	}
 	return len(n.files) > 0, nil
 }
 
-// completes reports whether an account completes its own upload, or retries that request after a lost
+// completesUpload reports whether an account completes its own upload, or retries that request after a lost
 // response.
-func (n *newStates) completes(d *did.DID, uploader uint32, f *command.ReplicaChange) bool {
+func (n *newStates) completesUpload(d *did.DID, uploader uint32, f *command.ReplicaChange) bool {
 	i, found := d.Replica(n.ID)
 	if !found || command.ReplicaState(f.State) != command.StateAvailable {
 		return false
@@ -246,7 +247,7 @@ func (n *newStates) completes(d *did.DID, uploader uint32, f *command.ReplicaCha
 
 // checkUploaded refuses to complete an upload of other data than the catalogue knows. If the last good copy of the file has
 // been declared bad since the upload began, a checksum must prove it, as for a new replica of such a file.
-// Before kv.Level9, members do not know the checksums.
+// Below kv.Level9, members do not know the command's checksum fields.
 func checkUploaded(v kv.View, r EditedReplica, f *command.ReplicaChange) error {
 	arrives := r.Replica.IsUpload() && command.ReplicaState(f.State) == command.StateAvailable
 	if !arrives && f.Adler32 == "" && f.Md5 == "" {
@@ -262,7 +263,7 @@ func checkUploaded(v kv.View, r EditedReplica, f *command.ReplicaChange) error {
 	if err := checkKnown(uploaded, d, true); err != nil || r.Replica.Created > d.BadSince {
 		return err
 	}
-	return checkProven(uploaded, d)
+	return checkComparableChecksum(uploaded, d)
 }
 
 func loadNamed(v kv.View, scopes *did.ScopeIDs, f fileNamed, d *did.DID) (bool, error) {

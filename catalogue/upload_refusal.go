@@ -11,9 +11,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// explain adds the cause to a refused registration, since kv.Level10, if the account has a quota at the
+// explainRefusal adds the cause to a refused registration, since kv.Level10, if the account has a quota at the
 // RSE and lacks only free quota or ownership of a scope. Other refusals keep the text that Rucio has.
-func (n *newReplicas) explain(v kv.View, issuer string, refusal error) error {
+func (n *newReplicas) explainRefusal(v kv.View, issuer string, refusal error) error {
 	if explains, err := kv.Reached(v, kv.Level10); err != nil || !explains {
 		return cmp.Or(err, refusal)
 	}
@@ -26,10 +26,10 @@ func (n *newReplicas) explain(v kv.View, issuer string, refusal error) error {
 		return cmp.Or(err, refusal)
 	}
 	var cause string
-	if _, err = account.AuthorizeNew(v, issuer, account.ActionAddReplicas, withRoom{n}, n.Name); err == nil {
-		cause, err = n.lackOfRoom(v, issuer, holder.ID, quota)
-	} else if _, err = account.AuthorizeNew(v, issuer, account.ActionAddReplicas, ownedWithRoom{withRoom{n}}, n.Name); err == nil {
-		cause, err = n.lackOfScope(v, issuer)
+	if _, err = account.AuthorizeNew(v, issuer, account.ActionAddReplicas, assumedQuota{n}, n.Name); err == nil {
+		cause, err = n.describeMissingQuota(v, issuer, holder.ID, quota)
+	} else if _, err = account.AuthorizeNew(v, issuer, account.ActionAddReplicas, assumedQuotaAndScope{assumedQuota{n}}, n.Name); err == nil {
+		cause, err = n.describeForeignScope(v, issuer)
 	}
 	if err != nil {
 		return err // the same refusal, unless the store has failed
@@ -37,17 +37,17 @@ func (n *newReplicas) explain(v kv.View, issuer string, refusal error) error {
 	return command.Errorf(command.CodeAccessDenied, "%s%s", refusal.Error(), cause)
 }
 
-// withRoom is a registration that claims to fit the quota, used to find out why a policy refused it.
-type withRoom struct{ *newReplicas }
+// assumedQuota is a registration that claims to fit the quota, used to find out why a policy refused it.
+type assumedQuota struct{ *newReplicas }
 
-func (withRoom) HaveRoom(kv.View, string) (bool, error) { return true, nil }
+func (assumedQuota) HaveRoom(kv.View, string) (bool, error) { return true, nil }
 
-// ownedWithRoom is a withRoom that also claims that the account owns the files' scopes.
-type ownedWithRoom struct{ withRoom }
+// assumedQuotaAndScope is an assumedQuota that also claims that the account owns the files' scopes.
+type assumedQuotaAndScope struct{ assumedQuota }
 
-func (ownedWithRoom) AreOwnedBy(kv.View, string) (bool, error) { return true, nil }
+func (assumedQuotaAndScope) AreOwnedBy(kv.View, string) (bool, error) { return true, nil }
 
-func (n *newReplicas) lackOfScope(v kv.View, issuer string) (string, error) {
+func (n *newReplicas) describeForeignScope(v kv.View, issuer string) (string, error) {
 	for _, f := range n.files {
 		if owns, err := account.OwnsScope(v, issuer, f.GetScope()); err != nil || !owns {
 			return fmt.Sprintf("It may register files there only in its own scopes, and does not own the scope %.256s. ", f.GetScope()), err
@@ -56,8 +56,8 @@ func (n *newReplicas) lackOfScope(v kv.View, issuer string) (string, error) {
 	return "", nil
 }
 
-func (n *newReplicas) lackOfRoom(v kv.View, issuer string, holder uint32, quota int64) (string, error) {
-	size, missing, err := n.missing(v)
+func (n *newReplicas) describeMissingQuota(v kv.View, issuer string, holder uint32, quota int64) (string, error) {
+	size, missing, err := n.missingBytes(v)
 	if err != nil || !missing {
 		return "", err
 	}

@@ -31,3 +31,6 @@ func ParseBadPFN(b []byte) (BadPFN, error) {
 	p := BadPFN{Account: d.Uint32(), Created: d.Varint(), Expires: d.Varint(), Reason: d.Text()}
 	return p, d.Done()
 }
+
+// BadPFNKey returns the key of a declaration about a PFN.
+func BadPFNKey(state byte, pfn string) []byte { return append([]byte{kv.TableBadPFN, state}, pfn...) }

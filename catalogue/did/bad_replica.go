@@ -140,3 +140,29 @@ func MustLoadBadReplica(v kv.View, k BadKey) (BadReplica, error) {
 	}
 	return parseBadReplicaOf(k, b)
 }
+
+// BadReplicaPrefix returns the prefix of the declarations about a replica.
+func BadReplicaPrefix(rse uint32, ref kv.Ref) []byte {
+	return kv.AppendRef0(kv.IDKey(kv.TableBadReplica, rse), ref)
+}
+
+// BadReplicaKey returns the key of a declaration about a replica. revision is that of the declaring
+// command.
+func BadReplicaKey(rse uint32, ref kv.Ref, revision uint64) []byte {
+	return kv.AppendNumber(BadReplicaPrefix(rse, ref), revision)
+}
+
+// BadStatePrefix returns the prefix of the declarations in one state at an RSE.
+func BadStatePrefix(state byte, rse uint32) []byte {
+	return kv.AppendID([]byte{kv.TableBadState, state}, rse)
+}
+
+// BadStateKey returns the key of a declaration in the index by state.
+func BadStateKey(state byte, rse uint32, ref kv.Ref, revision uint64) []byte {
+	return kv.AppendNumber(kv.AppendRef0(BadStatePrefix(state, rse), ref), revision)
+}
+
+// ExpiryKey returns the key that orders a temporary unavailability by its end, in microseconds.
+func ExpiryKey(at int64, rse uint32, ref kv.Ref) []byte {
+	return kv.AppendRef(kv.AppendID(kv.AppendNumber([]byte{kv.TableExpiry}, uint64(max(at, 0))), rse), ref)
+}

@@ -75,8 +75,8 @@ func (d Decimal) sign() int {
 	}
 }
 
-// wholeNumber returns the integer that a text represents, or false if it is none of 64 bits.
-func wholeNumber(text string) (int64, bool) {
+// parseWholeNumber returns the integer that a text represents, or false if it is none of 64 bits.
+func parseWholeNumber(text string) (int64, bool) {
 	const mostDigits = 19 // digits of the largest 64-bit number
 	d, ok := ParseDecimal(text)
 	switch {

@@ -40,12 +40,12 @@ func TestWholeNumbers(t *testing.T) {
 		"0": 0, "-0.0": 0, "5": 5, "5.0": 5, "5e9": 5_000_000_000, "-120e-1": -12, "0e500": 0, "9223372036854775807": 1<<63 - 1,
 		"-9223372036854775808": -1 << 63, "9.223372036854775807e18": 1<<63 - 1,
 	} {
-		n, ok := wholeNumber(text)
+		n, ok := parseWholeNumber(text)
 		require.True(t, ok, text)
 		require.Equal(t, want, n, text)
 	}
 	for _, text := range []string{"0.5", "1e-1", "9223372036854775808", "-9223372036854775809", "1e19", "1e500", "1e-500", "x", ""} {
-		_, ok := wholeNumber(text)
+		_, ok := parseWholeNumber(text)
 		require.False(t, ok, text)
 	}
 }

@@ -87,12 +87,12 @@ func MustLoad(v kv.View, ref kv.Ref) (*DID, error) {
 
 // Put writes the record of a DID.
 func Put(tx changes.Tx, ref kv.Ref, d *DID) {
-	tx.Put(Key(ref), AppendRecord(make([]byte, 0, usualRecord), d))
+	tx.Put(Key(ref), AppendRecord(make([]byte, 0, initialRecordCapacity), d))
 }
 
-// usualRecord is the initial buffer capacity for encoding a DID record, in bytes. Most file records fit
+// initialRecordCapacity is the initial buffer capacity for encoding a DID record, in bytes. Most file records fit
 // into it.
-const usualRecord = 160
+const initialRecordCapacity = 160
 
 // DeleteFile deletes a file that has no replicas left and is in no archive, with everything that belongs to
 // it. A constituent without another archive and without replicas is deleted too.

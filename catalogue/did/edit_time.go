@@ -1,16 +1,22 @@
 package did
 
 import (
+	"cmp"
+	"encoding/binary"
 	"time"
 
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/command"
 )
 
-// EditsCountFrom returns the log time after which a modification of a stored file is taken for a person's edit, since
-// kv.Level11. It returns 0 at an RSE with hashed paths, where people edit no files. written is Replica.WrittenAt.
+// EditsCountFrom returns the log time after which a modification of a stored file counts as a person's
+// edit, since kv.Level11. It returns 0 at an RSE with hashed paths, where people edit no files. written is
+// Replica.WrittenAt.
 //
 // Below kv.Level11, an import stored the file's creation date in place of its arrival. Unlike a log time, such a date has
-// whole seconds, or is older than the RSE. Then upgraded, the result of kv.Level11Time, stands for the arrival.
+// whole seconds, or is older than the RSE. In that case the function uses upgraded, the result of
+// kv.Level11Time, as the arrival time.
 func EditsCountFrom(element *rse.RSE, written, upgraded int64) int64 {
 	switch {
 	case !element.SharesPaths():
@@ -19,4 +25,46 @@ func EditsCountFrom(element *rse.RSE, written, upgraded int64) int64 {
 		return max(written, upgraded)
 	}
 	return written
+}
+
+// WrittenAt returns the log time at which the file of a replica arrived: when it was registered, uploaded or
+// copied. A file with a later modification time has been changed.
+func (r *Replica) WrittenAt() int64 { return cmp.Or(r.Written, r.Updated) }
+
+// KeepWritten maintains Written and Changed when a replica is updated, since kv.Level10. was and updated
+// are the replica's previous state and update time.
+func (r *Replica) KeepWritten(was command.ReplicaState, updated int64) {
+	if r.State == command.StateBad || r.State == command.StateCopying { // the file is to be replaced
+		r.Changed = false
+	}
+	switch {
+	case was == command.StateCopying && r.State == command.StateAvailable && !r.Changed:
+		r.Written = 0
+	case was == command.StateAvailable && r.Written == 0:
+		r.Written = updated
+	}
+}
+
+func (r *Replica) changeFlags() (flags uint64) {
+	if r.Written != 0 {
+		flags |= replicaWritten
+	}
+	if r.Changed {
+		flags |= replicaChanged
+	}
+	return flags
+}
+
+func appendChange(b []byte, r *Replica, flags uint64) []byte {
+	if flags&replicaWritten != 0 {
+		b = binary.AppendVarint(b, r.Written-r.Created)
+	}
+	return b
+}
+
+func readChange(from *kv.RecordReader, r *Replica, flags uint64) {
+	if flags&replicaWritten != 0 {
+		r.Written = r.Created + from.Varint()
+	}
+	r.Changed = flags&replicaChanged != 0
 }

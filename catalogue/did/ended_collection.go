@@ -91,7 +91,8 @@ func PutPhase(tx changes.Tx, ref kv.Ref, phase Phase) {
 	tx.Put(EndingKey(ref), nil)
 }
 
-// KeptAttachment is a kept attachment of an expired collection. Other is the DID at its other end.
+// KeptAttachment is an attachment of an expired collection that is saved for a restore. Other is the DID
+// at its other end.
 type KeptAttachment struct {
 	Other      kv.Ref
 	Attachment Attachment
@@ -117,7 +118,7 @@ func KeptAttachments(v kv.View, prefix []byte, limit int) (rows []KeptAttachment
 	return rows, err
 }
 
-// ComesBack reports whether an expired collection of type t is kept, so that it may return.
+// ComesBack reports whether ref is an expired collection of type t that can still be restored.
 func ComesBack(v kv.View, ref kv.Ref, t command.DIDType) (bool, error) {
 	d, err := LoadRestorable(v, ref)
 	return d != nil && d.Type == t, err

@@ -124,7 +124,7 @@ func SumEvents(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID) error {
 		return err
 	}
 	if capped {
-		return PutEvents(tx, at, ref, d, sum.clamped())
+		return PutEvents(tx, at, ref, d, sum.clampToInt64())
 	}
 	return PutEvents(tx, at, ref, d, sum.Low())
 }

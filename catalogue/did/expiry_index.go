@@ -56,8 +56,8 @@ func SetKept(tx changes.Tx, ref kv.Ref, d *DID, kept bool) error {
 	return nil
 }
 
-// moveEnd updates the index of expiry times when changes are applied to the old metadata of a DID.
-func moveEnd(tx changes.Tx, ref kv.Ref, d *DID, old, changes []MetadataEntry) error {
+// updateExpiryIndex updates the index of expiry times when changes are applied to the old metadata of a DID.
+func updateExpiryIndex(tx changes.Tx, ref kv.Ref, d *DID, old, changes []MetadataEntry) error {
 	if _, changed := FindMetadata(changes, MetaExpiredAt); !changed {
 		return nil
 	}

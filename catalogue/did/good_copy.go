@@ -48,7 +48,7 @@ type CopySearch struct {
 // flood of untrusted reports cannot hide the others, and it accepts an adopted replica. Apply must use a
 // CopySearch, whose work is limited.
 func VerdictOn(v kv.View, ref kv.Ref, r *Replica) (Verdict, error) {
-	return (&CopySearch{View: v, Trusts: Unsuspected, Looks: math.MaxInt, Adopted: true}).judge(ref, r)
+	return (&CopySearch{View: v, Trusts: Unsuspected, Looks: math.MaxInt, Adopted: true}).computeVerdict(ref, r)
 }
 
 // Unsuspected is a CopySearch.Trusts function. It reports whether no mover has found a copy damaged, and
@@ -76,13 +76,13 @@ func (c *CopySearch) HasOther(ref kv.Ref, file *DID, but uint32) (bool, error) {
 
 // IsGood reports whether the verdict on a replica is Good.
 func (c *CopySearch) IsGood(ref kv.Ref, r *Replica) (bool, error) {
-	verdict, err := c.judge(ref, r)
+	verdict, err := c.computeVerdict(ref, r)
 	return err == nil && verdict == Good, err
 }
 
-// judge returns the verdict on a replica of a file. It is the only definition of a good copy: deletions, replica
+// computeVerdict returns the verdict on a replica of a file. It is the only definition of a good copy: deletions, replica
 // lists, commands and the console all use it.
-func (c *CopySearch) judge(ref kv.Ref, r *Replica) (Verdict, error) {
+func (c *CopySearch) computeVerdict(ref kv.Ref, r *Replica) (Verdict, error) {
 	c.Looks--
 	element, err := rse.SharedByID(c.View, r.RSE)
 	awaited := !r.IsPresent() && len(r.Locks) > 0 // a rule waits for this copy, even if a stranger has registered it

@@ -144,7 +144,7 @@ func checkMetadata(v kv.View, at kv.Stamp, t command.DIDType, e *MetadataEntry) 
 	if f.filesOnly && t != command.TypeFile {
 		return command.Errorf(command.CodeUnsupportedOperation, "%s can be set on files only", e.Key)
 	}
-	return f.convert(v, at, e)
+	return f.convertValue(v, at, e)
 }
 
 // MergeMetadata returns old with the changes applied. Both must be in order of key. An empty value removes its key.
@@ -184,13 +184,13 @@ func PutMetadataBatched(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, changes 
 	return putMetadata(tx, at, ref, d, old, changes, batch)
 }
 
-// editInPlace is the maximum number of changes that EditMetadata applies one by one.
-const editInPlace = 8
+// maxEditsInPlace is the maximum number of changes that EditMetadata applies one by one.
+const maxEditsInPlace = 8
 
 // EditMetadata does the same as MergeMetadata, but may modify entries: for a few changes it copies only
 // those after the changed keys.
 func EditMetadata(entries, changes []MetadataEntry) []MetadataEntry {
-	if len(changes) > editInPlace {
+	if len(changes) > maxEditsInPlace {
 		return MergeMetadata(entries, changes)
 	}
 	for _, e := range changes {
@@ -222,12 +222,12 @@ func putMetadata(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, old, delta []Me
 	d.Updated = at.Time
 	delta = d.takeOwnTimes(delta)
 	if d.Type != command.TypeFile {
-		noteEdits(tx, at, ref, old, delta)
+		emitMetadataEdits(tx, at, ref, old, delta)
 	}
-	if err := moveEnd(tx, ref, d, old, delta); err != nil {
+	if err := updateExpiryIndex(tx, ref, d, old, delta); err != nil {
 		return err
 	}
-	if err := reindex(tx, ref, d, old, delta, batch); err != nil {
+	if err := updateMetadataIndex(tx, ref, d, old, delta, batch); err != nil {
 		return err
 	}
 	had := len(old) > 0
@@ -244,8 +244,8 @@ func putMetadata(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, old, delta []Me
 	return nil
 }
 
-// reindex updates the entries in the index of a DID whose metadata changes.
-func reindex(tx kv.Writer, ref kv.Ref, d *DID, old, delta []MetadataEntry, batch *metaindex.Batch) error {
+// updateMetadataIndex updates the entries in the index of a DID whose metadata changes.
+func updateMetadataIndex(tx kv.Writer, ref kv.Ref, d *DID, old, delta []MetadataEntry, batch *metaindex.Batch) error {
 	keys, err := batch.Keys(tx)
 	for _, key := range keys {
 		value, changed := FindMetadata(delta, key)
@@ -295,9 +295,9 @@ func chargeKeys(v kv.View, keys int) error {
 	return kv.Spend(v, keys/keysPerRecord)
 }
 
-// noteEdits emits a MetadataEdited event, for subscriptions, for each changed value of a collection's
+// emitMetadataEdits emits a MetadataEdited event, for subscriptions, for each changed value of a collection's
 // metadata and when MetaIsNew is set to true. It ignores MetaEvents, which the catalogue maintains.
-func noteEdits(tx changes.Tx, at kv.Stamp, ref kv.Ref, old, delta []MetadataEntry) {
+func emitMetadataEdits(tx changes.Tx, at kv.Stamp, ref kv.Ref, old, delta []MetadataEntry) {
 	for _, e := range delta {
 		before, _ := FindMetadata(old, e.Key)
 		noted := before != e.Value

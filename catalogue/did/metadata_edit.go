@@ -18,7 +18,7 @@ type MetadataEdits struct {
 	later  map[string]string // the changes after them
 }
 
-// Lay adds changes, which must be in ascending order of key.
+// Lay adds changes on top of the earlier ones. They must be in ascending order of key.
 func (m *MetadataEdits) Lay(changes []MetadataEntry) {
 	if len(m.Sorted) == 0 && m.later == nil {
 		m.Sorted = changes

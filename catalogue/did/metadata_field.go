@@ -120,8 +120,8 @@ func IsFixedMetadata(key string) bool {
 	return fixed || key == MetaExpiredAt
 }
 
-// convert converts the client's value to the stored form. null removes the key.
-func (f MetadataField) convert(v kv.View, at kv.Stamp, e *MetadataEntry) error {
+// convertValue converts the client's value to the stored form. null removes the key.
+func (f MetadataField) convertValue(v kv.View, at kv.Stamp, e *MetadataEntry) error {
 	if f.Kind == metaRefused {
 		return command.Errorf(command.CodeInvalidMetadata, "the metadata key '%s' cannot be set", e.Key)
 	}
@@ -135,7 +135,7 @@ func (f MetadataField) convert(v kv.View, at kv.Stamp, e *MetadataEntry) error {
 	stored, ok := f.Stored(at, e.Value)
 	if !ok && f.Kind == MetaInteger {
 		var err error
-		if stored, ok, err = f.storedWide(v, e.Value); err != nil {
+		if stored, ok, err = f.storedWideInteger(v, e.Value); err != nil {
 			return err
 		}
 	}
@@ -185,7 +185,7 @@ func (f MetadataField) Stored(at kv.Stamp, value string) (string, bool) {
 		if !isText {
 			text = value
 		}
-		expires, ok := expiry(at, text)
+		expires, ok := expiryAfter(at, text)
 		return strconv.FormatInt(expires, 10), ok
 	default:
 		return "", false
@@ -198,15 +198,15 @@ func TextOf(value string) (text string, ok bool) {
 	if value != "" && (value[0] == '-' || value[0] >= '0' && value[0] <= '9') {
 		return "", false
 	}
-	if n := len(value); n >= 2 && value[0] == '"' && value[n-1] == '"' && isOwnJSON(value[1:n-1]) {
+	if n := len(value); n >= 2 && value[0] == '"' && value[n-1] == '"' && needsNoEscaping(value[1:n-1]) {
 		return value[1 : n-1], true
 	}
 	ok = json.Unmarshal([]byte(value), &text) == nil
 	return text, ok
 }
 
-// isOwnJSON reports whether an ASCII text is the same in JSON, apart from the quotes.
-func isOwnJSON(text string) bool {
+// needsNoEscaping reports whether an ASCII text is the same in JSON, apart from the quotes.
+func needsNoEscaping(text string) bool {
 	for i := range len(text) {
 		if c := text[i]; c < 0x20 || c >= 0x7f || c == '"' || c == '\\' {
 			return false
@@ -215,9 +215,9 @@ func isOwnJSON(text string) bool {
 	return true
 }
 
-// storedWide does the same as Stored for integers since kv.Level8: they have 64 bits, and may be written
+// storedWideInteger does the same as Stored for integers since kv.Level8: they have 64 bits, and may be written
 // with a fraction or exponent, such as 5.0 and 5e9.
-func (f MetadataField) storedWide(v kv.View, value string) (string, bool, error) {
+func (f MetadataField) storedWideInteger(v kv.View, value string) (string, bool, error) {
 	if wide, err := kv.Reached(v, kv.Level8); err != nil || !wide {
 		return "", false, err
 	}
@@ -225,12 +225,12 @@ func (f MetadataField) storedWide(v kv.View, value string) (string, bool, error)
 		n, err := strconv.ParseInt(text, 10, 64)
 		return strconv.FormatInt(n, 10), err == nil, nil
 	}
-	n, ok := wholeNumber(value)
+	n, ok := parseWholeNumber(value)
 	return strconv.FormatInt(n, 10), ok, nil
 }
 
-// expiry returns when a lifetime in seconds ends, or false if it is no number or exceeds a thousand years.
-func expiry(at kv.Stamp, seconds string) (int64, bool) {
+// expiryAfter returns when a lifetime in seconds ends, or false if it is no number or exceeds a thousand years.
+func expiryAfter(at kv.Stamp, seconds string) (int64, bool) {
 	const limit = 1000 * 366 * 24 * 3600
 	s, err := strconv.ParseFloat(seconds, 64)
 	if err != nil || math.IsNaN(s) || math.Abs(s) > limit {

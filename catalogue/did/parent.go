@@ -32,7 +32,7 @@ func DeleteParent(tx changes.Tx, child kv.Ref, d *DID, parent kv.Ref) (changed b
 	return false
 }
 
-// LivesIn reports whether a collection is the home of the DID.
+// LivesIn reports whether parent is the collection that DID.Home refers to.
 func (d *DID) LivesIn(parent kv.Ref) bool {
 	return len(d.Home) > 0 && bytes.Equal(d.Home, kv.AppendRef(nil, parent))
 }
@@ -125,7 +125,7 @@ func (l *Ancestors) LookAhead(files []ChildRef) error {
 	err := l.View.Scan(ParentsPrefix(first), kv.PrefixEnd(ParentsPrefix(last)), func(key, _ []byte) (bool, error) {
 		child, _, err := kv.ParseRef0(key[1:])
 		several[child] = true
-		left-- // other files may lie between them, and too many of these cost more than they save
+		left-- // the range may hold other files, and scanning too many costs more than it saves
 		return left > 0, err
 	})
 	if err == nil && left > 0 {
@@ -134,7 +134,8 @@ func (l *Ancestors) LookAhead(files []ChildRef) error {
 	return err
 }
 
-// LivesAlone reports whether the last LookAhead has found that a DID is in no collection but its home.
+// LivesAlone reports whether the last LookAhead has found that a DID is in no collection other than its
+// DID.Home.
 func (l *Ancestors) LivesAlone(ref kv.Ref) bool {
 	return l.several != nil && !l.several[ref] && CompareRefs(l.first, ref) <= 0 && CompareRefs(ref, l.last) <= 0
 }
@@ -148,7 +149,7 @@ var ErrCrowded = errors.New("too much is above the DID")
 // AboveUpTo is like Above, but returns ErrCrowded as soon as the number of collections exceeds most. 0
 // means no limit.
 func (l *Ancestors) AboveUpTo(ref kv.Ref, d *DID, most int) ([]kv.Ref, error) {
-	all, err := l.direct(ref, d, most)
+	all, err := l.directParents(ref, d, most)
 	if err != nil {
 		return nil, err
 	}
@@ -157,7 +158,7 @@ func (l *Ancestors) AboveUpTo(ref kv.Ref, d *DID, most int) ([]kv.Ref, error) {
 		seen[parent] = true
 	}
 	for at := 0; at < len(all); at++ {
-		direct, err := l.of(all[at], most)
+		direct, err := l.collectionParents(all[at], most)
 		if err != nil {
 			return nil, err
 		}
@@ -176,7 +177,7 @@ func (l *Ancestors) AboveUpTo(ref kv.Ref, d *DID, most int) ([]kv.Ref, error) {
 
 // Through maps each ancestor of a DID to the first direct parent of the DID through which it is reached.
 func (l *Ancestors) Through(ref kv.Ref, d *DID) (map[kv.Ref]kv.Ref, error) {
-	parents, err := l.direct(ref, d, 0)
+	parents, err := l.directParents(ref, d, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -187,7 +188,7 @@ func (l *Ancestors) Through(ref kv.Ref, d *DID) (map[kv.Ref]kv.Ref, error) {
 				continue
 			}
 			through[next[0]] = parent
-			above, err := l.of(next[0], 0)
+			above, err := l.collectionParents(next[0], 0)
 			if err != nil {
 				return nil, err
 			}
@@ -197,8 +198,8 @@ func (l *Ancestors) Through(ref kv.Ref, d *DID) (map[kv.Ref]kv.Ref, error) {
 	return through, nil
 }
 
-// direct returns the collections that a DID is directly attached to, except for hidden ones.
-func (l *Ancestors) direct(ref kv.Ref, d *DID, most int) (parents []kv.Ref, err error) {
+// directParents returns the collections that a DID is directly attached to, except for hidden ones.
+func (l *Ancestors) directParents(ref kv.Ref, d *DID, most int) (parents []kv.Ref, err error) {
 	if l.hiding == nil {
 		hiding, err := FindHidden(l.View)
 		if err != nil {
@@ -222,8 +223,8 @@ func (l *Ancestors) direct(ref kv.Ref, d *DID, most int) (parents []kv.Ref, err 
 	return parents, err
 }
 
-// of returns the collections that a collection is directly attached to.
-func (l *Ancestors) of(collection kv.Ref, most int) ([]kv.Ref, error) {
+// collectionParents returns the collections that a collection is directly attached to.
+func (l *Ancestors) collectionParents(collection kv.Ref, most int) ([]kv.Ref, error) {
 	if parents, known := l.parents[collection]; known {
 		return parents, nil
 	}
@@ -231,7 +232,7 @@ func (l *Ancestors) of(collection kv.Ref, most int) ([]kv.Ref, error) {
 	if err != nil {
 		return nil, err
 	}
-	parents, err := l.direct(collection, d, most)
+	parents, err := l.directParents(collection, d, most)
 	if err != nil {
 		return nil, err
 	}

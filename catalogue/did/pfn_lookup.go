@@ -47,15 +47,15 @@ type PFNMatch struct {
 	Exists bool
 }
 
-// find returns the RSE and file that a PFN refers to, or false if it belongs to no RSE. It prefers an RSE
+// findBestMatch returns the RSE and file that a PFN refers to, or false if it belongs to no RSE. It prefers an RSE
 // that has the replica, and then the one with the longest prefix.
-func (f *PFNFinder) find(pfn string) (PFNMatch, bool, error) {
-	candidates, err := f.candidates(pfn)
+func (f *PFNFinder) findBestMatch(pfn string) (PFNMatch, bool, error) {
+	candidates, err := f.findCandidates(pfn)
 	if err != nil || len(candidates) == 0 {
 		return PFNMatch{}, false, err
 	}
 	for i := range candidates {
-		if err := f.resolve(&candidates[i]); err != nil {
+		if err := f.resolveFile(&candidates[i]); err != nil {
 			return PFNMatch{}, false, err
 		}
 		if candidates[i].Exists {
@@ -69,13 +69,13 @@ func (f *PFNFinder) find(pfn string) (PFNMatch, bool, error) {
 // RSE. If several RSEs have a replica with the PFN, it is CodeAmbiguousPFN. Below kv.Level8 the first is
 // used.
 func (f *PFNFinder) FindOnly(pfn string) (PFNMatch, bool, error) {
-	candidates, err := f.candidates(pfn)
+	candidates, err := f.findCandidates(pfn)
 	if err != nil || len(candidates) == 0 {
 		return PFNMatch{}, false, err
 	}
 	var found []int
 	for i := range candidates {
-		if err := f.resolve(&candidates[i]); err != nil {
+		if err := f.resolveFile(&candidates[i]); err != nil {
 			return PFNMatch{}, false, err
 		}
 		if candidates[i].Exists {
@@ -100,8 +100,8 @@ func (f *PFNFinder) FindOnly(pfn string) (PFNMatch, bool, error) {
 		"PFN '%.256s' is that of a replica at each of %s: nothing is declared; name the replica by scope, name and rse", pfn, strings.Join(names, ", "))
 }
 
-// candidates returns the RSEs that a PFN may belong to, the longest prefix first.
-func (f *PFNFinder) candidates(pfn string) ([]PFNMatch, error) {
+// findCandidates returns the RSEs that a PFN may belong to, the longest prefix first.
+func (f *PFNFinder) findCandidates(pfn string) ([]PFNMatch, error) {
 	if f.schema == nil {
 		schema, err := names.SchemaOf(f.v)
 		if err != nil {
@@ -111,7 +111,7 @@ func (f *PFNFinder) candidates(pfn string) ([]PFNMatch, error) {
 	}
 	rses := []*rse.RSE{f.only}
 	if f.only == nil {
-		if err := f.load(); err != nil {
+		if err := f.loadRSEs(); err != nil {
 			return nil, err
 		}
 		parsed, err := rse.ParsePFN(pfn, f.schema.HashInPath())
@@ -138,7 +138,7 @@ func (f *PFNFinder) candidates(pfn string) ([]PFNMatch, error) {
 	return all, nil
 }
 
-func (f *PFNFinder) load() error {
+func (f *PFNFinder) loadRSEs() error {
 	if f.byHost != nil {
 		return nil
 	}
@@ -166,9 +166,9 @@ func (f *PFNFinder) load() error {
 	return nil
 }
 
-// resolve finds the file of a match. The PFN of a file whose name is a path has no query except a signature: run1?old must
+// resolveFile finds the file of a match. The PFN of a file whose name is a path has no query except a signature: run1?old must
 // not be taken for run1.
-func (f *PFNFinder) resolve(m *PFNMatch) error {
+func (f *PFNFinder) resolveFile(m *PFNMatch) error {
 	if m.whole == "" {
 		return f.resolvePath(m)
 	}
@@ -258,7 +258,7 @@ func FilesAtPFNs(v kv.View, rseName string, pfns []string) iter.Seq2[PFNFile, er
 			f.only = r
 		}
 		for _, pfn := range pfns {
-			m, found, err := f.find(pfn)
+			m, found, err := f.findBestMatch(pfn)
 			if err != nil {
 				return err
 			}

@@ -30,3 +30,8 @@ func ParseQuarantined(b []byte) (Quarantined, error) {
 	q := Quarantined{Scope: r.Text(), Name: r.Text(), Bytes: r.Uvarint(), Created: r.Varint()}
 	return q, r.Done()
 }
+
+// QuarantineKey returns the key of a quarantined file.
+func QuarantineKey(rse uint32, path string) []byte {
+	return append(kv.IDKey(kv.TableQuarantine, rse), path...)
+}

@@ -7,7 +7,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// IsPresent reports whether the replica is said to be at its storage, even if it is out of reach for now.
+// IsPresent reports whether the replica is recorded as being at its storage, even if it is temporarily
+// unavailable.
 func (r *Replica) IsPresent() bool { return command.LockOf(r.State) == command.LockOK }
 
 // IsSource reports whether copies may be made from the replica: it is available and vouched for.

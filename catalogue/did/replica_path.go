@@ -109,9 +109,9 @@ func hasPathName(v kv.View, file kv.Ref) (bool, error) {
 	return account.HasPathNames(v, scope)
 }
 
-// liesElsewhere reports whether the replica of other is not at the path of file, though the paths have the same plain form.
+// isAtOtherPath reports whether the replica of other is not at the path of file, though the paths have the same plain form.
 // If both have paths as names, /a%20b and /a b are two files. A file with scope 0 is any file.
-func liesElsewhere(v kv.View, element *rse.RSE, file kv.Ref, path string, other kv.Ref) (bool, error) {
+func isAtOtherPath(v kv.View, element *rse.RSE, file kv.Ref, path string, other kv.Ref) (bool, error) {
 	if schema, err := names.SchemaOf(v); err != nil || !schema.KnowsPathScopes() {
 		return false, err
 	}
@@ -140,7 +140,7 @@ func OtherAtPath(v kv.View, element *rse.RSE, file kv.Ref, path string) (other k
 			return true
 		}
 		var elsewhere bool
-		elsewhere, failed = liesElsewhere(v, element, file, path, at)
+		elsewhere, failed = isAtOtherPath(v, element, file, path, at)
 		other, found = at, !elsewhere && failed == nil
 		return elsewhere && failed == nil
 	}
@@ -148,18 +148,18 @@ func OtherAtPath(v kv.View, element *rse.RSE, file kv.Ref, path string) (other k
 		err = filesAtPath(v, element.ID, path, visit)
 		return other, found, cmp.Or(err, failed)
 	}
-	if err = filesMadeAt(v, element, file, names.PlainPath(path), visit); found || cmp.Or(err, failed) != nil || !strings.Contains(path, "%") {
+	if err = filesAtComputedPath(v, element, file, names.PlainPath(path), visit); found || cmp.Or(err, failed) != nil || !strings.Contains(path, "%") {
 		return other, found, cmp.Or(err, failed)
 	}
 	if schema, err := names.SchemaOf(v); err != nil || !schema.KnowsPathScopes() {
 		return other, false, err
 	}
-	err = filesMadeAt(v, element, file, names.LiteralPath(path), visit)
+	err = filesAtComputedPath(v, element, file, names.LiteralPath(path), visit)
 	return other, found, cmp.Or(err, failed)
 }
 
-// filesMadeAt visits the files other than the given one that a deterministic RSE keeps at a path, until visit returns false.
-func filesMadeAt(v kv.View, element *rse.RSE, file kv.Ref, path string, visit func(kv.Ref) (more bool)) (err error) {
+// filesAtComputedPath visits the files other than the given one that a deterministic RSE keeps at a path, until visit returns false.
+func filesAtComputedPath(v kv.View, element *rse.RSE, file kv.Ref, path string, visit func(kv.Ref) (more bool)) (err error) {
 	var (
 		scopes ScopeIDs
 		d      DID
@@ -185,4 +185,18 @@ func filesMadeAt(v kv.View, element *rse.RSE, file kv.Ref, path string, visit fu
 		return err == nil && (!found || visit(other))
 	})
 	return err
+}
+
+// RSEPathKey returns the key that leads from a path at a non-deterministic RSE to the file.
+func RSEPathKey(rse uint32, path string) []byte {
+	return append(kv.IDKey(kv.TableRSEPath, rse), path...)
+}
+
+// PlainPathKey returns the key that leads from the plain form of a path at a non-deterministic RSE to the file.
+func PlainPathKey(rse uint32, path string, file kv.Ref) []byte {
+	return kv.AppendRef(plainPathPrefix(rse, names.PlainPath(path)), file)
+}
+
+func plainPathPrefix(rse uint32, plain string) []byte {
+	return append(append(kv.IDKey(kv.TablePlainPath, rse), plain...), 0)
 }

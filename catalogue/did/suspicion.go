@@ -1,8 +1,6 @@
 package did
 
 import (
-	"cmp"
-	"encoding/binary"
 	"strings"
 	"time"
 
@@ -14,7 +12,8 @@ import (
 // can be read.
 const OnlyCopy = "the only copy is damaged: "
 
-// ReportReason returns the reason of a client's report without OnlyCopy at its beginning: a report is no proof of damage.
+// ReportReason returns the reason of a client's report without OnlyCopy at its beginning: a client's
+// report does not prove damage.
 func ReportReason(text string) string {
 	for strings.HasPrefix(text, OnlyCopy) {
 		text = text[len(OnlyCopy):]
@@ -22,8 +21,8 @@ func ReportReason(text string) string {
 	return text
 }
 
-// reportsCount is the period for which a report stays relevant.
-const reportsCount = 5 * 24 * time.Hour
+// reportLifetime is the period for which a report stays relevant.
+const reportLifetime = 5 * 24 * time.Hour
 
 // Suspicion summarizes the reports about a replica since it was last declared bad. The zero value stands for
 // no reports.
@@ -47,7 +46,7 @@ func (s *Suspicion) Count(d *BadReplica, now int64) {
 	switch {
 	case d.State != command.BadStateSuspicious:
 		s.Reports, s.ByStrangers = 0, 0
-	case d.Created >= now-reportsCount.Microseconds():
+	case d.Created >= now-reportLifetime.Microseconds():
 		s.Reports++
 		s.Last = d.Reason
 		if d.ByStranger {
@@ -79,50 +78,8 @@ func SuspicionOf(v kv.View, ref kv.Ref, r *Replica, now int64, looks *int) (s Su
 			s.Count(&d.BadReplica, now)
 		}
 	}
-	if s.found && !s.Damaged { // waiting does not repair a file
+	if s.found && !s.Damaged { // a finding does not expire
 		s.Damaged, err = kv.Reached(v, kv.Level11)
 	}
 	return s, err
-}
-
-// WrittenAt returns the log time at which the file of a replica arrived: when it was registered, uploaded or
-// copied. A file with a later modification time has been changed.
-func (r *Replica) WrittenAt() int64 { return cmp.Or(r.Written, r.Updated) }
-
-// KeepWritten maintains Written and Changed when a replica is updated, since kv.Level10. was and updated
-// are the replica's previous state and update time.
-func (r *Replica) KeepWritten(was command.ReplicaState, updated int64) {
-	if r.State == command.StateBad || r.State == command.StateCopying { // the file is to be replaced
-		r.Changed = false
-	}
-	switch {
-	case was == command.StateCopying && r.State == command.StateAvailable && !r.Changed:
-		r.Written = 0
-	case was == command.StateAvailable && r.Written == 0:
-		r.Written = updated
-	}
-}
-
-func (r *Replica) changeFlags() (flags uint64) {
-	if r.Written != 0 {
-		flags |= replicaWritten
-	}
-	if r.Changed {
-		flags |= replicaChanged
-	}
-	return flags
-}
-
-func appendChange(b []byte, r *Replica, flags uint64) []byte {
-	if flags&replicaWritten != 0 {
-		b = binary.AppendVarint(b, r.Written-r.Created)
-	}
-	return b
-}
-
-func readChange(from *kv.RecordReader, r *Replica, flags uint64) {
-	if flags&replicaWritten != 0 {
-		r.Written = r.Created + from.Varint()
-	}
-	r.Changed = flags&replicaChanged != 0
 }

@@ -34,8 +34,8 @@ func (w WideInt) Fits() bool { return w.high == w.Low()>>63 }
 // Low returns the low 64 bits, which are the sum if it fits.
 func (w WideInt) Low() int64 { return int64(w.rest) }
 
-// clamped returns the 64-bit number that is nearest to the sum.
-func (w WideInt) clamped() int64 {
+// clampToInt64 returns the 64-bit number that is nearest to the sum.
+func (w WideInt) clampToInt64() int64 {
 	switch {
 	case w.Fits():
 		return w.Low()

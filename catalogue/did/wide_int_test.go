@@ -30,11 +30,11 @@ func TestWideInt(t *testing.T) {
 			require.Equal(t, want.IsInt64(), sum.Fits())
 			switch {
 			case want.IsInt64():
-				require.Equal(t, want.Int64(), sum.clamped())
+				require.Equal(t, want.Int64(), sum.clampToInt64())
 			case want.Sign() < 0:
-				require.EqualValues(t, math.MinInt64, sum.clamped())
+				require.EqualValues(t, math.MinInt64, sum.clampToInt64())
 			default:
-				require.EqualValues(t, math.MaxInt64, sum.clamped())
+				require.EqualValues(t, math.MaxInt64, sum.clampToInt64())
 			}
 		}
 	}

@@ -33,7 +33,7 @@ func (w *WorkLimit) Spend(n int) bool {
 // Exceeded reports whether the command has tried to do more than it may.
 func (w *WorkLimit) Exceeded() bool { return w.Limited && w.Left < 0 }
 
-// Allow raises the limit for a command that names several items, which lead to one or two more records each.
+// Allow raises the limit by two records for each item that the command names.
 func (w *WorkLimit) Allow(items int) { w.Left += 2 * items }
 
 // SpendOn does the same as Spend and returns CodeTooManyItems if the limit is exceeded. what names the records.

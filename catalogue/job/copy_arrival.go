@@ -38,9 +38,9 @@ func checkChecksums(reports []*command.JobReport) error {
 	return nil
 }
 
-// unlessContradicted returns the report of a done copy, or that of a failure if the file has another
+// failIfContradicted returns the report of a done copy, or that of a failure if the file has another
 // checksum: the file may have received its first checksum while the copy was running.
-func unlessContradicted(v kv.View, file kv.Ref, report *command.JobReport) (*command.JobReport, error) {
+func failIfContradicted(v kv.View, file kv.Ref, report *command.JobReport) (*command.JobReport, error) {
 	sums := checksumsOf(report)
 	if command.JobOutcome(report.Outcome) != command.JobDone || sums == (custody.Checksums{}) {
 		return report, nil

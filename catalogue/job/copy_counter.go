@@ -34,8 +34,8 @@ type copyCounter struct {
 	traffic transfer.TrafficChanges
 }
 
-// add counts the copy of a request as done. source is the name of an RSE, or of none if the mover did not say it.
-func (c *copyCounter) add(r *transfer.Request, source string) error {
+// countCopy counts the copy of a request as done. source is the name of an RSE, or of none if the mover did not say it.
+func (c *copyCounter) countCopy(r *transfer.Request, source string) error {
 	if counts, err := kv.Reached(c.tx, kv.Level9); err != nil || !counts {
 		return err
 	}

@@ -42,7 +42,7 @@ func LeaseCopies(tx changes.Tx, at kv.Stamp, c *command.LeaseTransfers) ([]byte,
 		if !element.AvailableWrite || !mover.Uses(element, operations.Write) || len(l.leased.Jobs) == l.limit || l.looks <= 0 {
 			continue
 		}
-		if err := l.add(element, at.Revision); err != nil {
+		if err := l.leaseAtRSE(element, at.Revision); err != nil {
 			return nil, err
 		}
 	}
@@ -69,10 +69,10 @@ type copyLease struct {
 	neighbours *transfer.Neighbours
 }
 
-// add leases copies to one RSE, using at most half of the remaining scan budget. If it skips too many
+// leaseAtRSE leases copies to one RSE, using at most half of the remaining scan budget. If it skips too many
 // copies, it stores a cursor from which the next command for such a mover resumes. The cursor is kept
 // while a limit blocks all copies after it.
-func (l *copyLease) add(element *rse.RSE, lease uint64) error {
+func (l *copyLease) leaseAtRSE(element *rse.RSE, lease uint64) error {
 	place := scanCursor{key: l.mover.PlaceKey(element.ID)}
 	if err := place.load(l.tx, l.now); err != nil {
 		return err
@@ -98,7 +98,7 @@ func (l *copyLease) add(element *rse.RSE, lease uint64) error {
 			return err
 		}
 		job := &command.Job{Scope: name.Scope, Name: name.Name, Rse: element.Name, Lease: lease}
-		given, err := l.fits(element, file, job)
+		given, err := l.suitsMover(element, file, job)
 		if given {
 			given, err = waiting.Give(file, job)
 			l.looks -= l.leases.Compared / replicasPerLook
@@ -130,7 +130,7 @@ func RenewLeases(tx changes.Tx, at kv.Stamp, c *command.RenewLeases) ([]byte, er
 	leased := newLease(at, c.Seconds)
 	jobs := jobFinder{v: tx}
 	for _, job := range c.Jobs {
-		r, _, err := jobs.find(job)
+		r, _, err := jobs.findRequest(job)
 		if err != nil {
 			return nil, err
 		}
@@ -152,8 +152,8 @@ type jobFinder struct {
 	rules  map[uint64]*rule.Rule
 }
 
-// rule returns a rule, or nil if it no longer exists.
-func (j *jobFinder) rule(number uint64) (*rule.Rule, error) {
+// loadRule returns a rule, or nil if it no longer exists.
+func (j *jobFinder) loadRule(number uint64) (*rule.Rule, error) {
 	if r, known := j.rules[number]; known {
 		return r, nil
 	}
@@ -168,17 +168,17 @@ func (j *jobFinder) rule(number uint64) (*rule.Rule, error) {
 	return r, nil
 }
 
-// find returns the request of a job and its RSE, or nil if there is none any more or it is unwanted.
-func (j *jobFinder) find(job *command.Job) (*transfer.Request, *rse.RSE, error) {
-	r, element, err := j.findAny(job)
+// findRequest returns the request of a job and its RSE, or nil if there is none any more or it is unwanted.
+func (j *jobFinder) findRequest(job *command.Job) (*transfer.Request, *rse.RSE, error) {
+	r, element, err := j.findAnyRequest(job)
 	if r != nil && r.IsUnwanted() {
 		r = nil
 	}
 	return r, element, err
 }
 
-// findAny returns the request of a job and its RSE, even if it is unwanted, or nil if there is none any more.
-func (j *jobFinder) findAny(job *command.Job) (*transfer.Request, *rse.RSE, error) {
+// findAnyRequest returns the request of a job and its RSE, even if it is unwanted, or nil if there is none any more.
+func (j *jobFinder) findAnyRequest(job *command.Job) (*transfer.Request, *rse.RSE, error) {
 	element, err := rse.GetShared(j.v, job.GetRse())
 	if command.CodeOf(err) == command.CodeRSENotFound {
 		return nil, nil, nil

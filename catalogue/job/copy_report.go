@@ -17,14 +17,14 @@ const (
 	// maxAttempts is the number of attempts that movers make before the copy counts as failed. Its rules are
 	// stuck then, and try again after a longer pause.
 	maxAttempts = 3
-	// pause is the delay after a copy's first failure, in microseconds. It doubles with each further one.
-	pause int64 = 60 * 1_000_000
+	// firstRetryDelay is the delay after a copy's first failure, in microseconds. It doubles with each further one.
+	firstRetryDelay int64 = 60 * 1_000_000
 )
 
-// ReportCopies executes command.ReportTransfers. A copy that is done makes its replica AVAILABLE. One that has
-// failed waits, or makes its replica UNAVAILABLE at last. A report counts only from the mover that had
-// the last lease, also after its end: another mover may be writing the same copy, or a reaper may have
-// deleted what an earlier one wrote. A report that comes twice changes nothing more.
+// ReportCopies executes command.ReportTransfers. A copy that is done makes its replica AVAILABLE. A failed
+// copy is retried later, or makes its replica UNAVAILABLE after maxAttempts. A report counts only from the
+// mover that had the last lease, also after its end: another mover may be writing the same copy, or a
+// reaper may have deleted what an earlier one wrote. A repeated report has no effect.
 //
 // Package rule follows the states of the replicas: it ends the requests, and takes the reason of a
 // failure from them.
@@ -36,7 +36,7 @@ func ReportCopies(tx changes.Tx, at kv.Stamp, c *command.ReportTransfers) ([]byt
 	var arrived arrivals
 	jobs, moved, copied := jobFinder{v: tx}, stateChanges{}, copyCounter{tx: tx}
 	for _, report := range c.Reports {
-		r, element, err := jobs.findAny(report.Job)
+		r, element, err := jobs.findAnyRequest(report.Job)
 		if err != nil {
 			return nil, err
 		}
@@ -50,7 +50,7 @@ func ReportCopies(tx changes.Tx, at kv.Stamp, c *command.ReportTransfers) ([]byt
 			continue
 		}
 		if verifies {
-			if report, err = unlessContradicted(tx, r.File, report); err != nil {
+			if report, err = failIfContradicted(tx, r.File, report); err != nil {
 				return nil, err
 			}
 		}
@@ -64,20 +64,20 @@ func ReportCopies(tx changes.Tx, at kv.Stamp, c *command.ReportTransfers) ([]byt
 			} else {
 				moved.add(element, report.Job, command.StateAvailable)
 			}
-			if err := copied.add(r, report.Source); err != nil {
+			if err := copied.countCopy(r, report.Source); err != nil {
 				return nil, err
 			}
 			continue
 		}
 		if outcome == command.JobFailed {
-			if err := jobs.keepFailure(tx, at, r, report, &copied); err != nil {
+			if err := jobs.recordFailure(tx, at, r, report, &copied); err != nil {
 				return nil, err
 			}
 			if r.Attempts+1 >= maxAttempts {
 				moved.add(element, report.Job, command.StateUnavailable)
 			}
 		}
-		if err := transfer.Edit(tx, r.File, r.RSE, func(r *transfer.Request) { giveBack(r, at, outcome, report.Reason) }); err != nil {
+		if err := transfer.Edit(tx, r.File, r.RSE, func(r *transfer.Request) { releaseLease(r, at, outcome, report.Reason) }); err != nil {
 			return nil, err
 		}
 	}
@@ -113,8 +113,8 @@ func checkCopyReports(tx changes.Tx, at kv.Stamp, reports []*command.JobReport) 
 	return true, checkChecksums(reports)
 }
 
-// keepFailure keeps a failed attempt in the history of requests, and counts it, from kv.Level9 on.
-func (j *jobFinder) keepFailure(tx changes.Tx, at kv.Stamp, r *transfer.Request, report *command.JobReport, counter *copyCounter) error {
+// recordFailure keeps a failed attempt in the history of requests, and counts it, from kv.Level9 on.
+func (j *jobFinder) recordFailure(tx changes.Tx, at kv.Stamp, r *transfer.Request, report *command.JobReport, counter *copyCounter) error {
 	if reached, err := kv.Reached(tx, kv.Level9); err != nil || !reached {
 		return err
 	}
@@ -124,19 +124,19 @@ func (j *jobFinder) keepFailure(tx changes.Tx, at kv.Stamp, r *transfer.Request,
 	}
 	failed := &transfer.Try{Request: *r, Cause: command.FailureCause(report.Cause).Known()}
 	failed.Error = shorten(report.Reason)
-	if err := rule.KeepTry(tx, at, j.rule, failed, file); err != nil {
+	if err := rule.KeepTry(tx, at, j.loadRule, failed, file); err != nil {
 		return err
 	}
 	counter.traffic.Fail(transfer.Link{Source: failed.Source, Destination: r.RSE}, failed.Cause)
 	return nil
 }
 
-// giveBack releases the lease on a request that failed or that the mover did not attempt. After a failure,
+// releaseLease releases the lease on a request that failed or that the mover did not attempt. After a failure,
 // the retry is delayed with exponential backoff.
-func giveBack(r *transfer.Request, at kv.Stamp, outcome command.JobOutcome, reason string) {
+func releaseLease(r *transfer.Request, at kv.Stamp, outcome command.JobOutcome, reason string) {
 	r.Lease, r.Ready = 0, r.Created
 	if outcome == command.JobFailed {
-		r.Ready = at.Time + pause<<min(r.Attempts, maxAttempts)
+		r.Ready = at.Time + firstRetryDelay<<min(r.Attempts, maxAttempts)
 		r.Attempts++
 		r.Error = shorten(reason)
 	}

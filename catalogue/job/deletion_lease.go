@@ -23,8 +23,8 @@ import (
 
 // LeaseDeletions executes command.LeaseDeletions: it gives a reaper the replicas that have been obsolete
 // for longest. They may be leased again when the lease ends, unless the reaper has reported them. A file
-// stays if a rule is about to lock it, or if a mover may still write it. Since kv.Level9, replicas that
-// may stay also go if their RSE has too little free space, and a replica whose stored file belongs to
+// stays if a rule is about to lock it, or if a mover may still write it. Since kv.Level9, cached replicas
+// are evicted too if their RSE has too little free space, and a replica whose stored file belongs to
 // another replica at the RSE as well is only forgotten. The result is a command.Leased.
 func LeaseDeletions(tx changes.Tx, at kv.Stamp, c *command.LeaseDeletions) ([]byte, error) {
 	elements, _, err := moverRSEs(tx, at, "lease deletions", c.RseExpression)
@@ -73,7 +73,7 @@ func LeaseDeletions(tx changes.Tx, at kv.Stamp, c *command.LeaseDeletions) ([]by
 	for i, r := range l.replicas {
 		l.leased.Jobs[i].Lease = r.Replica.Revision
 	}
-	if err := l.shared.delete(tx, at); err != nil {
+	if err := l.shared.deleteAll(tx, at); err != nil {
 		return nil, err
 	}
 	return proto.MarshalOptions{Deterministic: true}.Marshal(l.leased)
@@ -137,10 +137,10 @@ func (l *deletionLease) add(element *rse.RSE, mustGo bool) error {
 	}
 	began := bytes.Clone(last)
 	place.last = began
-	last, err = l.addAfter(element, mustGo, began)
+	last, err = l.leaseAfter(element, mustGo, began)
 	if err == nil && len(began) > 0 && !l.isSpent() && len(l.replicas) < l.limit { // reached the end of the index, so wrap around
 		place.last = nil
-		last, err = l.addAfter(element, mustGo, nil)
+		last, err = l.leaseAfter(element, mustGo, nil)
 	}
 	if l.isSpent() {
 		place.last = last
@@ -151,9 +151,9 @@ func (l *deletionLease) add(element *rse.RSE, mustGo bool) error {
 	return err
 }
 
-// addAfter leases replicas after an entry of the index, and returns the last one that it has looked
+// leaseAfter leases replicas after an entry of the index, and returns the last one that it has looked
 // at.
-func (l *deletionLease) addAfter(element *rse.RSE, mustGo bool, after []byte) (last []byte, err error) {
+func (l *deletionLease) leaseAfter(element *rse.RSE, mustGo bool, after []byte) (last []byte, err error) {
 	entries, err := did.FirstObsolete(l.v, element.ID, mustGo, l.now, after, l.looks)
 	if err != nil {
 		return nil, err
@@ -184,7 +184,7 @@ func (l *deletionLease) take(element *rse.RSE, file kv.Ref, r catalogue.EditedRe
 	if stays, err := l.mustStay(file, r); err != nil || stays {
 		return false, err
 	}
-	survivor, stays, err := l.hold(file, r)
+	survivor, stays, err := l.chooseSurvivor(file, r)
 	if err != nil || stays {
 		return false, err
 	}
@@ -213,7 +213,7 @@ func (l *deletionLease) take(element *rse.RSE, file kv.Ref, r catalogue.EditedRe
 	if l.level9 && r.Replica.State == command.StateUnavailable {
 		r.Replica.Unproven = true
 	}
-	l.explain(r.Replica)
+	l.recordCause(r.Replica)
 	l.edits.SetState(r, command.StateBeingDeleted)
 	r.Replica.Tombstone, r.Replica.Leased, r.Replica.Survivor = l.leased.Until, l.level9, survivor
 	l.leased.Jobs = append(l.leased.Jobs, job)
@@ -258,7 +258,7 @@ func (l *deletionLease) mustStay(file kv.Ref, r catalogue.EditedReplica) (bool, 
 		return state == command.StateAvailable && isLastSource(r), nil
 	case r.File().BadSince != 0: // the file waits for a copy that turns out good
 		return true, nil
-	case needsCopy(r) && l.level10: // hold looks for that copy
+	case needsCopy(r) && l.level10: // chooseSurvivor looks for that copy
 		return false, nil
 	case needsCopy(r):
 		good, err := l.copies.HasOther(file, r.File(), r.Replica.RSE)

@@ -11,13 +11,13 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// deletionPause is the delay before a failed deletion is retried, in microseconds.
-const deletionPause int64 = 10 * 60 * 1_000_000
+// deletionRetryDelay is the delay before a failed deletion is retried, in microseconds.
+const deletionRetryDelay int64 = 10 * 60 * 1_000_000
 
 // ReportDeletions executes command.ReportDeletions. A replica that is gone is deleted, as
 // catalogue.DeleteReplicas does it. One that could not be deleted may be leased again later. A report
-// counts only from the reaper that had the last lease, also after its end: while another one may be about
-// to delete the file, no new copy may come. So a report that comes twice changes nothing more.
+// counts only from the reaper that had the last lease, also after its end: no new copy may be made while
+// another reaper may be about to delete the file. A repeated report therefore has no effect.
 func ReportDeletions(tx changes.Tx, at kv.Stamp, c *command.ReportDeletions) ([]byte, error) {
 	if err := authorizeReports(tx, at, "report deletions", c.Reports); err != nil {
 		return nil, err
@@ -55,12 +55,12 @@ func ReportDeletions(tx changes.Tx, at kv.Stamp, c *command.ReportDeletions) ([]
 	if err := edits.Write(tx); err != nil {
 		return nil, err
 	}
-	return nil, gone.delete(tx, at)
+	return nil, gone.deleteAll(tx, at)
 }
 
 // failDeletion lets a replica wait for the next attempt. If rules lock the file and its survivor is no longer good, the
-// replica becomes available again, as their source. It stays obsolete, and goes when another copy is good.
-// Only deletions since kv.Level10 have a survivor.
+// replica becomes available again, as their source. It stays obsolete, and is deleted once another copy is
+// good. Only deletions since kv.Level10 have a survivor.
 func failDeletion(edits *catalogue.ReplicaEdits, copies *did.CopySearch, job *command.Job, r catalogue.EditedReplica) error {
 	if r.Replica.Survivor != 0 && !r.Replica.Unproven && r.Replica.Claimant == 0 && r.File().IsLocked() && copies.Looks > 0 {
 		scope, _, err := new(did.ScopeIDs).Find(copies.View, job.Scope)
@@ -77,7 +77,7 @@ func failDeletion(edits *catalogue.ReplicaEdits, copies *did.CopySearch, job *co
 			return nil
 		}
 	}
-	r.Replica.Tombstone, r.Replica.Leased = copies.Now+deletionPause, false
+	r.Replica.Tombstone, r.Replica.Leased = copies.Now+deletionRetryDelay, false
 	edits.Touch(r)
 	return nil
 }
@@ -109,8 +109,8 @@ func (g *goneReplicas) add(job *command.Job) {
 	g.byRSE[i].Files = append(g.byRSE[i].Files, &command.ReplicaName{Scope: job.Scope, Name: job.Name})
 }
 
-// delete removes the collected replicas from the catalogue.
-func (g *goneReplicas) delete(tx changes.Tx, at kv.Stamp) error {
+// deleteAll removes the collected replicas from the catalogue.
+func (g *goneReplicas) deleteAll(tx changes.Tx, at kv.Stamp) error {
 	for _, deletion := range g.byRSE {
 		if err := catalogue.DeleteReaped(tx, at, deletion); err != nil {
 			return err

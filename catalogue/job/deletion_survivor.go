@@ -68,8 +68,8 @@ func needsSurvivor(r catalogue.EditedReplica) bool {
 	return needsCopy(r) || r.Replica.State == command.StateBeingDeleted && !r.Replica.Unproven && r.Replica.Claimant == 0 && r.File().IsLocked()
 }
 
-// hold chooses the survivor of a deletion, and reports whether the replica must stay for now.
-func (l *deletionLease) hold(file kv.Ref, r catalogue.EditedReplica) (survivor uint32, stays bool, err error) {
+// chooseSurvivor chooses the survivor of a deletion, and reports whether the replica must stay for now.
+func (l *deletionLease) chooseSurvivor(file kv.Ref, r catalogue.EditedReplica) (survivor uint32, stays bool, err error) {
 	if !l.level10 {
 		return 0, false, nil
 	}
@@ -87,8 +87,8 @@ func (l *deletionLease) hold(file kv.Ref, r catalogue.EditedReplica) (survivor u
 	return 0, stays, err
 }
 
-// explain records why a replica is deleted, when its deletion is first leased.
-func (l *deletionLease) explain(r *did.Replica) {
+// recordCause records why a replica is deleted, when its deletion is first leased.
+func (l *deletionLease) recordCause(r *did.Replica) {
 	if !l.level10 || r.State == command.StateBeingDeleted {
 		return
 	}

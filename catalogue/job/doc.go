@@ -1,5 +1,5 @@
-// Package job owns the leases of movers and reapers: what they copy and delete, for how long it is
-// theirs, and what becomes of their reports.
+// Package job leases copies, deletions and work on the trash to movers, and applies their reports. A
+// reaper is a mover that deletes replicas.
 //
 // It never decides which copies are wanted. Package rule does, and keeps a request for each in package
 // transfer. A report changes the state of a replica like any other command; package rule then ends the

@@ -13,7 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
-// Copy is a leased request with all that a mover needs to make the copy.
+// Copy is a leased request with the details that a mover needs to make the copy.
 type Copy struct {
 	Job     *command.Job
 	Request *transfer.Request
@@ -34,7 +34,7 @@ func Copies(v kv.View, jobs []*command.Job, abilities *command.Mover) ([]Copy, e
 	}
 	finder, all := jobFinder{v: v}, make([]Copy, 0, len(jobs))
 	for _, job := range jobs {
-		r, element, err := finder.find(job)
+		r, element, err := finder.findRequest(job)
 		if err != nil {
 			return nil, err
 		}
@@ -58,7 +58,7 @@ func Copies(v kv.View, jobs []*command.Job, abilities *command.Mover) ([]Copy, e
 	return all, nil
 }
 
-// Deletion is a leased replica with all that a reaper needs to delete it.
+// Deletion is a leased replica with the details that a reaper needs to delete it.
 type Deletion struct {
 	Job  *command.Job
 	File *did.DID
@@ -95,7 +95,7 @@ type GuardedDeletion struct {
 type Survivor struct {
 	transfer.Source
 	Replica *did.Replica
-	// Proven is set if a mover has written or read it, and nothing has put it in doubt since.
+	// Proven is set if a mover has written or read it, and its verification has not been revoked since.
 	Proven bool
 }
 
@@ -131,7 +131,7 @@ func GuardedDeletions(v kv.View, jobs []*command.Job, abilities *command.Mover) 
 			continue
 		}
 		d.PFNs = mover.PFNs(d.Element, rse.OperationDelete, job, d.Replica)
-		if d.Others, err = staying(v, d.File, job, mover); err != nil {
+		if d.Others, err = remainingReplicas(v, d.File, job, mover); err != nil {
 			return nil, err
 		}
 		if err := d.findSurvivor(v); err != nil {
@@ -150,7 +150,7 @@ func GuardedDeletions(v kv.View, jobs []*command.Job, abilities *command.Mover) 
 		return nil, err
 	}
 	for i := range all {
-		all[i].share(&paths[i], mover)
+		all[i].addSharingReplicas(&paths[i], mover)
 	}
 	return all, nil
 }
@@ -224,9 +224,9 @@ func (d *GuardedDeletion) decidePurge(v kv.View, ref kv.Ref, now int64) error {
 	return err
 }
 
-// share adds the replicas that share the deletion's stored file to SharedWith and Others. A mover never
+// addSharingReplicas adds the replicas that share the deletion's stored file to SharedWith and Others. A mover never
 // deletes a file whose PFN is in Others.
-func (d *GuardedDeletion) share(q *storedpath.Question, mover *transfer.Mover) {
+func (d *GuardedDeletion) addSharingReplicas(q *storedpath.Question, mover *transfer.Mover) {
 	if trash.Holds(d.Path) { // registered below kv.Level11
 		d.SharedWith, d.Others = "the trash", append(d.Others, transfer.Source{RSE: d.Element.Name, PFNs: d.PFNs})
 	}
@@ -243,8 +243,8 @@ func (d *GuardedDeletion) share(q *storedpath.Question, mover *transfer.Mover) {
 	}
 }
 
-// staying returns the replicas of a file that are not being deleted, and that a mover can read.
-func staying(v kv.View, file *did.DID, job *command.Job, mover *transfer.Mover) (all []transfer.Source, err error) {
+// remainingReplicas returns the replicas of a file that are not being deleted, and that a mover can read.
+func remainingReplicas(v kv.View, file *did.DID, job *command.Job, mover *transfer.Mover) (all []transfer.Source, err error) {
 	for i := 0; i < len(file.Replicas) && len(all) < maxOthers; i++ {
 		r := &file.Replicas[i]
 		if r.State == command.StateBeingDeleted {

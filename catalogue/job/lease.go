@@ -35,7 +35,7 @@ func jobRSEs(v kv.View, at kv.Stamp, expression string) ([]*rse.RSE, error) {
 	if err != nil {
 		return nil, err
 	}
-	return inTurn(at, selected), nil
+	return rotateRSEs(at, selected), nil
 }
 
 // moverRSEs is jobRSEs for the RSEs at which the issuer may act as the mover. It also returns an expression that selects them.
@@ -51,10 +51,10 @@ func moverRSEs(v kv.View, at kv.Stamp, what, expression string) ([]*rse.RSE, str
 		}
 		expression = strings.Join(names, "|")
 	}
-	return inTurn(at, own), expression, nil
+	return rotateRSEs(at, own), expression, nil
 }
 
-func inTurn(at kv.Stamp, selected []*rse.RSE) []*rse.RSE {
+func rotateRSEs(at kv.Stamp, selected []*rse.RSE) []*rse.RSE {
 	first := int(at.Revision % uint64(len(selected)))
 	return slices.Concat(selected[first:], selected[:first])
 }

@@ -48,7 +48,7 @@ func AddTrash(tx changes.Tx, at kv.Stamp, c *command.AddTrash) ([]byte, error) {
 	}
 	var snapshot *trash.Snapshot
 	if c.Path != "" {
-		err = describeDark(tx, e, element, c.Path)
+		err = describeQuarantined(tx, e, element, c.Path)
 	} else {
 		snapshot, err = describeReplica(tx, e, element, c)
 	}
@@ -85,7 +85,7 @@ func AddTrash(tx changes.Tx, at kv.Stamp, c *command.AddTrash) ([]byte, error) {
 	return proto.MarshalOptions{Deterministic: true}.Marshal(&command.TrashJobs{Ids: []uint64{e.ID}, Lease: e.Lease, Until: e.Until})
 }
 
-func describeDark(v kv.View, e *trash.Entry, element *rse.RSE, path string) error {
+func describeQuarantined(v kv.View, e *trash.Entry, element *rse.RSE, path string) error {
 	_, found, err := v.Get(did.QuarantineKey(element.ID, path))
 	if err == nil && !found {
 		err = command.Errorf(command.CodeReplicaNotFound, "'%.256s' is not in quarantine at %s", path, element.Name)

@@ -23,8 +23,8 @@ const (
 	// reportWork is the work limit of one report, in records. Restores beyond it stay unfinished, and
 	// movers lease them again.
 	reportWork = 20_000
-	// shortestKeep is the minimum time that a file stays in the trash, even if its storage lacks space.
-	shortestKeep = oneDay
+	// minTimeInTrash is the minimum time that a file stays in the trash, even if its storage lacks space.
+	minTimeInTrash = oneDay
 )
 
 // LeaseTrash executes command.LeaseTrash: it gives a mover files to restore, files to look for, and files
@@ -60,7 +60,7 @@ func LeaseTrash(tx changes.Tx, at kv.Stamp, c *command.LeaseTrash) ([]byte, erro
 			continue
 		}
 		l.restoring = nil
-		if err := l.each(element, trash.Due(tx, element.ID, false, at.Time), l.takeUrgent); err != nil {
+		if err := l.forEachReachable(element, trash.Due(tx, element.ID, false, at.Time), l.leaseUrgent); err != nil {
 			return nil, err
 		}
 		if c.Purge && element.AvailableDelete {
@@ -68,10 +68,10 @@ func LeaseTrash(tx changes.Tx, at kv.Stamp, c *command.LeaseTrash) ([]byte, erro
 		}
 	}
 	for _, element := range purgeable {
-		if err := l.each(element, trash.Due(tx, element.ID, true, at.Time), l.takeExpired); err != nil {
+		if err := l.forEachReachable(element, trash.Due(tx, element.ID, true, at.Time), l.leaseExpired); err != nil {
 			return nil, err
 		}
-		if err := l.makeRoom(element); err != nil {
+		if err := l.purgeForSpace(element); err != nil {
 			return nil, err
 		}
 	}
@@ -90,8 +90,8 @@ type trashLease struct {
 	restoring map[uint32]uint64
 }
 
-// each calls take with the entries that the mover can reach, until take returns false or the lease is full.
-func (l *trashLease) each(element *rse.RSE, entries iter.Seq2[*trash.Entry, error], take func(*trash.Entry) (more bool, err error)) error {
+// forEachReachable calls take with the entries that the mover can reach, until take returns false or the lease is full.
+func (l *trashLease) forEachReachable(element *rse.RSE, entries iter.Seq2[*trash.Entry, error], take func(*trash.Entry) (more bool, err error)) error {
 	for e, err := range entries {
 		if err != nil {
 			return err
@@ -119,15 +119,15 @@ func (l *trashLease) each(element *rse.RSE, entries iter.Seq2[*trash.Entry, erro
 	return nil
 }
 
-func (l *trashLease) take(e *trash.Entry, task trash.Task) {
+func (l *trashLease) leaseEntry(e *trash.Entry, task trash.Task) {
 	e.Task, e.Lease, e.Until = task, l.leased.Lease, l.leased.Until
 	l.leased.Ids = append(l.leased.Ids, e.ID)
 	l.changed = append(l.changed, e)
 }
 
-// takeUrgent leases a trash entry whose file a mover must locate, or must restore if its name is still
+// leaseUrgent leases a trash entry whose file a mover must locate, or must restore if its name is still
 // free.
-func (l *trashLease) takeUrgent(e *trash.Entry) (bool, error) {
+func (l *trashLease) leaseUrgent(e *trash.Entry) (bool, error) {
 	if e.Task == trash.TaskRestore {
 		if l.restores++; l.restores > restoresAtOnce {
 			return false, nil
@@ -139,52 +139,52 @@ func (l *trashLease) takeUrgent(e *trash.Entry) (bool, error) {
 			return true, failRestore(e, err)
 		}
 	}
-	l.take(e, e.Task)
+	l.leaseEntry(e, e.Task)
 	return true, nil
 }
 
-// takeExpired leases a file to purge. If it has not expired by the mover's clock, it is looked at again later.
-func (l *trashLease) takeExpired(e *trash.Entry) (bool, error) {
+// leaseExpired leases a file to purge. If it has not expired by the mover's clock, it is looked at again later.
+func (l *trashLease) leaseExpired(e *trash.Entry) (bool, error) {
 	if left := e.Keep - max(l.moverTime-e.MoverTime, 0); e.Task == trash.TaskNone && left > 0 {
-		e.Until = l.now + min(left, deletionPause)
+		e.Until = l.now + min(left, deletionRetryDelay)
 		l.changed = append(l.changed, e)
 		return true, nil
 	}
-	taken, err := l.takePurge(e)
+	taken, err := l.leasePurge(e)
 	if !taken {
-		e.Task, e.Lease, e.Until, e.Error = trash.TaskNone, 0, l.now+deletionPause, keptReason
+		e.Task, e.Lease, e.Until, e.Error = trash.TaskNone, 0, l.now+deletionRetryDelay, keptReason
 		l.changed = append(l.changed, e)
 	}
 	return l.guard == nil || l.guard.Looks > 0, err
 }
 
-// takePurge leases a file to purge, unless the purge must keep it.
-func (l *trashLease) takePurge(e *trash.Entry) (taken bool, err error) {
+// leasePurge leases a file to purge, unless the purge must keep it.
+func (l *trashLease) leasePurge(e *trash.Entry) (taken bool, err error) {
 	if l.guard == nil || e.Task == trash.TaskPurge {
-		l.take(e, trash.TaskPurge)
+		l.leaseEntry(e, trash.TaskPurge)
 		return true, nil
 	}
 	if kept, err := l.guard.keepsEntry(e); err != nil || kept {
 		return false, err
 	}
-	l.take(e, trash.TaskExpire)
+	l.leaseEntry(e, trash.TaskExpire)
 	return true, nil
 }
 
-// makeRoom leases the oldest files of an RSE whose storage lacks space.
-func (l *trashLease) makeRoom(element *rse.RSE) error {
+// purgeForSpace leases the oldest files of an RSE whose storage lacks space.
+func (l *trashLease) purgeForSpace(element *rse.RSE) error {
 	excess, _, err := rse.TrashExcess(l.tx, element.ID, l.now)
 	if err != nil || excess == 0 {
 		return err
 	}
-	return l.each(element, trash.At(l.tx, element.ID), func(e *trash.Entry) (bool, error) {
-		if l.now-e.Deleted < shortestKeep {
+	return l.forEachReachable(element, trash.At(l.tx, element.ID), func(e *trash.Entry) (bool, error) {
+		if l.now-e.Deleted < minTimeInTrash {
 			return false, nil
 		}
-		if e.Task != trash.TaskNone || l.moverTime-e.MoverTime < shortestKeep {
+		if e.Task != trash.TaskNone || l.moverTime-e.MoverTime < minTimeInTrash {
 			return true, nil
 		}
-		taken, err := l.takePurge(e)
+		taken, err := l.leasePurge(e)
 		if taken {
 			excess -= min(excess, e.Bytes)
 		}
@@ -249,7 +249,7 @@ func endTrashLease(tx changes.Tx, at kv.Stamp, e *trash.Entry, report *command.T
 	case outcome == command.JobFailed && e.Task == trash.TaskRestore:
 		e.Task, e.Until, e.Error = trash.TaskNone, 0, shorten(report.Reason)
 	case outcome == command.JobFailed:
-		e.Until, e.Error = at.Time+deletionPause, shorten(report.Reason)
+		e.Until, e.Error = at.Time+deletionRetryDelay, shorten(report.Reason)
 	case outcome != command.JobDone:
 		return nil
 	case e.Task == trash.TaskRestore && *work >= reportWork:
@@ -266,7 +266,7 @@ func endTrashLease(tx changes.Tx, at kv.Stamp, e *trash.Entry, report *command.T
 	return trash.Put(tx, e)
 }
 
-// TrashJob is a leased entry with all that a mover needs for its task.
+// TrashJob is a leased entry with the details that a mover needs for its task.
 type TrashJob struct {
 	*trash.Entry
 	RSE *rse.RSE

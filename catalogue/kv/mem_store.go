@@ -52,7 +52,7 @@ func (s *MemStore) Delete(key []byte) {
 
 // Scan implements View. It visits the keys that existed when it began and still exist.
 func (s *MemStore) Scan(low, high []byte, visit func(key, value []byte) (bool, error)) error {
-	for _, key := range s.keys(string(low), string(high)) {
+	for _, key := range s.sortedKeys(string(low), string(high)) {
 		value, ok := s.values[key]
 		if !ok {
 			continue
@@ -64,10 +64,10 @@ func (s *MemStore) Scan(low, high []byte, visit func(key, value []byte) (bool, e
 	return nil
 }
 
-func (s *MemStore) keys(low, high string) []string {
+func (s *MemStore) sortedKeys(low, high string) []string {
 	if len(s.added) > 0 || s.deleted {
 		slices.Sort(s.added)
-		s.sorted = slices.DeleteFunc(merge(s.sorted, s.added), func(key string) bool {
+		s.sorted = slices.DeleteFunc(mergeSorted(s.sorted, s.added), func(key string) bool {
 			_, found := s.values[key]
 			return !found
 		})
@@ -81,8 +81,8 @@ func (s *MemStore) keys(low, high string) []string {
 	return s.sorted[from:max(from, to)]
 }
 
-// merge returns the texts of two ordered slices in order, each once.
-func merge(a, b []string) []string {
+// mergeSorted returns the texts of two ordered slices in order, each once.
+func mergeSorted(a, b []string) []string {
 	all := make([]string, 0, len(a)+len(b))
 	for len(a) > 0 && len(b) > 0 {
 		if a[0] < b[0] {

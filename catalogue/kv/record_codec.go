@@ -39,11 +39,11 @@ type RecordReader struct {
 // inlined, which keeps the reader on the caller's stack.
 func NewRecordReader(b []byte, newest byte) *RecordReader {
 	r := &RecordReader{FieldReader: command.FieldReader{Rest: b}}
-	r.begin(newest)
+	r.readFormat(newest)
 	return r
 }
 
-func (r *RecordReader) begin(newest byte) {
+func (r *RecordReader) readFormat(newest byte) {
 	format := r.Byte()
 	if !r.Bad && (format == 0 || format > newest) {
 		r.format = fmt.Errorf("%w: format %d", ErrRecord, format)

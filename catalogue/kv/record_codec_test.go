@@ -61,7 +61,7 @@ func TestTextArena(t *testing.T) {
 	require.Equal(t, want, texts)
 	require.Empty(t, a.Join("", ""))
 	require.Empty(t, a.Copy(nil))
-	large := make([]byte, 2*mostChunk)
+	large := make([]byte, 2*maxChunk)
 	require.Len(t, a.Copy(large), len(large))
 }
 

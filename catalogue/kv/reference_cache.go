@@ -23,7 +23,7 @@ const (
 	CachePermissions                        // who may apply an action, by action
 	CacheInactiveAccounts                   // whether an account is suspended or deleted, by name
 	CacheCopyLimits                         // the one list of limits of running copies
-	CacheCopyBounds                         // what these limits leave at an RSE, by number
+	CacheCopyBounds                         // the bounds that these limits set at an RSE, by number
 	CacheScopeIDs                           // scopes by name
 	CacheScopeNames                         // names of scopes by number
 	CacheTrust                              // whether an account may vouch at an RSE

@@ -11,8 +11,8 @@ func (a *TextArena) Reset() { a.chunk = a.chunk[:0] }
 const (
 	// The minimum and maximum chunk size in bytes. Chunks double in size, so that a short list needs
 	// little memory.
-	leastChunk = 512
-	mostChunk  = 32 << 10
+	minChunk = 512
+	maxChunk = 32 << 10
 )
 
 // Join returns the concatenation of the parts.
@@ -44,7 +44,7 @@ func (a *TextArena) Copy(text []byte) string {
 // reserve ensures capacity for size more bytes and returns the offset at which they begin.
 func (a *TextArena) reserve(size int) int {
 	if size > cap(a.chunk)-len(a.chunk) {
-		a.chunk = make([]byte, 0, max(size, min(max(2*cap(a.chunk), leastChunk), mostChunk)))
+		a.chunk = make([]byte, 0, max(size, min(max(2*cap(a.chunk), minChunk), maxChunk)))
 	}
 	return len(a.chunk)
 }

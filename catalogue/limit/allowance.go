@@ -17,7 +17,7 @@ type Allowance struct {
 	account uint32
 	pending *UsageChanges
 	byRSE   map[uint32]*rseQuota // the RSEs that have been asked about
-	globals []*global
+	globals []*globalQuota
 	cost    int
 }
 
@@ -32,15 +32,15 @@ func (a *Allowance) Cost() int {
 // quota is a limit in bytes with the usage that counts against it.
 type quota struct{ limit, used int64 }
 
-func (r *quota) left() int64 {
+func (r *quota) bytesLeft() int64 {
 	if r.limit < 0 {
 		return math.MaxInt64
 	}
 	return r.limit - r.used
 }
 
-// use adds bytes to the usage, saturating at math.MaxInt64.
-func (r *quota) use(bytes int64) {
+// addUsage adds bytes to the usage, saturating at math.MaxInt64.
+func (r *quota) addUsage(bytes int64) {
 	if bytes > 0 && r.used > math.MaxInt64-bytes {
 		r.used = math.MaxInt64
 		return
@@ -57,10 +57,10 @@ type budget struct {
 
 func newBudget(limit int64) budget { return budget{quota{limit: limit}, quota{limit: limit}} }
 
-func (r *budget) count(locked, unlocked int64) {
-	r.use(locked)
-	r.held.use(locked)
-	r.held.use(unlocked)
+func (r *budget) addLockedAndUnlocked(locked, unlocked int64) {
+	r.addUsage(locked)
+	r.held.addUsage(locked)
+	r.held.addUsage(unlocked)
 }
 
 // rseQuota is the local limit at an RSE.
@@ -69,8 +69,8 @@ type rseQuota struct {
 	space int64 // bytes left under the RSE's own limit
 }
 
-// global is a global limit with the RSEs that it counts.
-type global struct {
+// globalQuota is a global limit with the RSEs that it counts.
+type globalQuota struct {
 	budget
 	rses       map[uint32]bool
 	expression string
@@ -87,7 +87,7 @@ func (c *UsageChanges) Allowance(v kv.View, account uint32) (*Allowance, error) 
 		if err != nil {
 			return nil, err
 		}
-		g, err := a.newGlobal(limit)
+		g, err := a.newGlobalQuota(limit)
 		if err != nil {
 			return nil, err
 		}
@@ -100,8 +100,8 @@ func (c *UsageChanges) Allowance(v kv.View, account uint32) (*Allowance, error) 
 	return a, nil
 }
 
-func (a *Allowance) newGlobal(limit Global) (*global, error) {
-	g := &global{newBudget(limit.Bytes), map[uint32]bool{}, limit.Expression}
+func (a *Allowance) newGlobalQuota(limit Global) (*globalQuota, error) {
+	g := &globalQuota{newBudget(limit.Bytes), map[uint32]bool{}, limit.Expression}
 	e, err := rse.ParseExpression(limit.Expression)
 	if err != nil {
 		return g, nil
@@ -131,23 +131,23 @@ func (a *Allowance) countAt(element uint32, r *budget) error {
 	if err != nil {
 		return err
 	}
-	at := holder{a.account, element}
-	locked := quota{used: a.pending.bytes(at.account, at.rse)}
-	locked.use(clamp(u.Bytes))
+	at := usageID{a.account, element}
+	locked := quota{used: a.pending.changedBytes(at.account, at.rse)}
+	locked.addUsage(clampToInt64(u.Bytes))
 	claims, err := rse.GetClaims(a.v, a.account, element)
-	r.count(locked.used, clamp(claims.Unlocked+uint64(a.pending.unlocked[at])))
+	r.addLockedAndUnlocked(locked.used, clampToInt64(claims.Unlocked+uint64(a.pending.unlocked[at])))
 	return err
 }
 
-// add adds the running command's changes in locked and unlocked bytes at an RSE to the local and global
+// applyChanges adds the running command's changes in locked and unlocked bytes at an RSE to the local and global
 // budgets.
-func (a *Allowance) add(rse uint32, locked, unlocked int64) {
+func (a *Allowance) applyChanges(rse uint32, locked, unlocked int64) {
 	if p := a.byRSE[rse]; p != nil {
-		p.count(locked, unlocked)
+		p.addLockedAndUnlocked(locked, unlocked)
 	}
 	for _, g := range a.globals {
 		if g.rses[rse] {
-			g.count(locked, unlocked)
+			g.addLockedAndUnlocked(locked, unlocked)
 		}
 	}
 }
@@ -155,25 +155,25 @@ func (a *Allowance) add(rse uint32, locked, unlocked int64) {
 // Allows reports whether the account may lock size more bytes at an RSE. As in Rucio, the free local quota
 // must exceed size, and each free global quota must be positive and at least size.
 func (a *Allowance) Allows(r *rse.RSE, size uint64) (bool, error) {
-	return a.allows(r, size, (*budget).left)
+	return a.allowsBytes(r, size, (*budget).bytesLeft)
 }
 
 // AllowsNew is Allows for bytes that the account has not registered at the RSE yet. The replicas that it has registered,
 // and that no rule locks, count as if its rules locked them.
 func (a *Allowance) AllowsNew(r *rse.RSE, size uint64) (bool, error) {
-	return a.allows(r, size, func(r *budget) int64 { return r.held.left() })
+	return a.allowsBytes(r, size, func(r *budget) int64 { return r.held.bytesLeft() })
 }
 
-func (a *Allowance) allows(r *rse.RSE, size uint64, leftOf func(*budget) int64) (bool, error) {
+func (a *Allowance) allowsBytes(r *rse.RSE, size uint64, leftOf func(*budget) int64) (bool, error) {
 	if _, mock := r.Attribute(attributeMock); mock {
 		return true, nil
 	}
 	p, err := a.quotaAt(r.ID)
-	if err != nil || leftOf(&p.budget) <= clamp(size) {
+	if err != nil || leftOf(&p.budget) <= clampToInt64(size) {
 		return false, err
 	}
 	for _, g := range a.globals {
-		if left := leftOf(&g.budget); g.rses[r.ID] && (left <= 0 || left < clamp(size)) {
+		if left := leftOf(&g.budget); g.rses[r.ID] && (left <= 0 || left < clampToInt64(size)) {
 			return false, nil
 		}
 	}
@@ -185,19 +185,19 @@ func (a *Allowance) allows(r *rse.RSE, size uint64, leftOf func(*budget) int64) 
 func (a *Allowance) AllowsAmong(rses []*rse.RSE, size uint64, copies int) (bool, error) {
 	rooms, all := make([]int64, len(rses)), quota{}
 	for i, r := range rses {
-		rooms[i] = clamp(size)
+		rooms[i] = clampToInt64(size)
 		if _, mock := r.Attribute(attributeMock); !mock {
 			p, err := a.quotaAt(r.ID)
 			if err != nil {
 				return false, err
 			}
-			rooms[i] = max(min(rooms[i], p.left()), 0)
+			rooms[i] = max(min(rooms[i], p.bytesLeft()), 0)
 		}
-		all.use(rooms[i])
+		all.addUsage(rooms[i])
 	}
 	wanted := quota{}
 	for range copies {
-		wanted.use(clamp(size))
+		wanted.addUsage(clampToInt64(size))
 	}
 	if all.used < wanted.used {
 		return false, nil
@@ -206,10 +206,10 @@ func (a *Allowance) AllowsAmong(rses []*rse.RSE, size uint64, copies int) (bool,
 		outside := quota{}
 		for i, r := range rses {
 			if _, mock := r.Attribute(attributeMock); mock || !g.rses[r.ID] {
-				outside.use(rooms[i])
+				outside.addUsage(rooms[i])
 			}
 		}
-		if wanted.used-outside.used > max(g.left(), 0) {
+		if wanted.used-outside.used > max(g.bytesLeft(), 0) {
 			return false, nil
 		}
 	}
@@ -223,7 +223,7 @@ func (a *Allowance) HasSpace(r *rse.RSE, size uint64) (bool, error) {
 		return true, nil
 	}
 	p, err := a.quotaAt(r.ID)
-	return err == nil && p.space >= clamp(size), err
+	return err == nil && p.space >= clampToInt64(size), err
 }
 
 func (a *Allowance) quotaAt(element uint32) (*rseQuota, error) {
@@ -252,7 +252,7 @@ func HasSpace(v kv.View, account uint32, r *rse.RSE, size uint64) (bool, error) 
 		return true, nil
 	}
 	space, err := spaceLeft(v, account, r.ID)
-	return err == nil && space >= clamp(size), err
+	return err == nil && space >= clampToInt64(size), err
 }
 
 // spaceLeft returns how many more bytes an account may add to an RSE under the RSE's LimitTotal.
@@ -266,9 +266,9 @@ func spaceLeft(v kv.View, account, element uint32) (int64, error) {
 		return 0, err
 	}
 	unread, err := rse.UnreadOfOthers(v, account, element)
-	r := quota{total, clamp(held.Total().Bytes - unread)}
-	return r.left(), err
+	r := quota{total, clampToInt64(held.Total().Bytes - unread)}
+	return r.bytesLeft(), err
 }
 
-// clamp converts a byte count to int64, saturating at math.MaxInt64.
-func clamp(bytes uint64) int64 { return int64(min(bytes, math.MaxInt64)) }
+// clampToInt64 converts a byte count to int64, saturating at math.MaxInt64.
+func clampToInt64(bytes uint64) int64 { return int64(min(bytes, math.MaxInt64)) }

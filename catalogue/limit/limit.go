@@ -31,16 +31,16 @@ func parseLimit(b []byte) (int64, error) {
 // GetLocal returns the limit of an account at an RSE in bytes, or Endless. It returns false if there
 // is none.
 func GetLocal(v kv.View, account, rse uint32) (bytes int64, found bool, err error) {
-	return get(v, localKey(account, rse))
+	return getLimit(v, localKey(account, rse))
 }
 
 // GetGlobal returns the limit of an account at the RSEs of an expression in bytes, or Endless. It
 // returns false if there is none.
 func GetGlobal(v kv.View, account uint32, expression string) (bytes int64, found bool, err error) {
-	return get(v, globalKey(account, expression))
+	return getLimit(v, globalKey(account, expression))
 }
 
-func get(v kv.View, key []byte) (bytes int64, found bool, err error) {
+func getLimit(v kv.View, key []byte) (bytes int64, found bool, err error) {
 	b, found, err := v.Get(key)
 	if err != nil || !found {
 		return 0, false, err

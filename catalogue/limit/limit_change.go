@@ -22,7 +22,7 @@ func Set(tx changes.Tx, at kv.Stamp, c *command.SetAccountLimit) ([]byte, error)
 	if c.Bytes < Endless {
 		return nil, command.Errorf(command.CodeInvalidValue, "a limit is a number of bytes, or %d for no bound, not %d", Endless, c.Bytes)
 	}
-	l, err := changeable(tx, at, account.ActionSetAccountLimit, c.Account, c.Rse, c.RseExpression)
+	l, err := findLimitToChange(tx, at, account.ActionSetAccountLimit, c.Account, c.Rse, c.RseExpression)
 	if err != nil {
 		return nil, err
 	}
@@ -32,13 +32,13 @@ func Set(tx changes.Tx, at kv.Stamp, c *command.SetAccountLimit) ([]byte, error)
 		}
 	}
 	tx.Put(l.key, appendLimit(c.Bytes))
-	l.note(tx, at, strconv.FormatInt(c.Bytes, 10))
+	l.emitChange(tx, at, strconv.FormatInt(c.Bytes, 10))
 	return nil, nil
 }
 
 // Delete executes command.DeleteAccountLimit: it deletes a limit of an account, if there is one.
 func Delete(tx changes.Tx, at kv.Stamp, c *command.DeleteAccountLimit) ([]byte, error) {
-	l, err := changeable(tx, at, account.ActionDeleteAccountLimit, c.Account, c.Rse, c.RseExpression)
+	l, err := findLimitToChange(tx, at, account.ActionDeleteAccountLimit, c.Account, c.Rse, c.RseExpression)
 	if err != nil {
 		return nil, err
 	}
@@ -46,7 +46,7 @@ func Delete(tx changes.Tx, at kv.Stamp, c *command.DeleteAccountLimit) ([]byte, 
 		return nil, err
 	}
 	tx.Delete(l.key)
-	l.note(tx, at, "")
+	l.emitChange(tx, at, "")
 	return nil, nil
 }
 
@@ -60,8 +60,8 @@ type limit struct {
 	selected   []*rse.RSE
 }
 
-// changeable finds a limit, if the issuer may perform the action on it.
-func changeable(v kv.View, at kv.Stamp, action account.Action, holder, element, expression string) (l limit, err error) {
+// findLimitToChange finds a limit, if the issuer may perform the action on it.
+func findLimitToChange(v kv.View, at kv.Stamp, action account.Action, holder, element, expression string) (l limit, err error) {
 	if element != "" && expression != "" {
 		return l, command.Errorf(command.CodeInvalidObject, "a limit counts one RSE or those of an expression, not both")
 	}
@@ -118,8 +118,8 @@ func checkGlobal(v kv.View, l limit) error {
 	return nil
 }
 
-// note adds the event of the limit. value is "" if it is gone.
-func (l *limit) note(tx changes.Tx, at kv.Stamp, value string) {
+// emitChange emits the change event of the limit. value is "" if the limit was deleted.
+func (l *limit) emitChange(tx changes.Tx, at kv.Stamp, value string) {
 	c := changes.Change{
 		Kind: changes.AccountChanged, Ref: kv.Ref{Name: l.account.Name}, Type: changes.ChangedLimit, Key: l.expression, Value: value,
 	}

@@ -15,8 +15,8 @@ import (
 // namedLimits is the maximum number of limits that a refusal names.
 const namedLimits = 4
 
-// DescribeQuotas returns the end of a refusal: the quotas that bound the account at some RSEs, and how to raise them.
-// name is the name of the account.
+// DescribeQuotas returns the last part of an error message: the quotas that limit the account at some
+// RSEs, and how to raise them. name is the name of the account.
 func (a *Allowance) DescribeQuotas(name string, at []*rse.RSE) (string, error) {
 	var globals, locals, missing, bounded []string
 	for _, g := range a.globals {
@@ -49,10 +49,11 @@ func (a *Allowance) DescribeQuotas(name string, at []*rse.RSE) (string, error) {
 		return "", nil
 	}
 	return fmt.Sprintf("Quotas of %s: %s. An admin can raise them: %s",
-		name, firstFew(slices.Concat(globals, locals, missing)), strings.Join(ways, ", or ")), nil
+		name, joinFirstLimits(slices.Concat(globals, locals, missing)), strings.Join(ways, ", or ")), nil
 }
 
-// DescribeSpace returns the end of a refusal: the limits of some RSEs for all their replicas, and how to raise them.
+// DescribeSpace returns the last part of an error message: the limits of some RSEs on the total size of
+// their replicas, and how to raise them.
 func DescribeSpace(v kv.View, at []*rse.RSE) (string, error) {
 	var limits, bounded []string
 	for _, r := range at {
@@ -67,10 +68,10 @@ func DescribeSpace(v kv.View, at []*rse.RSE) (string, error) {
 	if len(limits) == 0 {
 		return "", nil
 	}
-	return fmt.Sprintf("The limit is %s. An admin can raise it: dapple rse limit %s %s=BYTES", firstFew(limits), rseArgument(bounded), rse.LimitTotal), nil
+	return fmt.Sprintf("The limit is %s. An admin can raise it: dapple rse limit %s %s=BYTES", joinFirstLimits(limits), rseArgument(bounded), rse.LimitTotal), nil
 }
 
-func firstFew(limits []string) string {
+func joinFirstLimits(limits []string) string {
 	if len(limits) <= namedLimits {
 		return strings.Join(limits, ", ")
 	}

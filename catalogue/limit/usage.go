@@ -72,31 +72,31 @@ func AllUsage(v kv.View) iter.Seq2[Usage, error] {
 	return kv.Records(v, low, kv.PrefixEnd(low), ParseUsage)
 }
 
-type holder struct{ account, rse uint32 }
+type usageID struct{ account, rse uint32 }
 
 // UsageChanges collects the changes of a command, so that each usage is read and written once. The
 // zero value is ready to use.
 type UsageChanges struct {
-	changes    map[holder]*change
-	unlocked   map[holder]int64
+	changes    map[usageID]*usageDelta
+	unlocked   map[usageID]int64
 	allowances map[uint32]*Allowance // by account
 }
 
-type change struct{ files, bytes int64 }
+type usageDelta struct{ files, bytes int64 }
 
 // Add adds locks of an account at an RSE, and the sum of their bytes. Both numbers may be negative.
 func (c *UsageChanges) Add(account, rse uint32, files, bytes int64) {
-	at := holder{account, rse}
+	at := usageID{account, rse}
 	if c.changes[at] == nil {
 		if c.changes == nil {
-			c.changes = map[holder]*change{}
+			c.changes = map[usageID]*usageDelta{}
 		}
-		c.changes[at] = &change{}
+		c.changes[at] = &usageDelta{}
 	}
 	c.changes[at].files += files
 	c.changes[at].bytes += bytes
 	if a := c.allowances[account]; a != nil {
-		a.add(rse, bytes, 0)
+		a.applyChanges(rse, bytes, 0)
 	}
 }
 
@@ -104,11 +104,11 @@ func (c *UsageChanges) Add(account, rse uint32, files, bytes int64) {
 // yet.
 func (c *UsageChanges) NoteUnlocked(account, rse uint32, bytes int64) {
 	if c.unlocked == nil {
-		c.unlocked = map[holder]int64{}
+		c.unlocked = map[usageID]int64{}
 	}
-	c.unlocked[holder{account, rse}] += bytes
+	c.unlocked[usageID{account, rse}] += bytes
 	if a := c.allowances[account]; a != nil {
-		a.add(rse, 0, bytes)
+		a.applyChanges(rse, 0, bytes)
 	}
 }
 
@@ -122,9 +122,9 @@ func (c *UsageChanges) Frees() bool {
 	return false
 }
 
-// bytes returns the collected change of the bytes of an account at an RSE.
-func (c *UsageChanges) bytes(account, rse uint32) int64 {
-	if change := c.changes[holder{account, rse}]; change != nil {
+// changedBytes returns the collected change of the bytes of an account at an RSE.
+func (c *UsageChanges) changedBytes(account, rse uint32) int64 {
+	if change := c.changes[usageID{account, rse}]; change != nil {
 		return change.bytes
 	}
 	return 0
@@ -133,19 +133,19 @@ func (c *UsageChanges) bytes(account, rse uint32) int64 {
 // Write stores the collected changes and forgets them. An error is a failure of the store, or
 // kv.ErrRecord if a usage would fall below zero.
 func (c *UsageChanges) Write(tx changes.Tx, at kv.Stamp) error {
-	holders := make([]holder, 0, len(c.changes))
+	holders := make([]usageID, 0, len(c.changes))
 	for h := range c.changes {
 		holders = append(holders, h)
 	}
-	slices.SortFunc(holders, func(a, b holder) int { return cmp.Or(cmp.Compare(a.account, b.account), cmp.Compare(a.rse, b.rse)) })
+	slices.SortFunc(holders, func(a, b usageID) int { return cmp.Or(cmp.Compare(a.account, b.account), cmp.Compare(a.rse, b.rse)) })
 	for _, h := range holders {
 		d := c.changes[h]
 		u, err := GetUsage(tx, h.account, h.rse)
 		if err != nil {
 			return err
 		}
-		// The bytes may overflow, since many rules can lock a large file. Then the sum is still right
-		// once enough of them are gone.
+		// The bytes may overflow, since many rules can lock a large file. The sum wraps around, and is
+		// correct again once enough locks are removed.
 		if d.files < 0 && uint64(-d.files) > u.Files {
 			return fmt.Errorf("%w: the usage of account %d at RSE %d falls below zero", kv.ErrRecord, h.account, h.rse)
 		}

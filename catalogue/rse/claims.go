@@ -69,7 +69,8 @@ func ClaimsOfAccount(v kv.View, account uint32) iter.Seq2[AccountClaims, error] 
 	return kv.Records(v, low, kv.PrefixEnd(low), ParseClaims)
 }
 
-// UnreadOfOthers returns the bytes at an RSE that only other accounts than the given one claim to be there.
+// UnreadOfOthers returns the unread bytes (see Claims.Unread) that accounts other than the given one have
+// registered at an RSE.
 func UnreadOfOthers(v kv.View, account, rse uint32) (uint64, error) {
 	all, err := GetClaims(v, 0, rse)
 	if err != nil || all.Unread == 0 {
@@ -126,7 +127,8 @@ func (c *CounterChanges) writeClaims(tx kv.Writer) error {
 	return nil
 }
 
-// noteClaimsReported records that the storage has just reported its space: its figures include the claims that are true.
+// noteClaimsReported records that the storage has just reported its space. Its figures include the claimed
+// files that really exist.
 func noteClaimsReported(tx kv.Writer, rse uint32) error {
 	claims, err := GetClaims(tx, 0, rse)
 	if err == nil && claims.Reported != claims.Stored {

@@ -141,7 +141,7 @@ func AdjustCounters(tx changes.Tx, at kv.Stamp, changes *CounterChanges) error {
 		if err != nil {
 			return err
 		}
-		if err := c.remember(tx, at, change.rse); err != nil {
+		if err := c.addToHistory(tx, at, change.rse); err != nil {
 			return err
 		}
 		for s, d := range change.states {

@@ -12,8 +12,8 @@ import (
 
 func counterHistoryKey(rse uint32) []byte { return kv.IDKey(kv.TableRSEHistory, rse) }
 
-// remember adds the counters of an RSE to its history before they change, since kv.Level9.
-func (c *Counters) remember(tx changes.Tx, at kv.Stamp, rse uint32) error {
+// addToHistory adds the counters of an RSE to its history before they change, since kv.Level9.
+func (c *Counters) addToHistory(tx changes.Tx, at kv.Stamp, rse uint32) error {
 	if c.Updated != 0 && c.Updated/sampleInterval == at.Time/sampleInterval {
 		return nil
 	}

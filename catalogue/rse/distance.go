@@ -82,7 +82,7 @@ func SetDistance(tx changes.Tx, at kv.Stamp, c *command.SetDistance) ([]byte, er
 	if err := account.Authorize(tx, at.Issuer, action); err != nil {
 		return nil, err
 	}
-	ways, err := waysBetween(tx, c.Source, c.Destination, c.Bidirectional)
+	ways, err := directionsBetween(tx, c.Source, c.Destination, c.Bidirectional)
 	if err != nil {
 		return nil, err
 	}
@@ -105,7 +105,7 @@ func SetDistance(tx changes.Tx, at kv.Stamp, c *command.SetDistance) ([]byte, er
 	for _, way := range ways {
 		if d, found := changed[way]; found {
 			tx.Put(distanceKey(way[0], way[1]), AppendDistance(nil, &d))
-			noteDistance(tx, at, c.Source, c.Destination, way != ways[0], strconv.FormatUint(uint64(d.Distance), 10))
+			emitDistanceChange(tx, at, c.Source, c.Destination, way != ways[0], strconv.FormatUint(uint64(d.Distance), 10))
 		}
 	}
 	return nil, nil
@@ -116,28 +116,28 @@ func DeleteDistance(tx changes.Tx, at kv.Stamp, c *command.DeleteDistance) ([]by
 	if err := account.Authorize(tx, at.Issuer, account.ActionDeleteDistance); err != nil {
 		return nil, err
 	}
-	ways, err := waysBetween(tx, c.Source, c.Destination, c.Bidirectional)
+	ways, err := directionsBetween(tx, c.Source, c.Destination, c.Bidirectional)
 	if err != nil {
 		return nil, err
 	}
 	for _, way := range ways {
 		tx.Delete(distanceKey(way[0], way[1]))
-		noteDistance(tx, at, c.Source, c.Destination, way != ways[0], "")
+		emitDistanceChange(tx, at, c.Source, c.Destination, way != ways[0], "")
 	}
 	return nil, nil
 }
 
-// noteDistance emits the change event of a distance, or of its deletion if distance is "". back is set for
+// emitDistanceChange emits the change event of a distance, or of its deletion if distance is "". back is set for
 // the opposite direction.
-func noteDistance(tx changes.Tx, at kv.Stamp, source, destination string, back bool, distance string) {
+func emitDistanceChange(tx changes.Tx, at kv.Stamp, source, destination string, back bool, distance string) {
 	if back {
 		source, destination = destination, source
 	}
 	tx.Note(at, rseChange(source, changes.ChangedDistance, destination, distance))
 }
 
-// waysBetween returns the numbers of source and destination and, if bidirectional is set, the opposite direction.
-func waysBetween(v kv.View, source, destination string, bidirectional bool) ([][2]uint32, error) {
+// directionsBetween returns the numbers of source and destination and, if bidirectional is set, the opposite direction.
+func directionsBetween(v kv.View, source, destination string, bidirectional bool) ([][2]uint32, error) {
 	from, err := Get(v, source)
 	if err != nil {
 		return nil, err

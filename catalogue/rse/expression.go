@@ -47,11 +47,11 @@ func ParseExpression(text string) (Expression, error) {
 	if len(text) > maxExpression {
 		return Expression{}, command.Errorf(command.CodeInvalidRSEExpression, "RSE expression is longer than %d characters", maxExpression)
 	}
-	if !balanced(text) {
+	if !hasBalancedParentheses(text) {
 		return Expression{}, command.Errorf(command.CodeInvalidRSEExpression, "Problem with parentheses.")
 	}
 	p := expressionParser{rest: text}
-	terms, err := p.terms(0)
+	terms, err := p.parseTerms(0)
 	if err == nil && p.rest != "" {
 		err = errExpressionSyntax()
 	}
@@ -62,7 +62,7 @@ func errExpressionSyntax() error {
 	return command.Errorf(command.CodeInvalidRSEExpression, "Expression does not comply to RSE Expression syntax")
 }
 
-func balanced(text string) bool {
+func hasBalancedParentheses(text string) bool {
 	open := 0
 	for i := range len(text) {
 		switch text[i] {
@@ -80,14 +80,14 @@ func balanced(text string) bool {
 
 type expressionParser struct{ rest string }
 
-func (p *expressionParser) terms(depth int) ([]term, error) {
+func (p *expressionParser) parseTerms(depth int) ([]term, error) {
 	if depth > maxExpressionDepth {
 		return nil, command.Errorf(command.CodeInvalidRSEExpression, "RSE expression has more than %d brackets in one another", maxExpressionDepth)
 	}
 	var all []term
 	operator := byte(0)
 	for {
-		t, err := p.term(depth)
+		t, err := p.parseTerm(depth)
 		if err != nil {
 			return nil, err
 		}
@@ -100,10 +100,10 @@ func (p *expressionParser) terms(depth int) ([]term, error) {
 	}
 }
 
-func (p *expressionParser) term(depth int) (term, error) {
+func (p *expressionParser) parseTerm(depth int) (term, error) {
 	if inner, found := strings.CutPrefix(p.rest, "("); found {
 		p.rest = inner
-		bracket, err := p.terms(depth + 1)
+		bracket, err := p.parseTerms(depth + 1)
 		if err != nil {
 			return term{}, err
 		}
@@ -133,7 +133,7 @@ func newPrimitive(match []string) (primitive, error) {
 		p.number = expressionNumber(p.value)
 		return p, nil
 	}
-	value, err := settingValue(p.key, p.value)
+	value, err := normalizePropertyValue(p.key, p.value)
 	p.value = value
 	return p, err
 }
@@ -149,7 +149,7 @@ func inTerms(terms []term, r *RSE) bool {
 		if t.bracket != nil {
 			right = inTerms(t.bracket, r)
 		} else {
-			right = t.primitive.holds(r)
+			right = t.primitive.matchesRSE(r)
 		}
 		switch t.operator {
 		case '&':
@@ -184,14 +184,14 @@ func ResolveExpression(v kv.View, text string) ([]*RSE, error) {
 	if err != nil {
 		return nil, err
 	}
-	all, err := known.get(text, func() ([]*RSE, error) { return resolve(v, text) })
+	all, err := known.getOrResolve(text, func() ([]*RSE, error) { return parseAndEvaluate(v, text) })
 	if err == nil && len(all) == 0 {
 		err = command.Errorf(command.CodeInvalidRSEExpression, "RSE Expression resulted in an empty set.")
 	}
 	return all, err
 }
 
-func resolve(v kv.View, text string) ([]*RSE, error) {
+func parseAndEvaluate(v kv.View, text string) ([]*RSE, error) {
 	e, err := ParseExpression(text)
 	if err != nil {
 		return nil, err
@@ -199,7 +199,7 @@ func resolve(v kv.View, text string) ([]*RSE, error) {
 	return e.Evaluate(v)
 }
 
-func (p *primitive) holds(r *RSE) bool {
+func (p *primitive) matchesRSE(r *RSE) bool {
 	switch p.relation {
 	case '*':
 		return true
@@ -211,13 +211,13 @@ func (p *primitive) holds(r *RSE) bool {
 		have := attributeNumber(value)
 		return p.relation == '<' && have < p.number || p.relation == '>' && have > p.number
 	case 0:
-		value, known := setting(r, p.key)
+		value, known := propertyValue(r, p.key)
 		if !known {
 			value, _ = r.Attribute(p.key)
 		}
 		return value == "true"
 	}
-	if value, known := setting(r, p.key); known {
+	if value, known := propertyValue(r, p.key); known {
 		return value == p.value
 	}
 	value, found := r.Attribute(p.key)

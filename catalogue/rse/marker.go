@@ -92,7 +92,7 @@ func RecordMarkers(tx changes.Tx, at kv.Stamp, reports []*command.MarkerReport) 
 			err = r.adoptMarker(tx, at, report.Id)
 		}
 		if err == nil && r.Marker() == report.Id {
-			err = r.noteSighting(tx, at, report.Missing)
+			err = r.recordSighting(tx, at, report.Missing)
 		}
 		if err != nil {
 			return err
@@ -114,7 +114,7 @@ func (r *RSE) adoptMarker(tx changes.Tx, at kv.Stamp, id string) error {
 	return r.storeAttribute(tx, at, AttributeMarker, id)
 }
 
-func (r *RSE) noteSighting(tx changes.Tx, at kv.Stamp, missing bool) error {
+func (r *RSE) recordSighting(tx changes.Tx, at kv.Stamp, missing bool) error {
 	if missing && !r.IsAway() {
 		return r.storeAttribute(tx, at, AttributeAway, "true")
 	}

@@ -14,7 +14,7 @@ import (
 // It ignores names that no RSE has. If no name is left, the issuer must be the mover of some RSE.
 // what completes the refusal "Account X can not ...".
 func AuthorizeMover(v kv.View, issuer, what string, names ...string) error {
-	if everywhere, err := movesEverywhere(v, issuer, what); err != nil || everywhere {
+	if everywhere, err := isMoverEverywhere(v, issuer, what); err != nil || everywhere {
 		return err
 	}
 	allowed := map[string]bool{}
@@ -47,7 +47,7 @@ func AuthorizeMover(v kv.View, issuer, what string, names ...string) error {
 // limited reports whether the issuer lacks the permission for some selected RSE. If it has the permission for none,
 // the error is CodeAccessDenied. The caller must not modify the list.
 func OfMover(v kv.View, issuer, what, expression string) (own []*RSE, limited bool, err error) {
-	everywhere, err := movesEverywhere(v, issuer, what)
+	everywhere, err := isMoverEverywhere(v, issuer, what)
 	if err != nil {
 		return nil, false, err
 	}
@@ -82,8 +82,8 @@ func notMoverAt(place string) string {
 	return fmt.Sprintf(" at %.255s: the attribute %s of the RSE does not name it", place, account.AttributeMoverAccounts)
 }
 
-// movesEverywhere reports whether the issuer may operate the cluster. Below kv.Level10, it refuses every other account.
-func movesEverywhere(v kv.View, issuer, what string) (bool, error) {
+// isMoverEverywhere reports whether the issuer may operate the cluster. Below kv.Level10, it refuses every other account.
+func isMoverEverywhere(v kv.View, issuer, what string) (bool, error) {
 	if everywhere, err := account.MayMove(v, issuer, nil); err != nil || everywhere {
 		return everywhere, err
 	}

@@ -44,7 +44,7 @@ func scopeDirectory(scope string) string {
 // With "identity" it considers more than one file only if splitsIdentity is set, as it is since kv.Level8.
 func (r *RSE) FilesAt(path string, splitsIdentity bool, visit func(scope, name string) bool) (steps int, err error) {
 	switch {
-	case r.template != nil && !r.template.reversible():
+	case r.template != nil && !r.template.isReversible():
 		return 0, command.Errorf(command.CodeInvalidPath, "RSE '%s': its path algorithm '%s' makes paths that do not tell scope and name; "+
 			"name its files by scope and name", r.Name, r.PathAlgorithm())
 	case r.template != nil:
@@ -69,7 +69,7 @@ func (r *RSE) SharesPaths() bool {
 // register a file at the path of another scope's file. It is false if clients choose the paths, or if the
 // path template ignores the scope.
 func (r *RSE) TellsScope() bool {
-	return r.Deterministic && (r.template == nil || r.template.tellsScope())
+	return r.Deterministic && (r.template == nil || r.template.determinesScope())
 }
 
 // sharingSteps is the maximum number of steps in a search for the files that share one path. It is small
@@ -83,7 +83,7 @@ func (r *RSE) FilesSharing(path string, visit func(scope, name string) bool) {
 	case !r.SharesPaths():
 	case r.template == nil:
 		identityFilesAt(path, visit)
-	case r.template.reversible():
+	case r.template.isReversible():
 		r.template.filesWithin(sharingSteps, strings.TrimLeft(path, "/"), visit)
 	}
 }

@@ -21,21 +21,21 @@ const LookSteps = 64
 // digestSteps is the cost of a digest, in steps.
 const digestSteps = 16
 
-// reversible reports whether the paths reveal scope and name.
-func (t *pathTemplate) reversible() bool {
+// isReversible reports whether the paths reveal scope and name.
+func (t *pathTemplate) isReversible() bool {
 	scope, name := false, false
 	for i := range t.pieces {
 		p := &t.pieces[i]
-		scope = scope || p.whole() && (p.field == fieldOfScope || p.field == fieldOfScopePath && !p.sliced)
-		name = name || p.whole() && p.field == fieldOfName
+		scope = scope || p.hasWholeField() && (p.field == fieldOfScope || p.field == fieldOfScopePath && !p.sliced)
+		name = name || p.hasWholeField() && p.field == fieldOfName
 	}
 	return scope && name
 }
 
-// tellsScope reports whether files of different scopes have different paths.
-func (t *pathTemplate) tellsScope() bool {
+// determinesScope reports whether files of different scopes have different paths.
+func (t *pathTemplate) determinesScope() bool {
 	return slices.ContainsFunc(t.pieces, func(p pathPiece) bool {
-		return p.whole() && (p.field == fieldOfScope || p.field == fieldOfScopePath || digestSizes[p.field] >= 32 && p.of != fieldOfName)
+		return p.hasWholeField() && (p.field == fieldOfScope || p.field == fieldOfScopePath || digestSizes[p.field] >= 32 && p.of != fieldOfName)
 	})
 }
 
@@ -51,7 +51,7 @@ func (t *pathTemplate) filesWithin(steps int, path string, visit func(scope, nam
 		return 0 // no template makes such a path
 	}
 	m := pathMatch{template: t, path: path, visit: visit, steps: steps}
-	m.match(0, 0, false)
+	m.matchPieces(0, 0, false)
 	return steps - m.steps
 }
 
@@ -69,9 +69,9 @@ type pathMatch struct {
 	loose bool
 }
 
-// match matches the pieces from index i with the path from offset p. empty is set if the piece before was
-// empty. It returns false if the search must end.
-func (m *pathMatch) match(i, p int, empty bool) bool {
+// matchPieces matches the pieces from index i with the path from offset p. empty is set if the previous
+// piece was empty. It returns false if the search must end.
+func (m *pathMatch) matchPieces(i, p int, empty bool) bool {
 	if m.steps--; m.steps < 0 {
 		return false
 	}
@@ -88,32 +88,32 @@ func (m *pathMatch) match(i, p int, empty bool) bool {
 	piece, rest := &m.template.pieces[i], m.path[p:]
 	switch {
 	case piece.field == "":
-		return m.literal(i, p, empty, piece.literal)
-	case !m.loose && m.known(piece):
-		return m.made(i, p, piece)
-	case piece.whole() && piece.field == fieldOfName:
-		return m.capture(i, p, &m.name, piece.unjoin)
-	case piece.whole() && (piece.field == fieldOfScope || piece.field == fieldOfScopePath):
-		return m.capture(i, p, &m.scope, piece.unjoin)
+		return m.matchLiteral(i, p, empty, piece.literal)
+	case !m.loose && m.isComputable(piece):
+		return m.matchComputed(i, p, piece)
+	case piece.hasWholeField() && piece.field == fieldOfName:
+		return m.captureField(i, p, &m.name, piece.recoverField)
+	case piece.hasWholeField() && (piece.field == fieldOfScope || piece.field == fieldOfScopePath):
+		return m.captureField(i, p, &m.scope, piece.recoverField)
 	}
-	first, last := 0, min(len(rest), piece.longest())
+	first, last := 0, min(len(rest), piece.maxBytes())
 	if size := digestSizes[piece.field]; size > 0 {
-		first = len(piece.text("", "", &lastDigest{}))
+		first = len(piece.renderText("", "", &lastDigest{}))
 		last = min(first, last)
 	}
 	for n := first; n <= last; n++ {
-		if !m.match(i+1, p+n, n == 0) {
+		if !m.matchPieces(i+1, p+n, n == 0) {
 			return false
 		}
 	}
 	return true
 }
 
-// made matches a piece whose text follows from the known scope and name.
-func (m *pathMatch) made(i, p int, piece *pathPiece) bool {
+// matchComputed matches a piece whose text follows from the known scope and name.
+func (m *pathMatch) matchComputed(i, p int, piece *pathPiece) bool {
 	rest := m.path[p:]
 	if digestSizes[piece.field] > 0 {
-		if !piece.digitsBegin(rest) {
+		if !piece.startsWithDigest(rest) {
 			return true
 		}
 		m.steps -= digestSteps
@@ -121,41 +121,41 @@ func (m *pathMatch) made(i, p int, piece *pathPiece) bool {
 	if of := [2]string{m.scope, m.name}; m.digestOf != of {
 		m.digest, m.digestOf = lastDigest{}, of
 	}
-	text := piece.text(m.scope, m.name, &m.digest)
+	text := piece.renderText(m.scope, m.name, &m.digest)
 	if p == 0 {
 		text = strings.TrimLeft(text, "/")
 	}
-	return !strings.HasPrefix(rest, text) || m.match(i+1, p+len(text), text == "")
+	return !strings.HasPrefix(rest, text) || m.matchPieces(i+1, p+len(text), text == "")
 }
 
-// digitsBegin reports whether a text begins with as many hexadecimal digits as the digest piece takes.
-func (p *pathPiece) digitsBegin(text string) bool {
+// startsWithDigest reports whether a text begins with as many hexadecimal digits as the digest piece takes.
+func (p *pathPiece) startsWithDigest(text string) bool {
 	size := digestSizes[p.field]
 	if p.sliced {
-		from, to := p.bounds(size)
+		from, to := p.sliceBounds(size)
 		size = to - from
 	}
 	return len(text) >= size && names.IsHex(text[:size], size)
 }
 
-// literal matches a literal piece. It may lack its leading slash if the piece before is empty, and at the
+// matchLiteral matches a literal piece. It may lack its leading slash if the piece before is empty, and at the
 // end of the path its trailing slash.
-func (m *pathMatch) literal(i, p int, empty bool, literal string) bool {
+func (m *pathMatch) matchLiteral(i, p int, empty bool, literal string) bool {
 	rest := m.path[p:]
-	if strings.HasPrefix(rest, literal) && !m.match(i+1, p+len(literal), false) {
+	if strings.HasPrefix(rest, literal) && !m.matchPieces(i+1, p+len(literal), false) {
 		return false
 	}
 	if tail, found := strings.CutPrefix(literal, "/"); found && empty && strings.HasPrefix(rest, tail) {
-		if !m.match(i+1, p+len(tail), tail == "") {
+		if !m.matchPieces(i+1, p+len(tail), tail == "") {
 			return false
 		}
 	}
 	head, found := strings.CutSuffix(literal, "/")
-	return !found || rest != head || m.match(i+1, len(m.path), false)
+	return !found || rest != head || m.matchPieces(i+1, len(m.path), false)
 }
 
-// known reports whether the text of the piece follows from the known scope and name.
-func (m *pathMatch) known(p *pathPiece) bool {
+// isComputable reports whether the text of the piece follows from the known scope and name.
+func (m *pathMatch) isComputable(p *pathPiece) bool {
 	switch of := p.of; {
 	case p.field == fieldOfName || of == fieldOfName:
 		return m.name != ""
@@ -166,8 +166,8 @@ func (m *pathMatch) known(p *pathPiece) bool {
 	}
 }
 
-// capture tries every beginning of the remaining path as the field's value.
-func (m *pathMatch) capture(i, p int, field *string, unjoin func(string) string) bool {
+// captureField tries every beginning of the remaining path as the field's value.
+func (m *pathMatch) captureField(i, p int, field *string, unjoin func(string) string) bool {
 	defer func() { *field = "" }()
 	longest := templateName
 	if field == &m.scope {
@@ -179,12 +179,12 @@ func (m *pathMatch) capture(i, p int, field *string, unjoin func(string) string)
 		if len(*field) > longest {
 			return true
 		}
-		if !m.match(i+1, end, false) {
+		if !m.matchPieces(i+1, end, false) {
 			return false
 		}
 		if p == 0 && field == &m.name {
 			*field = "/" + *field
-			if !m.match(i+1, end, false) {
+			if !m.matchPieces(i+1, end, false) {
 				return false
 			}
 		}
@@ -205,8 +205,8 @@ func (m *pathMatch) fieldEnd(piece, end int) int {
 	return len(m.path)
 }
 
-// unjoin returns the scope or name from which the piece makes a text.
-func (p *pathPiece) unjoin(text string) string {
+// recoverField returns the scope or name from which the piece makes a text.
+func (p *pathPiece) recoverField(text string) string {
 	switch {
 	case p.field == fieldOfScopePath:
 		return strings.ReplaceAll(text, "/", ".")

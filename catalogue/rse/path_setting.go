@@ -171,7 +171,8 @@ func refuseUsed(v kv.View, what string, uses func(*RSE) (bool, error)) error {
 	return command.Errorf(command.CodeUnsupportedOperation, "%s makes the paths of RSEs, which would change: %s", what, strings.Join(users, ", "))
 }
 
-// CheckTemplatePath returns CodeInvalidPath if the template of the RSE turns scope and name into no path of a file.
+// CheckTemplatePath returns CodeInvalidPath if the template of the RSE does not turn scope and name into a
+// valid file path.
 func (r *RSE) CheckTemplatePath(scope, name string) error {
 	if r.template == nil {
 		return nil

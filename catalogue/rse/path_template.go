@@ -67,7 +67,7 @@ func newPathTemplate(text string) (*pathTemplate, error) {
 	if err != nil {
 		return nil, err
 	}
-	if why := t.unfit(); why != "" {
+	if why := t.unusableReason(); why != "" {
 		return nil, command.Errorf(command.CodeInvalidValue, "path template '%.128s' %s", text, why)
 	}
 	return t, nil
@@ -136,17 +136,17 @@ func parsePathPiece(text string) (p pathPiece, ok bool) {
 	return p, true
 }
 
-// unfit returns the reason why a template cannot make the paths of an RSE, or "" if it can.
-func (t *pathTemplate) unfit() string {
+// unusableReason returns the reason why a template cannot make the paths of an RSE, or "" if it can.
+func (t *pathTemplate) unusableReason() string {
 	if len(t.pieces) > maxTemplatePieces {
 		return fmt.Sprintf("has more than %d fields and texts", maxTemplatePieces)
 	}
 	shape, longest, distinct := "", 0, false
 	for i := range t.pieces {
 		p := &t.pieces[i]
-		shape += p.shape()
-		longest += p.longest()
-		distinct = distinct || p.distinguishes()
+		shape += p.literalOrPlaceholder()
+		longest += p.maxBytes()
+		distinct = distinct || p.distinguishesFiles()
 	}
 	if slices.ContainsFunc(strings.Split(shape, "/"), func(directory string) bool {
 		return directory == "" || directory == "." || directory == ".."
@@ -162,16 +162,16 @@ func (t *pathTemplate) unfit() string {
 	return ""
 }
 
-// shape returns the literal, or a placeholder for a field.
-func (p *pathPiece) shape() string {
+// literalOrPlaceholder returns the literal, or a placeholder for a field.
+func (p *pathPiece) literalOrPlaceholder() string {
 	if p.field != "" {
 		return "x"
 	}
 	return p.literal
 }
 
-// longest returns the maximum number of bytes that the piece makes.
-func (p *pathPiece) longest() int {
+// maxBytes returns the maximum number of bytes that the piece makes.
+func (p *pathPiece) maxBytes() int {
 	if p.field == "" {
 		return len(p.literal)
 	}
@@ -195,14 +195,14 @@ func (p *pathPiece) longest() int {
 	}
 }
 
-// whole reports whether the piece contains its whole field, or all its parts with another separator.
-func (p *pathPiece) whole() bool {
+// hasWholeField reports whether the piece contains its whole field, or all its parts with another separator.
+func (p *pathPiece) hasWholeField() bool {
 	return !p.sliced || !p.single && p.from == 0 && p.to == templateEnd
 }
 
-// distinguishes reports whether the piece differs between files of the same scope.
-func (p *pathPiece) distinguishes() bool {
-	return p.whole() && (p.field == fieldOfName || digestSizes[p.field] >= 32 && p.of != fieldOfScope)
+// distinguishesFiles reports whether the piece differs between files of the same scope.
+func (p *pathPiece) distinguishesFiles() bool {
+	return p.hasWholeField() && (p.field == fieldOfName || digestSizes[p.field] >= 32 && p.of != fieldOfScope)
 }
 
 // appendPath appends the path of a file, without a leading slash. A directory that consists only of empty
@@ -212,7 +212,7 @@ func (t *pathTemplate) appendPath(b []byte, scope, name string) []byte {
 	var digits lastDigest
 	for i := range t.pieces {
 		p, before := &t.pieces[i], len(b)
-		text := p.text(scope, name, &digits)
+		text := p.renderText(scope, name, &digits)
 		atDirectory := before == start || b[before-1] == '/'
 		if p.field == "" && empty && atDirectory {
 			text = strings.TrimPrefix(text, "/")
@@ -232,7 +232,7 @@ func (t *pathTemplate) appendPath(b []byte, scope, name string) []byte {
 // lastDigest is the most recent digest of a path: most templates use several parts of the same one.
 type lastDigest struct{ kind, of, digits string }
 
-func (p *pathPiece) text(scope, name string, last *lastDigest) string {
+func (p *pathPiece) renderText(scope, name string, last *lastDigest) string {
 	var text string
 	switch p.field {
 	case "":
@@ -254,15 +254,15 @@ func (p *pathPiece) text(scope, name string, last *lastDigest) string {
 	}
 	if p.separator == "" {
 		if isASCII(text) {
-			from, to := p.bounds(len(text))
+			from, to := p.sliceBounds(len(text))
 			return text[from:to]
 		}
 		runes := []rune(text)
-		from, to := p.bounds(len(runes))
+		from, to := p.sliceBounds(len(runes))
 		return string(runes[from:to])
 	}
 	parts := strings.Split(text, p.separator)
-	from, to := p.bounds(len(parts))
+	from, to := p.sliceBounds(len(parts))
 	return strings.Join(parts[from:to], p.join)
 }
 
@@ -275,8 +275,8 @@ func isASCII(text string) bool {
 	return true
 }
 
-// bounds returns the range of characters or parts that the piece selects out of count, as in Python's slices.
-func (p *pathPiece) bounds(count int) (from, to int) {
+// sliceBounds returns the range of characters or parts that the piece selects out of count, as in Python's slices.
+func (p *pathPiece) sliceBounds(count int) (from, to int) {
 	from, to = p.from, p.to
 	if from < 0 {
 		from += count

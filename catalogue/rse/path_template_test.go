@@ -147,7 +147,7 @@ func TestPathsOfTemplatesAreReversible(t *testing.T) {
 		"{scope}/{name/[:-1]_}/{name}", "{name.[4]}/{scope}/{name}/{name.[4]}",
 	} {
 		compiled := template(t, text)
-		require.True(t, compiled.reversible(), text)
+		require.True(t, compiled.isReversible(), text)
 		rapid.Check(t, func(t *rapid.T) {
 			scope := rapid.StringMatching(`(user|group|usr)?(\.?[a-z0-9_\-]{1,4}){1,3}`).Filter(func(s string) bool { return s[0] != '.' }).Draw(t, "scope")
 			name := rapid.StringMatching(`[a-z0-9][a-z0-9._]{0,6}(/[a-z0-9.]{1,4}){0,2}`).Draw(t, "name")
@@ -160,9 +160,9 @@ func TestPathsOfTemplatesAreReversible(t *testing.T) {
 			require.True(t, found, "%s: %s:%s at %s", text, scope, name, path)
 		})
 	}
-	require.True(t, template(t, "{scope}/{name-[:]/}").reversible(), "of names without slashes")
+	require.True(t, template(t, "{scope}/{name-[:]/}").isReversible(), "of names without slashes")
 	for _, text := range []string{"{name}", "{sha256}", "{scope[0:2]}/{name}", "{scope}/{md5}", "{name__[:]/}"} {
-		require.False(t, template(t, text).reversible(), text)
+		require.False(t, template(t, text).isReversible(), text)
 	}
 }
 
@@ -205,6 +205,6 @@ func TestFilesOfAPathAreFoundCheaply(t *testing.T) {
 	template, err := newPathTemplate("{scope}/{name}/{sha256}")
 	require.NoError(t, err)
 	m := pathMatch{template: template, path: strings.Repeat("x/xxx/", 80), steps: matchSteps, visit: func(string, string) bool { return true }}
-	m.match(0, 0, false)
+	m.matchPieces(0, 0, false)
 	require.Positive(t, m.steps)
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// module returns the module name from the protocol's Impl, which determines the form of its PFNs: "gfal"
+// moduleName returns the module name from the protocol's Impl, which determines the form of its PFNs: "gfal"
 // for "rucio.rse.protocols.gfal.Default".
-func (p *Protocol) module() string {
+func (p *Protocol) moduleName() string {
 	parts := strings.Split(p.Impl, ".")
 	if len(parts) < 2 {
 		return p.Impl
@@ -28,8 +28,8 @@ func (p *Protocol) Host() string {
 	return p.Hostname
 }
 
-// directory returns the prefix with a slash at both ends.
-func (p *Protocol) directory() string {
+// prefixDirectory returns the prefix with a slash at both ends.
+func (p *Protocol) prefixDirectory() string {
 	d := p.Prefix
 	if !strings.HasPrefix(d, "/") {
 		d = "/" + d
@@ -43,7 +43,7 @@ func (p *Protocol) directory() string {
 // PFN returns the PFN by which this protocol reaches the file at a path.
 func (p *Protocol) PFN(path string) string {
 	b := p.PFNBuilder()
-	return b.prefix + b.rest(path)
+	return b.prefix + b.pathAfterPrefix(path)
 }
 
 // PFNBuilder makes the PFNs of many files by one protocol. It is safe for concurrent use.
@@ -58,7 +58,7 @@ type PFNBuilder struct {
 // the leading slash of a path at a non-deterministic RSE.
 func (p *Protocol) PFNBuilder() PFNBuilder {
 	var (
-		module  = p.module()
+		module  = p.moduleName()
 		address = p.Host()
 		service = ""
 	)
@@ -69,12 +69,12 @@ func (p *Protocol) PFNBuilder() PFNBuilder {
 		service = p.webServicePath()
 	}
 	return PFNBuilder{
-		prefix:    p.Scheme + "://" + address + service + p.directory(),
+		prefix:    p.Scheme + "://" + address + service + p.prefixDirectory(),
 		keepSlash: module == "xrootd" || module == "gfal" && p.Scheme == "root",
 	}
 }
 
-func (b *PFNBuilder) rest(path string) string {
+func (b *PFNBuilder) pathAfterPrefix(path string) string {
 	if b.keepSlash {
 		return path
 	}
@@ -83,7 +83,7 @@ func (b *PFNBuilder) rest(path string) string {
 
 // PFN returns the same PFN as Protocol.PFN, allocated in an arena.
 func (b *PFNBuilder) PFN(texts *kv.TextArena, path string) string {
-	return texts.Join(b.prefix, b.rest(path))
+	return texts.Join(b.prefix, b.pathAfterPrefix(path))
 }
 
 // EscapePFN returns the URL by which HTTP reaches a PFN without a query. It does not change PFNs of other schemes, whose

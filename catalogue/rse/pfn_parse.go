@@ -24,9 +24,11 @@ var srmServices = [...]string{"/srm/managerv1", "/srm/managerv2", "/srm/v2/serve
 
 // ParsePFN parses a PFN. The error is CodeInvalidPath. hashInPath is false below kv.Level8,
 // where names could not contain a # and a path ended at the first one.
-func ParsePFN(pfn string, hashInPath bool) (PFN, error) { return parsePFN(pfn, pathEnds(hashInPath)) }
+func ParsePFN(pfn string, hashInPath bool) (PFN, error) {
+	return parsePFN(pfn, pathTerminators(hashInPath))
+}
 
-func pathEnds(hashInPath bool) string {
+func pathTerminators(hashInPath bool) string {
 	if hashInPath {
 		return "?"
 	}
@@ -86,7 +88,7 @@ func (p *Protocol) pathOf(pfn *PFN) (string, bool) {
 	if !strings.EqualFold(pfn.Scheme, p.Scheme) || !sameHost || pfn.Port != 0 && pfn.Port != p.Port {
 		return "", false
 	}
-	rest, found := cutDirectory(pfn.Path, p.directory())
+	rest, found := cutDirectory(pfn.Path, p.prefixDirectory())
 	if !found || rest == "" {
 		return "", false
 	}
@@ -116,7 +118,7 @@ func cutDirectory(path, directory string) (string, bool) {
 // slash. It returns false if the PFN belongs to no protocol; if to several, the longest prefix wins.
 // hashInPath is that of ParsePFN.
 func (r *RSE) PathOfPFN(pfn string, hashInPath bool) (path string, ok bool) {
-	return r.pathOfPFN(pfn, pathEnds(hashInPath))
+	return r.pathOfPFN(pfn, pathTerminators(hashInPath))
 }
 
 // WholePathOfPFN is PathOfPFN for a file whose name is a path: its PFN has no query, so a ? belongs to the path.

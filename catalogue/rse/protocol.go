@@ -27,7 +27,7 @@ const (
 func (p *Protocol) Priority(operation, domain string) (int, bool) {
 	best, offered := 0, false
 	lowest := 1
-	if !p.ranked() {
+	if !p.hasPositivePriority() {
 		lowest = 0
 	}
 	for _, d := range [...]struct {
@@ -37,18 +37,18 @@ func (p *Protocol) Priority(operation, domain string) (int, bool) {
 		if domain != d.name && domain != DomainAll {
 			continue
 		}
-		if field := d.priorities.of(operation); field != nil && *field >= lowest && (!offered || *field < best) {
+		if field := d.priorities.operationField(operation); field != nil && *field >= lowest && (!offered || *field < best) {
 			best, offered = *field, true
 		}
 	}
 	return best, offered
 }
 
-// ranked reports whether any priority is 1 or more. In such a protocol 0 disables an operation. In any
+// hasPositivePriority reports whether any priority is 1 or more. In such a protocol 0 disables an operation. In any
 // other, 0 is the first choice and null means disabled, as in Rucio 41.
-func (p *Protocol) ranked() bool {
+func (p *Protocol) hasPositivePriority() bool {
 	for _, domain := range [...]*Priorities{&p.LAN, &p.WAN} {
-		for _, priority := range domain.fields() {
+		for _, priority := range domain.priorityFields() {
 			if *priority > 0 {
 				return true
 			}
@@ -57,8 +57,8 @@ func (p *Protocol) ranked() bool {
 	return false
 }
 
-// of returns the priority of the operation with a name, or nil if there is no such operation.
-func (p *Priorities) of(operation string) *int {
+// operationField returns the priority of the operation with a name, or nil if there is no such operation.
+func (p *Priorities) operationField(operation string) *int {
 	switch operation {
 	case OperationRead:
 		return &p.Read
@@ -115,4 +115,4 @@ func compareProtocols(a, b Protocol) int {
 }
 
 // KnownOperation reports whether there is an operation with the name.
-func KnownOperation(operation string) bool { return new(Priorities).of(operation) != nil }
+func KnownOperation(operation string) bool { return new(Priorities).operationField(operation) != nil }

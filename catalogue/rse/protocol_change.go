@@ -40,7 +40,7 @@ func AddProtocol(tx changes.Tx, at kv.Stamp, c *command.AddProtocol) ([]byte, er
 func (r *RSE) addProtocol(v kv.View, s *command.ProtocolSettings) (Protocol, error) {
 	none := Priorities{PriorityNone, PriorityNone, PriorityNone, PriorityNone, PriorityNone}
 	p := Protocol{Hostname: defaultHostname, LAN: none, WAN: none}
-	if err := p.apply(s); err != nil {
+	if err := p.applySettings(s); err != nil {
 		return p, err
 	}
 	if err := checkWebService(v, &p, true); err != nil {
@@ -99,7 +99,7 @@ func (r *RSE) findHostless(v kv.View, key Protocol) (i int, found bool, err erro
 // changeProtocol changes the protocol with an index.
 func (r *RSE) changeProtocol(v kv.View, i int, s *command.ProtocolSettings) error {
 	p := r.Protocols[i]
-	if err := p.apply(s); err != nil {
+	if err := p.applySettings(s); err != nil {
 		return err
 	}
 	if err := checkWebService(v, &p, false); err != nil {
@@ -153,7 +153,7 @@ func (r *RSE) insertProtocol(p Protocol) error {
 	return nil
 }
 
-func (p *Protocol) apply(s *command.ProtocolSettings) error {
+func (p *Protocol) applySettings(s *command.ProtocolSettings) error {
 	if s == nil {
 		s = &command.ProtocolSettings{}
 	}
@@ -175,19 +175,19 @@ func (p *Protocol) apply(s *command.ProtocolSettings) error {
 		priorities *Priorities
 		given      *command.ProtocolPriorities
 	}{{&p.LAN, s.Lan}, {&p.WAN, s.Wan}} {
-		if err := domain.priorities.apply(domain.given); err != nil {
+		if err := domain.priorities.applyPriorities(domain.given); err != nil {
 			return err
 		}
 	}
 	return p.validate()
 }
 
-func (p *Priorities) apply(given *command.ProtocolPriorities) error {
+func (p *Priorities) applyPriorities(given *command.ProtocolPriorities) error {
 	if given == nil {
 		return nil
 	}
 	values := [...]*int32{given.Read, given.Write, given.Delete, given.ThirdPartyCopyRead, given.ThirdPartyCopyWrite}
-	for i, field := range p.fields() {
+	for i, field := range p.priorityFields() {
 		switch value := values[i]; {
 		case value == nil:
 		case *value < PriorityNone || *value > maxPriority:

@@ -135,15 +135,15 @@ func appendProtocol(b []byte, p *Protocol) []byte {
 	}
 	b = binary.AppendVarint(b, int64(p.Port))
 	for _, domain := range [...]*Priorities{&p.LAN, &p.WAN} {
-		for _, priority := range domain.fields() {
+		for _, priority := range domain.priorityFields() {
 			b = binary.AppendVarint(b, int64(*priority))
 		}
 	}
 	return b
 }
 
-// fields returns the priorities in the order in which they are stored.
-func (p *Priorities) fields() [5]*int {
+// priorityFields returns the priorities in the order in which they are stored.
+func (p *Priorities) priorityFields() [5]*int {
 	return [...]*int{&p.Read, &p.Write, &p.Delete, &p.ThirdPartyCopyRead, &p.ThirdPartyCopyWrite}
 }
 
@@ -180,7 +180,7 @@ func readProtocol(r *kv.RecordReader) Protocol {
 	p := Protocol{Scheme: r.Text(), Hostname: r.Text(), Prefix: r.Text(), Impl: r.Text(), ExtendedAttributes: r.Text()}
 	p.Port = int(r.Varint())
 	for _, domain := range [...]*Priorities{&p.LAN, &p.WAN} {
-		for _, priority := range domain.fields() {
+		for _, priority := range domain.priorityFields() {
 			*priority = int(r.Varint())
 		}
 	}

@@ -97,7 +97,8 @@ func Update(tx changes.Tx, at kv.Stamp, c *command.UpdateRSE) ([]byte, error) {
 	return nil, nil
 }
 
-// changeSettings sets the given properties, and reports whether clients can read or write there again.
+// changeSettings sets the given properties, and reports whether the RSE has been reopened for reading or
+// writing.
 func (r *RSE) changeSettings(v kv.View, s *command.RSESettings) (back bool, err error) {
 	deterministic, read, write := r.Deterministic, r.AvailableRead, r.AvailableWrite
 	if err := r.applySettings(s); err != nil {
@@ -224,7 +225,7 @@ func (r *RSE) applySettings(s *command.RSESettings) error {
 		if err := names.ValidateText(place.key, *place.value); err != nil {
 			return err
 		}
-		r.setPlace(place.key, *place.value)
+		r.setLocation(place.key, *place.value)
 	}
 	return r.setCoordinates(s)
 }
@@ -244,8 +245,8 @@ func setFlags(r *RSE, s *command.RSESettings) {
 	}
 }
 
-func (r *RSE) setPlace(key, value string) {
-	*r.place(key) = value
+func (r *RSE) setLocation(key, value string) {
+	*r.locationField(key) = value
 	if value == "" {
 		r.deleteAttribute(key)
 		return

@@ -55,15 +55,15 @@ type rseImport struct {
 	mistakes *command.Mistakes
 }
 
-// mistake adds a refusal to i.mistakes, with place as its position within the RSE's entry. It returns any
+// collectMistake adds a refusal to i.mistakes, with place as its position within the RSE's entry. It returns any
 // other error.
-func (i *rseImport) mistake(err error, place string) error {
+func (i *rseImport) collectMistake(err error, place string) error {
 	return i.mistakes.Add(err, "rses", i.rse.Name+place)
 }
 
-// changed checks that the issuer may make a change to the RSE, and emits its event. old is "" for a new
+// authorizeAndEmit checks that the issuer may make a change to the RSE, and emits its event. old is "" for a new
 // part, and value is JSON.
-func (i *rseImport) changed(action account.Action, what, key, old, value string) error {
+func (i *rseImport) authorizeAndEmit(action account.Action, what, key, old, value string) error {
 	if err := account.AuthorizeOn(i.tx, i.at.Issuer, action, i.before, i.rse.Name); err != nil {
 		return err
 	}
@@ -82,19 +82,19 @@ var importedSettings = [...]string{
 func (i *rseImport) setSettings(c *command.ImportedRSE) error {
 	var before [len(importedSettings)]string
 	for n, key := range importedSettings {
-		before[n], _ = setting(i.rse, key)
+		before[n], _ = propertyValue(i.rse, key)
 	}
 	back, err := i.rse.changeSettings(i.tx, c.Settings)
 	if err != nil {
-		return i.mistake(err, "")
+		return i.collectMistake(err, "")
 	}
 	if back {
 		i.tx.Note(i.at, changes.Change{Kind: changes.RSEBack, RSE: i.rse.Name})
 	}
 	for n, key := range importedSettings {
-		if now, _ := setting(i.rse, key); now != before[n] {
-			if err := i.changed(account.ActionUpdateRSE, changes.ChangedSettings, key, before[n], kv.JSONText(now)); err != nil {
-				return i.mistake(err, "."+key)
+		if now, _ := propertyValue(i.rse, key); now != before[n] {
+			if err := i.authorizeAndEmit(account.ActionUpdateRSE, changes.ChangedSettings, key, before[n], kv.JSONText(now)); err != nil {
+				return i.collectMistake(err, "."+key)
 			}
 		}
 	}
@@ -103,7 +103,7 @@ func (i *rseImport) setSettings(c *command.ImportedRSE) error {
 
 func (i *rseImport) setProtocols(c *command.ImportedRSE) error {
 	for n, given := range c.Protocols {
-		if err := i.mistake(i.setProtocol(given), fmt.Sprintf(".protocols[%d]", n)); err != nil {
+		if err := i.collectMistake(i.setProtocol(given), fmt.Sprintf(".protocols[%d]", n)); err != nil {
 			return err
 		}
 	}
@@ -128,18 +128,18 @@ func (i *rseImport) setProtocol(given *command.ProtocolSettings) error {
 		if err != nil {
 			return err
 		}
-		return i.changed(account.ActionAddProtocol, changes.ChangedProtocol, p.Scheme, "", "")
+		return i.authorizeAndEmit(account.ActionAddProtocol, changes.ChangedProtocol, p.Scheme, "", "")
 	}
 	before := i.rse.Protocols[at]
 	if err := i.rse.changeProtocol(i.tx, at, given); err != nil || i.rse.Protocols[at] == before {
 		return err
 	}
-	return i.changed(account.ActionUpdateProtocols, changes.ChangedProtocol, key.Scheme, "", "")
+	return i.authorizeAndEmit(account.ActionUpdateProtocols, changes.ChangedProtocol, key.Scheme, "", "")
 }
 
 func (i *rseImport) setAttributes(c *command.ImportedRSE) error {
 	for _, key := range slices.Sorted(maps.Keys(c.Attributes)) {
-		if err := i.mistake(i.setAttribute(key, c.Attributes[key]), ".attributes."+key); err != nil {
+		if err := i.collectMistake(i.setAttribute(key, c.Attributes[key]), ".attributes."+key); err != nil {
 			return err
 		}
 	}
@@ -147,7 +147,7 @@ func (i *rseImport) setAttributes(c *command.ImportedRSE) error {
 }
 
 func (i *rseImport) setAttribute(key, value string) error {
-	if err := validateAttribute(key, value); err != nil || i.rse.behavesAs(key, names.NormalizeAttribute(value)) {
+	if err := validateAttribute(key, value); err != nil || i.rse.hasEffectiveValue(key, names.NormalizeAttribute(value)) {
 		return err
 	}
 	before, _ := i.rse.Attribute(key)
@@ -155,12 +155,12 @@ func (i *rseImport) setAttribute(key, value string) error {
 	if err != nil {
 		return err
 	}
-	return i.changed(account.ActionAddRSEAttribute, changes.ChangedAttribute, key, before, kv.JSONText(value))
+	return i.authorizeAndEmit(account.ActionAddRSEAttribute, changes.ChangedAttribute, key, before, kv.JSONText(value))
 }
 
-// behavesAs reports whether an attribute already has a value, explicitly or by default. Exported documents
+// hasEffectiveValue reports whether an attribute already has a value, explicitly or by default. Exported documents
 // include the defaults of the path algorithm and of verify_checksum.
-func (r *RSE) behavesAs(key, value string) bool {
+func (r *RSE) hasEffectiveValue(key, value string) bool {
 	if held, found := r.Attribute(key); found {
 		return held == value
 	}
@@ -180,7 +180,7 @@ func (i *rseImport) setLimits(c *command.ImportedRSE) error {
 			continue
 		}
 		_, err := SetLimit(i.tx, i.at, &command.SetRSELimit{Rse: i.rse.Name, Name: given.Name, Value: given.Value})
-		if err := i.mistake(err, "."+given.Name); err != nil {
+		if err := i.collectMistake(err, "."+given.Name); err != nil {
 			return err
 		}
 	}

@@ -22,3 +22,6 @@ func allBy(v kv.View, load func(kv.View, uint32) (*RSE, error)) iter.Seq2[*RSE, 
 		return load(v, id)
 	})
 }
+
+// AllShared returns the same RSEs as All, maybe from a cache. The caller must not modify them.
+func AllShared(v kv.View) iter.Seq2[*RSE, error] { return allShared(v) }

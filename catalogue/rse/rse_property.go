@@ -13,8 +13,8 @@ const (
 	TypeTape = "TAPE"
 )
 
-// setting returns a property of an RSE that expressions use like an attribute, or false.
-func setting(r *RSE, key string) (string, bool) {
+// propertyValue returns a property of an RSE that expressions use like an attribute, or false.
+func propertyValue(r *RSE, key string) (string, bool) {
 	switch key {
 	case "id":
 		return r.UUIDString(), true
@@ -33,10 +33,10 @@ func setting(r *RSE, key string) (string, bool) {
 	case "latitude":
 		return formatDegrees(r.Latitude), true
 	}
-	if field := r.place(key); field != nil {
+	if field := r.locationField(key); field != nil {
 		return *field, true
 	}
-	if field := r.flag(key); field != nil {
+	if field := r.flagField(key); field != nil {
 		return strconv.FormatBool(*field), true
 	}
 	return "", false
@@ -49,8 +49,8 @@ func formatDegrees(degrees *float64) string {
 	return strconv.FormatFloat(*degrees, 'f', -1, 64)
 }
 
-// flag returns the field of a boolean property, or nil if the key is not one.
-func (r *RSE) flag(key string) *bool {
+// flagField returns the field of a boolean property, or nil if the key is not one.
+func (r *RSE) flagField(key string) *bool {
 	switch key {
 	case "deterministic":
 		return &r.Deterministic
@@ -70,10 +70,10 @@ func (r *RSE) flag(key string) *bool {
 }
 
 // IsPlace reports whether a property describes the location. Each of these is an attribute too.
-func IsPlace(key string) bool { return new(RSE).place(key) != nil }
+func IsPlace(key string) bool { return new(RSE).locationField(key) != nil }
 
-// place returns the field of a location property, such as city, or nil for any other key.
-func (r *RSE) place(key string) *string {
+// locationField returns the field of a location property, such as city, or nil for any other key.
+func (r *RSE) locationField(key string) *string {
 	switch key {
 	case "city":
 		return &r.City
@@ -94,10 +94,11 @@ func (r *RSE) place(key string) *string {
 	}
 }
 
-// settingValue converts the value that an expression compares a property with into the form that setting returns.
-func settingValue(key, value string) (string, error) {
+// normalizePropertyValue converts the value that an expression compares a property with into the form that
+// propertyValue returns.
+func normalizePropertyValue(key, value string) (string, error) {
 	switch {
-	case new(RSE).flag(key) != nil:
+	case new(RSE).flagField(key) != nil:
 		switch strings.ToLower(value) {
 		case "1", "true":
 			return "true", nil

@@ -50,8 +50,8 @@ func TestKnownOperations(t *testing.T) {
 	p := Priorities{Read: 1, Write: 2, Delete: 3, ThirdPartyCopyRead: 4, ThirdPartyCopyWrite: 5}
 	for i, operation := range []string{OperationRead, OperationWrite, OperationDelete, OperationThirdPartyCopyRead, OperationThirdPartyCopyWrite} {
 		require.True(t, KnownOperation(operation), operation)
-		require.Equal(t, i+1, *p.of(operation))
-		require.Equal(t, i+1, *p.fields()[i], "the stored order")
+		require.Equal(t, i+1, *p.operationField(operation))
+		require.Equal(t, i+1, *p.priorityFields()[i], "the stored order")
 	}
 	require.False(t, KnownOperation("eat"))
 }

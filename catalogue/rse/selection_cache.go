@@ -12,8 +12,8 @@ type selections struct {
 // maxSelections bounds how many expressions are cached. A full cache is cleared.
 const maxSelections = 256
 
-// get returns the RSEs that an expression selects. On a miss it calls resolve.
-func (s *selections) get(text string, resolve func() ([]*RSE, error)) ([]*RSE, error) {
+// getOrResolve returns the RSEs that an expression selects. On a miss it calls resolve.
+func (s *selections) getOrResolve(text string, resolve func() ([]*RSE, error)) ([]*RSE, error) {
 	s.mu.Lock()
 	selected, found := s.byText[text]
 	s.mu.Unlock()

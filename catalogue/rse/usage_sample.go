@@ -14,7 +14,7 @@ const (
 	maxSamples = 366
 )
 
-// Sample is a usage as it was at a time in microseconds.
+// Sample is one point of a usage history: the files and bytes at a log time in microseconds.
 type Sample struct {
 	Time int64
 	Tally

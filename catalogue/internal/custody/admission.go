@@ -12,9 +12,9 @@ import (
 
 const terabyte = 1_000_000_000_000
 
-// exceeded returns the value of a limit in terabytes if so many bytes exceed it, and else 0. No limit is below one
-// terabyte, so most registrations read no setting.
-func (w *Witness) exceeded(l share.Limit, bytes uint64) (int, error) {
+// exceededTerabytes returns the value of a limit in terabytes if bytes exceeds it, and otherwise 0. No
+// limit is below one terabyte, so most registrations read no setting.
+func (w *Witness) exceededTerabytes(l share.Limit, bytes uint64) (int, error) {
 	if bytes <= terabyte {
 		return 0, nil
 	}
@@ -30,7 +30,7 @@ func (w *Witness) CheckFile(f *command.NewFile, bytes uint64) error {
 	if w.Trusted {
 		return nil
 	}
-	most, err := w.exceeded(share.FileTerabytes, bytes)
+	most, err := w.exceededTerabytes(share.FileTerabytes, bytes)
 	if most == 0 {
 		return err
 	}
@@ -50,8 +50,8 @@ func (w *Witness) CheckTombstone(f *command.NewFile, vouches bool) error {
 		w.name, f.Scope, f.Name)
 }
 
-// CheckRoom refuses new replicas of so many bytes at an RSE that is open to the account, if they exceed its quota there
-// or the space of the RSE.
+// CheckRoom refuses new replicas with a total size of bytes if they exceed the account's quota or the
+// space of the RSE. It applies at an RSE that is open to the account.
 func (w *Witness) CheckRoom(element *rse.RSE, bytes uint64) error {
 	if w.Trusted || bytes == 0 {
 		return nil
@@ -75,7 +75,7 @@ func (w *Witness) CheckRoom(element *rse.RSE, bytes uint64) error {
 	}
 	if !limited {
 		// The bound keeps claims from filling the counters of the RSE. Those counters also keep the sum from overflowing.
-		most, err := w.exceeded(share.UnlockedTerabytes, max(held.Unlocked, held.Unread)+bytes)
+		most, err := w.exceededTerabytes(share.UnlockedTerabytes, max(held.Unlocked, held.Unread)+bytes)
 		if most == 0 {
 			return err
 		}

@@ -9,8 +9,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// ClaimsOf returns the account on whose word a replica of a size is in the counters of its RSE, and what the replica
-// adds to that account's claims. The account is 0 for all other replicas.
+// ClaimsOf returns the unprivileged account that registered a replica of the given size, and the bytes
+// that the replica adds to that account's rse.Claims. The account is 0 if the replica counts towards no
+// claims.
 func ClaimsOf(r *did.Replica, bytes uint64) (account uint32, c rse.Claims) {
 	if r.Registrant != 0 && len(r.Locks) == 0 {
 		c.Unlocked = bytes
@@ -24,7 +25,8 @@ func ClaimsOf(r *did.Replica, bytes uint64) (account uint32, c rse.Claims) {
 	return cmp.Or(r.Registrant, r.Claimant), c
 }
 
-// IsUnread reports whether only the word of an ordinary account backs a replica, and neither a mover nor a rule's quota.
+// IsUnread reports whether an ordinary account registered a replica that no mover has read, and that is
+// unvouched or unlocked.
 func IsUnread(r *did.Replica) bool {
 	return r.Claimant != 0 || r.Registrant != 0 && len(r.Locks) == 0 && r.Verified == 0
 }

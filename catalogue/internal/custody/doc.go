@@ -1,5 +1,6 @@
-// Package custody decides whose word about a replica counts, since kv.Level10: who may vouch for a replica, what a
-// mover's reading proves, what an ordinary account may register, and what a rule gives back when it ends.
+// Package custody decides which statements about a replica the catalogue trusts, since kv.Level10: who may
+// vouch for a replica, what a mover's reading proves, what an ordinary account may register, and which
+// tombstone a replica gets when a rule releases it.
 //
 // The commands are in the packages catalogue, rule, job and damage. Start with trust.go.
 package custody

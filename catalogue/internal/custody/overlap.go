@@ -122,7 +122,7 @@ func (all Overlaps) Check(v kv.View, element *rse.RSE, file kv.Ref, scope, path 
 			return command.Errorf(command.CodeInvalidPath, "Path %.512s of %s:%s at %s lies below a protocol of %s: choose another path, "+
 				"or ask an administrator to register it", path, scope, file.Name, element.Name, o.other.Name)
 		}
-		if taken, err := o.has(v, o.outer+rest, file, element.Deterministic); err != nil {
+		if taken, err := o.hasReplicaAt(v, o.outer+rest, file, element.Deterministic); err != nil {
 			return err
 		} else if taken {
 			return command.Errorf(command.CodeInvalidPath, "Path %.512s of %s:%s at %s is that of a replica at %s: choose another path",
@@ -136,9 +136,9 @@ func (all Overlaps) Check(v kv.View, element *rse.RSE, file kv.Ref, scope, path 
 // read a record.
 const overlapsPerRecord = 4
 
-// has reports whether the other RSE has a replica at a path, or may have one. If made is set, an algorithm has made the
+// hasReplicaAt reports whether the other RSE has a replica at a path, or may have one. If made is set, an algorithm has made the
 // path, and only other files count.
-func (o *overlap) has(v kv.View, path string, file kv.Ref, made bool) (taken bool, err error) {
+func (o *overlap) hasReplicaAt(v kv.View, path string, file kv.Ref, made bool) (taken bool, err error) {
 	if !made {
 		file = kv.Ref{}
 	}

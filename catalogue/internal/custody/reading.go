@@ -40,7 +40,7 @@ func (c Checksums) Fill(d *did.DID) {
 	d.Adler32, d.MD5 = cmp.Or(d.Adler32, c.Adler32), cmp.Or(d.MD5, c.MD5)
 }
 
-// Note adds an event for each checksum that a file has got. The caller stores d.
+// Note emits an event for each checksum that was added to a file. The caller stores d.
 func (c Checksums) Note(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID) {
 	for _, sum := range [...]struct{ key, value string }{{"adler32", c.Adler32}, {"md5", c.MD5}} {
 		if sum.value != "" {
@@ -106,16 +106,17 @@ func (r *Reading) NoteOrigin(v kv.View, mover string, readAt uint32, d *did.DID)
 	return err
 }
 
-// Shows reports whether the reading says more about a replica than its size. A size is enough only for the first
-// checksum of a replica that is vouched for.
+// Shows reports whether the reading proves more about a replica than its size. A size is enough only for
+// the first checksum of a replica that is vouched for.
 func (r *Reading) Shows(d *did.DID, replica *did.Replica) bool {
 	matches := d.Adler32 != "" && r.Adler32 != "" || d.MD5 != "" && r.MD5 != ""
 	first := d.Adler32 == "" && d.MD5 == "" && replica.Claimant == 0 && !replica.Adopted && !replica.Changed && !r.Foreign
 	return matches || first || r.Compared
 }
 
-// Apply makes a replica vouched for and verified, and returns the checksums that the file has got by it. Anybody can
-// make other content with a given adler32. So a stranger's file is only adopted, unless an md5 or a comparison proves it.
+// Apply makes a replica vouched for and verified, and returns the checksums that the reading has added to
+// the file. Anybody can make other content with a given adler32. So a stranger's file is only adopted,
+// unless an md5 or a comparison proves it.
 func (r *Reading) Apply(d *did.DID, replica *did.Replica, now int64) (filled Checksums) {
 	proven := r.Compared || d.MD5 != "" && r.MD5 != ""
 	adopted := !proven && (replica.Claimant != 0 || replica.Adopted || r.Secondhand)

@@ -32,7 +32,8 @@ func IsTrusted(v kv.View, name string, element *rse.RSE) (bool, error) {
 	})
 }
 
-// Witness is an account that makes statements about the replicas at one RSE. It is valid for one command.
+// Witness is an account that registers or changes replicas at one RSE. Its methods decide how far the
+// catalogue trusts that account. It is valid for one command.
 type Witness struct {
 	v    kv.View
 	name string
@@ -78,7 +79,7 @@ func (w *Witness) Vouches(file kv.Ref, d *did.DID) (bool, error) {
 	if w.Trusted {
 		return true, nil
 	}
-	return w.owns(file, d)
+	return w.ownsFileOrScope(file, d)
 }
 
 // MayAddChecksum reports whether an account that may vouch for a replica may also give the file a checksum. A checksum
@@ -90,11 +91,11 @@ func (w *Witness) MayAddChecksum(file kv.Ref, d *did.DID) (bool, error) {
 	if admin, err := account.IsAdmin(w.v, w.name); err != nil || admin {
 		return admin, err
 	}
-	return w.owns(file, d)
+	return w.ownsFileOrScope(file, d)
 }
 
-// owns reports whether the account owns a file or its scope.
-func (w *Witness) owns(file kv.Ref, d *did.DID) (bool, error) {
+// ownsFileOrScope reports whether the account owns a file or its scope.
+func (w *Witness) ownsFileOrScope(file kv.Ref, d *did.DID) (bool, error) {
 	if d.Account == w.ID {
 		return true, nil
 	}

@@ -45,7 +45,8 @@ type CycleSearch struct {
 	path   []cycleStep
 }
 
-// NewCycleSearch returns a search that may do so much work. stored visits the stored neighbours of a collection.
+// NewCycleSearch returns a search that stops when it exceeds the limit work. stored visits the stored
+// neighbours of a collection.
 func NewCycleSearch(stored Neighbours, added map[kv.Ref][]kv.Ref, work did.WorkLimit) *CycleSearch {
 	return &CycleSearch{stored: stored, added: added, work: work, done: map[kv.Ref]bool{}}
 }
@@ -57,7 +58,7 @@ type cycleStep struct {
 
 // From returns the collections of a cycle, or nil. It returns false if it had to stop before it could tell.
 func (s *CycleSearch) From(start kv.Ref) (cycle map[kv.Ref]bool, told bool, err error) {
-	told, err = s.enter(start)
+	told, err = s.enterCollection(start)
 	for err == nil && told && len(s.path) > 0 {
 		step := &s.path[len(s.path)-1]
 		if len(step.next) == 0 {
@@ -70,12 +71,12 @@ func (s *CycleSearch) From(start kv.Ref) (cycle map[kv.Ref]bool, told bool, err 
 		if done, seen := s.done[next]; seen && !done {
 			return s.cycleAt(next), true, nil
 		}
-		told, err = s.enter(next)
+		told, err = s.enterCollection(next)
 	}
 	return nil, told, err
 }
 
-func (s *CycleSearch) enter(ref kv.Ref) (told bool, err error) {
+func (s *CycleSearch) enterCollection(ref kv.Ref) (told bool, err error) {
 	if _, seen := s.done[ref]; seen {
 		return true, nil
 	}

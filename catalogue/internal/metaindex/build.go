@@ -72,19 +72,19 @@ func Step(tx kv.Writer, limit uint32, termsOf TermsOf) error {
 	}
 	w := &work{tx: tx, termsOf: termsOf, keys: keys, left: int64(limit)}
 	for _, key := range clearing {
-		if err := w.clear(key); err != nil {
+		if err := w.clearKey(key); err != nil {
 			return err
 		}
 	}
 	for _, key := range keys {
-		if err := w.build(key); err != nil {
+		if err := w.buildKey(key); err != nil {
 			return err
 		}
 	}
 	return w.drainQueue()
 }
 
-// work is one command of the leader.
+// work holds the state and the remaining budget of one call of Step.
 type work struct {
 	tx      kv.Writer
 	termsOf TermsOf
@@ -96,16 +96,16 @@ type work struct {
 // readsPerEntry reads.
 const bytesPerRead, readsPerEntry = 256, 2
 
-func (w *work) read(size int) { w.left -= 1 + int64(size/bytesPerRead) }
+func (w *work) chargeRead(size int) { w.left -= 1 + int64(size/bytesPerRead) }
 
-func (w *work) put(t Term, ref kv.Ref) {
+func (w *work) putEntry(t Term, ref kv.Ref) {
 	w.tx.Put(t.Entry(ref), nil)
 	w.left -= readsPerEntry
 }
 
-// resume visits the keys with a prefix from where the progress with a name stands, until the work is used up. It stores
-// the progress, and reports whether it has just reached the end.
-func (w *work) resume(name string, prefix []byte, visit func(key, value []byte) error) (ended bool, err error) {
+// resumeScan visits the keys with a prefix from the position stored under name, until the budget is used
+// up. It stores the progress, and reports whether it has just reached the end.
+func (w *work) resumeScan(name string, prefix []byte, visit func(key, value []byte) error) (ended bool, err error) {
 	last, done, err := kv.IndexProgress(w.tx, name)
 	if err != nil || done || w.left <= 0 {
 		return false, err
@@ -126,8 +126,8 @@ func (w *work) resume(name string, prefix []byte, visit func(key, value []byte) 
 	return ended, err
 }
 
-func (w *work) clear(key string) error {
-	ended, err := w.resume(systemClearing+key, kv.TextKey0(kv.TableMetadataIndex, key), func(entry, _ []byte) error {
+func (w *work) clearKey(key string) error {
+	ended, err := w.resumeScan(systemClearing+key, kv.TextKey0(kv.TableMetadataIndex, key), func(entry, _ []byte) error {
 		w.tx.Delete(entry)
 		w.left -= readsPerEntry
 		return nil
@@ -138,16 +138,16 @@ func (w *work) clear(key string) error {
 	return err
 }
 
-func (w *work) build(key string) error {
-	_, err := w.resume(systemBuilt+key, []byte{kv.TableMetadata}, func(stored, record []byte) error {
-		w.read(len(record))
+func (w *work) buildKey(key string) error {
+	_, err := w.resumeScan(systemBuilt+key, []byte{kv.TableMetadata}, func(stored, record []byte) error {
+		w.chargeRead(len(record))
 		ref, err := kv.ParseRef(stored[1:])
 		if err != nil {
 			return err
 		}
 		terms, err := w.termsOf(w.tx, ref, record, []string{key})
 		for _, t := range terms {
-			w.put(t, ref)
+			w.putEntry(t, ref)
 		}
 		return err
 	})

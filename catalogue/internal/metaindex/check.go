@@ -14,12 +14,12 @@ type Check struct {
 	termsOf        TermsOf
 	keys, clearing []string
 	queue          Queue
-	queued         map[queued]bool
+	queued         map[queuedEntry]bool
 }
 
 // NewCheck reads the queue.
 func NewCheck(v kv.View, termsOf TermsOf) (c *Check, err error) {
-	c = &Check{v: v, termsOf: termsOf, queued: map[queued]bool{}}
+	c = &Check{v: v, termsOf: termsOf, queued: map[queuedEntry]bool{}}
 	if c.keys, err = Keys(v); err != nil {
 		return nil, err
 	}
@@ -48,7 +48,7 @@ func (c *Check) Metadata(ref kv.Ref, record []byte) error {
 		return err
 	}
 	for _, t := range terms {
-		if c.queued[queued{Term{digest: t.digest}, ref}] {
+		if c.queued[queuedEntry{Term{digest: t.digest}, ref}] {
 			continue
 		}
 		last, done, err := kv.IndexProgress(c.v, systemBuilt+t.key)
@@ -72,7 +72,7 @@ func (c *Check) Entry(entry []byte) error {
 	if err != nil || len(c.keys) == 0 || slices.Contains(c.clearing, key) {
 		return err
 	}
-	terms, _, err := c.termsOf.stored(c.v, ref, c.keys)
+	terms, _, err := c.termsOf.loadTerms(c.v, ref, c.keys)
 	if err == nil && !slices.ContainsFunc(terms, func(t Term) bool { return bytes.Equal(entry, t.Entry(ref)) }) {
 		err = fmt.Errorf("%w: the DID has no such value of an indexed key", kv.ErrRecord)
 	}

@@ -39,7 +39,7 @@ func GetQueue(v kv.View) (q Queue, err error) {
 	return q, kv.RecordError(r.Done(), "bounds", systemQueue)
 }
 
-func (q Queue) put(tx kv.Writer) {
+func (q Queue) putBounds(tx kv.Writer) {
 	tx.Put(kv.SystemKey(systemQueue), binary.AppendUvarint(binary.AppendUvarint([]byte{kv.SystemFormat}, q.Head), q.End))
 }
 
@@ -47,8 +47,8 @@ func chunkKey(part byte, number uint64) []byte {
 	return kv.AppendNumber([]byte{kv.TableIndexQueue, part}, number)
 }
 
-// queued is an entry on its way into the index. A chunk keeps only the digest of the term.
-type queued struct {
+// queuedEntry is an entry on its way into the index. A chunk keeps only the digest of the term.
+type queuedEntry struct {
 	term Term
 	ref  kv.Ref
 }
@@ -57,7 +57,7 @@ type queued struct {
 type Batch struct {
 	keys    []string
 	read    bool // keys
-	entries []queued
+	entries []queuedEntry
 }
 
 // Keys does the same as the function Keys, but a batch reads them only once. b may be nil.
@@ -78,7 +78,7 @@ func (b *Batch) Add(tx kv.Writer, t Term, ref kv.Ref) {
 		tx.Put(t.Entry(ref), nil)
 		return
 	}
-	b.entries = append(b.entries, queued{t, ref})
+	b.entries = append(b.entries, queuedEntry{t, ref})
 }
 
 // Write stores the entries. The metadata of their files must not have changed since they were collected.
@@ -94,7 +94,7 @@ func (b *Batch) Write(tx kv.Writer) error {
 			putChunk(tx, q.End, rest[:n])
 			rest = rest[n:]
 		}
-		q.put(tx)
+		q.putBounds(tx)
 	}
 	for _, e := range rest {
 		tx.Put(e.term.Entry(e.ref), nil)
@@ -103,7 +103,7 @@ func (b *Batch) Write(tx kv.Writer) error {
 }
 
 // putChunk stores a chunk. A name omits the prefix that it shares with the previous one.
-func putChunk(tx kv.Writer, number uint64, entries []queued) {
+func putChunk(tx kv.Writer, number uint64, entries []queuedEntry) {
 	digests, refs := make([]byte, 0, termSize*len(entries)), append(make([]byte, 0, 32*len(entries)), chunkFormat)
 	previous := ""
 	for _, e := range entries {
@@ -120,12 +120,12 @@ func putChunk(tx kv.Writer, number uint64, entries []queued) {
 }
 
 // getChunk returns the entries of a chunk that is in the queue.
-func getChunk(v kv.View, number uint64) ([]queued, error) {
+func getChunk(v kv.View, number uint64) ([]queuedEntry, error) {
 	digests, _, err := v.Get(chunkKey(chunkDigests, number))
 	if err != nil {
 		return nil, err
 	}
-	entries := make([]queued, len(digests)/termSize)
+	entries := make([]queuedEntry, len(digests)/termSize)
 	for i := range entries {
 		entries[i].term.digest = [termSize]byte(digests[i*termSize:])
 	}
@@ -180,7 +180,7 @@ func (w *work) drainQueue() error {
 	for ; q.Head < q.End && w.left > 0; q.Head++ {
 		entries, err := getChunk(w.tx, q.Head)
 		for ; err == nil && len(entries) > 0 && w.left > 0; entries = entries[1:] {
-			err = w.settle(entries[0])
+			err = w.indexQueuedEntry(entries[0])
 		}
 		if err != nil {
 			return err
@@ -192,18 +192,18 @@ func (w *work) drainQueue() error {
 		w.tx.Delete(chunkKey(chunkDigests, q.Head))
 		w.tx.Delete(chunkKey(chunkRefs, q.Head))
 	}
-	q.put(w.tx)
+	q.putBounds(w.tx)
 	return nil
 }
 
-func (w *work) settle(e queued) error {
-	terms, size, err := w.termsOf.stored(w.tx, e.ref, w.keys)
-	w.read(size)
+func (w *work) indexQueuedEntry(e queuedEntry) error {
+	terms, size, err := w.termsOf.loadTerms(w.tx, e.ref, w.keys)
+	w.chargeRead(size)
 	for _, t := range terms {
 		if t.digest == e.term.digest {
-			w.put(t, e.ref)
+			w.putEntry(t, e.ref)
 		} else {
-			w.read(0)
+			w.chargeRead(0)
 		}
 	}
 	return err

@@ -70,7 +70,7 @@ func newPostings(t Term, low, high []byte) *postings {
 	return p
 }
 
-func (p *postings) fill(v kv.View) error {
+func (p *postings) readAhead(v kv.View) error {
 	low := p.low
 	if len(p.keys) > 0 || low == nil {
 		return nil
@@ -92,7 +92,7 @@ func (p *postings) fill(v kv.View) error {
 // takeFirst removes the lowest key from all lists and returns it, or nil at their end.
 func takeFirst(v kv.View, lists []*postings) (first []byte, err error) {
 	for _, p := range lists {
-		if err := p.fill(v); err != nil {
+		if err := p.readAhead(v); err != nil {
 			return nil, err
 		}
 		if len(p.keys) > 0 && (first == nil || bytes.Compare(p.keys[0], first) < 0) {

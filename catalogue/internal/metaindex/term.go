@@ -57,8 +57,8 @@ func NewTerm(key, value string, files bool) Term {
 // TermsOf returns the terms that the metadata record of a DID has for some keys.
 type TermsOf func(v kv.View, ref kv.Ref, record []byte, keys []string) ([]Term, error)
 
-// stored returns the terms of a DID that may have no metadata, and the size of its record.
-func (of TermsOf) stored(v kv.View, ref kv.Ref, keys []string) (terms []Term, size int, err error) {
+// loadTerms returns the terms of a DID that may have no metadata, and the size of its record.
+func (of TermsOf) loadTerms(v kv.View, ref kv.Ref, keys []string) (terms []Term, size int, err error) {
 	record, found, err := v.Get(kv.AppendRef(kv.TableKey(kv.TableMetadata, 4+len(ref.Name)), ref))
 	if err != nil || !found {
 		return nil, 0, err

@@ -35,7 +35,7 @@ func Records(from kv.View, tx kv.Writer, now int64, next func() error) error {
 	tx.Delete(sweepKey)
 	// These keys count the damaged replicas of an RSE in an hour that may not have begun yet.
 	hours := kv.SystemKey("damaged/")
-	err := from.Scan(hours, kv.PrefixEnd(hours), func(key, value []byte) (bool, error) { return true, r.leadingTime(key, value) })
+	err := from.Scan(hours, kv.PrefixEnd(hours), func(key, value []byte) (bool, error) { return true, r.rewindLeadingTime(key, value) })
 	if err != nil {
 		return err
 	}
@@ -44,27 +44,27 @@ func Records(from kv.View, tx kv.Writer, now int64, next func() error) error {
 		fix   func(key, value []byte) error
 	}{
 		// An identity or revocation with a time in the future would make all new tokens invalid.
-		{kv.TableIdentity, r.leadingTime},
-		{kv.TableIdentityAccount, r.leadingTime},
-		{kv.TableSigningKey, r.leadingTime},
-		{kv.TableRevokedAccount, r.leadingTime},
-		{kv.TableJoinToken, r.joinToken},
-		{kv.TableRSECounter, r.leadingTime},
-		{kv.TableRSESpace, r.space},
-		{kv.TableDID, r.did},
-		{kv.TableEnded, r.ended},
-		{kv.TableChange, r.change},
-		{kv.TableRule, r.rule},
-		{kv.TableTransfer, r.request},
-		{kv.TableMover, r.mover},
-		{kv.TableRunning, r.running},
-		{kv.TableAccountUsage, r.leadingTime},
-		{kv.TableUsageHistory, r.samples},
-		{kv.TableRSEHistory, r.samples},
-		{kv.TableTraffic, r.traffic},
-		{kv.TableEdited, r.edited},
-		{kv.TableTrash, r.trashEntry},
-		{kv.TableTrashSnapshot, r.trashSnapshot},
+		{kv.TableIdentity, r.rewindLeadingTime},
+		{kv.TableIdentityAccount, r.rewindLeadingTime},
+		{kv.TableSigningKey, r.rewindLeadingTime},
+		{kv.TableRevokedAccount, r.rewindLeadingTime},
+		{kv.TableJoinToken, r.rewindJoinToken},
+		{kv.TableRSECounter, r.rewindLeadingTime},
+		{kv.TableRSESpace, r.rewindSpaceReport},
+		{kv.TableDID, r.rewindDID},
+		{kv.TableEnded, r.rewindExpiredCollection},
+		{kv.TableChange, r.rewindChange},
+		{kv.TableRule, r.rewindRule},
+		{kv.TableTransfer, r.rewindRequest},
+		{kv.TableMover, r.rewindMover},
+		{kv.TableRunning, r.rewindRunningCopies},
+		{kv.TableAccountUsage, r.rewindLeadingTime},
+		{kv.TableUsageHistory, r.rewindSamples},
+		{kv.TableRSEHistory, r.rewindSamples},
+		{kv.TableTraffic, r.rewindTraffic},
+		{kv.TableEdited, r.rewindEditedCollection},
+		{kv.TableTrash, r.rewindTrashEntry},
+		{kv.TableTrashSnapshot, r.rewindTrashSnapshot},
 	} {
 		low := []byte{t.table}
 		err := from.Scan(low, kv.PrefixEnd(low), func(key, value []byte) (bool, error) {
@@ -85,8 +85,8 @@ type rewinder struct {
 	now int64
 }
 
-// limit lowers times to most, and reports whether any was later.
-func limit(most int64, times ...*int64) (changed bool) {
+// capTimes lowers the times that are later than most to most, and reports whether it changed any.
+func capTimes(most int64, times ...*int64) (changed bool) {
 	for _, t := range times {
 		if *t > most {
 			*t, changed = most, true
@@ -95,8 +95,8 @@ func limit(most int64, times ...*int64) (changed bool) {
 	return changed
 }
 
-// timeAt limits the time that a record has at an offset.
-func (r rewinder) timeAt(key, value []byte, offset int, most int64) error {
+// capTimeAt limits the time that a record has at an offset.
+func (r rewinder) capTimeAt(key, value []byte, offset int, most int64) error {
 	t, n := binary.Varint(value[min(offset, len(value)):])
 	if n <= 0 {
 		return kv.ErrRecord
@@ -107,23 +107,25 @@ func (r rewinder) timeAt(key, value []byte, offset int, most int64) error {
 	return nil
 }
 
-// leadingTime corrects a record whose only time follows its format number.
-func (r rewinder) leadingTime(key, value []byte) error { return r.timeAt(key, value, 1, r.now) }
-
-func (r rewinder) joinToken(key, value []byte) error {
-	return r.timeAt(key, value, 1, r.now+account.MaxJoinTokenLifetime.Microseconds())
+// rewindLeadingTime corrects a record whose only time follows its format number.
+func (r rewinder) rewindLeadingTime(key, value []byte) error {
+	return r.capTimeAt(key, value, 1, r.now)
 }
 
-// change corrects a record of the change feed, whose time follows the format number and the log index.
-func (r rewinder) change(key, value []byte) error {
+func (r rewinder) rewindJoinToken(key, value []byte) error {
+	return r.capTimeAt(key, value, 1, r.now+account.MaxJoinTokenLifetime.Microseconds())
+}
+
+// rewindChange corrects a record of the change feed, whose time follows the format number and the log index.
+func (r rewinder) rewindChange(key, value []byte) error {
 	_, n := binary.Uvarint(value[min(1, len(value)):])
 	if n <= 0 {
 		return kv.ErrRecord
 	}
-	return r.timeAt(key, value, 1+n, r.now)
+	return r.capTimeAt(key, value, 1+n, r.now)
 }
 
-func (r rewinder) space(key, value []byte) error {
+func (r rewinder) rewindSpaceReport(key, value []byte) error {
 	s, err := rse.ParseSpaceReport(value)
 	if err == nil && s.Reported > r.now { // its age is unknown, and movers report again within minutes
 		r.tx.Delete(key)
@@ -131,17 +133,17 @@ func (r rewinder) space(key, value []byte) error {
 	return err
 }
 
-func (r rewinder) did(key, value []byte) error {
+func (r rewinder) rewindDID(key, value []byte) error {
 	d, err := did.ParseRecord(value)
 	if err != nil {
 		return err
 	}
-	changed := limit(r.now, &d.Created, &d.Updated, &d.ClosedAt, &d.Accessed)
+	changed := capTimes(r.now, &d.Created, &d.Updated, &d.ClosedAt, &d.Accessed)
 	for i := range d.Replicas {
 		is := &d.Replicas[i]
 		was := *is
-		changed = limit(r.now, &is.Created, &is.Updated, &is.Written, &is.Verified, &is.Accessed) || changed
-		if !is.Leased || !limit(r.now+longestLease, &is.Tombstone) { // the end of the lease of its deletion
+		changed = capTimes(r.now, &is.Created, &is.Updated, &is.Written, &is.Verified, &is.Accessed) || changed
+		if !is.Leased || !capTimes(r.now+longestLease, &is.Tombstone) { // the end of the lease of its deletion
 			continue
 		}
 		changed = true
@@ -159,16 +161,16 @@ func (r rewinder) did(key, value []byte) error {
 	return nil
 }
 
-// ended corrects an expired collection, which may be restored.
-func (r rewinder) ended(key, value []byte) error {
+// rewindExpiredCollection corrects an expired collection, which may be restored.
+func (r rewinder) rewindExpiredCollection(key, value []byte) error {
 	e, err := did.ParseEnded(value)
-	if err == nil && e.DID != nil && limit(r.now, &e.DID.Created, &e.DID.Updated, &e.DID.ClosedAt, &e.DID.Accessed) {
+	if err == nil && e.DID != nil && capTimes(r.now, &e.DID.Created, &e.DID.Updated, &e.DID.ClosedAt, &e.DID.Accessed) {
 		r.tx.Put(key, did.AppendEnded(nil, e))
 	}
 	return err
 }
 
-func (r rewinder) rule(key, value []byte) error {
+func (r rewinder) rewindRule(key, value []byte) error {
 	number, _, err := kv.ParseNumber(key[1:])
 	if err != nil {
 		return err
@@ -184,13 +186,13 @@ func (r rewinder) rule(key, value []byte) error {
 		r.tx.Delete(kv.AppendNumber(kv.TimeKey(kv.TableRuleWake, x.Wake), number))
 		r.tx.Put(kv.AppendNumber(kv.TimeKey(kv.TableRuleWake, r.now), number), nil)
 	}
-	if limit(r.now, &x.Created, &x.Updated, &x.StuckAt, &x.Wake) {
+	if capTimes(r.now, &x.Created, &x.Updated, &x.StuckAt, &x.Wake) {
 		r.tx.Put(key, rule.AppendRecord(nil, x))
 	}
 	return nil
 }
 
-func (r rewinder) request(key, value []byte) error {
+func (r rewinder) rewindRequest(key, value []byte) error {
 	q, err := transfer.ParseRecord(key, value)
 	if err != nil {
 		return err
@@ -199,7 +201,7 @@ func (r rewinder) request(key, value []byte) error {
 	if q.Lease != 0 {
 		ready += longestLease
 	}
-	if created := limit(r.now, &q.Created); limit(ready, &q.Ready) || created {
+	if created := capTimes(r.now, &q.Created); capTimes(ready, &q.Ready) || created {
 		r.tx.Delete(queued)
 		r.tx.Put(q.QueueKey(), nil)
 		r.tx.Put(key, transfer.AppendRecord(nil, q))
@@ -210,31 +212,31 @@ func (r rewinder) request(key, value []byte) error {
 // moverKeyLen is the length of the key of a mover. Longer keys in its table have no time.
 const moverKeyLen = 1 + 16
 
-func (r rewinder) mover(key, value []byte) error {
+func (r rewinder) rewindMover(key, value []byte) error {
 	if len(key) != moverKeyLen {
 		return nil
 	}
 	m, err := transfer.ParseMover(value)
-	if err == nil && limit(r.now, &m.Asked) {
+	if err == nil && capTimes(r.now, &m.Asked) {
 		r.tx.Put(key, transfer.AppendMover(nil, m))
 	}
 	return err
 }
 
-func (r rewinder) running(key, value []byte) error {
+func (r rewinder) rewindRunningCopies(key, value []byte) error {
 	x, err := transfer.ParseRunning(value)
-	if err == nil && limit(r.now, &x.Since) {
+	if err == nil && capTimes(r.now, &x.Since) {
 		r.tx.Put(key, transfer.AppendRunning(nil, x))
 	}
 	return err
 }
 
-// samples corrects a history, which must stay in the order of time when new samples follow.
-func (r rewinder) samples(key, value []byte) error {
+// rewindSamples corrects a history, which must stay in the order of time when new samples follow.
+func (r rewinder) rewindSamples(key, value []byte) error {
 	all, err := rse.ParseSamples(value)
 	changed := false
 	for i := range all {
-		changed = limit(r.now, &all[i].Time) || changed
+		changed = capTimes(r.now, &all[i].Time) || changed
 	}
 	if err == nil && changed {
 		r.tx.Put(key, rse.AppendSamples(nil, all))
@@ -242,8 +244,8 @@ func (r rewinder) samples(key, value []byte) error {
 	return err
 }
 
-// traffic drops the hours and weeks of a link that lie in the future. New copies would be counted there.
-func (r rewinder) traffic(key, value []byte) error {
+// rewindTraffic drops the hours and weeks of a link that lie in the future. New copies would be counted there.
+func (r rewinder) rewindTraffic(key, value []byte) error {
 	t, err := transfer.ParseTraffic(key, value)
 	if err != nil {
 		return err
@@ -260,9 +262,9 @@ func (r rewinder) traffic(key, value []byte) error {
 	return nil
 }
 
-// edited moves a collection's pending subscription check from a future time to now. If the collection has
+// rewindEditedCollection moves a collection's pending subscription check from a future time to now. If the collection has
 // two entries, the first one is kept, because it has the older metadata.
-func (r rewinder) edited(key, value []byte) error {
+func (r rewinder) rewindEditedCollection(key, value []byte) error {
 	at, rest, err := kv.ParseNumber(key[1:])
 	if err != nil || int64(at) <= r.now {
 		return err

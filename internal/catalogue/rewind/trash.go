@@ -5,8 +5,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
-// trashEntry corrects when a file went to the trash. That purges no file early: the mover's clock must agree.
-func (r rewinder) trashEntry(key, value []byte) error {
+// rewindTrashEntry corrects when a file went to the trash. That purges no file early: the mover's clock must agree.
+func (r rewinder) rewindTrashEntry(key, value []byte) error {
 	id, _, err := kv.ParseNumber(key[1:])
 	if err != nil {
 		return err
@@ -19,20 +19,20 @@ func (r rewinder) trashEntry(key, value []byte) error {
 	if e.Lease != 0 {
 		until += longestLease
 	}
-	if deleted := limit(r.now, &e.Deleted); limit(until, &e.Until) || deleted {
+	if deleted := capTimes(r.now, &e.Deleted); capTimes(until, &e.Until) || deleted {
 		trash.Replace(r.tx, &was, e)
 	}
 	return nil
 }
 
-// trashSnapshot corrects the times in a trash snapshot in the same way as the DID's own record, so that a
+// rewindTrashSnapshot corrects the times in a trash snapshot in the same way as the DID's own record, so that a
 // restore still recognizes the file.
-func (r rewinder) trashSnapshot(key, value []byte) error {
+func (r rewinder) rewindTrashSnapshot(key, value []byte) error {
 	s, err := trash.ParseSnapshot(value)
 	if err != nil {
 		return err
 	}
-	if replica := &s.DID.Replicas[0]; limit(r.now, &s.DID.Created, &s.DID.Updated, &replica.Created, &replica.Updated, &replica.Written) {
+	if replica := &s.DID.Replicas[0]; capTimes(r.now, &s.DID.Created, &s.DID.Updated, &replica.Created, &replica.Updated, &replica.Written) {
 		r.tx.Put(key, trash.AppendSnapshot(nil, s))
 	}
 	return nil

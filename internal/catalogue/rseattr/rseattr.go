@@ -170,14 +170,14 @@ func OptionNoEffect(section, option string) (why string, ignored bool) {
 }
 
 // Notes returns a sentence for each of the attributes that has no effect, in the order of the keys.
-func Notes[V any](all map[string]V) []string { return notes(all, "attribute", NoEffect) }
+func Notes[V any](all map[string]V) []string { return describeIgnored(all, "attribute", NoEffect) }
 
 // ProtocolNotes is Notes for the extended attributes of a protocol.
 func ProtocolNotes[V any](all map[string]V) []string {
-	return notes(all, "extended attribute", ProtocolNoEffect)
+	return describeIgnored(all, "extended attribute", ProtocolNoEffect)
 }
 
-func notes[V any](all map[string]V, kind string, noEffect func(string) (string, bool)) (list []string) {
+func describeIgnored[V any](all map[string]V, kind string, noEffect func(string) (string, bool)) (list []string) {
 	for _, key := range slices.Sorted(maps.Keys(all)) {
 		if why, ignored := noEffect(key); ignored {
 			list = append(list, "the "+kind+" "+key+" has no effect in Dapple: "+why)

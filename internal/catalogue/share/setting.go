@@ -1,5 +1,5 @@
-// Package share has the limits that give each account a share of what all accounts use: the time of
-// apply, the rules and collections above a DID, the queue of approvals, and subscriptions.
+// Package share limits each account's use of common resources: the time of apply, the rules and
+// collections above a DID, the queue of approvals, and subscriptions.
 //
 // Apply enforces the shares since kv.Level10, so they are cluster settings, and the code of this package
 // must be deterministic. Data that is above a limit stays valid.
@@ -45,8 +45,8 @@ var (
 	Work = Limit{"work", 250_000, 1000}
 )
 
-// largest is the largest value of a setting.
-const largest = 1_000_000_000
+// maxValue is the largest value of a setting.
+const maxValue = 1_000_000_000
 
 // Setting returns the name of the cluster setting.
 func (l Limit) Setting() string { return SettingPrefix + l.name }
@@ -72,8 +72,8 @@ func Check(name, value string) error {
 		if known = append(known, l.Setting()); l.name != name {
 			continue
 		}
-		if n, err := strconv.Atoi(value); err != nil || n < l.least || n > largest {
-			return command.Errorf(command.CodeInvalidValue, "setting '%s' must be a whole number from %d to %d, not '%.64s'", l.Setting(), l.least, largest, value)
+		if n, err := strconv.Atoi(value); err != nil || n < l.least || n > maxValue {
+			return command.Errorf(command.CodeInvalidValue, "setting '%s' must be a whole number from %d to %d, not '%.64s'", l.Setting(), l.least, maxValue, value)
 		}
 		return nil
 	}

@@ -68,7 +68,7 @@ func Find(v kv.View, questions []Question) error {
 	}
 	f := finder{v: v, roots: roots, names: kv.ScopeNames{}, opaque: map[*rse.RSE]map[string][]lookup{}}
 	for i := range questions {
-		if err := f.answer(&questions[i]); err != nil {
+		if err := f.answerQuestion(&questions[i]); err != nil {
 			return err
 		}
 	}
@@ -115,7 +115,7 @@ func WithSpellings(v kv.View, pfns []string) ([]string, error) {
 	q := []Question{{PFNs: pfns}}
 	err := Find(v, q)
 	for _, r := range q[0].Found {
-		if path := r.RSE.Path(r.Scope, r.Name); r.RSE.Deterministic && plain(path) != "/"+path {
+		if path := r.RSE.Path(r.Scope, r.Name); r.RSE.Deterministic && cleanPath(path) != "/"+path {
 			pfns = append(pfns, PFNs(r.RSE, path)...)
 		}
 	}
@@ -147,17 +147,17 @@ func loadRoots(v kv.View) (map[string][]root, error) {
 	return roots, nil
 }
 
-func (f *finder) answer(q *Question) error {
+func (f *finder) answerQuestion(q *Question) error {
 	var asked []root // with the rest of the path
 	for _, pfn := range q.PFNs {
 		p := locationOf(pfn)
 		for _, r := range f.roots[p.server] {
-			rest, inside := below(p.path, r.path)
+			rest, inside := cutFolder(p.path, r.path)
 			if !inside || slices.Contains(asked, root{r.rse, rest}) {
 				continue
 			}
 			asked = append(asked, root{r.rse, rest})
-			if err := f.look(lookup{q, r, pfn, rest}); err != nil {
+			if err := f.lookUpPath(lookup{q, r, pfn, rest}); err != nil {
 				return err
 			}
 		}
@@ -165,7 +165,7 @@ func (f *finder) answer(q *Question) error {
 	return nil
 }
 
-func (f *finder) look(l lookup) (err error) {
+func (f *finder) lookUpPath(l lookup) (err error) {
 	own := l.rse.ID == l.RSE
 	switch {
 	case !l.rse.Deterministic:
@@ -200,7 +200,7 @@ func (f *finder) lookAtPath(l lookup, own bool) error {
 	if err != nil || !found {
 		return err
 	}
-	return f.add(l, other)
+	return f.addIfAtPath(l, other)
 }
 
 // lookInScopes looks for a name in its scope, or in all scopes if the path does not reveal the scope.
@@ -211,11 +211,11 @@ func (f *finder) lookInScopes(l lookup, name did.FullName) error {
 		if err != nil || !found {
 			return err
 		}
-		return f.spell(l, kv.Ref{Scope: id}, parts)
+		return f.findSpellings(l, kv.Ref{Scope: id}, parts)
 	}
 	for scope, err := range account.AllScopes(f.v) {
 		if err == nil {
-			err = f.spell(l, kv.Ref{Scope: scope.ID}, parts)
+			err = f.findSpellings(l, kv.Ref{Scope: scope.ID}, parts)
 		}
 		if err != nil {
 			return err
@@ -224,17 +224,17 @@ func (f *finder) lookInScopes(l lookup, name did.FullName) error {
 	return nil
 }
 
-// spell finds the files whose names consist of the prefix begun followed by parts, with any number of
+// findSpellings finds the files whose names consist of the prefix begun followed by parts, with any number of
 // slashes before, between and after the parts. It follows only prefixes with which some DID's name begins.
-func (f *finder) spell(l lookup, begun kv.Ref, parts []string) error {
+func (f *finder) findSpellings(l lookup, begun kv.Ref, parts []string) error {
 	for {
 		var err error
 		switch next := begun; {
 		case len(parts) == 0:
-			err = f.add(l, begun)
+			err = f.addIfAtPath(l, begun)
 		case begun.Name == "" || strings.HasSuffix(begun.Name, "/"):
 			next.Name += parts[0]
-			err = f.spell(l, next, parts[1:])
+			err = f.findSpellings(l, next, parts[1:])
 		}
 		if err != nil {
 			return err
@@ -246,8 +246,8 @@ func (f *finder) spell(l lookup, begun kv.Ref, parts []string) error {
 	}
 }
 
-// add notes the replica of a file if it has the path of a lookup.
-func (f *finder) add(l lookup, file kv.Ref) error {
+// addIfAtPath notes the replica of a file if it has the path of a lookup.
+func (f *finder) addIfAtPath(l lookup, file kv.Ref) error {
 	if l.rse.ID == l.RSE && file == l.File {
 		return nil
 	}
@@ -260,7 +260,7 @@ func (f *finder) add(l lookup, file kv.Ref) error {
 		return nil
 	}
 	name, err := did.NameOf(f.v, f.names, file)
-	if err == nil && (!l.rse.Deterministic || plain(l.rse.Path(name.Scope, name.Name)) == l.rest) {
+	if err == nil && (!l.rse.Deterministic || cleanPath(l.rse.Path(name.Scope, name.Name)) == l.rest) {
 		l.Found = append(l.Found, Replica{name, file, l.rse, f.d.Replicas[i].State, l.pfn})
 	}
 	return err
@@ -293,8 +293,8 @@ func (f *finder) addOpaque(element *rse.RSE, paths map[string][]lookup, file kv.
 	if err != nil {
 		return err
 	}
-	for _, l := range paths[plain(element.Path(name.Scope, name.Name))] {
-		if err := f.add(l, file); err != nil {
+	for _, l := range paths[cleanPath(element.Path(name.Scope, name.Name))] {
+		if err := f.addIfAtPath(l, file); err != nil {
 			return err
 		}
 	}

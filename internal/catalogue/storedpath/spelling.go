@@ -23,7 +23,7 @@ var defaultPorts = map[string]string{
 func locationOf(pfn string) location {
 	scheme, rest, _ := strings.Cut(pfn, "://")
 	address, name, _ := strings.Cut(rest, "/")
-	p := location{path: plain(name)}
+	p := location{path: cleanPath(name)}
 	if scheme = strings.ToLower(scheme); scheme == "file" {
 		return p
 	}
@@ -36,11 +36,11 @@ func locationOf(pfn string) location {
 	return p
 }
 
-// plain removes repeated slashes and dots. Percent codes stay, because movers escape them.
-func plain(name string) string { return path.Clean("/" + name) }
+// cleanPath removes repeated slashes and dots. Percent codes stay, because movers escape them.
+func cleanPath(name string) string { return path.Clean("/" + name) }
 
-// below returns the rest of a path that is inside a folder, with its leading slash.
-func below(name, folder string) (string, bool) {
+// cutFolder returns the rest of a path that is inside a folder, with its leading slash.
+func cutFolder(name, folder string) (string, bool) {
 	rest, found := strings.CutPrefix(name, strings.TrimSuffix(folder, "/"))
 	return rest, found && len(rest) > 1 && rest[0] == '/'
 }

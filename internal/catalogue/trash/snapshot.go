@@ -88,15 +88,15 @@ func LoadSnapshot(v kv.View, id uint64) (*Snapshot, error) {
 	return s, nil
 }
 
-// entriesOfAFile is the maximum number of entries that AddDataset examines.
-const entriesOfAFile = 100
+// maxEntriesPerFile is the maximum number of entries that AddDataset examines.
+const maxEntriesPerFile = 100
 
 // AddDataset lets a file that is in the trash return to a dataset that is being restored. attached is the
 // log time at which the dataset got the file, which distinguishes it from other files that had the same
 // name. AddDataset returns the number of bytes of snapshots that it has read.
 func AddDataset(tx kv.Writer, file, dataset kv.Ref, attached int64) (read int, err error) {
 	var ids []uint64
-	looks := entriesOfAFile
+	looks := maxEntriesPerFile
 	for e, err := range Named(tx, file, 0) {
 		if err != nil {
 			return 0, err

@@ -50,14 +50,14 @@ var finders = []struct {
 	level uint64
 	find  func(*survey) ([]Effect, error)
 }{
-	{kv.Level8, (*survey).lifetimes},
-	{kv.Level9, (*survey).rseSettings},
-	{kv.Level9, (*survey).ruleHistory},
-	{kv.Level9, (*survey).declarations},
-	{kv.Level9, (*survey).subscriptions},
-	{kv.Level10, (*survey).weakenedSettings},
-	{kv.Level10, (*survey).strangerLocks},
-	{kv.Level11, (*survey).futureLogTime},
+	{kv.Level8, (*survey).countExpiredDIDs},
+	{kv.Level9, (*survey).listRSESettings},
+	{kv.Level9, (*survey).countOldRuleHistory},
+	{kv.Level9, (*survey).countOldDeclarations},
+	{kv.Level9, (*survey).listWidenedSubscriptions},
+	{kv.Level10, (*survey).listWeakenedSettings},
+	{kv.Level10, (*survey).countStrangerLocks},
+	{kv.Level11, (*survey).checkLogTime},
 }
 
 // List returns the effects of a rise to a level, at a time in microseconds. Every setting is listed,
@@ -84,9 +84,9 @@ func List(v kv.View, to uint64, now int64, looks int) (Plan, error) {
 	return plan, nil
 }
 
-// futureLogTime reports a log time that is over a minute ahead of the clock, as the alarm log_time_ahead does.
+// checkLogTime reports a log time that is over a minute ahead of the clock, as the alarm log_time_ahead does.
 // Earlier releases accept writes then.
-func (s *survey) futureLogTime() ([]Effect, error) {
+func (s *survey) checkLogTime() ([]Effect, error) {
 	_, written, err := kv.Clock(s.v)
 	if err != nil || written-s.now <= time.Minute.Microseconds() {
 		return nil, err
@@ -95,8 +95,8 @@ func (s *survey) futureLogTime() ([]Effect, error) {
 		time.UnixMicro(written).UTC().Format(time.RFC3339) + ", because the log time is in the future: see docs/operate/clocks.md"}}, nil
 }
 
-// scan visits the records with a prefix, and sets AtLeast if there are more than looks.
-func (s *survey) scan(e *Effect, prefix []byte, looks int, visit func(key, value []byte) error) error {
+// scanRecords visits the records with a prefix, and sets AtLeast if there are more than looks.
+func (s *survey) scanRecords(e *Effect, prefix []byte, looks int, visit func(key, value []byte) error) error {
 	return s.v.Scan(prefix, kv.PrefixEnd(prefix), func(key, value []byte) (bool, error) {
 		if looks--; looks < 0 {
 			e.AtLeast = true
@@ -106,7 +106,7 @@ func (s *survey) scan(e *Effect, prefix []byte, looks int, visit func(key, value
 	})
 }
 
-// unlessEmpty drops the effects that are known to affect nothing.
-func unlessEmpty(all ...Effect) []Effect {
+// dropEmptyEffects drops the effects that are known to affect nothing.
+func dropEmptyEffects(all ...Effect) []Effect {
 	return slices.DeleteFunc(all, func(e Effect) bool { return e.Files == 0 && e.Records == 0 && !e.AtLeast })
 }

@@ -14,10 +14,10 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// lifetimes counts the DIDs whose lifetime has passed. The first release only stored lifetimes.
-func (s *survey) lifetimes() ([]Effect, error) {
+// countExpiredDIDs counts the DIDs whose lifetime has passed. The first release only stored lifetimes.
+func (s *survey) countExpiredDIDs() ([]Effect, error) {
 	e := Effect{Setting: "lifetime", Action: "the leader removes DIDs whose lifetime has passed; the files in a removed collection stay"}
-	err := s.scan(&e, []byte{kv.TableMetadata}, s.looks, func(key, value []byte) error {
+	err := s.scanRecords(&e, []byte{kv.TableMetadata}, s.looks, func(key, value []byte) error {
 		meta, err := did.ParseMetadata(value)
 		if err != nil {
 			return err
@@ -39,24 +39,24 @@ func (s *survey) lifetimes() ([]Effect, error) {
 		}
 		return err
 	})
-	return unlessEmpty(e), err
+	return dropEmptyEffects(e), err
 }
 
 // pastPerDID is the number of entries that the rule history of one DID keeps since kv.Level9.
 const pastPerDID = 100
 
-// oldest returns the time before which history is deleted. It uses the default, because the history
+// historyCutoff returns the time before which history is deleted. It uses the default, because the history
 // setting cannot be changed below kv.Level9.
-func (s *survey) oldest() int64 { return s.now - catalogue.DefaultHistory.Microseconds() }
+func (s *survey) historyCutoff() int64 { return s.now - catalogue.DefaultHistory.Microseconds() }
 
-// ruleHistory counts the entries that are too old, or too many for their DID.
-func (s *survey) ruleHistory() ([]Effect, error) {
+// countOldRuleHistory counts the entries that are too old, or too many for their DID.
+func (s *survey) countOldRuleHistory() ([]Effect, error) {
 	e := Effect{Setting: catalogue.SettingHistory, Action: fmt.Sprintf("the history of rules loses entries after 90 days, and beyond %d per DID", pastPerDID)}
 	var (
 		last  []byte
 		young int
 	)
-	err := s.scan(&e, []byte{kv.TableRuleHistory}, s.looks, func(key, value []byte) error {
+	err := s.scanRecords(&e, []byte{kv.TableRuleHistory}, s.looks, func(key, value []byte) error {
 		past, err := rule.ParsePast(key, value)
 		if err != nil {
 			return err
@@ -65,32 +65,32 @@ func (s *survey) ruleHistory() ([]Effect, error) {
 		if of := key[:len(key)-len(rest)]; !bytes.Equal(of, last) {
 			last, young = append(last[:0], of...), 0
 		}
-		if past.At >= s.oldest() {
+		if past.At >= s.historyCutoff() {
 			young++
 		}
-		if past.At < s.oldest() || young > pastPerDID {
+		if past.At < s.historyCutoff() || young > pastPerDID {
 			e.Records++
 		}
 		return err
 	})
-	return unlessEmpty(e), err
+	return dropEmptyEffects(e), err
 }
 
-// declarations counts the old declarations that no longer describe a replica's current state.
-func (s *survey) declarations() ([]Effect, error) {
+// countOldDeclarations counts the old declarations that no longer describe a replica's current state.
+func (s *survey) countOldDeclarations() ([]Effect, error) {
 	e := Effect{Setting: catalogue.SettingHistory, Action: "declarations about suspicious, recovered and lost replicas are deleted after 90 days"}
-	err := s.scan(&e, []byte{kv.TableBadReplica}, s.looks, func(_, value []byte) error {
+	err := s.scanRecords(&e, []byte{kv.TableBadReplica}, s.looks, func(_, value []byte) error {
 		r, err := did.ParseBadReplica(value)
-		if err == nil && r.Updated < s.oldest() && r.State != command.BadStateBad && r.State != command.BadStateTemporarilyUnavailable {
+		if err == nil && r.Updated < s.historyCutoff() && r.State != command.BadStateBad && r.State != command.BadStateTemporarilyUnavailable {
 			e.Records++
 		}
 		return err
 	})
-	return unlessEmpty(e), err
+	return dropEmptyEffects(e), err
 }
 
-// subscriptions lists the active subscriptions whose filter starts to match a field that is not set.
-func (s *survey) subscriptions() (found []Effect, err error) {
+// listWidenedSubscriptions lists the active subscriptions whose filter starts to match a field that is not set.
+func (s *survey) listWidenedSubscriptions() (found []Effect, err error) {
 	for one, err := range subscription.All(s.v) {
 		if err != nil {
 			return nil, err
@@ -111,14 +111,14 @@ func (s *survey) subscriptions() (found []Effect, err error) {
 	return found, nil
 }
 
-// strangerLocks counts the files that are kept only by rules of accounts that may not delete them. Unlike
+// countStrangerLocks counts the files that are kept only by rules of accounts that may not delete them. Unlike
 // newer locks, these locks do not borrow the replicas.
-func (s *survey) strangerLocks() ([]Effect, error) {
+func (s *survey) countStrangerLocks() ([]Effect, error) {
 	e := Effect{Setting: "rules of other accounts", Action: "these files still lose their last copy when the rules end, " +
 		"although the accounts may not delete them; add a rule of the owner"}
 	var locks rule.StrangerLocks
 	var file did.DID
-	err := s.scan(&e, []byte{kv.TableDID}, s.looks, func(key, record []byte) error {
+	err := s.scanRecords(&e, []byte{kv.TableDID}, s.looks, func(key, record []byte) error {
 		ref, err := kv.ParseRef(key[1:])
 		if err = cmp.Or(err, did.ParseRecordInto(&file, record)); err != nil {
 			return err
@@ -129,5 +129,5 @@ func (s *survey) strangerLocks() ([]Effect, error) {
 		}
 		return err
 	})
-	return unlessEmpty(e), err
+	return dropEmptyEffects(e), err
 }

@@ -23,11 +23,11 @@ type rseEffect struct {
 	count func(e *Effect, rse uint32, looks int) error
 }
 
-// rseSettings lists the settings of RSEs, also those that affect no file yet.
-func (s *survey) rseSettings() ([]Effect, error) { return s.effectsAtRSEs(s.settingsOf) }
+// listRSESettings lists the settings of RSEs, also those that affect no file yet.
+func (s *survey) listRSESettings() ([]Effect, error) { return s.effectsAtRSEs(s.settingsOf) }
 
-// weakenedSettings lists the settings of RSEs that have acted since kv.Level9, and achieve less with the trash.
-func (s *survey) weakenedSettings() ([]Effect, error) {
+// listWeakenedSettings lists the settings of RSEs that have acted since kv.Level9, and achieve less with the trash.
+func (s *survey) listWeakenedSettings() ([]Effect, error) {
 	if acted, err := kv.Reached(s.v, kv.Level9); err != nil || !acted {
 		return nil, err
 	}
@@ -109,7 +109,7 @@ func (s *survey) countUnlocked(e *Effect, id uint32, looks int) error {
 // countSuspicious counts the files that were reported as suspicious at an RSE.
 func (s *survey) countSuspicious(e *Effect, id uint32, looks int) error {
 	var counted kv.Ref
-	return s.scan(e, kv.IDKey(kv.TableBadReplica, id), looks, func(key, value []byte) error {
+	return s.scanRecords(e, kv.IDKey(kv.TableBadReplica, id), looks, func(key, value []byte) error {
 		d, err := did.ParseDeclaration(key, value)
 		if err != nil || d.State != command.BadStateSuspicious || d.Ref == counted {
 			return err

@@ -26,10 +26,10 @@ func DueStorages(v kv.View, expression string) ([]Storage, error) {
 	if err != nil {
 		return nil, err
 	}
-	return dueAmong(v, elements)
+	return dueStoragesAmong(v, elements)
 }
 
-func dueAmong(v kv.View, elements []*rse.RSE) ([]Storage, error) {
+func dueStoragesAmong(v kv.View, elements []*rse.RSE) ([]Storage, error) {
 	_, now, err := kv.Clock(v)
 	if err != nil {
 		return nil, err
@@ -59,7 +59,7 @@ func dueAmong(v kv.View, elements []*rse.RSE) ([]Storage, error) {
 func DueStoragesOf(v kv.View, account, expression string) ([]Storage, error) {
 	own, limited, err := rse.OfMover(v, account, "report free space", expression)
 	if err == nil && limited {
-		return dueAmong(v, own)
+		return dueStoragesAmong(v, own)
 	}
 	if err != nil && command.CodeOf(err) != command.CodeAccessDenied {
 		return nil, err

@@ -6,8 +6,9 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 )
 
-// Inherit lets another replica of a file stay in the place of a bad one that was kept without a rule. No account has given the file
-// up, so it must not be left with caches only. The caller stores the file.
+// Inherit makes another replica of a file permanent when a replica that was kept without a rule turns out
+// bad. No account has asked to delete the file, so it must not be left with only cached replicas. The
+// caller stores the file.
 func Inherit(tx kv.Writer, counters *rse.CounterChanges, ref kv.Ref, d *did.DID, bad *did.Replica) error {
 	if bad.Tombstone != 0 || bad.Claimant != 0 || bad.Adopted {
 		return nil

@@ -23,8 +23,9 @@ func (r *Replica) deletionFlags() (flags byte) {
 	return flags
 }
 
-// HasReaper reports whether a mover may delete the file of the replica at any moment. Until that ends, the replica
-// must stay as it is: it keeps rules and uploads from making a new copy, which the mover would delete.
+// HasReaper reports whether a mover may delete the file of the replica at any moment. Until the lease
+// ends, the replica must not change: it keeps rules and uploads from making a new copy, which the mover
+// would delete.
 func (r *Replica) HasReaper(now int64) bool {
 	return r.deletionFlags()&replicaLeased != 0 && r.Tombstone > now
 }

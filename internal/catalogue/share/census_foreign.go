@@ -79,19 +79,19 @@ func (c *Census) loadParents(n *node, d *did.DID) error {
 
 // addParent adds a parent to a node, unless the census skips it.
 func (c *Census) addParent(n *node, parent kv.Ref) (added bool, err error) {
-	if skip, err := c.skips(parent); err != nil || skip {
+	if skip, err := c.skipsParent(parent); err != nil || skip {
 		return false, err
 	}
-	above := c.node(parent)
-	if n.parents = append(n.parents, above); !above.own { // the account's own filler must not end the census
+	above := c.nodeOf(parent)
+	if n.parents = append(n.parents, above); !above.own { // the account must not end the census early with collections of its own
 		c.read++
 	}
 	return true, nil
 }
 
-// skips reports whether the census ignores a parent: maxForeign is used up, and neither the parent nor its
+// skipsParent reports whether the census ignores a parent: maxForeign is used up, and neither the parent nor its
 // scope concerns the account.
-func (c *Census) skips(parent kv.Ref) (bool, error) {
+func (c *Census) skipsParent(parent kv.Ref) (bool, error) {
 	if c.nodes[parent] != nil || c.usedScopes[parent.Scope] || c.workScopes[parent.Scope] {
 		return false, nil
 	}

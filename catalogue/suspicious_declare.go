@@ -41,14 +41,14 @@ func DeclareSuspicious(tx changes.Tx, at kv.Stamp, c *command.DeclareSuspicious)
 			return nil, err
 		}
 		if !found {
-			answer.add(t.rse.Name, t.unknown())
+			answer.add(t.rse.Name, t.unknownMessage())
 			continue
 		}
-		if err := edits.report(r, did.BadReplica{State: command.BadStateSuspicious, Account: account.ID, Reason: c.Reason}); err != nil {
+		if err := edits.reportSuspicious(r, did.BadReplica{State: command.BadStateSuspicious, Account: account.ID, Reason: c.Reason}); err != nil {
 			return nil, err
 		}
 	}
-	return declared(tx, edits, &answer)
+	return writeDeclarations(tx, edits, &answer)
 }
 
 // RsesOf returns the RSEs that an expression selects in ascending order of name. "" selects all.

@@ -43,7 +43,7 @@ func ForgetOld(tx changes.Tx, at kv.Stamp, table byte, added int, forget func(ke
 	if bounded, err := kv.Reached(tx, kv.Level9); err != nil || !bounded {
 		return err
 	}
-	kept, err := timeSetting(tx, SettingHistory, DefaultHistory)
+	kept, err := durationSetting(tx, SettingHistory, DefaultHistory)
 	if err != nil {
 		return err
 	}

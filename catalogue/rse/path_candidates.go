@@ -1,14 +1,6 @@
 package rse
 
-import (
-	"iter"
-	"strings"
-
-	"github.com/dapple-catalogue/dapple/catalogue/kv"
-)
-
-// AllShared returns the same RSEs as All, maybe from a cache. The caller must not modify them.
-func AllShared(v kv.View) iter.Seq2[*RSE, error] { return allShared(v) }
+import "strings"
 
 // Candidates calls visit with the scopes and names from which this deterministic RSE may have made a path.
 // The path has no empty segments, and the real name may have more slashes. Scope or name is "" if the path
@@ -23,7 +15,7 @@ func (r *RSE) Candidates(path string, visit func(scope, name string)) {
 	switch {
 	case r.template != nil:
 		m := pathMatch{template: r.template, path: path, visit: each, steps: matchSteps, loose: true}
-		if m.match(0, 0, false); m.steps < 0 {
+		if m.matchPieces(0, 0, false); m.steps < 0 {
 			visit("", "")
 		}
 	case r.PathAlgorithm() == algorithmHash:

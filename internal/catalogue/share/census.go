@@ -37,8 +37,8 @@ type Census struct {
 
 	ahead         did.Ancestors // knows which of the named DIDs have only one parent
 	nodes         map[kv.Ref]*node
-	skipped       map[kv.Ref]bool // parents that skips has found to belong to other accounts
-	next, reached []*node         // memory for count
+	skipped       map[kv.Ref]bool // parents that skipsParent has found to belong to other accounts
+	next, reached []*node         // buffers that countAbove reuses
 	round         int
 	read, steps   int
 	foreign       int                     // records counted towards maxForeign
@@ -58,7 +58,7 @@ type node struct {
 	own     bool
 	rules   int
 	parents []*node
-	round   int // the last round of count that reached this node
+	round   int // the last round of countAbove that reached this node
 }
 
 // NewCensus returns a census for an account, or nil if shares do not limit that account.
@@ -91,9 +91,9 @@ func (c *Census) Check(refs []kv.Ref, now int64) error {
 	}
 	named := make([]*node, len(refs))
 	for i, ref := range refs {
-		named[i] = c.node(ref)
+		named[i] = c.nodeOf(ref)
 	}
-	all, err := c.count(named...)
+	all, err := c.countAbove(named...)
 	if err != nil {
 		return err
 	}
@@ -103,11 +103,11 @@ func (c *Census) Check(refs []kv.Ref, now int64) error {
 			most.collections++
 		}
 	}
-	complete, err := c.descend(refs, c.refuse(most, refs[0]) == nil)
+	complete, err := c.checkDescendants(refs, c.checkTally(most, refs[0]) == nil)
 	if err != nil || complete {
 		return err
 	}
-	if err := c.refuse(all, refs[0]); err != nil {
+	if err := c.checkTally(all, refs[0]); err != nil {
 		return err
 	}
 	if !slices.ContainsFunc(named, func(n *node) bool { return n.kind == command.TypeContainer }) {
@@ -131,23 +131,23 @@ func (c *Census) lookAhead(refs []kv.Ref) error {
 	return c.ahead.LookAhead(children)
 }
 
-// descend checks the DIDs, unless pass says that they are within the share, and all DIDs below them. It
+// checkDescendants checks the DIDs, unless pass says that they are within the share, and all DIDs below them. It
 // reports whether it has reached every collection. Files need no complete check, because locking a file is
 // limited too.
-func (c *Census) descend(refs []kv.Ref, pass bool) (complete bool, err error) {
+func (c *Census) checkDescendants(refs []kv.Ref, pass bool) (complete bool, err error) {
 	complete = true
 	for i, named := 0, len(refs); i < len(refs); i++ {
 		if c.read >= maxRead || c.steps >= maxSteps {
 			return false, nil
 		}
-		n := c.node(refs[i])
+		n := c.nodeOf(refs[i])
 		if n.visited {
 			continue
 		}
 		if n.visited = true; i >= named || !pass {
-			above, err := c.count(n)
+			above, err := c.countAbove(n)
 			if err == nil {
-				err = c.refuse(above, n.ref)
+				err = c.checkTally(above, n.ref)
 			}
 			if err != nil {
 				return false, err
@@ -197,8 +197,8 @@ func (c *Census) allowUnchecked(l Limit, most, n int, now int64) error {
 // tally counts an account's rules and collections on and above some DIDs.
 type tally struct{ rules, collections int }
 
-// refuse returns the refusal for a tally that is beyond a share, or nil.
-func (c *Census) refuse(t tally, ref kv.Ref) error {
+// checkTally returns the refusal for a tally that is beyond a share, or nil.
+func (c *Census) checkTally(t tally, ref kv.Ref) error {
 	switch {
 	case t.rules > c.mostRules:
 		return TooManyRules(c.holder.Name, ref, c.mostRules)
@@ -209,9 +209,9 @@ func (c *Census) refuse(t tally, ref kv.Ref) error {
 	}
 }
 
-// count counts the account's rules and collections on and above the given DIDs, each once. It stops as
+// countAbove counts the account's rules and collections on and above the given DIDs, each once. It stops as
 // soon as a share is exceeded.
-func (c *Census) count(from ...*node) (t tally, err error) {
+func (c *Census) countAbove(from ...*node) (t tally, err error) {
 	c.round++
 	c.reached = c.reached[:0]
 	before := c.steps
@@ -223,7 +223,7 @@ func (c *Census) count(from ...*node) (t tally, err error) {
 		for c.next = append(c.next[:0], start); len(c.next) > 0 && c.read < maxRead && t.rules <= c.mostRules && t.collections <= c.mostCollections; {
 			n := c.next[len(c.next)-1]
 			c.next = c.next[:len(c.next)-1]
-			if err := c.load(n); err != nil {
+			if err := c.loadNode(n); err != nil {
 				return t, err
 			}
 			if t.rules += n.rules; n.own && n != start {
@@ -262,7 +262,7 @@ func TooManyRules(holder string, ref kv.Ref, most int) error {
 	return RulesAbove.Refuse(most, fmt.Sprintf("account %s would have too many rules on and above %s", holder, ref.Name))
 }
 
-func (c *Census) node(ref kv.Ref) *node {
+func (c *Census) nodeOf(ref kv.Ref) *node {
 	n := c.nodes[ref]
 	if n == nil {
 		n = &node{ref: ref}
@@ -271,7 +271,7 @@ func (c *Census) node(ref kv.Ref) *node {
 	return n
 }
 
-func (c *Census) load(n *node) error {
+func (c *Census) loadNode(n *node) error {
 	if n.loaded {
 		return nil
 	}
@@ -281,7 +281,7 @@ func (c *Census) load(n *node) error {
 		return err
 	}
 	n.kind = d.Type
-	if n.own, err = c.owns(n.ref, d); err != nil {
+	if n.own, err = c.countsForAccount(n.ref, d); err != nil {
 		return err
 	}
 	if n.own && n.kind != command.TypeFile {
@@ -295,9 +295,9 @@ func (c *Census) load(n *node) error {
 	return c.loadParents(n, d)
 }
 
-// owns reports whether a DID counts for the account. The DIDs of others in its scope count too, because it can fill
+// countsForAccount reports whether a DID counts for the account. The DIDs of others in its scope count too, because it can fill
 // them. They count only if the command uses that scope, because an account can get a scope without its consent.
-func (c *Census) owns(ref kv.Ref, d *did.DID) (bool, error) {
+func (c *Census) countsForAccount(ref kv.Ref, d *did.DID) (bool, error) {
 	if d.Account == c.holder.ID {
 		return true, nil
 	}

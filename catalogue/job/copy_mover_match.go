@@ -18,9 +18,9 @@ const (
 	headStart int64 = 30 * 1_000_000
 )
 
-// fits reports whether the mover can make a copy, and the copy is not reserved for a mover with local
+// suitsMover reports whether the mover can make a copy, and the copy is not reserved for a mover with local
 // access (see headStart).
-func (l *copyLease) fits(element *rse.RSE, file kv.Ref, job *command.Job) (bool, error) {
+func (l *copyLease) suitsMover(element *rse.RSE, file kv.Ref, job *command.Job) (bool, error) {
 	if !l.mover.Says && !l.level10 {
 		return true, nil
 	}

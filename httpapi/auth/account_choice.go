@@ -13,28 +13,30 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
 
-// undecided is the error for an authenticated identity that named no account, and has several accounts but
+// ambiguousAccountError is the error for an authenticated identity that named no account, and has several accounts but
 // no default.
-type undecided struct{ accounts []string }
+type ambiguousAccountError struct{ accounts []string }
 
-func (e *undecided) Error() string {
+func (e *ambiguousAccountError) Error() string {
 	return fmt.Sprintf("Cannot authenticate: the identity has several accounts and no default; name one of them in X-Rucio-Account: %s",
 		strings.Join(e.accounts, ", "))
 }
 
 // Unwrap returns an error with CodeCannotAuthenticate.
-func (e *undecided) Unwrap() error { return &command.Error{Code: command.CodeCannotAuthenticate} }
+func (e *ambiguousAccountError) Unwrap() error {
+	return &command.Error{Code: command.CodeCannotAuthenticate}
+}
 
-// isUndecided reports whether err says that an authenticated identity must choose an account.
-func isUndecided(err error) bool {
-	var choice *undecided
+// isAmbiguousAccount reports whether err says that an authenticated identity must choose an account.
+func isAmbiguousAccount(err error) bool {
+	var choice *ambiguousAccountError
 	return errors.As(err, &choice)
 }
 
-// Answer names the accounts in a header and, if the request only reads, responds with 206 with the list.
-// It returns false for a request that writes: a success of any kind would tell the client that the write
-// took effect.
-func (e *undecided) Answer(req *edge.Request) bool {
+// Answer names the accounts in a header and, if the request only reads, responds with 206 and the list. It
+// returns false for a request that writes: a success of any kind would tell the client that the write took
+// effect.
+func (e *ambiguousAccountError) Answer(req *edge.Request) bool {
 	req.Header(rucio.HeaderAccounts, strings.Join(e.accounts, ","))
 	req.Header("Cache-Control", "no-store")
 	if !req.OnlyReads() {
@@ -61,7 +63,7 @@ type accountFilter func(account string) (bool, error)
 func chooseAccount(v kv.View, identity *account.Identity, named string, filter accountFilter) (string, error) {
 	if named != "" {
 		granted, err := account.IdentityHasAccount(v, identity.Type, identity.Name, named)
-		return active(v, named, granted, err)
+		return requireActive(v, named, granted, err)
 	}
 	grants, err := account.Grants(v, identity.Type, identity.Name)
 	if err != nil {
@@ -70,10 +72,10 @@ func chooseAccount(v kv.View, identity *account.Identity, named string, filter a
 	// A default that is suspended is refused: the identity must not act as another account without
 	// knowing.
 	if account, found := account.DefaultAccount(grants); found {
-		return active(v, account, true, nil)
+		return requireActive(v, account, true, nil)
 	}
 	if len(grants) == 1 {
-		return active(v, grants[0].Account, true, nil)
+		return requireActive(v, grants[0].Account, true, nil)
 	}
 	var usable []string
 	for _, g := range grants {
@@ -94,13 +96,13 @@ func chooseAccount(v kv.View, identity *account.Identity, named string, filter a
 	case 1:
 		return usable[0], nil
 	default:
-		return "", &undecided{usable}
+		return "", &ambiguousAccountError{usable}
 	}
 }
 
-// active returns an account that was granted, or CodeCannotAuthenticate if it was not or is not
-// active.
-func active(v kv.View, account string, granted bool, err error) (string, error) {
+// requireActive returns the account, or CodeCannotAuthenticate if it is not granted to the identity or is
+// not active.
+func requireActive(v kv.View, account string, granted bool, err error) (string, error) {
 	if err == nil && granted {
 		granted, err = isActive(v, account)
 	}

@@ -19,21 +19,21 @@ import (
 
 // Authenticate implements edge.Authenticator.
 func (s *Service) Authenticate(req *edge.Request) (*edge.Principal, error) {
-	text := bearer(req)
+	text := bearerToken(req)
 	if text == "" {
 		return nil, errNoToken()
 	}
-	held := s.tokens.known(text)
+	held := s.tokens.cachedClaims(text)
 	if held == nil {
 		if issuer := foreignIssuer(text); issuer != "" {
 			return s.authenticateOIDC(req, issuer, text)
 		}
 		var err error
-		if held, err = s.tokens.learn(req, text); err != nil {
+		if held, err = s.tokens.verifyUncached(req, text); err != nil {
 			return nil, err
 		}
 	}
-	if err := s.tokens.stillValid(held); err != nil {
+	if err := s.tokens.checkStillValid(held); err != nil {
 		return nil, err
 	}
 	return held.principal, nil
@@ -41,11 +41,11 @@ func (s *Service) Authenticate(req *edge.Request) (*edge.Principal, error) {
 
 // Prove implements edge.Authenticator.
 func (s *Service) Prove(req *edge.Request) (client string, err error) {
-	text := bearer(req)
+	text := bearerToken(req)
 	if text == "" {
 		return "", errNoToken()
 	}
-	held := s.tokens.known(text)
+	held := s.tokens.cachedClaims(text)
 	if held == nil {
 		if issuer := foreignIssuer(text); issuer != "" {
 			token, err := s.verifyOIDC(req.Context(), issuer, text)
@@ -54,14 +54,14 @@ func (s *Service) Prove(req *edge.Request) (client string, err error) {
 			}
 			return oidcIdentity(token), nil
 		}
-		held, err = s.tokens.parse(text)
+		held, err = s.tokens.parseToken(text)
 		if errors.Is(err, errUnknownKey) {
 			return "", nil
 		}
 		if err != nil {
 			return "", err
 		}
-		s.tokens.remember(text, held)
+		s.tokens.cacheClaims(text, held)
 	}
 	return held.Subject, nil
 }
@@ -70,8 +70,8 @@ func errNoToken() error {
 	return command.Errorf(command.CodeCannotAuthenticate, "Token must be set.")
 }
 
-// bearer returns the token of a request, from Rucio's header or the standard one.
-func bearer(req *edge.Request) string {
+// bearerToken returns the token of a request, from Rucio's header or the standard one.
+func bearerToken(req *edge.Request) string {
 	if text := strings.TrimSpace(req.Field(rucio.HeaderToken)); text != "" {
 		return text
 	}
@@ -89,19 +89,19 @@ var errUnknownKey = errors.New("unknown signing key")
 // claimsOf checks signature and expiry of a token and waits until this node is at the index at
 // which it was issued.
 func (t *tokens) claimsOf(req *edge.Request, text string) (*claims, error) {
-	if held := t.known(text); held != nil {
+	if held := t.cachedClaims(text); held != nil {
 		return held, nil
 	}
-	return t.learn(req, text)
+	return t.verifyUncached(req, text)
 }
 
-// learn is claimsOf for a token that is not in the cache.
-func (t *tokens) learn(req *edge.Request, text string) (*claims, error) {
-	held, err := t.parse(text)
+// verifyUncached implements claimsOf for a token that is not in the cache.
+func (t *tokens) verifyUncached(req *edge.Request, text string) (*claims, error) {
+	held, err := t.parseToken(text)
 	if errors.Is(err, errUnknownKey) {
 		// A lagging node may lack the key. Wait for the token's unverified index, then parse it again.
 		if err = req.WaitApplied(held.Index); err == nil {
-			held, err = t.parse(text)
+			held, err = t.parseToken(text)
 		}
 	}
 	if err == nil {
@@ -110,35 +110,35 @@ func (t *tokens) learn(req *edge.Request, text string) (*claims, error) {
 	if err != nil {
 		return nil, err
 	}
-	t.remember(text, held)
+	t.cacheClaims(text, held)
 	return held, nil
 }
 
-// remember caches a token's claims if this node has applied the index at which the token was issued, so
+// cacheClaims caches a token's claims if this node has applied the index at which the token was issued, so
 // that a cache hit never needs to wait.
-func (t *tokens) remember(text string, held *claims) {
+func (t *tokens) cacheClaims(text string, held *claims) {
 	if held.Index <= t.node.Reader().AppliedIndex() {
 		t.cache.Add(strings.Clone(text), held)
 	}
 }
 
-// known returns the claims of a token that was checked before and has not expired, or nil.
-func (t *tokens) known(text string) *claims {
+// cachedClaims returns the claims of a token that was checked before and has not expired, or nil.
+func (t *tokens) cachedClaims(text string) *claims {
 	held, found := t.cache.Get(text)
 	if !found {
 		return nil
 	}
-	if now := t.now(); held.expired(now) || held.fromTheFuture(now) {
+	if now := t.now(); held.hasExpired(now) || held.isFromTheFuture(now) {
 		t.cache.Remove(text)
 		return nil
 	}
 	return held
 }
 
-// parse verifies a token with the keys that this node has. It returns CodeCannotAuthenticate for an
+// parseToken verifies a token with the keys that this node has. It returns CodeCannotAuthenticate for an
 // invalid token, and errUnknownKey, with unverified claims, for an unknown key. Other errors come from
 // mayJudgeExpiry or the store.
-func (t *tokens) parse(text string) (*claims, error) {
+func (t *tokens) parseToken(text string) (*claims, error) {
 	v, err := t.node.Reader().View()
 	if err != nil {
 		return nil, err
@@ -159,25 +159,25 @@ func (t *tokens) parse(text string) (*claims, error) {
 		return nil, errUnknownKey
 	})
 	switch {
-	case errors.Is(err, errUnknownKey) && held.Index > v.Index() && slices.Contains(held.Audience, t.cluster()):
+	case errors.Is(err, errUnknownKey) && held.Index > v.Index() && slices.Contains(held.Audience, t.clusterID()):
 		return held, errUnknownKey
 	case errors.Is(err, jwt.ErrTokenExpired):
 		return nil, cmp.Or(t.mayJudgeExpiry(), refusalOf(err))
 	case err != nil:
 		return nil, refusalOf(err)
-	case !slices.Contains(held.Audience, t.cluster()):
+	case !slices.Contains(held.Audience, t.clusterID()):
 		// A restored or recovered cluster has its predecessor's keys, so a valid signature is not enough.
-		return nil, refused("the token is not one of this cluster")
-	case held.fromTheFuture(t.now()) && held.fromTheFuture(logTime(v)): // this node's time may be the wrong one
-		return nil, refused("the token was issued by a node whose clock was ahead: log in again")
+		return nil, errCannotAuthenticate("the token is not one of this cluster")
+	case held.isFromTheFuture(t.now()) && held.isFromTheFuture(logTime(v)): // this node's time may be the wrong one
+		return nil, errCannotAuthenticate("the token was issued by a node whose clock was ahead: log in again")
 	}
 	held.principal = &edge.Principal{Account: held.Subject, Identity: held.Identity, Expires: held.ExpiresAt.Time}
 	return held, nil
 }
 
-// stillValid checks a token against the catalogue: key, revocations, account and identity. The
+// checkStillValid checks a token against the catalogue: key, revocations, account and identity. The
 // result is cached until one of these records changes.
-func (t *tokens) stillValid(held *claims) error {
+func (t *tokens) checkStillValid(held *claims) error {
 	if now := t.node.Reader().Generation(); now != 0 && held.validIn.Load() == now {
 		return nil
 	}
@@ -186,32 +186,32 @@ func (t *tokens) stillValid(held *claims) error {
 		return err
 	}
 	defer v.Close()
-	if err := held.check(v); err != nil {
+	if err := held.checkAgainstCatalogue(v); err != nil {
 		return err
 	}
 	held.validIn.Store(v.Generation())
 	return nil
 }
 
-// check returns CodeCannotAuthenticate if the token is no longer valid.
-func (held *claims) check(v kv.View) error {
-	reason, err := held.objection(v)
+// checkAgainstCatalogue returns CodeCannotAuthenticate if the token is no longer valid.
+func (held *claims) checkAgainstCatalogue(v kv.View) error {
+	reason, err := held.refusalReason(v)
 	switch code := edge.CodeOf(err); {
 	case err == nil && reason == "":
 		return nil
 	case err == nil:
-		return refused("%s", reason)
+		return errCannotAuthenticate("%s", reason)
 	case code == command.CodeAccountNotFound, code == command.CodeIdentityNotFound, code == command.CodeInvalidValue:
-		return refused("the account or the identity of the token is gone")
+		return errCannotAuthenticate("the account or the identity of the token is gone")
 	default:
 		return fmt.Errorf("check token: %w", err)
 	}
 }
 
-// objection returns why the catalogue no longer accepts a token, or "". The key must exist, the
+// refusalReason returns why the catalogue no longer accepts a token, or "". The key must exist, the
 // token must not be revoked, the account must be active, and the identity must have existed at
 // issue and still be granted to the account.
-func (held *claims) objection(v kv.View) (string, error) {
+func (held *claims) refusalReason(v kv.View) (string, error) {
 	t, err := account.ParseIdentityType(held.IdentityType)
 	if err != nil {
 		return "", err

@@ -30,7 +30,7 @@ type Config struct {
 	OIDCLifetime time.Duration `name:"oidc-login-lifetime" shared:"" default:"12h" help:"Lifetime of a browser login at an OpenID Connect issuer."`
 }
 
-// Check returns an error if the issuers or the file of clients are not valid. It asks no issuer.
+// Check returns an error if the issuers or the file of clients are not valid. It contacts no issuer.
 func (c *Config) Check() error {
 	_, issuersErr := newOIDCIssuers(c.OIDC, nil)
 	_, clientsErr := newOIDCClients(c.OIDCClients, nil)

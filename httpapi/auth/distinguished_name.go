@@ -12,7 +12,7 @@ import (
 )
 
 // attributeNames are OpenSSL's short names for the parts of distinguished names. Versions up to
-// 0.1.0 wrote those from namedLater on as numbers.
+// 0.1.0 wrote those from firstLaterName on as numbers.
 var attributeNames = [...]struct {
 	id   asn1.ObjectIdentifier
 	name string
@@ -35,14 +35,14 @@ var attributeNames = [...]struct {
 	{asn1.ObjectIdentifier{2, 5, 4, 43}, "initials"},
 }
 
-const namedLater = 9
+const firstLaterName = 9
 
 // namePart is a part of a distinguished name, such as CN=x.
 type namePart struct{ key, value string }
 
-// parts returns the parts of a distinguished name. Only the first shortNames entries of attributeNames are
+// nameParts returns the parts of a distinguished name. Only the first shortNames entries of attributeNames are
 // used as keys; other attributes get their numeric OID.
-func parts(name pkix.RDNSequence, shortNames int) []namePart {
+func nameParts(name pkix.RDNSequence, shortNames int) []namePart {
 	var all []namePart
 	for _, set := range name {
 		for _, a := range set {
@@ -58,30 +58,30 @@ func parts(name pkix.RDNSequence, shortNames int) []namePart {
 	return all
 }
 
-// ambiguous matches text inside the value of a name part that could be mistaken for the start of another
+// ambiguousText matches text inside the value of a name part that could be mistaken for the start of another
 // part, or for an escape sequence. It does not match DOMAIN\adam.
-var ambiguous = regexp.MustCompile(`[/,+;][ ]*[A-Za-z0-9.]+=|\\x?[C-F][0-9A-F]\\x?[89AB][0-9A-F]|\\[,+"<>;]`)
+var ambiguousText = regexp.MustCompile(`[/,+;][ ]*[A-Za-z0-9.]+=|\\x?[C-F][0-9A-F]\\x?[89AB][0-9A-F]|\\[,+"<>;]`)
 
-// distinct reports whether the string form of a distinguished name is unambiguous. One with the CN
+// isUnambiguous reports whether the string form of a distinguished name is unambiguous. One with the CN
 // "x/CN=joe" is not.
-func distinct(parts []namePart) bool {
-	return !slices.ContainsFunc(parts, func(p namePart) bool { return ambiguous.MatchString(p.value) })
+func isUnambiguous(parts []namePart) bool {
+	return !slices.ContainsFunc(parts, func(p namePart) bool { return ambiguousText.MatchString(p.value) })
 }
 
 // subjectNames returns the spellings of a subject. There are none for a subject that would look like
 // another.
 func subjectNames(name pkix.RDNSequence) []string {
-	all := parts(name, len(attributeNames))
-	if !distinct(all) {
+	all := nameParts(name, len(attributeNames))
+	if !isUnambiguous(all) {
 		return nil
 	}
-	return unique(append(spellings(all), spellings(parts(name, namedLater))...))
+	return removeDuplicates(append(spellName(all), spellName(nameParts(name, firstLaterName))...))
 }
 
-// spellings returns the ways in which the catalogue may have a name: as the grid writes it, /C=CH/CN=x,
+// spellName returns the ways in which the catalogue may have a name: as the grid writes it, /C=CH/CN=x,
 // and as RFC 4514 does, CN=x,C=CH. Rucio has the names that its proxy sends, and OpenSSL, which writes
 // them, escapes letters beyond ASCII: é is \xC3\xA9 in the first form, and \C3\A9 in the second.
-func spellings(all []namePart) []string {
+func spellName(all []namePart) []string {
 	write := func(before, between string, escape func(string) string) string {
 		texts := make([]string, len(all))
 		for i, p := range all {
@@ -93,12 +93,12 @@ func spellings(all []namePart) []string {
 		return before + strings.Join(texts, between)
 	}
 	asItIs := func(value string) string { return value }
-	return unique([]string{
+	return removeDuplicates([]string{
 		write("/", "/", asItIs),
 		write("", ",", asItIs),
 		write("/", "/", func(value string) string { return escapeBytes(value, `\x`) }),
-		write("", ",", func(value string) string { return escapeBytes(escapeSigns(value), `\`) }),
-		write("", ",", escapeSigns),
+		write("", ",", func(value string) string { return escapeBytes(escapeSpecials(value), `\`) }),
+		write("", ",", escapeSpecials),
 	})
 }
 
@@ -115,11 +115,11 @@ func escapeBytes(value, mark string) string {
 	return b.String()
 }
 
-// signs are the characters that RFC 4514 always escapes.
-var signs = strings.NewReplacer(`,`, `\,`, `+`, `\+`, `"`, `\"`, `\`, `\\`, `<`, `\<`, `>`, `\>`, `;`, `\;`)
+// specialEscaper are the characters that RFC 4514 always escapes.
+var specialEscaper = strings.NewReplacer(`,`, `\,`, `+`, `\+`, `"`, `\"`, `\`, `\\`, `<`, `\<`, `>`, `\>`, `;`, `\;`)
 
-func escapeSigns(value string) string {
-	value = signs.Replace(value)
+func escapeSpecials(value string) string {
+	value = specialEscaper.Replace(value)
 	if strings.HasSuffix(value, " ") {
 		value = value[:len(value)-1] + `\ `
 	}
@@ -129,28 +129,28 @@ func escapeSigns(value string) string {
 	return value
 }
 
-// delegation matches the part that a grid proxy adds to the name of its owner, in both forms.
-var delegation = regexp.MustCompile(`^/.*(/CN=(?:limited proxy|proxy|[0-9]+))$|^(CN=(?:limited proxy|proxy|[0-9]+), *)[^,]`)
+// gridProxyPart matches the part that a grid proxy adds to the name of its owner, in both forms.
+var gridProxyPart = regexp.MustCompile(`^/.*(/CN=(?:limited proxy|proxy|[0-9]+))$|^(CN=(?:limited proxy|proxy|[0-9]+), *)[^,]`)
 
-// delegations is the maximum depth of a chain of grid proxies.
-const delegations = 16
+// maxGridProxies is the maximum depth of a chain of grid proxies.
+const maxGridProxies = 16
 
 // distinguishedNames returns the spellings of a name that a proxy has sent. If it is that of a grid
 // proxy, those of its owner come first, as Rucio finds them.
 func distinguishedNames(name string) []string {
 	var all []string
-	for range delegations {
+	for range maxGridProxies {
 		all = append([]string{name}, all...)
-		if parts, ok := parseName(name); ok && distinct(parts) {
-			all = append(spellings(parts), all...)
+		if parts, ok := parseName(name); ok && isUnambiguous(parts) {
+			all = append(spellName(parts), all...)
 		}
-		found := delegation.FindStringSubmatch(name)
+		found := gridProxyPart.FindStringSubmatch(name)
 		if found == nil {
 			break
 		}
 		name = strings.TrimPrefix(strings.TrimSuffix(name, found[1]), found[2])
 	}
-	return unique(all)
+	return removeDuplicates(all)
 }
 
 // partStart matches the beginning of a part in the grid's form.
@@ -170,11 +170,11 @@ func parseName(name string) (all []namePart, ok bool) {
 			if i+1 < len(starts) {
 				end = starts[i+1][0]
 			}
-			texts = append(texts, unescape(name[at[0]+1:end], `\x`))
+			texts = append(texts, unescapeValue(name[at[0]+1:end], `\x`))
 		}
 	} else {
 		for _, text := range splitEscaped(name) {
-			text = unescape(text, `\`)
+			text = unescapeValue(text, `\`)
 			if !strings.Contains(text, "=") && len(texts) > 0 { // an unescaped comma
 				texts[len(texts)-1] += "," + text
 				continue
@@ -207,9 +207,9 @@ func splitEscaped(text string) (all []string) {
 	return append(all, text[begin:])
 }
 
-// unescape decodes each mark followed by two hexadecimal digits to a byte. If mark is a backslash, it also
+// unescapeValue decodes each mark followed by two hexadecimal digits to a byte. If mark is a backslash, it also
 // unescapes any other character.
-func unescape(text, mark string) string {
+func unescapeValue(text, mark string) string {
 	var b strings.Builder
 	for {
 		before, after, found := strings.Cut(text, mark)
@@ -232,8 +232,8 @@ func unescape(text, mark string) string {
 	}
 }
 
-// unique returns a list without duplicates, in its original order.
-func unique(all []string) []string {
+// removeDuplicates returns a list without duplicates, in its original order.
+func removeDuplicates(all []string) []string {
 	var kept []string
 	for _, text := range all {
 		if !slices.Contains(kept, text) {

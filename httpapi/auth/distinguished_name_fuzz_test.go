@@ -17,10 +17,10 @@ func FuzzDistinguishedName(f *testing.F) {
 	f.Fuzz(func(t *testing.T, name string) {
 		require.Contains(t, distinguishedNames(name), name)
 		if all, ok := parseName(name); ok {
-			require.GreaterOrEqual(t, strings.Count(spellings(all)[0], "="), strings.Count(name, "="))
+			require.GreaterOrEqual(t, strings.Count(spellName(all)[0], "="), strings.Count(name, "="))
 		}
 		if utf8.ValidString(name) {
-			all, ok := parseName("CN=" + escapeBytes(escapeSigns(name), `\`) + ",C=CH")
+			all, ok := parseName("CN=" + escapeBytes(escapeSpecials(name), `\`) + ",C=CH")
 			require.True(t, ok)
 			require.Equal(t, []namePart{{"C", "CH"}, {"CN", name}}, all)
 		}

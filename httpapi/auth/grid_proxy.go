@@ -47,5 +47,5 @@ func extendsName(proxy, signer *x509.Certificate) bool {
 	if _, err := asn1.Unmarshal(signer.RawSubject, &short); err != nil {
 		return false
 	}
-	return len(long) == len(short)+1 && slices.Equal(parts(long[:len(short)], 0), parts(short, 0))
+	return len(long) == len(short)+1 && slices.Equal(nameParts(long[:len(short)], 0), nameParts(short, 0))
 }

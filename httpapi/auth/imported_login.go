@@ -50,7 +50,7 @@ func (l *ImportedLogins) SetPassword(add *command.AddIdentity, secret string) (e
 	login.secret = secret
 	l.byName[add.Identity] = login
 	if secret == "" {
-		login.first.PasswordHash, err = l.hashOfNone(add.Identity)
+		login.first.PasswordHash, err = l.hashIfNoPassword(add.Identity)
 		return err
 	}
 	if l.passwords++; l.passwords > maxImportedPasswords {
@@ -60,7 +60,7 @@ func (l *ImportedLogins) SetPassword(add *command.AddIdentity, secret string) (e
 	return err
 }
 
-func (l *ImportedLogins) hashOfNone(username string) (string, error) {
+func (l *ImportedLogins) hashIfNoPassword(username string) (string, error) {
 	known, err := l.service.passwordHash(username)
 	if err != nil || known != "" {
 		return "", err

@@ -17,41 +17,41 @@ const (
 	methodOIDC     = "oidc"
 )
 
-// loginUserpass gives a token for a user name and a password. It writes nothing to the log.
+// loginUserpass issues a token for a user name and a password. It writes nothing to the log.
 func (s *Service) loginUserpass(req *edge.Request) {
 	username := req.GetHeader("X-Rucio-Username")
-	s.answerLogin(req, methodUserpass, func() (*granted, error) {
+	s.respondToLogin(req, methodUserpass, func() (*issuedToken, error) {
 		attempt, err := s.beginAttempt(req, username)
 		if err != nil {
 			return nil, err
 		}
 		failed := true // a panic counts as a failed attempt
 		defer func() { attempt.settle(failed) }()
-		grant, err := s.login(req, attempt, req.GetHeader("X-Rucio-Account"), username, req.GetHeader("X-Rucio-Password"))
-		failed = edge.CodeOf(err) == command.CodeCannotAuthenticate && !isUndecided(err)
+		grant, err := s.loginWithPassword(req, attempt, req.GetHeader("X-Rucio-Account"), username, req.GetHeader("X-Rucio-Password"))
+		failed = edge.CodeOf(err) == command.CodeCannotAuthenticate && !isAmbiguousAccount(err)
 		return grant, err
 	})
 }
 
-// answerLogin runs a login of any method, counts it in the metrics, and writes the response.
-func (s *Service) answerLogin(req *edge.Request, method string, login func() (*granted, error)) {
+// respondToLogin runs a login of any method, counts it in the metrics, and writes the response.
+func (s *Service) respondToLogin(req *edge.Request, method string, login func() (*issuedToken, error)) {
 	req.Header("Cache-Control", "no-store")
 	grant, err := login()
-	s.count(method, err)
+	s.countLogin(method, err)
 	if err != nil {
 		req.Fail(err)
 		return
 	}
-	answerGrant(req, grant)
+	writeToken(req, grant)
 }
 
-// count counts an attempt to log in.
-func (s *Service) count(method string, err error) {
+// countLogin counts an attempt to log in.
+func (s *Service) countLogin(method string, err error) {
 	outcome := "failed"
 	switch code := edge.CodeOf(err); {
 	case err == nil:
 		outcome = "ok"
-	case isUndecided(err):
+	case isAmbiguousAccount(err):
 		outcome = "undecided"
 	case code == command.CodeCannotAuthenticate:
 		outcome = "refused"
@@ -61,23 +61,23 @@ func (s *Service) count(method string, err error) {
 	s.logins.WithLabelValues(method, outcome).Inc()
 }
 
-// answerGrant writes the response to a successful login, with the token in its headers.
-func answerGrant(req *edge.Request, grant *granted) {
+// writeToken writes the response to a successful login, with the token in its headers.
+func writeToken(req *edge.Request, grant *issuedToken) {
 	req.Header(rucio.HeaderToken, grant.token)
 	req.Header(rucio.HeaderExpires, rucio.FormatTime(grant.expires))
 	req.Header(rucio.HeaderAccount, grant.account)
 	req.Write(http.StatusOK, edge.TypeBytes, nil)
 }
 
-// granted is the result of a successful login.
-type granted struct {
+// issuedToken is the result of a successful login.
+type issuedToken struct {
 	account, token string
 	// expires is the token's expiry time in microseconds.
 	expires int64
 }
 
-// login checks a password and issues a token. If the account is empty, chooseAccount finds it.
-func (s *Service) login(req *edge.Request, attempt passwordAttempt, accountName, username, secret string) (*granted, error) {
+// loginWithPassword checks a password and issues a token. If the account is empty, chooseAccount finds it.
+func (s *Service) loginWithPassword(req *edge.Request, attempt passwordAttempt, accountName, username, secret string) (*issuedToken, error) {
 	if username == "" || secret == "" {
 		return nil, command.Errorf(command.CodeCannotAuthenticate, "Cannot authenticate without passing all required arguments")
 	}
@@ -107,7 +107,7 @@ func (s *Service) login(req *edge.Request, attempt passwordAttempt, accountName,
 	case err != nil:
 		return nil, err
 	}
-	return s.grant(req, v, identity, accountName)
+	return s.grantToken(req, v, identity, accountName)
 }
 
 func errNotGranted(account string) error {
@@ -117,16 +117,16 @@ func errNotGranted(account string) error {
 	return command.Errorf(command.CodeCannotAuthenticate, "Cannot authenticate to account %s with given credentials", account)
 }
 
-// grant issues a token for an authenticated identity. If the account is empty, chooseAccount finds it.
-func (s *Service) grant(req *edge.Request, v state.View, identity *account.Identity, account string) (*granted, error) {
+// grantToken issues a token for an authenticated identity. If the account is empty, chooseAccount finds it.
+func (s *Service) grantToken(req *edge.Request, v state.View, identity *account.Identity, account string) (*issuedToken, error) {
 	account, err := chooseAccount(v, identity, account, nil)
 	if err != nil {
 		return nil, err
 	}
-	token, expires, err := s.tokens.issue(v, account, identity)
+	token, expires, err := s.tokens.issueToken(v, account, identity)
 	if err != nil {
 		return nil, err
 	}
 	req.SetIndex(v.Index())
-	return &granted{account: account, token: token, expires: expires.UnixMicro()}, nil
+	return &issuedToken{account: account, token: token, expires: expires.UnixMicro()}, nil
 }

@@ -11,33 +11,33 @@ import (
 func (s *Service) Routes() []edge.Route {
 	return []edge.Route{
 		edge.Get("/auth/userpass", s.loginUserpass).Public(),
-		edge.Options("/auth/userpass", preflight),
+		edge.Options("/auth/userpass", respondToPreflight),
 		edge.Get("/auth/x509", s.loginX509).Public(),
-		edge.Options("/auth/x509", preflight),
+		edge.Options("/auth/x509", respondToPreflight),
 		edge.Get("/auth/x509/webui", s.loginX509).Public(),
-		edge.Options("/auth/x509/webui", preflight),
+		edge.Options("/auth/x509/webui", respondToPreflight),
 		edge.Get("/auth/x509_proxy", s.loginX509).Public(),
-		edge.Options("/auth/x509_proxy", preflight),
+		edge.Options("/auth/x509_proxy", respondToPreflight),
 		edge.Get("/auth/validate", s.validateToken),
-		edge.Options("/auth/validate", preflight),
+		edge.Options("/auth/validate", respondToPreflight),
 		edge.Get("/auth/oidc", s.beginOIDC).Public(),
-		edge.Options("/auth/oidc", preflight),
+		edge.Options("/auth/oidc", respondToPreflight),
 		edge.Get("/auth/oidc_redirect", s.redirectOIDC).Public(),
-		edge.Options("/auth/oidc_redirect", preflight),
+		edge.Options("/auth/oidc_redirect", respondToPreflight),
 		edge.Get("/auth/oidc_code", s.finishOIDC).Public(),
-		edge.Options("/auth/oidc_code", preflight),
+		edge.Options("/auth/oidc_code", respondToPreflight),
 		edge.Get("/auth/oidc_refresh", s.refreshToken),
-		edge.Options("/auth/oidc_refresh", preflight),
+		edge.Options("/auth/oidc_refresh", respondToPreflight),
 		edge.Get("/auth/renew", s.renewToken),
 		edge.Post("/auth/revoke", s.revokeToken),
 		edge.Put("/auth/password", s.setPassword),
-		edge.Options("/auth/revoke", preflight),
+		edge.Options("/auth/revoke", respondToPreflight),
 	}
 }
 
-// preflight responds to a CORS preflight request at a login route as Rucio does, for any origin. This
+// respondToPreflight responds to a CORS preflight request at a login route as Rucio does, for any origin. This
 // reveals nothing: only the configured origins can read the response to the login itself.
-func preflight(req *edge.Request) {
+func respondToPreflight(req *edge.Request) {
 	header := req.Writer.Header()
 	header.Add("Vary", "Origin, Access-Control-Request-Headers")
 	for name, asked := range map[string]string{"Access-Control-Allow-Origin": "Origin", "Access-Control-Allow-Headers": "Access-Control-Request-Headers"} {

@@ -14,8 +14,8 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// exchangesOfOne is the maximum number of logins from one source that may wait for an issuer.
-const exchangesOfOne = 16
+// maxExchangesPerSource is the maximum number of logins from one source that may wait for an issuer.
+const maxExchangesPerSource = 16
 
 // consoleCookie is the name of the cookie in which package console keeps its token.
 const consoleCookie = "dapple-console"
@@ -23,21 +23,21 @@ const consoleCookie = "dapple-console"
 // finishOIDC handles the browser's redirect back from an OIDC issuer.
 func (s *Service) finishOIDC(req *edge.Request) {
 	req.Header("Cache-Control", "no-store")
-	login, err := s.unseal(stageAtIssuer, req.Query("state"))
+	login, err := s.unsealLogin(stageAtIssuer, req.Query("state"))
 	if err == nil {
-		err = s.identify(req, &login)
+		err = s.identifyUser(req, &login)
 	}
 	if err == nil {
-		err = s.handOver(req, &login)
+		err = s.deliverToken(req, &login)
 	}
-	s.count(methodOIDC, err)
+	s.countLogin(methodOIDC, err)
 	if err != nil {
-		s.failPage(req, &login, err)
+		s.writeFailurePage(req, &login, err)
 	}
 }
 
-// identify exchanges the authorization code at the issuer, and stores the user's identity in login.
-func (s *Service) identify(req *edge.Request, login *oidcLogin) error {
+// identifyUser exchanges the authorization code at the issuer, and stores the user's identity in login.
+func (s *Service) identifyUser(req *edge.Request, login *oidcLogin) error {
 	client, err := s.oidcClient(login.Issuer)
 	if err != nil {
 		return err
@@ -48,24 +48,24 @@ func (s *Service) identify(req *edge.Request, login *oidcLogin) error {
 	// Prevent a mix-up attack: a malicious issuer could redirect the browser to another issuer and then
 	// receive that issuer's code.
 	if answers := req.Query("iss"); answers != "" && answers != client.issuer.url {
-		return refused("the response is from another issuer, %.256s; begin again", answers)
+		return errCannotAuthenticate("the response is from another issuer, %.256s; begin again", answers)
 	}
 	if failure := req.Query("error"); failure != "" {
-		return refused("%s answers: %.256s", login.Issuer, cmp.Or(req.Query("error_description"), failure))
+		return errCannotAuthenticate("%s answers: %.256s", login.Issuer, cmp.Or(req.Query("error_description"), failure))
 	}
 	source := req.ClientNetwork()
 	if !s.exchanges.Take(source, 1) {
-		return edge.OverLimit(limitIssuerLogins, 0, "too many logins from your network wait for %s; try again later (the limit is %d)", login.Issuer, exchangesOfOne)
+		return edge.OverLimit(limitIssuerLogins, 0, "too many logins from your network wait for %s; try again later (the limit is %d)", login.Issuer, maxExchangesPerSource)
 	}
 	defer s.exchanges.Release(source, 1)
-	login.Identity, err = s.exchange(req.Context(), client, req.Query("code"), login)
+	login.Identity, err = s.exchangeCode(req.Context(), client, req.Query("code"), login)
 	login.Verifier, login.Nonce = "", ""
 	return err
 }
 
-// handOver completes an OIDC login. The web console gets its token in a cookie; other clients fetch theirs
+// deliverToken completes an OIDC login. The web console gets its token in a cookie; other clients fetch theirs
 // with a code or by polling.
-func (s *Service) handOver(req *edge.Request, login *oidcLogin) error {
+func (s *Service) deliverToken(req *edge.Request, login *oidcLogin) error {
 	grant, err := s.grantOIDC(req, login)
 	if err != nil {
 		return err
@@ -81,7 +81,7 @@ func (s *Service) handOver(req *edge.Request, login *oidcLogin) error {
 		return nil
 	}
 	login.Account = grant.account
-	code, err := s.seal(stageDone, *login)
+	code, err := s.sealLogin(stageDone, *login)
 	if err != nil {
 		return err
 	}
@@ -91,7 +91,7 @@ func (s *Service) handOver(req *edge.Request, login *oidcLogin) error {
 		})
 		return nil
 	}
-	if err := s.keepOnce(req, login.Poll, code); err != nil {
+	if err := s.storeOnce(req, login.Poll, code); err != nil {
 		return err
 	}
 	writeLoginPage(req, http.StatusOK, &loginPage{Title: "You are logged in", Text: "The program continues within a few seconds. You can close this page."})
@@ -99,7 +99,7 @@ func (s *Service) handOver(req *edge.Request, login *oidcLogin) error {
 }
 
 // grantOIDC issues a token for the user of a login.
-func (s *Service) grantOIDC(req *edge.Request, login *oidcLogin) (*granted, error) {
+func (s *Service) grantOIDC(req *edge.Request, login *oidcLogin) (*issuedToken, error) {
 	v, err := s.node.Reader().View()
 	if err != nil {
 		return nil, err
@@ -107,7 +107,7 @@ func (s *Service) grantOIDC(req *edge.Request, login *oidcLogin) (*granted, erro
 	defer v.Close()
 	identity, err := account.GetIdentity(v, account.IdentityOIDC, login.Identity)
 	if edge.CodeOf(err) == command.CodeIdentityNotFound {
-		return nil, refused("no account has the identity %.512s: an admin can give it to yours", login.Identity)
+		return nil, errCannotAuthenticate("no account has the identity %.512s: an admin can give it to yours", login.Identity)
 	}
 	if err != nil {
 		return nil, err
@@ -117,9 +117,9 @@ func (s *Service) grantOIDC(req *edge.Request, login *oidcLogin) (*granted, erro
 		return nil, err
 	}
 	login.Proved = cmp.Or(login.Proved, now)
-	grant, err := s.grant(req, v, identity, login.Account)
-	if edge.CodeOf(err) == command.CodeCannotAuthenticate && !isUndecided(err) {
-		err = refused("the identity %.512s may not act as the account %.64s, or that is suspended; ask an admin",
+	grant, err := s.grantToken(req, v, identity, login.Account)
+	if edge.CodeOf(err) == command.CodeCannotAuthenticate && !isAmbiguousAccount(err) {
+		err = errCannotAuthenticate("the identity %.512s may not act as the account %.64s, or that is suspended; ask an admin",
 			login.Identity, cmp.Or(login.Account, "that it has"))
 	}
 	if err != nil {
@@ -127,20 +127,20 @@ func (s *Service) grantOIDC(req *edge.Request, login *oidcLogin) (*granted, erro
 	}
 	from, err := account.TokensValidFrom(v, grant.account)
 	if err == nil && login.Proved < from {
-		err = refused("the tokens of account %.64s were revoked since this login; begin again", grant.account)
+		err = errCannotAuthenticate("the tokens of account %.64s were revoked since this login; begin again", grant.account)
 	}
 	return grant, err
 }
 
-func errUsedLogin() error { return refused("this login was used already; begin again") }
+func errUsedLogin() error { return errCannotAuthenticate("this login was used already; begin again") }
 
-// keepOnce stores a text on all nodes for as long as a login may take, and refuses a key that has one. The
+// storeOnce stores a text on all nodes for as long as a login may take, and refuses a key that has one. The
 // text is kept as the response to a request with an idempotency key: such responses are replicated, and
 // forgotten after their time. The request changes no metadata, and is root's, since a client that polls
 // may not know which account it will get.
-func (s *Service) keepOnce(req *edge.Request, key []byte, text string) error {
+func (s *Service) storeOnce(req *edge.Request, key []byte, text string) error {
 	// Anyone who finds an old code can send it again and again: the log must not grow with it.
-	if _, found, err := s.kept(key); err != nil || found {
+	if _, found, err := s.loadStored(key); err != nil || found {
 		return cmp.Or(err, errUsedLogin())
 	}
 	result, err := req.ProposeAs(account.Root, command.TypeOnce, &command.Once{
@@ -152,8 +152,8 @@ func (s *Service) keepOnce(req *edge.Request, key []byte, text string) error {
 	return err
 }
 
-// kept returns the text that keepOnce has stored under a key, or false if this node has none.
-func (s *Service) kept(key []byte) (text string, found bool, err error) {
+// loadStored returns the text that storeOnce has stored under a key, or false if this node has none.
+func (s *Service) loadStored(key []byte) (text string, found bool, err error) {
 	v, err := s.node.Reader().View()
 	if err != nil {
 		return "", false, err
@@ -170,13 +170,13 @@ func (s *Service) kept(key []byte) (text string, found bool, err error) {
 // secretCookie names the cookie that ties a login to a browser. Over HTTPS, the __Host- prefix keeps other
 // hosts of the domain from setting it.
 func (c *oidcClient) secretCookie() string {
-	if c.secure() {
+	if c.usesHTTPS() {
 		return "__Host-dapple-login"
 	}
 	return "dapple-login"
 }
 
-func (c *oidcClient) secure() bool { return strings.HasPrefix(c.base, "https:") }
+func (c *oidcClient) usesHTTPS() bool { return strings.HasPrefix(c.base, "https:") }
 
 func (c *oidcClient) browserSecret(req *edge.Request) string {
 	cookie, err := req.Request.Cookie(c.secretCookie())
@@ -189,22 +189,22 @@ func (c *oidcClient) browserSecret(req *edge.Request) string {
 // setCookie sets a cookie that scripts cannot read, and that forms of other sites do not send.
 func (c *oidcClient) setCookie(req *edge.Request, name, path, value string, ends time.Time) {
 	http.SetCookie(req.Writer, &http.Cookie{
-		Name: name, Value: value, Path: path, Expires: ends, HttpOnly: true, SameSite: http.SameSiteLaxMode, Secure: c.secure(),
+		Name: name, Value: value, Path: path, Expires: ends, HttpOnly: true, SameSite: http.SameSiteLaxMode, Secure: c.usesHTTPS(),
 	})
 }
 
-// failPage responds to a failed login. A browser gets an HTML page if the user can act on the error, such
+// writeFailurePage responds to a failed login. A browser gets an HTML page if the user can act on the error, such
 // as by choosing an account; otherwise the response is the usual API error.
-func (s *Service) failPage(req *edge.Request, login *oidcLogin, err error) {
+func (s *Service) writeFailurePage(req *edge.Request, login *oidcLogin, err error) {
 	status, _ := req.StatusOf(edge.CodeOf(err))
-	var choice *undecided
+	var choice *ambiguousAccountError
 	var over *edge.LimitError
 	switch {
 	case !strings.Contains(req.GetHeader("Accept"), "text/html"), errors.As(err, &over),
 		status >= http.StatusInternalServerError && edge.CodeOf(err) != command.CodeOverloaded:
 		req.Fail(err)
 	case errors.As(err, &choice):
-		s.choosePage(req, login, choice.accounts)
+		s.writeAccountChoicePage(req, login, choice.accounts)
 	default:
 		page := &loginPage{Title: "You are not logged in", Text: strings.TrimPrefix(err.Error(), "Cannot authenticate: ")}
 		if login.Console != "" {
@@ -214,9 +214,9 @@ func (s *Service) failPage(req *edge.Request, login *oidcLogin, err error) {
 	}
 }
 
-// choosePage lets a user choose one of several accounts. The login then restarts with that account,
+// writeAccountChoicePage lets a user choose one of several accounts. The login then restarts with that account,
 // usually without another prompt from the issuer.
-func (s *Service) choosePage(req *edge.Request, login *oidcLogin, accounts []string) {
+func (s *Service) writeAccountChoicePage(req *edge.Request, login *oidcLogin, accounts []string) {
 	page := &loginPage{Title: "Choose an account", Text: "You have several accounts, and none is your default."}
 	client, err := s.oidcClient(login.Issuer)
 	for _, name := range accounts {
@@ -224,7 +224,7 @@ func (s *Service) choosePage(req *edge.Request, login *oidcLogin, accounts []str
 		again.Account, again.Identity, again.Proved = name, "", 0
 		var text string
 		if err == nil {
-			text, err = s.seal(stageBegun, again)
+			text, err = s.sealLogin(stageBegun, again)
 		}
 		if err != nil {
 			req.Fail(err)

@@ -69,7 +69,7 @@ func newOIDCClients(file string, refused func()) ([]*oidcClient, error) {
 	}
 	clients := make([]*oidcClient, 0, len(entries))
 	for name, entry := range entries {
-		base, err := entry.base()
+		base, err := entry.baseURL()
 		if err != nil {
 			return nil, fmt.Errorf("oidc-client-file: the entry %q of %s %w", name, file, err)
 		}
@@ -83,8 +83,8 @@ func newOIDCClients(file string, refused func()) ([]*oidcClient, error) {
 	return clients, nil
 }
 
-// base returns the API's base URL, derived from the redirect URI that is registered at the issuer.
-func (r *registration) base() (string, error) {
+// baseURL returns the API's base URL, derived from the redirect URI that is registered at the issuer.
+func (r *registration) baseURL() (string, error) {
 	if r.ClientID == "" || !isWebURL(r.Issuer) {
 		return "", errors.New("needs 'issuer', a URL, and 'client_id'")
 	}
@@ -101,8 +101,8 @@ func isWebURL(text string) bool {
 	return err == nil && u.Host != "" && (u.Scheme == "https" || u.Scheme == "http")
 }
 
-// config returns the OAuth 2.0 configuration for the issuer.
-func (c *oidcClient) config(provider *oidc.Provider, scopes []string) *oauth2.Config {
+// oauthConfig returns the OAuth 2.0 configuration for the issuer.
+func (c *oidcClient) oauthConfig(provider *oidc.Provider, scopes []string) *oauth2.Config {
 	if !slices.Contains(scopes, oidc.ScopeOpenID) {
 		scopes = append([]string{oidc.ScopeOpenID}, scopes...)
 	}
@@ -124,26 +124,26 @@ func (c *oidcClient) config(provider *oidc.Provider, scopes []string) *oauth2.Co
 func nonceOf(secret string) string { return oauth2.S256ChallengeFromVerifier(secret) }
 
 func errOtherBrowser() error {
-	return refused("the login was begun in another browser, or this one keeps no cookies; begin again")
+	return errCannotAuthenticate("the login was begun in another browser, or this one keeps no cookies; begin again")
 }
 
-// exchange redeems an authorization code at the issuer, verifies the ID token, and returns the user's
+// exchangeCode redeems an authorization code at the issuer, verifies the ID token, and returns the user's
 // identity.
-func (s *Service) exchange(ctx context.Context, c *oidcClient, code string, login *oidcLogin) (identity string, err error) {
-	provider, err := c.issuer.find()
+func (s *Service) exchangeCode(ctx context.Context, c *oidcClient, code string, login *oidcLogin) (identity string, err error) {
+	provider, err := c.issuer.discoverProvider()
 	if err != nil {
-		return "", s.issuerAway(c.issuer.url, err)
+		return "", s.reportIssuerUnreachable(c.issuer.url, err)
 	}
 	ctx = oidc.ClientContext(ctx, c.http)
-	tokens, err := c.config(provider, s.scopes).Exchange(ctx, code, oauth2.VerifierOption(login.Verifier))
+	tokens, err := c.oauthConfig(provider, s.scopes).Exchange(ctx, code, oauth2.VerifierOption(login.Verifier))
 	if err != nil {
 		return "", s.exchangeFailure(c, err)
 	}
 	text, _ := tokens.Extra("id_token").(string)
-	token, err := c.issuer.verify(ctx, provider, text, c.id, s.tokens.now)
+	token, err := c.issuer.verifyToken(ctx, provider, text, c.id, s.tokens.now)
 	if err != nil {
 		s.node.Logger().Warn("an OIDC issuer sent an ID token that is not valid", "issuer", c.issuer.url, "error", err)
-		return "", refused("the response of the issuer %.256s is not valid: %.256s", c.issuer.url, err.Error())
+		return "", errCannotAuthenticate("the response of the issuer %.256s is not valid: %.256s", c.issuer.url, err.Error())
 	}
 	if token.Nonce != login.Nonce {
 		return "", errOtherBrowser()
@@ -152,7 +152,7 @@ func (s *Service) exchange(ctx context.Context, c *oidcClient, code string, logi
 		Client string `json:"azp"`
 	}
 	if token.Claims(&party) != nil || party.Client != "" && party.Client != c.id {
-		return "", refused("the ID token is for the client %.64q, not for this cluster", party.Client)
+		return "", errCannotAuthenticate("the ID token is for the client %.64q, not for this cluster", party.Client)
 	}
 	return oidcIdentity(token), nil
 }
@@ -163,13 +163,13 @@ func (s *Service) exchangeFailure(c *oidcClient, err error) error {
 	var answered *oauth2.RetrieveError
 	switch {
 	case !errors.As(err, &answered):
-		return s.issuerAway(c.issuer.url, err)
+		return s.reportIssuerUnreachable(c.issuer.url, err)
 	case answered.ErrorCode == "":
-		return s.issuerAway(c.issuer.url, errors.New(answered.Response.Status)) // a whole page may follow
+		return s.reportIssuerUnreachable(c.issuer.url, errors.New(answered.Response.Status)) // a whole page may follow
 	case answered.ErrorCode == "invalid_grant":
-		return refused("the issuer no longer accepts this login; begin again")
+		return errCannotAuthenticate("the issuer no longer accepts this login; begin again")
 	}
 	s.node.Logger().Warn("an OIDC issuer refuses this cluster as a client: compare the entry of --oidc-client-file with the issuer's registration",
 		"issuer", c.issuer.url, "name", c.name, "error", answered.ErrorCode, "description", answered.ErrorDescription)
-	return refused("the issuer refuses this cluster as a client (%.64s): tell its operator", answered.ErrorCode)
+	return errCannotAuthenticate("the issuer refuses this cluster as a client (%.64s): tell its operator", answered.ErrorCode)
 }

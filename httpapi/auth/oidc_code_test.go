@@ -11,11 +11,11 @@ import (
 func TestSealedTextHasOneSpelling(t *testing.T) {
 	l := newIssuerLogins(t)
 	for length := range 3 {
-		text, err := l.who.seal(stageDone, oidcLogin{Issuer: strings.Repeat("i", length)})
+		text, err := l.who.sealLogin(stageDone, oidcLogin{Issuer: strings.Repeat("i", length)})
 		require.NoError(t, err)
 		for _, last := range "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_" {
 			other := text[:len(text)-1] + string(last)
-			_, err := l.who.unseal(stageDone, other)
+			_, err := l.who.unsealLogin(stageDone, other)
 			require.Equal(t, other == text, err == nil, other)
 		}
 	}

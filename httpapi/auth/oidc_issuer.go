@@ -66,13 +66,13 @@ func newOIDCIssuers(audiences map[string]string, refused func()) (map[string]*oi
 	return all, nil
 }
 
-// errAwayBefore is returned without contacting an issuer if a request to it failed within the last
+// errRecentlyUnreachable is returned without contacting an issuer if a request to it failed within the last
 // issuerRetry.
-var errAwayBefore = errors.New("it did not answer a moment ago")
+var errRecentlyUnreachable = errors.New("it did not answer a moment ago")
 
-// find returns the issuer's endpoints and keys. It runs OIDC discovery on first use, and again after
+// discoverProvider returns the issuer's endpoints and keys. It runs OIDC discovery on first use, and again after
 // keysFresh.
-func (i *oidcIssuer) find() (*oidc.Provider, error) {
+func (i *oidcIssuer) discoverProvider() (*oidc.Provider, error) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	now := i.now()
@@ -80,7 +80,7 @@ func (i *oidcIssuer) find() (*oidc.Provider, error) {
 		return i.provider, nil
 	}
 	if now.Before(i.retry) {
-		return nil, errors.Join(errAwayBefore, i.failure)
+		return nil, errors.Join(errRecentlyUnreachable, i.failure)
 	}
 	// The provider keeps the context to fetch keys later: the client's timeout bounds each fetch.
 	provider, err := oidc.NewProvider(oidc.ClientContext(context.Background(), i.client), i.url)
@@ -92,9 +92,9 @@ func (i *oidcIssuer) find() (*oidc.Provider, error) {
 	return provider, nil
 }
 
-// verify checks the signature, issuer, expiry and subject of a token. The caller checks the audience,
+// verifyToken checks the signature, issuer, expiry and subject of a token. The caller checks the audience,
 // unless it passes a client id.
-func (i *oidcIssuer) verify(ctx context.Context, provider *oidc.Provider, text, clientID string, now func() time.Time) (*oidc.IDToken, error) {
+func (i *oidcIssuer) verifyToken(ctx context.Context, provider *oidc.Provider, text, clientID string, now func() time.Time) (*oidc.IDToken, error) {
 	token, err := provider.Verifier(&oidc.Config{
 		ClientID: clientID, SkipClientIDCheck: clientID == "", Now: now,
 		// Discovery lists only the algorithms of ID tokens, if any. All of these are asymmetric.
@@ -112,7 +112,7 @@ func (i *oidcIssuer) verify(ctx context.Context, provider *oidc.Provider, text, 
 	return token, nil
 }
 
-// accepts reports whether a token is meant for this catalogue.
-func (i *oidcIssuer) accepts(token *oidc.IDToken) bool {
+// acceptsAudience reports whether a token is meant for this catalogue.
+func (i *oidcIssuer) acceptsAudience(token *oidc.IDToken) bool {
 	return slices.ContainsFunc(token.Audience, func(audience string) bool { return slices.Contains(i.audiences, audience) })
 }

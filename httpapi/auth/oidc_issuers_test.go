@@ -240,7 +240,7 @@ func TestKeysOfAnUnreachableIssuerExpire(t *testing.T) {
 	trusted.now = func() time.Time { return now }
 	transport.now = trusted.now
 	l.whoami(token).Want(t, 200, "")
-	for _, known := range transport.answers {
+	for _, known := range transport.responses {
 		known.turns = rate.NewLimiter(rate.Inf, 1)
 	}
 	transport.base = roundTripper(func(*http.Request) (*http.Response, error) { return nil, errors.New("no route to host") })

@@ -19,10 +19,10 @@ const (
 	// issuer, and a changed key is still found soon.
 	keyFetches  = 4
 	keyInterval = 10 * time.Second
-	// issuerAnswer is the maximum size of an issuer's response, in bytes.
-	issuerAnswer = 1 << 20
-	// issuerRedirects bounds the redirects of one request to an issuer.
-	issuerRedirects = 5
+	// maxIssuerResponse is the maximum size of an issuer's response, in bytes.
+	maxIssuerResponse = 1 << 20
+	// maxIssuerRedirects bounds the redirects of one request to an issuer.
+	maxIssuerRedirects = 5
 )
 
 // issuerTransport is an http.RoundTripper for an issuer's configuration and keys. It serves the last good
@@ -33,12 +33,12 @@ type issuerTransport struct {
 	refused func() // counts a request that the rate limit suppressed
 	now     func() time.Time
 
-	mu      sync.Mutex
-	answers map[string]*issuerAnswers // by URL, of which an issuer has two
+	mu        sync.Mutex
+	responses map[string]*cachedResponse // by URL, of which an issuer has two
 }
 
-// issuerAnswers holds the rate limiter and the last good response for one URL.
-type issuerAnswers struct {
+// cachedResponse holds the rate limiter and the last good response for one URL.
+type cachedResponse struct {
 	turns *rate.Limiter
 	last  *http.Response // without a body; nil if none was good
 	body  []byte
@@ -46,18 +46,18 @@ type issuerAnswers struct {
 }
 
 func newIssuerTransport(refused func()) *issuerTransport {
-	return &issuerTransport{base: http.DefaultTransport, refused: refused, now: time.Now, answers: map[string]*issuerAnswers{}}
+	return &issuerTransport{base: http.DefaultTransport, refused: refused, now: time.Now, responses: map[string]*cachedResponse{}}
 }
 
 func (t *issuerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	known := t.known(r.URL.String())
+	known := t.entryFor(r.URL.String())
 	if !known.turns.Allow() {
 		t.refused()
-		return t.repeat(known)
+		return t.replayCached(known)
 	}
-	response, body, err := t.ask(r)
+	response, body, err := t.fetchDocument(r)
 	if err != nil {
-		if again, stale := t.repeat(known); stale == nil {
+		if again, stale := t.replayCached(known); stale == nil {
 			return again, nil
 		}
 		return nil, err
@@ -68,14 +68,14 @@ func (t *issuerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return withBody(response, body), nil
 }
 
-// ask sends a request to the issuer and returns the response with its body. It fails unless the body is a
+// fetchDocument sends a request to the issuer and returns the response with its body. It fails unless the body is a
 // key set or a discovery document, so that a maintenance page is never cached.
-func (t *issuerTransport) ask(r *http.Request) (*http.Response, []byte, error) {
+func (t *issuerTransport) fetchDocument(r *http.Request) (*http.Response, []byte, error) {
 	response, err := (&http.Client{Transport: t.base, CheckRedirect: checkIssuerRedirect}).Do(r)
 	if err != nil {
 		return nil, nil, err
 	}
-	body, err := io.ReadAll(io.LimitReader(response.Body, issuerAnswer))
+	body, err := io.ReadAll(io.LimitReader(response.Body, maxIssuerResponse))
 	if err = errors.Join(err, response.Body.Close()); err != nil {
 		return nil, nil, err
 	}
@@ -91,7 +91,7 @@ func (t *issuerTransport) ask(r *http.Request) (*http.Response, []byte, error) {
 
 func checkIssuerRedirect(next *http.Request, via []*http.Request) error {
 	switch {
-	case len(via) > issuerRedirects:
+	case len(via) > maxIssuerRedirects:
 		return errors.New("the issuer redirects too often")
 	case via[0].URL.Scheme == "https" && next.URL.Scheme != "https":
 		return errors.New("the issuer redirects from https to http")
@@ -99,19 +99,19 @@ func checkIssuerRedirect(next *http.Request, via []*http.Request) error {
 	return nil
 }
 
-func (t *issuerTransport) known(url string) *issuerAnswers {
+func (t *issuerTransport) entryFor(url string) *cachedResponse {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	known := t.answers[url]
+	known := t.responses[url]
 	if known == nil {
-		known = &issuerAnswers{turns: rate.NewLimiter(rate.Every(keyInterval), keyFetches)}
-		t.answers[url] = known
+		known = &cachedResponse{turns: rate.NewLimiter(rate.Every(keyInterval), keyFetches)}
+		t.responses[url] = known
 	}
 	return known
 }
 
-// repeat returns the cached last good response, or an error if there is none or it is too old.
-func (t *issuerTransport) repeat(known *issuerAnswers) (*http.Response, error) {
+// replayCached returns the cached last good response, or an error if there is none or it is too old.
+func (t *issuerTransport) replayCached(known *cachedResponse) (*http.Response, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if known.last == nil || t.now().Sub(known.at) > keysStale-keysFresh {

@@ -109,7 +109,7 @@ func TestWithdrawnKeysLoseTheirTrust(t *testing.T) {
 	})
 	whoami := func() apitest.Answer { return ts.Do("GET", "/accounts/whoami", "", apitest.Bearing(issue(nil, key))) }
 	forgetTurns := func() { // the limit on questions has a clock of its own
-		for _, known := range transport.answers {
+		for _, known := range transport.responses {
 			known.turns = rate.NewLimiter(rate.Inf, 1)
 		}
 	}

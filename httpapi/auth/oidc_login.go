@@ -34,7 +34,8 @@ type oidcLogin struct {
 	From string `json:"f,omitempty"`
 	// Console is the page of the web console to go to, "" for logins of other clients.
 	Console string `json:"c,omitempty"`
-	// Verifier is the secret of PKCE, and Nonce ties the login to a browser. They are set on the way to the issuer.
+	// Verifier is the secret of PKCE, and Nonce ties the login to a browser. They are set when the browser
+	// is redirected to the issuer.
 	Verifier string `json:"v,omitempty"`
 	Nonce    string `json:"n,omitempty"`
 	// Identity is set once the issuer has authenticated the user. Proved is the log time at that moment.
@@ -55,8 +56,8 @@ const (
 // loginTime is the time limit for each stage of a login. Rucio's client polls for three minutes.
 const loginTime = 5 * time.Minute
 
-// seal encrypts a login for the nodes of this cluster.
-func (s *Service) seal(now stage, login oidcLogin) (string, error) {
+// sealLogin encrypts a login for the nodes of this cluster.
+func (s *Service) sealLogin(now stage, login oidcLogin) (string, error) {
 	keys, err := s.signingKeys()
 	if err != nil {
 		return "", err
@@ -66,16 +67,16 @@ func (s *Service) seal(now stage, login oidcLogin) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	box, err := newBox(&keys[len(keys)-1])
+	box, err := newLoginCipher(&keys[len(keys)-1])
 	if err != nil {
 		return "", err
 	}
 	return base64.RawURLEncoding.EncodeToString(box.Seal(nil, nil, text, []byte(now))), nil
 }
 
-// unseal returns the login of a text that seal made for the same stage. It refuses other texts, and logins
-// that have expired.
-func (s *Service) unseal(now stage, text string) (login oidcLogin, err error) {
+// unsealLogin returns the login of a text that sealLogin made for the same stage. It refuses other texts,
+// and logins that have expired.
+func (s *Service) unsealLogin(now stage, text string) (login oidcLogin, err error) {
 	keys, err := s.signingKeys()
 	if err != nil {
 		return login, err
@@ -84,7 +85,7 @@ func (s *Service) unseal(now stage, text string) (login oidcLogin, err error) {
 	// The decoder accepts several spellings of the same bytes. A code works once, so only one of them may be valid.
 	canonical := err == nil && base64.RawURLEncoding.EncodeToString(sealed) == text
 	for i := 0; i < len(keys) && canonical; i++ {
-		box, err := newBox(&keys[i])
+		box, err := newLoginCipher(&keys[i])
 		if err != nil {
 			return login, err
 		}
@@ -93,7 +94,7 @@ func (s *Service) unseal(now stage, text string) (login oidcLogin, err error) {
 			return login, nil
 		}
 	}
-	return login, refused("this login is not valid, or took longer than %.0f minutes; begin again", loginTime.Minutes())
+	return login, errCannotAuthenticate("this login is not valid, or took longer than %.0f minutes; begin again", loginTime.Minutes())
 }
 
 // signingKeys returns the keys of the cluster, of which there is at least one.
@@ -110,8 +111,8 @@ func (s *Service) signingKeys() ([]account.SigningKey, error) {
 	return keys, err
 }
 
-// newBox returns an AES-GCM cipher with a key derived from a signing key.
-func newBox(key *account.SigningKey) (cipher.AEAD, error) {
+// newLoginCipher returns an AES-GCM cipher with a key derived from a signing key.
+func newLoginCipher(key *account.SigningKey) (cipher.AEAD, error) {
 	secret, err := hkdf.Key(sha256.New, key.Seed, nil, "dapple: logins at issuers", 32)
 	if err != nil {
 		return nil, err
@@ -142,7 +143,7 @@ func (s *Service) beginOIDC(req *edge.Request) {
 	req.Header("Cache-Control", "no-store")
 	client, err := s.oidcClient(req.GetHeader(headerIssuer))
 	if err == nil && strings.EqualFold(req.GetHeader(headerAutomatic), "true") {
-		err = refused("the password of an issuer is for its own pages alone: log in with a browser, without auth_oidc_username")
+		err = errCannotAuthenticate("the password of an issuer is for its own pages alone: log in with a browser, without auth_oidc_username")
 	}
 	if err != nil {
 		req.Fail(err)
@@ -155,7 +156,7 @@ func (s *Service) beginOIDC(req *edge.Request) {
 		login.Poll, login.From = make([]byte, 16), req.ClientNetwork()
 		_, _ = rand.Read(login.Poll) // never fails
 	}
-	text, err := s.seal(stageBegun, login)
+	text, err := s.sealLogin(stageBegun, login)
 	if err != nil {
 		req.Fail(err)
 		return
@@ -167,7 +168,7 @@ func (s *Service) beginOIDC(req *edge.Request) {
 // oidcClient returns the client at the issuer that a user names, or at the first one.
 func (s *Service) oidcClient(name string) (*oidcClient, error) {
 	if len(s.clients) == 0 {
-		return nil, refused("this cluster has no issuer to log in at; its operator can name one in --oidc-client-file")
+		return nil, errCannotAuthenticate("this cluster has no issuer to log in at; its operator can name one in --oidc-client-file")
 	}
 	if name == "" {
 		return s.clients[0], nil
@@ -179,7 +180,7 @@ func (s *Service) oidcClient(name string) (*oidcClient, error) {
 		}
 		known[i] = c.name
 	}
-	return nil, refused("there is no issuer %.64q to log in at, only %s", name, strings.Join(known, ", "))
+	return nil, errCannotAuthenticate("there is no issuer %.64q to log in at, only %s", name, strings.Join(known, ", "))
 }
 
 // redirectOIDC redirects a browser to the issuer. If the request has headerFetch, it instead returns the
@@ -193,7 +194,7 @@ func (s *Service) redirectOIDC(req *edge.Request) {
 	login, target, err := s.issuerURL(req)
 	switch {
 	case err != nil:
-		s.failPage(req, &login, err)
+		s.writeFailurePage(req, &login, err)
 	case login.Poll == nil:
 		req.Header("Location", target)
 		req.WriteText(http.StatusSeeOther, "")
@@ -212,53 +213,53 @@ func (s *Service) redirectOIDC(req *edge.Request) {
 // issuerURL returns the issuer's login URL for a browser, and gives the browser the secret that the login
 // is tied to.
 func (s *Service) issuerURL(req *edge.Request) (login oidcLogin, target string, err error) {
-	if login, err = s.unseal(stageBegun, req.Request.URL.RawQuery); err != nil {
+	if login, err = s.unsealLogin(stageBegun, req.Request.URL.RawQuery); err != nil {
 		return login, "", err
 	}
 	client, err := s.oidcClient(login.Issuer)
 	if err != nil {
 		return login, "", err
 	}
-	provider, err := client.issuer.find()
+	provider, err := client.issuer.discoverProvider()
 	if err == nil && !isWebURL(provider.Endpoint().AuthURL) {
 		err = errors.New("its configuration has no authorization_endpoint")
 	}
 	if err != nil {
-		return login, "", s.issuerAway(client.issuer.url, err)
+		return login, "", s.reportIssuerUnreachable(client.issuer.url, err)
 	}
 	secret := client.browserSecret(req)
 	if secret == "" {
 		secret = rand.Text()
 	}
 	login.Verifier, login.Nonce = oauth2.GenerateVerifier(), nonceOf(secret)
-	state, err := s.seal(stageAtIssuer, login)
+	state, err := s.sealLogin(stageAtIssuer, login)
 	if err != nil {
 		return login, "", err
 	}
 	client.setCookie(req, client.secretCookie(), "/", secret, s.tokens.now().Add(2*loginTime))
-	return login, client.config(provider, s.scopes).AuthCodeURL(state, oidc.Nonce(login.Nonce), oauth2.S256ChallengeOption(login.Verifier)), nil
+	return login, client.oauthConfig(provider, s.scopes).AuthCodeURL(state, oidc.Nonce(login.Nonce), oauth2.S256ChallengeOption(login.Verifier)), nil
 }
 
 // fetchOIDC gives a client its token. The client names the code that its user got, or the address that
 // the user opened.
 func (s *Service) fetchOIDC(req *edge.Request) {
-	grant, err := s.fetched(req)
+	grant, err := s.redeemCode(req)
 	if err != nil {
 		req.Fail(err)
 		return
 	}
-	answerGrant(req, grant)
+	writeToken(req, grant)
 }
 
-func (s *Service) fetched(req *edge.Request) (*granted, error) {
+func (s *Service) redeemCode(req *edge.Request) (*issuedToken, error) {
 	code := req.Request.URL.RawQuery
-	if begun, err := s.unseal(stageBegun, code); err == nil && begun.Poll != nil {
+	if begun, err := s.unsealLogin(stageBegun, code); err == nil && begun.Poll != nil {
 		var found bool
-		if code, found, err = s.kept(begun.Poll); err != nil || !found {
-			return nil, cmp.Or(err, refused("the user has not logged in yet"))
+		if code, found, err = s.loadStored(begun.Poll); err != nil || !found {
+			return nil, cmp.Or(err, errCannotAuthenticate("the user has not logged in yet"))
 		}
 	}
-	done, err := s.unseal(stageDone, code)
+	done, err := s.unsealLogin(stageDone, code)
 	if err != nil {
 		return nil, err
 	}
@@ -267,5 +268,5 @@ func (s *Service) fetched(req *edge.Request) (*granted, error) {
 		return nil, err
 	}
 	used := sha256.Sum256([]byte(code)) // logs of proxies may have the code
-	return grant, s.keepOnce(req, used[:16], "")
+	return grant, s.storeOnce(req, used[:16], "")
 }

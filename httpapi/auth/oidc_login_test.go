@@ -313,16 +313,16 @@ func TestCodesEnd(t *testing.T) {
 // A stage of a login is good for nothing else, and not for long.
 func TestStagesOfALogin(t *testing.T) {
 	l := newIssuerLogins(t)
-	text, err := l.who.seal(stageAtIssuer, oidcLogin{Identity: "SUB=u1, ISS=" + l.issuer.URL})
+	text, err := l.who.sealLogin(stageAtIssuer, oidcLogin{Identity: "SUB=u1, ISS=" + l.issuer.URL})
 	require.NoError(t, err)
-	_, err = l.who.unseal(stageAtIssuer, text)
+	_, err = l.who.unsealLogin(stageAtIssuer, text)
 	require.NoError(t, err)
 	l.fetch("/auth/oidc_redirect?"+text).Want(t, 401, "CannotAuthenticate")
 	l.Command(command.TypeAddSigningKey, &command.AddSigningKey{Id: "k2", Seed: append(make([]byte, 31), 1)})
-	_, err = l.who.unseal(stageAtIssuer, text)
+	_, err = l.who.unsealLogin(stageAtIssuer, text)
 	require.NoError(t, err, "an older key")
 	l.who.tokens.now = func() time.Time { return time.Now().Add(loginTime + time.Second) }
-	_, err = l.who.unseal(stageAtIssuer, text)
+	_, err = l.who.unsealLogin(stageAtIssuer, text)
 	require.ErrorContains(t, err, "5 minutes")
 }
 
@@ -376,8 +376,8 @@ func TestLoginAtABrokenIssuer(t *testing.T) {
 // exchangesOf runs a test while a source has as many logins as it may.
 func (l *issuerLogins) exchangesOf(t *testing.T, source string, run func()) {
 	t.Helper()
-	require.True(t, l.who.exchanges.Take(source, exchangesOfOne))
-	defer l.who.exchanges.Release(source, exchangesOfOne)
+	require.True(t, l.who.exchanges.Take(source, maxExchangesPerSource))
+	defer l.who.exchanges.Release(source, maxExchangesPerSource)
 	run()
 }
 

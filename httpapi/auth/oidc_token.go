@@ -31,7 +31,7 @@ func foreignIssuer(text string) string {
 	return stated.Issuer
 }
 
-func refused(format string, args ...any) error {
+func errCannotAuthenticate(format string, args ...any) error {
 	return command.Errorf(command.CodeCannotAuthenticate, "Cannot authenticate: "+format, args...)
 }
 
@@ -43,19 +43,19 @@ const clockLeeway = 30 * time.Second
 func (s *Service) verifyOIDC(ctx context.Context, issuer, text string) (*oidc.IDToken, error) {
 	trusted := s.issuers[issuer]
 	if trusted == nil {
-		return nil, refused("the issuer of the token, %.256s, is not trusted here", issuer)
+		return nil, errCannotAuthenticate("the issuer of the token, %.256s, is not trusted here", issuer)
 	}
-	provider, err := trusted.find()
+	provider, err := trusted.discoverProvider()
 	if err != nil {
-		return nil, s.issuerAway(issuer, err)
+		return nil, s.reportIssuerUnreachable(issuer, err)
 	}
-	token, err := trusted.verify(ctx, provider, text, "", s.tokens.now)
+	token, err := trusted.verifyToken(ctx, provider, text, "", s.tokens.now)
 	var expired *oidc.TokenExpiredError
 	switch {
 	case errors.As(err, &expired):
-		return nil, refused("the token has expired")
+		return nil, errCannotAuthenticate("the token has expired")
 	case err != nil:
-		return nil, refused("%.512s", err.Error())
+		return nil, errCannotAuthenticate("%.512s", err.Error())
 	}
 	var more struct {
 		NotBefore *jwt.NumericDate `json:"nbf"`
@@ -66,23 +66,23 @@ func (s *Service) verifyOIDC(ctx context.Context, issuer, text string) (*oidc.ID
 	latest := s.tokens.now().Add(clockLeeway)
 	switch err := token.Claims(&more); {
 	case err != nil:
-		return nil, refused("the token has no valid 'nbf', 'scope' or 'scp'")
-	case !trusted.accepts(token):
-		return nil, refused("the audience of the token is %.512q, and none of these is accepted here", token.Audience)
+		return nil, errCannotAuthenticate("the token has no valid 'nbf', 'scope' or 'scp'")
+	case !trusted.acceptsAudience(token):
+		return nil, errCannotAuthenticate("the audience of the token is %.512q, and none of these is accepted here", token.Audience)
 	case !hasScopes(slices.Concat(more.Scope, more.SCP), s.scopes):
-		return nil, refused("the token lacks one of the scopes %q", s.scopes)
+		return nil, errCannotAuthenticate("the token lacks one of the scopes %q", s.scopes)
 	case token.IssuedAt.Unix() <= 0:
-		return nil, refused("the token does not say when it was issued ('iat')")
+		return nil, errCannotAuthenticate("the token does not say when it was issued ('iat')")
 	case token.IssuedAt.After(latest), more.NotBefore != nil && more.NotBefore.After(latest):
-		return nil, refused("the token is not valid yet")
+		return nil, errCannotAuthenticate("the token is not valid yet")
 	}
 	return token, nil
 }
 
-// issuerAway logs why an issuer is unreachable, and returns the error for the client. Unauthenticated
+// reportIssuerUnreachable logs why an issuer is unreachable, and returns the error for the client. Unauthenticated
 // requests can trigger it, so it logs at most once per issuerRetry for an issuer that stays down.
-func (s *Service) issuerAway(issuer string, cause error) error {
-	if !errors.Is(cause, errAwayBefore) {
+func (s *Service) reportIssuerUnreachable(issuer string, cause error) error {
+	if !errors.Is(cause, errRecentlyUnreachable) {
 		s.node.Logger().Warn("an OIDC issuer does not answer", "issuer", issuer, "error", cause)
 	}
 	if mismatch, found := errors.AsType[*oidc.IssuerMismatchError](cause); found {
@@ -112,8 +112,7 @@ func oidcIdentity(token *oidc.IDToken) string {
 	return fmt.Sprintf("SUB=%s, ISS=%s", token.Subject, token.Issuer)
 }
 
-// authenticateOIDC finds out who makes a request with the token of an issuer that the operator
-// trusts.
+// authenticateOIDC authenticates a request that has the token of a trusted issuer.
 func (s *Service) authenticateOIDC(req *edge.Request, issuer, text string) (*edge.Principal, error) {
 	token, err := s.verifyOIDC(req.Context(), issuer, text)
 	if err != nil {
@@ -128,12 +127,12 @@ func (s *Service) authenticateOIDC(req *edge.Request, issuer, text string) (*edg
 	case err != nil:
 		return nil, err
 	case revoked:
-		return nil, refused("the token was revoked")
+		return nil, errCannotAuthenticate("the token was revoked")
 	}
 	name := oidcIdentity(token)
 	identity, err := account.GetIdentity(v, account.IdentityOIDC, name)
 	if edge.CodeOf(err) == command.CodeIdentityNotFound {
-		return nil, refused("no account has the identity %.512s", name)
+		return nil, errCannotAuthenticate("no account has the identity %.512s", name)
 	}
 	if err != nil {
 		return nil, err
@@ -144,8 +143,8 @@ func (s *Service) authenticateOIDC(req *edge.Request, issuer, text string) (*edg
 	}
 	// Do not reveal an account to a token that was revoked for it.
 	account, err := chooseAccount(v, identity, req.GetHeader("X-Rucio-Account"), stands)
-	if edge.CodeOf(err) == command.CodeCannotAuthenticate && !isUndecided(err) {
-		return nil, refused("the identity %.512s may not act as account %.64s", name, account)
+	if edge.CodeOf(err) == command.CodeCannotAuthenticate && !isAmbiguousAccount(err) {
+		return nil, errCannotAuthenticate("the identity %.512s may not act as account %.64s", name, account)
 	}
 	if err != nil {
 		return nil, err
@@ -154,7 +153,7 @@ func (s *Service) authenticateOIDC(req *edge.Request, issuer, text string) (*edg
 	case err != nil:
 		return nil, err
 	case !valid:
-		return nil, refused("the tokens of account %.64s were revoked", account)
+		return nil, errCannotAuthenticate("the tokens of account %.64s were revoked", account)
 	}
 	return &edge.Principal{Account: account, Identity: name, Expires: token.Expiry}, nil
 }

@@ -16,10 +16,10 @@ const (
 	proxyVerified = "SUCCESS"
 )
 
-// believesCertificate reports whether the proxy before this node may say whose certificate a client
-// has. Most proxies pass such headers on as any client sends them, so a proxy that is trusted with
-// addresses alone is not believed; the first such header is logged.
-func (s *Service) believesCertificate(req *edge.Request) bool {
+// trustsCertificateHeaders reports whether the reverse proxy in front of this node is trusted to name a
+// client's certificate. Most proxies pass such headers on as any client sends them, so it is not enough
+// that a proxy is trusted with client addresses. The first ignored header is logged.
+func (s *Service) trustsCertificateHeaders(req *edge.Request) bool {
 	if req.FromCertificateProxy() {
 		return true
 	}

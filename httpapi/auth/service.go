@@ -34,7 +34,7 @@ func New(node *edge.Node, cfg Config) (*Service, error) {
 	settings.SetDefaults(&cfg.Limits)
 	s := &Service{
 		node: node, passwordLength: cfg.PasswordLength, scopes: cfg.OIDCScopes,
-		exchanges:  edge.NewShares(exchangesOfOne),
+		exchanges:  edge.NewShares(maxExchangesPerSource),
 		loginQueue: newPasswordQueue(limitLoginQueue, cfg.Logins), hashQueue: newPasswordQueue(limitHashQueue, hashPlaces),
 		logins: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "dapple_http_logins_total",
@@ -49,7 +49,7 @@ func New(node *edge.Node, cfg Config) (*Service, error) {
 	if cfg.OIDCLifetime > 0 {
 		s.tokens.oidcLifetime = cfg.OIDCLifetime
 	}
-	if s.loginLimit, err = newLoginLimit(cfg.LoginFailures, cfg.LoginInterval, waitingLogins); err != nil {
+	if s.loginLimit, err = newLoginLimit(cfg.LoginFailures, cfg.LoginInterval, maxWaitingLogins); err != nil {
 		return nil, err
 	}
 	tooOften := func() { node.Refused(limitIssuerKeys) }

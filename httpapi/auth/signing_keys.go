@@ -21,7 +21,7 @@ func SigningKeyRoutes() []edge.Route {
 	}
 }
 
-type signingKeyAnswer struct {
+type signingKeyResponse struct {
 	ID      string `json:"id"`
 	Created string `json:"created_at"`
 	// Signs marks the key that signs new tokens.
@@ -35,9 +35,9 @@ func listSigningKeys(req *edge.Request) {
 			return nil, err
 		}
 		keys, err := account.SigningKeys(v)
-		answer := make([]signingKeyAnswer, 0, len(keys))
+		answer := make([]signingKeyResponse, 0, len(keys))
 		for i, key := range keys {
-			answer = append(answer, signingKeyAnswer{key.ID, rucio.FormatTime(key.Created), i == len(keys)-1})
+			answer = append(answer, signingKeyResponse{key.ID, rucio.FormatTime(key.Created), i == len(keys)-1})
 		}
 		return answer, err
 	})

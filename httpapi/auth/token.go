@@ -1,12 +1,14 @@
 package auth
 
 import (
+	"crypto/ed25519"
 	"encoding/hex"
 	"sync/atomic"
 	"time"
 
-	"github.com/golang-jwt/jwt/v5"
 	"github.com/google/uuid"
+
+	"github.com/golang-jwt/jwt/v5"
 	lru "github.com/hashicorp/golang-lru/v2"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
@@ -41,9 +43,8 @@ type claims struct {
 	principal *edge.Principal
 }
 
-// tokens makes and checks tokens. Checked signatures are remembered; what the catalogue says about
-// a token (its revocation, its account, its identity) is looked up again whenever any of that has
-// changed.
+// tokens issues and verifies tokens. It caches verified signatures. It checks a token's revocation,
+// account and identity in the catalogue again whenever any of them has changed.
 type tokens struct {
 	node     *edge.Node
 	lifetime time.Duration
@@ -71,8 +72,8 @@ func newParser(at func() time.Time) *jwt.Parser {
 	)
 }
 
-// issue signs a token for an account with the newest key that the view has.
-func (t *tokens) issue(v state.View, accountName string, identity *account.Identity) (text string, expires time.Time, err error) {
+// issueToken signs a token for an account with the newest key that the view has.
+func (t *tokens) issueToken(v state.View, accountName string, identity *account.Identity) (text string, expires time.Time, err error) {
 	if err = t.mayIssue(); err != nil {
 		return "", time.Time{}, err
 	}
@@ -92,10 +93,10 @@ func (t *tokens) issue(v state.View, accountName string, identity *account.Ident
 		return "", time.Time{}, err
 	}
 	now := t.now()
-	expires = t.expiry(now, identity.Type)
+	expires = t.expiryTime(now, identity.Type)
 	text, err = signClaims(&claims{
 		RegisteredClaims: jwt.RegisteredClaims{
-			Issuer: tokenIssuer, Subject: accountName, Audience: jwt.ClaimStrings{t.cluster()}, ID: id.String(),
+			Issuer: tokenIssuer, Subject: accountName, Audience: jwt.ClaimStrings{t.clusterID()}, ID: id.String(),
 			IssuedAt: jwt.NewNumericDate(now), ExpiresAt: jwt.NewNumericDate(expires),
 		},
 		Identity: identity.Name, IdentityType: identity.Type.String(), Index: v.Index(), LogTime: logTime,
@@ -110,8 +111,14 @@ func errNoSigningKey() error {
 // tokenCacheSize bounds the tokens whose signature is remembered; each takes about a kilobyte.
 const tokenCacheSize = 8192
 
-// cluster returns the id of this node's cluster as tokens name it.
-func (t *tokens) cluster() string {
+// clusterID returns the id of this node's cluster as tokens name it.
+func (t *tokens) clusterID() string {
 	id, _ := t.node.ClusterID()
 	return hex.EncodeToString(id[:])
+}
+
+func signClaims(c *claims, key *account.SigningKey) (string, error) {
+	token := jwt.NewWithClaims(jwt.SigningMethodEdDSA, c)
+	token.Header["kid"] = key.ID
+	return token.SignedString(ed25519.NewKeyFromSeed(key.Seed))
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 )
 
-// expiry returns the expiry time, in whole seconds, of a token issued now for an identity of the given
+// expiryTime returns the expiry time, in whole seconds, of a token issued now for an identity of the given
 // type.
-func (t *tokens) expiry(now time.Time, of account.IdentityType) time.Time {
+func (t *tokens) expiryTime(now time.Time, of account.IdentityType) time.Time {
 	lifetime := t.lifetime
 	if of == account.IdentityOIDC {
 		lifetime = t.oidcLifetime
@@ -23,19 +23,19 @@ func (t *tokens) expiry(now time.Time, of account.IdentityType) time.Time {
 // accepts tokens from clocks that are further ahead, which then live that much too long.
 const issueLeeway = 15 * time.Minute
 
-// fromTheFuture reports whether a token was issued by a clock that was far ahead. A node that starts
+// isFromTheFuture reports whether a token was issued by a clock that was far ahead. A node that starts
 // without a majority cannot know that its clock is wrong.
-func (held *claims) fromTheFuture(now time.Time) bool {
+func (held *claims) isFromTheFuture(now time.Time) bool {
 	return held.IssuedAt != nil && held.IssuedAt.After(now.Add(issueLeeway))
 }
 
-// expired reports whether a token has expired.
-func (held *claims) expired(now time.Time) bool { return !now.Before(held.ExpiresAt.Time) }
+// hasExpired reports whether a token has expired.
+func (held *claims) hasExpired(now time.Time) bool { return !now.Before(held.ExpiresAt.Time) }
 
 // refusalOf returns the refusal of a token that jwt did not accept.
 func refusalOf(err error) error {
 	if errors.Is(err, jwt.ErrTokenExpired) {
-		return refused("the token has expired")
+		return errCannotAuthenticate("the token has expired")
 	}
-	return refused("the token is not one of this cluster")
+	return errCannotAuthenticate("the token is not one of this cluster")
 }

@@ -1,7 +1,6 @@
 package auth
 
 import (
-	"crypto/ed25519"
 	"slices"
 	"time"
 
@@ -16,19 +15,19 @@ import (
 func (s *Service) renewToken(req *edge.Request) {
 	req.Header("Cache-Control", "no-store")
 	who := req.Principal
-	grant := &granted{account: who.Account, token: bearer(req), expires: req.Principal.Expires.UnixMicro()}
+	grant := &issuedToken{account: who.Account, token: bearerToken(req), expires: req.Principal.Expires.UnixMicro()}
 	if foreignIssuer(grant.token) == "" {
-		if err := s.tokens.renew(req, grant); err != nil {
+		if err := s.tokens.extendToken(req, grant); err != nil {
 			req.Fail(err)
 			return
 		}
 	}
-	answerGrant(req, grant)
+	writeToken(req, grant)
 }
 
-// renew replaces a token of this cluster with one that has the same id and key but expires later. So a
+// extendToken replaces a token of this cluster with one that has the same id and key but expires later. So a
 // revocation, a deleted key or a changed password invalidates both.
-func (t *tokens) renew(req *edge.Request, grant *granted) error {
+func (t *tokens) extendToken(req *edge.Request, grant *issuedToken) error {
 	held, err := t.claimsOf(req, grant.token)
 	if err != nil {
 		return err
@@ -56,10 +55,10 @@ func (t *tokens) renew(req *edge.Request, grant *granted) error {
 	}
 	i := slices.IndexFunc(keys, func(k account.SigningKey) bool { return k.ID == held.key })
 	if i < 0 {
-		return refused("the key that signed the token was deleted")
+		return errCannotAuthenticate("the key that signed the token was deleted")
 	}
 	longer := &claims{
-		RegisteredClaims: held.RegisteredClaims, LoggedIn: jwt.NewNumericDate(held.loggedIn()),
+		RegisteredClaims: held.RegisteredClaims, LoggedIn: jwt.NewNumericDate(held.loginTime()),
 		Identity: held.Identity, IdentityType: held.IdentityType, Index: held.Index, LogTime: held.LogTime,
 	}
 	longer.IssuedAt, longer.ExpiresAt = jwt.NewNumericDate(now), jwt.NewNumericDate(expires)
@@ -68,8 +67,8 @@ func (t *tokens) renew(req *edge.Request, grant *granted) error {
 	return err
 }
 
-// loggedIn returns the time of the login that the token belongs to.
-func (held *claims) loggedIn() time.Time {
+// loginTime returns the time of the login that the token belongs to.
+func (held *claims) loginTime() time.Time {
 	if held.LoggedIn != nil {
 		return held.LoggedIn.Time
 	}
@@ -83,14 +82,8 @@ func (held *claims) loginEnds(lifetime time.Duration) time.Time {
 	if held.IdentityType != account.IdentityUserpass.String() || held.IssuedAt == nil {
 		return end
 	}
-	if last := held.loggedIn().Add(lifetime); last.After(end) {
+	if last := held.loginTime().Add(lifetime); last.After(end) {
 		return last
 	}
 	return end
-}
-
-func signClaims(c *claims, key *account.SigningKey) (string, error) {
-	token := jwt.NewWithClaims(jwt.SigningMethodEdDSA, c)
-	token.Header["kid"] = key.ID
-	return token.SignedString(ed25519.NewKeyFromSeed(key.Seed))
 }

@@ -42,7 +42,7 @@ func (s *Service) revocationOf(req *edge.Request, text string) (*command.RevokeT
 	if issuer := foreignIssuer(text); issuer != "" {
 		return s.oidcRevocation(req, issuer, text)
 	}
-	held, err := s.tokens.revocable(req, text)
+	held, err := s.tokens.revocableClaims(req, text)
 	if err != nil {
 		return nil, command.Errorf(command.CodeInvalidValue, "'token' is no valid token of this cluster")
 	}
@@ -50,14 +50,14 @@ func (s *Service) revocationOf(req *edge.Request, text string) (*command.RevokeT
 	return &command.RevokeToken{TokenId: held.ID, Account: held.Subject, Expires: ends.UnixMicro()}, nil
 }
 
-// revocable returns the claims of a token whose login is still active. It accepts an expired token,
+// revocableClaims returns the claims of a token whose login is still active. It accepts an expired token,
 // because its renewals may still be valid.
-func (t *tokens) revocable(req *edge.Request, text string) (*claims, error) {
+func (t *tokens) revocableClaims(req *edge.Request, text string) (*claims, error) {
 	endless := *t
 	endless.parser = newParser(func() time.Time { return time.Time{} })
 	held, err := endless.claimsOf(req, text)
 	if err == nil && !t.now().Before(held.loginEnds(t.loginLifetime)) {
-		err = refused("the login has ended")
+		err = errCannotAuthenticate("the login has ended")
 	}
 	return held, err
 }

@@ -231,7 +231,7 @@ func TestTokenCacheIsBounded(t *testing.T) {
 		text := strconv.Itoa(i)
 		tokens.cache.Add(text, &claims{RegisteredClaims: jwt.RegisteredClaims{ExpiresAt: jwt.NewNumericDate(expires)}})
 		require.LessOrEqual(t, tokens.cache.Len(), tokenCacheSize)
-		require.Equal(t, i%2 == 1, tokens.known(text) != nil, "an expired one is not given out")
+		require.Equal(t, i%2 == 1, tokens.cachedClaims(text) != nil, "an expired one is not given out")
 	}
 }
 

@@ -23,7 +23,7 @@ func (s *Service) validateToken(req *edge.Request) {
 // issues a new token: an OIDC login lasts as long as its token.
 func (s *Service) refreshToken(req *edge.Request) {
 	req.Header("Cache-Control", "no-store")
-	req.Header(rucio.HeaderToken, bearer(req))
+	req.Header(rucio.HeaderToken, bearerToken(req))
 	req.Header(rucio.HeaderExpires, strconv.FormatInt(req.Principal.Expires.Unix(), 10)) // not as a date, as in Rucio
 	req.Write(http.StatusOK, edge.TypeBytes, nil)
 }

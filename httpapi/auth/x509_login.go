@@ -12,10 +12,9 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// loginX509 gives a token for a client certificate, one that this node has seen itself, or one that
-// a certificate proxy vouches for.
+// loginX509 issues a token for a client certificate that this node or a certificate proxy has verified.
 func (s *Service) loginX509(req *edge.Request) {
-	s.answerLogin(req, methodX509, func() (*granted, error) {
+	s.respondToLogin(req, methodX509, func() (*issuedToken, error) {
 		names, err := s.certificateNames(req)
 		if err != nil {
 			return nil, err
@@ -36,7 +35,7 @@ func (s *Service) loginX509(req *edge.Request) {
 			if err != nil {
 				return nil, err
 			}
-			return s.grant(req, v, identity, req.GetHeader("X-Rucio-Account"))
+			return s.grantToken(req, v, identity, req.GetHeader("X-Rucio-Account"))
 		}
 		return nil, command.Errorf(command.CodeCannotAuthenticate,
 			"Cannot authenticate: no account has the identity %.512s", names[0])
@@ -56,7 +55,7 @@ func (s *Service) CertificateName(req *edge.Request) (string, error) {
 // certificateNames returns the spellings of the client certificate's subject under which the catalogue may
 // store the identity.
 func (s *Service) certificateNames(req *edge.Request) ([]string, error) {
-	if s.believesCertificate(req) {
+	if s.trustsCertificateHeaders(req) {
 		name, given, err := proxiedName(req.Request.Header)
 		if err != nil {
 			return nil, err
@@ -80,7 +79,7 @@ func (s *Service) certificateNames(req *edge.Request) ([]string, error) {
 	}
 	names := subjectNames(subject)
 	if len(names) == 0 {
-		return nil, refused("the subject of the certificate can be read in two ways")
+		return nil, errCannotAuthenticate("the subject of the certificate can be read in two ways")
 	}
 	return names, nil
 }

@@ -30,9 +30,9 @@ type rsePFNs struct {
 	PFNs []string `json:"pfns"`
 }
 
-// copyAnswer describes a leased copy in the response to a mover.
-type copyAnswer struct {
-	jobAnswer
+// copyResponse describes a leased copy in the response to a mover.
+type copyResponse struct {
+	jobResponse
 	Activity string `json:"activity"`
 	Priority uint32 `json:"priority"`
 	Attempts uint32 `json:"attempts"`
@@ -42,7 +42,7 @@ type copyAnswer struct {
 	Unvouched bool `json:"unvouched,omitempty"`
 }
 
-func placesOf(replicas []transfer.Source) []rsePFNs {
+func toRSEPFNs(replicas []transfer.Source) []rsePFNs {
 	all := make([]rsePFNs, len(replicas))
 	for i, r := range replicas {
 		all[i] = rsePFNs{r.RSE, r.PFNs}
@@ -54,14 +54,14 @@ func placesOf(replicas []transfer.Source) []rsePFNs {
 func leaseCopies(req *edge.Request) {
 	l := readLease(req)
 	c := &command.LeaseTransfers{RseExpression: l.expression, Limit: l.limit, Seconds: l.seconds, Mover: l.mover}
-	lease(req, command.TypeLeaseTransfers, c, func(v state.View, jobs []*command.Job) (any, error) {
+	proposeLease(req, command.TypeLeaseTransfers, c, func(v state.View, jobs []*command.Job) (any, error) {
 		copies, err := job.Copies(v, jobs, c.Mover)
-		all := make([]copyAnswer, len(copies))
+		all := make([]copyResponse, len(copies))
 		for i, c := range copies {
 			at, found := c.File.Replica(c.Request.RSE)
-			all[i] = copyAnswer{
-				jobAnswer: newJobAnswer(c.Job, c.File, c.PFNs), Activity: c.Request.Activity, Priority: c.Request.Priority, Attempts: c.Request.Attempts,
-				Sources: placesOf(c.Sources), Unvouched: found && c.File.Replicas[at].Claimant != 0,
+			all[i] = copyResponse{
+				jobResponse: newJobResponse(c.Job, c.File, c.PFNs), Activity: c.Request.Activity, Priority: c.Request.Priority, Attempts: c.Request.Attempts,
+				Sources: toRSEPFNs(c.Sources), Unvouched: found && c.File.Replicas[at].Claimant != 0,
 			}
 		}
 		return all, err
@@ -76,7 +76,7 @@ func renewCopies(req *edge.Request) {
 	names, err := rucio.RequiredItems[jobName](body.Object, "jobs", req.Limits().Items)
 	body.Check(err)
 	for i := range names {
-		job, err := names[i].job()
+		job, err := names[i].parseJob()
 		body.Check(err)
 		renew.Jobs = append(renew.Jobs, job)
 	}

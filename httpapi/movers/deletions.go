@@ -19,9 +19,9 @@ func deletionRoutes() []edge.Route {
 	}
 }
 
-// deletionAnswer describes a leased deletion in the response to a mover.
-type deletionAnswer struct {
-	jobAnswer
+// deletionResponse describes a leased deletion in the response to a mover.
+type deletionResponse struct {
+	jobResponse
 	// Lost is set if the replica was declared bad and may be the last copy: a reaper should make sure that it is damaged.
 	Lost bool `json:"lost"`
 	// Others are the replicas that stay. Unproven is set if this one was UNAVAILABLE, so its stored file
@@ -37,22 +37,22 @@ type deletionAnswer struct {
 	// UnchangedSince is the log time after which nothing should have modified the file, in microseconds.
 	UnchangedSince int64 `json:"unchanged_since"`
 	// NeverArrivedSince is the time at which the replica was requested, if it has never been available.
-	NeverArrivedSince int64           `json:"never_arrived_since,omitempty"`
-	SharedWith        string          `json:"shared_with,omitempty"`
-	Survivor          *survivorAnswer `json:"survivor,omitempty"`
+	NeverArrivedSince int64             `json:"never_arrived_since,omitempty"`
+	SharedWith        string            `json:"shared_with,omitempty"`
+	Survivor          *survivorResponse `json:"survivor,omitempty"`
 }
 
-// survivorAnswer is the replica that the catalogue holds until the deletion is reported.
-type survivorAnswer struct {
+// survivorResponse is the replica that the catalogue holds until the deletion is reported.
+type survivorResponse struct {
 	rsePFNs
 	Proven         bool  `json:"proven"`
 	Forgeable      bool  `json:"forgeable"`
 	UnchangedSince int64 `json:"unchanged_since"`
 }
 
-func newDeletionAnswer(d *job.GuardedDeletion, level uint64) deletionAnswer {
-	a := deletionAnswer{
-		jobAnswer: newJobAnswer(d.Job, d.File, d.PFNs), Lost: d.MayBeLastCopy(), Others: placesOf(d.Others), Unproven: d.Unproven,
+func newDeletionResponse(d *job.GuardedDeletion, level uint64) deletionResponse {
+	a := deletionResponse{
+		jobResponse: newJobResponse(d.Job, d.File, d.PFNs), Lost: d.MayBeLastCopy(), Others: toRSEPFNs(d.Others), Unproven: d.Unproven,
 		Trash: trashMode(d.Element, level), UnchangedSince: job.UnchangedSince(d.Replica), SharedWith: d.SharedWith,
 		Purge: d.Purge, Path: d.Path,
 	}
@@ -60,7 +60,7 @@ func newDeletionAnswer(d *job.GuardedDeletion, level uint64) deletionAnswer {
 		a.NeverArrivedSince = d.Replica.Created
 	}
 	if s := d.Survivor; s != nil {
-		a.Survivor = &survivorAnswer{rsePFNs{s.RSE, append([]string{}, s.PFNs...)}, s.Proven, s.Replica.Adopted, job.UnchangedSince(s.Replica)}
+		a.Survivor = &survivorResponse{rsePFNs{s.RSE, append([]string{}, s.PFNs...)}, s.Proven, s.Replica.Adopted, job.UnchangedSince(s.Replica)}
 	}
 	return a
 }
@@ -75,21 +75,21 @@ func leaseDeletions(req *edge.Request) {
 	} else if paused {
 		c.Mover = &command.Mover{} // a mover that reaches no storage gets no job
 	}
-	lease(req, command.TypeLeaseDeletions, c, func(v state.View, jobs []*command.Job) (any, error) {
+	proposeLease(req, command.TypeLeaseDeletions, c, func(v state.View, jobs []*command.Job) (any, error) {
 		level, err := kv.FeatureLevel(v)
 		if err != nil {
 			return nil, err
 		}
 		deletions, err := job.GuardedDeletions(v, jobs, c.Mover)
-		all := make([]deletionAnswer, len(deletions))
+		all := make([]deletionResponse, len(deletions))
 		for i := range deletions {
-			all[i] = newDeletionAnswer(&deletions[i], level)
+			all[i] = newDeletionResponse(&deletions[i], level)
 		}
 		if err != nil || len(all) == 0 {
 			return all, err
 		}
 		folders, err := storedpath.Folders(v)
-		return withFolders{all, folders}, err
+		return jobsWithFolders{all, folders}, err
 	})
 }
 
@@ -101,8 +101,8 @@ func reportDeletions(req *edge.Request) {
 // maxPaths is the maximum number of PFNs that one request may ask for.
 const maxPaths = 1000
 
-// pathAnswer describes a replica that is stored at a requested PFN.
-type pathAnswer struct {
+// pathResponse describes a replica that is stored at a requested PFN.
+type pathResponse struct {
 	PFN   string `json:"pfn"`
 	Scope string `json:"scope"`
 	Name  string `json:"name"`
@@ -131,10 +131,10 @@ func findPaths(req *edge.Request) {
 		if err != nil {
 			return nil, err
 		}
-		found := []pathAnswer{}
+		found := []pathResponse{}
 		for i, q := range questions {
 			for _, r := range q.Found {
-				found = append(found, pathAnswer{pfns[i], r.Scope, r.Name, r.RSE.Name, r.State.String()})
+				found = append(found, pathResponse{pfns[i], r.Scope, r.Name, r.RSE.Name, r.State.String()})
 			}
 		}
 		folders, err := storedpath.Folders(v)

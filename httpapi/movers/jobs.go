@@ -27,15 +27,15 @@ type jobName struct {
 	Lease *uint64 `json:"lease"`
 }
 
-func (j *jobName) job() (*command.Job, error) {
+func (j *jobName) parseJob() (*command.Job, error) {
 	if j.Scope == nil || j.Name == nil || j.RSE == nil || j.Lease == nil {
 		return nil, command.Errorf(command.CodeMissingKey, "a job needs 'scope', 'name', 'rse' and 'lease', as its lease had them")
 	}
 	return &command.Job{Scope: *j.Scope, Name: *j.Name, Rse: *j.RSE, Lease: *j.Lease}, nil
 }
 
-// jobAnswer describes a leased job in a response: the file, its size and checksums, and its PFNs.
-type jobAnswer struct {
+// jobResponse describes a leased job in a response: the file, its size and checksums, and its PFNs.
+type jobResponse struct {
 	jobName
 	Bytes   uint64 `json:"bytes"`
 	Adler32 any    `json:"adler32"`
@@ -44,8 +44,8 @@ type jobAnswer struct {
 	PFNs []string `json:"pfns"`
 }
 
-func newJobAnswer(job *command.Job, file *did.DID, pfns []string) jobAnswer {
-	return jobAnswer{
+func newJobResponse(job *command.Job, file *did.DID, pfns []string) jobResponse {
+	return jobResponse{
 		jobName{&job.Scope, &job.Name, &job.Rse, &job.Lease},
 		file.Bytes, rucio.TextOrNil(file.Adler32), rucio.TextOrNil(file.MD5),
 		append([]string{}, pfns...),
@@ -91,9 +91,9 @@ func leaseSeconds(body *rucio.Fields) uint32 {
 	return uint32(body.OptionalUint("seconds", 24*60*60, defaultSeconds))
 }
 
-// lease proposes a lease command, waits until this node has applied it, and responds with the jobs as show
+// proposeLease proposes a lease command, waits until this node has applied it, and responds with the jobs as show
 // formats them.
-func lease(req *edge.Request, t command.Type, message proto.Message, show func(v state.View, jobs []*command.Job) (any, error)) {
+func proposeLease(req *edge.Request, t command.Type, message proto.Message, show func(v state.View, jobs []*command.Job) (any, error)) {
 	result, ok := req.Propose(t, message)
 	if !ok {
 		return
@@ -128,14 +128,14 @@ func readLeased(result command.Result) (*command.Leased, error) {
 // writeLeased writes a response with the jobs and the end of their lease.
 func writeLeased(req *edge.Request, leased *command.Leased, jobs any) {
 	answer := map[string]any{"until": rucio.FormatTime(leased.Until), "jobs": jobs, "more": leased.More}
-	if with, is := jobs.(withFolders); is {
+	if with, is := jobs.(jobsWithFolders); is {
 		answer["jobs"], answer["folders"] = with.jobs, with.folders
 	}
 	req.WriteJSON(200, answer)
 }
 
-// withFolders are jobs with the prefixes of all file protocols, among which a mover looks for symbolic links.
-type withFolders struct {
+// jobsWithFolders are jobs with the prefixes of all file protocols, among which a mover looks for symbolic links.
+type jobsWithFolders struct {
 	jobs    any
 	folders []string
 }
@@ -159,14 +159,14 @@ func readReports(req *edge.Request) []*command.JobReport {
 	body.Check(err)
 	reports := make([]*command.JobReport, len(items))
 	for i := range items {
-		reports[i], err = items[i].report()
+		reports[i], err = items[i].parseReport()
 		body.Check(err)
 	}
 	return reports
 }
 
-func (r *reportItem) report() (*command.JobReport, error) {
-	job, err := r.job()
+func (r *reportItem) parseReport() (*command.JobReport, error) {
+	job, err := r.parseJob()
 	if err != nil {
 		return nil, err
 	}

@@ -11,15 +11,15 @@ func storageRoutes() []edge.Route {
 	return []edge.Route{edge.Get("/deletions/storages", listStorages)}
 }
 
-// storageAnswer describes a storage whose free space a mover should query.
-type storageAnswer struct {
+// storageResponse describes a storage whose free space a mover should query.
+type storageResponse struct {
 	RSE    string   `json:"rse"`
 	PFNs   []string `json:"pfns"`
 	Stored uint64   `json:"stored"`
 }
 
-// markedAnswer describes a storage whose marker a mover should check.
-type markedAnswer struct {
+// markedStorageResponse describes a storage whose marker a mover should check.
+type markedStorageResponse struct {
 	RSE       string   `json:"rse"`
 	PFNs      []string `json:"pfns"`
 	Marker    string   `json:"marker"`
@@ -29,12 +29,12 @@ type markedAnswer struct {
 	HasFiles  bool     `json:"has_files"`
 }
 
-func listMarked(req *edge.Request) {
+func listMarkedStorages(req *edge.Request) {
 	req.ReadJSON(func(v state.View) (any, error) {
 		marked, err := job.MarkedStorages(v, req.Issuer())
-		all := make([]markedAnswer, len(marked))
+		all := make([]markedStorageResponse, len(marked))
 		for i, s := range marked {
-			all[i] = markedAnswer(s)
+			all[i] = markedStorageResponse(s)
 		}
 		return all, err
 	})
@@ -44,7 +44,7 @@ func listMarked(req *edge.Request) {
 func listStorages(req *edge.Request) {
 	switch markers := req.Query("markers"); {
 	case markers == "true" && req.Query("rse_expression") == "":
-		listMarked(req)
+		listMarkedStorages(req)
 		return
 	case markers != "" && markers != "false":
 		req.Fail(command.Errorf(command.CodeInvalidValue, "'markers' must be true or false, and true does not go with 'rse_expression'"))
@@ -52,9 +52,9 @@ func listStorages(req *edge.Request) {
 	}
 	req.ReadJSON(func(v state.View) (any, error) {
 		due, err := job.DueStoragesOf(v, req.Issuer(), req.Query("rse_expression"))
-		all := make([]storageAnswer, len(due))
+		all := make([]storageResponse, len(due))
 		for i, s := range due {
-			all[i] = storageAnswer(s)
+			all[i] = storageResponse(s)
 		}
 		return all, err
 	})

@@ -112,8 +112,8 @@ type unvouchedLine struct {
 	Version  uint64 `json:"version"`
 }
 
-// listUnvouched handles GET /verification/unvouched. It responds with the replicas that only strangers
-// have registered.
+// listUnvouched handles GET /verification/unvouched. It responds with the replicas that no trusted account
+// has vouched for.
 func listUnvouched(req *edge.Request) {
 	element := req.Query("rse")
 	req.ReadLines(func(v state.View, line func(any) error) error {

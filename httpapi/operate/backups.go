@@ -44,7 +44,7 @@ func (o *Operator) sendBackup(req *edge.Request) {
 		req.Fail(err)
 		return
 	}
-	defer b.Close() //nolint:errcheck // what is left is removed at the next start
+	defer b.Close() //nolint:errcheck // leftover files are removed at the next start
 	req.Audit("Backup", edge.Outcome(nil), b.Index(), nil)
 	req.SetIndex(b.Index())
 	req.Header("Content-Disposition", fmt.Sprintf("attachment; filename=%q", b.Name()))
@@ -64,8 +64,8 @@ func mayBackUp(req *edge.Request) error {
 // backupBody adapts a response stream to io.Writer.
 type backupBody struct{ st *edge.Stream }
 
-// Write implements io.Writer. It sends at once: package backup writes some bytes now and then so that
-// the connection does not look dead.
+// Write implements io.Writer. It flushes at once, because package backup writes a few bytes periodically
+// to keep the connection alive.
 func (w backupBody) Write(b []byte) (int, error) {
 	if err := w.st.Push(append(w.st.Open(), b...)); err != nil {
 		return 0, err

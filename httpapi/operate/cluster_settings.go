@@ -60,7 +60,7 @@ func setSetting(req *edge.Request) {
 	changeSetting(req, value)
 }
 
-// resetSetting takes a setting back to its default.
+// resetSetting resets a setting to its default.
 func resetSetting(req *edge.Request) { changeSetting(req, "") }
 
 func changeSetting(req *edge.Request, value string) {

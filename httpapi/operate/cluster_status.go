@@ -70,7 +70,7 @@ func (o *Operator) showStatus(req *edge.Request) {
 		req.Fail(err)
 		return
 	}
-	ctx, cancel := context.WithTimeout(req.Context(), o.probeLimit())
+	ctx, cancel := context.WithTimeout(req.Context(), o.probeTimeout())
 	defer cancel()
 	status := newStatus(o.Cluster.Status(ctx))
 	if level, err := req.FeatureLevel(); err == nil { // a node whose state cannot be read still reports the rest

@@ -73,7 +73,7 @@ func (o *Operator) changeMember(req *edge.Request, body *rucio.Fields, c cluster
 	req.WriteEmpty()
 }
 
-// auditedChange has the keys that a change has in the audit log.
+// auditedChange holds the fields of a membership change in the audit log.
 type auditedChange struct {
 	Action             voters.Action
 	Member, Membership string

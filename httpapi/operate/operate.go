@@ -1,7 +1,7 @@
 // Package operate serves operators: the state of the cluster, changes of its membership, join tokens,
 // settings and backups, and the probes that watch a node from outside.
 //
-// It decides only who may ask. The leader refuses changes of the membership that would do harm.
+// It only checks permissions. The leader refuses unsafe changes of the membership.
 package operate
 
 import (
@@ -30,8 +30,8 @@ type Config struct {
 type Cluster interface {
 	// Status describes the cluster as this node sees it. It returns within the context's deadline.
 	Status(ctx context.Context) cluster.Status
-	// ReadyWithout returns an error with the reason if the node cannot serve reads or knows no leader
-	// that takes writes. Otherwise it returns the members that the leader cannot reach.
+	// ReadyWithout returns an error with the reason if the node cannot serve reads or knows no leader that
+	// accepts writes. Otherwise it returns the members that the leader cannot reach.
 	ReadyWithout(ctx context.Context) (missing []cluster.Missing, err error)
 	// ChangeMember returns when the change is committed, within the context's deadline. An error has
 	// a command.Error in its chain.

@@ -17,9 +17,9 @@ import (
 // probeRoutes are for load balancers, monitoring and orchestrators. They need no token.
 func (o *Operator) probeRoutes() []edge.Route {
 	return []edge.Route{
-		edge.Get("/ping", o.ping).Public(),
-		edge.Get("/healthz", alive).Public(),
-		edge.Get("/readyz", o.ready).Public(),
+		edge.Get("/ping", o.respondToPing).Public(),
+		edge.Get("/healthz", probeLiveness).Public(),
+		edge.Get("/readyz", o.probeReadiness).Public(),
 		edge.Get("/metrics", o.showMetrics).Public(),
 	}
 }
@@ -27,8 +27,8 @@ func (o *Operator) probeRoutes() []edge.Route {
 // probeTime is the timeout of the probe and status endpoints. It is short because probes give up quickly.
 const probeTime = 2 * time.Second
 
-// probeLimit returns probeTime plus the time that a new connection to a distant leader takes.
-func (o *Operator) probeLimit() time.Duration {
+// probeTimeout returns probeTime plus the time that a new connection to a distant leader takes.
+func (o *Operator) probeTimeout() time.Duration {
 	if c, ok := o.Cluster.(interface {
 		TimeForLeader(time.Duration) time.Duration
 	}); ok {
@@ -37,24 +37,24 @@ func (o *Operator) probeLimit() time.Duration {
 	return probeTime
 }
 
-// ping responds with the version, as Rucio's clients expect it.
-func (o *Operator) ping(req *edge.Request) {
+// respondToPing responds with the version, as Rucio's clients expect it.
+func (o *Operator) respondToPing(req *edge.Request) {
 	req.WriteJSON(http.StatusOK, map[string]string{"version": o.version})
 }
 
-// alive is the liveness probe. It always responds with 200.
-func alive(req *edge.Request) {
+// probeLiveness is the liveness probe. It always responds with 200.
+func probeLiveness(req *edge.Request) {
 	req.Write(http.StatusOK, "text/plain; charset=utf-8", []byte("ok\n"))
 }
 
-// ready is the readiness probe. If this node can serve, it responds with 200 and a line for each
+// probeReadiness is the readiness probe. If this node can serve, it responds with 200 and a line for each
 // unreachable member. Otherwise it responds with 503 and the reason.
-func (o *Operator) ready(req *edge.Request) {
+func (o *Operator) probeReadiness(req *edge.Request) {
 	if req.Node.Leaving() {
 		req.Fail(command.Errorf(command.CodeNotReady, "not ready: the node is stopping"))
 		return
 	}
-	ctx, cancel := context.WithTimeout(req.Context(), o.probeLimit())
+	ctx, cancel := context.WithTimeout(req.Context(), o.probeTimeout())
 	defer cancel()
 	missing, err := o.Cluster.ReadyWithout(ctx)
 	if err != nil {

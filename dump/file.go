@@ -14,7 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/files/durable"
 )
 
-// The endings of names whose files are not plain text.
+// File extensions that select a format other than plain text.
 const (
 	endingGzip = ".gz"
 	endingZstd = ".zst"
@@ -25,13 +25,14 @@ const (
 
 const (
 	fileBuffer = 64 << 10
-	// zstdWindow bounds the memory of a writer: there is one for each RSE.
+	// zstdWindow bounds the memory of a zstd writer. It is small, because Split has one writer per
+	// RSE.
 	zstdWindow = 512 << 10
-	// unfinished is the suffix of a file's name while it is being written.
-	unfinished = ".part"
+	// partSuffix is the suffix of a file's name while it is being written.
+	partSuffix = ".part"
 )
 
-// Open opens a file to read. It returns the text in it, as Unpack does.
+// Open opens a file for reading, and returns its decompressed text, as Unpack does.
 func Open(name string) (io.ReadCloser, error) {
 	file, err := os.Open(name)
 	if err != nil {
@@ -60,7 +61,7 @@ func Create(name string) (*File, error) {
 	if info, err := os.Stat(name); err == nil && !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("cannot write %s: it is not a regular file", name)
 	}
-	file, err := os.Create(name + unfinished)
+	file, err := os.Create(name + partSuffix)
 	if err != nil {
 		return nil, err
 	}
@@ -111,7 +112,7 @@ func (f *File) Discard() {
 	_ = os.Remove(f.file.Name())
 }
 
-// Save writes all of a source to a file, as Create and Close do.
+// Save copies from into a new file, as Create and Close do.
 func Save(from io.Reader, name string) error {
 	f, err := Create(name)
 	if err != nil {

@@ -11,10 +11,12 @@ import (
 // maxLine bounds the length of a line in bytes.
 const maxLine = 4 << 20
 
-// EachLine visits the lines of a text that are not empty, with their numbers from 1. A line is valid until visit
-// returns. An error begins with the name of the text and the number of the line.
-// If reading fails within a line, EachLine does not visit that line. Nor does it visit the end of a replica dump that
-// breaks off before a state, which would pass for a line of the older format.
+// EachLine calls visit for each non-empty line, with its number, counted from 1. The line is valid
+// until visit returns. Errors begin with name and the line number.
+//
+// EachLine does not visit a line during which reading fails. It also refuses a last line that is
+// cut off before the state column of a replica dump, because that line would pass for the older
+// format.
 func EachLine(name string, from io.Reader, visit func(number int, line []byte) error) error {
 	lines := bufio.NewScanner(from)
 	lines.Buffer(make([]byte, 64<<10), maxLine)

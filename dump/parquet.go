@@ -9,8 +9,8 @@ import (
 	"github.com/parquet-go/parquet-go"
 )
 
-// parquetRow is a replica as Parquet files have it. The columns have the names that Rucio's data model
-// gives them.
+// parquetRow is the row of a replica in a Parquet file. The columns have the names of Rucio's data
+// model.
 type parquetRow struct {
 	RSE      string    `parquet:"rse,dict"`
 	Scope    string    `parquet:"scope,dict"`
@@ -44,14 +44,14 @@ func (w *parquetWriter) Write(b []byte) (int, error) {
 		if !whole {
 			return len(b), nil
 		}
-		if err := w.line(string(w.part)); err != nil {
+		if err := w.writeRow(string(w.part)); err != nil {
 			return len(b) - len(after), err
 		}
 		w.part, rest = w.part[:0], after
 	}
 }
 
-func (w *parquetWriter) line(text string) error {
+func (w *parquetWriter) writeRow(text string) error {
 	r, err := ParseReplica(text)
 	if err != nil {
 		return err

@@ -13,9 +13,9 @@ import (
 // Placeholder stands for the name of the RSE in the name of a file.
 const Placeholder = "{rse}"
 
-// Split writes the lines of a replica dump into one file per RSE. In the name of a file, Placeholder
-// stands for the RSE. Those of rses get a file even if they have no replicas. The files appear when
-// the dump has ended; if it breaks off, there are none.
+// Split writes the lines of a replica dump into one file per RSE, replacing Placeholder in name
+// with the RSE. Each RSE in rses gets a file even if it has no replicas. The files appear only when
+// the dump is complete.
 func Split(from io.Reader, name string, rses []string) (err error) {
 	files := make(map[string]*File, len(rses))
 	defer func() {

@@ -17,46 +17,48 @@ import (
 
 // The magic bytes of files that are not plain UTF-8. They are detected regardless of the file's name.
 var (
-	beginGzip = []byte{0x1f, 0x8b}
-	beginZstd = []byte{0x28, 0xb5, 0x2f, 0xfd}
-	// beginBzip2 holds the two ways in which a bzip2 file starts: with a block, or with the end of the
-	// stream. The question mark stands for a digit from 1 to 9.
-	beginBzip2 = [...]string{"BZh?1AY&SY", "BZh?\x17rE8P\x90"}
-	// beginUTF8 is a byte order mark. Editors on Windows write it, and it belongs to no line.
-	beginUTF8 = []byte{0xef, 0xbb, 0xbf}
-	// beginZip starts a ZIP archive, which may be an Excel workbook.
-	beginZip = []byte("PK\x03")
-	// beginOffice starts an .xls file.
-	beginOffice = []byte{0xd0, 0xcf, 0x11, 0xe0}
+	magicGzip = []byte{0x1f, 0x8b}
+	magicZstd = []byte{0x28, 0xb5, 0x2f, 0xfd}
+	// magicBzip2 holds the two ways in which a bzip2 file starts: with a block, or with the end of
+	// the stream. The question mark stands for a digit from 1 to 9.
+	magicBzip2 = [...]string{"BZh?1AY&SY", "BZh?\x17rE8P\x90"}
+	// magicUTF8 is a byte order mark. Editors on Windows write it, and it belongs to no line.
+	magicUTF8 = []byte{0xef, 0xbb, 0xbf}
+	// magicZip starts a ZIP archive, which may be an Excel workbook.
+	magicZip = []byte("PK\x03")
+	// magicOffice starts an .xls file.
+	magicOffice = []byte{0xd0, 0xcf, 0x11, 0xe0}
 )
 
 // maxWindow bounds the memory for zstd, in bytes. The program zstd has the same limit by default.
 const maxWindow = 128 << 20
 
-// text decompresses and decodes a source. It detects the format on the first read, so that opening a pipe
-// does not wait for its writer.
-type text struct {
+// textReader decompresses and decodes a source. It detects the format on the first read, so that
+// opening a pipe does not wait for its writer.
+type textReader struct {
 	source   *bufio.Reader
 	unpacked io.Reader // nil until the first read finds out whether the source is compressed
 	plain    *bufio.Reader
-	// returns is set if the lines end in a carriage return alone, as spreadsheets on a Mac write them.
-	returns bool
-	err     error // the error of begin
-	end     func()
-	from    io.Closer
+	// hasBareCR is set if the lines end in a carriage return alone, as spreadsheets on a Mac write
+	// them.
+	hasBareCR    bool
+	err          error // the error of detectFormat
+	closeDecoder func()
+	from         io.Closer
 }
 
 // Text returns the text of a source as UTF-8 with lines that end in a line feed. The source may be compressed with
 // gzip, bzip2 or zstd, and be in UTF-16. A byte order mark is left out. Closing the text closes the source.
-func Text(from io.ReadCloser) io.ReadCloser { return newText(from) }
+func Text(from io.ReadCloser) io.ReadCloser { return newTextReader(from) }
 
-func newText(from io.ReadCloser) *text {
-	return &text{source: bufio.NewReaderSize(from, fileBuffer), end: func() {}, from: from}
+func newTextReader(from io.ReadCloser) *textReader {
+	return &textReader{source: bufio.NewReaderSize(from, fileBuffer), closeDecoder: func() {}, from: from}
 }
 
-// Unpack is like Text for a source that has a name. If that ends in .gz or .zst, the source must be compressed.
+// Unpack is like Text for a named source. If the name ends in .gz or .zst, the source must be
+// compressed in that format.
 func Unpack(name string, from io.ReadCloser) (io.ReadCloser, error) {
-	t := newText(from)
+	t := newTextReader(from)
 	var err error
 	switch {
 	case strings.HasSuffix(name, endingGzip):
@@ -75,7 +77,7 @@ func IsPacked(name string) bool {
 	return strings.HasSuffix(name, endingGzip) || strings.HasSuffix(name, endingZstd)
 }
 
-func (t *text) unpackGzip() error {
+func (t *textReader) unpackGzip() error {
 	r, err := gzip.NewReader(t.source)
 	if err != nil {
 		return fmt.Errorf("cannot unpack gzip: %w", err)
@@ -84,20 +86,20 @@ func (t *text) unpackGzip() error {
 	return nil
 }
 
-func (t *text) unpackZstd() error {
-	if _, err := t.source.Peek(len(beginZstd)); err != nil { // the decoder would take a shorter file for an empty text
+func (t *textReader) unpackZstd() error {
+	if _, err := t.source.Peek(len(magicZstd)); err != nil { // the decoder would take a shorter file for an empty text
 		return fmt.Errorf("cannot unpack zstd: %w", err)
 	}
 	r, err := zstd.NewReader(t.source, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow))
 	if err != nil {
 		return err
 	}
-	t.unpacked, t.end = r, r.Close
+	t.unpacked, t.closeDecoder = r, r.Close
 	return nil
 }
 
 func isBzip2(magic []byte) bool {
-	for _, begin := range beginBzip2 {
+	for _, begin := range magicBzip2 {
 		if len(magic) == len(begin) && string(magic[:3]) == begin[:3] && magic[3] >= '1' && magic[3] <= '9' && string(magic[4:]) == begin[4:] {
 			return true
 		}
@@ -105,15 +107,15 @@ func isBzip2(magic []byte) bool {
 	return false
 }
 
-// begin detects the source's compression and encoding.
-func (t *text) begin() (err error) {
+// detectFormat detects the source's compression and encoding.
+func (t *textReader) detectFormat() (err error) {
 	if t.unpacked == nil {
 		t.unpacked = t.source
-		magic, _ := t.source.Peek(len(beginBzip2[0])) // the next read returns the error
+		magic, _ := t.source.Peek(len(magicBzip2[0])) // the next read returns the error
 		switch {
-		case bytes.HasPrefix(magic, beginGzip):
+		case bytes.HasPrefix(magic, magicGzip):
 			err = t.unpackGzip()
-		case bytes.HasPrefix(magic, beginZstd):
+		case bytes.HasPrefix(magic, magicZstd):
 			err = t.unpackZstd()
 		case isBzip2(magic):
 			t.unpacked = bzip2.NewReader(t.source)
@@ -122,23 +124,23 @@ func (t *text) begin() (err error) {
 	if err != nil {
 		return err
 	}
-	plain, err := decode(bufio.NewReaderSize(t.unpacked, fileBuffer))
+	plain, err := decodeToUTF8(bufio.NewReaderSize(t.unpacked, fileBuffer))
 	if err == nil {
-		t.plain, t.returns = plain, endsInReturns(plain)
+		t.plain, t.hasBareCR = plain, usesBareCR(plain)
 	}
 	return err
 }
 
-// decode returns a text as UTF-8 without a byte order mark.
-func decode(from *bufio.Reader) (*bufio.Reader, error) {
+// decodeToUTF8 returns a text as UTF-8 without a byte order mark.
+func decodeToUTF8(from *bufio.Reader) (*bufio.Reader, error) {
 	mark, _ := from.Peek(4) // the next read returns the error
 	switch {
-	case bytes.HasPrefix(mark, beginZip):
+	case bytes.HasPrefix(mark, magicZip):
 		return from, errors.New("this is an Excel workbook or a ZIP archive: save the table as CSV, or give dapple import the name of the .xlsx file")
-	case bytes.HasPrefix(mark, beginOffice):
+	case bytes.HasPrefix(mark, magicOffice):
 		return from, errors.New("this is an old or encrypted Excel workbook: save the table as CSV, or as .xlsx without a password")
-	case bytes.HasPrefix(mark, beginUTF8):
-		_, err := from.Discard(len(beginUTF8))
+	case bytes.HasPrefix(mark, magicUTF8):
+		_, err := from.Discard(len(magicUTF8))
 		return from, err
 	case len(mark) < 4:
 		return from, nil
@@ -156,9 +158,9 @@ func decode(from *bufio.Reader) (*bufio.Reader, error) {
 	return bufio.NewReaderSize(transform.NewReader(from, unicode.UTF16(order, unicode.UseBOM).NewDecoder()), fileBuffer), nil
 }
 
-// endsInReturns reports whether a text has carriage returns and no line feed. It waits for as much of the text as a
-// reader of lines does, and at most for a full buffer.
-func endsInReturns(text *bufio.Reader) bool {
+// usesBareCR reports whether a text has carriage returns and no line feed. It blocks until the
+// first line feed, the end of the text or a full buffer.
+func usesBareCR(text *bufio.Reader) bool {
 	for {
 		start, _ := text.Peek(text.Buffered())
 		if bytes.IndexByte(start, '\n') >= 0 {
@@ -170,15 +172,15 @@ func endsInReturns(text *bufio.Reader) bool {
 	}
 }
 
-func (t *text) Read(b []byte) (int, error) {
+func (t *textReader) Read(b []byte) (int, error) {
 	if t.plain == nil && t.err == nil {
-		t.err = t.begin()
+		t.err = t.detectFormat()
 	}
 	if t.err != nil {
 		return 0, t.err
 	}
 	n, err := t.plain.Read(b)
-	for i := 0; t.returns && i < n; i++ {
+	for i := 0; t.hasBareCR && i < n; i++ {
 		if b[i] == '\r' {
 			b[i] = '\n'
 		}
@@ -186,7 +188,7 @@ func (t *text) Read(b []byte) (int, error) {
 	return n, err
 }
 
-func (t *text) Close() error {
-	t.end()
+func (t *textReader) Close() error {
+	t.closeDecoder()
 	return t.from.Close()
 }

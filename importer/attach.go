@@ -12,18 +12,18 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// membership is a file that is to be in a dataset.
+// membership pairs a file with a dataset to which it must be attached.
 type membership struct {
 	dataset client.DIDName
 	item    *item
 }
 
-// memberships returns the (dataset, file) pairs of the registered items, sorted by dataset, and the
-// distinct datasets.
-func memberships(items []*item, there map[*item]bool) (pairs []membership, datasets []client.DIDName) {
+// listMemberships returns the (dataset, file) pairs of the registered items, sorted by dataset, and
+// the distinct datasets.
+func listMemberships(items []*item, accepted map[*item]bool) (pairs []membership, datasets []client.DIDName) {
 	for _, i := range items {
 		for _, d := range i.datasets {
-			if there[i] {
+			if accepted[i] {
 				pairs = append(pairs, membership{d, i})
 			}
 		}
@@ -39,11 +39,12 @@ func memberships(items []*item, there map[*item]bool) (pairs []membership, datas
 	return pairs, datasets
 }
 
-// batches splits memberships into requests that respect both the item limit most and batchBytes.
-func batches(pairs []membership, most int) (all [][]membership) {
+// splitMemberships splits memberships into requests that respect both the item limit most and
+// batchBytes.
+func splitMemberships(pairs []membership, most int) (all [][]membership) {
 	first, bytes := 0, 0
 	for n, p := range pairs {
-		more := p.bytes()
+		more := p.estimateBytes()
 		if n-first >= most || n > first && bytes+more > batchBytes {
 			all = append(all, pairs[first:n])
 			first, bytes = n, 0
@@ -56,23 +57,23 @@ func batches(pairs []membership, most int) (all [][]membership) {
 	return all
 }
 
-// bytes estimates the size of a membership in a request. The dataset counts each time, because it may differ
-// from the last one.
-func (m membership) bytes() int {
+// estimateBytes estimates the size of a membership in a request. The dataset counts each time,
+// because it may differ from the last one.
+func (m membership) estimateBytes() int {
 	const keys = 50
 	return keys + len(m.dataset.Scope) + len(m.dataset.Name) + len(m.item.file.Scope) + len(m.item.file.Name)
 }
 
-// refusals maps the datasets that could not be created to the server's errors.
-type refusals struct {
+// refusedDatasets maps the datasets that could not be created to the server's errors.
+type refusedDatasets struct {
 	mu sync.Mutex
 	by map[client.DIDName]error
 }
 
-// addDataset adds a dataset unless that name is taken. If files cannot be attached to it, the server refuses
-// them later.
-func (r *importRun) addDataset(ctx context.Context, d client.DIDName, refused *refusals) error {
-	err := r.client().AddDID(ctx, d, "DATASET")
+// addDataset adds a dataset unless its name is taken. If the name belongs to a file or a container,
+// the server refuses the attachments later.
+func (r *importRun) addDataset(ctx context.Context, d client.DIDName, refused *refusedDatasets) error {
+	err := r.nextClient().AddDID(ctx, d, "DATASET")
 	switch {
 	case err == nil:
 		r.tally.datasets.Add(1)
@@ -89,23 +90,24 @@ func (r *importRun) addDataset(ctx context.Context, d client.DIDName, refused *r
 	return nil
 }
 
-// taken returns the memberships whose dataset exists. It reports the others as refused.
-func (r *importRun) taken(pairs []membership, refused *refusals) []membership {
+// dropRefusedDatasets returns the memberships whose dataset exists. It reports the others as refused.
+func (r *importRun) dropRefusedDatasets(pairs []membership, refused *refusedDatasets) []membership {
 	return slices.DeleteFunc(pairs, func(p membership) bool {
 		err := refused.by[p.dataset]
 		if err != nil {
-			r.refuse(p.item, p.where(), err)
+			r.refuseItem(p.item, p.describeTarget(), err)
 		}
 		return err != nil
 	})
 }
 
-func (m membership) where() string { return "in " + m.dataset.Scope + ":" + m.dataset.Name }
+func (m membership) describeTarget() string { return "in " + m.dataset.Scope + ":" + m.dataset.Name }
 
-// attach attaches files to their datasets in one request. A refused request is split in halves down to one
-// dataset. If it is malformed, too large or names a file that is gone, it is split down to one file.
-func (r *importRun) attach(ctx context.Context, pairs []membership) error {
-	err := r.client().AttachMany(ctx, attachments(pairs), true)
+// attachFiles attaches files to their datasets in one request. If the server refuses it,
+// attachFiles retries each half, down to single datasets. If the request is malformed, too large or
+// names a deleted file, it splits further, down to single files.
+func (r *importRun) attachFiles(ctx context.Context, pairs []membership) error {
+	err := r.nextClient().AttachMany(ctx, buildAttachments(pairs), true)
 	oneDataset := pairs[0].dataset == pairs[len(pairs)-1].dataset
 	ofFile := errors.Is(err, client.ErrInvalid) || errors.Is(err, client.ErrNotFound)
 	switch {
@@ -116,32 +118,32 @@ func (r *importRun) attach(ctx context.Context, pairs []membership) error {
 		return fmt.Errorf("attach files to %s:%s: %w", pairs[0].dataset.Scope, pairs[0].dataset.Name, err)
 	case len(pairs) > 1 && (!oneDataset || ofFile):
 		half := len(pairs) / 2
-		if err := r.attach(ctx, pairs[:half]); err != nil {
+		if err := r.attachFiles(ctx, pairs[:half]); err != nil {
 			return err
 		}
-		return r.attach(ctx, pairs[half:])
+		return r.attachFiles(ctx, pairs[half:])
 	}
 	if strings.HasSuffix(err.Error(), " is closed") {
-		return r.refuseNew(ctx, pairs, fmt.Errorf("%w: %s", err, adviceClosed))
+		return r.refuseUnattached(ctx, pairs, fmt.Errorf("%w: %s", err, adviceClosed))
 	}
 	for _, p := range pairs {
-		r.refuse(p.item, p.where(), err)
+		r.refuseItem(p.item, p.describeTarget(), err)
 	}
 	return nil
 }
 
 const adviceClosed = "to add files, open it with dapple did reopen, import again, and close it"
 
-// refuseNew handles a refusal by a closed dataset: it reports only those files as refused that the dataset
-// does not already contain.
-func (r *importRun) refuseNew(ctx context.Context, pairs []membership, why error) error {
+// refuseUnattached handles a refusal by a closed dataset: it reports only those files as refused
+// that the dataset does not already contain.
+func (r *importRun) refuseUnattached(ctx context.Context, pairs []membership, why error) error {
 	dataset := pairs[0].dataset
 	query := client.ReplicaQuery{AllStates: true, Parents: true, OnlyOwn: true}
 	for _, p := range pairs {
 		query.DIDs = append(query.DIDs, client.DIDName{Scope: p.item.file.Scope, Name: p.item.file.Name})
 	}
 	there := map[client.DIDName]bool{}
-	for file, err := range r.client().ListReplicas(ctx, query) {
+	for file, err := range r.nextClient().ListReplicas(ctx, query) {
 		if isRefusal(err) { // none of the files is there any more
 			break
 		}
@@ -154,14 +156,15 @@ func (r *importRun) refuseNew(ctx context.Context, pairs []membership, why error
 		if there[query.DIDs[i]] {
 			r.tally.attached.Add(1)
 		} else {
-			r.refuse(p.item, p.where(), why)
+			r.refuseItem(p.item, p.describeTarget(), why)
 		}
 	}
 	return nil
 }
 
-// attachments makes the items of a request; the pairs of a dataset follow each other.
-func attachments(pairs []membership) (all []client.Attachment) {
+// buildAttachments converts memberships, which must be sorted by dataset, to the items of a
+// request.
+func buildAttachments(pairs []membership) (all []client.Attachment) {
 	for _, p := range pairs {
 		if n := len(all); n == 0 || all[n-1].Scope != p.dataset.Scope || all[n-1].Name != p.dataset.Name {
 			all = append(all, client.Attachment{Scope: p.dataset.Scope, Name: p.dataset.Name})

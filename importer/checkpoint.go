@@ -19,7 +19,7 @@ type position struct {
 	Line   int `json:"line"`
 }
 
-// covers reports whether a line is imported.
+// covers reports whether a line of a source is at or before p, and so is already imported.
 func (p position) covers(source, line int) bool {
 	return source < p.Source || source == p.Source && line <= p.Line
 }
@@ -36,16 +36,17 @@ type checkpoint struct {
 	windows []*windowEnd // from the first one that has not ended
 }
 
-// savedPosition is the content of the file.
+// savedPosition is the content of the checkpoint file.
 type savedPosition struct {
-	// Sources are the input, so that an import does not resume with other files.
+	// Sources identify the input files, so that an import does not resume with other files.
 	Sources []savedSource `json:"sources"`
 	// Dataset is the default dataset for lines that name none. A resumed import must use the same one.
 	Dataset client.DIDName `json:"dataset"`
 	// Options are the other settings that change what a line means.
 	Options string `json:"options,omitempty"`
 	position
-	// Refused counts items, so that a resumed import reports them too.
+	// Refused is the number of items refused so far, so that a resumed import includes them in its
+	// total.
 	Refused int64 `json:"refused"`
 }
 
@@ -59,7 +60,8 @@ type windowEnd struct {
 	ended bool
 }
 
-// openCheckpoint reads the file. One that does not exist starts at the beginning.
+// openCheckpoint reads the checkpoint file. If the file does not exist, the import starts at the
+// beginning.
 func openCheckpoint(cfg Config, sources []Source, refused func() int64) (*checkpoint, error) {
 	file := cfg.Checkpoint
 	c := &checkpoint{file: file, refused: refused}
@@ -76,7 +78,7 @@ func openCheckpoint(cfg Config, sources []Source, refused func() int64) (*checkp
 	text, err := os.ReadFile(file)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		c.saved.Sources, c.saved.Dataset, c.saved.Options = now, cfg.Dataset, cfg.options()
+		c.saved.Sources, c.saved.Dataset, c.saved.Options = now, cfg.Dataset, cfg.formatOptions()
 		probe, err := dump.Create(file) // before anything is imported
 		if err != nil {
 			return nil, fmt.Errorf("%w: checkpoint: %w", ErrConfig, err)
@@ -92,16 +94,16 @@ func openCheckpoint(cfg Config, sources []Source, refused func() int64) (*checkp
 	if n := c.saved.Source; n < 0 || n >= len(c.saved.Sources) {
 		return nil, fmt.Errorf("%w: %s is no checkpoint of an import: its position is in none of its sources", ErrConfig, file)
 	}
-	if c.saved.Options != cfg.options() {
-		return nil, fmt.Errorf("%w: the checkpoint %s is of an import with %q, not %q; remove it to start at the beginning", ErrConfig, file, c.saved.Options, cfg.options())
+	if c.saved.Options != cfg.formatOptions() {
+		return nil, fmt.Errorf("%w: the checkpoint %s is of an import with %q, not %q; remove it to start at the beginning", ErrConfig, file, c.saved.Options, cfg.formatOptions())
 	}
 	c.resumed = true
-	return c, c.matches(now, cfg.Dataset)
+	return c, c.checkSameInput(now, cfg.Dataset)
 }
 
-// matches returns an error if the checkpoint is of other sources, of other versions of them, or of another
-// dataset.
-func (c *checkpoint) matches(now []savedSource, dataset client.DIDName) error {
+// checkSameInput returns an error if the checkpoint was made for other sources, other versions of
+// them, or another dataset.
+func (c *checkpoint) checkSameInput(now []savedSource, dataset client.DIDName) error {
 	const advice = "remove the checkpoint to start at the beginning"
 	if was, is := sourceNames(c.saved.Sources), sourceNames(now); !slices.Equal(was, is) {
 		return fmt.Errorf("%w: the checkpoint %s is of an import of %q, not of %q; %s", ErrConfig, c.file, was, is, advice)
@@ -126,9 +128,9 @@ func sourceNames(sources []savedSource) (all []string) {
 	return all
 }
 
-// begin registers a window of input lines that ends at a position. Call end once the window is imported,
-// to advance the checkpoint.
-func (c *checkpoint) begin(at position) (end func() error) {
+// beginWindow registers a window of input lines that ends at a position. Call end once the window
+// is imported, to advance the checkpoint.
+func (c *checkpoint) beginWindow(at position) (end func() error) {
 	w := &windowEnd{at: at}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -166,7 +168,8 @@ func (c *checkpoint) save() error {
 	return nil
 }
 
-// finish removes the file after a complete import: the next one starts at the beginning.
+// finish removes the checkpoint file after a complete import, so that the next import starts at the
+// beginning.
 func (c *checkpoint) finish() error {
 	if c.file == "" {
 		return nil

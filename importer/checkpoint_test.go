@@ -108,7 +108,7 @@ func TestCheckpointKeepsTheOrder(t *testing.T) {
 	sources, none := []Source{{Name: "a", Version: "1"}, {Name: "b", Version: "1"}}, func() int64 { return 0 }
 	c, err := openCheckpoint(Config{Checkpoint: file}, sources, none)
 	require.NoError(t, err)
-	first, second, third := c.begin(position{0, 10}), c.begin(position{0, 20}), c.begin(position{1, 5})
+	first, second, third := c.beginWindow(position{0, 10}), c.beginWindow(position{0, 20}), c.beginWindow(position{1, 5})
 	require.NoError(t, second())
 	require.NoFileExists(t, file)
 	require.NoError(t, first())

@@ -38,8 +38,9 @@ func fullAdler32(text string) string {
 	return strings.Repeat("0", max(0, adler32Digits-len(text))) + text
 }
 
-// checkShortAdler32 refuses a checksum that may be a decimal number or a word, if no file of that size can have it. Its
-// lower half is 1 plus the sum of the bytes.
+// checkShortAdler32 checks an Adler-32 with fewer than 8 digits, which may really be a decimal
+// number or a word. It returns an error if no file of this size can have that checksum: the lower
+// 16 bits are 1 plus the sum of the file's bytes.
 func checkShortAdler32(text string, bytes uint64) error {
 	if !hexadecimal.MatchString(text) || len(text) >= adler32Digits || len(text) > adler32Digits/2 && strings.Trim(text, "0123456789") != "" {
 		return nil
@@ -52,8 +53,9 @@ func checkShortAdler32(text string, bytes uint64) error {
 	return nil
 }
 
-// parseChecksum reads a checksum of a kind, or of either kind if that is "". The text may name its kind, as in
-// adler32:0cc737eb. An Adler-32 may lack leading zeros. Both results are "" for a placeholder such as None.
+// parseChecksum parses a checksum of the given kind, or of either kind if kind is "". The text may
+// name its kind, as in adler32:0cc737eb. An Adler-32 may lack leading zeros. Both results are ""
+// for a placeholder such as None.
 func parseChecksum(kind, text string) (adler32, md5 string, err error) {
 	if listing.IsUnknown(text) {
 		return "", "", nil

@@ -14,44 +14,44 @@ import (
 
 // column describes how the cells of one table column are parsed.
 type column struct {
-	about string // "" for a column that needs no checks of its own
-	set   func(*line, string) error
+	kind string // "" for a column that needs no checks of its own
+	set  func(*line, string) error
 }
 
 // The kinds of columns.
 const (
-	aboutName     = "name"
-	aboutSize     = "size"
-	aboutRSE      = "RSE"
-	aboutChecksum = "checksum"
-	aboutPath     = "path" // which is the name too, if the table has none
+	columnName     = "name"
+	columnSize     = "size"
+	columnRSE      = "RSE"
+	columnChecksum = "checksum"
+	columnPath     = "path" // which is the name too, if the table has none
 )
 
 // columns maps the known column titles, reduced to lower-case letters and digits, to their parsers.
 var columns = map[string]column{
-	"scope":           {"", func(l *line, cell string) error { return agree(&l.Scope, cell) }},
-	"name":            {aboutName, setName},
-	"filename":        {aboutName, setName},
-	"lfn":             {aboutName, setName},
-	"did":             {aboutName, setDID},
-	"scopename":       {aboutName, setDID},
-	"bytes":           {aboutSize, setSize},
-	"size":            {aboutSize, setSize},
-	"filesize":        {aboutSize, setSize},
-	"sizebytes":       {aboutSize, setSize},
-	"sizeinbytes":     {aboutSize, setSize},
-	"checksum":        {aboutChecksum, setChecksum("")},
-	"adler32":         {aboutChecksum, setChecksum("")}, // 32 digits can only be an MD5
-	"md5":             {aboutChecksum, setChecksum(kindMD5)},
-	"md5sum":          {aboutChecksum, setChecksum(kindMD5)},
-	"rse":             {aboutRSE, setRSE},
-	"rsereplica":      {aboutRSE, setListedRSE}, // RSE: REPLICA
-	"statersereplica": {aboutRSE, setListedRSE}, // (STATE) RSE: REPLICA
-	"state":           {"", func(l *line, cell string) error { return agree(&l.State, strings.ToUpper(cell)) }},
-	"pfn":             {"", func(l *line, cell string) error { return agree(&l.PFN, cell) }},
-	"path":            {aboutPath, func(l *line, cell string) error { return agree(&l.Path, cell) }},
-	"createdat":       {"", func(l *line, cell string) error { return agree(&l.Created, cell) }},
-	"dataset":         {"", func(l *line, cell string) error { return agree(&l.dataset, cell) }},
+	"scope":           {"", func(l *line, cell string) error { return setIfConsistent(&l.Scope, cell) }},
+	"name":            {columnName, setName},
+	"filename":        {columnName, setName},
+	"lfn":             {columnName, setName},
+	"did":             {columnName, setDID},
+	"scopename":       {columnName, setDID},
+	"bytes":           {columnSize, setSize},
+	"size":            {columnSize, setSize},
+	"filesize":        {columnSize, setSize},
+	"sizebytes":       {columnSize, setSize},
+	"sizeinbytes":     {columnSize, setSize},
+	"checksum":        {columnChecksum, setChecksum("")},
+	"adler32":         {columnChecksum, setChecksum("")}, // 32 digits can only be an MD5
+	"md5":             {columnChecksum, setChecksum(kindMD5)},
+	"md5sum":          {columnChecksum, setChecksum(kindMD5)},
+	"rse":             {columnRSE, setRSE},
+	"rsereplica":      {columnRSE, setListedRSE}, // RSE: REPLICA
+	"statersereplica": {columnRSE, setListedRSE}, // (STATE) RSE: REPLICA
+	"state":           {"", func(l *line, cell string) error { return setIfConsistent(&l.State, strings.ToUpper(cell)) }},
+	"pfn":             {"", func(l *line, cell string) error { return setIfConsistent(&l.PFN, cell) }},
+	"path":            {columnPath, func(l *line, cell string) error { return setIfConsistent(&l.Path, cell) }},
+	"createdat":       {"", func(l *line, cell string) error { return setIfConsistent(&l.Created, cell) }},
+	"dataset":         {"", func(l *line, cell string) error { return setIfConsistent(&l.dataset, cell) }},
 }
 
 // columnOf returns the column with a title, in any case and with any punctuation.
@@ -65,16 +65,16 @@ func columnOf(title string) (column, bool) {
 	return c, known
 }
 
-func setName(l *line, cell string) error { return agree(&l.Name, cell) }
-func setDID(l *line, cell string) error  { return agree(&l.DID, cell) }
-func setRSE(l *line, cell string) error  { return agree(&l.RSE, cell) }
+func setName(l *line, cell string) error { return setIfConsistent(&l.Name, cell) }
+func setDID(l *line, cell string) error  { return setIfConsistent(&l.DID, cell) }
+func setRSE(l *line, cell string) error  { return setIfConsistent(&l.RSE, cell) }
 
 func setSize(l *line, cell string) error {
 	size, err := units.ParseFileSize(cell)
 	if err != nil {
 		return err
 	}
-	return agree(&l.Bytes, json.Number(strconv.FormatUint(size, 10)))
+	return setIfConsistent(&l.Bytes, json.Number(strconv.FormatUint(size, 10)))
 }
 
 func setChecksum(kind string) func(*line, string) error {
@@ -83,7 +83,7 @@ func setChecksum(kind string) func(*line, string) error {
 		if fullAdler32(adler32) == fullAdler32(l.Adler32) {
 			adler32 = ""
 		}
-		return cmp.Or(err, agree(&l.MD5, md5), agree(&l.Adler32, adler32))
+		return cmp.Or(err, setIfConsistent(&l.MD5, md5), setIfConsistent(&l.Adler32, adler32))
 	}
 }
 

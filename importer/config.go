@@ -16,7 +16,8 @@ import (
 
 // Config configures an import. Targets is required, and so is either User with Password or Token.
 type Config struct {
-	// Targets are base URLs, http://host:port; requests spread over them.
+	// Targets are the base URLs of the nodes, such as http://host:port. Requests are spread over
+	// them.
 	Targets []string
 	// User and Password are the credentials for Account. The default account is root.
 	User, Password, Account string
@@ -28,18 +29,19 @@ type Config struct {
 	Clients int
 	// Batch is the maximum number of items per request, from 1 to 10000. The default is 1000.
 	Batch int
-	// Create adds scopes and RSEs that lines name and that are missing; without it the first such
-	// line ends the import.
+	// Create adds the missing scopes and RSEs that lines name. Without it, the first such line ends
+	// the import.
 	Create bool
-	// Dataset is the dataset of lines that name none; the zero value is none.
+	// Dataset is the dataset for lines that name none. The zero value means no dataset.
 	Dataset client.DIDName
 	// Scope and RSE are the defaults for entries that name none. "" means no default.
 	Scope, RSE string
 	// PathNames makes the scopes that Create adds accept any path as a name.
 	PathNames bool
-	// Meta are the columns, or keys of JSON objects, that are metadata of the files. "*" stands for all that an import does
-	// not know, and refuses those that control the catalogue, such as lifetime. With Meta, an entry without an RSE describes
-	// a file that the catalogue has.
+	// Meta names the columns, or keys of JSON objects, to store as metadata of the files. "*"
+	// selects all columns that the importer does not recognize, and refuses those that control the
+	// catalogue, such as lifetime. With Meta, an entry without an RSE sets the metadata of an
+	// existing file.
 	Meta []string
 	// Expiring, if set, is called before files get lifetimes, for thousands of entries at once. An error ends the import
 	// without these entries. Calls may be concurrent.
@@ -48,15 +50,17 @@ type Config struct {
 	// that is the RSE's folder, the working folder, or that of the source's name. Sizes that the listing
 	// lacks are read from the files there.
 	Folder string
-	// Warning, if set, is called at the end for each kind of input that had no effect or is doubtful.
+	// Warning, if set, is called at the end, once for each kind of input that had no effect or may
+	// be a mistake.
 	Warning func(string)
-	// Checkpoint is a file that keeps how far the import has come; "" for none. If it exists, Run
-	// resumes there. The sources must be the same, from their beginning, and have a Version. Run removes
-	// the file when all is imported.
+	// Checkpoint names a file that records the import's progress, or is "" for none. If the file
+	// exists, Run resumes from it. The sources must then be the same, start at their beginning, and
+	// have a Version. Run removes the file when the import is complete.
 	Checkpoint string
 	// Resuming, if set, is called before an import resumes, with the first line that it imports.
 	Resuming func(source string, line int)
-	// Ignored, if set, is called for each table that has columns which no import knows.
+	// Ignored, if set, is called for each table that has columns that the importer does not
+	// recognize.
 	Ignored func(Ignored)
 	// Refused, if set, is called with each refused item, one at a time.
 	Refused func(Refusal)
@@ -68,8 +72,8 @@ type Config struct {
 type Source struct {
 	Name string
 	io.Reader
-	// Version changes with the text, such as the size and modification time of a file. It is "" for input
-	// that cannot be read again, such as standard input.
+	// Version must change whenever the content does, as the size and modification time of a file
+	// do. It is "" for input that cannot be read again, such as standard input.
 	Version string
 }
 
@@ -79,9 +83,9 @@ var ErrConfig = errors.New("wrong setting")
 const (
 	maxClients = 64
 	maxBatch   = 10000
-	// attempts is the maximum number of times that a request is sent. With the client's pauses, this
-	// survives about three minutes in which a cluster is overloaded or has no leader.
-	attempts = 120
+	// maxAttempts is the maximum number of times that a request is sent. With the client's pauses,
+	// this survives about three minutes in which a cluster is overloaded or has no leader.
+	maxAttempts = 120
 )
 
 func (c Config) withDefaults() (Config, error) {
@@ -103,8 +107,8 @@ func (c Config) withDefaults() (Config, error) {
 	return c, nil
 }
 
-// options returns the settings that affect how a line is read, formatted as command-line flags.
-func (c Config) options() string {
+// formatOptions returns the settings that affect how a line is read, formatted as command-line flags.
+func (c Config) formatOptions() string {
 	var flags []string
 	for _, flag := range [][2]string{{"--scope", c.Scope}, {"--rse", c.RSE}, {"--meta", strings.Join(c.Meta, ",")}, {"--folder", c.Folder}} {
 		if flag[1] != "" {
@@ -114,9 +118,9 @@ func (c Config) options() string {
 	return strings.Join(flags, " ")
 }
 
-// connect returns one client per target. Each tries its own target first and then keeps using the node
-// that responds.
-func (c Config) connect(attempts int) (all []*client.Client, err error) {
+// newClients returns one client per target. Each tries its own target first and then keeps using
+// the node that responds.
+func (c Config) newClients(attempts int) (all []*client.Client, err error) {
 	if len(c.Targets) == 0 {
 		return nil, fmt.Errorf("%w: no target", ErrConfig)
 	}

@@ -22,15 +22,16 @@ type destinations struct {
 	create  bool
 	scopes  map[string]client.OwnedScope
 	rses    map[string]bool // by name, whether it is deterministic
-	// read caches the details of RSEs, for computing paths. settings caches the cluster settings.
-	read     map[string]*rse.RSE
-	settings *mirror.Cluster
+	// rseDetails caches the details of RSEs, for computing paths. settings caches the cluster
+	// settings.
+	rseDetails map[string]*rse.RSE
+	settings   *mirror.Cluster
 	// rehearsal is set in a dry run. It checks each new scope or RSE instead of creating it.
 	rehearsal *rehearsal
 }
 
-func findPlaces(ctx context.Context, c *client.Client, cfg Config) (*destinations, error) {
-	p := &destinations{client: c, account: cfg.Account, create: cfg.Create, scopes: map[string]client.OwnedScope{}, rses: map[string]bool{}, read: map[string]*rse.RSE{}}
+func readDestinations(ctx context.Context, c *client.Client, cfg Config) (*destinations, error) {
+	p := &destinations{client: c, account: cfg.Account, create: cfg.Create, scopes: map[string]client.OwnedScope{}, rses: map[string]bool{}, rseDetails: map[string]*rse.RSE{}}
 	scopes, err := c.ScopeOwners(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("list scopes: %w", err)
@@ -47,8 +48,9 @@ func findPlaces(ctx context.Context, c *client.Client, cfg Config) (*destination
 	return p, nil
 }
 
-// scope makes sure that a scope is there. With pathNames, one that is added accepts any path as a name.
-func (p *destinations) scope(ctx context.Context, scope string, pathNames bool) (err error) {
+// ensureScope returns nil if the scope exists, and otherwise adds it if Config.Create is set. With
+// pathNames, a new scope accepts any path as a name.
+func (p *destinations) ensureScope(ctx context.Context, scope string, pathNames bool) (err error) {
 	switch _, known := p.scopes[scope]; {
 	case known:
 		return nil
@@ -61,15 +63,16 @@ func (p *destinations) scope(ctx context.Context, scope string, pathNames bool) 
 	default:
 		err = p.client.AddScope(ctx, p.account, scope)
 	}
-	if there(err) != nil {
+	if ignoreConflict(err) != nil {
 		return fmt.Errorf("add scope %s: %w", scope, err)
 	}
 	p.scopes[scope] = client.OwnedScope{Scope: scope, Account: p.account, PathNames: pathNames}
 	return nil
 }
 
-// rse makes sure that an RSE is there. One that is added is deterministic and has no protocol.
-func (p *destinations) rse(ctx context.Context, rse string) (deterministic bool, err error) {
+// ensureRSE is like ensureScope for an RSE, and reports whether the RSE is deterministic. A new RSE
+// is deterministic and has no protocol.
+func (p *destinations) ensureRSE(ctx context.Context, rse string) (deterministic bool, err error) {
 	switch deterministic, known := p.rses[rse]; {
 	case known:
 		return deterministic, nil
@@ -77,20 +80,20 @@ func (p *destinations) rse(ctx context.Context, rse string) (deterministic bool,
 		return false, fmt.Errorf("RSE %s %w", rse, ErrMissing)
 	case p.rehearsal != nil:
 		if err = p.rehearsal.addRSE(ctx, rse); err == nil {
-			p.read[rse], err = p.planned(ctx, rse)
+			p.rseDetails[rse], err = p.planRSE(ctx, rse)
 		}
 	default:
 		err = p.client.AddRSE(ctx, rse, client.RSESettings{})
 	}
-	if there(err) != nil {
+	if ignoreConflict(err) != nil {
 		return false, fmt.Errorf("add RSE %s: %w", rse, err)
 	}
 	p.rses[rse] = true
 	return true, nil
 }
 
-// planned returns an RSE as it would be added.
-func (p *destinations) planned(ctx context.Context, name string) (*rse.RSE, error) {
+// planRSE returns the RSE that ensureRSE would add, without adding it.
+func (p *destinations) planRSE(ctx context.Context, name string) (*rse.RSE, error) {
 	if err := p.readSettings(ctx); err != nil {
 		return nil, err
 	}
@@ -110,9 +113,9 @@ func (p *destinations) readSettings(ctx context.Context) error {
 	return nil
 }
 
-// details returns the details of an existing RSE. The caller must not modify it.
-func (p *destinations) details(ctx context.Context, name string) (*rse.RSE, error) {
-	if known := p.read[name]; known != nil {
+// readRSE returns the details of an existing RSE. The caller must not modify it.
+func (p *destinations) readRSE(ctx context.Context, name string) (*rse.RSE, error) {
+	if known := p.rseDetails[name]; known != nil {
 		return known, nil
 	}
 	if err := p.readSettings(ctx); err != nil {
@@ -127,12 +130,12 @@ func (p *destinations) details(ctx context.Context, name string) (*rse.RSE, erro
 		return nil, err
 	}
 	algorithm, _ := attributes[rse.AttributePathAlgorithm].(string)
-	p.read[name], err = p.settings.RSE(&details, algorithm)
-	return p.read[name], err
+	p.rseDetails[name], err = p.settings.RSE(&details, algorithm)
+	return p.rseDetails[name], err
 }
 
-// there returns nil if err says that the item already exists, and otherwise err.
-func there(err error) error {
+// ignoreConflict returns nil if err says that the item already exists, and otherwise err.
+func ignoreConflict(err error) error {
 	if errors.Is(err, client.ErrConflict) {
 		return nil
 	}

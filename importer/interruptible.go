@@ -34,7 +34,7 @@ func (r *interruptible) Read(b []byte) (n int, err error) {
 	return n, r.err
 }
 
-// fill waits for the source or the end of ctx.
+// fill reads once from the source into the buffer. It stops waiting when ctx ends.
 func (r *interruptible) fill() {
 	type answer struct {
 		n   int

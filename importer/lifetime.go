@@ -21,12 +21,12 @@ type Expiry struct {
 	Seconds int64
 }
 
-// IsControl reports whether a metadata key is built in, and is for the state or the handling of a file, such as lifetime or
-// account. All other keys describe the file.
+// IsControl reports whether a metadata key is built in and controls the state or handling of a
+// file, such as lifetime or account. All other keys only describe the file.
 func IsControl(key string) bool { return mirror.IsControl(key) }
 
-// checkControl refuses a key that controls the catalogue, unless the user has named it.
-func (o reading) checkControl(key string) error {
+// checkControl refuses a key that controls the catalogue, unless Config.Meta names it explicitly.
+func (o parseOptions) checkControl(key string) error {
 	if slices.Contains(o.meta, key) || !mirror.IsControl(key) {
 		return nil
 	}
@@ -37,8 +37,8 @@ func (o reading) checkControl(key string) error {
 	return err
 }
 
-// lifetimeOf parses a lifetime from a table cell or a JSON value, and returns it in seconds.
-func lifetimeOf(value any) (seconds int64, err error) {
+// parseLifetime parses a lifetime from a table cell or a JSON value, and returns it in seconds.
+func parseLifetime(value any) (seconds int64, err error) {
 	switch value := value.(type) {
 	case json.RawMessage:
 		seconds, err = units.ParseLifetime(strings.Trim(string(value), `"`))
@@ -53,8 +53,9 @@ func lifetimeOf(value any) (seconds int64, err error) {
 	return seconds, nil
 }
 
-// takeLifetime converts the lifetime of an item to seconds. The value null removes a lifetime, and needs no consent.
-func (o reading) takeLifetime(i *item) (err error) {
+// convertLifetime converts the lifetime of an item to seconds. The value null removes a lifetime,
+// and needs no consent.
+func (o parseOptions) convertLifetime(i *item) (err error) {
 	value, found := i.meta[lifetimeKey]
 	if raw, _ := value.(json.RawMessage); !found || string(raw) == "null" {
 		return nil
@@ -62,7 +63,7 @@ func (o reading) takeLifetime(i *item) (err error) {
 	if err := o.checkControl(lifetimeKey); err != nil {
 		return err
 	}
-	i.meta[lifetimeKey], err = lifetimeOf(value)
+	i.meta[lifetimeKey], err = parseLifetime(value)
 	return err
 }
 

@@ -17,7 +17,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/text/units"
 )
 
-// line is one file of the input: what docs/reference/formats.md describes, or a line of a listing of replicas.
+// line is the decoded input for one file: the JSON object that docs/reference/formats.md describes,
+// or a line of a replica listing.
 type line struct {
 	Scope    string        `json:"scope"`
 	Name     string        `json:"name"`
@@ -34,12 +35,13 @@ type line struct {
 
 	row
 
-	// The fields that a listing has instead of replicas.
+	// A replica listing has these fields instead of Replicas.
 	RSEs   map[string][]string `json:"rses"`
 	States map[string]string   `json:"states"`
 	PFNs   map[string]linePFN  `json:"pfns"`
 
-	// Keys of listings that are ignored. All others are refused, because they may be misspelt.
+	// These keys of replica listings are ignored. Unknown keys are refused, because they may be
+	// misspelt.
 	Parents    json.RawMessage `json:"parents"`
 	Versions   json.RawMessage `json:"versions"`
 	SpaceToken json.RawMessage `json:"space_token"`
@@ -61,7 +63,7 @@ type lineReplica struct {
 // linePFN holds the relevant details of a PFN in a listing.
 type linePFN struct{ Domain string }
 
-// UnmarshalJSON accepts any other keys.
+// UnmarshalJSON decodes the domain, and ignores all other keys.
 func (p *linePFN) UnmarshalJSON(b []byte) error {
 	var known struct {
 		Domain string `json:"domain"`
@@ -79,7 +81,7 @@ type item struct {
 	replicas []replica
 	datasets []client.DIDName
 	meta     map[string]any
-	// datasetMeta has the metadata that the line gives its datasets.
+	// datasetMeta holds the metadata that the line sets on its datasets.
 	datasetMeta []client.DIDMetadata
 	// pathScopes are the scopes that the list marks as having paths as names. pathNames is set if the
 	// file's own scope is one of them.
@@ -91,7 +93,8 @@ type item struct {
 	// unsized is the reason why the file has no size, or nil. badDate is the error from parsing its
 	// creation time, or nil.
 	unsized, badDate error
-	// dumped is set for a line of a replica dump, and stored for one of a storage listing. unusable is listing.Entry.Unusable.
+	// dumped is set if the item comes from a replica dump, and stored if it comes from a storage
+	// listing. unusable is copied from listing.Entry.Unusable.
 	dumped, stored, unusable bool
 }
 
@@ -104,13 +107,13 @@ type replica struct {
 	at              *rse.RSE // nil unless its paths matter
 }
 
-// did names the file in messages.
-func (i *item) did() string { return i.file.Scope + ":" + i.file.Name }
+// formatDID returns SCOPE:NAME for messages.
+func (i *item) formatDID() string { return i.file.Scope + ":" + i.file.Name }
 
 func (i *item) name() client.DIDName { return client.DIDName{Scope: i.file.Scope, Name: i.file.Name} }
 
-// parse reads a line: JSON, or one of a replica dump. The error says what is wrong with it.
-func (o reading) parse(text []byte) (*item, error) {
+// parseLine parses a line of JSON or of a replica dump.
+func (o parseOptions) parseLine(text []byte) (*item, error) {
 	if !utf8.Valid(text) {
 		return nil, errors.New("the line is not in UTF-8: save the list in that encoding")
 	}
@@ -125,14 +128,14 @@ func (o reading) parse(text []byte) (*item, error) {
 		return o.parseStoredObject(text)
 	}
 	var l line
-	text, meta, err := o.takeMeta(text)
+	text, meta, err := o.extractMeta(text)
 	if err != nil {
 		return nil, err
 	}
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(&l); err != nil {
-		if err = l.again(text, err); err != nil {
+		if err = l.retryDecode(text, err); err != nil {
 			return nil, fmt.Errorf("not a line of an import: %w", err)
 		}
 	}
@@ -143,7 +146,7 @@ func (o reading) parse(text []byte) (*item, error) {
 	for key, value := range l.Meta {
 		l.setMeta(key, value)
 	}
-	return o.item(&l)
+	return o.buildItem(&l)
 }
 
 func decodeStrictly(text []byte, into any) error {
@@ -152,9 +155,9 @@ func decodeStrictly(text []byte, into any) error {
 	return decoder.Decode(into)
 }
 
-// again handles the error from decoding a JSON line. If dataset is a string rather than an object, as in a
-// table, it decodes the line again to accept that.
-func (l *line) again(text []byte, err error) error {
+// retryDecode handles the error from decoding a JSON line. If dataset is a string rather than an
+// object, as in a table, it decodes the line again to accept that.
+func (l *line) retryDecode(text []byte, err error) error {
 	var wrong *json.UnmarshalTypeError // its own text would name Go types
 	if !errors.As(err, &wrong) {
 		return err
@@ -173,22 +176,22 @@ func (l *line) again(text []byte, err error) error {
 	return fmt.Errorf("%s cannot be a %s", wrong.Field, wrong.Value)
 }
 
-// item validates a decoded line and converts it to an item.
-func (o reading) item(l *line) (*item, error) {
-	if err := l.complete(o.scope); err != nil {
+// buildItem validates a decoded line and converts it to an item.
+func (o parseOptions) buildItem(l *line) (*item, error) {
+	if err := l.normalizeRow(o.scope); err != nil {
 		return nil, err
 	}
 	if l.Scope == "" || l.Name == "" {
 		return nil, errors.New("scope and name are required: name the scope in the list, or with --scope")
 	}
 	i := &item{file: client.NewFile{Scope: l.Scope, Name: l.Name, Adler32: fullAdler32(l.Adler32), MD5: l.MD5}, meta: l.meta, dumped: l.dumped}
-	if err := i.takeSize(l, len(o.meta)+len(l.meta) > 0); err != nil {
+	if err := i.setSize(l, len(o.meta)+len(l.meta) > 0); err != nil {
 		return nil, err
 	}
-	if err := o.takeLifetime(i); err != nil {
+	if err := o.convertLifetime(i); err != nil {
 		return nil, err
 	}
-	i.created(l.Created)
+	i.setCreated(l.Created)
 	if l.PathNames {
 		i.pathScopes = []string{l.Scope}
 	}
@@ -199,19 +202,19 @@ func (o reading) item(l *line) (*item, error) {
 		if d.Scope == "" || d.Name == "" {
 			return nil, errors.New("a dataset needs a scope and a name")
 		}
-		if err := i.takeDatasetMeta(&d); err != nil {
+		if err := i.addDatasetMeta(&d); err != nil {
 			return nil, err
 		}
 		if i.datasets = append(i.datasets, client.DIDName{Scope: d.Scope, Name: d.Name}); d.PathNames {
 			i.pathScopes = append(i.pathScopes, d.Scope)
 		}
 	}
-	return i, i.take(l, o)
+	return i, i.setReplicas(l, o)
 }
 
-// takeSize parses the size in a line. If optional is set, the size may be missing, and is later read from
-// the catalogue.
-func (i *item) takeSize(l *line, optional bool) (err error) {
+// setSize parses the size in a line. If optional is set, the size may be missing, and is later read
+// from the catalogue.
+func (i *item) setSize(l *line, optional bool) (err error) {
 	switch {
 	case l.Bytes == "" && optional:
 		i.unsized = errNoSize
@@ -228,8 +231,8 @@ func (i *item) takeSize(l *line, optional bool) (err error) {
 	return checkShortAdler32(l.Adler32, i.file.Bytes)
 }
 
-// created parses text as the file's creation time. It ignores an empty text or a placeholder.
-func (i *item) created(text string) {
+// setCreated parses text as the file's creation time. It ignores an empty text or a placeholder.
+func (i *item) setCreated(text string) {
 	if listing.IsUnknown(text) {
 		return
 	}
@@ -240,20 +243,21 @@ func (i *item) created(text string) {
 	}
 }
 
-// take copies the replicas of a line into the item. If the line names none, it uses the default RSE.
-func (i *item) take(l *line, o reading) error {
+// setReplicas copies the replicas of a line into the item. If the line names none, it uses the
+// default RSE.
+func (i *item) setReplicas(l *line, o parseOptions) error {
 	for _, r := range l.Replicas {
 		i.replicas = append(i.replicas, replica{rse: r.RSE, state: r.State, pfn: r.PFN})
 	}
 	if l.RSE != "" {
-		i.replicas = append(i.replicas, l.replica())
+		i.replicas = append(i.replicas, l.toReplica())
 	}
-	i.takeListed(l)
+	i.addListedReplicas(l)
 	switch {
 	case len(i.replicas) > 0:
 	case o.rse != "":
 		l.RSE = o.rse
-		i.replicas = append(i.replicas, l.replica())
+		i.replicas = append(i.replicas, l.toReplica())
 	case len(o.meta)+len(i.meta) == 0:
 		return errors.New("no replicas: name the RSE in the list, or with --rse")
 	case l.PFN+l.Path+l.State != "" && !l.pathIsName:
@@ -270,16 +274,16 @@ func (i *item) take(l *line, o reading) error {
 		}
 		seen = append(seen, r.rse)
 		var known bool
-		if r.state, known = letter(r.state); !known {
+		if r.state, known = stateLetter(r.state); !known {
 			return fmt.Errorf("replica at %s: no state %q", r.rse, r.state)
 		}
 	}
 	return nil
 }
 
-// takeListed copies the replicas from a line of a replica listing into the item. Copies inside an archive
-// belong to the archive, not to the file.
-func (i *item) takeListed(l *line) {
+// addListedReplicas copies the replicas from a line of a replica listing into the item. Copies
+// inside an archive belong to the archive, not to the file.
+func (i *item) addListedReplicas(l *line) {
 	var rses []string
 	for rse, pfns := range l.RSEs {
 		own := slices.DeleteFunc(slices.Clone(pfns), func(pfn string) bool { return l.PFNs[pfn].Domain == "zip" })
@@ -305,8 +309,9 @@ func (i *item) takeListed(l *line) {
 	}
 }
 
-// letter returns the letter of a state, which text names in full or by its letter. Without a text, it is available.
-func letter(text string) (string, bool) {
+// stateLetter returns the letter of a replica state that is given by its name or its letter, and
+// whether the state exists. An empty text means available.
+func stateLetter(text string) (string, bool) {
 	if text == "" {
 		return string(rune(command.StateAvailable)), true
 	}

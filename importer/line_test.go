@@ -12,7 +12,7 @@ import (
 
 func TestParse(t *testing.T) {
 	t.Parallel()
-	i, err := reading{}.parse([]byte(`{"scope":"s","name":"n","bytes":0,"adler32":null,"md5":null,"replicas":[{"rse":"A","state":"COPYING","pfn":"p"},{"rse":"B"}],` +
+	i, err := parseOptions{}.parseLine([]byte(`{"scope":"s","name":"n","bytes":0,"adler32":null,"md5":null,"replicas":[{"rse":"A","state":"COPYING","pfn":"p"},{"rse":"B"}],` +
 		`"dataset":{"scope":"s","name":"d"},"datasets":[{"scope":"s","name":"e"}]}`))
 	require.NoError(t, err)
 	require.Equal(t, &item{
@@ -25,7 +25,7 @@ func TestParse(t *testing.T) {
 // A listing names replicas in other words; copies within an archive are not the file's own.
 func TestParseListing(t *testing.T) {
 	t.Parallel()
-	i, err := reading{}.parse([]byte(`{"scope":"s","name":"n","bytes":3,"md5":null,"adler32":"0cc737eb","pfns":{"z://1":{"rse_id":"i","rse":"ZIP","domain":"zip","priority":1},` +
+	i, err := parseOptions{}.parseLine([]byte(`{"scope":"s","name":"n","bytes":3,"md5":null,"adler32":"0cc737eb","pfns":{"z://1":{"rse_id":"i","rse":"ZIP","domain":"zip","priority":1},` +
 		`"p://1":{"rse":"A","domain":"wan"},"p://2":{"rse":"A","domain":"wan"}},"rses":{"ZIP":["z://1"],"A":["p://1","p://2"]},` +
 		`"states":{"A":"AVAILABLE","OFF":"UNAVAILABLE","ZIP":"AVAILABLE"},"parents":["s:d"],"versions":{"A":1}}`))
 	require.NoError(t, err)
@@ -52,7 +52,7 @@ func TestParseRefuses(t *testing.T) {
 		`{"scope":"s","name":"n","bytes":1,"replicas":[{"rse":"A","path":"p"}]}`:             `"path"`,
 		`[]`: "not a line",
 	} {
-		_, err := reading{}.parse([]byte(text))
+		_, err := parseOptions{}.parseLine([]byte(text))
 		require.ErrorContains(t, err, want, text)
 	}
 }
@@ -65,7 +65,7 @@ func TestByRSE(t *testing.T) {
 		items = append(items, &item{file: client.NewFile{Name: fmt.Sprint("f", i%20)}, replicas: []replica{{rse: "A", state: "A"}, {rse: fmt.Sprint("B", i%2), state: "U"}}})
 	}
 	sizes := map[string][]int{}
-	for _, b := range byRSE(items, 10) {
+	for _, b := range batchByRSE(items, 10) {
 		sizes[b.rse] = append(sizes[b.rse], len(b.files))
 		seen := map[string]bool{}
 		for n, f := range b.files {
@@ -83,21 +83,21 @@ func TestBatchesOfLongNames(t *testing.T) {
 	t.Parallel()
 	dataset := []client.DIDName{{Scope: "s", Name: "d"}}
 	var items []*item
-	there := map[*item]bool{}
+	accepted := map[*item]bool{}
 	for i := range 10 {
 		name := strings.Repeat("x", batchBytes*3/10) + fmt.Sprint(i)
 		if i == 9 {
 			name = strings.Repeat("x", 2*batchBytes) // in a request of its own
 		}
 		items = append(items, &item{file: client.NewFile{Name: name}, replicas: []replica{{rse: "A"}}, datasets: dataset})
-		there[items[i]] = true
+		accepted[items[i]] = true
 	}
 	var registered, attached []int
-	for _, b := range byRSE(items, 1000) {
+	for _, b := range batchByRSE(items, 1000) {
 		registered = append(registered, len(b.items))
 	}
-	pairs, _ := memberships(items, there)
-	for _, b := range batches(pairs, 1000) {
+	pairs, _ := listMemberships(items, accepted)
+	for _, b := range splitMemberships(pairs, 1000) {
 		attached = append(attached, len(b))
 	}
 	require.Equal(t, []int{3, 3, 3, 1}, registered)
@@ -108,5 +108,5 @@ func TestBatchesOfLongNames(t *testing.T) {
 func TestEndlessLine(t *testing.T) {
 	t.Parallel()
 	r := &importRun{sources: []Source{{Name: "in", Reader: strings.NewReader(strings.Repeat("x", 5<<20))}}}
-	require.ErrorContains(t, r.read(t.Context(), 0, func(*item, int) {}), "in:1: the line is longer")
+	require.ErrorContains(t, r.readSource(t.Context(), 0, func(*item, int) {}), "in:1: the line is longer")
 }

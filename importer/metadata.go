@@ -18,7 +18,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/text/units"
 )
 
-// otherColumns stands in Config.Meta for all columns that an import does not know.
+// otherColumns is the value in Config.Meta that selects all columns that the importer does not
+// recognize.
 const otherColumns = "*"
 
 var (
@@ -35,12 +36,12 @@ var (
 	numberOrText = regexp.MustCompile(`^(?:[-+−]?[1-9][0-9]{0,2}(?: [0-9]{3})+|\([0-9][0-9.,]*\)|[0-9][0-9.,]*-)$`)
 )
 
-// metaValue reads the cell of a metadata key. Numbers and booleans keep their type. decimalComma is set for tables of
-// countries that write 1,5.
-func metaValue(key, cell string, decimalComma bool) (any, error) {
+// parseMetaCell parses a table cell as the value of a metadata key. Numbers and booleans keep their
+// type. decimalComma is set for tables that write 1.5 as 1,5.
+func parseMetaCell(key, cell string, decimalComma bool) (any, error) {
 	plain := strings.ReplaceAll(cell, "−", "-") // the typographic minus sign
 	switch part := number.FindStringSubmatch(plain); {
-	case key == lifetimeKey: // takeLifetime reads it
+	case key == lifetimeKey: // convertLifetime reads it
 		return cell, nil
 	case mirror.IsTime(key):
 		return apiTime(cell)
@@ -65,23 +66,23 @@ func metaValue(key, cell string, decimalComma bool) (any, error) {
 	}
 }
 
-// noteIncomparable warns about dates and numbers that are stored as text, which comparisons in searches
-// skip. They are not converted, because in most such columns some are ambiguous.
-func (r *importRun) noteIncomparable(i *item) {
+// warnOfIncomparable warns about dates and numbers that are stored as text, which comparisons in
+// searches skip. They are not converted, because in most such columns some are ambiguous.
+func (r *importRun) warnOfIncomparable(i *item) {
 	for key, value := range i.meta {
 		text, isText := value.(string)
 		if isText { // it is a number only in a cell of a sheet that has the type text
-			value, _ = metaValue(key, text, false)
+			value, _ = parseMetaCell(key, text, false)
 		}
 		_, isNumber := value.(json.Number)
 		if raw, isJSON := value.(json.RawMessage); isJSON {
 			_ = json.Unmarshal(raw, &text) // any other value is no date
 		}
 		if units.IsLocalDate(text) {
-			r.note(i, key+" has dates that are stored as texts, which comparisons in searches skip: write them as YYYY-MM-DD", text)
+			r.addWarning(i, key+" has dates that are stored as texts, which comparisons in searches skip: write them as YYYY-MM-DD", text)
 		}
 		if isText && isNumber || numberOrText.MatchString(text) {
-			r.note(i, key+" has numbers that are stored as texts, which comparisons in searches skip: write them like -12500.5, and in a workbook as numbers", text)
+			r.addWarning(i, key+" has numbers that are stored as texts, which comparisons in searches skip: write them like -12500.5, and in a workbook as numbers", text)
 		}
 	}
 }
@@ -94,8 +95,8 @@ func apiTime(text string) (string, error) {
 
 const apiTimeLayout = "2006-01-02 15:04:05.999999"
 
-// takeMeta takes the keys that are metadata out of a JSON object, and returns the rest.
-func (o reading) takeMeta(text []byte) (rest []byte, meta map[string]any, err error) {
+// extractMeta splits a JSON object into the keys that Config.Meta selects and the rest.
+func (o parseOptions) extractMeta(text []byte) (rest []byte, meta map[string]any, err error) {
 	var all map[string]json.RawMessage
 	if len(o.meta) == 0 || json.Unmarshal(text, &all) != nil { // the next reader says what is wrong
 		return text, nil, nil
@@ -119,8 +120,9 @@ func isLineKey(key string) bool {
 	return decodeStrictly(text, &line{}) == nil
 }
 
-// metaKey returns the metadata key of a column, or "". known is set if an import knows the column.
-func (o reading) metaKey(title string, known bool) string {
+// metaKey returns the metadata key for a column, or "" if it is not metadata. known is set if the
+// importer recognizes the column.
+func (o parseOptions) metaKey(title string, known bool) string {
 	for _, key := range o.meta {
 		if strings.EqualFold(key, title) {
 			return key
@@ -132,27 +134,27 @@ func (o reading) metaKey(title string, known bool) string {
 	return ""
 }
 
-// description holds the merged metadata of a file, and the first item that set any.
-type description struct {
+// fileMetadata holds the merged metadata of a file, and the first item that set any.
+type fileMetadata struct {
 	item *item
 	meta map[string]any
 }
 
-// descriptions merges the metadata of all items for each registered file. It refuses an item that
+// mergeMetadata merges the metadata of all items for each registered file. It refuses an item that
 // contradicts another.
-func (r *importRun) descriptions(items []*item, there map[*item]bool) (all []description) {
+func (r *importRun) mergeMetadata(items []*item, accepted map[*item]bool) (all []fileMetadata) {
 	index := map[client.DIDName]int{}
 	for _, i := range items {
-		if len(i.meta) == 0 || !there[i] {
+		if len(i.meta) == 0 || !accepted[i] {
 			continue
 		}
 		n, found := index[i.name()]
 		if !found {
-			index[i.name()], all = len(all), append(all, description{i, i.meta})
+			index[i.name()], all = len(all), append(all, fileMetadata{i, i.meta})
 			continue
 		}
-		if key := contradiction(all[n].meta, i.meta); key != "" {
-			r.refuse(i, aboutMeta, fmt.Errorf("%s has another value in %s", key, all[n].item.in(r.sources[all[n].item.source].Name)))
+		if key := findConflictingKey(all[n].meta, i.meta); key != "" {
+			r.refuseItem(i, metadataLabel, fmt.Errorf("%s has another value in %s", key, all[n].item.formatIn(r.sources[all[n].item.source].Name)))
 			continue
 		}
 		maps.Copy(all[n].meta, i.meta)
@@ -160,10 +162,10 @@ func (r *importRun) descriptions(items []*item, there map[*item]bool) (all []des
 	return all
 }
 
-const aboutMeta = "(metadata)"
+const metadataLabel = "(metadata)"
 
-// contradiction returns a key that has different values, or "".
-func contradiction(one, other map[string]any) string {
+// findConflictingKey returns a key that has different values in the two maps, or "".
+func findConflictingKey(one, other map[string]any) string {
 	for _, key := range slices.Sorted(maps.Keys(other)) {
 		if value, found := one[key]; found && fmt.Sprint(value) != fmt.Sprint(other[key]) {
 			return key
@@ -172,27 +174,29 @@ func contradiction(one, other map[string]any) string {
 	return ""
 }
 
-// describe sets metadata in one request. A refused request is split in halves down to one file.
-func (r *importRun) describe(ctx context.Context, some []description) error {
+// setFileMetadata sets the metadata of files in one request. If the server refuses it,
+// setFileMetadata retries each half, down to single files.
+func (r *importRun) setFileMetadata(ctx context.Context, some []fileMetadata) error {
 	dids := make([]client.DIDMetadata, len(some))
 	for n, d := range some {
 		dids[n] = client.DIDMetadata{Scope: d.item.file.Scope, Name: d.item.file.Name, Meta: d.meta}
 	}
-	switch err := r.client().SetMetadataOfMany(ctx, dids); {
+	switch err := r.nextClient().SetMetadataOfMany(ctx, dids); {
 	case err == nil:
 		r.tally.described.Add(int64(len(some)))
 	case !isRefusal(err):
 		return fmt.Errorf("set metadata: %w", err)
 	case len(some) == 1:
-		r.refuse(some[0].item, aboutMeta, err)
+		r.refuseItem(some[0].item, metadataLabel, err)
 	default:
-		return errors.Join(r.describe(ctx, some[:len(some)/2]), r.describe(ctx, some[len(some)/2:]))
+		return errors.Join(r.setFileMetadata(ctx, some[:len(some)/2]), r.setFileMetadata(ctx, some[len(some)/2:]))
 	}
 	return nil
 }
 
-// takeDatasetMeta takes the metadata of a dataset of the item. It refuses keys that control the dataset.
-func (i *item) takeDatasetMeta(d *lineDataset) error {
+// addDatasetMeta adds the metadata of one of the item's datasets to the item. It refuses keys that
+// control the dataset.
+func (i *item) addDatasetMeta(d *lineDataset) error {
 	meta := map[string]any{}
 	for key, value := range d.Meta {
 		if meta[key] = value; mirror.IsControl(key) {
@@ -205,11 +209,11 @@ func (i *item) takeDatasetMeta(d *lineDataset) error {
 	return nil
 }
 
-// describeDatasets sets the metadata that an item gives its datasets.
-func (r *importRun) describeDatasets(ctx context.Context, i *item) error {
-	err := r.client().SetMetadataOfMany(ctx, i.datasetMeta)
+// setDatasetMetadata sets the metadata that an item gives its datasets.
+func (r *importRun) setDatasetMetadata(ctx context.Context, i *item) error {
+	err := r.nextClient().SetMetadataOfMany(ctx, i.datasetMeta)
 	if err != nil && isRefusal(err) {
-		r.refuse(i, aboutMeta, err)
+		r.refuseItem(i, metadataLabel, err)
 		return nil
 	}
 	return err

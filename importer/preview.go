@@ -11,7 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// File is one file of a list as an import understands it.
+// File is a parsed file of a list, as Preview and Rehearse report it.
 type File struct {
 	client.NewFile
 	Replicas []Replica
@@ -21,20 +21,21 @@ type File struct {
 // Replica is one copy of a File.
 type Replica struct{ RSE, State, PFN string }
 
-// ErrUnreached is returned, wrapped, by Rehearse if it cannot query the cluster. It has read no source then.
+// ErrUnreached is returned, wrapped, by Rehearse if it cannot query the cluster. No source has been
+// read in that case, so the caller can pass the sources to Preview.
 var ErrUnreached = errors.New("the cluster cannot be asked")
 
-// reachTime is the maximum time that Rehearse waits for the cluster's first responses.
-const reachTime = 10 * time.Second
+// reachTimeout is the maximum time that Rehearse waits for the cluster's first responses.
+const reachTimeout = 10 * time.Second
 
-// Preview reads the sources as Run does and visits each file, but asks no cluster. It refuses the items that no
-// cluster accepts.
+// Preview reads the sources as Run does and calls visit for each file, but contacts no cluster. It
+// refuses only the items that every cluster would refuse.
 func Preview(ctx context.Context, cfg Config, visit func(File), sources ...Source) (Summary, error) {
 	r, err := newRehearsingRun(cfg, visit, sources)
 	if err != nil {
 		return Summary{}, err
 	}
-	r.dates = true
+	r.canSetDates = true
 	return r.rehearse(ctx)
 }
 
@@ -45,19 +46,19 @@ func Rehearse(ctx context.Context, cfg Config, visit func(File), sources ...Sour
 	if err != nil {
 		return Summary{}, err
 	}
-	if r.clients, err = r.cfg.connect(1); err != nil {
+	if r.clients, err = r.cfg.newClients(1); err != nil {
 		return Summary{}, fmt.Errorf("%w: %w", ErrUnreached, err)
 	}
 	defer r.close()
-	reaching, stop := context.WithTimeout(ctx, reachTime)
+	reaching, stop := context.WithTimeout(ctx, reachTimeout)
 	defer stop()
-	if err = r.begin(reaching); err == nil {
-		err = r.places.readSettings(reaching)
+	if err = r.readCluster(reaching); err == nil {
+		err = r.destinations.readSettings(reaching)
 	}
 	if err != nil {
 		return Summary{}, fmt.Errorf("%w: %w", ErrUnreached, err)
 	}
-	r.places.rehearsal = r.rehearsal
+	r.destinations.rehearsal = r.rehearsal
 	return r.rehearse(ctx)
 }
 

@@ -19,9 +19,10 @@ type batch struct {
 	files []client.NewFile
 }
 
-// byRSE groups the replicas of files by RSE into requests that respect both the item limit most and
-// batchBytes. If a file comes twice, it is in two requests: the server refuses one that names it twice.
-func byRSE(items []*item, most int) []batch {
+// batchByRSE groups the replicas of files by RSE into requests that respect both the item limit
+// most and batchBytes. A file that occurs twice goes into two requests, because the server refuses
+// duplicates within one.
+func batchByRSE(items []*item, most int) []batch {
 	type open struct {
 		at    int // index in batches
 		bytes int
@@ -55,65 +56,66 @@ func fileBytes(f *client.NewFile) int {
 	return keys + len(f.Scope) + len(f.Name) + len(f.Adler32) + len(f.MD5) + len(f.PFN)
 }
 
-// registry remembers which files of a window have a replica that was accepted.
-type registry struct {
-	mu    sync.Mutex
-	there map[*item]bool
+// acceptedFiles holds the files of a window that have at least one accepted replica.
+type acceptedFiles struct {
+	mu       sync.Mutex
+	accepted map[*item]bool
 }
 
-// register registers the replicas of a batch. A malformed or too large request is split in halves, so that only the
-// items at fault are refused.
-func (r *importRun) register(ctx context.Context, b batch, registered *registry) error {
-	added, err := r.client().AddReplicasReporting(ctx, b.rse, b.files)
+// registerBatch registers the replicas of a batch. A malformed or too large request is split in
+// halves, so that only the items at fault are refused.
+func (r *importRun) registerBatch(ctx context.Context, b batch, registered *acceptedFiles) error {
+	added, err := r.nextClient().AddReplicasReporting(ctx, b.rse, b.files)
 	switch {
 	case err == nil && len(added) != len(b.files):
 		return fmt.Errorf("register %d files at %s: the answer has %d items", len(b.files), b.rse, len(added))
 	case err == nil:
-		r.registered(b, added, registered)
+		r.recordResults(b, added, registered)
 		return nil
 	case !isRefusal(err):
 		return fmt.Errorf("register files at %s: %w", b.rse, err)
 	case errors.Is(err, client.ErrInvalid) && len(b.items) > 1:
 		half := len(b.items) / 2
-		if err := r.register(ctx, batch{b.rse, b.items[:half], b.files[:half]}, registered); err != nil {
+		if err := r.registerBatch(ctx, batch{b.rse, b.items[:half], b.files[:half]}, registered); err != nil {
 			return err
 		}
-		return r.register(ctx, batch{b.rse, b.items[half:], b.files[half:]}, registered)
+		return r.registerBatch(ctx, batch{b.rse, b.items[half:], b.files[half:]}, registered)
 	}
 	for _, i := range b.items {
-		r.refuse(i, "at "+b.rse, err)
+		r.refuseItem(i, "at "+b.rse, err)
 	}
 	return nil
 }
 
-// registered records the per-file results of a registration request, and reports the refused files.
-func (r *importRun) registered(b batch, added []client.Added, registered *registry) {
+// recordResults records the per-file results of a registration request, and reports the refused
+// files.
+func (r *importRun) recordResults(b batch, added []client.Added, registered *acceptedFiles) {
 	registered.mu.Lock()
 	defer registered.mu.Unlock()
 	for n, a := range added {
 		if a.Status == http.StatusCreated {
-			registered.there[b.items[n]] = true
+			registered.accepted[b.items[n]] = true
 			r.tally.replicas.Add(1)
 			continue
 		}
-		r.refuse(b.items[n], "at "+b.rse, &client.Error{Status: a.Status, Class: a.Class, Message: a.Message})
+		r.refuseItem(b.items[n], "at "+b.rse, &client.Error{Status: a.Status, Class: a.Class, Message: a.Message})
 	}
 }
 
-// refuse reports an item as refused. where names the part that failed, such as "at RSE".
-func (r *importRun) refuse(i *item, where string, err error) {
+// refuseItem reports an item as refused. where names the part that failed, such as "at RSE".
+func (r *importRun) refuseItem(i *item, where string, err error) {
 	if strings.Contains(err.Error(), "validating name") && strings.HasPrefix(where, "at ") && !i.pathNames && names.CheckPathName(i.file.Name) == nil {
-		r.note(i, "names were refused that a scope for paths accepts: add one with dapple scope add --path-names, or import with --create --path-names", "")
+		r.addWarning(i, "names were refused that a scope for paths accepts: add one with dapple scope add --path-names, or import with --create --path-names", "")
 	}
-	r.tally.refuse(Refusal{Source: r.sources[i.source].Name, Line: i.number, Object: i.object, Item: strings.TrimSuffix(i.did()+" "+where, " "), Err: err})
+	r.tally.countRefusal(Refusal{Source: r.sources[i.source].Name, Line: i.number, Object: i.object, Item: strings.TrimSuffix(i.formatDID()+" "+where, " "), Err: err})
 }
 
-// isRefusal reports whether an error is about the items of the request or their RSE. A repeat would not help, and the
-// next request may succeed.
+// isRefusal reports whether an error concerns the items of a request or their RSE. A retry would
+// not help, but the import can continue with other items.
 func isRefusal(err error) bool {
 	var answer *client.Error
 	switch {
-	case errors.As(err, new(unfit)):
+	case errors.As(err, new(itemError)):
 		return true
 	case !errors.As(err, &answer) || errors.Is(err, client.ErrUnauthenticated):
 		return false

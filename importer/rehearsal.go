@@ -17,7 +17,8 @@ import (
 	"github.com/dapple-catalogue/dapple/importer/internal/mirror"
 )
 
-// rememberedFiles is the maximum number of earlier files that a rehearsal compares a line with.
+// rememberedFiles is the size of a rehearsal's caches. A line is compared with at most this many
+// earlier files.
 const rememberedFiles = 200_000
 
 // rehearsal replaces the writes of an import in a dry run. It repeats the server's checks, using the
@@ -27,7 +28,8 @@ type rehearsal struct {
 	visit func(File)
 	// schemas holds the cluster's name schema, or all schemas if there is no cluster.
 	schemas []*names.Schema
-	// earlier are the files and datasets that the import would have added or found, and paths the owners of its paths.
+	// earlier caches the files and datasets that the import would have added or found. paths caches
+	// the file that owns each path, by RSE and path.
 	earlier *lru.Cache[client.DIDName, knownDID]
 	paths   *lru.Cache[[2]string, client.DIDName]
 	// added holds the scopes and RSEs that the import would have created. denied caches permission checks.
@@ -46,15 +48,16 @@ func newRehearsal(run *importRun, visit func(File)) (*rehearsal, error) {
 
 func (h *rehearsal) readSchemas() (err error) {
 	var settings *mirror.Cluster
-	if h.run.places != nil {
-		settings = h.run.places.settings
+	if h.run.destinations != nil {
+		settings = h.run.destinations.settings
 	}
 	h.schemas, err = mirror.Schemas(settings)
 	return err
 }
 
-// allowed returns nil if any schema passes a check, and otherwise the error of the first.
-func (h *rehearsal) allowed(check func(*names.Schema) error) (first error) {
+// checkAnySchema returns nil if check accepts any of the name schemas, and otherwise the error for
+// the first schema.
+func (h *rehearsal) checkAnySchema(check func(*names.Schema) error) (first error) {
 	for _, schema := range h.schemas {
 		err := check(schema)
 		if err == nil {
@@ -62,72 +65,72 @@ func (h *rehearsal) allowed(check func(*names.Schema) error) (first error) {
 		}
 		first = cmp.Or(first, err)
 	}
-	return unfit{first}
+	return itemError{first}
 }
 
-// may returns an error if the account lacks a permission. It returns nil if an object does not exist yet,
-// or if the node refuses the query.
-func (h *rehearsal) may(ctx context.Context, action string, objects ...string) error {
-	if h.run.places == nil || slices.ContainsFunc(objects, func(o string) bool { return h.added[o] }) {
+// checkPermission returns an error if the account lacks a permission. It returns nil if an object
+// does not exist yet, or if the node refuses the query.
+func (h *rehearsal) checkPermission(ctx context.Context, action string, objects ...string) error {
+	if h.run.destinations == nil || slices.ContainsFunc(objects, func(o string) bool { return h.added[o] }) {
 		return nil
 	}
 	question := strings.Join(append([]string{action}, objects...), " ")
 	if err, asked := h.denied[question]; asked {
 		return err
 	}
-	answer, err := h.run.client().May(ctx, h.run.cfg.Account, action, objects...)
+	answer, err := h.run.nextClient().May(ctx, h.run.cfg.Account, action, objects...)
 	if err != nil && !isRefusal(err) {
 		return fmt.Errorf("ask for the permission %s: %w", question, err)
 	}
 	if h.denied[question] = nil; err == nil && !answer.Allowed {
-		h.denied[question] = unfit{fmt.Errorf("account %s lacks the permission %s: %s", h.run.cfg.Account, question, answer.Because)}
+		h.denied[question] = itemError{fmt.Errorf("account %s lacks the permission %s: %s", h.run.cfg.Account, question, answer.Because)}
 	}
 	return h.denied[question]
 }
 
 func (h *rehearsal) addScope(ctx context.Context, scope string) error {
-	err := cmp.Or(refusing(h.schemas[0].CheckScope(scope)), h.may(ctx, "add_scope", h.run.cfg.Account))
+	err := cmp.Or(asItemError(h.schemas[0].CheckScope(scope)), h.checkPermission(ctx, "add_scope", h.run.cfg.Account))
 	h.added[scope] = err == nil
 	return err
 }
 
 func (h *rehearsal) addRSE(ctx context.Context, rse string) error {
-	err := cmp.Or(refusing(h.schemas[0].CheckRSE(rse)), h.may(ctx, "add_rse"))
+	err := cmp.Or(asItemError(h.schemas[0].CheckRSE(rse)), h.checkPermission(ctx, "add_rse"))
 	h.added[rse] = err == nil
 	return err
 }
 
-// passed reports whether err, the result of checking an item, is nil. It reports a refusal of the item,
-// and returns any other error, which ends the run.
-func (h *rehearsal) passed(i *item, where string, err error) (bool, error) {
+// handleCheckResult reports whether err, the result of checking an item, is nil. It reports a
+// refusal of the item, and returns any other error, which ends the run.
+func (h *rehearsal) handleCheckResult(i *item, where string, err error) (bool, error) {
 	if isRefusal(err) {
-		h.run.refuse(i, where, err)
+		h.run.refuseItem(i, where, err)
 		return false, nil
 	}
 	return err == nil, err
 }
 
-// window is the dry run of importRun.window: it checks the items and writes nothing.
-func (h *rehearsal) window(ctx context.Context, items []*item, there map[*item]bool) error {
+// checkWindow is the dry run of importRun.window: it checks the items and writes nothing.
+func (h *rehearsal) checkWindow(ctx context.Context, items []*item, accepted map[*item]bool) error {
 	for some := range slices.Chunk(items, h.run.cfg.Batch) {
-		if err := h.register(ctx, some, there); err != nil {
+		if err := h.checkRegistration(ctx, some, accepted); err != nil {
 			return err
 		}
 	}
-	pairs, _ := memberships(items, there)
+	pairs, _ := listMemberships(items, accepted)
 	for len(pairs) > 0 {
 		end := slices.IndexFunc(pairs, func(p membership) bool { return p.dataset != pairs[0].dataset })
 		if end < 0 {
 			end = len(pairs)
 		}
 		end = min(end, h.run.cfg.Batch)
-		if err := h.attach(ctx, pairs[:end]); err != nil {
+		if err := h.checkAttachments(ctx, pairs[:end]); err != nil {
 			return err
 		}
 		pairs = pairs[end:]
 	}
-	for _, d := range h.run.descriptions(items, there) {
-		ok, err := h.passed(d.item, aboutMeta, h.may(ctx, "set_metadata", d.item.file.Scope))
+	for _, d := range h.run.mergeMetadata(items, accepted) {
+		ok, err := h.handleCheckResult(d.item, metadataLabel, h.checkPermission(ctx, "set_metadata", d.item.file.Scope))
 		if err != nil {
 			return err
 		}
@@ -136,16 +139,16 @@ func (h *rehearsal) window(ctx context.Context, items []*item, there map[*item]b
 		}
 	}
 	for _, i := range items {
-		if there[i] {
-			h.run.tally.file(i)
+		if accepted[i] {
+			h.run.tally.countFile(i)
 			h.visit(previewOf(i))
 		}
 	}
 	return nil
 }
 
-// learn looks up the files and datasets of some items, and the owners of their paths.
-func (h *rehearsal) learn(ctx context.Context, items []*item) error {
+// lookUpItems adds the catalogue's entries for the items' files, datasets and paths to the caches.
+func (h *rehearsal) lookUpItems(ctx context.Context, items []*item) error {
 	var dids []client.DIDName
 	pfns := map[string][]string{}
 	for _, i := range items {
@@ -160,18 +163,18 @@ func (h *rehearsal) learn(ctx context.Context, items []*item) error {
 			}
 		}
 	}
-	known, err := h.run.lookUp(ctx, dids)
+	known, err := h.run.lookUpDIDs(ctx, dids)
 	for name, d := range known {
 		h.earlier.Add(name, d)
 	}
 	for rse, some := range pfns {
-		err = errors.Join(err, h.learnPaths(ctx, rse, some))
+		err = errors.Join(err, h.lookUpPaths(ctx, rse, some))
 	}
 	return err
 }
 
-func (h *rehearsal) learnPaths(ctx context.Context, rse string, pfns []string) error {
-	for owners, err := range h.run.client().DIDsOfPFNsAt(ctx, rse, pfns) {
+func (h *rehearsal) lookUpPaths(ctx context.Context, rse string, pfns []string) error {
+	for owners, err := range h.run.nextClient().DIDsOfPFNsAt(ctx, rse, pfns) {
 		if isRefusal(err) { // none has an owner
 			return nil
 		}
@@ -179,7 +182,7 @@ func (h *rehearsal) learnPaths(ctx context.Context, rse string, pfns []string) e
 			return fmt.Errorf("look paths up at %s: %w", rse, err)
 		}
 		for pfn, owner := range owners {
-			if path, ok := storedPath(&replica{pfn: pfn, at: h.run.places.read[rse]}); ok {
+			if path, ok := storedPath(&replica{pfn: pfn, at: h.run.destinations.rseDetails[rse]}); ok {
 				h.paths.Add([2]string{rse, path}, owner)
 			}
 		}
@@ -195,21 +198,21 @@ func storedPath(one *replica) (string, bool) {
 	return one.at.PathOfPFN(strings.ReplaceAll(one.pfn, "?", "%3F"), true)
 }
 
-// register checks the replicas of some files.
-func (h *rehearsal) register(ctx context.Context, items []*item, there map[*item]bool) error {
-	if err := h.learn(ctx, items); err != nil {
+// checkRegistration checks that the server would accept the replicas of the items.
+func (h *rehearsal) checkRegistration(ctx context.Context, items []*item, accepted map[*item]bool) error {
+	if err := h.lookUpItems(ctx, items); err != nil {
 		return err
 	}
 	for _, i := range items {
 		for n := range i.replicas {
 			one := &i.replicas[n]
-			err := cmp.Or(h.checkReplica(i, one), h.may(ctx, "add_replicas", one.rse, i.file.Scope), h.checkFile(ctx, i))
-			if ok, err := h.passed(i, "at "+one.rse, err); err != nil {
+			err := cmp.Or(h.checkReplica(i, one), h.checkPermission(ctx, "add_replicas", one.rse, i.file.Scope), h.checkFile(ctx, i))
+			if ok, err := h.handleCheckResult(i, "at "+one.rse, err); err != nil {
 				return err
 			} else if !ok {
 				continue
 			}
-			there[i] = true
+			accepted[i] = true
 			h.run.tally.replicas.Add(1)
 			d, _ := h.earlier.Get(i.name())
 			h.earlier.Add(i.name(), knownDID{Type: "FILE", Bytes: i.file.Bytes, Adler32: cmp.Or(d.Adler32, i.file.Adler32), MD5: cmp.Or(d.MD5, i.file.MD5)})
@@ -224,34 +227,34 @@ func (h *rehearsal) register(ctx context.Context, items []*item, there map[*item
 func (h *rehearsal) checkFile(ctx context.Context, i *item) error {
 	f := &i.file
 	if err := names.CheckChecksums(&command.NewFile{Scope: f.Scope, Name: f.Name, Adler32: f.Adler32, Md5: f.MD5}); err != nil {
-		return unfit{err}
+		return itemError{err}
 	}
 	if text, given := f.Meta["created_at"].(string); given {
 		if at, _ := time.Parse(apiTimeLayout, text); at.UnixMicro() <= 0 || at.After(time.Now()) {
-			return unfit{fmt.Errorf("created_at must be after 1970 and not in the future: %s", text)}
+			return itemError{fmt.Errorf("created_at must be after 1970 and not in the future: %s", text)}
 		}
 	}
 	if known, found := h.earlier.Get(i.name()); found {
-		return refusing(known.agrees(f))
+		return asItemError(known.checkAgrees(f))
 	}
-	return cmp.Or(h.checkName(i, command.TypeFile, i.name()), h.may(ctx, "add_dids", f.Scope))
+	return cmp.Or(h.checkName(i, command.TypeFile, i.name()), h.checkPermission(ctx, "add_dids", f.Scope))
 }
 
 // checkName checks the name of a new DID.
 func (h *rehearsal) checkName(i *item, t command.DIDType, d client.DIDName) error {
 	pathNames := h.run.cfg.PathNames || slices.Contains(i.pathScopes, d.Scope)
-	if h.run.places != nil {
-		pathNames = h.run.places.scopes[d.Scope].PathNames
-	} else if err := h.allowed(func(s *names.Schema) error { return s.CheckScope(d.Scope) }); err != nil {
+	if h.run.destinations != nil {
+		pathNames = h.run.destinations.scopes[d.Scope].PathNames
+	} else if err := h.checkAnySchema(func(s *names.Schema) error { return s.CheckScope(d.Scope) }); err != nil {
 		return err
 	}
 	if pathNames {
-		return refusing(names.CheckPathName(d.Name))
+		return asItemError(names.CheckPathName(d.Name))
 	}
 	check := func(s *names.Schema) error { return cmp.Or(s.CheckDID(t, d.Name), s.CheckSegments("name", d.Name)) }
-	err := h.allowed(check)
+	err := h.checkAnySchema(check)
 	if err == nil && check(h.schemas[0]) != nil {
-		h.run.note(i, "the default name schema refuses names; whether the cluster does is not known", d.Name)
+		h.run.addWarning(i, "the default name schema refuses names; whether the cluster does is not known", d.Name)
 	}
 	return err
 }
@@ -260,49 +263,50 @@ func (h *rehearsal) checkReplica(i *item, one *replica) error {
 	at := one.at
 	switch {
 	case at == nil:
-		return h.allowed(func(s *names.Schema) error { return s.CheckRSE(one.rse) })
+		return h.checkAnySchema(func(s *names.Schema) error { return s.CheckRSE(one.rse) })
 	case !at.AvailableWrite:
-		return unfit{fmt.Errorf("%s is closed for writing", at.Name)}
+		return itemError{fmt.Errorf("%s is closed for writing", at.Name)}
 	case at.Volatile:
-		return unfit{fmt.Errorf("%s is volatile, and takes no replicas", at.Name)}
+		return itemError{fmt.Errorf("%s is volatile, and takes no replicas", at.Name)}
 	case at.Deterministic && one.pfn != "" && !at.AcceptsPFN(i.file.Scope, i.file.Name, one.pfn):
-		return unfit{fmt.Errorf("the PFN %s does not match the expected PFNs of %s", one.pfn, at.Name)}
+		return itemError{fmt.Errorf("the PFN %s does not match the expected PFNs of %s", one.pfn, at.Name)}
 	case at.Deterministic:
-		return refusing(at.CheckTemplatePath(i.file.Scope, i.file.Name))
+		return asItemError(at.CheckTemplatePath(i.file.Scope, i.file.Name))
 	case one.pfn == "":
-		return unfit{fmt.Errorf("%s is not deterministic, so the replica needs a path or a PFN", at.Name)}
+		return itemError{fmt.Errorf("%s is not deterministic, so the replica needs a path or a PFN", at.Name)}
 	}
 	path, ok := storedPath(one)
 	if !ok {
-		return unfit{fmt.Errorf("the PFN %s belongs to no protocol of %s", one.pfn, at.Name)}
+		return itemError{fmt.Errorf("the PFN %s belongs to no protocol of %s", one.pfn, at.Name)}
 	}
 	if owner, taken := h.paths.Get([2]string{one.rse, path}); taken && owner != i.name() {
-		return unfit{fmt.Errorf("the path %s belongs to another file, %s:%s", path, owner.Scope, owner.Name)}
+		return itemError{fmt.Errorf("the path %s belongs to another file, %s:%s", path, owner.Scope, owner.Name)}
 	}
-	return refusing(h.schemas[0].CheckPath(path))
+	return asItemError(h.schemas[0].CheckPath(path))
 }
 
-// attach checks that some files can be put into one dataset.
-func (h *rehearsal) attach(ctx context.Context, pairs []membership) error {
+// checkAttachments checks that the server would attach the files to their dataset. All pairs have
+// the same dataset.
+func (h *rehearsal) checkAttachments(ctx context.Context, pairs []membership) error {
 	dataset := pairs[0].dataset
 	known, found := h.earlier.Get(dataset)
-	err := h.may(ctx, "attach_dids_to_dids", dataset.Scope)
+	err := h.checkPermission(ctx, "attach_dids_to_dids", dataset.Scope)
 	switch {
 	case !found:
-		if err = cmp.Or(h.checkName(pairs[0].item, command.TypeDataset, dataset), h.may(ctx, "add_did", dataset.Scope), err); err == nil {
+		if err = cmp.Or(h.checkName(pairs[0].item, command.TypeDataset, dataset), h.checkPermission(ctx, "add_did", dataset.Scope), err); err == nil {
 			h.earlier.Add(dataset, knownDID{Type: "DATASET", Open: true})
 			h.run.tally.datasets.Add(1)
 		}
 	case known.Type != "DATASET":
-		err = unfit{fmt.Errorf("it is a %s, not a dataset", known.Type)}
+		err = itemError{fmt.Errorf("it is a %s, not a dataset", known.Type)}
 	case !known.Open && err == nil:
-		return h.run.refuseNew(ctx, pairs, errors.New("the dataset is closed: "+adviceClosed))
+		return h.run.refuseUnattached(ctx, pairs, errors.New("the dataset is closed: "+adviceClosed))
 	}
 	if err == nil {
 		h.run.tally.attached.Add(int64(len(pairs)))
 	}
 	for _, p := range pairs {
-		if _, err := h.passed(p.item, p.where(), err); err != nil {
+		if _, err := h.handleCheckResult(p.item, p.describeTarget(), err); err != nil {
 			return err
 		}
 	}

@@ -68,16 +68,16 @@ func TestMetaValues(t *testing.T) {
 	for cell, want := range map[string]any{
 		"12": json.Number("12"), "-.5": json.Number("-0.5"), "+1e3": json.Number("1e3"), "12,5": json.Number("12.5"), "007": "007", "1e999": "1e999", "True": true, "-": "-",
 	} {
-		got, err := metaValue("k", cell, true)
+		got, err := parseMetaCell("k", cell, true)
 		require.NoError(t, err)
 		require.Equal(t, want, got, cell)
 	}
 	for _, c := range [][3]string{{"k", "1,5", "ambiguous"}, {"k", "1 250,25", "thousands"}, {"k", "１２", "digits"}, {"eol_at", "04.03.2024", "swapped"}} {
-		_, err := metaValue(c[0], c[1], false)
+		_, err := parseMetaCell(c[0], c[1], false)
 		require.ErrorContains(t, err, c[2])
 	}
 	for cell, cause := range map[string]string{"1.500": "ambiguous", "1.234.567": "thousands", "#DIV/0!": "error of a spreadsheet", "#N/A": "error of a spreadsheet"} {
-		_, err := metaValue("k", cell, true)
+		_, err := parseMetaCell("k", cell, true)
 		require.ErrorContains(t, err, cause, cell)
 	}
 }

@@ -33,7 +33,8 @@ func (r *row) setMeta(key string, value any) {
 	r.meta[key] = value
 }
 
-// completeName finds the scope and the name of a row. standard is the scope of rows that name none, or "".
+// completeName fills in the scope and name of a row from its DID or path. standard is the default
+// scope, or "".
 func (l *line) completeName(standard string) error {
 	if l.pathIsName = l.Name == "" && l.DID == ""; l.pathIsName {
 		l.Name = l.Path
@@ -47,7 +48,7 @@ func (l *line) completeName(standard string) error {
 		if !found {
 			return fmt.Errorf("the DID %q is not SCOPE:NAME", l.DID)
 		}
-		if err := cmp.Or(agree(&l.Scope, scope), agree(&l.Name, name)); err != nil {
+		if err := cmp.Or(setIfConsistent(&l.Scope, scope), setIfConsistent(&l.Name, name)); err != nil {
 			return err
 		}
 	}
@@ -55,9 +56,9 @@ func (l *line) completeName(standard string) error {
 	return nil
 }
 
-// complete normalizes a line that came from a table row: it splits the DID and the dataset into scope and
-// name, and parses the checksum. scope is the default scope.
-func (l *line) complete(scope string) error {
+// normalizeRow normalizes a line that came from a table row: it splits the DID and the dataset into
+// scope and name, and parses the checksum. scope is the default scope.
+func (l *line) normalizeRow(scope string) error {
 	if err := l.completeName(scope); err != nil {
 		return err
 	}
@@ -73,12 +74,12 @@ func (l *line) complete(scope string) error {
 			return err
 		}
 	}
-	return agree(&l.Bytes, l.Size)
+	return setIfConsistent(&l.Bytes, l.Size)
 }
 
-// agree sets *to to value, unless value is empty. It returns an error if *to already has a different
-// value.
-func agree[T ~string](to *T, value T) error {
+// setIfConsistent sets *to to value, unless value is empty. It returns an error if *to already has
+// a different value.
+func setIfConsistent[T ~string](to *T, value T) error {
 	if value == "" || *to == value {
 		return nil
 	}
@@ -89,8 +90,8 @@ func agree[T ~string](to *T, value T) error {
 	return nil
 }
 
-// replica returns the one replica of a row.
-func (r *row) replica() replica {
+// toReplica returns the replica that the row describes.
+func (r *row) toReplica() replica {
 	one := replica{rse: r.RSE, state: r.State, pfn: r.PFN, listed: r.listed}
 	if r.PFN == "" {
 		one.path = r.Path

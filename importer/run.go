@@ -33,31 +33,31 @@ const (
 	windowsInFlight  = 2
 	knownDatasets    = 100_000
 	progressInterval = 200 * time.Millisecond
-	// datesLevel is the feature level of the cluster since which admins can say when files were made.
+	// datesLevel is the feature level from which admins can set the creation times of files.
 	datesLevel = 9
 )
 
-// importRun is an import under way.
+// importRun holds the state of one import or dry run.
 type importRun struct {
-	cfg      Config
-	sources  []Source
-	clients  []*client.Client
-	next     atomic.Uint32
-	requests *semaphore.Weighted
-	places   *destinations
-	// dates is set if the cluster lets this account set the creation times of files.
-	dates bool
+	cfg          Config
+	sources      []Source
+	clients      []*client.Client
+	next         atomic.Uint32
+	requests     *semaphore.Weighted
+	destinations *destinations
+	// canSetDates is set if the cluster lets this account set the creation times of files.
+	canSetDates bool
 	// datasets caches the datasets that are known to exist.
 	datasets *lru.Cache[client.DIDName, struct{}]
 	// resume is the position at which the run starts.
 	resume     position
 	checkpoint *checkpoint
 	tally      tally
-	notes      notes
-	// used holds the flags that have affected at least one item.
-	used map[string]bool
-	// empty is a cluster without settings, which checks metadata.
-	empty *mirror.Cluster
+	warnings   warningSet
+	// usedFlags holds the flags that have affected at least one item.
+	usedFlags map[string]bool
+	// defaultCluster is an in-memory cluster with default settings, used to validate metadata.
+	defaultCluster *mirror.Cluster
 	// rehearsal is set only in a dry run.
 	rehearsal *rehearsal
 }
@@ -74,11 +74,11 @@ func Run(ctx context.Context, cfg Config, sources ...Source) (Summary, error) {
 	if r.checkpoint.resumed && cfg.Resuming != nil {
 		cfg.Resuming(sources[r.resume.Source].Name, r.resume.Line+1)
 	}
-	if r.clients, err = r.cfg.connect(attempts); err != nil {
+	if r.clients, err = r.cfg.newClients(maxAttempts); err != nil {
 		return Summary{}, err
 	}
 	defer r.close()
-	if err := r.begin(ctx); err != nil {
+	if err := r.readCluster(ctx); err != nil {
 		return Summary{}, err
 	}
 	return r.run(ctx)
@@ -89,7 +89,7 @@ func newRun(cfg Config, sources []Source) (*importRun, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &importRun{cfg: cfg, sources: sources, requests: semaphore.NewWeighted(int64(cfg.Clients)), used: map[string]bool{}, empty: mirror.New(nil)}
+	r := &importRun{cfg: cfg, sources: sources, requests: semaphore.NewWeighted(int64(cfg.Clients)), usedFlags: map[string]bool{}, defaultCluster: mirror.New(nil)}
 	r.tally.start, r.tally.refusedTo = time.Now(), cfg.Refused
 	if r.checkpoint, err = openCheckpoint(cfg, sources, r.tally.refused.Load); err != nil {
 		return nil, err
@@ -100,13 +100,14 @@ func newRun(cfg Config, sources []Source) (*importRun, error) {
 	return r, err
 }
 
-// begin fetches the cluster's scopes and RSEs, and checks whether creation times can be imported.
-func (r *importRun) begin(ctx context.Context) (err error) {
-	if r.places, err = findPlaces(ctx, r.clients[0], r.cfg); err != nil {
+// readCluster fetches the cluster's scopes and RSEs, and checks whether creation times can be
+// imported.
+func (r *importRun) readCluster(ctx context.Context) (err error) {
+	if r.destinations, err = readDestinations(ctx, r.clients[0], r.cfg); err != nil {
 		return err
 	}
 	status, err := r.clients[0].ClusterStatus(ctx) // only admins see it
-	r.dates = err == nil && status.FeatureLevel >= datesLevel
+	r.canSetDates = err == nil && status.FeatureLevel >= datesLevel
 	return nil
 }
 
@@ -120,19 +121,19 @@ func (r *importRun) close() {
 func (r *importRun) run(ctx context.Context) (Summary, error) {
 	watching, stop := context.WithCancel(ctx)
 	var progress sync.WaitGroup
-	progress.Go(func() { r.watch(watching) })
-	err := r.all(ctx)
+	progress.Go(func() { r.reportProgress(watching) })
+	err := r.importSources(ctx)
 	stop()
 	progress.Wait()
-	r.warn()
+	r.reportWarnings()
 	if err == nil {
 		err = r.checkpoint.finish()
 	}
 	return r.tally.summary(), err
 }
 
-// watch reports the progress until ctx ends.
-func (r *importRun) watch(ctx context.Context) {
+// reportProgress reports the progress until ctx ends.
+func (r *importRun) reportProgress(ctx context.Context) {
 	ticker := time.NewTicker(progressInterval)
 	defer ticker.Stop()
 	for r.cfg.Progress != nil {
@@ -145,13 +146,14 @@ func (r *importRun) watch(ctx context.Context) {
 	}
 }
 
-// client returns the client of the next request.
-func (r *importRun) client() *client.Client {
+// nextClient returns the client for the next request, in round-robin order.
+func (r *importRun) nextClient() *client.Client {
 	return r.clients[int(r.next.Add(1))%len(r.clients)]
 }
 
-// all reads the sources and imports them in windows: groups of items that are batched together.
-func (r *importRun) all(ctx context.Context) error {
+// importSources reads the sources and imports them in windows: groups of items that are batched
+// together.
+func (r *importRun) importSources(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(windowsInFlight)
 	var window []*item
@@ -160,11 +162,11 @@ func (r *importRun) all(ctx context.Context) error {
 		items := window
 		window, size = nil, 0
 		last := items[len(items)-1]
-		end := r.checkpoint.begin(position{last.source, last.number})
+		end := r.checkpoint.beginWindow(position{last.source, last.number})
 		done := make(chan struct{})
 		group.Go(func() error {
 			defer close(done)
-			if err := r.window(ctx, items); err != nil {
+			if err := r.importWindow(ctx, items); err != nil {
 				return err
 			}
 			return end()
@@ -175,7 +177,7 @@ func (r *importRun) all(ctx context.Context) error {
 	}
 	var failed error
 	for n := range r.sources {
-		if failed = r.read(ctx, n, func(i *item, length int) {
+		if failed = r.readSource(ctx, n, func(i *item, length int) {
 			window, size = append(window, i), size+length+len(i.meta)*valueBytes
 			if len(window) >= windowBatches*r.cfg.Batch || size >= windowBytes {
 				flush()
@@ -193,30 +195,31 @@ func (r *importRun) all(ctx context.Context) error {
 	return failed
 }
 
-// read visits the files of a source, with the length of their lines.
-func (r *importRun) read(ctx context.Context, n int, visit func(i *item, length int)) error {
+// readSource parses and prepares the entries of source number n. It calls visit with each accepted
+// item and the length of its line.
+func (r *importRun) readSource(ctx context.Context, n int, visit func(i *item, length int)) error {
 	name := r.sources[n].Name
 	err := r.eachEntry(ctx, r.sources[n], func(e entry) error {
 		if ctx.Err() != nil || r.resume.covers(n, e.number) {
 			return ctx.Err()
 		}
 		i, err := e.read()
-		if i == nil && err == nil || errors.Is(err, errNoPlace) {
+		if i == nil && err == nil || errors.Is(err, errNoDestination) {
 			return err
 		}
 		r.tally.lines.Add(1)
 		if err != nil {
-			r.tally.refuse(Refusal{Source: name, Line: e.number, Object: e.object, Err: err})
+			r.tally.countRefusal(Refusal{Source: name, Line: e.number, Object: e.object, Err: err})
 			return nil
 		}
 		i.source, i.itemPosition = n, e.itemPosition
-		if err := r.settle(ctx, i); isRefusal(err) { // of a path, or of a new scope or RSE
-			r.tally.refuse(Refusal{Source: name, Line: e.number, Object: e.object, Item: i.did(), Err: err})
+		if err := r.prepareItem(ctx, i); isRefusal(err) { // of a path, or of a new scope or RSE
+			r.tally.countRefusal(Refusal{Source: name, Line: e.number, Object: e.object, Item: i.formatDID(), Err: err})
 			return nil
 		} else if err != nil {
-			return fmt.Errorf("%s: %w", i.did(), err)
+			return fmt.Errorf("%s: %w", i.formatDID(), err)
 		}
-		r.noteUse(i)
+		r.recordUsedFlags(i)
 		visit(i, e.length)
 		return nil
 	})
@@ -224,17 +227,17 @@ func (r *importRun) read(ctx context.Context, n int, visit func(i *item, length 
 }
 
 func (r *importRun) eachEntry(ctx context.Context, source Source, visit func(entry) error) error {
-	o := reading{r.cfg.Scope, r.cfg.RSE, r.cfg.Meta, r.cfg.Ignored}
+	o := parseOptions{r.cfg.Scope, r.cfg.RSE, r.cfg.Meta, r.cfg.Ignored}
 	if sheet, isSheet := source.Reader.(sheetContent); isSheet {
 		return o.readSheet(ctx, source.Name, sheet.Sheet, visit)
 	}
-	return o.readList(source.Name, io.TeeReader(newInterruptible(ctx, source), (*counter)(&r.tally.read)), visit)
+	return o.readList(source.Name, io.TeeReader(newInterruptible(ctx, source), (*byteCounter)(&r.tally.read)), visit)
 }
 
-// counter counts bytes.
-type counter atomic.Int64
+// byteCounter is a writer that counts the bytes written to it.
+type byteCounter atomic.Int64
 
-func (c *counter) Write(b []byte) (int, error) {
+func (c *byteCounter) Write(b []byte) (int, error) {
 	(*atomic.Int64)(c).Add(int64(len(b)))
 	return len(b), nil
 }

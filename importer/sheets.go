@@ -20,7 +20,8 @@ func IsWorkbook(file io.ReaderAt) bool {
 	return err == nil && string(begin[:]) == "PK\x03\x04"
 }
 
-// sheetContent is the Reader of a Source whose cells have types, which a text cannot hold.
+// sheetContent is the Reader of a Source for a sheet. Its Read always fails: the importer reads the
+// typed cells directly.
 type sheetContent struct{ *workbook.Sheet }
 
 func (sheetContent) Read([]byte) (int, error) {
@@ -42,7 +43,7 @@ func OpenSheets(ctx context.Context, name string, file *io.SectionReader, meta [
 			warn(source.Name + ": the sheet is hidden, and is not imported")
 			continue
 		}
-		switch t, err := (reading{meta: meta}).findHeader(ctx, source.Name, sheet); {
+		switch t, err := (parseOptions{meta: meta}).findHeader(ctx, source.Name, sheet); {
 		case err != nil:
 			return nil, nil, errors.Join(err, book.Close())
 		case t == nil:
@@ -70,14 +71,14 @@ func unreadableSheet(name string, err error) error {
 }
 
 // findHeader returns the table of a sheet, or nil if it has none.
-func (o reading) findHeader(ctx context.Context, name string, sheet *workbook.Sheet) (found *table, err error) {
+func (o parseOptions) findHeader(ctx context.Context, name string, sheet *workbook.Sheet) (found *table, err error) {
 	rows, length := 0, 0
 	err = sheet.Head(ctx, func(row workbook.Row) bool {
 		if rows, length = rows+1, length+row.Bytes; length > headLength {
 			return false
 		}
-		if t, known := o.tableOf(textsOf(row), ','); known >= leastKnown {
-			found = t.at(0, row.Number)
+		if t, known := o.tableOf(textsOf(row), ','); known >= minKnownColumns {
+			found = t.setHeaderPosition(0, row.Number)
 		}
 		return found == nil && rows < headLines
 	})
@@ -88,12 +89,12 @@ func (o reading) findHeader(ctx context.Context, name string, sheet *workbook.Sh
 }
 
 // readSheet visits the rows of a sheet.
-func (o reading) readSheet(ctx context.Context, name string, sheet *workbook.Sheet, visit func(entry) error) error {
+func (o parseOptions) readSheet(ctx context.Context, name string, sheet *workbook.Sheet, visit func(entry) error) error {
 	t, err := o.findHeader(ctx, name, sheet)
 	if t == nil {
 		return cmp.Or(err, fmt.Errorf("%s: the sheet has no header with a column for the name", name))
 	}
-	if err := t.begin(name); err != nil {
+	if err := t.checkHeader(name); err != nil {
 		return err
 	}
 	var failed error
@@ -103,8 +104,8 @@ func (o reading) readSheet(ctx context.Context, name string, sheet *workbook.She
 			return nil
 		}
 		t.typed = row.Cells
-		if err := visit(entry{itemPosition: at, length: row.Bytes, read: func() (*item, error) { return t.parse(texts, nil, nil) }}); err != nil {
-			failed = fmt.Errorf("%s: %w", at.in(name), err)
+		if err := visit(entry{itemPosition: at, length: row.Bytes, read: func() (*item, error) { return t.parseRow(texts, nil, nil) }}); err != nil {
+			failed = fmt.Errorf("%s: %w", at.formatIn(name), err)
 		}
 		return failed
 	})
@@ -119,9 +120,9 @@ func checkCell(cell workbook.Cell, about string) error {
 	switch {
 	case cell.Kind == workbook.Invalid:
 		return errors.New(cell.Text)
-	case about == aboutChecksum && cell.Kind == workbook.Number && !isExactChecksum(cell.Text):
+	case about == columnChecksum && cell.Kind == workbook.Number && !isExactChecksum(cell.Text):
 		return fmt.Errorf("%s is a number, and a spreadsheet turns checksums such as 166201e2 into numbers: format the column as text, and fill it again", cell.Text)
-	case about == aboutSize && cell.Scientific:
+	case about == columnSize && cell.Scientific:
 		n, _ := strconv.ParseFloat(cell.Text, 64) // it is a number
 		_, err := units.ParseFileSize(strconv.FormatFloat(n, 'E', -1, 64))
 		return err
@@ -129,8 +130,9 @@ func checkCell(cell workbook.Cell, about string) error {
 	return nil
 }
 
-// isExactChecksum reports whether only one Adler-32 can have become a number. One that reads as a number with an exponent
-// has at most 6 digits before the e. 1 is the checksum of an empty file.
+// isExactChecksum reports whether a numeric cell identifies exactly one Adler-32. A spreadsheet
+// reads a checksum such as 166201e2 as a number with an exponent, and such a number has at most 6
+// significant digits. 1 is the checksum of an empty file.
 func isExactChecksum(number string) bool {
 	return len(number) <= adler32Digits && len(strings.Trim(number, "0")) > adler32Digits-len("e0") || strings.TrimLeft(number, "0") == "1"
 }

@@ -22,7 +22,7 @@ type Summary struct {
 	WithoutChecksum int64
 	// Described counts the files whose metadata were set.
 	Described int64
-	// Elapsed is the time since the beginning.
+	// Elapsed is the time since the import started.
 	Elapsed time.Duration
 }
 
@@ -48,7 +48,7 @@ type Refusal struct {
 
 // String formats the refusal as one line: position, item and reason.
 func (r Refusal) String() string {
-	where := itemPosition{r.Line, r.Object}.in(r.Source)
+	where := itemPosition{r.Line, r.Object}.formatIn(r.Source)
 	if r.Item != "" {
 		where += ": " + r.Item
 	}
@@ -65,15 +65,15 @@ type tally struct {
 	refusedTo func(Refusal)
 }
 
-// file counts a file that has a replica.
-func (t *tally) file(i *item) {
+// countFile counts an accepted file, and whether it lacks a checksum.
+func (t *tally) countFile(i *item) {
 	t.files.Add(1)
 	if i.file.Adler32 == "" && i.file.MD5 == "" && len(i.replicas) > 0 {
 		t.withoutChecksum.Add(1)
 	}
 }
 
-func (t *tally) refuse(r Refusal) {
+func (t *tally) countRefusal(r Refusal) {
 	t.refused.Add(1)
 	if t.refusedTo != nil {
 		t.mu.Lock()

@@ -16,14 +16,15 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/text/units"
 )
 
-// Ignored are columns of a table that an import does not know.
+// Ignored names the columns of a table that the importer does not recognize.
 type Ignored struct {
 	Source  string
 	Line    int // line number of the header
 	Columns []string
 }
 
-// separators lists the characters that may separate the cells of a row. The last one is that of Rucio's commands.
+// separators lists the characters that may separate the cells of a row. Rucio's commands print
+// tables with |.
 const separators = ",;\t|"
 
 // table reads rows under a header line, whose titles say what the columns mean.
@@ -33,27 +34,30 @@ type table struct {
 	titles       []string
 	columns      []column // set is nil for one that is ignored
 	keys         []string // of metadata, by column; "" for none
-	reading
+	parseOptions
 	// dumped is set for a replica dump, and decimal once a row has shown that checksums are in decimal digits.
 	dumped, decimal bool
-	// padded is set if the header has spaces around its titles, so that those in the rows mean nothing either.
+	// padded is set if the header has spaces around its titles. Spaces around cells are then
+	// padding too.
 	padded bool
-	// typed has the cells of the current row, if the table is a sheet.
+	// typed holds the typed cells of the current row, if the table is a sheet.
 	typed []workbook.Cell
 }
 
 // newTable returns a table for a header line, or nil if the line is not a header. A header needs at least
 // two known columns, one of them for the file's name. A row of a replica dump, which has no header, also
 // yields a table.
-func (o reading) newTable(header string) *table { return o.tableKnowing(header, leastKnown) }
+func (o parseOptions) newTable(header string) *table {
+	return o.newTableWithMinimum(header, minKnownColumns)
+}
 
-const leastKnown = 2
+const minKnownColumns = 2
 
-// tableKnowing is like newTable, with least as the minimum number of known columns.
-func (o reading) tableKnowing(header string, least int) (best *table) {
+// newTableWithMinimum is like newTable, with least as the minimum number of known columns.
+func (o parseOptions) newTableWithMinimum(header string, least int) (best *table) {
 	most := least - 1
 	for _, separator := range separators {
-		titles, err := (&table{separator: separator}).reader(strings.NewReader(header)).Read()
+		titles, err := (&table{separator: separator}).newCSVReader(strings.NewReader(header)).Read()
 		if err != nil {
 			continue
 		}
@@ -71,11 +75,11 @@ func (o reading) tableKnowing(header string, least int) (best *table) {
 
 // tableOf returns a table with the given column titles, and the number of columns that the importer
 // recognizes. The number is 0 unless there is a column for the file's name and at least one other.
-func (o reading) tableOf(titles []string, separator rune) (t *table, known int) {
+func (o parseOptions) tableOf(titles []string, separator rune) (t *table, known int) {
 	if isDumpRow(titles) {
 		return o.dumpTable(separator, len(titles)), len(dumpTitles)
 	}
-	t = &table{separator: separator, reading: o, padded: slices.ContainsFunc(titles[:len(titles)-1], isSpaced)}
+	t = &table{separator: separator, parseOptions: o, padded: slices.ContainsFunc(titles[:len(titles)-1], isSpaced)}
 	named := false
 	for _, title := range titles {
 		c, found := columnOf(title)
@@ -83,7 +87,7 @@ func (o reading) tableOf(titles []string, separator rune) (t *table, known int) 
 		key := o.metaKey(strings.TrimSpace(title), found)
 		if t.keys = append(t.keys, key); found || key != "" {
 			known++
-			named = named || c.about == aboutName || c.about == aboutPath
+			named = named || c.kind == columnName || c.kind == columnPath
 		}
 	}
 	if !named || len(titles) == 1 {
@@ -104,12 +108,12 @@ func isDumpRow(cells []string) bool {
 }
 
 func isState(cell string) bool {
-	_, known := letter(cell)
+	_, known := stateLetter(cell)
 	return known && len(cell) == 1
 }
 
-func (o reading) dumpTable(separator rune, width int) *table {
-	t := &table{separator: separator, titles: make([]string, width), keys: make([]string, width), reading: o, dumped: true}
+func (o parseOptions) dumpTable(separator rune, width int) *table {
+	t := &table{separator: separator, titles: make([]string, width), keys: make([]string, width), parseOptions: o, dumped: true}
 	copy(t.titles, dumpTitles)
 	for _, title := range t.titles {
 		c, _ := columnOf(title)
@@ -118,10 +122,10 @@ func (o reading) dumpTable(separator rune, width int) *table {
 	return t
 }
 
-// check returns an error if the table lacks a column that an import needs.
-func (t *table) check() error {
+// checkColumns returns an error if the table lacks a column that an import needs.
+func (t *table) checkColumns() error {
 	has := func(about string) bool {
-		return slices.ContainsFunc(t.columns, func(c column) bool { return c.about == about })
+		return slices.ContainsFunc(t.columns, func(c column) bool { return c.kind == about })
 	}
 	for _, key := range t.meta {
 		if key != otherColumns && !slices.Contains(t.keys, key) {
@@ -135,35 +139,35 @@ func (t *table) check() error {
 	}
 	switch {
 	case len(t.meta) > 0:
-	case !has(aboutSize):
+	case !has(columnSize):
 		return errors.New(`the table has no column for the size of the files: give it the title "size", or name its columns of metadata with --meta`)
-	case !has(aboutRSE) && t.rse == "":
+	case !has(columnRSE) && t.rse == "":
 		return errors.New(`the table has no column for the RSE of the files: give it the title "rse", or name the RSE with --rse`)
 	}
 	return nil
 }
 
-func (t *table) reader(from io.Reader) *csv.Reader {
+func (t *table) newCSVReader(from io.Reader) *csv.Reader {
 	rows := csv.NewReader(from)
 	rows.Comma, rows.FieldsPerRecord, rows.ReuseRecord = t.separator, -1, true
 	rows.TrimLeadingSpace = t.separator != '\t' // which is a space itself
 	return rows
 }
 
-// each parses the table's rows and calls visit for each.
-func (t *table) each(name string, from *bufio.Reader, visit func(entry) error) error {
-	if err := t.begin(name); err != nil {
+// eachRow parses the table's rows and calls visit for each.
+func (t *table) eachRow(name string, from *bufio.Reader, visit func(entry) error) error {
+	if err := t.checkHeader(name); err != nil {
 		return err
 	}
 	at := itemPosition{number: t.line}
 	_, _ = from.Discard(t.offset) // it was peeked
-	limited := &bounded{from: from}
-	recorded := &recording{from: limited}
-	rows := t.reader(recorded)
+	limited := &boundedReader{from: from}
+	recorded := &recordingReader{from: limited}
+	rows := t.newCSVReader(recorded)
 	for {
 		limited.left = maxEntry
 		cells, err := rows.Read()
-		text := recorded.until(rows.InputOffset())
+		text := recorded.takeUntil(rows.InputOffset())
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
@@ -178,17 +182,17 @@ func (t *table) each(name string, from *bufio.Reader, visit func(entry) error) e
 			at.number = t.line + line - 1
 		}
 		if err == nil && (wrong != nil || !t.isEmpty(cells)) {
-			err = visit(entry{itemPosition: at, length: len(text), read: func() (*item, error) { return t.parse(cells, text, wrong) }})
+			err = visit(entry{itemPosition: at, length: len(text), read: func() (*item, error) { return t.parseRow(cells, text, wrong) }})
 		}
 		if err != nil {
-			return fmt.Errorf("%s: %w", at.in(name), err)
+			return fmt.Errorf("%s: %w", at.formatIn(name), err)
 		}
 	}
 }
 
-// begin checks the header, and reports the columns that are ignored.
-func (t *table) begin(name string) error {
-	if err := t.check(); err != nil {
+// checkHeader checks the header, and reports the columns that are ignored.
+func (t *table) checkHeader(name string) error {
+	if err := t.checkColumns(); err != nil {
 		return fmt.Errorf("%s:%d: %w", name, t.line, err)
 	}
 	var ignored []string
@@ -203,8 +207,8 @@ func (t *table) begin(name string) error {
 	return nil
 }
 
-// isEmpty reports whether a row holds no data: it is empty, a line of a frame, or the header, also when it
-// is repeated.
+// isEmpty reports whether a row holds no data: it is blank, a border line of the table, or a copy
+// of the header.
 func (t *table) isEmpty(cells []string) bool {
 	hasText := func(cell string) bool {
 		return strings.ContainsFunc(cell, func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) })
@@ -213,8 +217,9 @@ func (t *table) isEmpty(cells []string) bool {
 	return !slices.ContainsFunc(cells, hasText) || isTotal || slices.EqualFunc(cells, t.titles, func(cell, title string) bool { return strings.TrimSpace(cell) == title })
 }
 
-// parse reads the cells of a row, or says what is wrong with its quotation marks.
-func (t *table) parse(cells []string, text []byte, wrong *csv.ParseError) (*item, error) {
+// parseRow parses the cells of a row. If the CSV reader has reported the error wrong, parseRow
+// explains that error instead.
+func (t *table) parseRow(cells []string, text []byte, wrong *csv.ParseError) (*item, error) {
 	if wrong != nil {
 		return nil, fmt.Errorf("the quotation mark at character %d is in the middle of a text: double it, and put the text into quotation marks", wrong.Column)
 	}
@@ -244,7 +249,7 @@ func (t *table) parseCells(cells []string, spaced bool) (*item, error) {
 		case !utf8.ValidString(cell):
 			return nil, fmt.Errorf("column %s: %q is not in UTF-8: save the table in that encoding", t.titles[i], cell)
 		}
-		if err := t.set(l, i, cell); err != nil {
+		if err := t.setCell(l, i, cell); err != nil {
 			return nil, fmt.Errorf("column %s: %w", t.titles[i], err)
 		}
 	}
@@ -254,7 +259,7 @@ func (t *table) parseCells(cells []string, spaced bool) (*item, error) {
 	if err := l.checkTotals(); err != nil {
 		return nil, err
 	}
-	return t.item(l)
+	return t.buildItem(l)
 }
 
 var totalsLabel = regexp.MustCompile(`^(?i:(?:grand |sub)?totals?|sum):?$`)
@@ -268,15 +273,15 @@ func (l *line) checkTotals() error {
 	return fmt.Errorf("%q looks like a row of totals: delete the row, or write ./%[1]s if it is a file", label)
 }
 
-// set reads the cell of a column.
-func (t *table) set(l *line, column int, cell string) error {
+// setCell parses one cell, and stores its value in l.
+func (t *table) setCell(l *line, column int, cell string) error {
 	if t.typed != nil {
-		if err := checkCell(t.typed[column], t.columns[column].about); err != nil {
+		if err := checkCell(t.typed[column], t.columns[column].kind); err != nil {
 			return err
 		}
 	}
 	if key := t.keys[column]; key != "" {
-		value, err := metaValue(key, cell, t.separator == ';')
+		value, err := parseMetaCell(key, cell, t.separator == ';')
 		if err != nil {
 			return err
 		}

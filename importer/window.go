@@ -9,10 +9,11 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// window registers the replicas of files, and then sets their metadata and puts them into their datasets.
-func (r *importRun) window(ctx context.Context, items []*item) error {
-	registered := &registry{there: make(map[*item]bool, len(items))}
-	items, err := r.complete(ctx, items, registered.there)
+// importWindow registers the replicas of the items, sets their metadata, and attaches them to their
+// datasets.
+func (r *importRun) importWindow(ctx context.Context, items []*item) error {
+	registered := &acceptedFiles{accepted: make(map[*item]bool, len(items))}
+	items, err := r.completeFromCatalogue(ctx, items, registered.accepted)
 	if err != nil {
 		return err
 	}
@@ -20,33 +21,33 @@ func (r *importRun) window(ctx context.Context, items []*item) error {
 		return err
 	}
 	if r.rehearsal != nil {
-		return r.rehearsal.window(ctx, items, registered.there)
+		return r.rehearsal.checkWindow(ctx, items, registered.accepted)
 	}
-	err = each(ctx, r, byRSE(items, r.cfg.Batch), func(ctx context.Context, b batch) error { return r.register(ctx, b, registered) })
-	for i := range registered.there {
-		r.tally.file(i)
+	err = runConcurrently(ctx, r, batchByRSE(items, r.cfg.Batch), func(ctx context.Context, b batch) error { return r.registerBatch(ctx, b, registered) })
+	for i := range registered.accepted {
+		r.tally.countFile(i)
 	}
 	if err != nil {
 		return err
 	}
-	if err := each(ctx, r, slices.Collect(slices.Chunk(r.descriptions(items, registered.there), r.cfg.Batch)), r.describe); err != nil {
+	if err := runConcurrently(ctx, r, slices.Collect(slices.Chunk(r.mergeMetadata(items, registered.accepted), r.cfg.Batch)), r.setFileMetadata); err != nil {
 		return err
 	}
-	pairs, datasets := memberships(items, registered.there)
-	refused := &refusals{by: map[client.DIDName]error{}}
-	err = each(ctx, r, slices.DeleteFunc(datasets, r.datasets.Contains), func(ctx context.Context, d client.DIDName) error { return r.addDataset(ctx, d, refused) })
+	pairs, datasets := listMemberships(items, registered.accepted)
+	refused := &refusedDatasets{by: map[client.DIDName]error{}}
+	err = runConcurrently(ctx, r, slices.DeleteFunc(datasets, r.datasets.Contains), func(ctx context.Context, d client.DIDName) error { return r.addDataset(ctx, d, refused) })
 	if err == nil {
-		err = each(ctx, r, slices.DeleteFunc(slices.Clone(items), func(i *item) bool { return i.datasetMeta == nil }), r.describeDatasets)
+		err = runConcurrently(ctx, r, slices.DeleteFunc(slices.Clone(items), func(i *item) bool { return i.datasetMeta == nil }), r.setDatasetMetadata)
 	}
 	if err != nil {
 		return err
 	}
-	return each(ctx, r, batches(r.taken(pairs, refused), r.cfg.Batch), r.attach)
+	return runConcurrently(ctx, r, splitMemberships(r.dropRefusedDatasets(pairs, refused), r.cfg.Batch), r.attachFiles)
 }
 
-// each calls do concurrently for each element of list, limited by the run's request semaphore. It returns
-// the first error.
-func each[T any](ctx context.Context, r *importRun, list []T, do func(context.Context, T) error) error {
+// runConcurrently calls do concurrently for each element of list, limited by the run's request
+// semaphore. It returns the first error.
+func runConcurrently[T any](ctx context.Context, r *importRun, list []T, do func(context.Context, T) error) error {
 	group, groupCtx := errgroup.WithContext(ctx)
 	for _, one := range list {
 		if r.requests.Acquire(groupCtx, 1) != nil {

@@ -11,32 +11,34 @@ import (
 )
 
 const (
-	// unsettled stands for the state of a replica that has changed since the storage was listed. The file may have
-	// been written or deleted since then, so it counts neither as lost nor as dark.
-	unsettled = "?"
-	// updated is the pseudo-state of an available replica that was updated after the storage was listed.
-	// The update may be only a rule's lock or release; see changedFiles.
-	updated = "~"
+	// stateChanged is the pseudo-state of a replica that has changed since the storage was listed.
+	// The file may have been written or deleted since then, so it counts neither as lost nor as
+	// dark.
+	stateChanged = "?"
+	// stateUpdated is the pseudo-state of an available replica that was updated after the storage
+	// was listed. The update may be only a rule's lock or release; see changedFiles.
+	stateUpdated = "~"
 )
 
-// replicas reads a replica dump.
-type replicas struct {
+// dumpReader converts the lines of a replica dump to records.
+type dumpReader struct {
 	name string // of the dump, for messages
 	rse  string // only lines of this RSE count
 	from source
-	// isFile is set if the dump does not come from the catalogue itself.
+	// isFile is set if the dump comes from a file, and not from the live catalogue.
 	isFile bool
-	// changed is the cutoff: a replica updated from then on is unsettled. The zero time disables the
-	// cutoff.
-	changed time.Time
+	// cutoff is the time of the listing. A replica updated from then on gets the pseudo-state
+	// stateChanged or stateUpdated. The zero time disables the cutoff.
+	cutoff time.Time
 	// measures is set if the sizes and checksums are needed too.
 	measures bool
 	// pathless counts the available replicas without a path.
 	pathless int64
 }
 
-// recordOf returns the record of a replica, with the replica's own spelling of the path if that is not the clean one.
-func (r *replicas) recordOf(replica *dump.Replica) record {
+// recordOf returns the record of a replica. If the replica's path differs from its cleaned form,
+// the record holds both.
+func (r *dumpReader) recordOf(replica *dump.Replica) record {
 	own := strings.TrimPrefix(replica.Path, "/")
 	said := replicaRecord(r.from, cleanPath(own), replica.State, replica.Scope, replica.Name)
 	if own != cleanPath(own) {
@@ -45,8 +47,9 @@ func (r *replicas) recordOf(replica *dump.Replica) record {
 	return said
 }
 
-// add calls add with the records of one replica: its size and checksum if needed, then its state.
-func (r *replicas) add(replica *dump.Replica, add func(record) error) error {
+// addReplica calls add with the records of one replica: its size and checksum if needed, then its
+// state.
+func (r *dumpReader) addReplica(replica *dump.Replica, add func(record) error) error {
 	if r.measures {
 		if err := add(knownMeasure(replica.Bytes, replica.Checksum).record(cleanPath(replica.Path), catalogued)); err != nil {
 			return err
@@ -55,12 +58,12 @@ func (r *replicas) add(replica *dump.Replica, add func(record) error) error {
 	return add(r.recordOf(replica))
 }
 
-// read calls add with the records of a replica dump and returns the number of available replicas. doubtful
-// is set if any has the pseudo-state updated.
-func (r *replicas) read(from io.Reader, add func(record) error) (count int64, doubtful bool, err error) {
+// readDump calls add with the records of a replica dump and returns the number of available
+// replicas. doubtful is set if any has the pseudo-state stateUpdated.
+func (r *dumpReader) readDump(from io.Reader, add func(record) error) (count int64, doubtful bool, err error) {
 	limit := ""
-	if !r.changed.IsZero() {
-		limit = dump.FormatTime(r.changed)
+	if !r.cutoff.IsZero() {
+		limit = dump.FormatTime(r.cutoff)
 	}
 	found, other := false, "" // whether r.rse occurs, and the name of another RSE that does
 	err = dump.EachLine(r.name, from, func(_ int, text []byte) error {
@@ -90,12 +93,12 @@ func (r *replicas) read(from io.Reader, add func(record) error) (count int64, do
 			switch {
 			case limit == "" || replica.Updated < limit:
 			case replica.Created >= limit:
-				replica.State = unsettled
+				replica.State = stateChanged
 			default:
-				replica.State, doubtful = updated, true
+				replica.State, doubtful = stateUpdated, true
 			}
 		}
-		return r.add(&replica, add)
+		return r.addReplica(&replica, add)
 	})
 	switch {
 	case err != nil:

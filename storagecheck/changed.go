@@ -9,15 +9,16 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// changedFiles are those whose replica at an RSE has changed since a time: in its state, its path or its
-// existence. A replica also counts as updated if a rule has locked or released it, which says nothing about the
-// storage. Only the change feed tells the two apart.
+// changedFiles is the set of files whose replica at an RSE has changed in its state, path or
+// existence since a time. A replica's update time also changes when a rule locks or releases it,
+// which says nothing about the storage. Only the change feed tells the two apart.
 type changedFiles struct {
 	seed maphash.Seed
 	// files holds hashes rather than names, because there may be millions. A collision only excludes a
 	// file from the check.
 	files map[uint64]struct{}
-	// all is set if the feed does not reach back so far: any file may have changed.
+	// all is set if the change feed does not reach back far enough, so that any file may have
+	// changed.
 	all bool
 }
 
@@ -30,7 +31,8 @@ func (c *changedFiles) has(scope, name string) bool {
 	return c.all || found
 }
 
-// readChanges reads the change feed from a time on.
+// readChanges reads the change feed, and returns the files whose replica at the RSE has changed
+// since a time.
 func readChanges(ctx context.Context, c *client.Client, rse string, since time.Time) (*changedFiles, error) {
 	changed := &changedFiles{seed: maphash.MakeSeed(), files: map[uint64]struct{}{}}
 	since = since.Truncate(time.Second) // as replica dumps have it
@@ -54,8 +56,8 @@ func readChanges(ctx context.Context, c *client.Client, rse string, since time.T
 // closeRevisions is the precision of revisionBefore: its result is at most this many revisions too early.
 const closeRevisions = 10_000
 
-// revisionBefore returns a revision from which on the feed has all changes since a time, and not many older
-// ones. It returns false if the feed does not reach back so far.
+// revisionBefore finds, by binary search, a revision of the change feed shortly before the time
+// since. It returns false if the feed does not reach back that far.
 func revisionBefore(ctx context.Context, c *client.Client, since time.Time) (revision uint64, found bool, err error) {
 	first, err := nextChange(ctx, c, 0)
 	if gone, ok := errors.AsType[*client.Error](err); ok && errors.Is(err, client.ErrChangesGone) {

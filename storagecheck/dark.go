@@ -8,7 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// inTrash reports whether a path is a trash folder or below one. That may also be the trash of another RSE.
+// inTrash reports whether a path is a trash folder, of this or another RSE, or is below one.
 func inTrash(path string) bool {
 	return strings.Contains(path, storage.TrashFolder) && slices.Contains(strings.Split(path, "/"), storage.TrashFolder)
 }
@@ -34,9 +34,9 @@ func (d *darkPaths) add(e *entry) {
 	d.waiting, d.open = append(d.waiting, one), append(d.open, one)
 }
 
-// passTo resolves the waiting paths that sort before path: it drops folders and writes the rest as dark.
-// If path is "", it resolves all.
-func (c *check) passTo(path string) error {
+// flushDarkBefore resolves the waiting paths that sort before path: it drops folders and writes the
+// rest as dark. If path is "", it resolves all.
+func (c *check) flushDarkBefore(path string) error {
 	d := &c.dark
 	for len(d.open) > 0 {
 		last := d.open[len(d.open)-1]

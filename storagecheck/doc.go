@@ -1,11 +1,12 @@
-// Package storagecheck compares what the storage of an RSE holds with what the catalogue says. It
-// finds lost files, which are missing from the storage, and dark ones, which the catalogue does not
-// know (docs/tools/storage-check.md).
+// Package storagecheck compares the storage of an RSE with the catalogue. It finds lost files,
+// which are missing from the storage, and dark files, which the catalogue does not know
+// (docs/tools/storage-check.md).
 //
-// It uses only the API, through package client, and package dump for Rucio's replica dumps. It never
-// deletes a file.
+// It uses only the API, through package client, and package dump for Rucio's replica dumps. It
+// never deletes a file.
 //
-// Start with run.go. catalogue.go and listing.go read the two sides, record.go is what both say about
-// a path, and sort.go brings that together on disk: memory does not grow with the RSE. act.go declares
-// lost files bad and quarantines dark ones.
+// Start with run.go. catalogue.go and listing.go read the two sides, and record.go encodes each
+// side's data about a path. sort.go merges the records on disk, so memory does not grow with the
+// RSE. confirm_missing.go asks the storage for unlisted files, and declare_and_quarantine.go acts
+// on the results.
 package storagecheck

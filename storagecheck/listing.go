@@ -12,8 +12,8 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// ListingFile returns the listing in a file, which may be compressed. It has only the paths: see
-// Config.ListingName.
+// ListingFile returns a Listing that reads a file, which may be compressed. It yields only paths.
+// To compare sizes and checksums too, use Config.ListingName.
 func ListingFile(name string) storage.Listing {
 	return func(ctx context.Context, visit func(storage.File) error) error {
 		from, err := dump.Open(name)
@@ -34,7 +34,8 @@ func ListingFile(name string) storage.Listing {
 // folders lists the root folders of an RSE, as its protocols or a listing name them.
 type folders []string
 
-// newFolders cleans the names. The longest comes first, because another may be in it.
+// newFolders cleans the folder names, and sorts them longest first, so that a nested folder matches
+// before its parent.
 func newFolders(names []string) folders {
 	all := make(folders, 0, len(names))
 	for _, name := range names {
@@ -44,8 +45,8 @@ func newFolders(names []string) folders {
 	return slices.Compact(all)
 }
 
-// relative returns a path relative to the folder that it is in, or false if it is in none. The path is
-// as cleanPath returns it; own is the same one as the listing writes it.
+// relative returns the path of a file relative to the folder that contains it, or false if none
+// does. The result relative is cleaned by cleanPath, and own keeps the listing's spelling.
 func (f folders) relative(file string) (relative, own string, found bool) {
 	if !strings.HasPrefix(file, "/") {
 		return cleanPath(file), strings.TrimPrefix(file, "./"), true
@@ -65,6 +66,6 @@ func (f folders) relative(file string) (relative, own string, found bool) {
 	return "", "", false
 }
 
-// cleanPath returns the path by which the storage and the catalogue are compared. A name such as
-// /store/a makes a path with two slashes, which file systems list with one.
+// cleanPath normalizes a path for comparison. For example, a DID name such as /store/a gives a path
+// with two slashes, which file systems list with one.
 func cleanPath(name string) string { return strings.TrimPrefix(path.Clean("/"+name), "/") }

@@ -13,11 +13,13 @@ import (
 	"github.com/dapple-catalogue/dapple/dump"
 )
 
-// overlaps are the other RSEs that keep files in the folder of the checked one. Their files are not dark.
+// overlaps describes the other RSEs that keep files in the folder of the checked RSE. Their files
+// are not dark.
 type overlaps struct {
-	// inner are the folders of RSEs below that folder, relative to it and with a slash at the end.
+	// inner holds the folders of RSEs below the checked RSE's folder, relative to it and with a
+	// trailing slash.
 	inner []string
-	// outer are the RSEs whose folder is the same one, or one above it.
+	// outer holds the RSEs whose folder is the checked RSE's folder, or contains it.
 	outer []outerRSE
 }
 
@@ -71,8 +73,8 @@ func (o *overlaps) add(name string, own, other *client.Protocol) {
 	}
 }
 
-// sameServer reports whether two protocols may reach the same files. Two ports of a host are two servers
-// if they speak the same protocol, and else two endpoints of one storage.
+// sameServer reports whether two protocols may reach the same files. Two ports of a host are
+// different servers if they have the same scheme, and otherwise two endpoints of one storage.
 func sameServer(a, b *client.Protocol) bool {
 	if a.Scheme == "file" || b.Scheme == "file" {
 		return a.Scheme == b.Scheme
@@ -82,7 +84,8 @@ func sameServer(a, b *client.Protocol) bool {
 	return strings.EqualFold(a.Hostname, b.Hostname) && (portA == portB || schemeA != schemeB)
 }
 
-// endpointOf returns the scheme and the port of a protocol in one spelling.
+// endpointOf returns the normalized scheme and port of a protocol: dav counts as http, and default
+// ports are filled in.
 func endpointOf(p *client.Protocol) (scheme string, port int) {
 	switch p.Scheme {
 	case "http", "dav":
@@ -93,7 +96,8 @@ func endpointOf(p *client.Protocol) (scheme string, port int) {
 	return p.Scheme, p.Port
 }
 
-// folderOf returns the prefix of a protocol with a slash at both ends, and without links if it is on this host.
+// folderOf returns the prefix of a protocol with a slash at both ends. It resolves symbolic links
+// if the folder is on this host.
 func folderOf(p *client.Protocol) string {
 	prefix := p.Prefix
 	if p.Scheme == "file" {

@@ -13,7 +13,7 @@ import (
 // leading - or quotation mark. Its dots and leading - are escaped too, so that no shell treats it as a
 // path.
 func pathLine(path string) string {
-	if !isOdd(path) {
+	if !needsQuoting(path) {
 		return path
 	}
 	line := strings.ReplaceAll(strconv.Quote(path), "..", `\x2e\x2e`)
@@ -31,7 +31,7 @@ func pathOfLine(line string) string {
 	return line
 }
 
-func isOdd(path string) bool {
+func needsQuoting(path string) bool {
 	if strings.HasPrefix(path, `"`) || strings.HasPrefix(path, "-") || slices.Contains(strings.Split(path, "/"), "..") {
 		return true
 	}

@@ -24,7 +24,7 @@ const (
 	catalogued    source = 'k' // the catalogue, about the size and checksums of a file
 )
 
-// available is the letter of the state in which a replica must be in the storage.
+// available is the letter of the replica state AVAILABLE, in which the storage must have the file.
 const available = string(rune(command.StateAvailable))
 
 // record encodes one source's data about a path: the path, a zero byte, the source, and then
@@ -71,7 +71,8 @@ type entry struct {
 	listed, known measure
 }
 
-// add adds a record of the path, without the path and the zero byte.
+// add merges a record into the entry. said is the part of the record after the path and the zero
+// byte.
 func (e *entry) add(said string) error {
 	if said == "" {
 		return fmt.Errorf("damaged record of %s", e.path)
@@ -111,26 +112,28 @@ func (e *entry) add(said string) error {
 	return nil
 }
 
-// settle resolves the pseudo-state updated: the replica is unsettled if the change feed shows a real
-// change, and otherwise available.
-func (e *entry) settle(changed *changedFiles) {
-	if e.after != updated {
+// resolveUpdated replaces the pseudo-state stateUpdated: with stateChanged if the change feed shows
+// a real change, and otherwise with available.
+func (e *entry) resolveUpdated(changed *changedFiles) {
+	if e.after != stateUpdated {
 		return
 	}
 	e.after = available
 	if changed.has(e.scope, e.name) {
-		e.after = unsettled
+		e.after = stateChanged
 	}
 	e.before = e.after
 }
 
-// lost reports whether the file must be in the storage and is not: both states of the catalogue have an
-// available replica. A replica that was added, deleted or declared bad in between does not count.
-func (e *entry) lost() bool {
+// isLost reports whether the storage lacks the file, although its replica was available both before
+// and after the listing. A replica that was added, deleted or declared bad in between does not
+// count.
+func (e *entry) isLost() bool {
 	return len(e.stored) == 0 && e.before == available && e.after == available
 }
 
-// dark reports whether the file is in the storage, and neither state of the catalogue has a replica.
-func (e *entry) dark() bool {
+// isDark reports whether the storage has the file, although it had no replica before or after the
+// listing.
+func (e *entry) isDark() bool {
 	return len(e.stored) > 0 && !e.notDark && e.before == "" && e.after == ""
 }

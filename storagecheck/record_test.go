@@ -22,10 +22,10 @@ func compared(ctx context.Context, records []record) (lost, dark []string, err e
 		return nil
 	}
 	err = comparePaths(ctx, produce, func(p *entry) error {
-		if p.lost() {
+		if p.isLost() {
 			lost = append(lost, p.path)
 		}
-		if p.dark() {
+		if p.isDark() {
 			dark = append(dark, p.path)
 		}
 		return nil
@@ -38,7 +38,7 @@ func TestCompareLikeSets(t *testing.T) {
 	t.Parallel()
 	// Paths that are the beginning of others, or differ in the bytes around the separator.
 	paths := rapid.SampledFrom([]string{"a", "a/b", "a/b\x01", "a b", "b", "é/ü", "ab", "a/", "zz", "a\t"})
-	states := rapid.SampledFrom([]string{"A", "A", "A", "U", "C", "B", "D", unsettled})
+	states := rapid.SampledFrom([]string{"A", "A", "A", "U", "C", "B", "D", stateChanged})
 	rapid.Check(t, func(t *rapid.T) {
 		old, now := rapid.MapOf(paths, states).Draw(t, "before"), rapid.MapOf(paths, states).Draw(t, "after")
 		stored := rapid.MapOf(paths, rapid.Bool()).Draw(t, "stored and recent")
@@ -140,20 +140,20 @@ func TestReplicasOfADump(t *testing.T) {
 	}, "\n")
 	var got []record
 	add := func(r record) error { got = append(got, r); return nil }
-	r := replicas{name: "dump", rse: "ONE", from: after}
-	count, _, err := r.read(strings.NewReader(text), add)
+	r := dumpReader{name: "dump", rse: "ONE", from: after}
+	count, _, err := r.readDump(strings.NewReader(text), add)
 	require.NoError(t, err)
 	require.EqualValues(t, 3, count)
 	require.Equal(t, []record{"data/a\x00aA\tdata\ta", "data/b\x00aA\tdata\tb", "data/c\x00aA\tdata\tc"}, got)
-	_, _, err = r.read(strings.NewReader(text+"ONE\tdata\n"), add)
+	_, _, err = r.readDump(strings.NewReader(text+"ONE\tdata\n"), add)
 	require.ErrorContains(t, err, "dump:6: not a line of a replica dump")
-	_, _, err = r.read(strings.NewReader(strings.Replace(text, "\tA\n", "\ta\n", 1)), add)
+	_, _, err = r.readDump(strings.NewReader(strings.Replace(text, "\tA\n", "\ta\n", 1)), add)
 	require.ErrorContains(t, err, `dump:1: no state "a"`)
 
 	r.rse = "THREE" // whose files would all look dark
-	_, _, err = r.read(strings.NewReader(text), add)
+	_, _, err = r.readDump(strings.NewReader(text), add)
 	require.ErrorContains(t, err, "dump has no replica at THREE, but others, for example at TWO")
-	_, _, err = r.read(strings.NewReader(""), add)
+	_, _, err = r.readDump(strings.NewReader(""), add)
 	require.NoError(t, err, "an RSE without replicas has an empty dump")
 }
 

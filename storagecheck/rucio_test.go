@@ -65,8 +65,8 @@ func TestCompareLikeRucio(t *testing.T) {
 	var records []record
 	add := func(r record) error { records = append(records, r); return nil }
 	for from, lines := range map[source]string{before: strings.Join(old, ""), after: strings.Join(now, "")} {
-		r := replicas{name: "dump", rse: rse, from: from}
-		_, _, err := r.read(strings.NewReader(lines), add)
+		r := dumpReader{name: "dump", rse: rse, from: from}
+		_, _, err := r.readDump(strings.NewReader(lines), add)
 		require.NoError(t, err)
 	}
 	folders := newFolders([]string{"/eos/site/rucio"})

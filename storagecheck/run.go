@@ -28,25 +28,26 @@ type Config struct {
 	// in it too, and calls Differs, if set, for each file that differs from the catalogue's.
 	ListingName string
 	Differs     func(file client.DIDName, why string)
-	// Exists, if set, is asked for each file that the listing lacks. A file is lost only if the storage
-	// says that it does not have it. Doubtful is called with the others, one at a time: err is nil for a
-	// file that is there although it was not listed, and otherwise says why the storage gave no result.
+	// Exists, if set, is called for each file that the listing lacks. A file is lost only if the
+	// storage confirms that it is missing. Doubtful is called for the other files, one at a time:
+	// err is nil if the file exists although it was not listed, and otherwise says why the storage
+	// gave no result.
 	Exists   storage.Exists
 	Doubtful func(path string, err error)
 	// MaxLost, if set, ends Run with ErrTooMany when more files are lost.
 	MaxLost *Limit
-	// Witnesses, if set, gets some of the listed files, for DeclareLost.
+	// Witnesses, if set, receives a sample of the listed files, for DeclareLost.
 	Witnesses *Witnesses
-	// Folders are those in which the RSE keeps its files, as the listing names them. Without any, they
-	// are the prefixes of the RSE's protocols.
+	// Folders are the RSE's root folders, as the listing names them. The default is the prefixes of
+	// the RSE's protocols.
 	Folders []string
 	// Before and After are files with replica dumps from before and after the storage was listed.
 	Before, After string
 	// ListedAt is the start time of a listing that was made earlier. The catalogue is then asked once, and
 	// replicas whose state, path or existence has changed since are left out.
 	ListedAt time.Time
-	// MinAge is the age from which on a file can be dark, if the listing knows it: a younger one may
-	// still be registered.
+	// MinAge is the minimum age of a dark file, because a client may be about to register a younger
+	// one. It applies only if the listing has modification times.
 	MinAge time.Duration
 	// Progress, if set, is called now and then with the current step and its number of files, one call at a time.
 	Progress func(step string, files int64)
@@ -57,35 +58,38 @@ type Config struct {
 
 // Summary counts what a check has seen.
 type Summary struct {
-	// Replicas are available in the catalogue, in its later state.
+	// Replicas counts the available replicas in the catalogue after the listing.
 	Replicas int64 `json:"replicas"`
-	// Listed are the files in the storage of the RSE, Elsewhere those outside of its folders.
+	// Listed counts the listed files in the RSE's folders. Elsewhere counts those outside them.
 	Listed    int64 `json:"listed"`
 	Elsewhere int64 `json:"elsewhere"`
 	Lost      int64 `json:"lost"`
 	Dark      int64 `json:"dark"`
-	// Changed are the replicas that are left out because they have changed since the storage was listed.
+	// Changed counts the replicas that are left out because they have changed since the storage was
+	// listed.
 	Changed int64 `json:"changed"`
 	// Unlisted counts files that exist although the storage does not list them. Unknown counts unlisted
 	// files whose existence the storage could not confirm or deny.
 	Unlisted int64 `json:"unlisted"`
 	Unknown  int64 `json:"unknown"`
-	// Trashed are the files in the trash. They do not count as listed, and are never dark.
+	// Trashed counts the files in the trash. They do not count as listed, and are never dark.
 	Trashed int64 `json:"trashed,omitempty"`
-	// Foreign are the listed files that belong to another RSE with an overlapping prefix. They are not dark.
+	// Foreign counts the listed files that belong to another RSE with an overlapping prefix. They
+	// are not dark.
 	Foreign int64 `json:"foreign,omitempty"`
-	// Differing are the files that have another size or checksum in the listing than in the catalogue. Uncompared have
-	// a rounded size there, or a checksum of a kind that the catalogue lacks.
+	// Differing counts the files whose size or checksum in the listing differs from the catalogue.
+	// Uncompared counts those with a rounded size, or with a kind of checksum that the catalogue
+	// lacks.
 	Differing  int64 `json:"differing,omitempty"`
 	Uncompared int64 `json:"uncompared,omitempty"`
-	// Pathless are the available replicas without a path. Their files look dark.
+	// Pathless counts the available replicas without a path. Their files look dark.
 	Pathless int64 `json:"pathless,omitempty"`
 }
 
 // ErrConfig is returned, wrapped, by Run for incompatible settings.
 var ErrConfig = errors.New("wrong setting")
 
-// check is a comparison under way.
+// check holds the state of one call of Run.
 type check struct {
 	Config
 	ctx     context.Context // the context of Run
@@ -101,15 +105,17 @@ type check struct {
 	step    string
 	files   int64 // number of files in the current step
 
-	// settled is the cutoff for dark files: a file written later is too new to be dark.
-	settled time.Time
-	// listedPath and knownPath are examples from the listing and the catalogue; matched is set once both have a path.
+	// darkCutoff is the cutoff for dark files: a file written later is too new to be dark.
+	darkCutoff time.Time
+	// listedPath and knownPath are example paths from the listing and the catalogue. matched is set
+	// once a path has occurred in both.
 	listedPath, knownPath string
 	matched               bool
-	// spelling is nil unless the listing is in a file. measures is set if that has sizes or checksums.
-	spelling *spelling
-	measures bool
-	unsure   []*entry // files whose checksums must be fetched from the catalogue
+	// mapping is nil unless the listing is a file. measures is set if that file has sizes or
+	// checksums.
+	mapping       *pathMapping
+	measures      bool
+	needChecksums []*entry // files whose checksums must be fetched from the catalogue
 }
 
 // The steps of a check, as passed to Progress.
@@ -123,13 +129,13 @@ const (
 // progressFiles is the number of files between two calls of Progress.
 const progressFiles = 50_000
 
-func (c *check) begin(step string) {
+func (c *check) beginStep(step string) {
 	c.step, c.files = step, -1
-	c.count()
+	c.countFile()
 }
 
-// count counts a file of the current step.
-func (c *check) count() {
+// countFile counts a file of the current step.
+func (c *check) countFile() {
 	if c.files++; c.files%progressFiles == 0 && c.Progress != nil {
 		c.Progress(c.step, c.files)
 	}
@@ -142,7 +148,7 @@ func Run(ctx context.Context, cfg Config) (Summary, error) {
 		return Summary{}, fmt.Errorf("%w: a dump from before the listing and one from after it are needed, not only one", ErrConfig)
 	}
 	c := &check{Config: cfg, ctx: ctx, changed: &changedFiles{}}
-	c.prover = prover{exists: cfg.Exists, control: func(ctx context.Context) error { return c.listed.check(ctx, cfg.Exists) }}
+	c.prover = prover{exists: cfg.Exists, healthCheck: func(ctx context.Context) error { return c.listed.checkAnyExists(ctx, cfg.Exists) }}
 	rse, err := cfg.Client.GetRSE(ctx, cfg.RSE) // also to see that it exists
 	if err != nil {
 		return Summary{}, err
@@ -160,14 +166,14 @@ func Run(ctx context.Context, cfg Config) (Summary, error) {
 	if c.others, err = findOverlaps(ctx, cfg.Client, &rse); err != nil {
 		return Summary{}, err
 	}
-	if err = comparePaths(ctx, c.read, c.judge); err == nil {
-		err = c.passTo("")
+	if err = comparePaths(ctx, c.readBothSides, c.classifyPath); err == nil {
+		err = c.flushDarkBefore("")
 	}
 	if err == nil {
 		err = c.checkMatched()
 	}
 	if err == nil {
-		err = errors.Join(c.prove(), c.weighUnsure())
+		err = errors.Join(c.confirmLost(), c.compareQueued())
 	}
 	if cfg.Witnesses != nil {
 		*cfg.Witnesses = c.listed
@@ -175,8 +181,8 @@ func Run(ctx context.Context, cfg Config) (Summary, error) {
 	return c.summary, err
 }
 
-// read adds the records of the storage and of the catalogue.
-func (c *check) read(ctx context.Context, add func(record) error) (err error) {
+// readBothSides adds the records of the storage and of the catalogue.
+func (c *check) readBothSides(ctx context.Context, add func(record) error) (err error) {
 	if c.ListingName != "" {
 		err = c.readListed(ctx, add)
 	} else {
@@ -187,12 +193,12 @@ func (c *check) read(ctx context.Context, add func(record) error) (err error) {
 		return err
 	case c.summary.Listed == 0 && c.summary.Elsewhere > 0:
 		return fmt.Errorf("no listed file is in %s, where %s keeps its files:%sname the folder of the RSE in the listing with --prefix",
-			strings.Join(c.folders, " or "), c.RSE, c.sides())
+			strings.Join(c.folders, " or "), c.RSE, c.formatExamples())
 	case c.summary.Listed == 0 && c.summary.Replicas > 0:
 		return fmt.Errorf("the storage has no file, but the catalogue has %d replicas at %s: make sure that the storage is mounted and the listing complete",
 			c.summary.Replicas, c.RSE)
 	}
-	c.begin(stepCompare)
+	c.beginStep(stepCompare)
 	return nil
 }
 
@@ -222,7 +228,8 @@ func (c *check) readCatalogues(ctx context.Context, add func(record) error, list
 	return nil
 }
 
-// readCatalogue adds the records of a replica dump: of a file, or of the catalogue as it is now.
+// readCatalogue adds the records of the replica dump in the file name or, if name is "", of the
+// live catalogue.
 func (c *check) readCatalogue(ctx context.Context, from source, name string, add func(record) error) (err error) {
 	var text io.ReadCloser
 	isFile := name != ""
@@ -237,12 +244,12 @@ func (c *check) readCatalogue(ctx context.Context, from source, name string, add
 		return err
 	}
 	defer text.Close()
-	lines := replicas{name: name, rse: c.RSE, from: from, isFile: isFile, measures: c.measures && from != before}
+	lines := dumpReader{name: name, rse: c.RSE, from: from, isFile: isFile, measures: c.measures && from != before}
 	if from == both {
-		lines.changed = c.ListedAt
+		lines.cutoff = c.ListedAt
 	}
-	c.begin(stepCatalogue)
-	count, doubtful, err := lines.read(text, func(r record) error { c.see(r); return add(r) })
+	c.beginStep(stepCatalogue)
+	count, doubtful, err := lines.readDump(text, func(r record) error { c.noteCatalogueRecord(r); return add(r) })
 	if from != before {
 		c.summary.Replicas, c.summary.Pathless = count, lines.pathless
 	}
@@ -252,33 +259,34 @@ func (c *check) readCatalogue(ctx context.Context, from source, name string, add
 	return err
 }
 
-// see counts a record from the catalogue for progress reports, and uses its path to detect the listing's
-// base folder.
-func (c *check) see(r record) {
+// noteCatalogueRecord counts a record from the catalogue for progress reports, and uses its path to
+// detect the listing's base folder.
+func (c *check) noteCatalogueRecord(r record) {
 	path, said, _ := strings.Cut(string(r), "\x00")
 	if source(said[0]) == catalogued {
 		return
 	}
-	c.count()
+	c.countFile()
 	c.knownPath = cmp.Or(c.knownPath, path)
-	if c.spelling != nil {
-		c.spelling.see(path)
+	if c.mapping != nil {
+		c.mapping.countMatches(path)
 	}
 }
 
 // readStorage adds the records of the listing.
 func (c *check) readStorage(ctx context.Context, add func(record) error) error {
-	c.settled = time.Now().Add(-c.MinAge)
-	c.begin(stepStorage)
+	c.darkCutoff = time.Now().Add(-c.MinAge)
+	c.beginStep(stepStorage)
 	return c.Listing(ctx, func(f storage.File) error {
 		_, err := c.addStored(f, add)
 		return err
 	})
 }
 
-// addStored adds the record of a listed file. It returns the path by which the file is compared, or "" if it is not.
+// addStored adds the record of a listed file. It returns the file's cleaned relative path, or "" if
+// the file is left out of the comparison.
 func (c *check) addStored(f storage.File, add func(record) error) (string, error) {
-	c.count()
+	c.countFile()
 	if strings.HasSuffix(f.Path, "/") { // some listings also name folders
 		return "", nil
 	}
@@ -302,7 +310,7 @@ func (c *check) addStored(f storage.File, add func(record) error) (string, error
 	}
 	c.summary.Listed++
 	c.listed.add(own, c.summary.Listed)
-	isRecent := f.Modified.After(c.settled)     // a recent file may still be registered
+	isRecent := f.Modified.After(c.darkCutoff)  // a recent file may still be registered
 	isLine := !strings.ContainsAny(own, "\r\n") // a line break would corrupt the list of dark files
 	return relative, add(storageRecord(relative, own, !isRecent && !f.Alias && isLine))
 }
@@ -310,38 +318,38 @@ func (c *check) addStored(f storage.File, add func(record) error) (string, error
 // exampleAfter is the number of listed files skipped before an example is chosen, because the first may be titles or folders.
 const exampleAfter = 10
 
-// judge classifies a path as lost, dark, changed or consistent.
-func (c *check) judge(e *entry) (err error) {
-	c.count()
-	if err := c.passTo(e.path); err != nil {
+// classifyPath classifies a path as lost, dark, changed or consistent.
+func (c *check) classifyPath(e *entry) (err error) {
+	c.countFile()
+	if err := c.flushDarkBefore(e.path); err != nil {
 		return err
 	}
-	e.settle(c.changed)
+	e.resolveUpdated(c.changed)
 	c.matched = c.matched || len(e.stored) > 0 && e.before+e.after != ""
 	switch {
-	case e.after == unsettled:
+	case e.after == stateChanged:
 		c.summary.Changed++
-	case e.lost():
+	case e.isLost():
 		missing := *e
-		if c.missing = append(c.missing, &missing); len(c.missing) == askedTogether {
-			err = c.prove()
+		if c.missing = append(c.missing, &missing); len(c.missing) == askBatch {
+			err = c.confirmLost()
 		}
-	case e.dark() && (e.foreign || c.others.isInner(e.path)):
+	case e.isDark() && (e.foreign || c.others.isInner(e.path)):
 		c.summary.Foreign += int64(len(e.stored))
-	case e.dark():
+	case e.isDark():
 		c.dark.add(e)
 	default:
-		err = c.weigh(e)
+		err = c.compareMeasures(e)
 	}
 	return err
 }
 
-// prove queries the storage for the files that the listing lacks, and writes those that it confirms
-// missing to the list of lost files.
-func (c *check) prove() error {
+// confirmLost queries the storage for the files that the listing lacks, and writes those that it
+// confirms missing to the list of lost files.
+func (c *check) confirmLost() error {
 	missing := c.missing
 	c.missing = nil
-	answers := make([]answer, len(missing))
+	answers := make([]existence, len(missing))
 	if c.Exists != nil && len(missing) > 0 {
 		if c.MaxLost != nil {
 			if err := c.MaxLost.Check(c.summary.Lost, c.summary.Replicas); err != nil {
@@ -357,7 +365,7 @@ func (c *check) prove() error {
 		}
 		c.asked += int64(len(missing))
 		var err error
-		if answers, err = c.prover.ask(c.ctx, paths); err != nil {
+		if answers, err = c.prover.queryPaths(c.ctx, paths); err != nil {
 			return err
 		}
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/lanrat/extsort"
 )
 
-// sortedRecords is the number of records sorted in memory at a time. A few times as many are in memory, of
-// some 200 bytes each.
+// sortedRecords is the number of records sorted in memory at a time. The sorter holds a few times
+// as many, of about 200 bytes each.
 const sortedRecords = 100_000
 
 // comparePaths sorts the records that produce adds, and calls visit with one merged entry per path, in
@@ -47,7 +47,7 @@ func comparePaths(ctx context.Context, produce func(ctx context.Context, add fun
 	if readErr != nil && !errors.Is(readErr, context.Canceled) {
 		return readErr
 	}
-	err := group(sorted, visit)
+	err := groupByPath(sorted, visit)
 	if err != nil {
 		cancel()
 		for range sorted { // until the sorter has ended
@@ -56,8 +56,8 @@ func comparePaths(ctx context.Context, produce func(ctx context.Context, add fun
 	return cmp.Or(err, <-failed, readErr)
 }
 
-// group merges consecutive records with the same path into an entry, and calls visit for each.
-func group(sorted <-chan string, visit func(*entry) error) error {
+// groupByPath merges consecutive records with the same path into an entry, and calls visit for each.
+func groupByPath(sorted <-chan string, visit func(*entry) error) error {
 	current := &entry{}
 	for r := range sorted {
 		name, said, found := strings.Cut(r, "\x00")

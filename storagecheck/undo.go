@@ -16,9 +16,9 @@ import (
 // Files is a set of files.
 type Files map[client.DIDName]struct{}
 
-// UndoLost makes the replicas available again that a list of lost files names, as Run writes it: they were declared bad
-// by mistake. It returns the files that have an available replica at the RSE now. refused is called with the reason for
-// each other one: a mover may have deleted it since.
+// UndoLost undoes a mistaken DeclareLost: it makes the replicas in a list of lost files, as Run
+// writes it, available again. It returns the files that now have an available replica at the RSE.
+// refused is called with the reason for each other file: a mover may have deleted its replica.
 func UndoLost(ctx context.Context, c *client.Client, rse string, lost io.Reader, refused func(string)) (Files, error) {
 	back := Files{}
 	err := inBatches(lost, func(lines []string) error {
@@ -92,8 +92,9 @@ func replicasAt(ctx context.Context, c *client.Client, rse string, names []clien
 	return found, nil
 }
 
-// AttachAgain attaches files to the datasets that a dump of files names for them, closed ones too. refused is called with
-// the reason for each that cannot be attached: the dataset may be gone.
+// AttachAgain attaches files to their datasets, including closed ones, as recorded in the file dump
+// from. refused is called with the reason for each file that cannot be attached, for example
+// because the dataset is deleted.
 func AttachAgain(ctx context.Context, c *client.Client, files Files, from io.Reader, refused func(string)) (attached int64, err error) {
 	var batch []client.Attachment
 	flush := func() error {
@@ -126,7 +127,8 @@ func AttachAgain(ctx context.Context, c *client.Client, files Files, from io.Rea
 	return attached, err
 }
 
-// attachAgain attaches each file to its dataset. If the catalogue refuses a request because of one, the halves are tried.
+// attachAgain attaches each file to its dataset. If the catalogue refuses the request, it retries
+// each half to isolate the file at fault.
 func attachAgain(ctx context.Context, c *client.Client, batch []client.Attachment, refused func(string)) (int64, error) {
 	if len(batch) == 0 {
 		return 0, nil

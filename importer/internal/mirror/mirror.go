@@ -15,7 +15,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// records are a catalogue's records by key. The checks only read single ones.
+// records is an in-memory key-value store. Scan finds nothing, because the checks only read single
+// keys.
 type records map[string][]byte
 
 func (r records) Get(key []byte) ([]byte, bool, error) {
@@ -31,7 +32,7 @@ func (r records) Delete(key []byte) { delete(r, string(key)) }
 // Cluster is a catalogue that has only settings. It is not safe for concurrent use.
 type Cluster struct{ records records }
 
-// New returns a cluster with the settings that differ from their defaults.
+// New returns a cluster with the given settings. All other settings have their defaults.
 func New(settings map[string]string) *Cluster {
 	c := &Cluster{records{}}
 	kv.PutFeatureLevel(c.records, kv.NewestFeatureLevel)
@@ -41,7 +42,8 @@ func New(settings map[string]string) *Cluster {
 	return c
 }
 
-// Schemas returns the syntax of names in the cluster. Without a cluster, it returns all, the default one first.
+// Schemas returns the name schema of the cluster. If c is nil, it returns all schemas, the default
+// one first.
 func Schemas(c *Cluster) (all []*names.Schema, err error) {
 	clusters := []*Cluster{c}
 	if c == nil {
@@ -60,8 +62,8 @@ func Schemas(c *Cluster) (all []*names.Schema, err error) {
 	return all, nil
 }
 
-// RSE returns an RSE as the server has it, as far as its paths and PFNs depend on that. algorithm is its attribute
-// lfn2pfn_algorithm, or "".
+// RSE converts an RSE to the server's type, with the fields that determine its paths and PFNs.
+// algorithm is its attribute lfn2pfn_algorithm, or "".
 func (c *Cluster) RSE(details *client.RSEDetails, algorithm string) (*rse.RSE, error) {
 	r := &rse.RSE{
 		Name: details.RSE.RSE, Deterministic: details.Deterministic, Volatile: details.Volatile, AvailableWrite: details.Writable,
@@ -81,7 +83,8 @@ func (c *Cluster) RSE(details *client.RSEDetails, algorithm string) (*rse.RSE, e
 	return rse.ByID(c.records, 1)
 }
 
-// CheckMetadata returns the error of the server for metadata that no file can have.
+// CheckMetadata returns the error with which the server would refuse this metadata for any file, or
+// nil.
 func (c *Cluster) CheckMetadata(meta map[string]any) error {
 	values := make(map[string]string, len(meta))
 	for key, value := range meta {
@@ -101,8 +104,8 @@ func IsTime(key string) bool {
 	return found && field.Kind == did.MetaTime
 }
 
-// IsControl reports whether a metadata key is built in, and is for the state or the handling of a DID. The other built-in
-// keys, such as project, only describe its content.
+// IsControl reports whether a metadata key is built in and controls the state or handling of a DID.
+// The other built-in keys, such as project, only describe its content.
 func IsControl(key string) bool {
 	field, found := did.FindMetadataField(key)
 	describes := field.Kind == did.MetaText || field.Kind == did.MetaInteger && key != "access_cnt" || field.Kind == did.MetaGUID

@@ -12,10 +12,11 @@ import (
 	"time"
 )
 
-// format is what a number format says about the meaning of a number.
+// format describes how a cell's number format interprets a number: as a plain number, a date or a
+// time.
 type format struct {
 	kind formatKind
-	// width is the number of digits to which leading zeros fill an id.
+	// width is the number of digits to which the format pads a number with leading zeros.
 	width uint8
 }
 
@@ -46,7 +47,8 @@ func builtInFormat(id string) format {
 }
 
 var (
-	// decoration matches the parts of a format that are no codes for the value: literals, padding, colours, conditions and locales.
+	// decoration matches the parts of a format code that do not describe the value: literals,
+	// padding, colours, conditions and locales.
 	decoration  = regexp.MustCompile(`"[^"]*"|[\\_*].|\[[^\]]*\]|general|standard`)
 	elapsedUnit = regexp.MustCompile(`^\[(h+|m+|s+)\]$`)
 	subsecond   = regexp.MustCompile(`(s\]?)[.,]0+`)
@@ -76,10 +78,10 @@ func parseFormat(code string) format {
 
 func (b *Book) readFormats(ctx context.Context, part string) error {
 	declared := map[string]format{} // they come first
-	return b.walk(ctx, part, maxKept, visitor{start: func(parent string, e *xml.StartElement) error {
-		switch id := attribute(e, "numFmtId"); {
+	return b.walkPart(ctx, part, maxKept, visitor{start: func(parent string, e *xml.StartElement) error {
+		switch id := attributeOf(e, "numFmtId"); {
 		case parent == "numFmts":
-			declared[id] = parseFormat(attribute(e, "formatCode"))
+			declared[id] = parseFormat(attributeOf(e, "formatCode"))
 		case parent == "cellXfs" && e.Name.Local == "xf":
 			f, found := declared[id]
 			if !found {
@@ -91,7 +93,8 @@ func (b *Book) readFormats(ctx context.Context, part string) error {
 	}})
 }
 
-// The days that all spreadsheets count alike. Excel has a 29 February 1900, and other programs do not.
+// Day numbers of spreadsheet dates. All spreadsheets agree from firstDay to lastDay. Before that,
+// Excel counts a 29 February 1900 and other programs do not.
 const (
 	firstDay = 61      // 1 March 1900
 	lastDay  = 2958465 // 31 December 9999
@@ -103,7 +106,7 @@ func (b *Book) numberCell(stored, style string) (Cell, error) {
 	n, err := strconv.ParseFloat(stored, 64)
 	shortest, notFinite := json.Marshal(n) // 0.1 is stored as 0.10000000000000001
 	if err != nil || notFinite != nil {
-		return invalid("%.40q is no number", stored), nil
+		return invalidCell("%.40q is no number", stored), nil
 	}
 	var f format
 	if index, err := strconv.Atoi(style); err == nil && index >= 0 && index < len(b.formats) {
@@ -140,7 +143,7 @@ func (b *Book) timeCell(days float64, kind formatKind) Cell {
 		days, epoch = days+day1904, epoch.AddDate(0, 0, day1904)
 	}
 	if days < firstDay || days >= lastDay+1 {
-		return invalid("the cell is formatted as a date, but has no day from March 1900 to 9999: change its format, or write the date as a text")
+		return invalidCell("the cell is formatted as a date, but has no day from March 1900 to 9999: change its format, or write the date as a text")
 	}
 	return dateCell(time.UnixMilli(epoch.UnixMilli() + millis))
 }

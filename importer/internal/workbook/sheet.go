@@ -12,7 +12,8 @@ import (
 )
 
 const (
-	// maxRow bounds the bytes of the cells of a row, as for a line of a text.
+	// maxRow bounds the total bytes of the cells of a row. It equals the limit for a line of a text
+	// list.
 	maxRow = 4 << 20
 	// maxColumns is the width of a sheet, up to the column XFD.
 	maxColumns = 1 << 14
@@ -40,7 +41,7 @@ type Cell struct {
 	Scientific bool
 }
 
-func invalid(format string, args ...any) Cell {
+func invalidCell(format string, args ...any) Cell {
 	return Cell{Text: fmt.Sprintf(format, args...), Kind: Invalid}
 }
 
@@ -60,10 +61,11 @@ type Sheet struct {
 	part string
 }
 
-// Head visits the rows until visit returns false. It does not check the rest of the sheet, and ignores merged cells.
+// Head calls visit for each row until visit returns false. It does not check the rest of the sheet,
+// and ignores merged cells.
 func (s *Sheet) Head(ctx context.Context, visit func(Row) bool) error {
 	enough := errors.New("enough rows")
-	err := s.read(ctx, nil, func(row Row) error {
+	err := s.readRows(ctx, nil, func(row Row) error {
 		if !visit(row) {
 			return enough
 		}
@@ -75,27 +77,28 @@ func (s *Sheet) Head(ctx context.Context, visit func(Row) bool) error {
 	return err
 }
 
-// Rows visits all rows, or none if the sheet is broken. A cell that is merged over several rows has its value in each.
-// The cells are valid during the visit. An error of visit is returned as it is.
+// Rows calls visit for each row, or for none if the sheet is malformed. A cell that is merged over
+// several rows has its value in each. The cells are valid only until visit returns. An error from
+// visit is returned unchanged.
 func (s *Sheet) Rows(ctx context.Context, visit func(Row) error) error {
 	check := &sheetReader{book: s.book, visit: func(Row) error { return nil }}
-	if err := check.read(ctx, s.part); err != nil { // the merges follow the rows
+	if err := check.readPart(ctx, s.part); err != nil { // the merges follow the rows
 		return err
 	}
 	slices.SortFunc(check.found, func(a, b merge) int { return cmp.Compare(a.first, b.first) })
 	var failed error
-	err := s.read(ctx, check.found, func(row Row) error {
+	err := s.readRows(ctx, check.found, func(row Row) error {
 		failed = visit(row)
 		return failed
 	})
 	return cmp.Or(failed, err)
 }
 
-func (s *Sheet) read(ctx context.Context, merges []merge, visit func(Row) error) error {
-	return (&sheetReader{book: s.book, pending: merges, open: map[int]openMerge{}, visit: visit}).read(ctx, s.part)
+func (s *Sheet) readRows(ctx context.Context, merges []merge, visit func(Row) error) error {
+	return (&sheetReader{book: s.book, pending: merges, open: map[int]openMerge{}, visit: visit}).readPart(ctx, s.part)
 }
 
-// merge is the first column of a range of merged cells.
+// merge is a range of merged cells: its first column, and its first and last row.
 type merge struct{ column, first, last int32 }
 
 // openMerge is the value of a merged cell, and the last row that has it.
@@ -109,49 +112,49 @@ type sheetReader struct {
 	book  *Book
 	visit func(Row) error
 	row   Row
-	// column is that of the current cell, from 1.
+	// column is the column of the current cell, counted from 1.
 	column      int
 	kind, style string
 	text        cellText
-	// formula and value are set if the current cell has such an element.
+	// formula and value are set if the current cell has a formula element or a value element.
 	formula, value bool
 
 	found, pending []merge
 	open           map[int]openMerge // by column
 }
 
-func (r *sheetReader) read(ctx context.Context, part string) error {
-	err := r.book.walk(ctx, part, maxStreamed, visitor{r.start, r.addText, r.end})
+func (r *sheetReader) readPart(ctx context.Context, part string) error {
+	err := r.book.walkPart(ctx, part, maxStreamed, visitor{r.startElement, r.addText, r.endElement})
 	if err != nil && r.row.Number > 0 {
 		return fmt.Errorf("at row %d: %w", r.row.Number, err)
 	}
 	return err
 }
 
-func (r *sheetReader) start(parent string, e *xml.StartElement) (err error) {
+func (r *sheetReader) startElement(parent string, e *xml.StartElement) (err error) {
 	switch name := e.Name.Local; {
 	case parent == "sheetData" && name == "row":
 		number := r.row.Number + 1
-		if given := attribute(e, "r"); given != "" {
+		if given := attributeOf(e, "r"); given != "" {
 			if number, err = strconv.Atoi(given); err != nil || number <= r.row.Number {
 				return fmt.Errorf("the next row has the number %.20q", given)
 			}
 		}
 		r.row, r.column = Row{Number: number, Cells: r.row.Cells[:0]}, 0
 	case parent == "row" && name == "c":
-		given, column := attribute(e, "r"), r.column+1
+		given, column := attributeOf(e, "r"), r.column+1
 		if given != "" {
 			column, _ = parseReference(given)
 		}
 		if column <= r.column || column > maxColumns {
 			return fmt.Errorf("the cell %.20q is out of order, or beyond the last column", given)
 		}
-		r.column, r.kind, r.style, r.formula, r.value = column, attribute(e, "t"), attribute(e, "s"), false, false
+		r.column, r.kind, r.style, r.formula, r.value = column, attributeOf(e, "t"), attributeOf(e, "s"), false, false
 		r.text = r.text[:0]
 	case parent == "c":
 		r.formula, r.value = r.formula || name == "f", r.value || name == "v" || name == "is"
 	case name == "mergeCell":
-		return r.addMerge(attribute(e, "ref"))
+		return r.addMerge(attributeOf(e, "ref"))
 	}
 	return nil
 }
@@ -188,14 +191,14 @@ func (r *sheetReader) addMerge(cells string) error {
 	return nil
 }
 
-func (r *sheetReader) end(name string) error {
+func (r *sheetReader) endElement(name string) error {
 	switch {
 	case name == "c" && r.column > 0:
-		cell, err := r.cell(string(r.text))
+		cell, err := r.parseCell(string(r.text))
 		if err != nil {
 			return err
 		}
-		return r.put(r.column, cell)
+		return r.putCell(r.column, cell)
 	case name == "row" && r.column > 0 && len(r.row.Cells) > 0:
 		if err := r.fillMerged(); err != nil {
 			return err
@@ -206,8 +209,8 @@ func (r *sheetReader) end(name string) error {
 	return nil
 }
 
-// put sets a cell of the current row.
-func (r *sheetReader) put(column int, cell Cell) error {
+// putCell sets a cell of the current row.
+func (r *sheetReader) putCell(column int, cell Cell) error {
 	if cell.Text == "" && column > len(r.row.Cells) {
 		return nil
 	}
@@ -225,7 +228,7 @@ func (r *sheetReader) fillMerged() error {
 	for column, m := range r.open {
 		if m.last < r.row.Number {
 			delete(r.open, column)
-		} else if err := r.put(column, m.Cell); err != nil {
+		} else if err := r.putCell(column, m.Cell); err != nil {
 			return err
 		}
 	}
@@ -242,11 +245,11 @@ func (r *sheetReader) isUncomputed(stored string) bool {
 	return r.formula && (!r.value || stored == "" && r.kind != "str" || stored == "0" && r.kind != "s" && r.book.uncomputed)
 }
 
-// cell returns the current cell.
-func (r *sheetReader) cell(stored string) (Cell, error) {
+// parseCell converts the stored text of the current cell according to the cell's type.
+func (r *sheetReader) parseCell(stored string) (Cell, error) {
 	switch {
 	case r.isUncomputed(stored):
-		return invalid("the formula has no result yet: open the workbook in a spreadsheet, and save it"), nil
+		return invalidCell("the formula has no result yet: open the workbook in a spreadsheet, and save it"), nil
 	case stored == "":
 		return Cell{}, nil
 	}
@@ -263,7 +266,7 @@ func (r *sheetReader) cell(stored string) (Cell, error) {
 	case "d":
 		return isoCell(stored), nil
 	case "e":
-		return invalid("%.40q is an error of a spreadsheet: correct the formula, or empty the cell", stored), nil
+		return invalidCell("%.40q is an error of a spreadsheet: correct the formula, or empty the cell", stored), nil
 	}
 	return Cell{}, fmt.Errorf("a cell has the unknown type %.20q", r.kind)
 }

@@ -51,7 +51,8 @@ func unescape(text string) string {
 	})
 }
 
-// sharedTexts are the texts to which cells refer by number, one after the other. The first ones may be in a file.
+// sharedTexts holds the workbook's shared strings, to which cells refer by number. They are
+// concatenated, and beyond textsInMemory bytes they spill to a temporary file.
 type sharedTexts struct {
 	ends   []uint32
 	file   *os.File
@@ -61,7 +62,7 @@ type sharedTexts struct {
 
 func (b *Book) readTexts(ctx context.Context, part string) error {
 	var text cellText
-	return b.walk(ctx, part, maxStreamed, visitor{text: text.add, end: func(name string) (err error) {
+	return b.walkPart(ctx, part, maxStreamed, visitor{text: text.add, end: func(name string) (err error) {
 		if name == "si" {
 			text, err = text[:0], b.texts.add(text)
 		}

@@ -36,7 +36,8 @@ type Book struct {
 	texts    sharedTexts
 	formats  []format // by the style of a cell
 	from1904 bool
-	// uncomputed is set if the writer of the file has left the formulas to the next spreadsheet that opens it.
+	// uncomputed is set if the program that wrote the file asks for all formulas to be computed
+	// when the file is opened.
 	uncomputed bool
 }
 
@@ -52,13 +53,14 @@ func Open(ctx context.Context, from io.ReaderAt, size int64) (*Book, error) {
 	for _, part := range archive.File {
 		b.parts[partName("", part.Name)] = part
 	}
-	if err := b.read(ctx); err != nil {
+	if err := b.readWorkbook(ctx); err != nil {
 		return nil, errors.Join(err, b.Close())
 	}
 	return b, nil
 }
 
-// directoryReader stops archive/zip, which keeps the whole list of parts in memory, after some bytes. -1 is no limit.
+// directoryReader fails after left bytes, to bound the list of parts that archive/zip keeps in
+// memory. A left of -1 means no limit.
 type directoryReader struct {
 	from io.ReaderAt
 	left int
@@ -84,9 +86,9 @@ func partName(folder, target string) string {
 	return strings.ToLower(path.Clean(target)[1:])
 }
 
-func (b *Book) part(name string) *zip.File { return b.parts[partName("", name)] }
+func (b *Book) findPart(name string) *zip.File { return b.parts[partName("", name)] }
 
-func (b *Book) read(ctx context.Context) error {
+func (b *Book) readWorkbook(ctx context.Context) error {
 	top, err := b.readLinks(ctx, "")
 	if err != nil {
 		return err
@@ -96,34 +98,34 @@ func (b *Book) read(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	err = b.walk(ctx, main, maxKept, visitor{start: func(_ string, e *xml.StartElement) error {
+	err = b.walkPart(ctx, main, maxKept, visitor{start: func(_ string, e *xml.StartElement) error {
 		switch e.Name.Local {
 		case "workbookPr": // an extension has an element of this name too
-			b.from1904 = b.from1904 || isTrue(attribute(e, "date1904"))
+			b.from1904 = b.from1904 || isTrue(attributeOf(e, "date1904"))
 		case "calcPr":
-			b.uncomputed = isTrue(attribute(e, "fullCalcOnLoad"))
+			b.uncomputed = isTrue(attributeOf(e, "fullCalcOnLoad"))
 		case "sheet":
 			if len(b.Sheets) == maxSheets {
 				return fmt.Errorf("it has more than %d sheets", maxSheets)
 			}
-			hidden := cmp.Or(attribute(e, "state"), "visible") != "visible"
-			b.Sheets = append(b.Sheets, &Sheet{Name: attribute(e, "name"), Hidden: hidden, book: b, part: related.byID[attribute(e, "id")]})
+			hidden := cmp.Or(attributeOf(e, "state"), "visible") != "visible"
+			b.Sheets = append(b.Sheets, &Sheet{Name: attributeOf(e, "name"), Hidden: hidden, book: b, part: related.byID[attributeOf(e, "id")]})
 		}
 		return nil
 	}})
 	if err == nil && len(b.Sheets) == 0 {
 		err = errors.New("it has no sheets")
 	}
-	if part := cmp.Or(related.byType["styles"], "xl/styles.xml"); err == nil && b.part(part) != nil {
+	if part := cmp.Or(related.byType["styles"], "xl/styles.xml"); err == nil && b.findPart(part) != nil {
 		err = b.readFormats(ctx, part)
 	}
-	if part := cmp.Or(related.byType["sharedStrings"], "xl/sharedStrings.xml"); err == nil && b.part(part) != nil {
+	if part := cmp.Or(related.byType["sharedStrings"], "xl/sharedStrings.xml"); err == nil && b.findPart(part) != nil {
 		err = b.readTexts(ctx, part)
 	}
 	return err
 }
 
-// links has the names of the parts to which a part refers.
+// links holds the names of the parts to which one part refers, by relationship id and by type.
 type links struct{ byID, byType map[string]string }
 
 // readLinks reads the relationships of a part, or of the archive if the name is "".
@@ -133,10 +135,11 @@ func (b *Book) readLinks(ctx context.Context, part string) (links, error) {
 	if name = folder + "_rels/" + name + ".rels"; b.parts[name] == nil {
 		return found, nil
 	}
-	return found, b.walk(ctx, name, maxKept, visitor{start: func(_ string, e *xml.StartElement) error {
-		// The names of the archive are shared, so that many links to a long folder need no memory.
-		if target := b.parts[partName(folder, attribute(e, "Target"))]; target != nil {
-			found.byID[attribute(e, "Id")], found.byType[path.Base(attribute(e, "Type"))] = target.Name, target.Name
+	return found, b.walkPart(ctx, name, maxKept, visitor{start: func(_ string, e *xml.StartElement) error {
+		// Reuse the archive's own name strings, so that many links to long names need no extra
+		// memory.
+		if target := b.parts[partName(folder, attributeOf(e, "Target"))]; target != nil {
+			found.byID[attributeOf(e, "Id")], found.byType[path.Base(attributeOf(e, "Type"))] = target.Name, target.Name
 		}
 		return nil
 	}})
@@ -149,9 +152,10 @@ type visitor struct {
 	end   func(name string) error
 }
 
-// walk reads a part of at most so many bytes to its end, where archive/zip verifies its checksum.
-func (b *Book) walk(ctx context.Context, name string, limit uint64, v visitor) error {
-	part := b.part(name)
+// walkPart passes the XML of a part to v. It refuses a part that unpacks to more than limit bytes.
+// It reads the part to its end, so that archive/zip verifies the checksum.
+func (b *Book) walkPart(ctx context.Context, name string, limit uint64, v visitor) error {
+	part := b.findPart(name)
 	switch {
 	case part == nil:
 		return fmt.Errorf("the part %s is missing", cmp.Or(name, "of this sheet"))
@@ -198,7 +202,7 @@ func (v visitor) visit(ctx context.Context, tokens xml.TokenReader) error {
 	return ctx.Err()
 }
 
-func attribute(e *xml.StartElement, name string) string {
+func attributeOf(e *xml.StartElement, name string) string {
 	for _, a := range e.Attr {
 		if a.Name.Local == name && a.Name.Space != "xmlns" {
 			return a.Value

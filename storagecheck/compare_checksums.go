@@ -21,7 +21,8 @@ func measureOf(e *listing.Entry) measure {
 	return m
 }
 
-// knownMeasure takes a size and checksums from the catalogue or a replica dump, where they may lack leading zeros.
+// knownMeasure builds a measure from the size and checksums in the catalogue or a replica dump,
+// where checksums may lack leading zeros.
 func knownMeasure(bytes uint64, checksums ...string) measure {
 	m := measure{bytes: strconv.FormatUint(bytes, 10)}
 	for _, sum := range checksums {
@@ -56,28 +57,28 @@ func (m measure) difference(known measure) string {
 	return ""
 }
 
-// lacksChecksum reports whether the known file has no checksum of a kind that the listed one has.
+// lacksChecksum reports whether m has a checksum, but known has none of the same algorithm.
 func (m measure) lacksChecksum(known measure) bool {
 	return m.adler32+m.md5 != "" && (m.adler32 == "" || known.adler32 == "") && (m.md5 == "" || known.md5 == "")
 }
 
-// weigh compares a listed file's size and checksums with the catalogue's. A replica dump has only one
-// checksum, so files whose other checksum is needed are queued for a lookup.
-func (c *check) weigh(e *entry) error {
+// compareMeasures compares a listed file's size and checksums with the catalogue's. A replica dump
+// has only one checksum, so files whose other checksum is needed are queued for a lookup.
+func (c *check) compareMeasures(e *entry) error {
 	if e.listed == (measure{}) || e.before != available || e.after != available {
 		return nil
 	}
-	if c.differs(e) || !e.listed.lacksChecksum(e.known) {
+	if c.reportDifference(e) || !e.listed.lacksChecksum(e.known) {
 		return nil
 	}
 	unsure := *e
-	if c.unsure = append(c.unsure, &unsure); len(c.unsure) < actBatch {
+	if c.needChecksums = append(c.needChecksums, &unsure); len(c.needChecksums) < actBatch {
 		return nil
 	}
-	return c.weighUnsure()
+	return c.compareQueued()
 }
 
-func (c *check) differs(e *entry) bool {
+func (c *check) reportDifference(e *entry) bool {
 	why := e.listed.difference(e.known)
 	if why != "" {
 		c.summary.Differing++
@@ -88,9 +89,9 @@ func (c *check) differs(e *entry) bool {
 	return why != ""
 }
 
-func (c *check) weighUnsure() error {
-	unsure := c.unsure
-	if c.unsure = nil; len(unsure) == 0 {
+func (c *check) compareQueued() error {
+	unsure := c.needChecksums
+	if c.needChecksums = nil; len(unsure) == 0 {
 		return nil
 	}
 	query := client.ReplicaQuery{AllStates: true, OnlyOwn: true}
@@ -108,7 +109,7 @@ func (c *check) weighUnsure() error {
 		known[client.DIDName{Scope: file.Scope, Name: file.Name}] = knownMeasure(file.Bytes, file.Adler32, file.MD5)
 	}
 	for i, e := range unsure {
-		if e.known = known[query.DIDs[i]]; !c.differs(e) && e.listed.lacksChecksum(e.known) {
+		if e.known = known[query.DIDs[i]]; !c.reportDifference(e) && e.listed.lacksChecksum(e.known) {
 			c.summary.Uncompared++
 		}
 	}

@@ -9,14 +9,14 @@ import (
 	"io"
 )
 
-// objects reads JSON objects that take several lines each, or that are in an array.
-type objects struct {
-	reading
+// objectList reads JSON objects that take several lines each, or that are in an array.
+type objectList struct {
+	parseOptions
 	inArray bool
 }
 
-func (o objects) each(name string, from *bufio.Reader, visit func(entry) error) error {
-	limited := &bounded{from: from, left: maxEntry}
+func (o objectList) eachObject(name string, from *bufio.Reader, visit func(entry) error) error {
+	limited := &boundedReader{from: from, left: maxEntry}
 	decoder := json.NewDecoder(limited)
 	var err error
 	if o.inArray {
@@ -30,7 +30,7 @@ func (o objects) each(name string, from *bufio.Reader, visit func(entry) error) 
 			break
 		}
 		if err := visit(o.textEntry(at, text)); err != nil {
-			return fmt.Errorf("%s: %w", at.in(name), err)
+			return fmt.Errorf("%s: %w", at.formatIn(name), err)
 		}
 	}
 	if err == nil {
@@ -42,7 +42,7 @@ func (o objects) each(name string, from *bufio.Reader, visit func(entry) error) 
 	case errors.Is(err, io.EOF):
 		err = errors.New("the array has no end")
 	}
-	return fmt.Errorf("%s: %w", at.in(name), err)
+	return fmt.Errorf("%s: %w", at.formatIn(name), err)
 }
 
 // endArray reads the end of an array and of the list.

@@ -18,15 +18,16 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/files/listing"
 )
 
-// errNoPlace is the error for a storage listing that is imported without --scope and --rse. It ends the
-// import.
-var errNoPlace = errors.New("names no scope and no RSE: give them with --scope and --rse")
+// errNoDestination is the error for a storage listing that is imported without --scope and --rse.
+// It ends the import.
+var errNoDestination = errors.New("names no scope and no RSE: give them with --scope and --rse")
 
-// eachStored reads a listing of a storage with one path per line, such as the output of md5sum.
-func (o reading) eachStored(f listing.Form) form {
+// newListingReader returns the reader for a storage listing with one path per line, such as the
+// output of md5sum.
+func (o parseOptions) newListingReader(f listing.Form) listReader {
 	return func(name string, from *bufio.Reader, visit func(entry) error) error {
 		if o.scope == "" || o.rse == "" {
-			return fmt.Errorf("%s: the output of %s %w", name, f.Name, errNoPlace)
+			return fmt.Errorf("%s: the output of %s %w", name, f.Name, errNoDestination)
 		}
 		if f.Ambiguous {
 			return fmt.Errorf("%s: the numbers at the start of the lines can be sizes or parts of names: "+
@@ -50,15 +51,15 @@ func (o reading) eachStored(f listing.Form) form {
 	}
 }
 
-// isStoredObject reports whether a JSON object is one of rclone lsjson.
+// isStoredObject reports whether a JSON object comes from rclone lsjson.
 func isStoredObject(text []byte) bool {
 	return bytes.Contains(text, []byte(`"IsDir"`)) && bytes.Contains(text, []byte(`"Path"`))
 }
 
-// parseStoredObject reads an object of rclone lsjson. A folder is nil.
-func (o reading) parseStoredObject(text []byte) (*item, error) {
+// parseStoredObject parses an object from rclone lsjson. It returns nil for a folder.
+func (o parseOptions) parseStoredObject(text []byte) (*item, error) {
 	if o.scope == "" || o.rse == "" {
-		return nil, fmt.Errorf("the output of rclone lsjson %w", errNoPlace)
+		return nil, fmt.Errorf("the output of rclone lsjson %w", errNoDestination)
 	}
 	e, err := listing.ParseObject(text)
 	if err != nil || e.IsDir {
@@ -69,8 +70,9 @@ func (o reading) parseStoredObject(text []byte) (*item, error) {
 
 var errNoSize = errors.New("the list has no size for it, and the catalogue does not know it")
 
-// storedItem returns the file of an entry of a storage listing. Its path is its name until locate has seen the RSE.
-func (o reading) storedItem(e *listing.Entry) (*item, error) {
+// storedItem converts an entry of a storage listing to an item. The listed path serves as the
+// file's name until resolveListedPath derives the real one.
+func (o parseOptions) storedItem(e *listing.Entry) (*item, error) {
 	if !utf8.ValidString(e.Path) {
 		return nil, fmt.Errorf("%q is not in UTF-8: save the list in that encoding, or rename the file", e.Path)
 	}
@@ -86,11 +88,11 @@ func (o reading) storedItem(e *listing.Entry) (*item, error) {
 	return i, nil
 }
 
-// locate resolves the name and the RSE path of a file from a storage listing, and reads a missing size
-// from the local file. at is nil without a cluster.
-func (r *importRun) locate(i *item, at *rse.RSE) error {
+// resolveListedPath resolves the name and the RSE path of a file from a storage listing, and reads
+// a missing size from the local file. at is nil without a cluster.
+func (r *importRun) resolveListedPath(i *item, at *rse.RSE) error {
 	if i.unusable {
-		r.note(i, "rounded sizes, and checksums other than Adler-32 and MD5, are not imported", "")
+		r.addWarning(i, "rounded sizes, and checksums other than Adler-32 and MD5, are not imported", "")
 	}
 	listed, own := i.file.Name, localFolder(at)
 	folders := []string{".", filepath.Dir(r.sources[i.source].Name)}
@@ -102,7 +104,7 @@ func (r *importRun) locate(i *item, at *rse.RSE) error {
 	}
 	local := findLocal(i, listed, folders)
 	if _, err := os.Stat(local); err != nil && own != "" && i.unsized == nil {
-		r.note(i, "listed files are not in the folder of their RSE: if the listing is of a folder below it, name that with --folder", local)
+		r.addWarning(i, "listed files are not in the folder of their RSE: if the listing is of a folder below it, name that with --folder", local)
 	}
 	relative, found := relativePath(listed, local, r.cfg.Folder, own, at)
 	if !found {
@@ -130,8 +132,8 @@ func localFolder(at *rse.RSE) string {
 	return ""
 }
 
-// findLocal takes a missing size from the first folder that has the file. It returns the absolute path that the file has
-// in the first folder.
+// findLocal returns the absolute path that a listed file would have in the first folder. If the
+// item has no size, findLocal reads it from the first folder that has the file.
 func findLocal(i *item, listed string, folders []string) (first string) {
 	for _, folder := range folders {
 		local := filepath.FromSlash(listed)
@@ -154,8 +156,8 @@ func findLocal(i *item, listed string, folders []string) (first string) {
 	return first
 }
 
-// relativePath returns the path of a listed file below the folder of its RSE. local is its path on this host, named is
-// the folder that the user has named, and own is that of the RSE on this host.
+// relativePath returns the path of a listed file relative to the folder of its RSE. local is the
+// file's path on this host, named is Config.Folder, and own is the RSE's folder on this host.
 func relativePath(listed, local, named, own string, at *rse.RSE) (string, bool) {
 	for _, folder := range []string{own, named} {
 		if absolute, err := filepath.Abs(folder); err == nil && folder != "" {

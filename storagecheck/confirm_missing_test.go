@@ -68,7 +68,7 @@ func TestAsksForNoMoreThanMayBeLost(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	names := []string{"kept"}
-	for i := range 3 * askedTogether {
+	for i := range 3 * askBatch {
 		names = append(names, fmt.Sprint(i))
 	}
 	paths := s.register(t, names...)
@@ -85,7 +85,7 @@ func TestAsksForNoMoreThanMayBeLost(t *testing.T) {
 	}
 	_, err := Run(t.Context(), cfg)
 	require.ErrorIs(t, err, ErrTooMany)
-	require.EqualValues(t, askedTogether, asked.Load())
+	require.EqualValues(t, askBatch, asked.Load())
 }
 
 type answering = func(http.ResponseWriter, *http.Request) bool

@@ -16,14 +16,14 @@ type itemPosition struct {
 	object bool
 }
 
-func (p itemPosition) in(source string) string {
+func (p itemPosition) formatIn(source string) string {
 	if p.object {
 		return fmt.Sprintf("%s, object %d", source, p.number)
 	}
 	return fmt.Sprintf("%s:%d", source, p.number)
 }
 
-// entry is one file of a list as it is written: a line, a row of a table, or a JSON object.
+// entry is the unparsed input for one file: a line, a row of a table, or a JSON object.
 type entry struct {
 	itemPosition
 	length int // in bytes
@@ -31,8 +31,8 @@ type entry struct {
 	read func() (*item, error)
 }
 
-// reading holds the defaults and options with which a list is parsed; see Config.
-type reading struct {
+// parseOptions holds the defaults and options with which a list is parsed; see Config.
+type parseOptions struct {
 	scope, rse string
 	meta       []string
 	// ignored is called with the table columns that the importer does not recognize.
@@ -40,39 +40,40 @@ type reading struct {
 }
 
 // textEntry returns the entry of a line or a JSON object.
-func (o reading) textEntry(at itemPosition, text []byte) entry {
-	return entry{itemPosition: at, length: len(text), read: func() (*item, error) { return o.parse(text) }}
+func (o parseOptions) textEntry(at itemPosition, text []byte) entry {
+	return entry{itemPosition: at, length: len(text), read: func() (*item, error) { return o.parseLine(text) }}
 }
 
-// form is a parser for one list format. It calls visit for each entry. Its errors begin with the list's
-// name and a position in it.
-type form func(name string, from *bufio.Reader, visit func(entry) error) error
+// listReader reads a list in one format, and calls visit for each entry. Its errors begin with the
+// list's name and a position in it.
+type listReader func(name string, from *bufio.Reader, visit func(entry) error) error
 
 const (
 	// headLength is the maximum number of bytes of a list that may precede the header of a table. headLines
 	// is the same limit in lines.
 	headLength = 64 << 10
 	headLines  = 20
-	// maxEntry bounds the length of an entry in bytes, as that of a line.
+	// maxEntry is the maximum length of an entry in bytes. It equals the limit for a line of a
+	// dump.
 	maxEntry = 4 << 20
 )
 
-// readList visits the entries of a list in any form.
-func (o reading) readList(name string, from io.Reader, visit func(entry) error) error {
+// readList detects the format of a list, and calls visit for each entry.
+func (o parseOptions) readList(name string, from io.Reader, visit func(entry) error) error {
 	text := bufio.NewReaderSize(from, headLength)
 	for {
 		_, err := text.Peek(text.Buffered() + 1) // waits for more; an error comes again with the next read
 		head, _ := text.Peek(text.Buffered())
-		if read := o.findForm(head, err != nil); read != nil {
+		if read := o.detectFormat(head, err != nil); read != nil {
 			return read(name, text, visit)
 		}
 	}
 }
 
-// findForm detects the format of a list from its first bytes, head. It returns nil if it needs more bytes.
-// complete is set if no more can be read.
-func (o reading) findForm(head []byte, complete bool) form {
-	if read, known := o.findObjects(bytes.TrimSpace(head), complete); read != nil || !known {
+// detectFormat detects the format of a list from its first bytes, head. It returns nil if it needs
+// more bytes. complete is set if no more can be read.
+func (o parseOptions) detectFormat(head []byte, complete bool) listReader {
+	if read, known := o.detectObjects(bytes.TrimSpace(head), complete); read != nil || !known {
 		return read
 	}
 	offset, titles := 0, 0
@@ -92,10 +93,10 @@ func (o reading) findForm(head []byte, complete bool) form {
 				return nil
 			}
 			if t := o.newTable(string(line)); t != nil && (text[0] != '#' || !isEntry(head[offset+len(line):])) {
-				return t.at(offset, number).each
+				return t.setHeaderPosition(offset, number).eachRow
 			}
 			if titles == 1 && text[0] != '#' {
-				lacking = o.tableKnowing(string(line), 1).at(offset, number)
+				lacking = o.newTableWithMinimum(string(line), 1).setHeaderPosition(offset, number)
 			}
 		}
 		if offset += len(line) + 1; !ended {
@@ -104,25 +105,27 @@ func (o reading) findForm(head []byte, complete bool) form {
 	}
 	head = head[:min(offset, len(head))]
 	if lacking != nil && listing.FindForm(head).Name == "" {
-		return lacking.each // lacking.each reports the missing columns
+		return lacking.eachRow // lacking.each reports the missing columns
 	}
-	return o.findListing(head)
+	return o.detectListing(head)
 }
 
-// at records the byte offset and line of the table's header, and returns t, which may be nil.
-func (t *table) at(offset, line int) *table {
+// setHeaderPosition records the byte offset and line of the table's header, and returns t, which
+// may be nil.
+func (t *table) setHeaderPosition(offset, line int) *table {
 	if t != nil {
 		t.offset, t.line = offset, line
 	}
 	return t
 }
 
-// findListing returns the form of a list that has no header, and does not begin with an entry.
-func (o reading) findListing(head []byte) form {
+// detectListing returns the reader for a list that has no header and does not begin with an entry.
+// Such a list is usually a storage listing.
+func (o parseOptions) detectListing(head []byte) listReader {
 	f := listing.FindForm(head)
 	isPaths := o.scope != "" && o.rse != "" && !bytes.ContainsAny(head, "\t{")
 	if f.Name != "" || isPaths {
-		return o.eachStored(f)
+		return o.newListingReader(f)
 	}
 	return o.eachLine
 }
@@ -130,7 +133,7 @@ func (o reading) findListing(head []byte) form {
 // HasHeader reports whether text begins with a table header that the importer recognizes. meta is
 // Config.Meta.
 func HasHeader(text io.Reader, meta []string) bool {
-	lines, o := bufio.NewScanner(io.LimitReader(text, headLength)), reading{meta: meta}
+	lines, o := bufio.NewScanner(io.LimitReader(text, headLength)), parseOptions{meta: meta}
 	for titles := 0; titles < headLines && lines.Scan(); titles += min(1, len(lines.Bytes())) {
 		if o.newTable(lines.Text()) != nil {
 			return true
@@ -139,9 +142,9 @@ func HasHeader(text io.Reader, meta []string) bool {
 	return false
 }
 
-// findObjects returns the form of a list that begins with an array, or with an object of several lines,
-// and nil for any other. known is false if more input is needed to decide.
-func (o reading) findObjects(start []byte, complete bool) (read form, known bool) {
+// detectObjects returns the reader for a list that begins with a JSON array or a multi-line JSON
+// object, and nil for any other list. known is false if more input is needed to decide.
+func (o parseOptions) detectObjects(start []byte, complete bool) (read listReader, known bool) {
 	if len(start) == 0 || start[0] != '{' && start[0] != '[' {
 		return nil, true
 	}
@@ -150,12 +153,12 @@ func (o reading) findObjects(start []byte, complete bool) (read form, known bool
 	case next == 0 && !complete:
 		return nil, false
 	case start[0] == '[' && (next == '{' || next == ']'), start[0] == '{' && bytes.IndexByte(space, '\n') >= 0:
-		return objects{reading: o, inArray: start[0] == '['}.each, true
+		return objectList{parseOptions: o, inArray: start[0] == '['}.eachObject, true
 	}
 	return nil, true
 }
 
-// spaceAfter returns the space at the beginning of a text and the byte after it, 0 for none.
+// spaceAfter returns the leading white space of text, and the byte after it, or 0 if there is none.
 func spaceAfter(text []byte) (space []byte, next byte) {
 	rest := bytes.TrimLeft(text, " \t\r\n")
 	if len(rest) > 0 {
@@ -164,7 +167,7 @@ func spaceAfter(text []byte) (space []byte, next byte) {
 	return text[:len(text)-len(rest)], next
 }
 
-// firstLine returns the first line of a text that is not empty, and whether it is complete.
+// firstLine returns the first non-empty line of text, and whether a line break ends it.
 func firstLine(text []byte) (line []byte, ended bool) {
 	line, _, ended = bytes.Cut(bytes.TrimLeft(text, "\r\n"), []byte("\n"))
 	return bytes.TrimSpace(line), ended
@@ -186,7 +189,7 @@ func isEntry(text []byte) bool {
 }
 
 // eachLine reads lines of JSON and of replica dumps.
-func (o reading) eachLine(name string, from *bufio.Reader, visit func(entry) error) error {
+func (o parseOptions) eachLine(name string, from *bufio.Reader, visit func(entry) error) error {
 	return dump.EachLine(name, from, func(number int, line []byte) error {
 		if line = bytes.TrimSpace(line); len(line) == 0 {
 			return nil
@@ -195,13 +198,14 @@ func (o reading) eachLine(name string, from *bufio.Reader, visit func(entry) err
 	})
 }
 
-// bounded is a reader that fails after left bytes, so that an unterminated entry cannot exhaust memory.
-type bounded struct {
+// boundedReader is a reader that fails after left bytes, so that an unterminated entry cannot
+// exhaust memory.
+type boundedReader struct {
 	from io.Reader
 	left int
 }
 
-func (b *bounded) Read(to []byte) (int, error) {
+func (b *boundedReader) Read(to []byte) (int, error) {
 	if b.left <= 0 {
 		return 0, fmt.Errorf("this is longer than %d bytes", maxEntry)
 	}

@@ -15,60 +15,59 @@ import (
 )
 
 const (
-	// askedTogether is the number of files queried between two checks of the storage itself.
-	askedTogether = 256
-	// askedAtOnce is the number of concurrent existence queries to the storage.
-	askedAtOnce = 16
-	// askTime is the timeout of one existence query.
-	askTime = time.Minute
+	// askBatch is the number of files queried between two checks of the storage itself.
+	askBatch = 256
+	// askConcurrency is the number of concurrent existence queries to the storage.
+	askConcurrency = 16
+	// askTimeout is the timeout of one existence query.
+	askTimeout = time.Minute
 )
 
 // prover asks a storage for files by name, because a listing may lack files that are there: dCache, for example,
 // lists a folder as empty if it cannot read it.
 type prover struct {
 	exists storage.Exists
-	// control is a health check of the storage. It returns an error if the storage's responses cannot be
-	// trusted.
-	control func(ctx context.Context) error
-	// broken is the error that control has returned. After that, the storage is not asked any more.
+	// healthCheck returns an error if the storage's responses cannot be trusted.
+	healthCheck func(ctx context.Context) error
+	// broken is the first error of healthCheck. Once it is set, the storage gets no more queries.
 	broken error
 }
 
-// answer is the result of one existence query. If err is set, there is meaningless.
-type answer struct {
+// existence is the result of one existence query. The field there is valid only if err is nil.
+type existence struct {
 	there bool
 	err   error
 }
 
-// ask queries the storage for the existence of files. The results are valid only if the control check
-// passes before and after the queries.
-func (p *prover) ask(ctx context.Context, paths []string) ([]answer, error) {
-	answers := make([]answer, len(paths))
-	p.check(ctx)
+// queryPaths asks the storage whether files exist. Unless the health check passes before and after
+// the queries, every result is an error.
+func (p *prover) queryPaths(ctx context.Context, paths []string) ([]existence, error) {
+	answers := make([]existence, len(paths))
+	p.checkHealth(ctx)
 	if p.broken == nil {
 		var questions errgroup.Group
-		questions.SetLimit(askedAtOnce)
+		questions.SetLimit(askConcurrency)
 		for i, path := range paths {
 			questions.Go(func() error {
-				answers[i].there, answers[i].err = p.has(ctx, path)
+				answers[i].there, answers[i].err = p.queryPath(ctx, path)
 				return nil
 			})
 		}
 		_ = questions.Wait()
-		p.check(ctx)
+		p.checkHealth(ctx)
 	}
 	for i := range answers {
 		if p.broken != nil {
-			answers[i] = answer{err: p.broken}
+			answers[i] = existence{err: p.broken}
 		}
 	}
 	return answers, ctx.Err()
 }
 
-// has reports whether a file exists on the storage. If a path with repeated slashes is missing, it also
-// tries the cleaned path.
-func (p *prover) has(ctx context.Context, path string) (bool, error) {
-	ctx, cancel := context.WithTimeout(ctx, askTime)
+// queryPath reports whether a file exists on the storage. If a path with repeated slashes is
+// missing, it also tries the cleaned path.
+func (p *prover) queryPath(ctx context.Context, path string) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	there, err := p.exists(ctx, path)
 	if clean := cleanPath(path); !there && err == nil && clean != path {
@@ -77,14 +76,14 @@ func (p *prover) has(ctx context.Context, path string) (bool, error) {
 	return there, err
 }
 
-// check runs the control check and stores a failure in p.broken.
-func (p *prover) check(ctx context.Context) {
+// checkHealth runs the health check and stores a failure in p.broken.
+func (p *prover) checkHealth(ctx context.Context) {
 	if p.broken != nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, askTime)
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	if err := p.control(ctx); err != nil {
+	if err := p.healthCheck(ctx); err != nil {
 		p.broken = fmt.Errorf("the storage cannot be asked for files by name: %w", err)
 	}
 }
@@ -93,15 +92,16 @@ func (p *prover) check(ctx context.Context) {
 // the storage is unmounted or is a different one, so a missing file there is no proof of loss.
 type Witnesses []string
 
-// add remembers some of the listed files: the first, the second, the fourth and so on.
+// add samples the listed files: it keeps the first, the second, the fourth, the eighth and so on.
 func (w *Witnesses) add(path string, number int64) {
 	if number&(number-1) == 0 {
 		*w = append(*w, path)
 	}
 }
 
-// check returns an error unless one of the witnesses is there. Some may have been deleted since they were listed.
-func (w Witnesses) check(ctx context.Context, exists storage.Exists) (err error) {
+// checkAnyExists returns an error unless at least one witness exists. Others may have been deleted
+// since they were listed.
+func (w Witnesses) checkAnyExists(ctx context.Context, exists storage.Exists) (err error) {
 	for _, path := range slices.Backward(w) {
 		there, failed := exists(ctx, path)
 		if there && failed == nil {

@@ -25,27 +25,27 @@ type knownDID struct {
 	Open    bool
 }
 
-// lookUp returns the catalogue's entries for the given DIDs, omitting those that do not exist.
-func (r *importRun) lookUp(ctx context.Context, dids []client.DIDName) (map[client.DIDName]knownDID, error) {
+// lookUpDIDs returns the catalogue's entries for the given DIDs, omitting those that do not exist.
+func (r *importRun) lookUpDIDs(ctx context.Context, dids []client.DIDName) (map[client.DIDName]knownDID, error) {
 	found := map[client.DIDName]knownDID{}
-	if r.places == nil {
+	if r.destinations == nil {
 		return found, nil
 	}
 	for some := range slices.Chunk(dids, r.cfg.Batch) {
-		if err := r.lookUpSome(ctx, some, found); err != nil {
+		if err := r.lookUpBatch(ctx, some, found); err != nil {
 			return nil, err
 		}
 	}
 	return found, nil
 }
 
-// lookUpSome sends one request. If the server refuses it as invalid, it is split in halves, and a
+// lookUpBatch sends one request. If the server refuses it as invalid, it is split in halves, and a
 // malformed name counts as not found.
-func (r *importRun) lookUpSome(ctx context.Context, dids []client.DIDName, found map[client.DIDName]knownDID) error {
-	for meta, err := range r.client().MetadataOfMany(ctx, dids, "DID_COLUMN") {
+func (r *importRun) lookUpBatch(ctx context.Context, dids []client.DIDName, found map[client.DIDName]knownDID) error {
+	for meta, err := range r.nextClient().MetadataOfMany(ctx, dids, "DID_COLUMN") {
 		switch {
 		case errors.Is(err, client.ErrInvalid) && len(dids) > 1:
-			return errors.Join(r.lookUpSome(ctx, dids[:len(dids)/2], found), r.lookUpSome(ctx, dids[len(dids)/2:], found))
+			return errors.Join(r.lookUpBatch(ctx, dids[:len(dids)/2], found), r.lookUpBatch(ctx, dids[len(dids)/2:], found))
 		case errors.Is(err, client.ErrInvalid), errors.Is(err, client.ErrNotFound):
 			return nil
 		case err != nil:
@@ -66,8 +66,8 @@ func (r *importRun) lookUpSome(ctx context.Context, dids []client.DIDName, found
 	return nil
 }
 
-// agrees returns an error if a file contradicts the known one.
-func (d *knownDID) agrees(f *client.NewFile) error {
+// checkAgrees returns an error if the type, size or checksums of d contradict the file f.
+func (d *knownDID) checkAgrees(f *client.NewFile) error {
 	differs := func(known, given string) bool { return known != "" && given != "" && !strings.EqualFold(known, given) }
 	switch {
 	case d.Type != "FILE":
@@ -82,17 +82,18 @@ func (d *knownDID) agrees(f *client.NewFile) error {
 	return nil
 }
 
-// complete looks up the items that refer to an existing file. Items without a size get the stored size,
-// and items without replicas are marked in there. It returns the items that are not refused.
-func (r *importRun) complete(ctx context.Context, items []*item, there map[*item]bool) ([]*item, error) {
+// completeFromCatalogue looks up the items that refer to an existing file. Items without a size get
+// the stored size, and items without replicas are marked as accepted. It returns the items that are
+// not refused.
+func (r *importRun) completeFromCatalogue(ctx context.Context, items []*item, accepted map[*item]bool) ([]*item, error) {
 	depends := func(i *item) bool { return i.unsized != nil || len(i.replicas) == 0 }
 	var dids []client.DIDName
 	for _, i := range items {
 		if depends(i) {
-			dids = append(append(dids, i.name()), otherForms(i.name())...)
+			dids = append(append(dids, i.name()), otherUnicodeForms(i.name())...)
 		}
 	}
-	known, err := r.lookUp(ctx, dids)
+	known, err := r.lookUpDIDs(ctx, dids)
 	if err != nil {
 		return nil, err
 	}
@@ -107,36 +108,36 @@ func (r *importRun) complete(ctx context.Context, items []*item, there map[*item
 			if i.unsized != nil {
 				i.file.Bytes = d.Bytes
 			}
-			err = d.agrees(&i.file)
-		case slices.ContainsFunc(otherForms(i.name()), func(other client.DIDName) bool { return known[other].Type != "" }):
+			err = d.checkAgrees(&i.file)
+		case slices.ContainsFunc(otherUnicodeForms(i.name()), func(other client.DIDName) bool { return known[other].Type != "" }):
 			err = fmt.Errorf("the catalogue has this name only in another Unicode form: the list has %+q. "+
 				"Accents can be composed (NFC) or, as often on macOS, decomposed (NFD): copy the name from dapple did list", i.file.Name)
 		case len(i.replicas) > 0:
 			err = i.unsized
-		case r.places != nil:
+		case r.destinations != nil:
 			err = errors.New("the catalogue has no such file: to register it, give its size, and its RSE in a column or with --rse")
 		}
 		if err != nil {
-			r.refuse(i, "", err)
+			r.refuseItem(i, "", err)
 		} else if len(i.replicas) == 0 {
-			there[i] = true
-			r.noteUnusedChecksums(i, &d)
+			accepted[i] = true
+			r.warnOfUnusedChecksums(i, &d)
 		}
 		return err != nil
 	}), nil
 }
 
-// noteUnusedChecksums warns if an item without replicas has a checksum that the existing file lacks: only
-// registering a replica stores checksums.
-func (r *importRun) noteUnusedChecksums(i *item, d *knownDID) {
+// warnOfUnusedChecksums warns if an item without replicas has a checksum that the existing file
+// lacks: only registering a replica stores checksums.
+func (r *importRun) warnOfUnusedChecksums(i *item, d *knownDID) {
 	if d.Type != "" && (i.file.Adler32 != "" && d.Adler32 == "" || i.file.MD5 != "" && d.MD5 == "") {
-		r.note(i, "checksums are not stored without an RSE: name it with --rse", "")
+		r.addWarning(i, "checksums are not stored without an RSE: name it with --rse", "")
 	}
 	i.file.Adler32, i.file.MD5 = cmp.Or(d.Adler32, i.file.Adler32), cmp.Or(d.MD5, i.file.MD5)
 }
 
-// otherForms returns the names that look the same as a DID's, but have other code points.
-func otherForms(did client.DIDName) (others []client.DIDName) {
+// otherUnicodeForms returns the names that look the same as a DID's, but have other code points.
+func otherUnicodeForms(did client.DIDName) (others []client.DIDName) {
 	for _, form := range []norm.Form{norm.NFC, norm.NFD} {
 		if name := form.String(did.Name); name != did.Name {
 			others = append(others, client.DIDName{Scope: did.Scope, Name: name})

@@ -34,9 +34,9 @@ func parseDumped(text string) (*item, error) {
 	}
 	i.file.Adler32, i.file.MD5 = fullAdler32(adler32), md5
 	if isTime(r.Created) { // some programs leave a dash or their own number there
-		i.created(r.Created)
+		i.setCreated(r.Created)
 	}
-	state, known := letter(r.State)
+	state, known := stateLetter(r.State)
 	if !known {
 		return nil, errors.New("no state " + r.State)
 	}

@@ -17,8 +17,8 @@ import (
 // actBatch is the maximum number of files that one request declares or quarantines.
 const actBatch = 1000
 
-// Limit is the maximum number of lost or dark files for which a check still takes action. A listing that is
-// not complete, or of another RSE, exceeds it. The zero value allows none.
+// Limit is the maximum number of lost or dark files for which a check still takes action. It guards
+// against a listing that is incomplete or belongs to another RSE. The zero value allows no file.
 type Limit struct {
 	files int64
 	share float64 // of the replicas at the RSE, in percent; 0 if the limit is a number of files
@@ -59,7 +59,7 @@ func (l Limit) Check(files, replicas int64) error {
 func DeclareLost(
 	ctx context.Context, c *client.Client, rse, reason string, lost io.Reader, exists storage.Exists, known Witnesses, refused func(string),
 ) (declared int64, err error) {
-	asked := prover{exists: exists, control: func(ctx context.Context) error { return known.check(ctx, exists) }}
+	asked := prover{exists: exists, healthCheck: func(ctx context.Context) error { return known.checkAnyExists(ctx, exists) }}
 	err = inBatches(lost, func(lines []string) error {
 		files, paths := make([]client.DIDName, len(lines)), make([]string, len(lines))
 		for i, line := range lines {
@@ -67,7 +67,7 @@ func DeclareLost(
 			name, path, _ := strings.Cut(rest, "\t")
 			files[i], paths[i] = client.DIDName{Scope: scope, Name: name}, strings.TrimPrefix(path, "/")
 		}
-		answers, err := asked.ask(ctx, paths)
+		answers, err := asked.queryPaths(ctx, paths)
 		if err != nil {
 			return err
 		}
@@ -98,17 +98,17 @@ func DeclareLost(
 	return declared, err
 }
 
-// QuarantineDark quarantines the dark files of a list that Run has written, if the storage confirms
-// that it has them by these names. refused is called for each other file, with the reason. A
-// failure of one file does not affect the others.
+// QuarantineDark quarantines the files in a list of dark files that Run wrote, if the storage
+// confirms that they exist under these names. refused is called with the reason for each other
+// file. A failure of one file does not affect the others.
 func QuarantineDark(ctx context.Context, c *client.Client, rse string, dark io.Reader, exists storage.Exists, refused func(path string, why error)) (quarantined int64, err error) {
-	asked := prover{exists: exists, control: func(ctx context.Context) error { return checkMissing(ctx, exists) }}
+	asked := prover{exists: exists, healthCheck: func(ctx context.Context) error { return checkMissing(ctx, exists) }}
 	err = inBatches(dark, func(lines []string) error {
 		paths := make([]string, len(lines))
 		for i, line := range lines {
 			paths[i] = pathOfLine(line)
 		}
-		answers, err := asked.ask(ctx, paths)
+		answers, err := asked.queryPaths(ctx, paths)
 		if err != nil {
 			return err
 		}
@@ -123,7 +123,7 @@ func QuarantineDark(ctx context.Context, c *client.Client, rse string, dark io.R
 				there = append(there, path)
 			}
 		}
-		some, err := quarantine(ctx, c, rse, there, refused)
+		some, err := quarantinePaths(ctx, c, rse, there, refused)
 		quarantined += some
 		return err
 	})
@@ -133,9 +133,9 @@ func QuarantineDark(ctx context.Context, c *client.Client, rse string, dark io.R
 // errNotThere is the reason for not quarantining a listed file that the storage does not have under that name.
 var errNotThere = errors.New("the storage lists it, but does not have it by this name")
 
-// quarantine quarantines files and returns their number. If the catalogue refuses the request as invalid,
-// it retries each half to isolate the bad path.
-func quarantine(ctx context.Context, c *client.Client, rse string, paths []string, refused func(string, error)) (int64, error) {
+// quarantinePaths quarantines files and returns their number. If the catalogue refuses the request
+// as invalid, it retries each half to isolate the bad path.
+func quarantinePaths(ctx context.Context, c *client.Client, rse string, paths []string, refused func(string, error)) (int64, error) {
 	if len(paths) == 0 {
 		return 0, nil
 	}
@@ -150,11 +150,11 @@ func quarantine(ctx context.Context, c *client.Client, rse string, paths []strin
 		return 0, nil
 	}
 	middle := len(paths) / 2
-	first, err := quarantine(ctx, c, rse, paths[:middle], refused)
+	first, err := quarantinePaths(ctx, c, rse, paths[:middle], refused)
 	if err != nil {
 		return first, err
 	}
-	rest, err := quarantine(ctx, c, rse, paths[middle:], refused)
+	rest, err := quarantinePaths(ctx, c, rse, paths[middle:], refused)
 	return first + rest, err
 }
 

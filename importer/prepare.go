@@ -1,0 +1,171 @@
+package importer
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+// itemError is an error that the importer finds itself and that refuses only one item.
+type itemError struct{ error }
+
+func (u itemError) Unwrap() error { return u.error }
+
+// asItemError wraps a non-nil error in itemError, so that it refuses only one item.
+func asItemError(err error) error {
+	if err == nil {
+		return nil
+	}
+	return itemError{err}
+}
+
+// prepareItem gives a file its default dataset and its PFNs, and checks that its scopes and RSEs
+// exist.
+func (r *importRun) prepareItem(ctx context.Context, i *item) error {
+	if len(i.datasets) == 0 && r.cfg.Dataset.Name != "" {
+		i.datasets = []client.DIDName{r.cfg.Dataset}
+	}
+	if err := r.checkValues(i); err != nil {
+		return itemError{err}
+	}
+	if r.destinations == nil { // a preview without a cluster
+		if r.cfg.PathNames {
+			r.keepSpaces(i)
+		}
+		if i.stored {
+			return asItemError(r.resolveListedPath(i, nil))
+		}
+		return nil
+	}
+	if err := r.checkNewRSEs(ctx, i); err != nil {
+		return err
+	}
+	for _, d := range append([]client.DIDName{i.name()}, i.datasets...) {
+		if err := r.destinations.ensureScope(ctx, d.Scope, r.cfg.PathNames || slices.Contains(i.pathScopes, d.Scope)); err != nil {
+			return err
+		}
+	}
+	if i.pathNames = r.destinations.scopes[i.file.Scope].PathNames; i.pathNames {
+		r.keepSpaces(i)
+	}
+	for n := range i.replicas {
+		if err := r.prepareReplica(ctx, i, &i.replicas[n]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkValues checks the creation time and the metadata.
+func (r *importRun) checkValues(i *item) error {
+	switch {
+	case len(i.replicas) == 0 && i.file.Meta != nil:
+		i.file.Meta = nil
+		r.addWarning(i, "created_at is not stored without an RSE, because it is the time of registration: to store it as metadata, rename the column", "")
+	case r.canSetDates && i.badDate != nil:
+		return i.badDate
+	case !r.canSetDates && (i.file.Meta != nil || i.badDate != nil):
+		i.file.Meta = nil
+		r.addWarning(i, "creation times are not imported: only admins can set them, in a cluster of feature level 9 or higher", "")
+	}
+	if len(i.meta) == 0 {
+		return nil
+	}
+	if err := r.defaultCluster.CheckMetadata(i.meta); err != nil {
+		return err
+	}
+	r.warnOfIncomparable(i)
+	return nil
+}
+
+// checkNewRSEs returns an error if Config.Create would add an RSE that refuses the file's path. For
+// a storage listing the error ends the import, because its other lines would fail too.
+func (r *importRun) checkNewRSEs(ctx context.Context, i *item) error {
+	for _, one := range i.replicas {
+		if _, known := r.destinations.rses[one.rse]; known || !r.cfg.Create || one.path == "" || i.dumped {
+			continue
+		}
+		at, err := r.destinations.planRSE(ctx, one.rse)
+		if err != nil {
+			return err
+		}
+		trial := *i
+		trial.replicas, trial.unusable = []replica{one}, false
+		if (!i.stored || r.resolveListedPath(&trial, at) == nil) && r.checkPath(&trial, trial.replicas[0].path, at) == nil {
+			continue
+		}
+		err = fmt.Errorf("RSE %s does not exist, and --create would add a deterministic one, which cannot have a file at the path %s. "+
+			"Add it first, with the folder or URL at which the paths begin: dapple rse add %[1]s --non-deterministic --protocol file:///path/to/folder", one.rse, one.path)
+		if i.stored {
+			return err
+		}
+		return itemError{err}
+	}
+	return nil
+}
+
+func (r *importRun) prepareReplica(ctx context.Context, i *item, one *replica) error {
+	deterministic, err := r.destinations.ensureRSE(ctx, one.rse)
+	if err != nil {
+		return err
+	}
+	if deterministic && one.listed {
+		one.pfn = "" // it follows from the name, and the host may be another here
+	}
+	if one.path == "" && r.rehearsal == nil {
+		return nil
+	}
+	if one.at, err = r.destinations.readRSE(ctx, one.rse); err != nil {
+		return err
+	}
+	if i.stored {
+		if err := r.resolveListedPath(i, one.at); err != nil {
+			return itemError{err}
+		}
+	}
+	if strings.Contains(one.path, `\`) {
+		r.addWarning(i, `a \ in a path is taken as part of a name: if it separates folders, write /`, "")
+	}
+	switch {
+	case one.path == "":
+	case deterministic:
+		return r.checkPath(i, one.path, one.at)
+	default:
+		one.pfn, err = pfnOf(one.at, one.path, i.pathNames)
+	}
+	return err
+}
+
+// checkPath refuses a path that differs from the one that a deterministic RSE computes. For a
+// replica dump it only warns: the dump may come from another catalogue, and the RSE's path
+// algorithm may be set later.
+func (r *importRun) checkPath(i *item, given string, at *rse.RSE) error {
+	computed := at.Path(i.file.Scope, i.file.Name)
+	if relative, _ := belowPrefix(given, at); samePath(given, computed) || samePath(cmp.Or(relative, given), computed) {
+		return nil
+	}
+	advice := "if the files keep their own paths, use an RSE that was added with: dapple rse add NAME --non-deterministic --protocol file:///path/to/folder"
+	if i.dumped {
+		r.addWarning(i, fmt.Sprintf("%s is deterministic, and looks for files at other paths than the dump has; %s", at.Name, advice), fmt.Sprintf("%s instead of %s", computed, given))
+		return nil
+	}
+	return itemError{fmt.Errorf("%s is deterministic, and would look for the file at %s, not at the path %s; %s", at.Name, computed, given, advice)}
+}
+
+// pfnOf returns the PFN of a path at an RSE, using the RSE's first protocol. It refuses a path with
+// a ?, which would end the PFN, unless the scope accepts paths as names.
+func pfnOf(at *rse.RSE, path string, pathNames bool) (string, error) {
+	if strings.Contains(path, "?") && !pathNames {
+		return "", itemError{fmt.Errorf("path %q: a PFN ends at ?, so rename the file", path)}
+	}
+	if len(at.Protocols) == 0 {
+		return "", fmt.Errorf("RSE %s is not deterministic and has no protocol, which would say where its files are", at.Name)
+	}
+	first := at.Protocols[0]
+	return fmt.Sprintf("%s://%s:%d/%s/%s", first.Scheme, first.Hostname, first.Port, strings.Trim(first.Prefix, "/"), strings.TrimLeft(path, "/")), nil
+}

@@ -45,7 +45,7 @@ func (l *deletionLease) addUnlocked(element *rse.RSE, greedy bool) error {
 			return err
 		}
 		l.eviction, missing = command.DeletedForSpace, space.Deletable()
-		if err := l.evictUnread(element, missing); err != nil {
+		if err := l.evictUnread(element, space.DeletableUnread()); err != nil {
 			return err
 		}
 		missing -= min(missing, l.freed[element.ID])
@@ -70,8 +70,8 @@ func compareUse(a, b unlocked) int {
 }
 
 // evictUnread leases the deletion of unverified replicas that unprivileged accounts registered at an RSE,
-// until the command frees missing bytes. Since kv.Level11 they are evicted first, so that registering a
-// nonexistent file evicts no other replica.
+// until the command frees missing bytes. Since kv.Level11 they are evicted first. They may not exist, so
+// no other replica is evicted for the space that they claim.
 func (l *deletionLease) evictUnread(element *rse.RSE, missing uint64) error {
 	if !l.level11 || missing <= l.freed[element.ID] {
 		return nil

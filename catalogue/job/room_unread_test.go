@@ -39,9 +39,23 @@ func TestUnreadReplicasAreEvictedFirst(t *testing.T) {
 	require.NoError(t, s.registerAs("joe", "j", "phantom", "", s.now))
 	require.Equal(t, []string{"phantom"}, s.room())
 	require.Empty(t, s.room())
+}
 
+func TestUnreadReplicaEvictsNoCache(t *testing.T) {
+	s := newScratchStore(t)
+	s.cache(openRSE, "a", "b", "c", "d", "e")
+	require.NoError(t, s.registerAs("joe", "j", "lasting", "", 0))
 	require.NoError(t, s.registerAs("joe", "j", "fresh", "", s.now+day))
-	require.Equal(t, []string{"a"}, s.room(), "an upload takes space before its tombstone has passed too")
+	require.Empty(t, s.room())
+	element, err := rse.Get(s.tx, openRSE)
+	require.NoError(t, err)
+	space, err := rse.SpaceOf(s.tx, element.ID, s.now)
+	require.NoError(t, err)
+	lack, _ := space.Lack()
+	require.EqualValues(t, 20, lack, "operators see all used space")
+
+	done(s, rse.SetUsage, &command.SetRSEUsage{Rse: openRSE, Source: rse.UsageSourceStorage, Free: new(uint64(40))})
+	require.Equal(t, []string{"a"}, s.room(), "the storage confirms one of the files")
 }
 
 func TestSearchForUnreadReplicasSpansCommands(t *testing.T) {

@@ -140,26 +140,28 @@ type Space struct {
 	Free  uint64
 	// Total is the size of the storage in bytes, or 0 if it is unknown.
 	Total uint64
+	// claimed is the number of bytes by which Free would rise if the unread replicas did not exist.
+	claimed uint64
 	// measured is the time at which the storage was last queried, or 0 for never.
 	measured int64
 }
 
 // Missing returns the number of bytes that must be freed to reach MinFree, or 0 if the free space is
-// unknown.
+// unknown. It leaves out the part that only unread replicas cause, because they may not exist.
 func (s *Space) Missing() uint64 {
 	if !s.Known {
 		return 0
 	}
-	return minus(s.MinFree, s.Free)
+	return minus(s.MinFree, s.Free+s.claimed)
 }
 
-// Lack returns Missing, or -1 if the free space is unknown, and reports whether the RSE has a minimum free
-// space.
+// Lack returns the number of bytes by which Free is below MinFree, or -1 if the free space is unknown. It
+// reports whether the RSE has a minimum free space.
 func (s *Space) Lack() (bytes int64, keeps bool) {
 	if s.MinFree > 0 && !s.Known {
 		return -1, true
 	}
-	return int64(s.Missing()), s.MinFree > 0
+	return int64(minus(s.MinFree, s.Free)), s.MinFree > 0
 }
 
 // Deletable returns how many bytes deletions may free. It is 0 if the storage's total size is at most
@@ -169,6 +171,13 @@ func (s *Space) Deletable() uint64 {
 		return 0
 	}
 	return s.Missing()
+}
+
+// DeletableUnread is Deletable for the deletion of unread replicas, which may make up for the whole Lack.
+func (s *Space) DeletableUnread() uint64 {
+	all := *s
+	all.claimed = 0
+	return all.Deletable()
 }
 
 // IsDue reports whether a mover should query the storage's free space again.
@@ -223,12 +232,13 @@ func measureSpace(v kv.View, rse uint32, now int64, forPurge bool) (s Space, err
 	if found && now-r.Reported <= reportAge {
 		s.add(minus(plus(plus(r.Free, r.Owed), r.Stored), staying+min(claims.Stored, claims.Reported)), r.Total)
 	}
-	if level >= kv.Level11 && !forPurge { // a registration counts them against the limit, so deletions must too
-		staying = counters.staying()
-	}
 	total, err := getLimit(v, rse, LimitTotal)
 	if total > 0 && (level >= kv.Level11 || !forPurge) {
 		s.add(minus(uint64(total), staying), uint64(total))
+	}
+	if total > 0 && level >= kv.Level11 && !forPurge { // a registration counts unread replicas against the limit too
+		s.claimed = minus(s.Free, minus(uint64(total), counters.staying()))
+		s.Free -= s.claimed
 	}
 	return s, err
 }

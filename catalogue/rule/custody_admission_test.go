@@ -190,7 +190,7 @@ func TestClaimsTakeNoSpaceFromOthers(t *testing.T) {
 		require.NoError(t, err)
 		return space.Missing()
 	}
-	for level, want := range map[uint64]uint64{kv.Level9: 100, kv.Level10: 0} {
+	for level, want := range map[uint64]uint64{kv.Level9: 100, kv.Level10: 0, kv.Level11: 0} {
 		s := newCustody(t, level)
 		done(s, rse.SetLimit, &command.SetRSELimit{Rse: scratch, Name: rse.LimitTotal, Value: 500})
 		done(s, rse.SetLimit, &command.SetRSELimit{Rse: scratch, Name: rse.LimitMinFree, Value: 100})

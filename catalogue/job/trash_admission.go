@@ -1,9 +1,14 @@
 package job
 
 import (
+	"cmp"
+
+	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/limit"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
@@ -31,8 +36,8 @@ func admitRestores(tx changes.Tx, at kv.Stamp, entries []namedEntry) error {
 	}
 	for _, e := range entries {
 		witness, err := custody.WitnessNamed(tx, at.Issuer, e.element)
-		if err == nil {
-			err = witness.CheckRoom(e.element, bytes[e.RSE])
+		if _, registers := bytes[e.RSE]; err == nil && registers {
+			err = cmp.Or(authorizeRestore(tx, at.Issuer, e.element), witness.CheckRoom(e.element, bytes[e.RSE]))
 		}
 		if err != nil {
 			return err
@@ -51,6 +56,22 @@ func admitRestores(tx changes.Tx, at kv.Stamp, entries []namedEntry) error {
 		}
 	}
 	return nil
+}
+
+// authorizeRestore refuses an owner that has no quota at an RSE, unless it may register files there without one.
+func authorizeRestore(v kv.View, name string, element *rse.RSE) error {
+	owner, err := account.GetActive(v, name)
+	if err != nil {
+		return err
+	}
+	if _, limited, err := limit.GetLocal(v, owner.ID, element.ID); err != nil || limited {
+		return err
+	}
+	if may, err := account.May(v, name, account.ActionAddReplicas, element, element.Name); err != nil || may {
+		return err
+	}
+	return command.Errorf(command.CodeAccessDenied, "Account %s can not restore files, because it has no quota at %s: ask an admin for one, or for the restore. ",
+		name, element.Name)
 }
 
 // checkRestore refuses to lease a restore whose name is in use, or whose registrant lacks quota. A restore

@@ -74,3 +74,31 @@ func TestTrustDoesNotEmptyTheTrash(t *testing.T) {
 	refusedWith(t, command.CodeAccessDenied, "can not empty")(try(s, job.EmptyTrash, &command.EmptyTrash{Ids: ids}))
 	done(s, job.RestoreTrash, &command.RestoreTrash{Ids: ids})
 }
+
+func TestOwnerWithoutQuotaRestoresOnlyWhereItMayRegister(t *testing.T) {
+	s, ids := newJoesTrash(t)
+	done(s, limit.Delete, &command.DeleteAccountLimit{Account: "joe", Rse: "HERE"})
+	refusedWith(t, command.CodeAccessDenied, "has no quota at HERE")(s.restoreAsJoe(ids[0]))
+	done(s, catalogue.SetSetting, &command.SetSetting{Setting: &command.Setting{Name: "permission/add_replicas", Value: "admin or rse:HERE"}})
+	_, err := s.restoreAsJoe(ids[0])
+	require.NoError(t, err)
+}
+
+func TestEmptyingCancelsARestoreThatNoMoverHasBegun(t *testing.T) {
+	s, ids := newJoesTrash(t)
+	_, err := s.restoreAsJoe(ids[0])
+	require.NoError(t, err)
+	begun := s.leaseTrash(s.now)
+	_, err = s.restoreAsJoe(ids[1])
+	require.NoError(t, err)
+
+	refusedWith(t, command.CodeStateForbidden, "is being restored")(try(s, job.EmptyTrash, &command.EmptyTrash{Ids: ids[:1]}))
+	done(s, job.EmptyTrash, &command.EmptyTrash{Ids: ids[1:2]})
+	refusedWith(t, command.CodeStateForbidden, "was emptied")(s.restoreAsJoe(ids[1]))
+	s.reportTrash(begun, command.JobDone)
+	purged := s.leaseTrash(s.now)
+	require.Equal(t, ids[1:2], purged.Ids)
+	s.reportTrash(purged, command.JobDone)
+	require.NotNil(t, s.replica("a", "HERE"))
+	require.Nil(t, s.entry(ids[1]))
+}

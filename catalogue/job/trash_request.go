@@ -118,7 +118,7 @@ func (p *restore) wasGivenUp() bool {
 }
 
 // EmptyTrash executes command.EmptyTrash: it lets movers purge entries at once, all or none. Only accounts that may
-// delete replicas at the RSE may ask for that.
+// delete replicas at the RSE may ask for that. Since kv.Level11, it cancels a restore that no mover has begun.
 func EmptyTrash(tx changes.Tx, at kv.Stamp, c *command.EmptyTrash) ([]byte, error) {
 	entries, err := namedEntries(tx, at, c.Ids, "empty")
 	if err != nil {
@@ -132,7 +132,7 @@ func EmptyTrash(tx changes.Tx, at kv.Stamp, c *command.EmptyTrash) ([]byte, erro
 		if !e.managed {
 			return nil, command.Errorf(command.CodeAccessDenied, "Account %s can not empty the trash of %s. ", at.Issuer, e.element.Name)
 		}
-		if e.Task == trash.TaskRestore {
+		if e.Task == trash.TaskRestore && (!level11 || e.Lease != 0) { // after a lease, the file may have left the trash
 			return nil, command.Errorf(command.CodeStateForbidden, "entry %d of the trash is being restored", e.ID)
 		}
 		if level11 && !e.element.AvailableDelete {

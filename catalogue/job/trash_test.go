@@ -13,6 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/invariants"
 	"github.com/dapple-catalogue/dapple/catalogue/job"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/limit"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/rewind"
@@ -144,13 +145,15 @@ func TestWhoMayRestoreAndEmpty(t *testing.T) {
 	refusedWith(t, command.CodeAccessDenied, "joe")(try(s, job.LeaseTrash, &command.LeaseTrash{}))
 	s.issuer = "root"
 	done(s, account.SetScopeOwner, &command.SetScopeOwner{Name: "s", Account: "joe"})
+	done(s, limit.Set, &command.SetAccountLimit{Account: "joe", Rse: "HERE", Bytes: 100})
 	s.issuer = "joe"
 	refusedWith(t, command.CodeAccessDenied, "can not empty")(try(s, job.EmptyTrash, &command.EmptyTrash{Ids: ids}))
 	done(s, job.RestoreTrash, &command.RestoreTrash{Ids: ids})
 	s.issuer = "root"
+	restoring := s.leaseTrash(s.now)
 	refusedWith(t, command.CodeStateForbidden, "is being restored")(try(s, job.EmptyTrash, &command.EmptyTrash{Ids: ids}))
 
-	s.reportTrash(s.leaseTrash(s.now), command.JobFailed)
+	s.reportTrash(restoring, command.JobFailed)
 	require.Equal(t, "refused", s.entry(ids[0]).Error)
 	done(s, job.EmptyTrash, &command.EmptyTrash{Ids: ids})
 	leased := s.leaseTrash(s.now)

@@ -196,3 +196,12 @@ func TestLocksOfManyDIDsUseTheGivenTypes(t *testing.T) {
 		ts.Do("POST", "/locks/bulk_locks_for_dids", `{"dids": [{"scope": "s", "name": "locked", "type": `+kind+`}]}`).Want(t, 400, "ValueError")
 	}
 }
+
+func TestLocksOptionRefusesUnknownKeys(t *testing.T) {
+	ts, ids := ruleServer(t)
+	for _, locks := range []string{`[{"scope": "s", "name": "f0", "rse": ["ONE"]}]`, `null`, `{}`} {
+		got := ts.Do("PUT", "/rules/"+ids[0], `{"options": {"state": "OK", "locks": `+locks+`}}`)
+		require.GreaterOrEqual(t, got.Code, 400, locks)
+		require.Contains(t, refusalMessage(t, got), "locks", locks)
+	}
+}

@@ -14,7 +14,7 @@ import (
 
 // Since kv.Level11, an admin can copy a rule from another catalogue with the RSEs that it has chosen there. The rule
 // is added as suspended, gets its locks in one or more updates, and resumes with the last one. Neither step looks at
-// the expression, the quota or the availability of RSEs. For files that come later, the rule chooses like any other.
+// what the expression selects, the quota or the availability of RSEs. For later files, the rule chooses like any other.
 
 // authorizeImport refuses an issuer that may not bypass the choice of RSEs.
 func authorizeImport(v kv.View, at kv.Stamp) error {
@@ -36,6 +36,11 @@ func (s *settler) importedModel(holder uint32, o *command.RuleOptions) (*Rule, e
 	}
 	if o.Copies == 0 || o.RseExpression == "" || o.SplitContainer {
 		return nil, command.Errorf(command.CodeInvalidObject, "an imported rule needs copies and an RSE expression, and cannot split a container")
+	}
+	for _, expression := range []string{o.RseExpression, cmp.Or(o.SourceExpression, "*")} {
+		if _, err := rse.ParseExpression(expression); err != nil {
+			return nil, err
+		}
 	}
 	r := newRule(s.at, holder, o)
 	if r.State == command.RuleReplicating {

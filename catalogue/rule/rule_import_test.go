@@ -110,3 +110,14 @@ func TestWrongLocksAreRefused(t *testing.T) {
 	kv.PutFeatureLevel(s.tx, kv.Level10)
 	require.Equal(t, command.CodeAccessDenied, command.CodeOf(try(s, rule.Add, s.importing("a", at("ONE")))))
 }
+
+func TestImportedRuleNeedsValidExpressions(t *testing.T) {
+	s := newStore(t)
+	s.files("ONE", "a")
+	for _, o := range []*command.RuleOptions{
+		{Copies: 1, RseExpression: "(ONE"}, {Copies: 1, RseExpression: "ONE||"}, {Copies: 1, RseExpression: "ONE", SourceExpression: "(TWO"},
+	} {
+		require.Equal(t, command.CodeInvalidRSEExpression, command.CodeOf(try(s, rule.Add, s.importing("a", o))), o)
+	}
+	s.imported("a", &command.RuleOptions{Copies: 1, RseExpression: "GONE", SourceExpression: "tier=none"})
+}

@@ -1,6 +1,8 @@
 package rules
 
 import (
+	"bytes"
+	"encoding/json"
 	"maps"
 	"slices"
 	"strings"
@@ -101,13 +103,7 @@ var updateReaders = map[string]func(u *command.UpdateRule, options rucio.Object,
 		u.Endless = u.Lifetime == nil
 		return err
 	},
-	"locks": func(u *command.UpdateRule, options rucio.Object, key string) error {
-		raw, err := options.Required(key)
-		if u.Locks = new(command.RuleLocks); err == nil {
-			u.Locks.Dids, err = rucio.DecodeField[[]*command.ChosenRSEs](raw, key, "a list of objects with scope, name, rses and stuck")
-		}
-		return err
-	},
+	"locks":         updateLocks,
 	"eol_at":        updateTime(func(u *command.UpdateRule, at *int64) { u.EolAt = at }),
 	"created_at":    updateTime(func(u *command.UpdateRule, at *int64) { u.CreatedAt = at }),
 	"child_rule_id": updateChild,
@@ -196,5 +192,20 @@ func updateState(u *command.UpdateRule, options rucio.Object, key string) error 
 	}
 	state, _ := command.ParseRuleState(strings.ToUpper(name))
 	u.State = new(uint32(state))
+	return nil
+}
+
+// updateLocks reads the option locks. It refuses unknown keys, because a misspelt "rses" would remove all locks of a file.
+func updateLocks(u *command.UpdateRule, options rucio.Object, key string) error {
+	raw, err := options.Required(key)
+	if err != nil {
+		return err
+	}
+	u.Locks = new(command.RuleLocks)
+	decoder := json.NewDecoder(bytes.NewReader(raw))
+	decoder.DisallowUnknownFields()
+	if decoder.Decode(&u.Locks.Dids) != nil || u.Locks.Dids == nil {
+		return command.Errorf(command.CodeInvalidObject, "'%s' must be a list of objects with only the keys scope, name, rses and stuck, not %s", key, rucio.Abridge(raw))
+	}
 	return nil
 }

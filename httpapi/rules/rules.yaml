@@ -267,7 +267,7 @@ components:
         meta: {type: [string, 'null'], maxLength: 3999}
         imported:
           type: [boolean, 'null']
-          description: For admins who copy rules from another catalogue. Expression, quota and availability are not checked. The rule is suspended until it gets its `locks`.
+          description: For admins who copy rules from another catalogue. A valid expression may select no RSE, and quota and availability are not checked. The rule is suspended until it gets its `locks`.
         ignore_account_limit: {type: [boolean, 'null'], description: 'With `imported`: the rule needs no quota, like one that was approved.'}
     RuleUpdate:
       type: object
@@ -292,6 +292,7 @@ components:
           items:
             type: object
             required: [scope, name]
+            additionalProperties: false
             properties:
               scope: {type: string}
               name: {type: string}

@@ -76,9 +76,7 @@ func TestNewPasswordsDoNotStopLogins(t *testing.T) {
 	ts := newLoginServer(t, func(c *loginConfig) { c.Limits.Wait = 50 * time.Millisecond })
 	ts.Command(command.TypeAddAccount, &command.AddAccount{Name: "ann", Type: "USER"})
 	joe, root := ts.Token("joe"), ts.Token("root")
-	for i := range cap(ts.who.hashQueue.turns) {
-		require.NoError(t, ts.who.hashQueue.enter(t.Context(), strconv.Itoa(i)))
-	}
+	leave := takeAllTurns(t, ts.who.hashQueue)
 	add := func(token string) int {
 		return ts.Do("PUT", "/identities/ann/userpass", "", apitest.Bearing(token), apitest.Header("X-Rucio-Username", "ann"),
 			apitest.Header("X-Rucio-Password", "a long enough one"), apitest.Header("X-Rucio-Email", "a@b.c")).Code
@@ -89,17 +87,15 @@ func TestNewPasswordsDoNotStopLogins(t *testing.T) {
 	require.Equal(t, 503, add(root), "there is no turn")
 	ts.Limits().Wait = time.Minute
 	require.Equal(t, 200, ts.login("1.1.1.1", "ddmlab", "secret"))
-	ts.who.hashQueue.leave("0")
+	leave()
 	require.Equal(t, 201, add(root))
 }
 
 // One source takes at most half of the places at the password check.
 func TestOneSourceCannotFillTheLoginQueue(t *testing.T) {
 	ts := newLoginServer(t, func(c *loginConfig) { c.Auth.Logins, c.Limits.Wait = 4, time.Minute })
-	most := int(ts.who.loginQueue.clients.Most)
-	for range most {
-		require.True(t, ts.who.loginQueue.clients.Take("1.1.1.1", 1))
-	}
+	_, err := ts.who.loginQueue.clients.TakeMany(t.Context(), "1.1.1.1", ts.who.loginQueue.most)
+	require.NoError(t, err)
 	ts.Limits().Wait = 10 * time.Millisecond
 	require.Equal(t, 503, ts.login("1.1.1.1", "ddmlab", "secret"))
 	ts.Limits().Wait = time.Minute
@@ -163,4 +159,14 @@ func TestWrongPasswordsAreSlowedDown(t *testing.T) {
 	}
 	require.Equal(t, 200, attempt("3.3.3.3:1", "ddmlab", "secret"), "others behind the same address log in")
 	require.NotContains(t, ts.Logs.String(), "wrong")
+}
+
+// takeAllTurns occupies a queue, and returns the function that frees one turn.
+func takeAllTurns(t *testing.T, queue *passwordQueue) (leave func()) {
+	for i := range cap(queue.turns) {
+		var err error
+		leave, err = queue.enter(t.Context(), strconv.Itoa(i))
+		require.NoError(t, err)
+	}
+	return leave
 }

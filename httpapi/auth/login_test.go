@@ -1,7 +1,6 @@
 package auth
 
 import (
-	"strconv"
 	"testing"
 	"time"
 
@@ -70,9 +69,7 @@ func TestLoginRefused(t *testing.T) {
 
 func TestLoginsAreBounded(t *testing.T) {
 	ts := newLoginServer(t, func(c *loginConfig) { c.Auth.Logins = 1; c.Limits.Wait = 30 * time.Millisecond })
-	for i := range cap(ts.who.loginQueue.turns) {
-		require.NoError(t, ts.who.loginQueue.enter(t.Context(), strconv.Itoa(i)))
-	}
+	leave := takeAllTurns(t, ts.who.loginQueue)
 	// One may wait, and gives up.
 	login := apitest.Credentials("root", "ddmlab", "secret")
 	got := ts.Do("GET", "/auth/userpass", "", login).Want(t, 503, "ResourceTemporaryUnavailable")
@@ -82,7 +79,7 @@ func TestLoginsAreBounded(t *testing.T) {
 	ts.Limits().Wait = time.Hour
 	ts.Do("GET", "/auth/userpass", "", login).Want(t, 503, "ResourceTemporaryUnavailable")
 	ts.who.loginQueue.waiting.Add(-1)
-	ts.who.loginQueue.leave("0")
+	leave()
 	ts.Do("GET", "/auth/userpass", "", login).Want(t, 200, "")
 	require.EqualValues(t, 2, apitest.CounterValue(t, ts.Registry(), "dapple_http_logins_total", "outcome", "overloaded"))
 	require.Zero(t, ts.who.loginQueue.waiting.Load())

@@ -29,10 +29,11 @@ func (a passwordAttempt) matches(secret, hash string) (bool, error) {
 	s, source := a.service, a.req.ClientNetwork()
 	ctx, cancel := context.WithTimeout(a.req.Context(), s.node.Limits().Wait)
 	defer cancel()
-	if err := s.loginQueue.enter(ctx, source); err != nil {
+	leave, err := s.loginQueue.enter(ctx, source)
+	if err != nil {
 		return false, err
 	}
-	defer s.loginQueue.leave(source)
+	defer leave()
 	if hash == "" {
 		password.Waste(secret)
 		return false, nil

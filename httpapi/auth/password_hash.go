@@ -31,10 +31,11 @@ func (s *Service) passwordHash(username string) (string, error) {
 func (s *Service) hashPassword(ctx context.Context, account, secret string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.node.Limits().Wait)
 	defer cancel()
-	if err := s.hashQueue.enter(ctx, account); err != nil {
+	leave, err := s.hashQueue.enter(ctx, account)
+	if err != nil {
 		return "", err
 	}
-	defer s.hashQueue.leave(account)
+	defer leave()
 	return password.Hash(secret)
 }
 

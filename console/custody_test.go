@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -90,4 +91,27 @@ func TestPagesShowWhenReplicasWereVerified(t *testing.T) {
 			require.Contains(t, page, text, path)
 		}
 	}
+}
+
+func TestFormWithTooManyEntriesGetsASmallPage(t *testing.T) {
+	base, _ := newCatalogue(t)
+	v := newVisitor(t, base)
+	v.logIn("/ui/trash")
+	status, page, _ := v.post("/ui/actions/restore-trash", url.Values{"entries": {strings.Repeat("1 ", 100_000)}})
+	require.Equal(t, http.StatusRequestEntityTooLarge, status)
+	require.Contains(t, page, "more than 1000 items")
+	require.Less(t, len(page), 20_000)
+}
+
+func TestPagesEscapeCharactersThatTurnText(t *testing.T) {
+	base, root := newCatalogue(t)
+	body := map[string]any{"value": "a\u202eb"}
+	require.NoError(t, root.Call(t.Context(), http.MethodPost, []string{"rses", "TURNED"}, map[string]any{}, nil))
+	require.NoError(t, root.Call(t.Context(), http.MethodPost, []string{"rses", "TURNED", "attr", "note"}, body, nil))
+	v := newVisitor(t, base)
+	_, page, _ := v.logIn("/ui/rses/TURNED")
+	require.Contains(t, page, `a\u202eb`)
+	require.False(t, strings.Contains(page, "\u202e"))
+	_, page, _ = v.get("/ui/trash?file=" + url.QueryEscape("s:a\u202eb"))
+	require.Contains(t, page, "value=\"s:a\u202eb\"", "a form must send the real name again")
 }

@@ -224,6 +224,10 @@ func doAction(p *page) error {
 		return addNode(p)
 	}
 	said, err := page.submitAll(p)
+	if statusOf(err) == http.StatusRequestEntityTooLarge && p.r.ContentLength > maxAddress {
+		p.Calls = nil // the form and its shell commands would each repeat the input
+		return err
+	}
 	if err != nil {
 		page.recordRequest(p)
 		return page.renderForm(p, err)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/console/form"
+	"github.com/dapple-catalogue/dapple/console/internal/nametext"
 )
 
 // page holds one request of a browser and the data for its response. Templates read the exported fields.
@@ -134,7 +135,7 @@ func (p *page) renderAs(status int, name string, data any) error {
 	}
 	p.w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	p.w.WriteHeader(status)
-	_, _ = b.WriteTo(p.w)
+	_, _ = p.w.Write(nametext.EscapeDirection(b.Bytes()))
 	return nil
 }
 

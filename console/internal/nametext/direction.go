@@ -1,0 +1,27 @@
+package nametext
+
+import (
+	"bytes"
+	"regexp"
+	"strconv"
+	"strings"
+	"unicode"
+)
+
+// inputOrControl matches a value that a form or a script uses, or else a character that changes the direction of text.
+// Templates escape quotes and angle brackets, so no name can pass for such a value.
+var inputOrControl = regexp.MustCompile(`<textarea[^>]*>[^<]*| (?:value|data-[a-z-]+)="[^"]*"|[\x{061c}\x{200e}\x{200f}\x{202a}-\x{202e}\x{2066}-\x{2069}]`)
+
+// EscapeDirection replaces the characters of a page that change the direction of text with escapes, as the command
+// line does. With them, one name could look like another.
+func EscapeDirection(page []byte) []byte {
+	if !bytes.ContainsFunc(page, func(r rune) bool { return r > unicode.MaxASCII && unicode.Is(unicode.Bidi_Control, r) }) {
+		return page
+	}
+	return inputOrControl.ReplaceAllFunc(page, func(match []byte) []byte {
+		if match[0] <= unicode.MaxASCII {
+			return match
+		}
+		return []byte(strings.Trim(strconv.QuoteToASCII(string(match)), `"`))
+	})
+}

@@ -44,6 +44,11 @@ func (m *Machine) executeCommand(index uint64, run *commandHandler, c *command.C
 	if c.Type == command.TypeOnce {
 		return m.executeOnce(index, c)
 	}
+	// Only one command at a time is free, so that an account that arrives finds no queue in front of it.
+	if m.state.lone.Is(c.Issuer) && c.Lowest == c.Seq {
+		m.state.debts.Forgive(m.overlay, c.Issuer)
+	}
+	m.pace.NoteWrite(c.Issuer)
 	m.overlay.beginCommand()
 	at := kv.Stamp{Revision: m.state.revision + 1, Time: m.state.time, Issuer: c.Issuer}
 	started := time.Now() // only for metrics and pacing; it does not affect the state
@@ -71,16 +76,30 @@ func (m *Machine) executeCommand(index uint64, run *commandHandler, c *command.C
 	default:
 		return command.Result{}, err
 	}
-	if result.Code != command.CodeOverloaded {
-		if err := m.state.debts.Charge(m.overlay, at, work); err != nil {
-			return command.Result{}, err
-		}
-	} else if m.state.timeStands {
-		m.state.debts.Forgive(m.overlay, at.Issuer)
+	if err := m.settleShare(c, at, work, &result); err != nil {
+		return command.Result{}, err
 	}
 	m.recordChanges(at, index)
 	result.Revision = m.state.revision
 	return result, nil
+}
+
+// settleShare charges the work of a command to its issuer, unless the command was refused for the issuer's debt.
+func (m *Machine) settleShare(c *command.Command, at kv.Stamp, work int, result *command.Result) (err error) {
+	debts, owes := m.state.debts, false
+	switch {
+	case result.Code != command.CodeOverloaded:
+		// Only a session shows whether a node sends one command at a time.
+		if err = debts.Charge(m.overlay, at, work); err == nil && debts[c.Issuer] > at.Time && c.Session != (command.SessionID{}) {
+			owes, err = kv.Reached(m.overlay, kv.Level11)
+		}
+	case m.state.lone.Is(c.Issuer):
+		result.Payload = nil // the node need not wait before it sends the command again, alone
+	case m.state.timeStands: // the debt would never shrink; the node still waits for the time that the refusal names
+		debts.Forgive(m.overlay, c.Issuer)
+	}
+	m.state.lone.NoteCommand(m.overlay, c.Issuer, owes)
+	return err
 }
 
 // runWithLimits runs a command within its issuer's share of work, and within the limits that apply to
@@ -100,6 +119,9 @@ func (m *Machine) runWithLimits(run *commandHandler, at kv.Stamp, payload []byte
 	}
 	if cost.most > 0 {
 		m.pace.Begin(at.Issuer, started)
+		if cost.explains, err = kv.Reached(m.overlay, kv.Level11); err != nil {
+			return nil, err
+		}
 	}
 	if cost.limited = m.state.bounded; cost.limited {
 		if err := run.texts.Check(payload); err != nil {

@@ -44,6 +44,8 @@ type cost struct {
 	// most is the issuer's limit on work plus extra, or 0 for none. It is read before the command begins,
 	// because a later read would invalidate a value that the command holds.
 	most int
+	// explains is set since kv.Level11, if most is not 0.
+	explains bool
 	// ownBytes counts the bytes that were written while exempt was not set.
 	ownBytes int
 	exempt   bool
@@ -108,7 +110,7 @@ func (c *cost) chargeWrite(records, size int) {
 // checkBytes refuses a command whose payload, or whose writes, are too large for the share of its issuer.
 func (c *cost) checkBytes(size int) {
 	if c.exceeded == nil {
-		c.exceeded = share.CheckBytes(size, c.most)
+		c.exceeded = share.CheckBytes(size, c.most, c.explains)
 	}
 }
 

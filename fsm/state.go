@@ -30,6 +30,7 @@ type state struct {
 	bounded bool
 	// debts tracks each account's use of its share of apply.
 	debts share.Debts
+	lone  share.Lone
 
 	membersChanged, feedChanged, termsChanged bool // since the last commit
 }
@@ -83,6 +84,9 @@ func loadState(v kv.View) (*state, error) {
 		s.clusterID = &id
 	}
 	if s.debts, err = share.LoadDebts(v); err != nil {
+		return nil, err
+	}
+	if s.lone, err = share.LoadLone(v); err != nil {
 		return nil, err
 	}
 	s.sessions, err = loadSessions(v)

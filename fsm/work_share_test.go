@@ -54,6 +54,48 @@ func TestShareOfWork(t *testing.T) {
 	require.Equal(t, command.CodeOK, datasets("eve", "eve", "one").Code)
 }
 
+func TestLoneAccountPaysNoDebt(t *testing.T) {
+	s := fillWorstStore(t, newMachine(t))
+	s.do(command.TypeSetSetting, &command.SetSetting{Setting: &command.Setting{Name: "share/work", Value: "1000"}})
+	s.do(command.TypeAddAccount, &command.AddAccount{Name: "eve", Type: "USER"})
+	s.do(command.TypeAddScope, &command.AddScope{Name: "eve", Account: "eve"})
+	s.index++
+	apply(t, s.m, entry(t, s.index, register(t, "a", sessionID(1))))
+	var seq uint64
+	// write sends a command that takes over a second of the share, while so many earlier ones of the node have no result.
+	write := func(pending uint64) command.Result {
+		s.index++
+		seq++
+		add := &command.AddDIDs{Bulk: true}
+		for _, name := range numbered(fmt.Sprint("d", seq, "."), 0, 1000) {
+			add.Dids = append(add.Dids, &command.NewCollection{Scope: "eve", Name: name, Type: uint32(command.TypeDataset)})
+		}
+		c := command.Command{Type: command.TypeAddDIDs, Issuer: "eve", Payload: payload(t, add)}
+		result := apply(t, s.m, entry(t, s.index, in(sessionID(1), seq, seq-pending, c)))[0]
+		stored, err := share.LoadLone(s.m.overlay)
+		require.NoError(t, err)
+		require.Equal(t, s.m.state.lone, stored, "a node that restarts decides the same")
+		return result
+	}
+	for range 3 {
+		require.Equal(t, command.CodeOK, write(0).Code)
+	}
+	queued := write(1)
+	require.Equal(t, command.CodeOverloaded, queued.Code, "other accounts would have to wait for the whole queue")
+	require.Zero(t, share.Wait(queued.Payload))
+	require.Equal(t, command.CodeOK, write(0).Code)
+
+	s.do(command.TypeAddScope, &command.AddScope{Name: "other", Account: "root"})
+	for range 2 {
+		refused := write(0)
+		require.Equal(t, command.CodeOverloaded, refused.Code, "another account has written")
+		require.Greater(t, share.Wait(refused.Payload), time.Second)
+	}
+	s.m.state.time += 31_000_000
+	require.Equal(t, command.CodeOK, write(0).Code)
+	require.Equal(t, command.CodeOK, write(0).Code)
+}
+
 // One write of an ordinary account may do less than one of an admin, unless share/work is raised.
 func TestWorkOfOneWrite(t *testing.T) {
 	s := fillWorstStore(t, newMachine(t))
@@ -294,6 +336,7 @@ func TestBytesOfOneWrite(t *testing.T) {
 	t.Log("bytes written:", s.m.overlay.cost.written)
 
 	require.Contains(t, notes("eve", "a", 100).Message, "the limit is 9000000 (cluster setting share/work)")
+	require.Contains(t, notes("eve", "a", 100).Message, "30 bytes for each of the 300000 records")
 	require.Equal(t, command.CodeOK, notes("eve", "a", 74).Code, "the refused command has left nothing")
 	require.Equal(t, command.CodeOK, notes("root", "b", 100).Code)
 	s.do(command.TypeSetSetting, &command.SetSetting{Setting: &command.Setting{Name: "share/work", Value: "500000"}})

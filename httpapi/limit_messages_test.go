@@ -132,3 +132,15 @@ func TestRefusedRegistrationNamesTheQuota(t *testing.T) {
 	ts.Do("PUT", "/rses/ONE/limits", `{"name": "MaxSpaceAvailable", "value": 550}`).Want(t, 200, "")
 	require.Contains(t, register(), "The limit is 550 bytes at ONE. An admin can raise it: dapple rse limit ONE MaxSpaceAvailable=BYTES")
 }
+
+func TestRefusalsExplainDerivedLimits(t *testing.T) {
+	ts := didServer(t, func(c *Config) { c.Limits.Items = 9 })
+	ts.CommandAs("", command.TypeRaiseFeatures, &command.RaiseFeatures{Level: kv.Level11})
+	rule := `{"dids": [{"scope": "s", "name": "f0"}], "account": "root", "copies": 1, "rse_expression": "ONE"}`
+	require.Contains(t, refusalMessage(t, ts.Do("POST", "/rules/", rule).Want(t, 413, "InvalidRequest")), "A rule counts for 10 items")
+	for i := range 16 {
+		ts.Do("PUT", "/rses/ONE/usage", fmt.Sprintf(`{"source": "s%d", "used": 1, "free": 1}`, i)).Want(t, 200, "")
+	}
+	refused := ts.Do("PUT", "/rses/ONE/usage", `{"source": "more", "used": 1, "free": 1}`).Want(t, 413, "InvalidRequest")
+	require.Contains(t, refusalMessage(t, refused), "16 sources already, which is the limit")
+}

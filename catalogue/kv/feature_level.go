@@ -29,7 +29,8 @@ const (
 	Level10 = 10
 	// Level11 is the level of release 0.4.0. It brings:
 	//   - the setting pause-deletions, rules that an admin imports with their locks, and checksums that an admin corrects;
-	//   - fewer accounts that add checksums, vouch_for_replicas that lifts borrowing and shares, unread replicas as used space, restores that need room;
+	//   - fewer accounts that add checksums, vouch_for_replicas that lifts borrowing and shares, no debt for a lone account,
+	//     unread replicas that are evicted first, restores that need room and yield to emptying;
 	//   - imported files that count as changed only from their import on, and none at RSEs with hashed paths;
 	//   - reports of strangers that leave a copy good, and findings of movers that do not expire;
 	//   - datasets that remember their lost files;

@@ -28,6 +28,7 @@ const (
 	CacheScopeNames                         // names of scopes by number
 	CacheTrust                              // whether an account may vouch at an RSE
 	CacheOverlaps                           // the RSEs that share storage with an RSE, for an account
+	CacheVouchers                           // whether an account may vouch anywhere, by name
 	cacheTables
 )
 

@@ -2,6 +2,7 @@ package rse
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"iter"
@@ -201,7 +202,12 @@ func checkUsageSources(v kv.View, r *RSE) error {
 			return err
 		}
 		if sources+1 >= maxUsageSources {
-			return command.Errorf(command.CodeTooManyItems, "RSE '%s' has reports of %d sources already", r.Name, maxUsageSources)
+			refusal := command.Errorf(command.CodeTooManyItems, "RSE '%s' has reports of %d sources already", r.Name, maxUsageSources)
+			explains, err := kv.Reached(v, kv.Level11) // idempotency keys store the message
+			if explains {
+				refusal.Message += ", which is the limit: use one of these sources"
+			}
+			return cmp.Or(err, error(refusal))
 		}
 		next = kv.PrefixEnd(source)
 	}

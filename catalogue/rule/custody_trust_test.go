@@ -7,6 +7,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/share"
 )
@@ -24,7 +25,7 @@ func TestRuleOfATrustedAccountGivesUpWhatItLocks(t *testing.T) {
 	}
 }
 
-func TestSharesSpareAnAccountThatIsTrustedEverywhere(t *testing.T) {
+func TestSharesSpareATrustedAccount(t *testing.T) {
 	limits := func(s *store, name string) bool {
 		limited, err := share.Applies(s.tx, name)
 		require.NoError(t, err)
@@ -36,6 +37,10 @@ func TestSharesSpareAnAccountThatIsTrustedEverywhere(t *testing.T) {
 		require.Equal(t, want, limits(s, "joe"))
 		require.True(t, limits(s, "eve"))
 		s.permit("vouch_for_replicas", "admin or rse:*SCRATCHDISK")
-		require.True(t, limits(s, "joe"), "trust at one RSE lifts no limit of the cluster")
+		require.True(t, limits(s, "joe"), "an RSE that trusts everybody lifts no limit of the cluster")
+		s.permit("vouch_for_replicas", "rse:*SCRATCHDISK or listed:producers")
+		done(s, rse.SetAttribute, &command.SetRSEAttribute{Rse: "TWO", Key: "producers", Value: "joe"})
+		require.Equal(t, want, limits(s, "joe"), "one RSE names the account")
+		require.True(t, limits(s, "eve"))
 	}
 }

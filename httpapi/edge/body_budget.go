@@ -3,6 +3,7 @@ package edge
 import (
 	"io"
 	"sync/atomic"
+	"time"
 
 	"github.com/dapple-catalogue/dapple/command"
 )
@@ -60,8 +61,9 @@ type heldBody struct {
 	shared  int64    // bytes charged to Node.bodyShares
 	shares  []string // the clients that these bytes are charged to
 
-	turns    int    // held of Node.writeTurns
-	freeTurn func() // frees these turns
+	turns    int       // held of Node.writeTurns
+	freeTurn func()    // frees these turns
+	deadline time.Time // see shareDeadline; zero before the first wait
 }
 
 // growBody copies body into a buffer of the given capacity. It fails if the additional bytes exceed the

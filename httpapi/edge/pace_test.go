@@ -40,6 +40,19 @@ func TestSlowCommandPausesOnlyItsAccount(t *testing.T) {
 	}
 }
 
+func TestSlowCommandDoesNotPauseALoneAccount(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ts := newBubbleServer(t, func(string) command.Result { return command.Result{} })
+		ts.pace = &share.Pace{}
+		ts.pace.Begin("eve", time.Now())
+		time.Sleep(time.Second)
+		ts.pace.End(time.Second, 100_000)
+		require.Zero(t, ts.start("eve", 1, 0)(201).took)
+		ts.pace.NoteWrite("ann") // as apply does for a write through another node
+		require.Equal(t, time.Second, ts.start("eve", 1, 0)(201).took)
+	})
+}
+
 func TestLongReadsOfAPausedAccountSlowDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reads := newLongReads(&Limits{LongReads: 4, Refusal: time.Second})

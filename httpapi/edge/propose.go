@@ -145,7 +145,7 @@ func (req *Request) proposeInTime(issuer string, t command.Type, payload []byte)
 func (req *Request) checkItems(message proto.Message) error {
 	if n := command.Items(message); n > req.Limits().Items {
 		return command.Errorf(command.CodeTooManyItems, "the request counts for %d items, and %d are allowed at once: send it in parts. "+
-			"See --max-items in docs/reference/limits.md", n, req.Limits().Items)
+			"A rule counts for 10 items; see --max-items in docs/reference/limits.md", n, req.Limits().Items)
 	}
 	return nil
 }

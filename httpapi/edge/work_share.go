@@ -1,6 +1,7 @@
 package edge
 
 import (
+	"context"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/command"
@@ -26,13 +27,14 @@ const (
 // proposeInShare proposes a command of the request's account. Apply refuses the commands of an account that has used
 // its share of the work. Such a write, and all later ones of the account, then wait here and go one at a time, so a
 // client that sends too fast is slowed down and does not fill the log. They wait for as long as their clients do,
-// because they delay no other account meanwhile.
+// unless writes of another account wait too: see shareDeadline.
 func (req *Request) proposeInShare(t command.Type, payload []byte) (command.Result, error) {
 	defer req.endTurn()
 	n, account := req.Node, req.Issuer()
 	if err := n.checkBytes(account, len(payload)); err != nil {
 		return command.Result{}, err
 	}
+	n.pace.NoteWrite(account)
 	for {
 		if err := req.awaitShare(); err != nil {
 			return command.Result{}, err
@@ -47,7 +49,7 @@ func (req *Request) proposeInShare(t command.Type, payload []byte) (command.Resu
 
 // checkBytes refuses a command that apply would refuse for its size, before it enters the log.
 func (n *Node) checkBytes(account string, size int) error {
-	if share.CheckBytes(size, share.UsualWork) == nil {
+	if share.CheckBytes(size, share.UsualWork, false) == nil {
 		return nil
 	}
 	v, err := n.reader.View()
@@ -59,7 +61,7 @@ func (n *Node) checkBytes(account string, size int) error {
 	if err != nil {
 		return err
 	}
-	return share.CheckBytes(size, most)
+	return share.CheckBytes(size, most, true)
 }
 
 // awaitShare waits until a slowed account may write again, and its earlier writes have ended.
@@ -72,6 +74,9 @@ func (req *Request) awaitShare() error {
 		return err
 	}
 	for time.Until(n.nextWriteAt(account)) > 0 { // a command from another node may begin a pause meanwhile
+		if n.nextWriteAt(account).After(req.shareDeadline()) && n.writeTurns.HasOthers(account) {
+			return req.shareExceededError()
+		}
 		if err := timing.Sleep(req.Context(), time.Until(n.nextWriteAt(account))); err != nil {
 			return err
 		}
@@ -87,7 +92,7 @@ func (req *Request) awaitShare() error {
 func (n *Node) nextWriteAt(account string) time.Time {
 	stored, _ := n.nextWrites.Load(account)
 	paid, _ := stored.(time.Time)
-	if paused := n.pace.PausedUntil(account); paused.After(paid) {
+	if paused := n.pace.PausedUntil(account); paused.After(paid) && !n.pace.IsAlone(account) {
 		return paused
 	}
 	return paid
@@ -96,6 +101,29 @@ func (n *Node) nextWriteAt(account string) time.Time {
 func (n *Node) isSlowed(account string) bool {
 	paid := n.nextWriteAt(account)
 	return !paid.IsZero() && time.Since(paid) < workCalm
+}
+
+// shareDeadline returns the time from which a waiting write is refused if another account holds or awaits turns: half
+// of Limits.Write after its first wait began. The refusal frees the memory of the body for that account.
+func (req *Request) shareDeadline() time.Time {
+	if req.body.deadline.IsZero() {
+		req.body.deadline = time.Now().Add(req.Limits().Write / 2)
+	}
+	return req.body.deadline
+}
+
+// shareExceededError returns the 429 error for a write that stops waiting for its account's share.
+func (req *Request) shareExceededError() error {
+	v, err := req.Node.reader.View()
+	if err != nil {
+		return err
+	}
+	defer v.Close()
+	rate, err := share.Work.In(v)
+	if err != nil {
+		return err
+	}
+	return TooOften(limitWork, max(0, time.Until(req.Node.nextWriteAt(req.Issuer()))), "%s", share.TooMuchWork(req.Issuer(), rate).Message)
 }
 
 // awaitTurn bounds the heavy writes of an account that a node decodes and commits at once. Otherwise many of them would
@@ -129,8 +157,17 @@ func (req *Request) takeTurns(turns int) (err error) {
 			"(the limit is %d, half of --max-connections)", account, share.Work.Setting(), n.waits.Most)
 	}
 	defer n.waits.Release(account, 1)
-	if req.body.freeTurn, err = n.writeTurns.TakeMany(req.Context(), account, turns); err == nil {
+	waiting, cancel := context.WithCancel(req.Context())
+	defer cancel()
+	defer time.AfterFunc(time.Until(req.shareDeadline()), func() {
+		if n.writeTurns.HasOthers(account) {
+			cancel()
+		}
+	}).Stop()
+	if req.body.freeTurn, err = n.writeTurns.TakeMany(waiting, account, turns); err == nil {
 		req.body.turns = turns
+	} else if req.Context().Err() == nil {
+		return req.shareExceededError()
 	}
 	return err
 }

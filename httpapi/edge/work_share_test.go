@@ -80,7 +80,7 @@ func (f proposerFunc) Propose(_ context.Context, _ command.Type, issuer string, 
 	return f(issuer), nil
 }
 
-// bubbleServer is a server for a test with simulated time. Its writes have a timeout of 10 s.
+// bubbleServer is a server for a test with simulated time. Its writes wait for their share for 5 s, if another account waits.
 type bubbleServer struct {
 	*routeServer
 	t *testing.T
@@ -133,7 +133,38 @@ func owing(wait time.Duration) command.Result {
 	return command.Result{Code: command.CodeOverloaded, Message: "too much work", Payload: binary.AppendVarint(nil, wait.Microseconds())}
 }
 
-func TestWriteWaitsForItsShareBeyondTheTimeout(t *testing.T) {
+// holdTurn makes a heavy write of an account last until the test ends.
+func (ts bubbleServer) holdTurn(account string) {
+	_, err := ts.writeTurns.Take(ts.t.Context(), account)
+	require.NoError(ts.t, err)
+}
+
+func TestWriteThatWouldWaitTooLongIsRefusedAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		waits := []time.Duration{3 * time.Second, 20 * time.Second}
+		ts := newBubbleServer(t, func(string) command.Result {
+			require.NotEmpty(t, waits, "a write was proposed in vain")
+			wait := waits[0]
+			waits = waits[1:]
+			return owing(wait)
+		})
+		ts.holdTurn("ann")
+		for _, answer := range []func(int) *written{ts.start("eve", 0, 0), ts.start("eve", 0, 0)} {
+			got := answer(429)
+			require.Equal(t, 3*time.Second, got.took, "that is when the node learns of the longer wait")
+			require.Equal(t, "20", got.Header().Get("Retry-After"))
+			require.Contains(t, got.Body.String(), "250000 records per second (cluster setting share/work)")
+		}
+		time.Sleep(time.Second)
+		for _, size := range []int{0, heavyBody} {
+			got := ts.start("eve", size, 0)(429)
+			require.Zero(t, got.took)
+			require.Equal(t, "19", got.Header().Get("Retry-After"))
+		}
+	})
+}
+
+func TestLoneWriteWaitsForItsShareBeyondTheTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		results := []command.Result{owing(3 * time.Second), owing(20 * time.Second), {}, {}, {}}
 		ts := newBubbleServer(t, func(string) command.Result {
@@ -181,13 +212,14 @@ func TestSlowedWritesGoOneAtATime(t *testing.T) {
 			paid = time.Now().Add(2 * time.Second)
 			return command.Result{}
 		})
+		ts.holdTurn("ann")
 		var answers []func(int) *written
 		for range 5 {
 			answers = append(answers, ts.start("eve", 0, 0))
 		}
 		require.EqualValues(t, 2, proposals.Load())
-		for i, answer := range answers {
-			require.Equal(t, time.Duration(i)*2*time.Second, answer(201).took)
+		for i, status := range []int{201, 201, 201, 429, 429} {
+			require.Equal(t, time.Duration(min(i, 2))*2*time.Second, answers[i](status).took)
 		}
 	})
 }
@@ -231,7 +263,20 @@ func TestHeavyWritesOfAnAccountTakeTurns(t *testing.T) {
 		}
 		require.Equal(t, 2*commit, second(201).took)
 		require.Equal(t, 2*commit, medium(201).took)
-		require.Equal(t, 3*commit, third(201).took)
+		require.Contains(t, third(429).Body.String(), "250000 records per second (cluster setting share/work)")
+	})
+}
+
+func TestHeavyWritesOfALoneAccountAreNotRefused(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const commit = 3 * time.Second
+		ts := newBubbleServer(t, func(string) command.Result {
+			time.Sleep(commit)
+			return command.Result{}
+		})
+		for i, answer := range []func(int) *written{ts.start("eve", 3<<20, 0), ts.start("eve", 3<<20, 0), ts.start("eve", 3<<20, 0)} {
+			require.Equal(t, time.Duration(i+1)*commit, answer(201).took)
+		}
 	})
 }
 

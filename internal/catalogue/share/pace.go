@@ -21,6 +21,7 @@ type Pace struct {
 	mu      sync.Mutex
 	running string // the issuer of the running command
 	started time.Time
+	alone   string // the issuer of the last command, until another account writes
 	until   map[string]time.Time
 }
 
@@ -28,7 +29,26 @@ type Pace struct {
 func (p *Pace) Begin(account string, now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.running, p.started = account, now
+	p.running, p.started, p.alone = account, now, account
+}
+
+// NoteWrite notes that an account writes, or wants to. It does nothing for a nil Pace.
+func (p *Pace) NoteWrite(account string) {
+	if p == nil || account == "" {
+		return
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.alone != account {
+		p.alone = ""
+	}
+}
+
+// IsAlone reports whether the last command of an account has ended, and no other account has written since it began.
+func (p *Pace) IsAlone(account string) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.alone == account && p.running == ""
 }
 
 // End records the end of the command that Begin started. After a slow command with much work, the account

@@ -1,11 +1,13 @@
 package share
 
 import (
+	"cmp"
 	"encoding/binary"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -56,15 +58,18 @@ func (d Debts) Admit(v kv.View, at kv.Stamp) error {
 	if err != nil {
 		return err
 	}
-	refusal := command.Errorf(command.CodeOverloaded, "the writes of account %s cause too much work: the limit is %d records per second (cluster setting %s); try again later",
-		at.Issuer, rate, Work.Setting())
+	refusal := TooMuchWork(at.Issuer, rate)
 	refusal.Details = binary.AppendVarint(nil, d.owed(at)-credit)
 	return refusal
 }
 
-// Forgive clears the debt of an account that Admit refused while log time stands still, because such a
-// debt would never shrink. The account is still throttled: the node that gets the refusal delays its
-// writes for the time that the refusal names.
+// TooMuchWork returns the refusal of an account that has used its share, where Work is the given rate.
+func TooMuchWork(name string, rate int) *command.Error {
+	return command.Errorf(command.CodeOverloaded, "the writes of account %s cause too much work: the limit is %d records per second (cluster setting %s); try again later",
+		name, rate, Work.Setting())
+}
+
+// Forgive clears the debt of an account.
 func (d Debts) Forgive(tx kv.Writer, name string) {
 	if _, owes := d[name]; owes {
 		delete(d, name)
@@ -116,15 +121,20 @@ func MostWork(v kv.View, name string) (int, error) {
 const mostBytes = 30
 
 // CheckBytes refuses a command that contains or writes too many bytes. most is the result of MostWork for its issuer.
-func CheckBytes(size, most int) error {
+// explains is false where the message is part of the state below kv.Level11.
+func CheckBytes(size, most int, explains bool) error {
 	if most == 0 || (size-1)/mostBytes < most {
 		return nil
 	}
-	return Work.Refuse(most*mostBytes, "the request contains or stores too many bytes, so name fewer items at once, or shorten the texts")
+	refusal := Work.Refuse(most*mostBytes, "the request contains or stores too many bytes, so name fewer items at once, or shorten the texts")
+	if !explains {
+		return refusal
+	}
+	return command.Errorf(command.CodeTooManyItems, "%v, which is %d bytes for each of the %d records that one write may cost", refusal, mostBytes, most)
 }
 
 // Applies reports whether shares limit an account. They limit no admin, and no account below kv.Level10. Since
-// kv.Level11, they also spare an account that has account.ActionVouch whatever the RSE.
+// kv.Level11, they also spare an account that has been given account.ActionVouch.
 func Applies(v kv.View, name string) (bool, error) {
 	level, err := kv.FeatureLevel(v)
 	if err != nil || level < kv.Level10 || name == "" {
@@ -132,7 +142,29 @@ func Applies(v kv.View, name string) (bool, error) {
 	}
 	exempt, err := account.IsAdmin(v, name)
 	if err == nil && !exempt && level >= kv.Level11 {
-		exempt, err = account.May(v, name, account.ActionVouch, nil, "")
+		exempt, err = kv.Cached(kv.CacheOf(v), kv.CacheVouchers, name, func() (bool, error) { return isVoucher(v, name) })
 	}
 	return !exempt, err
+}
+
+// nobody is a name that no account can have.
+const nobody = "?"
+
+// isVoucher reports whether an account may vouch everywhere, or at an RSE where not every account may. Otherwise one RSE
+// that trusts all accounts would end the shares of the whole cluster.
+func isVoucher(v kv.View, name string) (bool, error) {
+	if may, err := account.May(v, name, account.ActionVouch, nil, ""); err != nil || may {
+		return may, err
+	}
+	for element, err := range rse.AllShared(v) {
+		if err != nil {
+			return false, err
+		}
+		may, err := account.May(v, name, account.ActionVouch, element, element.Name)
+		all, errAll := account.May(v, nobody, account.ActionVouch, element, element.Name)
+		if err := cmp.Or(err, errAll); err != nil || may && !all {
+			return err == nil, err
+		}
+	}
+	return false, nil
 }

@@ -61,6 +61,13 @@ func (s *Slots) TakeMany(ctx context.Context, name string, n int) (free func(), 
 	}, nil
 }
 
+// HasOthers reports whether a task of another client than name holds a slot or waits for one.
+func (s *Slots) HasOthers(name string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.clients) > 1 || len(s.clients) == 1 && s.clients[name] == nil
+}
+
 func (s *Slots) registerTask(name string) *client {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -1,7 +1,9 @@
 package cli
 
 import (
+	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"slices"
@@ -92,4 +94,51 @@ func (m *moverAccount) addToMovers(ctx context.Context, api *client.Client, rse 
 		return nil
 	}
 	return api.SetRSEAttribute(ctx, rse, attributeMovers, strings.Join(append(movers, m.Name), ","))
+}
+
+type addMoverCmd struct {
+	Result          `embed:""`
+	Session         `embed:""`
+	Type            string `env:"-" default:"USERPASS" enum:"USERPASS,X509,OIDC" help:"How the mover logs in: USERPASS, X509 or OIDC."`
+	Identity        string `env:"-" help:"User name, by default that of the account; or the subject of the certificate or token."`
+	NewPasswordFile string `env:"-" help:"File with the mover's password; by default the command makes one and prints it." placeholder:"FILE"`
+	Existing        bool   `env:"-" help:"Add RSEs to an existing account. A login is added only if the account has none, or with --identity or --new-password-file."`
+	Name            string `arg:"" name:"account" help:"Name of the new account."`
+	RSEs            string `arg:"" name:"rses" help:"RSE expression, such as site=NORTH. It is evaluated once, now."`
+}
+
+// Run adds the account, and prints the password if it has made one.
+func (c *addMoverCmd) Run(ctx context.Context, s *Streams) (err error) {
+	s = c.Text(s)
+	m := moverAccount{Name: c.Name, Existing: c.Existing, Login: client.Identity{Identity: cmp.Or(c.Identity, c.Name), Type: c.Type}}
+	switch {
+	case c.RSEs == "":
+		return usageError("the RSE expression is empty")
+	case c.Type != "USERPASS" && (c.Identity == "" || c.NewPasswordFile != ""):
+		return usageError("--type %s needs --identity, and has no password", c.Type)
+	case c.NewPasswordFile != "":
+		if m.Password, err = readNewPassword(c.NewPasswordFile); err != nil {
+			return &exitError{ExitUsage, err}
+		}
+	case c.Type == "USERPASS":
+		m.Password = rand.Text()
+	}
+	m.WantsLogin = c.Identity != "" || c.NewPasswordFile != ""
+	return c.Do(s, func(api *client.Client) error {
+		for rse, err := range explainExpressionErrors(api.ListRSEs(ctx, c.RSEs), c.RSEs) {
+			if err != nil {
+				return err
+			}
+			m.RSEs = append(m.RSEs, rse.RSE)
+		}
+		added, err := m.Add(ctx, api)
+		result := map[string]any{"account": c.Name, "rses": m.RSEs}
+		if added && m.Password != "" && c.NewPasswordFile == "" {
+			if result["password"] = m.Password; !c.JSON || err != nil {
+				fmt.Fprintln(s.Out, m.Password)
+			}
+		}
+		err = s.done(err, "%s may run a mover at %s: dapple mover --account %[1]s --rses %[3]q", c.Name, strings.Join(m.RSEs, ", "), c.RSEs)
+		return c.Print(err, result)
+	})
 }

@@ -181,3 +181,34 @@ func addressOf(p *client.Protocol) string {
 	}
 	return p.Scheme + "://" + p.Hostname + port + p.WebService + p.Prefix
 }
+
+// rseProtocolCmd shares its grammar with account identity and account quota: the owner's name alone
+// lists the items, further arguments set one, and --delete deletes one. All three delegate to the
+// commands of earlier releases.
+type rseProtocolCmd struct {
+	Session `embed:""`
+	Format  `embed:""`
+	Delete  string `env:"-" help:"Address of the protocol to delete. If you give a prefix, it must match." placeholder:"ADDRESS"`
+	Read    *int   `env:"-" name:"read-priority" help:"Priority for reading: 1 is tried first, 0 is off." placeholder:"N"`
+	Write   *int   `env:"-" name:"write-priority" help:"Priority for writing." placeholder:"N"`
+	Remove  *int   `env:"-" name:"delete-priority" help:"Priority for deleting." placeholder:"N"`
+	Only    upper  `env:"-" enum:"LAN,WAN," default:"" help:"Change the priorities only for access from the RSE's site (LAN), or only from elsewhere (WAN)." placeholder:"DOMAIN"`
+	Impl    string `env:"-" help:"The Python class with which Rucio's clients use the protocol." placeholder:"CLASS"`
+	RSE     string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
+	Address string `arg:"" optional:"" help:"SCHEME://HOST:PORT/PREFIX to add or change. If you give neither this nor --delete, the command shows the protocols."`
+}
+
+// Run shows the protocols, or changes one.
+func (c *rseProtocolCmd) Run(ctx context.Context, s *Streams) error {
+	switch {
+	case c.Address != "" && c.Delete != "":
+		return usageError("give an address or --delete, not both; --delete-priority sets the priority for deleting")
+	case c.Address != "":
+		return (&rseSetProtocolCmd{Session: c.Session, Read: c.Read, Write: c.Write, Delete: c.Remove, Only: c.Only, Impl: c.Impl, RSE: c.RSE, Address: c.Address}).Run(ctx, s)
+	case c.Read != nil || c.Write != nil || c.Remove != nil || c.Only != "" || c.Impl != "":
+		return usageError("give the address of the protocol to change")
+	case c.Delete != "":
+		return (&rseDeleteProtocolCmd{Session: c.Session, RSE: c.RSE, Address: c.Delete}).Run(ctx, s)
+	}
+	return (&rseProtocolsCmd{Session: c.Session, Format: c.Format, RSE: c.RSE}).Run(ctx, s)
+}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"iter"
 	"strconv"
 	"strings"
 	"time"
@@ -45,17 +44,6 @@ func (l *subscriptionListCmd) Run(ctx context.Context, s *Streams) error {
 			Col("FILTER", func(u *client.Subscription) string { return u.Filter }),
 		)
 	})
-}
-
-// filterItems yields the items for which wanted returns true, and all errors.
-func filterItems[T any](items iter.Seq2[T, error], wanted func(*T) bool) iter.Seq2[T, error] {
-	return func(yield func(T, error) bool) {
-		for item, err := range items {
-			if (err != nil || wanted(&item)) && !yield(item, err) {
-				return
-			}
-		}
-	}
 }
 
 // namedSubscription holds the arguments that select one subscription.

@@ -20,18 +20,18 @@ type clusterStatusCmd struct {
 	cli.Format  `embed:""`
 }
 
-// Run prints the members, and what needs an operator. For people, it returns an error with its own exit code
-// if the cluster accepts no writes. Programs read that in the status.
+// Run prints the members and the problems that need an operator. If the cluster refuses writes, it
+// exits with ExitUnhealthy, except with --json or --output, whose output has that fact.
 func (c *clusterStatusCmd) Run(ctx context.Context, s *cli.Streams) error {
 	return c.Do(s, func(api *client.Client) error {
-		status, err := settledStatus(ctx, api)
+		status, err := statusAfterElection(ctx, api)
 		if err != nil {
 			return err
 		}
 		if c.ForPrograms() {
 			return cli.PrintIndented(s, &c.Format, status)
 		}
-		fmt.Fprintln(s.Out, verdict(status.Writes, clusterName(status, c.Target())))
+		fmt.Fprintln(s.Out, formatWriteState(status.Writes, clusterName(status, c.Target())))
 		err = printStatus(s, status)
 		if status.Writes.Accepted { // otherwise the settings may take long to read
 			if paused, _ := api.DeletionsPaused(ctx); paused {
@@ -45,7 +45,7 @@ func (c *clusterStatusCmd) Run(ctx context.Context, s *cli.Streams) error {
 	})
 }
 
-// clusterName names a cluster by its id and by the login or the address that led there.
+// clusterName describes a cluster by its id and by target, the login or URLs used to reach it.
 func clusterName(status client.ClusterStatus, target string) string {
 	if status.ClusterID == "" {
 		return target
@@ -53,8 +53,8 @@ func clusterName(status client.ClusterStatus, target string) string {
 	return fmt.Sprintf("cluster %.8s, %s", status.ClusterID, target)
 }
 
-// verdict says whether a cluster accepts writes, and why not.
-func verdict(w client.Writes, cluster string) string {
+// formatWriteState says whether a cluster accepts writes, and why not.
+func formatWriteState(w client.Writes, cluster string) string {
 	switch {
 	case w.Accepted:
 		return fmt.Sprintf("writes are accepted (%s)", cluster)
@@ -64,25 +64,25 @@ func verdict(w client.Writes, cluster string) string {
 	return fmt.Sprintf("writes are refused (%s): %s", cluster, w.Reason)
 }
 
-// sortedStatus is the status of the cluster with its members by name.
+// sortedStatus returns the status of the cluster with its members sorted by name.
 func sortedStatus(ctx context.Context, api *client.Client) (client.ClusterStatus, error) {
 	status, err := api.ClusterStatus(ctx)
 	slices.SortFunc(status.Members, func(a, b client.Member) int { return strings.Compare(a.Name, b.Name) })
 	return status, err
 }
 
-// electionTime is for how long a cluster may have no leader that is ready, and still be well.
-const electionTime = 3 * time.Second
+// electionGracePeriod is how long a healthy cluster may be without a ready leader.
+const electionGracePeriod = 3 * time.Second
 
-// settledStatus is sortedStatus, but waits for an election to end.
-func settledStatus(ctx context.Context, api *client.Client) (client.ClusterStatus, error) {
-	for end := time.Now().Add(electionTime); ; {
+// statusAfterElection is sortedStatus, but waits for an election to end.
+func statusAfterElection(ctx context.Context, api *client.Client) (client.ClusterStatus, error) {
+	for end := time.Now().Add(electionGracePeriod); ; {
 		status, err := sortedStatus(ctx, api)
 		elects := status.Writes.Cause == "no_leader" || status.Writes.Cause == "not_ready"
 		if err != nil || !elects || time.Now().After(end) {
 			return status, err
 		}
-		if timing.Sleep(ctx, leaderPause) != nil {
+		if timing.Sleep(ctx, leaderPollInterval) != nil {
 			return status, nil
 		}
 	}
@@ -101,7 +101,7 @@ func printStatus(s *cli.Streams, status client.ClusterStatus) error {
 		return err
 	}
 	w := s.Out
-	fmt.Fprintf(w, "\n%s\n", summary(status))
+	fmt.Fprintf(w, "\n%s\n", formatFaultTolerance(status))
 	if status.Leader == nil {
 		fmt.Fprintf(w, "no leader is known to %s\n", status.NodeID)
 	}
@@ -131,7 +131,7 @@ func printStatus(s *cli.Streams, status client.ClusterStatus) error {
 	return nil
 }
 
-// upgradeState says what a rolling upgrade waits for, "" where none is under way.
+// upgradeState says what a rolling upgrade waits for, or returns "" if none is in progress.
 func upgradeState(status client.ClusterStatus) string {
 	newest := status.FeatureLevel
 	for _, m := range status.Members {
@@ -153,8 +153,8 @@ func upgradeState(status client.ClusterStatus) string {
 		status.FeatureLevel, newest, strings.Join(behind, ", "))
 }
 
-// summary says how many losses the voters tolerate.
-func summary(status client.ClusterStatus) string {
+// formatFaultTolerance says how many voters are reachable, and how many more may fail.
+func formatFaultTolerance(status client.ClusterStatus) string {
 	v := status.Voters
 	if v.Total == 0 {
 		return "the members are not known to " + status.NodeID
@@ -214,7 +214,7 @@ type clusterMembersCmd struct {
 	cli.Format  `embed:""`
 }
 
-// Run prints one line per member. JSON is one list, as in the answer of the API.
+// Run prints one line per member. With --json it prints a single array, as in the API's response.
 func (c *clusterMembersCmd) Run(ctx context.Context, s *cli.Streams) error {
 	return c.Do(s, func(api *client.Client) error {
 		status, err := sortedStatus(ctx, api)

@@ -35,7 +35,7 @@ func TestNewLeader(t *testing.T) {
 }
 
 func TestShellWord(t *testing.T) {
-	require.Equal(t, "--backup-to=s3://b/p", shellWord("--backup-to=s3://b/p"))
-	require.Equal(t, "'--cluster-tls-names={node}.x'", shellWord("--cluster-tls-names={node}.x"))
-	require.Equal(t, `'--backup-to=it'\''s'`, shellWord("--backup-to=it's"))
+	require.Equal(t, "--backup-to=s3://b/p", quoteForShell("--backup-to=s3://b/p"))
+	require.Equal(t, "'--cluster-tls-names={node}.x'", quoteForShell("--cluster-tls-names={node}.x"))
+	require.Equal(t, `'--backup-to=it'\''s'`, quoteForShell("--backup-to=it's"))
 }

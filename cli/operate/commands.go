@@ -1,17 +1,19 @@
 package operate
 
-// NodeCommands ask one node.
+// NodeCommands is the kong grammar of the commands that query a single node.
 type NodeCommands struct {
 	Health healthCmd `cmd:"" help:"Check whether a node is ready; exits with 0 if it is."`
 }
 
-// OperatorCommands are further commands for those who operate a cluster.
+// OperatorCommands is the kong grammar of the commands for join tokens, login tokens and signing
+// keys.
 type OperatorCommands struct {
 	JoinToken joinTokenCmd `cmd:"" help:"Print a one-time token that lets a new node join a cluster."`
 	Token     tokenCmd     `cmd:"" help:"Revoke tokens, and manage the keys that sign them."`
 }
 
-// ClusterCommands are those of `dapple cluster` that ask a running cluster.
+// ClusterCommands is the kong grammar of the subcommands of `dapple cluster` that need a running
+// cluster.
 type ClusterCommands struct {
 	Status         clusterStatusCmd  `cmd:"" help:"Show the members, and how many failed voters the cluster tolerates."`
 	Members        clusterMembersCmd `cmd:"" help:"List the members with their ids and addresses."`

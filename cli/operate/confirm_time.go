@@ -9,7 +9,8 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// confirmTimeCmd ends the refusal of writes after the clock of a single voter has jumped.
+// confirmTimeCmd confirms the clock of a single voter after it has jumped, so that the node accepts
+// writes again.
 type confirmTimeCmd struct {
 	cli.Result  `embed:""`
 	cli.Session `embed:""`

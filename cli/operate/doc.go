@@ -1,7 +1,9 @@
-// Package operate has the commands for the people who run the nodes: whether a node is ready, who is a member of
-// the cluster and who leads it, how a new node joins, and which tokens and signing keys are valid.
+// Package operate has the commands for operators: they check that a node is ready, show and change
+// the members and the leader, create join tokens, and manage login tokens and signing keys.
 //
-// It asks running nodes only. Commands that work on a data folder or a backup are in cmd/dapple.
+// These commands talk only to running nodes. Commands that work on a data folder or a backup are in
+// cmd/dapple.
 //
-// Start with commands.go, which lists the commands. Logins, tables and exit codes are those of package cli.
+// Start with commands.go, which lists the commands. Logins, tables and exit codes come from package
+// cli.
 package operate

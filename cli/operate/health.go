@@ -21,7 +21,7 @@ type healthCmd struct {
 	Timeout    time.Duration `default:"2s" help:"How long to wait for the response."`
 }
 
-// Run returns an error with its own exit code where the node answers and is not ready.
+// Run exits with ExitUnhealthy if the node responds but is not ready.
 func (h *healthCmd) Run(ctx context.Context, s *cli.Streams) error {
 	s = h.Text(s)
 	ctx, cancel := context.WithTimeout(ctx, h.Timeout)

@@ -44,13 +44,14 @@ type joinCmd struct {
 	cli.Format  `embed:""`
 }
 
-// Run prints the whole command, with the flags that the other nodes have too.
+// Run prints the command that starts the new node, including the flags that it must share with the
+// other nodes.
 func (j *joinCmd) Run(ctx context.Context, s *cli.Streams) error {
 	if err := checkLifetime(j.Lifetime); err != nil {
 		return err
 	}
 	return j.Do(s, func(c *client.Client) error {
-		addresses, https, err := whereToJoin(ctx, c)
+		addresses, https, err := waitForAddresses(ctx, c)
 		if err != nil {
 			return err
 		}
@@ -70,7 +71,7 @@ func (j *joinCmd) Run(ctx context.Context, s *cli.Streams) error {
 		}
 		lines := []string{"dapple serve --node-id NAME --data-dir DATA_DIR --join " + strings.Join(addresses, ",")}
 		for _, flag := range flags {
-			lines = append(lines, shellWord(flag))
+			lines = append(lines, quoteForShell(flag))
 		}
 		_, err = fmt.Fprintf(s.Out, joinHelp, j.Lifetime, token, strings.Join(lines, " \\\n    "))
 		if err == nil && strings.Contains(strings.Join(flags, " "), "NAME.pem") {
@@ -122,12 +123,13 @@ Then set these in /etc/dapple/dapple.yml, besides the node's own addresses, and 
 	certificateHelp = "If you have no certificate for it, make one where the authority's key is: dapple tls node NAME --host HOST\n"
 )
 
-// addressPause separates two looks at the addresses of the members.
-const addressPause = 200 * time.Millisecond
+// addressPollInterval is the pause between requests for the addresses of the members.
+const addressPollInterval = 200 * time.Millisecond
 
-// whereToJoin returns the addresses of the members, and whether clients reach them by HTTPS. The first node of
-// a restored cluster has no address until it has led for a moment.
-func whereToJoin(ctx context.Context, c *client.Client) (addresses []string, https bool, err error) {
+// waitForAddresses returns the addresses of the members, and whether clients reach them by HTTPS.
+// It polls, because the first node of a restored cluster has no address until shortly after it
+// becomes the leader.
+func waitForAddresses(ctx context.Context, c *client.Client) (addresses []string, https bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
 	for {
@@ -138,25 +140,25 @@ func whereToJoin(ctx context.Context, c *client.Client) (addresses []string, htt
 		if addresses, https = status.WhereToJoin(); len(addresses) > 0 {
 			return addresses, https, nil
 		}
-		if timing.Sleep(ctx, addressPause) != nil {
+		if timing.Sleep(ctx, addressPollInterval) != nil {
 			return nil, false, cli.WithCode(cli.ExitBusy, errors.New("the cluster does not know the address of a member yet; try again"))
 		}
 	}
 }
 
-// shellWord quotes a flag for a shell if it needs that.
-func shellWord(text string) string {
+// quoteForShell quotes a flag for a shell if it needs that.
+func quoteForShell(text string) string {
 	if strings.ContainsAny(text, " \t'\"\\$&;|<>()*?[]{}~#!`") {
 		return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 	}
 	return text
 }
 
-// longestToken is the longest lifetime of a join token that a cluster accepts.
-const longestToken = 24 * time.Hour
+// maxTokenLifetime is the longest lifetime of a join token that a cluster accepts.
+const maxTokenLifetime = 24 * time.Hour
 
 func checkLifetime(d time.Duration) error {
-	if d >= time.Second && d <= longestToken {
+	if d >= time.Second && d <= maxTokenLifetime {
 		return nil
 	}
 	return cli.WithCode(cli.ExitUsage, fmt.Errorf("--lifetime is %s, it must be from 1s to 24h", d))

@@ -19,9 +19,10 @@ type memberArgs struct {
 	Name        string `arg:"" help:"Name of the node, as dapple cluster status lists it."`
 }
 
-// run makes a change to the membership as it is now, so that two operators cannot cross, and prints
-// what has become of it.
-func (a *memberArgs) run(ctx context.Context, s *cli.Streams, done string, change func(*client.Client, client.MemberChange) error) error {
+// changeMember calls change, and prints the message done and the cluster's new state. The change is
+// conditional on the current membership, so that concurrent changes by two operators cannot both
+// succeed.
+func (a *memberArgs) changeMember(ctx context.Context, s *cli.Streams, done string, change func(*client.Client, client.MemberChange) error) error {
 	s = a.Text(s)
 	return a.Do(s, func(api *client.Client) error {
 		status, err := sortedStatus(ctx, api)
@@ -40,9 +41,9 @@ func (a *memberArgs) run(ctx context.Context, s *cli.Streams, done string, chang
 		fmt.Fprintf(s.Out, "%s %s\n", a.Name, done)
 		name, _, _ := strings.Cut(a.Name, "@")
 		// A removed node no longer hears from the leader, and would report that writes have stopped.
-		if status, err = settledStatus(ctx, api); err == nil && (done != removed || status.NodeID != name) {
-			fmt.Fprintln(s.Out, summary(status))
-			fmt.Fprintln(s.Out, verdict(status.Writes, clusterName(status, a.Target())))
+		if status, err = statusAfterElection(ctx, api); err == nil && (done != removedMessage || status.NodeID != name) {
+			fmt.Fprintln(s.Out, formatFaultTolerance(status))
+			fmt.Fprintln(s.Out, formatWriteState(status.Writes, clusterName(status, a.Target())))
 		}
 		return a.Print(nil, map[string]any{"member": a.Name, "result": done})
 	})
@@ -59,7 +60,7 @@ func checkMember(status client.ClusterStatus, name, target string) error {
 	return cli.WithCode(cli.ExitNotFound, fmt.Errorf("the cluster has no member %s: the members are %s (%s)", name, strings.Join(names, ", "), clusterName(status, target)))
 }
 
-const removed = "is removed; if it runs, it stops by itself"
+const removedMessage = "is removed; if it runs, it stops by itself"
 
 type clusterRemoveCmd struct {
 	Args memberArgs `embed:""`
@@ -67,7 +68,7 @@ type clusterRemoveCmd struct {
 
 // Run removes a member.
 func (c *clusterRemoveCmd) Run(ctx context.Context, s *cli.Streams) error {
-	return c.Args.run(ctx, s, removed, func(api *client.Client, change client.MemberChange) error {
+	return c.Args.changeMember(ctx, s, removedMessage, func(api *client.Client, change client.MemberChange) error {
 		return api.RemoveMember(ctx, c.Args.Name, change)
 	})
 }
@@ -78,7 +79,7 @@ type clusterPromoteCmd struct {
 
 // Run promotes a learner.
 func (c *clusterPromoteCmd) Run(ctx context.Context, s *cli.Streams) error {
-	return c.Args.run(ctx, s, "is a voter", func(api *client.Client, change client.MemberChange) error {
+	return c.Args.changeMember(ctx, s, "is a voter", func(api *client.Client, change client.MemberChange) error {
 		return api.SetMemberRole(ctx, c.Args.Name, "voter", change)
 	})
 }
@@ -89,7 +90,7 @@ type clusterDemoteCmd struct {
 
 // Run demotes a voter.
 func (c *clusterDemoteCmd) Run(ctx context.Context, s *cli.Streams) error {
-	return c.Args.run(ctx, s, "is a learner until you promote it", func(api *client.Client, change client.MemberChange) error {
+	return c.Args.changeMember(ctx, s, "is a learner until you promote it", func(api *client.Client, change client.MemberChange) error {
 		return api.SetMemberRole(ctx, c.Args.Name, "learner", change)
 	})
 }
@@ -100,10 +101,10 @@ type clusterLeaderCmd struct {
 	Name        string `arg:"" optional:"" help:"Name of the new leader; by default the most up-to-date follower."`
 }
 
-// leaderPause separates two looks at who leads.
-const leaderPause = 100 * time.Millisecond
+// leaderPollInterval is the pause between requests for the current leader.
+const leaderPollInterval = 100 * time.Millisecond
 
-// Run moves the leadership and prints who leads.
+// Run transfers leadership and prints the new leader.
 func (c *clusterLeaderCmd) Run(ctx context.Context, s *cli.Streams) error {
 	s = c.Text(s)
 	return c.Do(s, func(api *client.Client) error {
@@ -123,13 +124,14 @@ func (c *clusterLeaderCmd) Run(ctx context.Context, s *cli.Streams) error {
 				_, err := fmt.Fprintf(s.Out, "%s leads\n", leader)
 				return c.Print(err, map[string]any{"leader": leader})
 			}
-			_ = timing.Sleep(ctx, leaderPause)
+			_ = timing.Sleep(ctx, leaderPollInterval)
 		}
 		return ctx.Err()
 	})
 }
 
-// newLeader returns who leads, or "" if the node that answered has not heard of the change yet.
+// newLeader returns the name of the new leader, or "" if the node that responded does not know it
+// yet.
 func (c *clusterLeaderCmd) newLeader(before, now *client.ClusterStatus) string {
 	if now.Leader == nil {
 		return ""

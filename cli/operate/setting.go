@@ -21,7 +21,7 @@ type clusterSettingCmd struct {
 	Values      []string `arg:"" optional:"" name:"name=value" help:"Settings to change. Without any, the command shows the settings that differ from their defaults."`
 }
 
-// setting is a setting of the cluster that does not have its default value.
+// setting is a cluster setting with its value. In a change, an empty Value resets the setting.
 type setting struct {
 	Name  string `json:"name"`
 	Value string `json:"value"`
@@ -49,10 +49,10 @@ func (c *clusterSettingCmd) Run(ctx context.Context, s *cli.Streams) error {
 	}
 	return c.Do(s, func(api *client.Client) error {
 		if len(changes) == 0 {
-			return c.list(ctx, s, api)
+			return c.printSettings(ctx, s, api)
 		}
 		for _, one := range changes {
-			if err := one.change(ctx, s, api); err != nil {
+			if err := one.sendChange(ctx, s, api); err != nil {
 				return err
 			}
 		}
@@ -60,7 +60,7 @@ func (c *clusterSettingCmd) Run(ctx context.Context, s *cli.Streams) error {
 	})
 }
 
-func (one setting) change(ctx context.Context, s *cli.Streams, api *client.Client) error {
+func (one setting) sendChange(ctx context.Context, s *cli.Streams, api *client.Client) error {
 	at := []string{"cluster", "settings", one.Name}
 	if one.Value == "" {
 		return cli.Done(s, api.Call(ctx, http.MethodDelete, at, nil, nil), "%s has its default value", one.Name)
@@ -68,7 +68,7 @@ func (one setting) change(ctx context.Context, s *cli.Streams, api *client.Clien
 	return cli.Done(s, api.Call(ctx, http.MethodPut, at, map[string]string{"value": one.Value}, nil), "%s is %s", one.Name, one.Value)
 }
 
-func (c *clusterSettingCmd) list(ctx context.Context, s *cli.Streams, api *client.Client) error {
+func (c *clusterSettingCmd) printSettings(ctx context.Context, s *cli.Streams, api *client.Client) error {
 	var values map[string]string
 	if err := api.Call(ctx, http.MethodGet, []string{"cluster", "settings"}, nil, &values); err != nil {
 		return err

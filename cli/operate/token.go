@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/files/textfile"
 )
 
-// tokenCmd are the commands about tokens and the keys that sign them.
+// tokenCmd groups the commands for tokens and the keys that sign them.
 type tokenCmd struct {
 	Revoke    revokeCmd    `cmd:"" help:"Revoke one token, or all tokens of an account."`
 	Keys      listKeysCmd  `cmd:"" help:"List the keys that sign tokens (root only)."`
@@ -24,7 +24,7 @@ type revokeCmd struct {
 	Of          string `arg:"" optional:"" name:"account" help:"Account whose tokens to revoke." predictor:"account"`
 }
 
-// Run revokes.
+// Run revokes the token in --token-file, or all tokens of the account.
 func (r *revokeCmd) Run(ctx context.Context, s *cli.Streams) error {
 	if (r.Of == "") == (r.TokenFile == "") {
 		return cli.WithCode(cli.ExitUsage, errors.New("give an account or --token-file"))

@@ -1,0 +1,96 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+type accountIdentityCmd struct {
+	Session         `embed:""`
+	Format          `embed:""`
+	Delete          string `env:"-" help:"Identity to delete." placeholder:"IDENTITY"`
+	Type            upper  `env:"-" default:"" enum:"USERPASS,X509,OIDC," help:"USERPASS for a user name with a password, X509 for the subject of a certificate, or OIDC. By default, the command adds or deletes USERPASS, and lists all types." placeholder:"TYPE"`
+	Email           string `env:"-" help:"Address of the person." placeholder:"ADDRESS"`
+	NewPasswordFile string `env:"-" help:"File with the new password; by default the command asks on the terminal." placeholder:"FILE"`
+	Name            string `arg:"" name:"account" help:"The account." predictor:"account"`
+	Identity        string `arg:"" optional:"" help:"User name or subject to add. If you give neither this nor --delete, the command shows the identities."`
+}
+
+// Run shows the identities, or adds or deletes one.
+func (c *accountIdentityCmd) Run(ctx context.Context, s *Streams) error {
+	kind := cmp.Or(string(c.Type), "USERPASS")
+	switch {
+	case c.Identity != "" && c.Delete != "":
+		return usageError("give an identity or --delete, not both")
+	case c.NewPasswordFile != "" && kind != "USERPASS":
+		return usageError("--type %s has no password: leave out --new-password-file", kind)
+	case c.Identity != "":
+		return (&addIdentityCmd{Session: c.Session, NewPassword: NewPassword{c.NewPasswordFile}, Type: kind, Email: c.Email, Name: c.Name, Identity: c.Identity}).Run(ctx, s)
+	case c.Email != "" || c.NewPasswordFile != "":
+		return usageError("give the identity to add")
+	case c.Delete != "":
+		return (&deleteIdentityCmd{Session: c.Session, Type: kind, Name: c.Name, Identity: c.Delete}).Run(ctx, s)
+	}
+	return c.Do(s, func(api *client.Client) error {
+		all, err := client.Collect(api.Identities(ctx, c.Name))
+		if err != nil {
+			return err
+		}
+		all = slices.DeleteFunc(all, func(i client.Identity) bool { return c.Type != "" && i.Type != kind })
+		return PrintList(s, &c.Format, Each(all),
+			Col("IDENTITY", func(i *client.Identity) string { return i.Identity }),
+			Col("TYPE", func(i *client.Identity) string { return i.Type }),
+			Col("EMAIL", func(i *client.Identity) string { return i.Email }),
+		)
+	})
+}
+
+type addIdentityCmd struct {
+	Session     `embed:""`
+	NewPassword `embed:""`
+	Type        string `env:"-" default:"USERPASS" enum:"USERPASS,X509,OIDC" help:"USERPASS for a user name with a password, X509 for the subject of a certificate, or OIDC."`
+	Email       string `env:"-" help:"Address of the person." placeholder:"ADDRESS"`
+	Name        string `arg:"" name:"account" help:"The account." predictor:"account"`
+	Identity    string `arg:"" help:"User name, subject of the certificate such as /CN=joe, or SUB=..., ISS=... of the token."`
+}
+
+// Run adds the identity. Only user names have a password.
+func (a *addIdentityCmd) Run(ctx context.Context, s *Streams) error {
+	return a.Do(s, func(api *client.Client) (err error) {
+		password := ""
+		if a.Type == "USERPASS" {
+			if password, err = a.readNew(s); err != nil {
+				return &exitError{ExitUsage, err}
+			}
+		}
+		err = api.AddIdentity(ctx, a.Name, client.Identity{Identity: a.Identity, Type: a.Type, Email: a.Email}, password)
+		return s.done(err, "%s can log in to %s", a.Identity, a.Name)
+	})
+}
+
+type deleteIdentityCmd struct {
+	Session  `embed:""`
+	Type     string `env:"-" default:"USERPASS" enum:"USERPASS,X509,OIDC" help:"USERPASS for a user name, X509 for the subject of a certificate, or OIDC."`
+	Name     string `arg:"" name:"account" help:"The account." predictor:"account"`
+	Identity string `arg:"" help:"The identity, as dapple account show prints it."`
+}
+
+// Run removes the identity from the account, unless no one could log in as root afterwards.
+func (d *deleteIdentityCmd) Run(ctx context.Context, s *Streams) error {
+	return d.Do(s, func(api *client.Client) error {
+		if d.Name == "root" {
+			identities, err := collectIfPermitted(api.Identities(ctx, d.Name))
+			if err != nil {
+				return err
+			}
+			if len(identities) == 1 && identities[0].Identity == d.Identity {
+				return usageError("%s is the only identity of root; add another one first: dapple account identity root USER", d.Identity)
+			}
+		}
+		err := api.DeleteIdentity(ctx, d.Name, client.Identity{Identity: d.Identity, Type: d.Type})
+		return s.done(err, "%s can no longer log in to %s", d.Identity, d.Name)
+	})
+}

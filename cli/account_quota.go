@@ -1,0 +1,124 @@
+package cli
+
+import (
+	"context"
+	"iter"
+	"strconv"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+type accountQuotaCmd struct {
+	Session `embed:""`
+	Format  `embed:""`
+	Delete  []string `env:"-" help:"RSEs whose quota to delete. Without a quota, the account can have no rules there." placeholder:"RSE"`
+	Name    string   `arg:"" name:"account" help:"The account." predictor:"account"`
+	Set     []string `arg:"" optional:"" name:"rse=bytes" help:"Quotas to set, such as DISK=20TB or DISK=unlimited. If you give neither this nor --delete, the command shows the quotas."`
+}
+
+// Run shows the quotas, or changes some.
+func (c *accountQuotaCmd) Run(ctx context.Context, s *Streams) error {
+	var changes [][2]string
+	for _, rse := range c.Delete {
+		changes = append(changes, [2]string{rse, "none"})
+	}
+	for _, set := range c.Set {
+		rse, size, found := strings.Cut(set, "=")
+		if !found || rse == "" {
+			return usageError("%q is not RSE=BYTES, such as DISK=20TB", set)
+		}
+		if _, _, err := parseQuota(size); err != nil {
+			return err
+		}
+		changes = append(changes, [2]string{rse, size})
+	}
+	if changes == nil {
+		return (&usageCmd{Session: c.Session, Format: c.Format, Name: c.Name}).Run(ctx, s)
+	}
+	return c.Do(s, func(api *client.Client) error {
+		for _, change := range changes {
+			if err := setQuota(ctx, s, api, c.Name, change[0], change[1]); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+type accountLimitCmd struct {
+	Session `embed:""`
+	Name    string   `arg:"" name:"account" help:"The account." predictor:"account"`
+	RSE     string   `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
+	Bytes   []string `arg:"" help:"A size such as 20TB, or unlimited. none deletes the quota, so that the account can have no rules at the RSE."`
+}
+
+// Run sets or deletes the limit.
+func (l *accountLimitCmd) Run(ctx context.Context, s *Streams) error {
+	text := strings.Join(l.Bytes, " ") // 20 TB are two arguments
+	if _, _, err := parseQuota(text); err != nil {
+		return err
+	}
+	return l.Do(s, func(api *client.Client) error { return setQuota(ctx, s, api, l.Name, l.RSE, text) })
+}
+
+// parseQuota parses a size, "unlimited" or "none". It returns the limit in bytes, -1 for both
+// words, and its text for a confirmation.
+func parseQuota(text string) (limit int64, stored string, err error) {
+	if text == "none" || text == "unlimited" {
+		return -1, text, nil
+	}
+	var wanted byteSize
+	if err := wanted.UnmarshalText([]byte(text)); err != nil {
+		return 0, "", &exitError{ExitUsage, err}
+	}
+	return int64(wanted), wanted.String(), nil
+}
+
+// setQuota sets the quota of an account at an RSE, or deletes it for "none".
+func setQuota(ctx context.Context, s *Streams, api *client.Client, account, rse, text string) error {
+	limit, stored, err := parseQuota(text)
+	switch {
+	case err != nil:
+		return err
+	case text == "none":
+		return s.done(api.DeleteAccountLimit(ctx, account, rse), "%s can have no rules at %s", account, rse)
+	}
+	return s.done(api.SetAccountLimit(ctx, account, rse, limit), "%s may use %s at %s", account, stored, rse)
+}
+
+// usageCmd shows the space that an account's rules use at each RSE.
+type usageCmd struct {
+	Session `embed:""`
+	Format  `embed:""`
+	RSE     string `name:"rse" env:"-" help:"Only at this RSE." predictor:"rse"`
+	Name    string `arg:"" optional:"" name:"account" help:"The account; by default yours." predictor:"account"`
+}
+
+// Run lists the usage by RSE.
+func (u *usageCmd) Run(ctx context.Context, s *Streams) error {
+	return u.Do(s, func(api *client.Client) error {
+		usage, err := u.listUsage(ctx, api)
+		if err != nil {
+			return err
+		}
+		return PrintList(s, &u.Format, usage,
+			Col("RSE", func(u *client.AccountUsage) string { return u.RSE }),
+			Col("FILES", func(u *client.AccountUsage) string { return strconv.FormatInt(u.Files, 10) }),
+			Col("USED", formatUsed),
+			Col("LIMIT", func(u *client.AccountUsage) string { return formatLimit(u.Limit) }),
+		)
+	})
+}
+
+func (u *usageCmd) listUsage(ctx context.Context, api *client.Client) (iter.Seq2[client.AccountUsage, error], error) {
+	name := u.Name
+	if name == "" {
+		me, err := api.Whoami(ctx)
+		if err != nil {
+			return nil, err
+		}
+		name = me.Account
+	}
+	return api.AccountUsage(ctx, name, u.RSE), nil
+}

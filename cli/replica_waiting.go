@@ -1,0 +1,104 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"strconv"
+
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+type replicaListWaitingCmd struct {
+	Session `embed:""`
+	Format  `embed:""`
+	RSE     string `name:"rse" env:"-" help:"Only copies to this RSE." predictor:"rse"`
+	Limit   int    `env:"-" help:"Maximum number of lines." placeholder:"N"`
+}
+
+// waitingCopy is a copy that a rule waits for.
+type waitingCopy struct {
+	Scope string `json:"scope"`
+	Name  string `json:"name"`
+	client.CopyRequest
+}
+
+// Run lists the copies that rules are waiting for, grouped by rule.
+func (l *replicaListWaitingCmd) Run(ctx context.Context, s *Streams) error {
+	return l.Do(s, func(api *client.Client) error {
+		return PrintList(s, &l.Format, atMost(l.listCopies(ctx, api), l.Limit),
+			Col("NAME", func(w *waitingCopy) string { return w.Scope + ":" + w.Name }),
+			Col("RSE", func(w *waitingCopy) string { return w.RSE }),
+			Col("STATE", func(w *waitingCopy) string { return w.State }),
+			Col("FAILED", func(w *waitingCopy) string { return strconv.Itoa(w.Attempts) }),
+			idCol("RULE", func(w *waitingCopy) string { return w.RuleID }),
+			Col("ERROR", func(w *waitingCopy) string { return textOrEmpty(w.Error) }),
+		)
+	})
+}
+
+// listCopies yields the copies that unfinished rules wait for, the stuck ones first. If several
+// rules want the same copy, it belongs to one of them.
+func (l *replicaListWaitingCmd) listCopies(ctx context.Context, api *client.Client) iter.Seq2[waitingCopy, error] {
+	return func(yield func(waitingCopy, error) bool) {
+		for _, state := range []string{"STUCK", "REPLICATING"} {
+			for rule, err := range l.listRules(ctx, api, state) {
+				if err != nil {
+					yield(waitingCopy{}, err)
+					return
+				}
+				missing := filterItems(api.LocksOf(ctx, rule.ID), func(k *client.Lock) bool { return k.State != "OK" && (l.RSE == "" || k.RSE == l.RSE) })
+				for lock, err := range missing {
+					var w *waitingCopy
+					if err == nil {
+						w, err = copyOf(ctx, api, &rule, &lock)
+					}
+					if err != nil {
+						yield(waitingCopy{}, err)
+						return
+					}
+					if w != nil && !yield(*w, nil) {
+						return
+					}
+				}
+			}
+		}
+	}
+}
+
+// listRules yields the rules in a state that may wait for copies to the RSE. If the node refuses
+// that filter, because it does not know the filter or the RSE, it yields all rules in the state.
+func (l *replicaListWaitingCmd) listRules(ctx context.Context, api *client.Client, state string) iter.Seq2[client.Rule, error] {
+	all := api.ListRules(ctx, map[string]string{"state": state})
+	if l.RSE == "" {
+		return all
+	}
+	return func(yield func(client.Rule, error) bool) {
+		begun := false
+		for rule, err := range api.ListRules(ctx, map[string]string{"state": state, "rse": l.RSE}) {
+			if err != nil && !begun {
+				all(yield)
+				return
+			}
+			if begun = true; !yield(rule, err) {
+				return
+			}
+		}
+	}
+}
+
+// copyOf returns the copy that a lock waits for, or nil if the copy has arrived or belongs to
+// another rule. A stuck lock may have no copy request; the result then has the rule's error.
+func copyOf(ctx context.Context, api *client.Client, rule *client.Rule, lock *client.Lock) (*waitingCopy, error) {
+	w := &waitingCopy{Scope: lock.Scope, Name: lock.Name}
+	var err error
+	w.CopyRequest, err = api.GetCopyRequest(ctx, client.DIDName{Scope: lock.Scope, Name: lock.Name}, lock.RSE)
+	switch {
+	case errors.Is(err, client.ErrNotFound) && lock.State == "STUCK":
+		w.CopyRequest = client.CopyRequest{RSE: lock.RSE, RuleID: rule.ID, Activity: rule.Activity, State: lock.State, Error: rule.Error}
+		return w, nil
+	case errors.Is(err, client.ErrNotFound), err == nil && w.RuleID != rule.ID:
+		return nil, nil
+	}
+	return w, err
+}

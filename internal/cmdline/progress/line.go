@@ -1,4 +1,4 @@
-// Package progress shows one line with the state of a command that works for long.
+// Package progress shows a status line for a long-running command.
 package progress
 
 import (
@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	redrawn = 250 * time.Millisecond // on a terminal
-	logged  = 10 * time.Second       // elsewhere
-	erase   = "\r\x1b[K"
+	redrawInterval = 250 * time.Millisecond // on a terminal
+	logInterval    = 10 * time.Second       // elsewhere
+	eraseLine      = "\r\x1b[K"
 )
 
 // Line is a status line. It is safe for concurrent use.
@@ -27,17 +27,18 @@ type Line struct {
 	drawn bool
 }
 
-// Show keeps a line up to date on a terminal. Elsewhere, it prints a new line every ten seconds. Another goroutine calls text.
+// Show keeps a line up to date on a terminal. On other output, it prints a new line every ten
+// seconds. It calls text from another goroutine.
 func Show(w io.Writer, text func() string) *Line {
 	if f, is := w.(*os.File); is && os.Getenv("TERM") != "dumb" {
 		if width, _, err := term.GetSize(int(f.Fd())); err == nil {
-			return show(w, max(width, 40), time.Tick(redrawn), text)
+			return startLine(w, max(width, 40), time.Tick(redrawInterval), text)
 		}
 	}
-	return show(w, 0, time.Tick(logged), text)
+	return startLine(w, 0, time.Tick(logInterval), text)
 }
 
-func show(w io.Writer, width int, ticks <-chan time.Time, text func() string) *Line {
+func startLine(w io.Writer, width int, ticks <-chan time.Time, text func() string) *Line {
 	l, stopped := &Line{w: w, width: width}, make(chan struct{})
 	var drawing sync.WaitGroup
 	drawing.Go(func() {
@@ -62,7 +63,7 @@ func (l *Line) draw(text string) {
 		return
 	}
 	runes := []rune(text) // a line that wraps cannot be erased
-	fmt.Fprint(l.w, erase+string(runes[:min(len(runes), l.width-1)]))
+	fmt.Fprint(l.w, eraseLine+string(runes[:min(len(runes), l.width-1)]))
 	l.drawn = true
 }
 
@@ -84,7 +85,7 @@ func (l *Line) Stop() {
 
 func (l *Line) clear() {
 	if l.drawn {
-		fmt.Fprint(l.w, erase)
+		fmt.Fprint(l.w, eraseLine)
 		l.drawn = false
 	}
 }

@@ -13,7 +13,7 @@ func TestLine(t *testing.T) {
 	for width, want := range map[int]string{0: "1 of 2 files\n", 7: "\r\x1b[K1 of 2\r\x1b[K"} {
 		var out strings.Builder
 		ticks := make(chan time.Time)
-		l := show(&out, width, ticks, func() string { return "1 of 2 files" })
+		l := startLine(&out, width, ticks, func() string { return "1 of 2 files" })
 		l.Println(&out, "first")
 		ticks <- time.Time{}
 		l.Stop()

@@ -30,7 +30,7 @@ type TLSReader func(prefix, ca, cert, key string) (*tls.Config, error)
 // SecretReader is the type of cli.ReadSecret.
 type SecretReader func(file string) (string, error)
 
-// Open reads the files that the flags name.
+// Open reads the files that the flags name, and returns the access settings for storage servers.
 func (f *Flags) Open(readTLS TLSReader, readSecret SecretReader) (web storage.WebAccess, err error) {
 	transport := storage.NewTransport()
 	if transport.TLSClientConfig, err = readTLS("storage-", f.CA, f.Cert, f.Key); err != nil {
@@ -40,7 +40,7 @@ func (f *Flags) Open(readTLS TLSReader, readSecret SecretReader) (web storage.We
 	if err != nil {
 		return web, err
 	}
-	web = storage.WebAccess{HTTP: &http.Client{Transport: transport}, Token: tokens.of, TokenHosts: f.TokenHosts, PlainToken: f.TokenOverHTTP}
+	web = storage.WebAccess{HTTP: &http.Client{Transport: transport}, Token: tokens.tokenOf, TokenHosts: f.TokenHosts, PlainToken: f.TokenOverHTTP}
 	web.Password, err = openStoragePasswords(f.Passwords, readSecret)
 	return web, err
 }

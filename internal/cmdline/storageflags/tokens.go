@@ -11,29 +11,30 @@ import (
 	"time"
 )
 
-// storageTokens are bearer tokens in files. They are read again, because tokens of grids are good for some hours only.
-// It is safe for concurrent use.
+// storageTokens reads bearer tokens from files. It rereads the files, because grid tokens last only
+// some hours. It is safe for concurrent use.
 type storageTokens struct {
 	file   string // for hosts without a file of their own, "" for none
 	folder string // has files that are named after hosts, "" for none
 	secret SecretReader
 
-	mu   sync.Mutex
-	read map[string]readToken // by host
+	mu    sync.Mutex
+	cache map[string]cachedToken // by host
 }
 
-type readToken struct {
+type cachedToken struct {
 	token string
 	err   error // why there is none, although there is a file
 	at    time.Time
 }
 
-// tokenKept is the time for which a token is cached before its file is read again.
-const tokenKept = 10 * time.Second
+// tokenCacheTime is the time for which a token is cached before its file is read again.
+const tokenCacheTime = 10 * time.Second
 
-// openStorageTokens returns an error if the file or one in the folder has no token, or cannot be read.
+// openStorageTokens returns the tokens in file and folder. It fails if one of these files is empty
+// or cannot be read.
 func openStorageTokens(file, folder string, secret SecretReader) (*storageTokens, error) {
-	tokens := &storageTokens{file: file, folder: folder, secret: secret, read: map[string]readToken{}}
+	tokens := &storageTokens{file: file, folder: folder, secret: secret, cache: map[string]cachedToken{}}
 	if file != "" {
 		if _, err := secret(file); err != nil {
 			return nil, fmt.Errorf("--storage-token-file: %w", err)
@@ -45,7 +46,7 @@ func openStorageTokens(file, folder string, secret SecretReader) (*storageTokens
 	return tokens, nil
 }
 
-// readFolder reads all files of the folder, if there is one.
+// readFolder caches the tokens of all files in the folder. It does nothing if no folder is set.
 func (s *storageTokens) readFolder() error {
 	if s.folder == "" {
 		return nil
@@ -57,21 +58,22 @@ func (s *storageTokens) readFolder() error {
 		}
 		token, unread := s.secret(filepath.Join(s.folder, f.Name()))
 		err = errors.Join(err, unread)
-		s.read[f.Name()] = readToken{token: token, at: time.Now()}
+		s.cache[f.Name()] = cachedToken{token: token, at: time.Now()}
 	}
 	return err
 }
 
-// of returns the token of a host that has its own, else "". For "" it returns the one for all others. If a file cannot be
-// read for the moment, the last token stays. Without one it returns an error, so that the host does not get that for all others.
-func (s *storageTokens) of(host string) (string, error) {
+// tokenOf returns the token of a host that has its own file, and otherwise "". For the host "" it
+// returns the default token. If a file cannot be read, tokenOf returns the last token read from it.
+// If there is none it fails, so that the host does not get the default token.
+func (s *storageTokens) tokenOf(host string) (string, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	known := s.read[host]
-	if time.Since(known.at) < tokenKept {
+	known := s.cache[host]
+	if time.Since(known.at) < tokenCacheTime {
 		return known.token, known.err
 	}
-	if name := s.nameOf(host); name != "" {
+	if name := s.fileOf(host); name != "" {
 		token, err := s.secret(name)
 		if host != "" && errors.Is(err, fs.ErrNotExist) {
 			err = nil // it has none of its own
@@ -81,11 +83,11 @@ func (s *storageTokens) of(host string) (string, error) {
 		}
 	}
 	known.at = time.Now()
-	s.read[host] = known
+	s.cache[host] = known
 	return known.token, known.err
 }
 
-func (s *storageTokens) nameOf(host string) string {
+func (s *storageTokens) fileOf(host string) string {
 	if host == "" {
 		return s.file
 	}
@@ -98,9 +100,9 @@ func (s *storageTokens) nameOf(host string) string {
 // openStoragePasswords returns the function for storage.WebAccess.Password. The folder has a file with
 // USER:PASSWORD for each server, named HOST or HOST:PORT. The files are read again like tokens.
 func openStoragePasswords(folder string, secret SecretReader) (func(server string) (string, error), error) {
-	files := &storageTokens{folder: folder, secret: secret, read: map[string]readToken{}}
+	files := &storageTokens{folder: folder, secret: secret, cache: map[string]cachedToken{}}
 	password := func(server string) (string, error) {
-		login, err := files.of(server)
+		login, err := files.tokenOf(server)
 		if user, _, found := strings.Cut(login, ":"); login != "" && (!found || user == "" || strings.ContainsAny(login, "\r\n")) {
 			return "", fmt.Errorf("%s must have one line USER:PASSWORD", filepath.Join(folder, server))
 		}
@@ -109,7 +111,7 @@ func openStoragePasswords(folder string, secret SecretReader) (func(server strin
 	if err := files.readFolder(); err != nil {
 		return nil, fmt.Errorf("--storage-password-folder: %w", err)
 	}
-	for server := range files.read {
+	for server := range files.cache {
 		if server != strings.ToLower(server) {
 			return nil, fmt.Errorf("--storage-password-folder: write the name of %s in lower case", filepath.Join(folder, server))
 		}

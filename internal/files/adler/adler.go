@@ -3,8 +3,8 @@ package adler
 
 import "encoding/binary"
 
-// Sum computes the checksum of hash/adler32, which takes one byte at a time, several times as
-// fast: it adds eight bytes at once, in the four 16-bit lanes of a word.
+// Sum computes the same checksum as hash/adler32, several times as fast. Instead of one byte at a
+// time, it adds eight bytes at once, in the four 16-bit lanes of a word.
 type Sum struct {
 	sum  uint64 // of the bytes, plus one
 	sums uint64 // of all values that sum has had
@@ -23,8 +23,8 @@ const (
 	// evenBytes and evenLanes select every other byte and every other lane of a word.
 	evenBytes = 0x00ff00ff00ff00ff
 	evenLanes = 0x0000ffff0000ffff
-	// laneSum times a word has the sum of its lanes in the highest one. laneWeights is like it, with
-	// the lanes taken 3, 2, 1 and 0 times.
+	// Multiplying a word by laneSum puts the sum of its lanes into the highest lane. laneWeights
+	// does the same, with the lanes weighted 3, 2, 1 and 0.
 	laneSum     = 0x0001000100010001
 	laneWeights = 0x0003000200010000
 )

@@ -66,22 +66,22 @@ func Compare(got, want Sums) *Mismatch {
 
 // Hasher computes the Sums of the content that is written to it.
 type Hasher struct {
-	bytes  uint64
-	weak   *adler.Sum // may be nil
-	strong hash.Hash  // may be nil
+	bytes   uint64
+	adler32 *adler.Sum // may be nil
+	md5     hash.Hash  // may be nil
 }
 
 // NewHasher returns a Hasher of both checksums.
-func NewHasher() *Hasher { return &Hasher{weak: adler.New(), strong: md5.New()} }
+func NewHasher() *Hasher { return &Hasher{adler32: adler.New(), md5: md5.New()} }
 
 // NewHasherFor returns a Hasher of only the checksums that want has.
 func NewHasherFor(want Sums) *Hasher {
 	h := &Hasher{}
 	if want.Adler32 != "" {
-		h.weak = adler.New()
+		h.adler32 = adler.New()
 	}
 	if want.MD5 != "" {
-		h.strong = md5.New()
+		h.md5 = md5.New()
 	}
 	return h
 }
@@ -89,11 +89,11 @@ func NewHasherFor(want Sums) *Hasher {
 // Write adds content. It never fails.
 func (h *Hasher) Write(p []byte) (int, error) {
 	h.bytes += uint64(len(p))
-	if h.weak != nil {
-		_, _ = h.weak.Write(p)
+	if h.adler32 != nil {
+		_, _ = h.adler32.Write(p)
 	}
-	if h.strong != nil {
-		_, _ = h.strong.Write(p)
+	if h.md5 != nil {
+		_, _ = h.md5.Write(p)
 	}
 	return len(p), nil
 }
@@ -101,25 +101,24 @@ func (h *Hasher) Write(p []byte) (int, error) {
 // Sums returns the sums of the content so far.
 func (h *Hasher) Sums() Sums {
 	sums := Sums{Bytes: h.bytes}
-	if h.weak != nil {
-		sums.Adler32 = hex.EncodeToString(h.weak.Sum(nil))
+	if h.adler32 != nil {
+		sums.Adler32 = hex.EncodeToString(h.adler32.Sum(nil))
 	}
-	if h.strong != nil {
-		sums.MD5 = hex.EncodeToString(h.strong.Sum(nil))
+	if h.md5 != nil {
+		sums.MD5 = hex.EncodeToString(h.md5.Sum(nil))
 	}
 	return sums
 }
 
-// piece is a read buffer. It is small enough to stay in the processor's cache while both checksums are
-// computed.
-type piece [128 << 10]byte
+// readBuffer is small enough to stay in the processor's cache while both checksums are computed.
+type readBuffer [128 << 10]byte
 
-var pieces = sync.Pool{New: func() any { return new(piece) }}
+var readBuffers = sync.Pool{New: func() any { return new(readBuffer) }}
 
 // Read returns the size and both checksums of up to limit bytes.
 func Read(r io.Reader, limit uint64) (Sums, error) {
-	buffer, h := pieces.Get().(*piece), NewHasher()
-	defer pieces.Put(buffer)
+	buffer, h := readBuffers.Get().(*readBuffer), NewHasher()
+	defer readBuffers.Put(buffer)
 	_, err := io.CopyBuffer(h, io.LimitReader(r, int64(limit)), buffer[:])
 	return h.Sums(), err
 }
@@ -134,8 +133,9 @@ func Check(r io.Reader, want Sums, damaged error) error {
 	return err
 }
 
-// NewReader returns a reader that fails with the error of wrong if the content differs from want. The reader
-// withholds the last bytes then, because a server may take them for the end of a good file.
+// NewReader returns a reader that fails with the error that wrong returns if the content differs
+// from want. It then withholds the last bytes, so that a server does not store the content as a
+// complete file.
 func NewReader(r io.Reader, want Sums, wrong func(*Mismatch) error) io.Reader {
 	return &reader{r, want, NewHasherFor(want), wrong}
 }

@@ -1,5 +1,5 @@
-// Package durable replaces files so that a power cut leaves either the old or the new content,
-// complete, and a replacement that has returned stays.
+// Package durable replaces files atomically. A power cut leaves either the complete old or the
+// complete new content, and the new content once the call has returned.
 package durable
 
 import (

@@ -13,14 +13,14 @@ import (
 // ErrNoAnswer is returned if a call on a disk hangs.
 var ErrNoAnswer = errors.New("does not answer")
 
-// answerTime is the maximum time that Ask waits. A disk that has spun down needs some seconds.
-const answerTime = 15 * time.Second
+// askTimeout is the maximum time that Ask waits. A disk that has spun down needs some seconds.
+const askTimeout = 15 * time.Second
 
 // Ask runs question, a short file system call on path, and returns its result. It returns ErrNoAnswer if
-// the call takes longer than answerTime.
+// the call takes longer than askTimeout.
 func Ask[T any](path string, question func() (T, error)) (T, error) {
 	var answer T
-	err := Guard(context.Background(), answerTime, func(ctx context.Context) (err error) {
+	err := Guard(context.Background(), askTimeout, func(ctx context.Context) (err error) {
 		defer watchdog.Busy(ctx, path)()
 		answer, err = question()
 		return err
@@ -45,7 +45,7 @@ func Await[T any](ctx context.Context, path string, call func() (T, error)) (T, 
 	return call()
 }
 
-// Guarded returns a file whose calls are marked as Busy.
+// Guarded wraps a file so that its reads and its Close are marked with watchdog.Busy.
 func Guarded(ctx context.Context, path string, file io.ReadCloser) io.ReadCloser {
 	return guardedFile{file, func() func() { return watchdog.Busy(ctx, path) }}
 }

@@ -15,7 +15,7 @@ import (
 // Sums are the size and the checksums of a file.
 type Sums = checksum.Sums
 
-// File is a file as Read has found it.
+// File holds the size, checksums and modification time that Read found.
 type File struct {
 	Sums
 	Modified time.Time
@@ -24,7 +24,8 @@ type File struct {
 // ErrChanging is returned if a file was modified while it was being read.
 var ErrChanging = errors.New("the file changed while it was read")
 
-// Read reads a regular file once. If progress is not nil, it gets the size of each piece.
+// Read computes the size and checksums of a regular file in one pass. It returns ErrChanging if the
+// file is modified meanwhile. If progress is not nil, it is called with the size of each read.
 func Read(ctx context.Context, path string, progress func(bytes int)) (File, error) {
 	done := watchdog.Busy(ctx, path)
 	defer func() { done() }()
@@ -51,19 +52,19 @@ func Read(ctx context.Context, path string, progress func(bytes int)) (File, err
 		return File{}, err
 	}
 	f := File{sums, before.ModTime()}
-	if after, err := file.Stat(); err != nil || int64(f.Bytes) != before.Size() || !f.isLike(after) {
+	if after, err := file.Stat(); err != nil || int64(f.Bytes) != before.Size() || !f.matchesInfo(after) {
 		return File{}, errors.Join(ErrChanging, err)
 	}
 	return f, nil
 }
 
-// Unchanged reports whether the file at a path still has the size and the modification time.
+// Unchanged reports whether the file at path still has the size and modification time of f.
 func (f File) Unchanged(ctx context.Context, path string) bool {
 	defer watchdog.Busy(ctx, path)()
 	now, err := os.Stat(path)
-	return err == nil && f.isLike(now)
+	return err == nil && f.matchesInfo(now)
 }
 
-func (f File) isLike(info os.FileInfo) bool {
+func (f File) matchesInfo(info os.FileInfo) bool {
 	return info.Size() == int64(f.Bytes) && info.ModTime().Equal(f.Modified)
 }

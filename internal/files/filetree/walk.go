@@ -17,7 +17,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/files/watchdog"
 )
 
-// Entry is a regular file, unless it has Excluded, Skipped or Err.
+// Entry is one result of Walk. It is a regular file unless Excluded, Skipped or Err is set.
 type Entry struct {
 	// Path is relative to the folder, with slashes. It is "." for the folder itself.
 	Path string
@@ -39,7 +39,7 @@ const namesAtOnce = 1024
 // Dapple's trash and temporary files. If leave is not nil, it may return a reason to skip a subfolder.
 func Walk(ctx context.Context, folder string, exclude Patterns, leave func(path string) (why string)) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
-		(&walk{folder, exclude, leave, yield, func(path string) func() { return watchdog.Busy(ctx, path) }}).folder(".")
+		(&walk{folder, exclude, leave, yield, func(path string) func() { return watchdog.Busy(ctx, path) }}).walkFolder(".")
 	}
 }
 
@@ -51,22 +51,23 @@ type walk struct {
 	busy    func(path string) (done func())
 }
 
-// folder walks a folder recursively. It returns false if the walk must stop.
-func (w *walk) folder(path string) bool {
+// walkFolder walks a folder recursively. It returns false if the walk must stop.
+func (w *walk) walkFolder(path string) bool {
 	if w.leave != nil && path != "." {
 		if why := w.leave(path); why != "" {
 			return w.yield(Entry{Path: path, Skipped: why})
 		}
 	}
-	below, more := w.list(path)
+	below, more := w.listFolder(path)
 	for _, next := range below {
-		more = more && w.folder(next)
+		more = more && w.walkFolder(next)
 	}
 	return more
 }
 
-// list yields the entries of one folder, and returns its subfolders. So only one folder is open at a time.
-func (w *walk) list(path string) (below []string, more bool) {
+// listFolder yields the entries of one folder, and returns its subfolders for later, so that only
+// one folder is open at a time.
+func (w *walk) listFolder(path string) (below []string, more bool) {
 	local := filepath.Join(w.top, filepath.FromSlash(path))
 	done := w.busy(local)
 	dir, err := os.Open(local)
@@ -83,7 +84,7 @@ func (w *walk) list(path string) (below []string, more bool) {
 		for _, one := range found {
 			e := Entry{Path: prefix + one.Name(), Err: checkName(one.Name())}
 			switch {
-			case isOwn(one.Name()):
+			case isDappleFile(one.Name()):
 			case isSystemFile(one.Name()) || w.exclude.Match(e.Path, one.IsDir()):
 				if !w.yield(Entry{Path: e.Path, Excluded: true}) {
 					return nil, false
@@ -111,8 +112,9 @@ func (w *walk) list(path string) (below []string, more bool) {
 	}
 }
 
-// isOwn reports whether Dapple has made a name: the trash, a file that is being written, or a probe.
-func isOwn(name string) bool {
+// isDappleFile reports whether Dapple itself creates this name: the trash, a file that is being
+// written, or a probe.
+func isDappleFile(name string) bool {
 	return name == trashFolder || strings.HasPrefix(name, ".dapple-") && strings.HasSuffix(name, ".part")
 }
 
@@ -145,7 +147,8 @@ func Cause(err error) error {
 	return err
 }
 
-// Printable quotes a text that is not UTF-8, or that would act on a terminal.
+// Printable quotes a text that is not UTF-8 or has control characters, so that it is safe to print
+// on a terminal. It returns any other text unchanged.
 func Printable(text string) string {
 	acts := func(r rune) bool { return unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) }
 	if !utf8.ValidString(text) || strings.ContainsFunc(text, acts) {

@@ -11,28 +11,28 @@ const dateTime = `[0-9]{4}-[0-9]{2}-[0-9]{2} [0-9]{2}:[0-9]{2}:[0-9]{2}`
 
 const rcloneLs = "rclone ls"
 
-// forms are tried in this order.
+// forms lists the line-based formats, in the order in which FindForm tries them.
 var forms = []Form{
 	{Name: "md5sum", pattern: regexp.MustCompile(`^(?P<more>\\)?(?:(?P<sum>[0-9a-fA-F]{32,128}) [ *](?P<path>.+)|` +
 		`(?:MD5|SHA[0-9]+) ?\((?P<path>.+)\) ?= (?P<sum>[0-9a-fA-F]+))$`), finish: unescapeSum},
-	{Name: "eos find", pattern: regexp.MustCompile(`^(?:path|url)=(?:"(?P<path>.+?)"|(?P<path>.+?))(?P<more>(?: +[a-z_]+=\S*)*) *$`), finish: takeKeys},
+	{Name: "eos find", pattern: regexp.MustCompile(`^(?:path|url)=(?:"(?P<path>.+?)"|(?P<path>.+?))(?P<more>(?: +[a-z_]+=\S*)*) *$`), finish: parseKeyValues},
 	{Name: "xrdfs ls -l", pattern: regexp.MustCompile(`^(?:(?P<kind>d)|-)[-rwxsStT]{3,9} +(?:` + dateTime + ` +(?P<size>[0-9]+)|` +
 		`\S+ +\S+ +(?P<size>[0-9]+) +` + dateTime + `) (?P<path>.+)$`)},
 	{Name: "aws s3 ls", pattern: regexp.MustCompile(`^(?:` + dateTime + ` +(?P<size>[0-9.]+ (?:Bytes?|[KMGTP]iB)|[0-9]+)| +PRE) (?P<path>.+)$`)},
 	{Name: rcloneLs, pattern: regexp.MustCompile(`^(?P<size>[ 0-9]{8}[0-9]+) (?:` + dateTime + `\.[0-9]{9} )?(?P<path>.+)$`)},
-	{Name: "an S3 inventory", pattern: regexp.MustCompile(`^"[a-z0-9][a-z0-9._-]*","(?P<path>[^"]+)"(?P<more>(?:,"[^"]*")*)\s*$`), finish: takeInventory},
-	{Name: "an S3 inventory that a spreadsheet has saved", pattern: regexp.MustCompile(`^"?[a-z0-9][a-z0-9._-]*"?[,;\t]"?(?P<path>[^",;\t]+)"?[,;\t]"?(?P<size>[0-9]+)"?[,;\t]"?[0-9-]{10}T`), finish: takeInventory},
+	{Name: "an S3 inventory", pattern: regexp.MustCompile(`^"[a-z0-9][a-z0-9._-]*","(?P<path>[^"]+)"(?P<more>(?:,"[^"]*")*)\s*$`), finish: parseInventoryColumns},
+	{Name: "an S3 inventory that a spreadsheet has saved", pattern: regexp.MustCompile(`^"?[a-z0-9][a-z0-9._-]*"?[,;\t]"?(?P<path>[^",;\t]+)"?[,;\t]"?(?P<size>[0-9]+)"?[,;\t]"?[0-9-]{10}T`), finish: parseInventoryColumns},
 	{Name: "path|size|time|checksum", pattern: regexp.MustCompile(`^(?P<path>.+?) *\| *(?P<size>[0-9]+) *(?:\|[^|]*(?:\|(?P<sum>[^|]*).*)?)?$`)},
 	{Name: "paths and sizes with tabs", pattern: regexp.MustCompile(`^(?P<path>[^\t]+)\t(?P<size>[0-9]+) *(?:\t[^\t]*(?:\t(?P<sum>[^\t]*).*)?)?$`)},
 }
 
-// address matches the part of a URL before the path, including the bucket of s3:// and the web service of
-// SRM.
-var address = regexp.MustCompile(`^(?:s3://[^/]+/|[a-z][a-z0-9+]*://[^/]*(?:/[^?]*\?SFN=)?)`)
+// urlPrefix matches the part of a URL before the path, including the bucket of s3:// and the web
+// service of SRM.
+var urlPrefix = regexp.MustCompile(`^(?:s3://[^/]+/|[a-z][a-z0-9+]*://[^/]*(?:/[^?]*\?SFN=)?)`)
 
 func (e *Entry) setPath(path string) {
 	if strings.Contains(path, "://") {
-		path = address.ReplaceAllLiteralString(path, "")
+		path = urlPrefix.ReplaceAllLiteralString(path, "")
 	}
 	e.Path, e.IsDir = path, strings.HasSuffix(path, "/")
 }
@@ -77,15 +77,15 @@ func (e *Entry) setChecksum(kind, text string) {
 
 var sumEscapes = strings.NewReplacer(`\\`, `\`, `\n`, "\n", `\r`, "\r")
 
-// unescapeSum reads the name in a line that md5sum has marked with a backslash.
+// unescapeSum unescapes the path of a line that md5sum has marked with a backslash.
 func unescapeSum(e *Entry, group func(string) string) {
 	if group("more") != "" {
 		e.Path = sumEscapes.Replace(e.Path)
 	}
 }
 
-// takeKeys parses the KEY=VALUE pairs after a path.
-func takeKeys(e *Entry, group func(string) string) {
+// parseKeyValues parses the KEY=VALUE pairs after a path.
+func parseKeyValues(e *Entry, group func(string) string) {
 	values := map[string]string{}
 	for pair := range strings.FieldsSeq(group("more")) {
 		key, value, _ := strings.Cut(pair, "=")
@@ -95,9 +95,10 @@ func takeKeys(e *Entry, group func(string) string) {
 	e.setChecksum(values["checksumtype"], values["checksum"]+values["xs"])
 }
 
-// takeInventory parses the columns of an S3 inventory after the URL-encoded key. An inventory of all
-// versions has three more columns before the size. The ETag is ignored, because it is not always an MD5.
-func takeInventory(e *Entry, group func(string) string) {
+// parseInventoryColumns parses the columns of an S3 inventory after the URL-encoded key. An
+// inventory of all versions has three more columns before the size. The ETag is ignored, because it
+// is not always an MD5.
+func parseInventoryColumns(e *Entry, group func(string) string) {
 	if key, err := url.QueryUnescape(e.Path); err == nil {
 		e.setPath(key)
 	}

@@ -1,5 +1,6 @@
-// Package listing reads lists of stored files as sites and tools write them (docs/reference/formats.md).
-// It finds the form from the first lines, and holds only those in memory.
+// Package listing reads lists of stored files as sites and tools write them
+// (docs/reference/formats.md). It detects the format from the first lines, and holds only those in
+// memory.
 package listing
 
 import (
@@ -73,18 +74,19 @@ type Form struct {
 	Ambiguous bool
 	// pattern has the groups path and, if the form has them, size, sum, kind and more.
 	pattern *regexp.Regexp
-	// finish corrects an entry by the other groups.
+	// finish, if set, completes an entry from the pattern's other groups.
 	finish func(e *Entry, group func(string) string)
 }
 
 // headLines is the number of lines from which the format is detected.
 const headLines = 50
 
-// FindForm returns the form of most of the first lines of a listing.
+// FindForm returns the format that matches most of the first lines of a listing, or the zero Form,
+// which stands for bare paths.
 func FindForm(head []byte) Form {
 	var lines []string
 	for line := range bytes.Lines(head) {
-		if text := strings.TrimRight(string(line), "\r\n"); !remark.MatchString(text) {
+		if text := strings.TrimRight(string(line), "\r\n"); !nonEntry.MatchString(text) {
 			lines = append(lines, text)
 		}
 		if len(lines) == headLines {
@@ -118,8 +120,8 @@ func areNumbered(lines []string) bool {
 	})
 }
 
-// remark matches a line that is not an entry: an empty line, a comment, a header or a total.
-var remark = regexp.MustCompile(`^\s*$|^#|^(?i)\W*(bucket\W+)?(path|name|key|file)\W+(size|bytes)\b|^\s*Total (Objects|Size): `)
+// nonEntry matches a line that is not an entry: an empty line, a comment, a header or a total.
+var nonEntry = regexp.MustCompile(`^\s*$|^#|^(?i)\W*(bucket\W+)?(path|name|key|file)\W+(size|bytes)\b|^\s*Total (Objects|Size): `)
 
 // Parse reads a line without its line break. The path is "" if the line names no file.
 func (f Form) Parse(line string) (e Entry, err error) {
@@ -131,7 +133,7 @@ func (f Form) Parse(line string) (e Entry, err error) {
 	}
 	part := f.pattern.FindStringSubmatch(line)
 	if part == nil {
-		if remark.MatchString(line) {
+		if nonEntry.MatchString(line) {
 			return e, nil
 		}
 		return e, fmt.Errorf("%.200q is not a line of %s, as the other lines are", line, f.Name)

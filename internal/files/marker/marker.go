@@ -35,7 +35,8 @@ const (
 var (
 	// ErrAway is the error for a storage without the marker of its RSE.
 	ErrAway = errors.New("the storage is away")
-	// ErrEmpty is the error for a storage that has no marker to go by, and shows none of the files that it should have.
+	// ErrEmpty is the error for a storage that cannot be checked by a marker, and shows none of the
+	// files that it should have.
 	ErrEmpty = errors.New("the disk may not be mounted")
 )
 
@@ -97,15 +98,15 @@ func (s *Storage) Read(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("%w: %w", ErrAway, err)
 	}
-	return parse(file.Open(ctx, true))
+	return parseMarker(file.Open(ctx, true))
 }
 
 // ReadFolder returns the id of the marker in any local folder, or "" if there is none.
-func ReadFolder(folder string) (string, error) { return parse(os.Open(path.Join(folder, Path))) }
+func ReadFolder(folder string) (string, error) { return parseMarker(os.Open(path.Join(folder, Path))) }
 
-// parse takes the result of opening a marker, and returns the marker's id. It returns "" for a file that is missing
-// or is no marker.
-func parse(file io.ReadCloser, err error) (string, error) {
+// parseMarker takes the result of opening a marker, and returns the marker's id. It returns "" for
+// a file that is missing or is no marker.
+func parseMarker(file io.ReadCloser, err error) (string, error) {
 	if errors.Is(err, storage.ErrMissing) || errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
 		return "", nil
 	}
@@ -130,11 +131,13 @@ func (s *Storage) Ensure(ctx context.Context, newID string) (string, error) {
 	if id, err := s.Read(ctx); id != "" || err != nil {
 		return id, err
 	}
-	return s.write(ctx, newID, func(context.Context) error { return storage.ErrExists })
+	return s.writeMarker(ctx, newID, func(context.Context) error { return storage.ErrExists })
 }
 
 // Replace writes a marker with a random id, and returns that id.
-func (s *Storage) Replace(ctx context.Context) (string, error) { return s.write(ctx, RandomID(), nil) }
+func (s *Storage) Replace(ctx context.Context) (string, error) {
+	return s.writeMarker(ctx, RandomID(), nil)
+}
 
 // RandomID returns an id that no other marker has.
 func RandomID() string {
@@ -143,8 +146,8 @@ func RandomID() string {
 	return hex.EncodeToString(random)
 }
 
-// write writes a marker, and reads it back. displace is storage.Content.Displace.
-func (s *Storage) write(ctx context.Context, id string, displace func(context.Context) error) (string, error) {
+// writeMarker writes a marker, and reads it back. displace is storage.Content.Displace.
+func (s *Storage) writeMarker(ctx context.Context, id string, displace func(context.Context) error) (string, error) {
 	file, err := s.Files.Find([]string{s.Root + Path})
 	if err != nil {
 		return "", err

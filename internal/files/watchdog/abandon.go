@@ -9,8 +9,9 @@ import (
 // EndingTime is the time that a call on a disk may continue after its context has ended.
 const EndingTime = 2 * time.Second
 
-// Await returns the error of work. Once the context has ended, Await calls hangs after each interval, with
-// the time since that end. If hangs returns an error, Await returns that error, and the work keeps running.
+// Await runs work and returns its error. Once ctx has ended, Await calls hangs after each interval,
+// with the time since that end. If hangs returns an error, Await returns that error, and the work
+// keeps running.
 func Await(ctx context.Context, work func() error, interval time.Duration, hangs func(waited time.Duration) error) error {
 	done := make(chan error, 1)
 	go func() { done <- work() }() // ends when the disk answers
@@ -31,8 +32,8 @@ func Await(ctx context.Context, work func() error, interval time.Duration, hangs
 	}
 }
 
-// Await returns the error of work. If the work outlasts the context by the time grace, Await returns Err,
-// and the work keeps running.
+// Await runs work and returns its error. If the work still runs when grace has passed after the end
+// of the context, Await returns Err, and the work keeps running.
 func (w *Watchdog) Await(grace time.Duration, work func() error) error {
 	return Await(w.ctx, work, grace, func(time.Duration) error { return w.Err() })
 }
@@ -50,9 +51,10 @@ type call struct {
 	began time.Time
 }
 
-// Guard returns the error of work that uses several disks at once. If a call that the work has marked with
-// Busy takes longer than limit, Guard returns the error of hung. The work then keeps running, and its
-// context has ended. Once ctx has ended, the limit is at most EndingTime.
+// Guard runs work, which may use several disks at once, and returns its error. If a call that the
+// work has marked with Busy takes longer than limit, Guard cancels the work's context and returns
+// the error that hung returns. The work may then still be running. Once ctx has ended, the limit is
+// at most EndingTime.
 func Guard(ctx context.Context, limit time.Duration, work func(context.Context) error, hung func(path string, limit time.Duration) error) error {
 	g := &guard{calls: map[*call]bool{}}
 	working, cancel := context.WithCancel(context.WithValue(ctx, guardKey{}, g))
@@ -86,7 +88,8 @@ func (g *guard) longerThan(limit time.Duration) (oldest *call) {
 	return oldest
 }
 
-// Busy tells the Guard of a context, if it has one, that the caller waits for the disk of a path until it calls done.
+// Busy marks the start of a call on the disk of path, so that the Guard of ctx, if there is one,
+// notices if it hangs. Call done when the call returns.
 func Busy(ctx context.Context, path string) (done func()) {
 	g, guarded := ctx.Value(guardKey{}).(*guard)
 	if !guarded {

@@ -51,8 +51,9 @@ func (w *Watchdog) Step() {
 	w.timer.Reset(w.limit)
 }
 
-// Pause runs a function that does not wait for the storage, and has no time limit. Its error ends the
-// context. Once the context has ended, Pause only returns Err, so abandoned work cannot reach the caller.
+// Pause suspends the timeout while run, which must not wait for the storage, is running. An error
+// from run cancels the context. Once the context has ended, Pause only returns Err, so abandoned
+// work cannot reach the caller.
 func (w *Watchdog) Pause(run func() error) error {
 	w.paused.Lock()
 	defer w.paused.Unlock()

@@ -49,7 +49,8 @@ func (r *Reader) Token() (xml.Token, error) {
 	return token, err
 }
 
-// decodeCharset decodes a document. One in UTF-16 has been decoded when it was opened.
+// decodeCharset is the decoder's CharsetReader. It passes UTF-16 through, because such a file was
+// converted to UTF-8 when it was opened.
 func decodeCharset(name string, from io.Reader) (io.Reader, error) {
 	switch strings.ToLower(name) {
 	case "utf8", "utf-16", "us-ascii", "ascii":

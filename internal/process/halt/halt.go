@@ -12,9 +12,10 @@ import (
 	"syscall"
 )
 
-// The causes. An error of a cause has it in its chain.
+// The causes. Test an error for one with errors.Is.
 var (
-	// ErrDiskFull is returned if the file system of the data folder has no room. The data are intact.
+	// ErrDiskFull is returned if the file system of the data folder has no free space. The data are
+	// intact.
 	ErrDiskFull = errors.New("the disk is full")
 	// ErrInUse is returned if another process holds the data folder. The data are intact.
 	ErrInUse = errors.New("the data folder is in use by another process")
@@ -29,32 +30,34 @@ var (
 	// ErrDiverged is returned if this node has log entries that the cluster has lost or replaced. Its
 	// folder may have the only copy of them.
 	ErrDiverged = errors.New("this node has entries that the cluster has lost")
-	// ErrRolledBack is returned if a part of the data folder is an older copy: another member remembers more.
+	// ErrRolledBack is returned if a part of the data folder is an older copy: another member has
+	// seen this node in a later state.
 	ErrRolledBack = errors.New("the data folder is an older copy")
 	// ErrDuplicate is returned if a process with a copy of the data folder runs as this node elsewhere.
 	ErrDuplicate = errors.New("this node is running elsewhere")
-	// ErrReplaced is returned if the cluster was recovered from another member and goes on without this
-	// one. Its folder may have writes that the recovered cluster has lost.
+	// ErrReplaced is returned if the cluster was recovered from another member and continues
+	// without this one. Its folder may have writes that the recovered cluster has lost.
 	ErrReplaced = errors.New("the cluster was recovered without this node")
 	// ErrRemoved is returned if the cluster no longer has this node as a member. The data folder is of no more use.
 	ErrRemoved = errors.New("this node is no longer a member of its cluster")
 )
 
-// Classify adds the cause to the chain of err if the operating system's error tells it: a full disk, a permission.
+// Classify wraps err in ErrDiskFull or ErrPermission if the operating system's error shows that
+// cause. It returns any other error unchanged.
 func Classify(err error) error {
 	switch {
 	case err == nil:
 		return nil
 	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
-		return with(ErrDiskFull, err)
+		return addCause(ErrDiskFull, err)
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EROFS):
-		return with(ErrPermission, err)
+		return addCause(ErrPermission, err)
 	}
 	return err
 }
 
-// Damaged adds the cause damage to the chain of err, unless the operating system's error tells another
-// cause, or one that says nothing of the files. A missing file and an error of the device are damage.
+// Damaged wraps err in the cause damage, unless the operating system's error shows another cause,
+// such as a full disk or too many open files. A missing file and an I/O error count as damage.
 func Damaged(damage, err error) error {
 	if known := Classify(err); known == nil || errors.Is(known, ErrDiskFull) || errors.Is(known, ErrPermission) {
 		return known
@@ -63,10 +66,10 @@ func Damaged(damage, err error) error {
 	if errors.As(err, &number) && number != syscall.ENOENT && number != syscall.EIO {
 		return err
 	}
-	return with(damage, err)
+	return addCause(damage, err)
 }
 
-func with(cause, err error) error {
+func addCause(cause, err error) error {
 	if errors.Is(err, cause) {
 		return err
 	}

@@ -1,8 +1,8 @@
-// Package settings reads what the fields of a struct declare in their tags. A field with the tags name,
-// default and help is a flag of `dapple serve` (package kong makes it one), and its default holds for a
-// struct that no flags were parsed into, too. A field with the tag shared must be equal on all nodes.
+// Package settings reads the struct tags of settings. A field with the tags name, default and help
+// becomes a flag of `dapple serve` through package kong. SetDefaults applies the same default to a
+// struct that was not filled from flags. A field with the tag shared must be equal on all nodes.
 //
-// The package knows no setting and parses no flags.
+// The package defines no setting and parses no flags.
 package settings
 
 import (
@@ -15,7 +15,8 @@ import (
 	"time"
 )
 
-// SetDefaults gives each number and time that is not positive its declared default. It leaves out embedded structs.
+// SetDefaults sets each integer and duration that is not positive to its declared default. It skips
+// embedded structs.
 func SetDefaults(structs ...any) {
 	for _, s := range structs {
 		v := reflect.ValueOf(s).Elem()
@@ -27,7 +28,7 @@ func SetDefaults(structs ...any) {
 	}
 }
 
-// defaultOf returns the declared default of a number or time, 0 for none.
+// defaultOf returns the declared default of an integer or duration field, or 0 if it has none.
 func defaultOf(field reflect.StructField) int64 {
 	text := field.Tag.Get("default")
 	if field.Type == reflect.TypeFor[time.Duration]() {
@@ -38,7 +39,8 @@ func defaultOf(field reflect.StructField) int64 {
 	return n
 }
 
-// Shared returns the settings that must be equal on all nodes, as flags take them. "" is the default.
+// Shared returns the settings that must be equal on all nodes, by flag name and in flag syntax. A
+// setting with its default value is "".
 func Shared(config any) map[string]string {
 	all := map[string]string{}
 	addShared(all, reflect.ValueOf(config))
@@ -55,21 +57,22 @@ func addShared(all map[string]string, v reflect.Value) {
 			continue
 		}
 		name := field.Tag.Get("name")
-		if all[name] = text(value.Interface()); value.CanInt() && value.Int() == defaultOf(field) || !value.CanInt() && value.IsZero() {
+		if all[name] = formatValue(value.Interface()); value.CanInt() && value.Int() == defaultOf(field) || !value.CanInt() && value.IsZero() {
 			all[name] = ""
 		}
 	}
 }
 
-// text writes a value as a flag takes it. The order of a list makes no difference between nodes.
-func text(value any) string {
+// formatValue formats a value in flag syntax. It sorts lists, so that their order makes no
+// difference between nodes.
+func formatValue(value any) string {
 	switch value := value.(type) {
 	case []string:
 		return strings.Join(slices.Sorted(slices.Values(value)), ",")
 	case map[string]string:
 		pairs := make([]string, 0, len(value))
 		for _, key := range slices.Sorted(maps.Keys(value)) {
-			pairs = append(pairs, key+"="+text(strings.Split(value[key], ",")))
+			pairs = append(pairs, key+"="+formatValue(strings.Split(value[key], ",")))
 		}
 		return strings.Join(pairs, ";")
 	}

@@ -53,13 +53,13 @@ func readSynCat(from io.Reader, visit func(Entry) error) error {
 		if given.Name == "" {
 			return errors.New("an entry has no name")
 		}
-		if err := visit(given.entry()); err != nil {
+		if err := visit(given.toEntry()); err != nil {
 			return err
 		}
 	}
 }
 
-func (s *synCatEntry) entry() (e Entry) {
+func (s *synCatEntry) toEntry() (e Entry) {
 	e.setPath(s.Name)
 	e.setSize(cmp.Or(s.Size, s.SizeAttribute))
 	for _, sum := range s.Checksums {

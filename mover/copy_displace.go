@@ -51,7 +51,7 @@ func (c *copier) displaceFile(ctx context.Context, job *copyJob, file storage.St
 		return fmt.Errorf("the file that is at %s already is not replaced: %s", job.RSE, err.Error())
 	}
 	if entry.ID != 0 {
-		return c.deleter.trashFile(ctx, entry, file, pfn, info)
+		return c.deleter.trashFile(ctx, entry, file, pfn, info, func() { c.deleter.confirmTrash(ctx, entry.newReport(true)) })
 	}
 	if !c.holdsLease(ctx, job) {
 		return errLeaseLost

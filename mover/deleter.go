@@ -27,6 +27,8 @@ type deleter struct {
 	resolving sync.Map
 	// halfMoved has the time at which a storage copied a file to the trash but kept the original, by its PFN.
 	halfMoved sync.Map
+	// unconfirmed has the trashReport of each file that is in the trash, by the client.Job that is not reported yet.
+	unconfirmed sync.Map
 	// extraLease is the time.Duration by which leases are extended for large files: see adjustLease.
 	extraLease atomic.Int64
 	// These are the counters of Progress and TrashProgress.
@@ -118,6 +120,18 @@ func (del *deleter) leaseDeletions(ctx context.Context, limit int, except []stri
 		}
 	}
 	return tasks, leased.More && del.cfg.Once, err // else it would ask each second for as long as many replicas must stay
+}
+
+// reportDeletions first confirms all trash entries of the deletions in one request, which is one write on the nodes.
+func (del *deleter) reportDeletions(ctx context.Context, reports []client.JobReport) error {
+	var entries []trashReport
+	for i := range reports {
+		if entry, found := del.unconfirmed.LoadAndDelete(reports[i].Job); found {
+			entries = append(entries, entry.(trashReport))
+		}
+	}
+	del.confirmTrash(ctx, entries...)
+	return del.cfg.Client.ReportDeletions(ctx, reports)
 }
 
 // deleteReplica deletes a replica before its lease ends. Reading a last copy may take longer: the next lease reuses the result.

@@ -18,6 +18,8 @@ type deletion struct {
 	file storage.Stored
 	pfn  string
 	info storage.Info
+	// doubt says why the file may be more than this replica, so that it must not be purged where it lies.
+	doubt error
 }
 
 // mayDiffer reports whether the replica is bad or has never arrived, so that its file may have any content.
@@ -76,32 +78,27 @@ func (del *deleter) chooseFate(ctx context.Context, d *deletion) (fate, error) {
 		return spared, fmt.Errorf("not deleted, because it is not the file that the catalogue knows; declare the replica bad "+
 			"to give the file up, or delete the replica from the catalogue to keep the file: %w", differenceError{err})
 	}
-	var doubt error
-	switch apart := del.checkSurvivorApart(ctx, d); {
-	case errors.Is(apart, storage.ErrShared):
-		del.warnSpared(d, apart)
-		return spared, nil
+	switch {
 	case !d.isPurgeDue():
 		return trashed, nil
 	case !d.hasTrash():
 		return purged, nil
-	case apart != nil:
-		doubt = fmt.Errorf("it may be the file of %s too: %w", d.Survivor.RSE, apart)
+	case d.doubt != nil:
 	case d.NeverArrivedSince != 0:
-		if doubt = del.checkLeftover(ctx, d); errors.Is(doubt, errOtherContent) || errors.Is(doubt, storage.ErrDamaged) {
-			del.warnSpared(d, fmt.Errorf("the replica has never arrived: %w", doubt))
+		if d.doubt = del.checkLeftover(ctx, d); errors.Is(d.doubt, errOtherContent) || errors.Is(d.doubt, storage.ErrDamaged) {
+			del.warnSpared(d, fmt.Errorf("the replica has never arrived: %w", d.doubt))
 			return spared, nil
 		}
 	default:
-		doubt = del.checkUnedited(ctx, d)
+		d.doubt = del.checkUnedited(ctx, d)
 	}
 	switch {
-	case doubt == nil:
+	case d.doubt == nil:
 		return purged, nil
 	case d.Trash == trashOn:
 		return trashed, nil
 	}
-	return spared, fmt.Errorf("not deleted, because the trash is off; set trash_days, or delete the replica from the catalogue: %w", doubt)
+	return spared, fmt.Errorf("not deleted, because the trash is off; set trash_days, or delete the replica from the catalogue: %w", d.doubt)
 }
 
 func (del *deleter) applyFate(ctx context.Context, d *deletion, chosen fate) error {
@@ -121,7 +118,7 @@ func (del *deleter) applyFate(ctx context.Context, d *deletion, chosen fate) err
 		if entry.ID == 0 {
 			return errors.New("not deleted yet: the trash is off, and the file had no other good copy when the job began")
 		}
-		return del.trashFile(ctx, entry, d.file, d.pfn, d.info)
+		return del.trashFile(ctx, entry, d.file, d.pfn, d.info, func() { del.unconfirmed.Store(d.Job, entry.newReport(true)) })
 	}
 }
 

@@ -191,7 +191,7 @@ func (del *deleter) trashDarkFile(ctx context.Context, dark *client.QuarantinedF
 	} else {
 		del.removeFolders(ctx, moved)
 	}
-	del.confirmTrash(ctx, entry, stays)
+	del.confirmTrash(ctx, entry.newReport(stays))
 	return !used, cmp.Or(err, failed)
 }
 

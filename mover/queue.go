@@ -203,14 +203,16 @@ const (
 )
 
 // nextJobsAhead returns how many jobs per worker to lease next, given the last number and the time that those jobs
-// took. Each lease is a write on all nodes, so quick deletions, and quick copies into a command's own folders, are
-// leased in larger batches. Other copies are not, because other movers may want some.
+// took. Each lease is a write on all nodes, so quick jobs are leased in larger batches.
 func (q *queue) nextJobsAhead(ahead int, took time.Duration) int {
-	if q.renew != nil && !q.cfg.OnlyToFolders || took > time.Second {
+	if !q.hasQuickJobs() || took > time.Second {
 		return jobsAhead
 	}
 	return min(2*ahead, mostAhead)
 }
+
+// hasQuickJobs is false for copies, which other movers may want too, unless they go into a command's own folders.
+func (q *queue) hasQuickJobs() bool { return q.renew == nil || q.cfg.OnlyToFolders }
 
 // isRefusal reports whether the catalogue has responded with a status 4xx, so that a retry would not help.
 func isRefusal(err error) bool {
@@ -335,7 +337,7 @@ func (q *queue) cancelLostJobs(jobs, kept []client.Job) {
 const (
 	// reportsAtOnce is the maximum number of reports in one request.
 	reportsAtOnce = 1000
-	// gatherTime is the maximum time that a report about a folder waits for those of running jobs. Small files end in
+	// gatherTime is the maximum time that the report of a quick job waits for those of running jobs. Small files end in
 	// quick succession, and each request is a write to the disks of the nodes.
 	gatherTime = 200 * time.Millisecond
 	// reportTimeout is the maximum time that a stopping mover spends trying to report.
@@ -349,7 +351,7 @@ func (q *queue) sendReports(ctx context.Context, reports <-chan client.JobReport
 	defer cancel()
 	for first := range reports {
 		batch, due := []client.JobReport{first}, time.After(gatherTime)
-		for more := true; more && len(batch) < reportsAtOnce && (len(reports) > 0 || q.cfg.OnlyToFolders && q.holdsJobs()); {
+		for more := true; more && len(batch) < reportsAtOnce && (len(reports) > 0 || q.hasQuickJobs() && q.holdsJobs()); {
 			select {
 			case r, open := <-reports:
 				if more = open; open {

@@ -182,7 +182,7 @@ func (m *Mover) runAllWork(outer context.Context, stop func()) error {
 		group.Go(func() error { m.scrubber.watchFindings(ctx); return nil })
 	}
 	if m.cfg.Delete {
-		group.Go(func() error { return m.newQueue(m.deleter.leaseDeletions, nil, m.cfg.Client.ReportDeletions).run(ctx) })
+		group.Go(func() error { return m.newQueue(m.deleter.leaseDeletions, nil, m.deleter.reportDeletions).run(ctx) })
 	}
 	if m.cfg.Copy || m.cfg.Scrub > 0 {
 		group.Go(func() error { m.scrubber.readClaims(ctx); return nil })

@@ -30,9 +30,11 @@ func (del *deleter) isShared(ctx context.Context, d *deletion) (bool, error) {
 		switch err := del.compareWith(ctx, d, d.Others[i]); {
 		case errors.Is(err, storage.ErrShared):
 			with = d.Others[i].RSE
-		case err != nil && d.Unproven: // for others, a disk that hangs alone is another disk
+		case err != nil && d.Unproven:
 			return false, fmt.Errorf("not deleted, because it may be the file of %s. If this mover cannot reach that RSE, "+
 				"leave it out with --storage-hosts: %w", d.Others[i].RSE, err)
+		case err != nil:
+			d.doubt = fmt.Errorf("it may be the file of %s too: %w", d.Others[i].RSE, err)
 		}
 	}
 	if with != "" {
@@ -59,15 +61,18 @@ func (del *deleter) findSharer(ctx context.Context, d *deletion) (string, error)
 	return other.String(), nil
 }
 
-// compareWith returns storage.ErrShared if a replica is the same file as another one. A pair of RSEs that does not respond is
-// left alone for a while.
+// compareWith returns storage.ErrShared if a replica is the same file as another one. Markers cannot tell: of two RSEs
+// with one storage, at most one has a marker. A pair of RSEs that does not respond is left alone for a while.
 func (del *deleter) compareWith(ctx context.Context, d *deletion, other client.Source) error {
 	files, pair := del.findFiles(other.PFNs), d.RSE+" "+other.RSE
 	local := storage.InFolder(d.file) && storage.InFolder(files...)
+	probed, known := del.apartPairs.Load(pair)
+	isApart := known && time.Since(probed.(time.Time)) < apartFor
+	probes := d.Unproven || !local && !isApart && d.Survivor != nil && d.Survivor.RSE == other.RSE
 	switch {
 	case slices.ContainsFunc(files, func(file storage.Replica) bool { return storage.SameFile(d.file, file) }):
 		return storage.ErrShared
-	case len(files) == 0, !d.Unproven && !local:
+	case len(files) == 0, !probes && (!local || del.silentPairs.isSilent(pair)):
 		return nil
 	case del.silentPairs.isSilent(pair):
 		return errSilent
@@ -76,10 +81,15 @@ func (del *deleter) compareWith(ctx context.Context, d *deletion, other client.S
 	if local {
 		err = del.checkLinked(ctx, d, other, files)
 	}
-	if err == nil && d.Unproven {
-		err = del.probeShared(ctx, d.file, files)
+	if err == nil && probes {
+		if err = del.probeShared(ctx, d.file, files); err == nil {
+			del.apartPairs.Store(pair, time.Now())
+		}
 	}
 	del.silentPairs.noteResult(ctx, pair, err)
+	if !probes && !errors.Is(err, storage.ErrShared) { // a disk that hangs alone is another disk
+		return nil
+	}
 	return err
 }
 
@@ -105,29 +115,4 @@ func (w *worker) probeShared(ctx context.Context, file storage.Replica, others [
 	}
 	probe := func(ctx context.Context) error { return storage.ProbeShared(ctx, file, others) }
 	return w.awaitWithin(ctx, min(w.cfg.Stall, probeTime), probe, append(others, file)...)
-}
-
-// checkSurvivorApart returns storage.ErrShared if the survivor of a deletion is the same file by another address, such
-// as a second port. It probes each pair of RSEs once in a while, and not for each file.
-func (del *deleter) checkSurvivorApart(ctx context.Context, d *deletion) error {
-	if d.Survivor == nil {
-		return nil
-	}
-	pair := d.RSE + " " + d.Survivor.RSE
-	if at, known := del.apartPairs.Load(pair); known && time.Since(at.(time.Time)) < apartFor {
-		return nil
-	}
-	other, _, _ := del.findFile(d.Survivor.PFNs) // nil if it is out of reach
-	if other == nil || storage.InFolder(d.file) && storage.InFolder(other) {
-		return nil
-	}
-	if del.silentPairs.isSilent(pair) {
-		return errSilent
-	}
-	err := del.probeShared(ctx, d.file, []storage.Replica{other})
-	del.silentPairs.noteResult(ctx, pair, err)
-	if err == nil {
-		del.apartPairs.Store(pair, time.Now())
-	}
-	return err
 }

@@ -67,6 +67,19 @@ func TestFileOfTwoRSEsGoesWithItsLastReplica(t *testing.T) {
 	require.NoFileExists(t, filepath.Join(folder, "data", "f"))
 }
 
+// A folder is also served as a second RSE, and both replicas were registered by hand. No marker tells that they are one file.
+func TestDeletionSparesTheFileThatAServerServes(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	folder := s.folder("DISK")
+	s.addRSE("WEB", startWebDAV(t, folder))
+	file := s.put("DISK", folder, "f", "content")
+	s.put("WEB", folder, "f", "content")
+	s.giveUp("DISK", file)
+	require.Equal(t, Progress{Deleted: 1}, s.run())
+	requireText(t, "content", folder, "data", "f")
+}
+
 // One storage has two addresses. A request that fails is no proof that they are two storages.
 func TestFileStaysIfAProbeFails(t *testing.T) {
 	t.Parallel()

@@ -47,6 +47,11 @@ type trashEntry struct {
 	MayStay bool `json:"may_stay"`
 }
 
+// newReport returns the report that says whether the file of the entry is in the trash.
+func (e *trashEntry) newReport(there bool) trashReport {
+	return trashReport{ID: e.ID, Lease: e.Lease, Outcome: client.JobDone, Missing: !there}
+}
+
 // trashReport says what became of the job of an entry.
 type trashReport struct {
 	ID      uint64 `json:"id"`
@@ -77,12 +82,12 @@ func (del *deleter) addTrash(ctx context.Context, r trashRequest, info storage.I
 // attempt fills the trash.
 const halfMovedPause = 24 * time.Hour
 
-// trashFile moves the file at a PFN to the place of its entry, and confirms the entry.
-func (del *deleter) trashFile(ctx context.Context, entry trashEntry, file storage.Stored, pfn string, info storage.Info) error {
+// trashFile moves the file at a PFN to the place of its entry, and calls confirm if the file has arrived there.
+func (del *deleter) trashFile(ctx context.Context, entry trashEntry, file storage.Stored, pfn string, info storage.Info, confirm func()) error {
 	_, err := del.moveToTrash(ctx, entry, file, pfn, info)
 	switch {
 	case err == nil:
-		del.confirmTrash(ctx, entry, true)
+		confirm()
 	case errors.Is(err, errUnmoved):
 		del.cfg.Logger.Warn("a deleted file stays at its path until it is purged; to free its space now, run dapple trash empty",
 			"pfn", pfn, "id", entry.ID, "reason", err)
@@ -110,7 +115,7 @@ func (del *deleter) moveToTrash(ctx context.Context, entry trashEntry, file stor
 		err = errors.New("the storage has copied the file there, but has not deleted it; the next attempt is a day after that")
 	}
 	if err != nil {
-		del.confirmTrash(ctx, entry, false)
+		del.confirmTrash(ctx, entry.newReport(false))
 		return nil, fmt.Errorf("no way to the trash: %w", err)
 	}
 	if err = del.renameFile(ctx, file, to, info.Size); err == nil {
@@ -123,7 +128,7 @@ func (del *deleter) moveToTrash(ctx context.Context, entry trashEntry, file stor
 			if entry.MayStay && storage.IsImmovable(err) {
 				return nil, fmt.Errorf("%w: %w", errUnmoved, err)
 			}
-			del.confirmTrash(ctx, entry, false)
+			del.confirmTrash(ctx, entry.newReport(false))
 		case arrived == nil && storage.IsRefused(err):
 			del.halfMoved.Store(pfn, time.Now())
 		}
@@ -142,17 +147,19 @@ func (del *deleter) removeFolders(ctx context.Context, file storage.Stored) {
 	}, file)
 }
 
-// confirmTrash tells the catalogue whether the file of a new entry is in the trash. If that fails, a mover looks for the
-// file when the lease of the entry ends.
-func (del *deleter) confirmTrash(ctx context.Context, entry trashEntry, there bool) {
+// confirmTrash tells the catalogue whether the files of new entries are in the trash. If that fails, a mover looks for the
+// files when the leases of the entries end.
+func (del *deleter) confirmTrash(ctx context.Context, reports ...trashReport) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), reportTimeout)
 	defer cancel()
-	err := del.reportTrash(ctx, []trashReport{{ID: entry.ID, Lease: entry.Lease, Outcome: client.JobDone, Missing: !there}})
-	if err != nil {
-		del.cfg.Logger.Warn("an entry of the trash is not confirmed; a mover looks for its file later", "id", entry.ID, "error", err)
+	if err := del.reportTrash(ctx, reports); err != nil {
+		del.cfg.Logger.Warn("entries of the trash are not confirmed; a mover looks for their files later", "entries", len(reports), "error", err)
 	}
 }
 
 func (del *deleter) reportTrash(ctx context.Context, reports []trashReport) error {
+	if len(reports) == 0 {
+		return nil
+	}
 	return callTrashRoute(ctx, del.cfg.Client, "trash/report", map[string]any{"reports": reports}, nil)
 }

@@ -115,9 +115,6 @@ func (w *trashWork) reportJobs(ctx context.Context, reports []client.JobReport) 
 				all = append(all, trashReport{ID: job.ID, Lease: job.Lease, Outcome: r.Outcome, Reason: r.Reason, Missing: r.Outcome == client.JobDone && job.missing})
 			}
 		}
-		if len(all) == 0 {
-			continue
-		}
 		if err := w.reportTrash(ctx, all); err != nil {
 			return err
 		}

@@ -53,7 +53,7 @@ func TestPurgeKeepsTheLastCopyOfAWantedFile(t *testing.T) {
 	s.giveUp("ONE", clientName("good"))
 	m, err := New(s.cfg)
 	require.NoError(t, err)
-	require.NoError(t, m.newQueue(m.deleter.leaseDeletions, nil, s.ReportDeletions).run(ctx))
+	require.NoError(t, m.newQueue(m.deleter.leaseDeletions, nil, m.deleter.reportDeletions).run(ctx))
 	require.Len(t, s.trash(), 2)
 	_, err = s.DeclareSuspiciousAt(ctx, "TWO", []client.DIDName{clientName("doubted")}, "unreadable")
 	require.NoError(t, err)
@@ -214,4 +214,24 @@ func TestCopyDisplacesNoFileOfAnotherSpelling(t *testing.T) {
 	require.EqualValues(t, 1, s.run().Failed)
 	requireText(t, "old run", usb, "data", "run1.dat")
 	require.Empty(t, s.trash())
+}
+
+func TestRepairDestroysNothingWhileDeletionsArePaused(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	one, folders := s.folder("ONE"), map[string]string{"TRASH": s.folder("TRASH"), "NONE": s.folder("NONE")}
+	s.turnTrashOff("NONE")
+	file := s.put("ONE", one, "f", "content")
+	s.want(file, "TRASH")
+	s.want(file, "NONE")
+	s.run()
+	s.setSetting("pause-deletions", "true")
+	for rse, folder := range folders {
+		overwrite(t, filepath.Join(folder, "data", "f"), "CONTENT", -time.Hour)
+		s.declareBad(rse, file)
+	}
+	s.run()
+	requireText(t, "content", folders["TRASH"], "data", "f")
+	requireText(t, "CONTENT", folders["NONE"], "data", "f")
+	require.Contains(t, s.failure(file, "NONE"), "deletions are paused")
 }

@@ -1,6 +1,7 @@
 package movers
 
 import (
+	"cmp"
 	"math"
 	"net/http"
 
@@ -89,6 +90,8 @@ type addedAnswer struct {
 	MayStay bool `json:"may_stay,omitempty"`
 }
 
+var errTrashChanged error = command.Errorf(command.CodeStateForbidden, "the trash has changed during the request: send it again")
+
 // addTrash handles POST /trash/add.
 func addTrash(req *edge.Request) {
 	body := req.Fields()
@@ -108,7 +111,7 @@ func addTrash(req *edge.Request) {
 		}
 		e, err := trash.Load(v, leased.Ids[0])
 		if err != nil || e == nil {
-			return nil, orGone(err)
+			return nil, cmp.Or(err, errTrashChanged)
 		}
 		a := addedAnswer{Trash: "on", ID: e.ID, Lease: leased.Lease, Path: e.Path, TrashPath: e.TrashPath}
 		if e.Keep == 0 && c.Path != "" {
@@ -120,13 +123,6 @@ func addTrash(req *edge.Request) {
 	})
 }
 
-func orGone(err error) error {
-	if err != nil {
-		return err
-	}
-	return command.Errorf(command.CodeStateForbidden, "the trash has changed during the request: send it again")
-}
-
 func withoutTrash(v kv.View, c *command.AddTrash) (any, error) {
 	element, err := rse.GetShared(v, c.Job.Rse)
 	if err != nil {
@@ -135,10 +131,13 @@ func withoutTrash(v kv.View, c *command.AddTrash) (any, error) {
 	level, err := kv.FeatureLevel(v)
 	a := addedAnswer{Trash: trashMode(element, level)}
 	if err != nil || a.Trash == "on" {
-		return nil, orGone(err)
+		return nil, cmp.Or(err, errTrashChanged)
 	}
 	if !c.Repair {
 		return a, nil
+	}
+	if paused, err := kv.DeletionsPaused(v); err != nil || paused {
+		return nil, cmp.Or[error](err, command.Errorf(command.CodeStateForbidden, "deletions are paused, and %s has no trash for the replaced file", element.Name))
 	}
 	ref, file, err := did.Find(v, c.Job.Scope, c.Job.Name)
 	if err != nil {

@@ -113,3 +113,14 @@ func TestFolderThatAServerServesIsNoSecondCopy(t *testing.T) {
 	l.expect("rse add NAS "+server.URL, 0, "")
 	l.expect("put data lab:all --rse NAS", exitFailure, "overlaps with the RSE DISK")
 }
+
+func TestMarkNamesSwappedDisks(t *testing.T) {
+	l := newLaboratory(t, nil)
+	l.expect("rse add A a", 0, "")
+	l.expect("rse add B b", 0, "")
+	for _, move := range [][2]string{{"a", "spare"}, {"b", "a"}, {"spare", "b"}} {
+		require.NoError(t, os.Rename(move[0], move[1]))
+	}
+	l.expect("rse mark A --declare-lost", cli.ExitConflict, "is the folder of A, but has the marker of B: mount each disk")
+	l.expect("rse mark A b", cli.ExitConflict, "is the folder of B, but has the marker of A: mount each disk")
+}

@@ -107,6 +107,10 @@ func checkMarkable(ctx context.Context, api *client.Client, p *Place, folder str
 	if err = cmp.Or(err, unknown); err != nil {
 		return err
 	}
+	id, _ := filetree.Ask(folder, func() (string, error) { return marker.ReadFolder(folder) }) // checkApart reports a disk that hangs
+	if i := slices.IndexFunc(all, func(at Place) bool { return at.RealFolder() == folder }); i >= 0 && owners[id].RSE != "" && owners[id].RSE != all[i].Name {
+		return refuse(conflict(), "%s is the folder of %s, but has the marker of %s: mount each disk at the folder of its own RSE", folder, all[i].Name, owners[id].RSE)
+	}
 	others := slices.DeleteFunc(all, func(other Place) bool { return other.Name == p.Name })
 	maps.DeleteFunc(owners, func(_ string, s client.MarkedStorage) bool { return s.RSE == p.Name })
 	for i := range others {

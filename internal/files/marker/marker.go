@@ -73,7 +73,8 @@ func (s *Storage) Check(ctx context.Context, missing string) (seen bool, err err
 	}
 	empty, err := s.Files.LooksEmpty(ctx, s.Root, missing)
 	if empty && (missing != "" || s.HasFiles()) {
-		err = fmt.Errorf("%w: %s is empty or lacks a folder, although the catalogue has files of %s there: mount its disk", ErrEmpty, location, s.RSE)
+		err = fmt.Errorf("%w: %s is empty or lacks a folder, although the catalogue has files of %s there: "+
+			"mount its disk; for a new disk, create the top folders of those files", ErrEmpty, location, s.RSE)
 	}
 	return false, err
 }

@@ -242,3 +242,36 @@ func TestDeletedRSELeavesItsTrashOnTheDiskAndSaysSo(t *testing.T) {
 	}
 	require.Equal(t, before, trashed)
 }
+
+func TestRetiringAnRSENamesWhatIsLeftThere(t *testing.T) {
+	l := newTwoCopies(t)
+	l.expect("rse delete A", cli.ExitNotFound, "dapple mover --once --greedy --rses A")
+	l.prints("did delete lab:all")
+	l.prints(moveAll + " --greedy")
+	l.prints("rse update A --no-write")
+	l.expect("rse drain A", 0, "the trash of A has 3 files")
+}
+
+func TestDeletionIsUndoneDespiteACacheWithoutATrash(t *testing.T) {
+	l := newTwoCopies(t)
+	before := l.stored("a")
+	l.prints("rse attribute B trash_days=0")
+	l.prints("did delete lab:all")
+	l.prints(moveAll + " --greedy")
+	require.Empty(t, l.stored("a"))
+	require.Empty(t, l.stored("b"))
+	l.prints("did restore lab:all --wait")
+	require.Equal(t, before, l.stored("a"))
+}
+
+func TestTrashOfAReplacedDiskCanBeEmptied(t *testing.T) {
+	l := newTwoCopies(t)
+	l.prints("did delete lab:all")
+	l.prints(moveAll + " --greedy")
+	require.NoError(t, os.RemoveAll("a"))
+	require.NoError(t, os.Mkdir("a", 0o755))
+	l.prints("rse mark A")
+	l.prints("trash empty --all --yes")
+	l.prints(moveAll)
+	require.Empty(t, l.prints("trash list -o {{.id}}"))
+}

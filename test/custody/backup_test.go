@@ -55,9 +55,9 @@ func (r *run) backUp() {
 }
 
 // restoreBackup replaces the cluster by one from the backup. Movers then run, and must remove nothing. Before root resumes
-// deletions, it adds the later rules again. It mends the missing copies as the manual says, or forgets to do so.
+// deletions, it adds the later rules again. It recovers the missing copies as the manual says, or forgets to do so.
 func (r *run) restoreBackup() {
-	r.mend()
+	r.endDiskFaults()
 	r.scan()
 	r.note("root restores the backup")
 	r.count("root: backups restored", 1)
@@ -82,7 +82,7 @@ func (r *run) restoreBackup() {
 	r.startMover(mover.Config{Copy: true, Delete: true, Greedy: true, Quarantined: time.Second})
 	r.finishMovers()
 	if r.oneIn(2) {
-		r.mendMissing()
+		r.recoverMissing()
 	}
 	for _, u := range later {
 		if slices.Contains(r.usable(), u.file) {
@@ -113,8 +113,8 @@ func (r *run) rewindLedger() {
 	r.acceptDamage(b.stock)
 }
 
-// mendMissing moves each missing file back from the trash with mv, or else declares its replica bad.
-func (r *run) mendMissing() {
+// recoverMissing moves each missing file back from the trash with mv, or else declares its replica bad.
+func (r *run) recoverMissing() {
 	for _, c := range r.takeStock().missing {
 		f, place := c.file, c.place()
 		trashed := pick(r, those(r.holders(f.data), func(holder string) bool { return origin(holder) == place })...)

@@ -10,7 +10,6 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
-	"github.com/dapple-catalogue/dapple/mover"
 )
 
 // diskActions change which disk is at which path.
@@ -150,13 +149,9 @@ func (r *run) loseNewCopy() {
 
 // moveAndLose is loseNewCopy for a given file and RSE. The whole disk dies, or else root finds the one file missing.
 func (r *run) moveAndLose(f *file, e *rse, early, wholeDisk bool) {
-	work := func() {
-		r.startMover(mover.Config{Copy: true, Delete: true, Greedy: true})
-		r.finishMovers()
-	}
 	old, place := those(r.rules, func(u *rule) bool { return u.file == f }), e.place(f.scope, f.name)
 	r.addRuleFor(&rule{account: f.owner, file: f, rses: []*rse{e}, copies: 1})
-	if work(); !slices.Contains(r.listed(f), place) || r.onDisks[place] != f.data {
+	if r.runFullMover(); !slices.Contains(r.listed(f), place) || r.onDisks[place] != f.data {
 		return
 	}
 	r.count("storage: new copies lost", 1)
@@ -168,7 +163,7 @@ func (r *run) moveAndLose(f *file, e *rse, early, wholeDisk bool) {
 		r.orderDeletion(f, other)
 	}
 	if !early {
-		work()
+		r.runFullMover()
 	}
 	if wholeDisk {
 		r.destroy(e.disk)
@@ -177,15 +172,15 @@ func (r *run) moveAndLose(f *file, e *rse, early, wholeDisk bool) {
 		r.declareCopyBad(f, e)
 	}
 	r.skip(2 * time.Hour)
-	work()
+	r.runFullMover()
 	for range 1 + r.disks[0].trashDays/4 {
 		r.skip(4 * day)
 	}
-	work()
+	r.runFullMover()
 }
 
-// mend ends the faults of all disks.
-func (r *run) mend() {
+// endDiskFaults ends the faults of all disks.
+func (r *run) endDiskFaults() {
 	for _, d := range those(r.disks, func(d *disk) bool { return d.failing > 0 }) {
 		r.note("the server of %s works again", d.name)
 		d.failing = 0
@@ -250,6 +245,14 @@ func (r *run) markAgain() {
 			r.must(marking.Mark(r.t.Context(), r.clients[root], func(text string) { r.note("root: %s", text) }))
 			r.onDisks = r.readDisks()
 		}
+	}
+}
+
+// createTopFolders has root confirm that the disks without a marker are mounted, as the movers' error asks for an empty one.
+func (r *run) createTopFolders() {
+	r.noteMarkers()
+	for _, e := range those(r.rses, func(e *rse) bool { return r.markers[e.name].Marker == "" }) {
+		r.must(os.MkdirAll(r.onDisk(e.folder+"/user"), 0o755))
 	}
 }
 

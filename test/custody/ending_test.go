@@ -14,11 +14,12 @@ import (
 func (r *run) finish() {
 	r.begin(steps)
 	r.note("ENDING: all storages work")
-	r.mend()
+	r.endDiskFaults()
 	for _, e := range r.rses {
 		r.must(r.clients[root].UpdateRSE(r.t.Context(), e.name, client.RSEUpdate{Readable: new(true), Writable: new(true), Deletable: new(true)}))
 	}
 	r.skip(25 * time.Hour)
+	r.createTopFolders()
 	r.settle("copies", r.missingCopy)
 	if r.trash {
 		r.begin(steps + 1)

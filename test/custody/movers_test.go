@@ -25,7 +25,7 @@ var moverActions = []action{
 	{22, func(r *run) { r.startMover(r.someDuties()); r.finishMovers() }},
 	{9, func(r *run) { r.startMover(r.someDuties()) }},
 	{4, (*run).killMover},
-	{6, (*run).mend},
+	{6, (*run).endDiskFaults},
 	{1, (*run).freezeMover},
 	{4, func(r *run) { r.skip(pick(r, 15*time.Minute, 2*time.Hour, 25*time.Hour, 25*time.Hour, 4*day)) }},
 }
@@ -216,6 +216,12 @@ func (r *run) finishMovers() {
 	if r.advance(20_000); len(r.movers) > 0 {
 		r.fail("harness", "%s does not end", r.movers[0].name)
 	}
+}
+
+// runFullMover runs a mover that copies, and deletes all that it may.
+func (r *run) runFullMover() {
+	r.startMover(mover.Config{Copy: true, Delete: true, Greedy: true})
+	r.finishMovers()
 }
 
 // killMover ends a mover in the middle of its work. It reports nothing, and its requests fail.

@@ -24,6 +24,7 @@ var ownerActions = []action{
 	{4, (*run).attach},
 	{2, (*run).detach},
 	{6, (*run).edit},
+	{2, (*run).editReleasedCopy},
 }
 
 // upload is a file that is on the disk, and not yet available in the catalogue.
@@ -284,8 +285,32 @@ func (r *run) edit() {
 	if r.oneIn(2) {
 		r.skip(2 * time.Hour)
 	}
-	f, place := r.someCopy()
-	if f == nil || !slices.Contains(r.listed(f), place) {
+	if f, place := r.someCopy(); f != nil {
+		r.editCopy(f, place)
+	}
+}
+
+// editReleasedCopy has an owner edit a copy between the end of its rule and its deletion. Single steps would rarely add up to this.
+func (r *run) editReleasedCopy() {
+	f, e := r.pickFile(those(r.wanted(), r.isPlain)), pick(r, those(r.targets, func(e *rse) bool { return e.algorithm != "hash" })...)
+	if f == nil || e == nil || r.isUploading(f) {
+		return
+	}
+	u, place := &rule{account: f.owner, file: f, rses: []*rse{e}, copies: 1}, e.place(f.scope, f.name)
+	r.addRuleFor(u)
+	r.runFullMover()
+	if !slices.Contains(r.rules, u) || r.onDisks[place] != f.data {
+		return
+	}
+	r.endGivenRule(u)
+	if r.wait(); !f.givenUp {
+		r.editCopy(f, place)
+	}
+	r.runFullMover()
+}
+
+func (r *run) editCopy(f *file, place string) {
+	if !slices.Contains(r.listed(f), place) {
 		return
 	}
 	time.Sleep(time.Second) // so that the edit is later than the arrival of the copy

@@ -91,7 +91,7 @@ func (r *run) purgeReason(place string) string {
 	entry, keep := entryFolder.FindString(place), time.Duration(r.diskOf(mounted(place)).trashDays)*day
 	age := time.Since(r.trashed[entry]) + scanSlack
 	switch {
-	case r.paused && !r.mayBeRepaired(place):
+	case r.paused:
 	case r.emptied[entry]:
 		return "trash empty"
 	case keep == 0, entry != "" && age >= keep:
@@ -103,14 +103,6 @@ func (r *run) purgeReason(place string) string {
 		return "evicted"
 	}
 	return ""
-}
-
-// mayBeRepaired reports whether a place has a replica that is not being deleted. Repairs go on while deletions are paused.
-func (r *run) mayBeRepaired(place string) bool {
-	return slices.ContainsFunc(r.files, func(f *file) bool {
-		state := r.states(f)[place]
-		return state != "" && state != "BEING_DELETED"
-	})
 }
 
 // isCrowded reports whether a place belongs to an RSE that is short of space. The files of an inner RSE belong to the

@@ -37,6 +37,8 @@ const (
 	ReasonVerify = "found by dapple verify: "
 	// ReasonReadOnce is for a mover that has found the file damaged, and has no proof yet.
 	ReasonReadOnce = "read by a mover: "
+	// ReasonOnlyCopy is for a damaged replica that is kept, because no other copy can be read.
+	ReasonOnlyCopy = "the only copy is damaged: "
 	// ReasonNotFound is for a mover that has found no file.
 	ReasonNotFound = "a mover does not find the file"
 )

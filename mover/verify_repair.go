@@ -39,12 +39,9 @@ func (scr *scrubber) listOpenReports(ctx context.Context) (open []client.Declara
 	return slices.DeleteFunc(open, func(d client.Declaration) bool { return d.Verdict == "" }), err // an older node lists all reports
 }
 
-// onlyCopyReason begins the reason of a report that the catalogue keeps in place of a declaration about an only copy.
-const onlyCopyReason = "the only copy is damaged: "
-
 // isSuspicion reports whether a report comes from no reading of the whole file.
 func isSuspicion(d client.Declaration) bool {
-	isFinding := d.Reason != nil && (command.IsFindingReason(*d.Reason) || strings.HasPrefix(*d.Reason, onlyCopyReason))
+	isFinding := d.Reason != nil && (command.IsFindingReason(*d.Reason) || strings.HasPrefix(*d.Reason, command.ReasonOnlyCopy))
 	return !isFinding && d.Verdict != client.VerdictChanged
 }
 

@@ -10,7 +10,7 @@ import (
 
 // OnlyCopy is the prefix of a declaration's reason when a damaged replica is kept because no other copy
 // can be read.
-const OnlyCopy = "the only copy is damaged: "
+const OnlyCopy = command.ReasonOnlyCopy
 
 // ReportReason returns the reason of a client's report without OnlyCopy at its beginning: a client's
 // report does not prove damage.

@@ -19,6 +19,8 @@ type copier struct {
 	silentCopies silences
 	// copied, direct and bytes are the counters of Progress.
 	copied, direct, bytes atomic.Int64
+	// unsynced has the files whose names are not yet on their disks, and failures the numbers of failed attempts, by job.
+	unsynced, failures sync.Map
 }
 
 // copyAll makes copies, and examines the sources that fail.
@@ -30,7 +32,7 @@ func (c *copier) copyAll(ctx context.Context) error {
 	}
 	defer proofs.Wait()
 	defer close(c.scrubber.suspects)
-	q := c.newQueue(c.leaseCopies, c.cfg.Client.RenewCopies, c.cfg.Client.ReportCopies)
+	q := c.newQueue(c.leaseCopies, c.cfg.Client.RenewCopies, c.reportCopies)
 	q.avoided = func() []string { return slices.Concat(c.markers.awayRSEs(), c.silentCopies.listRSEs()) }
 	return q.run(ctx)
 }

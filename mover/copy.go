@@ -50,7 +50,8 @@ func (c *copier) leaseCopies(ctx context.Context, limit int, except []string) (t
 		}
 		one := &copyJob{CopyJob: job, leased: now}
 		tasks[i].done = one.addChecksums
-		tasks[i].do = func(ctx context.Context) (string, error) {
+		tasks[i].do = func(ctx context.Context) (_ string, err error) {
+			defer func() { c.countFailures(ctx, one.Job, err) }()
 			if err := c.markers.checkStorage(ctx, one.RSE); err != nil {
 				return "", err
 			}
@@ -75,6 +76,9 @@ func (c *copier) makeCopy(ctx context.Context, job *copyJob) (source string, err
 	}
 	if err := c.checkDestination(job, to); err != nil {
 		return "", err
+	}
+	if c.cfg.Resumable && storage.InFolder(to) {
+		c.unsynced.Store(job.Job, to)
 	}
 	if c.silentCopies.isSilent(job.RSE) {
 		return "", errSilent
@@ -192,7 +196,7 @@ func (c *copier) writeFile(ctx context.Context, from, to storage.Replica, write 
 	compare := func(r io.Reader) error { return compareFile(r, &job.DeletionJob, moved) }
 	content := storage.Content{
 		Size: int64(job.Bytes), Adler32: job.Adler32, From: from, Open: open, Progress: progress, Compare: compare, Mine: mine,
-		Displace: c.newDisplacer(job, from, moved), Resumable: c.cfg.Resumable,
+		Displace: c.newDisplacer(job, from, moved), Resumable: c.cfg.Resumable, SyncLater: true,
 	}
 	err := c.awaitWork(ctx, func() error { return write(ctx, content) }, from, to)
 	if errors.Is(err, errHanging) {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 	"io/fs"
-	"os"
 	"path"
 	"strings"
 )
@@ -40,7 +39,7 @@ func (r *Replicas) LooksEmpty(ctx context.Context, root, expected string) (bool,
 }
 
 // isEmpty reports whether a folder is missing or has no entries.
-func isEmpty(root *os.Root, name string) bool {
+func isEmpty(root *Root, name string) bool {
 	folder, err := root.Open(name)
 	if err != nil {
 		return errors.Is(err, fs.ErrNotExist)

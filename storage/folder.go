@@ -20,7 +20,7 @@ type folder struct {
 	parts sync.Map
 
 	mu   sync.Mutex
-	root *os.Root // nil while the folder is missing
+	root *Root // nil while the folder is missing
 	// looking is set while a goroutine asks the disk, and hangs if that has not responded in time.
 	looking, hangs bool
 }
@@ -79,7 +79,7 @@ func (f *folder) isHanging() bool {
 }
 
 func (f *folder) reopenIfReplaced() error {
-	now, err := os.OpenRoot(f.path + "/")
+	now, err := NewRoot(os.OpenRoot(f.path + "/"))
 	if err != nil {
 		f.replaceRoot(nil)
 		return err
@@ -91,7 +91,7 @@ func (f *folder) reopenIfReplaced() error {
 	return nil
 }
 
-func (f *folder) currentRoot() *os.Root {
+func (f *folder) currentRoot() *Root {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.root
@@ -99,13 +99,13 @@ func (f *folder) currentRoot() *os.Root {
 
 // replaceRoot sets the open folder. It does not close the old one: files in it may be in use, and the runtime
 // closes it after them.
-func (f *folder) replaceRoot(root *os.Root) {
+func (f *folder) replaceRoot(root *Root) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.root = root
 }
 
-func sameRoot(a, b *os.Root) (bool, error) {
+func sameRoot(a, b *Root) (bool, error) {
 	if a == nil {
 		return false, nil
 	}

@@ -28,6 +28,9 @@ func (r *folderReplica) Stat(context.Context) (Info, error) {
 }
 
 func (r *folderReplica) statRegularFile() (fs.FileInfo, error) {
+	if r.root.isAbsent(r.name) {
+		return nil, missingError{&fs.PathError{Op: "statat", Path: r.name, Err: syscall.ENOENT}}
+	}
 	info, err := r.root.Stat(r.name)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -60,7 +63,7 @@ func (r *folderReplica) Rename(ctx context.Context, to Stored) error {
 		return r.moveLink(target, info)
 	}
 	if r.folder == target.folder {
-		if err := RenameNew(r.root, r.name, target.name); !errors.Is(err, syscall.EXDEV) {
+		if err := RenameNew(r.root.Root, r.name, target.name); !errors.Is(err, syscall.EXDEV) {
 			return err
 		}
 	}
@@ -73,10 +76,39 @@ func (r *folderReplica) Rename(ctx context.Context, to Stored) error {
 	return nil
 }
 
+// SyncNames writes the names of files in folders to their disks: see Content.SyncLater.
+func SyncNames(files []Replica) {
+	synced := map[string]bool{}
+	for _, file := range files {
+		if r, local := file.(*folderReplica); local && !synced[path.Dir(r.path)] {
+			synced[path.Dir(r.path)] = true
+			r.syncFolder()
+		}
+	}
+}
+
+// removeEmptyFolders deletes a folder that has the name of the file, if no file is below it. Deletions leave such folders.
+func (r *folderReplica) removeEmptyFolders(ctx context.Context) bool {
+	if is, _ := r.IsFolder(ctx); !is { // the walk would follow a symbolic link
+		return false
+	}
+	var folders []string
+	err := fs.WalkDir(r.root.FS(), r.name, func(name string, entry fs.DirEntry, err error) error {
+		if folders = append(folders, name); err == nil && !entry.IsDir() {
+			return ErrExists
+		}
+		return err
+	})
+	for i := len(folders) - 1; i >= 0 && err == nil; i-- {
+		err = syscall.Rmdir(r.folder.path + "/" + folders[i]) // Remove would delete a file that has just taken the name
+	}
+	return err == nil
+}
+
 // syncFolder writes the name of a copy to its disk, before the original is deleted from another one.
 // Not every system can do that for a folder.
 func (r *folderReplica) syncFolder() {
-	if folder, err := openFolder(r.root, path.Dir(r.name)); err == nil {
+	if folder, err := openFolder(r.root.Root, path.Dir(r.name)); err == nil {
 		_ = folder.Sync()
 		_ = folder.Close()
 	}

@@ -23,8 +23,17 @@ func renameExclusive(root *os.Root, from, to string) error {
 		}
 		defer target.Close()
 	}
+	return renameBetween(source, target, from, to)
+}
+
+// renameBetween is renameExclusive for two files whose folders are open.
+func renameBetween(source, target *os.File, from, to string) error {
 	for {
-		err := unix.Renameat2(int(source.Fd()), path.Base(from), int(target.Fd()), path.Base(to), unix.RENAME_NOREPLACE)
+		err := useDescriptor(source, func(old int) error {
+			return useDescriptor(target, func(now int) error {
+				return unix.Renameat2(old, path.Base(from), now, path.Base(to), unix.RENAME_NOREPLACE)
+			})
+		})
 		switch {
 		case err == nil:
 			return nil

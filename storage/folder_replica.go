@@ -19,7 +19,7 @@ import (
 // folderReplica is a Replica on this host.
 type folderReplica struct {
 	folder *folder
-	root   *os.Root
+	root   *Root
 	name   string // in root
 	path   string // on this host
 }
@@ -54,7 +54,7 @@ func Hangs(files ...Replica) bool {
 }
 
 func (r *folderReplica) Open(context.Context, bool) (io.ReadCloser, error) {
-	file, err := r.root.Open(r.name)
+	file, err := r.root.OpenFile(r.name, os.O_RDONLY, 0)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, missingError{err}
 	}
@@ -83,8 +83,10 @@ func (r *folderReplica) Write(ctx context.Context, c Content) error {
 	}
 	defer source.Close()
 	folder := path.Dir(r.name)
-	if err := r.root.MkdirAll(folder, 0o755); err != nil {
-		return err
+	if r.root.lookUpAtOnce(folder+"/.") != nil {
+		if err := r.root.MkdirAll(folder, 0o755); err != nil {
+			return err
+		}
 	}
 	// In a folder of another spelling, a check would find the file under a path that no replica has.
 	if err := r.checkSpelling(folder, errors.New("not written")); err != nil {
@@ -95,11 +97,9 @@ func (r *folderReplica) Write(ctx context.Context, c Content) error {
 	}
 	part := path.Join(folder, c.partName(r.name))
 	mode, modified := c.attributes()
-	return replaceFile(r.root, part, mode, func(w io.Writer) error {
-		_, err := Copy(w, source)
-		if err == nil && !modified.IsZero() {
-			_ = r.root.Chtimes(part, time.Time{}, modified) // a file system without times fails no copy
-		}
+	return replaceFile(r.root, part, mode, func(file *os.File) error {
+		_, err := Copy(file, source)
+		r.root.SetModified(file, part, modified)
 		return err
 	}, func() error {
 		if ctx.Err() != nil && !c.Mine(context.WithoutCancel(ctx)) { // the disk may have hung for days
@@ -108,12 +108,21 @@ func (r *folderReplica) Write(ctx context.Context, c Content) error {
 		if c.Displace == nil {
 			return r.root.Rename(part, r.name)
 		}
-		err := c.claimName(ctx, func() error { return RenameNew(r.root, part, r.name) })
-		if err == nil && (c.duplicate || c.Resumable) {
+		err := c.claimName(ctx, func() error { return r.takeName(ctx, part) })
+		if err == nil && (c.duplicate || c.Resumable && !c.SyncLater) {
 			r.syncFolder()
 		}
 		return err
 	})
+}
+
+// takeName gives a part the name of the file, unless that is in use (ErrExists).
+func (r *folderReplica) takeName(ctx context.Context, part string) error {
+	err := r.root.RenameNew(part, r.name)
+	if errors.Is(err, ErrExists) && r.removeEmptyFolders(ctx) {
+		return r.root.RenameNew(part, r.name)
+	}
+	return err
 }
 
 // attributes returns the mode of a copy in a folder, and its modification time or the zero time. A copy is as private as
@@ -136,7 +145,7 @@ func (c *Content) attributes() (mode fs.FileMode, modified time.Time) {
 
 // replaceFile writes a file to the disk. It has the name part until it is complete, so that nothing reads half of
 // it. When it is on the disk, rename gives it its name. After an error, the part is deleted.
-func replaceFile(root *os.Root, part string, mode fs.FileMode, write func(io.Writer) error, rename func() error) error {
+func replaceFile(root *Root, part string, mode fs.FileMode, write func(*os.File) error, rename func() error) error {
 	file, err := root.OpenFile(part, os.O_CREATE|os.O_EXCL|os.O_WRONLY|syscall.O_NONBLOCK, mode) // see openFolder
 	if err != nil {
 		return err

@@ -89,6 +89,8 @@ type Content struct {
 	// has left. In a folder, Write itself deletes what earlier processes have left of the file, and the name of the
 	// file is on the disk when Write returns.
 	Resumable bool
+	// SyncLater leaves it to the caller to write the name of a Resumable file to the disk, with SyncNames.
+	SyncLater bool
 	// Writer, if it is set, decides the name of a Resumable part on a WebDAV server, so that the next upload replaces
 	// one that the server does not list. Two processes must never use one Writer at the same time.
 	Writer string

@@ -67,6 +67,9 @@ type prober interface {
 }
 
 func (r *folderReplica) probe(_ context.Context, look func(name string) error) error {
+	if r.root.isAbsent(r.name) {
+		return nil
+	}
 	if _, err := r.root.Lstat(r.name); err != nil {
 		return ignoreMissing(err)
 	}
@@ -160,6 +163,9 @@ func (r *folderReplica) checkSpelling(at string, refusal error) error {
 		}
 		if other == name {
 			continue
+		}
+		if r.root.isAbsent(folder + other) {
+			return nil
 		}
 		if _, err := r.root.Lstat(folder + other); err != nil {
 			return nil //nolint:nilerr // the disk tells the two names apart

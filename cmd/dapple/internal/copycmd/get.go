@@ -182,8 +182,10 @@ func hasClass(err error, class string) bool {
 }
 
 func (d *download) work(ctx context.Context, queue <-chan *client.Replicas) error {
+	var last subfolder
+	defer last.close()
 	for f := range queue {
-		copied, err := d.fetch(ctx, f)
+		copied, err := d.fetch(ctx, f, &last)
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()

@@ -39,8 +39,20 @@ type source struct {
 	rse, pfn string
 }
 
+// subfolder is an open folder below the target. It stays open for the next file, which is usually in the same folder.
+type subfolder struct {
+	name string
+	root *storage.Root
+}
+
+func (s *subfolder) close() {
+	if s.root != nil {
+		_ = s.root.Close() // it was only looked into
+	}
+}
+
 // fetch gives the target a file, and reports whether it had to be downloaded.
-func (d *download) fetch(ctx context.Context, f *client.Replicas) (copied bool, err error) {
+func (d *download) fetch(ctx context.Context, f *client.Replicas, last *subfolder) (copied bool, err error) {
 	sources, err := d.sourcesOf(f)
 	if err != nil {
 		return false, err
@@ -49,12 +61,14 @@ func (d *download) fetch(ctx context.Context, f *client.Replicas) (copied bool, 
 	if err != nil {
 		return false, err
 	}
-	folder, err := d.openFolder(path.Dir(name))
-	if err != nil {
-		return false, err
+	if last.root == nil || last.name != path.Dir(name) {
+		last.close()
+		last.name = path.Dir(name)
+		if last.root, err = d.openFolder(last.name); err != nil {
+			return false, err
+		}
 	}
-	defer func() { _ = folder.Close() }() // it was only looked into
-	name = path.Base(name)
+	folder, name := last.root, path.Base(name)
 
 	p, err := d.lockPart(ctx, folder, name, func() (bool, error) { return d.isNeeded(ctx, folder, name, f) })
 	if p == nil {
@@ -103,7 +117,7 @@ func (d *download) sourcesOf(f *client.Replicas) (all []source, err error) {
 
 // openFolder opens a folder below the target, and makes it if it is missing. os.Root refuses symbolic links
 // that lead out of the target.
-func (d *download) openFolder(name string) (*os.Root, error) {
+func (d *download) openFolder(name string) (*storage.Root, error) {
 	defer d.busy()()
 	folder, err := d.target.OpenRoot(name + "/.") // with the dot, a named pipe is refused instead of opened
 	if errors.Is(err, fs.ErrNotExist) {
@@ -113,7 +127,7 @@ func (d *download) openFolder(name string) (*os.Root, error) {
 	}
 	switch {
 	case err == nil:
-		return folder, nil
+		return storage.NewRoot(folder, nil)
 	case errors.Is(err, syscall.ENOTDIR):
 		return nil, conflictError("it needs the folder " + name + ", and a file is in the way")
 	case !errors.As(err, new(syscall.Errno)):
@@ -123,7 +137,7 @@ func (d *download) openFolder(name string) (*os.Root, error) {
 }
 
 // isNeeded reports whether a file has to be downloaded. It returns an error if another file is in the way.
-func (d *download) isNeeded(ctx context.Context, folder *os.Root, name string, f *client.Replicas) (bool, error) {
+func (d *download) isNeeded(ctx context.Context, folder *storage.Root, name string, f *client.Replicas) (bool, error) {
 	same, exists, err := d.hasContent(ctx, folder, name, sumsOf(f))
 	switch {
 	case err != nil:
@@ -137,7 +151,7 @@ func (d *download) isNeeded(ctx context.Context, folder *os.Root, name string, f
 }
 
 // hasContent compares a file in the target. Anything but a regular file is an error.
-func (d *download) hasContent(ctx context.Context, folder *os.Root, name string, want checksum.Sums) (same, exists bool, err error) {
+func (d *download) hasContent(ctx context.Context, folder *storage.Root, name string, want checksum.Sums) (same, exists bool, err error) {
 	info, err := filetree.Await(ctx, d.target.Name(), func() (fs.FileInfo, error) { return folder.Lstat(name) })
 	switch {
 	case errors.Is(err, fs.ErrNotExist):

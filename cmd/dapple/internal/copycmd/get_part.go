@@ -28,7 +28,7 @@ const (
 // part is a file in the target until it is complete and checked. Its name follows from that of the file, so
 // the next run finds it. It is locked, so two runs never write it at the same time.
 type part struct {
-	folder      *os.Root
+	folder      *storage.Root
 	name, final string
 	file        *os.File
 	size        int64 // when it was opened or last measured
@@ -41,7 +41,7 @@ type part struct {
 }
 
 // lockPart returns the part of a file, or nil if needed says that there is nothing to download.
-func (d *download) lockPart(ctx context.Context, folder *os.Root, final string, needed func() (bool, error)) (*part, error) {
+func (d *download) lockPart(ctx context.Context, folder *storage.Root, final string, needed func() (bool, error)) (*part, error) {
 	sum := sha256.Sum256([]byte(final))
 	p := &part{folder: folder, name: fmt.Sprintf(".dapple-%x.part", sum[:16]), final: final, busy: d.busy}
 	for began := time.Now(); ; {
@@ -191,10 +191,8 @@ func (p *part) publish(overwrite bool) error {
 		}
 	}
 	defer p.busy()()
-	if !p.modified.IsZero() {
-		_ = p.folder.Chtimes(p.name, time.Time{}, p.modified) // see takeAttributes
-	}
-	err := storage.RenameNew(p.folder, p.name, p.final)
+	p.folder.SetModified(p.file, p.name, p.modified)
+	err := p.folder.RenameNew(p.name, p.final)
 	if errors.Is(err, storage.ErrExists) {
 		if !overwrite {
 			p.leave(false)

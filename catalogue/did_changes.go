@@ -53,6 +53,7 @@ type changedDID struct {
 	events  did.WideInt         // to add to the events of a dataset
 
 	corrected custody.Checksums // replacements for the file's checksums
+	rejoins   bool              // the command withdraws or reinstates the file
 }
 
 // edge leads from a collection to a child, or from an archive to a constituent.
@@ -345,6 +346,13 @@ func (c *didChanges) writeAuthorized(tx changes.Tx) error {
 	for _, d := range c.order {
 		if d.changed {
 			d.put(tx)
+		}
+	}
+	for _, d := range c.order { // last, because it changes the stored datasets
+		if d.rejoins {
+			if err := did.Rejoin(tx, c.at, d.ref, d.did, d.did.Bytes); err != nil {
+				return err
+			}
 		}
 	}
 	return nil

@@ -319,6 +319,9 @@ func (c *didChanges) setMetadata(d *changedDID, m *command.DIDMetadata, recursiv
 		return err
 	}
 	values, err := c.takeChecksums(d, m.Set)
+	if err == nil {
+		values, err = c.takeAvailability(d, values)
+	}
 	if err != nil {
 		return err
 	}

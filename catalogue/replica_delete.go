@@ -125,10 +125,7 @@ const removalWork = 1000
 // deleteReplicas deletes replicas that have been checked. An error is a failure of the store.
 // If the files are in the trash, their datasets stay, so that a restore can put them back.
 func deleteReplicas(tx changes.Tx, at kv.Stamp, element *rse.RSE, files []doomedFile, inTrash bool) error {
-	var (
-		counters rse.CounterChanges
-		bad      badEdits
-	)
+	var dropped droppedReplicas
 	w, err := newDIDWork(tx, at, removalWork+2*len(files))
 	if err != nil {
 		return err
@@ -151,21 +148,9 @@ func deleteReplicas(tx changes.Tx, at kv.Stamp, element *rse.RSE, files []doomed
 			}
 			f.d = d
 		}
-		i, _ := f.d.Replica(element.ID)
-		r := f.d.Replicas[i]
-		f.d.Replicas = slices.Delete(f.d.Replicas, i, i+1)
-		f.d.Revision = tx.Note(at, did.ReplicaChange(changes.ReplicaDeleted, f.ref, element.Name, &r))
-		if r.Path != "" {
-			if err := did.DeletePath(tx, element.ID, r.Path, f.ref); err != nil {
-				return err
-			}
-		}
-		if err := did.IndexObsolete(tx, f.ref, &r, &did.Replica{}); err != nil {
+		if err := dropped.drop(tx, at, element, f.ref, f.d); err != nil {
 			return err
 		}
-		custody.Track(tx, &counters, f.ref, f.d.Bytes, &r, &did.Replica{})
-		counters.Add(element.ID, r.State, -1, -int64(f.d.Bytes))
-		bad.move(element, f.ref, command.BadStateBad, command.BadStateDeleted)
 		if len(f.d.Replicas) == 0 && f.d.BadSince != 0 { // without an archive, the file is lost now
 			did.SetBadSince(tx, f.ref, f.d, 0)
 			f.d.Lost = !f.d.Constituent
@@ -182,8 +167,38 @@ func deleteReplicas(tx changes.Tx, at kv.Stamp, element *rse.RSE, files []doomed
 			return err
 		}
 	}
-	if err := bad.write(tx, at); err != nil {
+	return dropped.write(tx, at)
+}
+
+// droppedReplicas collects the changes to counters and declarations that deleted replicas cause.
+type droppedReplicas struct {
+	counters rse.CounterChanges
+	bad      badEdits
+}
+
+// drop removes the replica at an RSE from a file and from the indexes. The caller stores d.
+func (e *droppedReplicas) drop(tx changes.Tx, at kv.Stamp, element *rse.RSE, ref kv.Ref, d *did.DID) error {
+	i, _ := d.Replica(element.ID)
+	r := d.Replicas[i]
+	d.Replicas = slices.Delete(d.Replicas, i, i+1)
+	d.Revision = tx.Note(at, did.ReplicaChange(changes.ReplicaDeleted, ref, element.Name, &r))
+	if r.Path != "" {
+		if err := did.DeletePath(tx, element.ID, r.Path, ref); err != nil {
+			return err
+		}
+	}
+	if err := did.IndexObsolete(tx, ref, &r, &did.Replica{}); err != nil {
 		return err
 	}
-	return rse.AdjustCounters(tx, at, &counters)
+	custody.Track(tx, &e.counters, ref, d.Bytes, &r, &did.Replica{})
+	e.counters.Add(element.ID, r.State, -1, -int64(d.Bytes))
+	e.bad.move(element, ref, command.BadStateBad, command.BadStateDeleted)
+	return nil
+}
+
+func (e *droppedReplicas) write(tx changes.Tx, at kv.Stamp) error {
+	if err := e.bad.write(tx, at); err != nil {
+		return err
+	}
+	return rse.AdjustCounters(tx, at, &e.counters)
 }

@@ -52,6 +52,8 @@ type plannedFile struct {
 	adopts, lends bool
 	// filled holds the missing checksums that the registration adds to an existing file.
 	filled custody.Checksums
+	// former is the record of a withdrawn file whose content the registration replaces, or nil.
+	former *did.DID
 }
 
 // checkNewReplicas validates files for registration at an RSE and returns the plan. It checks neither
@@ -233,6 +235,9 @@ func (c *planCheck) known(p *plannedFile, f *command.NewFile, path string) (err 
 	if p.d.Type != command.TypeFile {
 		return command.Errorf(command.CodeDIDExists, "Data identifier '%s:%s' already exists as a %s", f.Scope, f.Name, p.d.Type)
 	}
+	if err := c.planReplacement(p, f); err != nil {
+		return err
+	}
 	if err := checkKnown(f, p.d, c.attached.unsized(p.item)); err != nil {
 		return err
 	}
@@ -377,6 +382,10 @@ func (p *replicaPlan) write(tx changes.Tx, at kv.Stamp) error {
 		}
 		if f.isNew {
 			tx.Note(at, did.Added(f.ref, f.d))
+		} else if f.former != nil {
+			if err := ReplaceContent(tx, at, f.ref, f.former, f.d); err != nil {
+				return err
+			}
 		}
 		if err := did.PutMetadataBatched(tx, at, f.ref, f.d, f.meta, &index); err != nil {
 			return err

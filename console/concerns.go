@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -37,7 +38,7 @@ func limitConcerns[T any](o *overview, all []T) []T {
 
 // findConcerns fills o.Concerns, the most urgent first.
 func (o *overview) findConcerns() {
-	o.Concerns = slices.Concat(o.alarmConcerns(), o.pausedDeletions(), o.badReplicas(), o.stuckRules(), o.awayRSEs(), o.crowdedRSEs(), o.failedCopies(), o.lateCopies(), o.overdueMaintenance())
+	o.Concerns = slices.Concat(o.alarmConcerns(), o.pausedDeletions(), o.lostFiles(), o.badReplicas(), o.stuckRules(), o.awayRSEs(), o.crowdedRSEs(), o.failedCopies(), o.lateCopies(), o.overdueMaintenance())
 	slices.SortStableFunc(o.Concerns, func(a, b concern) int { return cmp.Compare(b.Tone, a.Tone) })
 }
 
@@ -66,6 +67,18 @@ func (o *overview) pausedDeletions() []concern {
 	return []concern{{
 		Tone: toneSoon, Label: "Deletions paused", Where: "pause-deletions", Text: "keeps movers from freeing space",
 		Why: "Reset the setting once the catalogue agrees with the storage.", Path: Root + "settings", Link: "Show settings",
+	}}
+}
+
+// lostFiles returns one concern while a dataset lacks a lost or withdrawn file. No rule shows that.
+func (o *overview) lostFiles() []concern {
+	scope, name, found := strings.Cut(o.Lost, ":")
+	if !found {
+		return nil
+	}
+	return []concern{{
+		Tone: toneNow, Label: "File missing", Where: o.Lost, Text: "is lost or withdrawn, so its datasets are incomplete",
+		Why: "Other files may be missing too.", Path: didPath(scope, name), Link: "Show file",
 	}}
 }
 

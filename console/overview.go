@@ -26,6 +26,8 @@ type overview struct {
 	// certificates. Each is zero if there is none. For users who are not admins, only scheduled backups
 	// count.
 	Backup, Certificate time.Time
+	// Lost is a file that its datasets lack because it is lost or withdrawn, as SCOPE:NAME, or "".
+	Lost string
 	// Paused is set while deletions are paused.
 	Paused bool
 	// Node is the name of the node that serves the page.
@@ -206,6 +208,11 @@ func showOverview(p *page) (err error) {
 	if err != nil {
 		return err
 	}
+	anywhere, err := getJSON[client.Completeness](p, "/completeness?scope=*")
+	if err != nil {
+		return err
+	}
+	page.Lost = anywhere.Lost
 	page.Paused = settings["pause-deletions"] == "true"
 	page.Stuck, _, err = readList[rule](p, "/rules", url.Values{"state": {"STUCK"}, "page_size": {strconv.Itoa(countedRules)}})
 	p.explainCauses(page.Stuck, shownConcerns) // only a few, because an open page refreshes every few seconds

@@ -65,6 +65,24 @@ func TestWhatNeedsAttention(t *testing.T) {
 	require.NotContains(t, page, "cannot be read anywhere")
 }
 
+// A lost file has left its datasets, so no rule is stuck, and no replica is bad any more.
+func TestOverviewNamesALostFile(t *testing.T) {
+	base, root := newCatalogue(t, "f", "g")
+	ctx, v, file := t.Context(), newVisitor(t, base), client.DIDName{Scope: "s", Name: "f"}
+	v.logIn("")
+	require.NoError(t, root.Call(ctx, "POST", []string{"dids", "s", "holder"}, map[string]string{"type": "DATASET"}, nil))
+	require.NoError(t, root.AttachMany(ctx, []client.Attachment{{Scope: "s", Name: "holder", Children: []client.DIDName{file}}}, false))
+	_, err := root.DeclareBadAt(ctx, "DISK", []client.DIDName{file}, "gone")
+	require.NoError(t, err)
+	require.NoError(t, root.DeleteReplicas(ctx, "DISK", []client.DIDName{file}))
+	_, page, _ := v.get("/ui/")
+	require.Contains(t, page, "<strong>s:f</strong> is lost or withdrawn")
+
+	require.NoError(t, root.AddReplicas(ctx, "DISK", []client.NewFile{{Scope: "s", Name: "f", Bytes: 1, Adler32: "00000001"}}))
+	_, page, _ = v.get("/ui/")
+	require.NotContains(t, page, "is lost or withdrawn")
+}
+
 // No page gives an all-clear while copies are stuck, have failed, or replace a bad replica.
 func TestNoFalseAllClear(t *testing.T) {
 	v, root, _ := newCopies(t)

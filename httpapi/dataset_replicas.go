@@ -73,12 +73,18 @@ const examinedFiles = 100_000
 // showCompleteness counts the files of a DID that have no good copy.
 func showCompleteness(req *edge.Request) {
 	of := did.FullName{Scope: req.Query("scope"), Name: req.Query("name")}
-	if of.Scope == "" || of.Name == "" {
+	anywhere := of.Scope == "*" && of.Name == ""
+	if !anywhere && (of.Scope == "" || of.Name == "") {
 		req.Fail(command.Errorf(command.CodeInvalidValue, "the parameters scope and name are required"))
 		return
 	}
-	req.ReadJSON(func(v state.View) (any, error) {
-		c, err := query.CountMissing(v, of, examinedFiles)
+	req.ReadJSON(func(v state.View) (_ any, err error) {
+		var c query.Completeness
+		if anywhere {
+			c, err = query.FindLost(v)
+		} else {
+			c, err = query.CountMissing(v, of, examinedFiles)
+		}
 		answer := map[string]any{
 			"files": c.Files, "missing": c.Missing, "suspect": c.Suspect, "suspect_replicas": c.SuspectReplicas, "partial": c.Partial, "complete_at": c.CompleteAt,
 			"knows_lost": !c.MayLackLost,

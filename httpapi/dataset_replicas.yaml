@@ -4,8 +4,8 @@ paths:
       tags: [dids]
       summary: Count the files that have no good copy, for a dataset, a container or a single file.
       parameters:
-        - {name: scope, in: query, required: true, schema: {type: string}}
-        - {name: name, in: query, required: true, schema: {type: string}}
+        - {name: scope, in: query, required: true, schema: {type: string}, description: 'With `*` and no name, the node only looks for one `lost` file in all datasets.'}
+        - {name: name, in: query, schema: {type: string}}
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
         - {$ref: '#/components/parameters/MaxStale'}
@@ -25,7 +25,7 @@ paths:
                   suspect: {type: integer, description: The number of files whose best copy is suspect or changed.}
                   suspect_replicas: {type: integer, description: 'The number of available replicas that are suspect, changed, away or closed for reading.'}
                   complete_at: {type: integer, description: The number of RSEs that have a good copy of every file.}
-                  lost: {type: string, description: 'One of the lost files that have left the datasets, as `scope:name`, if there are any.'}
+                  lost: {type: string, description: 'One of the files that are withdrawn or have left the datasets as lost, as `scope:name`, if there are any.'}
                   knows_lost: {type: boolean, description: 'Whether the counts include all lost files. A collection that is older than feature level 11 does not know those that left it before that level.'}
                   partial: {type: boolean, description: 'Whether the counts are incomplete, because the node follows at most 100,000 attachments.'}
                 additionalProperties: false

@@ -11,14 +11,22 @@ func (d *DID) HasGoodCopy() bool {
 	return slices.ContainsFunc(d.Replicas, func(r Replica) bool { return r.IsPresent() && r.Claimant == 0 })
 }
 
-// Availability returns the DID's availability as the API shows it: LOST for a file without a good copy,
-// otherwise AVAILABLE.
+// Withdrawn is the availability of a file whose content is being replaced.
+const Withdrawn = "WITHDRAWN"
+
+// Availability returns the DID's availability as the API shows it. It is LOST for a file without a good copy.
 func (d *DID) Availability() string {
-	if d.Lost || d.BadSince != 0 {
+	switch {
+	case d.Lost || d.BadSince != 0:
 		return "LOST"
+	case d.Withdrawn:
+		return Withdrawn
 	}
 	return "AVAILABLE"
 }
+
+// IsBeyondRules reports whether no rule applies to a file.
+func (d *DID) IsBeyondRules() bool { return d.Lost || d.Withdrawn }
 
 // SetBadSince stores since when a file has been without any good copy, or 0. The caller stores d.
 func SetBadSince(tx kv.Writer, ref kv.Ref, d *DID, at int64) {

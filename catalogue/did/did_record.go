@@ -60,6 +60,8 @@ type DID struct {
 	BadSince int64
 	// Lost is set for a file whose last copy was bad. It is in no dataset, and no rule applies to it.
 	Lost bool
+	// Withdrawn is set for a file whose content is being replaced. It stays in its datasets, but no rule applies to it.
+	Withdrawn bool
 	// Accessed is the time at which a collection, or one of its files, was last read, or 0.
 	Accessed int64
 }
@@ -157,8 +159,9 @@ const (
 	didAccessed // of a collection
 	didKept
 	didLost
-	didBadSince // of a file
-	didEvents   // of a dataset, since didFormatCustody
+	didBadSince  // of a file
+	didEvents    // of a dataset, since didFormatCustody
+	didWithdrawn // of a file, since kv.Level11
 )
 
 // Flags of a replica in a DID record.
@@ -208,6 +211,7 @@ func AppendRecord(b []byte, d *DID) []byte {
 	set(d.Accessed != 0, didAccessed)
 	set(d.Kept, didKept)
 	set(d.Lost, didLost)
+	set(d.Withdrawn, didWithdrawn)
 	set(d.BadSince != 0, didBadSince)
 	set(d.HoldsEvents(), didEvents)
 
@@ -359,7 +363,7 @@ func ParseRecordInto(d *DID, b []byte) error {
 	d.Archive, d.Constituent = flags&didArchive != 0, flags&didConstituent != 0
 	d.Open, d.Monotonic = flags&didOpen != 0, flags&didMonotonic != 0
 	d.HasMetadata, d.Hidden, d.Ruled = flags&didMetadata != 0, flags&didHidden != 0, flags&didRuled != 0
-	d.Kept, d.Lost = flags&didKept != 0, flags&didLost != 0
+	d.Kept, d.Lost, d.Withdrawn = flags&didKept != 0, flags&didLost != 0, flags&didWithdrawn != 0
 	switch d.Type {
 	case command.TypeFile:
 		d.Bytes = r.Uvarint()

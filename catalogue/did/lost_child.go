@@ -3,19 +3,21 @@ package did
 import (
 	"encoding/binary"
 
+	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
 // A lost file leaves its datasets, as in Rucio. Since kv.Level11, each of them remembers the file in kv.TableLostChild,
-// so that the dataset does not look complete. Entries are never deleted: ScanLostChildren skips those that are outdated.
+// so that the dataset does not look complete. A withdrawn file has such entries too. ScanLostChildren skips those
+// that are outdated.
 
 func lostChildrenPrefix(dataset kv.Ref) []byte {
 	return kv.AppendRef0([]byte{kv.TableLostChild}, dataset)
 }
 
-// rememberLost records that a DID leaves a dataset, if that DID is a lost file. d is the record of the DID.
+// rememberLost records that a DID leaves a dataset, if that DID is a lost or withdrawn file. d is the record of the DID.
 func rememberLost(tx kv.Writer, at kv.Stamp, dataset, file kv.Ref, d *DID) error {
-	if !d.Lost {
+	if !d.IsBeyondRules() {
 		return nil
 	}
 	remembers, err := kv.Reached(tx, kv.Level11)
@@ -25,12 +27,39 @@ func rememberLost(tx kv.Writer, at kv.Stamp, dataset, file kv.Ref, d *DID) error
 	return err
 }
 
-// ScanLostChildren visits the files that have left a dataset because they were lost, and that are still lost. It skips
-// a file if its name or that of the dataset has been used again since.
-func ScanLostChildren(v kv.View, dataset kv.Ref, visit func(file kv.Ref) (more bool, err error)) error {
-	prefix := lostChildrenPrefix(dataset)
+// Rejoin updates the datasets of a file that was withdrawn, was reinstated, or has other content. formerBytes is the size
+// that they have counted. The event of each attachment makes the rules above it settle the file.
+func Rejoin(tx changes.Tx, at kv.Stamp, file kv.Ref, d *DID, formerBytes uint64) error {
+	datasets, err := ListParents(tx, file, d)
+	for _, dataset := range datasets {
+		p, err := MustLoad(tx, dataset)
+		if err != nil {
+			return err
+		}
+		p.Size += d.Bytes - formerBytes
+		p.Revision, p.Updated = tx.Note(at, changes.EdgeChange(changes.AttachmentAdded, dataset, file, d.Type)), at.Time
+		Put(tx, dataset, p)
+		tx.Delete(kv.AppendRef(lostChildrenPrefix(dataset), file))
+		if err := rememberLost(tx, at, dataset, file, d); err != nil {
+			return err
+		}
+	}
+	return err
+}
+
+// ScanLostChildren visits the files that are withdrawn from a dataset, and those that have left it as lost and still are. It skips
+// a file if its name or that of the dataset has been used again since. The zero reference stands for all datasets.
+func ScanLostChildren(v kv.View, of kv.Ref, visit func(file kv.Ref, d *DID) (more bool, err error)) error {
+	prefix := lostChildrenPrefix(of)
+	if of == (kv.Ref{}) {
+		prefix = prefix[:1]
+	}
 	return v.Scan(prefix, kv.PrefixEnd(prefix), func(key, value []byte) (bool, error) {
-		file, err := kv.ParseRef(key[len(prefix):])
+		dataset, rest, err := kv.ParseRef0(key[1:])
+		if err != nil {
+			return false, err
+		}
+		file, err := kv.ParseRef(rest)
 		if err != nil {
 			return false, err
 		}
@@ -39,14 +68,14 @@ func ScanLostChildren(v kv.View, dataset kv.Ref, visit func(file kv.Ref) (more b
 			return false, err
 		}
 		d, found, err := Load(v, file)
-		if err != nil || !found || !d.Lost || d.Created > int64(left) {
+		if err != nil || !found || !d.IsBeyondRules() || d.Created > int64(left) {
 			return true, err
 		}
-		parent, err := MustLoad(v, dataset)
-		if err != nil || parent.Created > int64(left) {
+		parent, found, err := Load(v, dataset)
+		if err != nil || !found || parent.Hidden || parent.Created > int64(left) {
 			return true, err
 		}
-		return visit(file)
+		return visit(file, d)
 	})
 }
 

@@ -73,6 +73,10 @@ func (c *invariants) checkWantedLocks(ref kv.Ref, d *did.DID, has func(r *rule.R
 		require(all == 0 && (len(above) == 0 || leaving), "the file is lost, and in %d collections, with %d locks", len(above), all)
 		return
 	}
+	if d.Withdrawn {
+		require(all == 0, "the file is withdrawn, and has %d locks", all)
+		return
+	}
 	applying := 0
 	for _, at := range append(above, ref) {
 		for _, r := range c.rulesOn(at) {

@@ -30,7 +30,7 @@ type unmetRules struct {
 
 // need reports whether a stuck rule may lack a lock on the file of a replica, and needs the replica as a source.
 func (u *unmetRules) need(v kv.View, file kv.Ref, r catalogue.EditedReplica) (bool, error) {
-	if r.Replica.State != command.StateAvailable || r.Replica.Claimant != 0 || r.File().Lost {
+	if r.Replica.State != command.StateAvailable || r.Replica.Claimant != 0 || r.File().IsBeyondRules() {
 		return false, nil
 	}
 	u.above.View = v

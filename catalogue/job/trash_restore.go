@@ -1,6 +1,7 @@
 package job
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strings"
@@ -38,6 +39,8 @@ type restore struct {
 	seen int64
 	// work is the cost of the attachments made so far.
 	work int
+	// replaces is set if the entry replaces the content of a withdrawn file.
+	replaces bool
 }
 
 // planRestore refuses an entry whose name or path is in use.
@@ -75,7 +78,9 @@ func (p *restore) checkName(v kv.View) error {
 			return err
 		}
 		if p.file != nil && !isSameFile(p.file, p.snapshot.DID) {
-			return command.Errorf(command.CodeDIDExists, "entry %d is not restored: the name %s is in use by another DID", p.ID, name)
+			if p.replaces, err = catalogue.IsReplaceable(v, p.file); !p.replaces {
+				return cmp.Or[error](err, command.Errorf(command.CodeDIDExists, "entry %d is not restored: the name %s is in use by another DID", p.ID, name))
+			}
 		}
 		if p.element.Deterministic && p.element.Path(name.Scope, name.Name) != p.Path {
 			return command.Errorf(command.CodeInvalidPath, "entry %d is not restored: the path algorithm of %s has changed", p.ID, p.element.Name)
@@ -128,6 +133,9 @@ func finishRestore(tx changes.Tx, at kv.Stamp, e *trash.Entry, work *int) error 
 }
 
 func (p *restore) register(tx changes.Tx, at kv.Stamp) error {
+	if p.replaces {
+		return p.replaceContent(tx, at)
+	}
 	// A file without replicas may have begun to leave its datasets, and a lost one has left them.
 	if p.file != nil && !p.file.Lost && (len(p.file.Replicas) > 0 || p.file.Constituent) {
 		return p.addReplica(tx, at)
@@ -145,6 +153,17 @@ func (p *restore) register(tx changes.Tx, at kv.Stamp) error {
 		return err
 	}
 	return p.attach(tx, at, last.Datasets)
+}
+
+// replaceContent restores the entry into a withdrawn file, which keeps its metadata and datasets. The file stays
+// withdrawn, so that no rule asks for a copy where another restore is under way.
+func (p *restore) replaceContent(tx changes.Tx, at kv.Stamp) error {
+	former, was := *p.file, p.snapshot.DID
+	p.file.Created, p.file.Bytes, p.file.Adler32, p.file.MD5, p.file.Replicas = was.Created, was.Bytes, was.Adler32, was.MD5, nil
+	if err := catalogue.ReplaceContent(tx, at, p.File, &former, p.file); err != nil {
+		return err
+	}
+	return p.addReplica(tx, at)
 }
 
 // lastSnapshot returns the newest snapshot of the file: its other replicas may have been deleted later.

@@ -33,7 +33,7 @@ const (
 	//     unread replicas that are evicted first, restores that need room and yield to emptying;
 	//   - imported files that count as changed only from their import on, and none at RSEs with hashed paths;
 	//   - reports of strangers that leave a copy good, and findings of movers that do not expire;
-	//   - datasets that remember their lost files;
+	//   - datasets that remember their lost files, and withdrawn files, whose content can be replaced;
 	//   - the indexes by RSE and of rules;
 	//   - replicas in a folder in place that clients may delete while movers may not;
 	//   - attachments that return whether the dataset or the trashed file is restored first;

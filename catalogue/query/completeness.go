@@ -16,7 +16,7 @@ type Completeness struct {
 	Suspect, SuspectReplicas uint64
 	// CompleteAt is the number of RSEs that have a good copy of each of the Files.
 	CompleteAt uint64
-	// Lost is the first of the lost files, or the zero value.
+	// Lost is the first of the lost or withdrawn files, or the zero value.
 	Lost did.FullName
 	// MayLackLost is set if files may have left the datasets as lost before datasets remembered that.
 	MayLackLost bool
@@ -58,6 +58,11 @@ type missingCount struct {
 func (c *missingCount) addCollection(ref kv.Ref) (err error) {
 	seen := map[kv.Ref]bool{ref: true}
 	for open := []kv.Ref{ref}; len(open) > 0 && err == nil; open = open[1:] {
+		var remembers bool
+		if remembers, err = did.RemembersAllLost(c.v, open[0]); err != nil {
+			break
+		}
+		c.MayLackLost = c.MayLackLost || !remembers
 		if err = c.addLostFiles(open[0]); err != nil || c.Partial {
 			continue
 		}
@@ -78,19 +83,23 @@ func (c *missingCount) addCollection(ref kv.Ref) (err error) {
 
 // addLostFiles counts the lost files that have left a dataset. After the limit, it counts only the first one.
 func (c *missingCount) addLostFiles(dataset kv.Ref) error {
-	remembers, err := did.RemembersAllLost(c.v, dataset)
-	if err != nil {
-		return err
-	}
-	c.MayLackLost = c.MayLackLost || !remembers
-	return did.ScanLostChildren(c.v, dataset, func(file kv.Ref) (more bool, err error) {
-		c.Files++
-		c.Missing++
+	return did.ScanLostChildren(c.v, dataset, func(file kv.Ref, d *did.DID) (more bool, err error) {
+		if d.Lost { // addFile counts a withdrawn file
+			c.Files++
+			c.Missing++
+		}
 		if c.Lost.Name == "" {
 			c.Lost, err = did.NameOf(c.v, kv.ScopeNames{}, file)
 		}
 		return c.spendStep(), err
 	})
+}
+
+// FindLost counts the first file that any dataset lacks because it is lost or withdrawn.
+func FindLost(v kv.View) (Completeness, error) {
+	c := missingCount{v: v, Completeness: Completeness{MayLackLost: true}}
+	err := c.addLostFiles(kv.Ref{})
+	return c.Completeness, err
 }
 
 // spendStep counts one attachment against the limit, and reports whether it may be followed.
@@ -139,7 +148,7 @@ func (c *missingCount) addFile(file kv.Ref) error {
 // examineFile judges the replicas of a file, and adds the good ones to goodAt.
 func (c *missingCount) examineFile(file kv.Ref, goodAt map[uint32]uint64) (best soundness, suspects uint64, err error) {
 	found, err := did.LoadInto(c.v, file, &c.d)
-	for i := 0; found && err == nil && i < len(c.d.Replicas); i++ {
+	for i := 0; found && !c.d.Withdrawn && err == nil && i < len(c.d.Replicas); i++ {
 		var verdict did.Verdict
 		switch verdict, err = did.VerdictOn(c.v, file, &c.d.Replicas[i]); verdict {
 		case did.Good:

@@ -22,7 +22,7 @@ func NewPendingLocks(v kv.View) (*PendingLocks, error) {
 
 // Concern reports whether a rule is about to lock a file.
 func (l *PendingLocks) Concern(ref kv.Ref, d *did.DID) (bool, error) {
-	if !l.any || d.Lost {
+	if !l.any || d.IsBeyondRules() {
 		return false, nil
 	}
 	if pending, err := l.hasPendingRule(ref); err != nil || pending {

@@ -279,6 +279,9 @@ func (s *settler) addRuleOn(ref kv.Ref, d *did.DID, r *Rule, c *chooser) error {
 	if d.Lost {
 		return command.Errorf(command.CodeInvalidReplicationRule, "%s is LOST: its last replica was bad", ref.Name)
 	}
+	if d.Withdrawn {
+		return command.Errorf(command.CodeInvalidReplicationRule, "%s is WITHDRAWN: its content is being replaced", ref.Name)
+	}
 	r.DID, r.Type = ref, d.Type
 	own, err := s.rulesOn(ref, d.Type)
 	if err != nil {

@@ -23,7 +23,7 @@ func (s *settler) settleFile(ref, dataset kv.Ref, waiting []uint64) error {
 	}
 	var rules []*Rule
 	all := true
-	if !d.Lost {
+	if !d.IsBeyondRules() {
 		if rules, all, err = s.rulesToSettle(ref, d, waiting); err != nil {
 			return err
 		}

@@ -50,7 +50,6 @@ TRASH a:A TRASH sub/c:C a:A2 b:B new:N sub/c:C2
 a
 2
 $ dapple trash restore --replace 'lab:*' --since 1h > said; disk backup; disk data; names lab:all; names lab:other
-if this command is killed, ...
 TRASH a:A2 TRASH sub/c:C2 a:A b:B new:N sub/c:C
 a:A2 b:B new:N sub/c:C2
 a b new sub/c
@@ -116,8 +115,8 @@ added 0 files (0 B) to lab:all, 1 unchanged, 1 changed, 1 missing
 exit 21`,
 
 	"the advice is true": `
-$ dapple did add lab:other lab:a; edit data/a A2; try killed $accept
-if this command is killed, repeat it, and attach the files again to: lab:all lab:other
+$ dapple did add lab:other lab:a; edit data/a A2; try restore $accept
+to get the old content back: dapple trash restore --replace lab:a
 exit 0
 $ edit data/a A3; edit data/b B2; try restore $accept a b
 to get the old content back: dapple trash restore --replace lab:b

@@ -2,6 +2,7 @@ package localcopies
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/dapple-catalogue/dapple/client"
@@ -9,11 +10,17 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 )
 
-// checkGood returns an error unless each copy that the rules lock is good. The state OK of a rule says only that the
-// catalogue has its copies.
+// checkGood returns an error unless each copy that the rules lock is good, and their datasets lack no file. The state OK
+// of a rule says only that the catalogue has its copies.
 func (w *waiter) checkGood(ctx context.Context) error {
 	for _, r := range w.rules {
-		verdicts, err := w.findNotGood(ctx, client.DIDName{Scope: r.Scope, Name: r.Name})
+		did := client.DIDName{Scope: r.Scope, Name: r.Name}
+		if counts, err := w.Client.Completeness(ctx, did); counts.Lost != "" {
+			return locations.ExplainLost(ctx, w.Client, did, counts.Lost, "")
+		} else if err != nil && !errors.Is(err, client.ErrNeedsUpgrade) {
+			return err
+		}
+		verdicts, err := w.findNotGood(ctx, did)
 		if err != nil {
 			return err
 		}

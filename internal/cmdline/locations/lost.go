@@ -17,13 +17,22 @@ func CheckNoneLost(ctx context.Context, api *client.Client, collection client.DI
 	counts, err := api.Completeness(ctx, collection)
 	switch {
 	case counts.Lost != "":
-		return fmt.Errorf("%s is incomplete: %s is lost, and has left its datasets; list the lost files with dapple did list %s --type file "+
-			"--where availability=LOST, and recover or delete them, or add --ignore-lost",
-			filetree.Printable(collection.Scope+":"+collection.Name), filetree.Printable(counts.Lost), Quote(strings.Split(counts.Lost, ":")[0]))
+		return ExplainLost(ctx, api, collection, counts.Lost, ", or add --ignore-lost")
 	case errors.Is(err, client.ErrNeedsUpgrade), err == nil && !counts.KnowsLost:
 		return checkScope(ctx, api, collection.Scope, warn)
 	}
 	return err
+}
+
+// ExplainLost returns the error for a collection that lacks a lost or withdrawn file, given as SCOPE:NAME. hint ends the advice.
+func ExplainLost(ctx context.Context, api *client.Client, collection client.DIDName, file, hint string) error {
+	scope, name, _ := strings.Cut(file, ":")
+	cause := "is lost, and has left its datasets; list the lost files with dapple did list " + Quote(scope) +
+		" --type file --where availability=LOST, and recover or delete them"
+	if IsWithdrawn(ctx, api, client.DIDName{Scope: scope, Name: name}) {
+		cause = "is withdrawn; finish dapple add --accept, or keep its content with dapple did meta " + Quote(file) + " availability=AVAILABLE"
+	}
+	return fmt.Errorf("%s is incomplete: %s %s%s", filetree.Printable(collection.Scope+":"+collection.Name), filetree.Printable(file), filetree.Printable(cause), hint)
 }
 
 // lostSearchTime bounds the search for lost files, which reads a whole scope.
@@ -52,4 +61,10 @@ func checkScope(ctx context.Context, api *client.Client, scope string, warn func
 func IsLost(ctx context.Context, api *client.Client, file client.DIDName) bool {
 	meta, err := api.Metadata(ctx, file)
 	return err == nil && meta["availability"] == "LOST"
+}
+
+// IsWithdrawn reports whether the replacement of a file's content has begun, and has not ended. If the request fails, it returns false.
+func IsWithdrawn(ctx context.Context, api *client.Client, file client.DIDName) bool {
+	meta, err := api.Metadata(ctx, file)
+	return err == nil && meta["availability"] == "WITHDRAWN"
 }

@@ -52,6 +52,9 @@ type Plan struct {
 // NameOf returns the DID of a listed file.
 func NameOf(f *client.Replicas) client.DIDName { return client.DIDName{Scope: f.Scope, Name: f.Name} }
 
+// IsInPlace reports whether an RSE of the files is a folder that was catalogued in place.
+func (p *Plan) IsInPlace(rse string) bool { return p.originals[rse] != nil }
+
 // Refusal returns an error that has the exit code of a conflict.
 func Refusal(format string, args ...any) error {
 	return refuse(&client.Error{Status: http.StatusConflict}, fmt.Sprintf(format, args...))
@@ -184,8 +187,7 @@ func (p *Plan) check(ctx context.Context) error {
 	return nil
 }
 
-// PrepareReplacement returns the plan for Replace. It also refuses what would keep the names of the files in use, or
-// their successors out of their datasets and rules.
+// PrepareReplacement returns the plan for Withdraw or Replace. It also refuses what would keep the old copies out of the trash.
 func (h Host) PrepareReplacement(ctx context.Context, files []client.DIDName) (*Plan, error) {
 	p, err := h.Prepare(ctx, files)
 	if err != nil {
@@ -203,7 +205,7 @@ func (h Host) PrepareReplacement(ctx context.Context, files []client.DIDName) (*
 	case p.closed != "":
 		return nil, Refusal("%s is closed. To open it: dapple did reopen %s", p.closed, locations.Quote(p.closed))
 	case len(p.rules) > 0:
-		return nil, Refusal("%s:%s has a rule of its own, which would end with it. Give the rule to a dataset, and end this one: "+
+		return nil, Refusal("%s:%s has a rule of its own. Give the rule to a dataset, and end this one: "+
 			"dapple rule update %s --lifetime 1s", p.rules[0].Scope, p.rules[0].Name, p.rules[0].ID)
 	}
 	return p, err

@@ -48,31 +48,47 @@ func (p *Plan) Remove(ctx context.Context) (left []string, err error) {
 	return left, err
 }
 
-// Replace carries out a plan of PrepareReplacement. It calls register when the names of the files are free. Then it puts
-// the files that have these names into the datasets: the new files, or after a failure the old ones.
-func (p *Plan) Replace(ctx context.Context, register func(context.Context) error) error {
-	if len(p.members) > 1 { // only this process knows the datasets, and a second run of add fills just one
-		var datasets []string
-		for name := range p.members {
-			datasets = append(datasets, locations.Quote(name.Scope+":"+name.Name))
+// Withdraw carries out a plan of PrepareReplacement, up to the point at which a registration or a restore replaces the
+// content of the files. They keep their metadata and datasets, so that a second run can finish after a failure.
+func (p *Plan) Withdraw(ctx context.Context) error {
+	if err := p.setAvailability(ctx, "WITHDRAWN"); err != nil {
+		return err
+	}
+	// An original without a tombstone would keep the last good copy.
+	if err := errors.Join(p.markObsolete(ctx, p.originals), p.markObsolete(ctx, p.copies)); err != nil {
+		return err
+	}
+	return p.trashAll(ctx)
+}
+
+// Replace is Withdraw for files whose former content the function restore brings back. It refuses to destroy the present content.
+func (p *Plan) Replace(ctx context.Context, restore func(context.Context) error) error {
+	for _, f := range p.Files {
+		copies := slices.DeleteFunc(slices.Collect(maps.Keys(f.States)), func(rse string) bool { return p.IsInPlace(rse) || f.States[rse] != "AVAILABLE" })
+		if len(copies) > 0 && !slices.ContainsFunc(copies, func(rse string) bool { return p.HasTrash[rse] }) {
+			return Refusal("no trash would have the present content of %s:%s. To keep it: dapple rse attribute %s trash_days=7", f.Scope, f.Name, slices.Min(copies))
 		}
-		fmt.Fprintln(p.Err, "if this command is killed, repeat it, and attach the files again to:", strings.Join(slices.Sorted(slices.Values(datasets)), " "))
 	}
-	err := p.release(ctx)
-	if err == nil { // an original without a tombstone would keep the last good copy
-		err = errors.Join(p.markObsolete(ctx, p.originals), p.markObsolete(ctx, p.copies))
+	if err := p.Withdraw(ctx); err != nil {
+		return err
 	}
-	if err == nil {
-		err = p.trashAll(ctx)
+	if err := restore(ctx); err != nil {
+		return err
 	}
-	whole := context.WithoutCancel(ctx) // an interrupt must not leave files without their datasets
-	if err == nil {                     // the originals go last, so that a failed run leaves the files known
-		err = DropRecords(whole, p.API, p.originals)
+	// A file without an original has left the catalogue, and is back only in the datasets that its former content had.
+	err := inBatches(p.members, func(dataset client.DIDName, files []client.DIDName) error { return p.attach(ctx, dataset, files) })
+	return errors.Join(err, p.setAvailability(ctx, "AVAILABLE"))
+}
+
+func (p *Plan) setAvailability(ctx context.Context, value string) (err error) {
+	for some := range slices.Chunk(p.Files, Batch) {
+		var all []client.DIDMetadata
+		for _, f := range some {
+			all = append(all, client.DIDMetadata{Scope: f.Scope, Name: f.Name, Meta: map[string]any{"availability": value}})
+		}
+		err = errors.Join(err, p.API.SetMetadataOfMany(ctx, all))
 	}
-	if err == nil {
-		err = register(ctx)
-	}
-	return errors.Join(err, inBatches(p.members, func(dataset client.DIDName, files []client.DIDName) error { return p.attach(whole, dataset, files) }))
+	return err
 }
 
 // attach leaves out files that do not exist, and names them in its error.

@@ -10,7 +10,6 @@ import (
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/findings"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/keeping"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/progress"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/removal"
@@ -106,9 +105,8 @@ func (a *acceptance) carryOut(ctx context.Context, confirm func() error) error {
 	if _, err := dropping.Remove(ctx); err != nil || len(names) == 0 {
 		return err
 	}
-	described, err := keeping.Descriptions(ctx, a.api, names)
-	if err == nil {
-		err = replacement.Replace(ctx, func(ctx context.Context) error { return a.registerAgain(context.WithoutCancel(ctx), described) })
+	if err = replacement.Withdraw(ctx); err == nil {
+		err = a.registerAgain(ctx)
 	}
 	if len(a.undoable) > namesInAdvice {
 		a.undoable = []string{locations.Quote(a.dataset.Scope + ":*"), "--since DURATION"}
@@ -122,10 +120,9 @@ func (a *acceptance) carryOut(ctx context.Context, confirm func() error) error {
 // namesInAdvice is the maximum number of files that the advice for an undo names.
 const namesInAdvice = 20
 
-// registerAgain registers the new content of the replaced files, with the metadata of the old content.
-func (a *acceptance) registerAgain(ctx context.Context, described map[client.DIDName]keeping.Description) error {
+// registerAgain registers the new content of the replaced files.
+func (a *acceptance) registerAgain(ctx context.Context) error {
 	for batch := range slices.Chunk(a.replaced, removal.Batch) {
-		var metadata []client.DIDMetadata
 		for i := range batch {
 			f := &batch[i]
 			if !f.content.Unchanged(ctx, a.local(f.Path)) { // else the edit would look like damage
@@ -133,15 +130,8 @@ func (a *acceptance) registerAgain(ctx context.Context, described map[client.DID
 					f.content = again
 				}
 			}
-			if meta := described[f.DID].Meta; len(meta) > 0 {
-				metadata = append(metadata, client.DIDMetadata{Scope: f.DID.Scope, Name: f.DID.Name, Meta: meta})
-			}
 		}
-		err := a.register(ctx, batch)
-		if err == nil && len(metadata) > 0 {
-			err = a.api.SetMetadataOfMany(ctx, metadata)
-		}
-		if err != nil {
+		if err := a.register(ctx, batch); err != nil {
 			return err
 		}
 	}

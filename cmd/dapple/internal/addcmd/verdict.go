@@ -142,13 +142,15 @@ func (a *acceptance) judgeChanged(ctx context.Context, f *difference, known *rem
 	}
 	kept := slices.DeleteFunc(slices.Sorted(slices.Values(f.rightAt)), func(rse string) bool { return !known.HasTrash[rse] })
 	switch unfinished := a.unfinished.why(local, info); {
-	case !f.isEdited:
-		a.say("leave %s: it is damaged, because it differs although it was not modified after its registration", f.Path)
+	case !f.isEdited, a.stamps.has(f.Path, filetree.File{Sums: f.Sums, Modified: info.ModTime()}):
+		a.say("leave %s: it is damaged, because it differs although it was not modified since it was right", f.Path)
+	case !known.IsInPlace(a.place.Name):
+		a.say("leave %s: %s lacks the attribute in_place, so the file counts as a copy", f.Path, a.place.Name)
 	case unfinished != "":
 		a.say("leave %s: %s", f.Path, unfinished)
 	case f.wrongAt != "":
 		a.say("leave %s: its copy at %s differs too; first give that up with dapple replica bad", f.Path, f.wrongAt)
-	case len(kept) == 0 && !a.named:
+	case len(kept) == 0 && !a.named && !locations.IsWithdrawn(ctx, a.api, f.DID): // else an earlier run has trashed the copies
 		a.say("leave %s: no trash would have its old content; %s", f.Path, lastCopy)
 	default:
 		content, err := filetree.Read(ctx, local, nil)

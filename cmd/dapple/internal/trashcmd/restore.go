@@ -79,6 +79,10 @@ func (c *restoreCmd) replaceFiles(ctx context.Context, s *cli.Streams, r *localc
 			continue
 		}
 		name := client.DIDName{Scope: e.Scope, Name: e.Name}
+		if locations.IsWithdrawn(ctx, r.Client, name) { // its latest entries may have the content that was to go
+			return removal.Refusal("%s is withdrawn by a run that has not finished. Run dapple did meta %[1]s availability=AVAILABLE, "+
+				"and then name the entries to restore by their ids", locations.Quote(e.Scope+":"+e.Name))
+		}
 		if now, err := r.Client.GetDID(ctx, name); err != nil && !errors.Is(err, client.ErrNotFound) {
 			return err
 		} else if now.MD5 != nil && *now.MD5 != e.MD5 && !slices.Contains(successors, name) {

@@ -1,0 +1,110 @@
+package catalogue
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/changes"
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/names"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// Since kv.Level11, a file can get other content. An administrator withdraws it, so that its copies can go to the trash.
+// Then one registration or restore replaces the content. The file has its metadata and datasets at all times.
+
+// takeAvailability withdraws or reinstates a file if an administrator sets the metadata key availability. It returns the other keys.
+func (c *didChanges) takeAvailability(d *changedDID, set map[string]string) (rest map[string]string, err error) {
+	if set["availability"] == "" || d.did.Type != command.TypeFile {
+		return set, nil
+	}
+	if reached, err := kv.Reached(c.v, kv.Level11); err != nil || !reached {
+		return set, err
+	}
+	if admin, err := account.IsAdmin(c.v, c.at.Issuer); err != nil || !admin {
+		return set, err
+	}
+	value, _ := did.TextOf(set["availability"])
+	if value != did.Withdrawn && value != "AVAILABLE" {
+		return nil, command.Errorf(command.CodeInvalidMetadata, "the metadata key 'availability' must be %s or AVAILABLE", did.Withdrawn)
+	}
+	withdraws := value == did.Withdrawn
+	fixed := d.did.Lost || d.did.Ruled || d.did.Archive || d.did.Constituent
+	parents, err := c.parentsOf(d)
+	for i := 0; i < len(parents) && err == nil; i++ {
+		var parent *changedDID
+		parent, err = c.mustLoad(parents[i])
+		fixed = fixed || err == nil && (parent.did.Monotonic || !parent.did.Open)
+	}
+	if err == nil && withdraws && fixed {
+		err = command.Errorf(command.CodeUnsupportedOperation, "'%s' cannot be withdrawn: it is lost, is an archive or in one, "+
+			"has a rule of its own, or is in a closed or monotonic dataset", d.ref.Name)
+	}
+	if d.did.Withdrawn != withdraws {
+		d.did.Withdrawn, d.rejoins = withdraws, true
+		c.touch(d)
+	}
+	rest = maps.Clone(set)
+	delete(rest, "availability")
+	return rest, err
+}
+
+// IsReplaceable reports whether a file is withdrawn, and has only unlocked originals left. These need no trash.
+func IsReplaceable(v kv.View, d *did.DID) (bool, error) {
+	if !d.Withdrawn || d.Availability() != did.Withdrawn {
+		return false, nil
+	}
+	for i := range d.Replicas {
+		r := &d.Replicas[i]
+		element, err := rse.SharedByID(v, r.RSE)
+		if err != nil {
+			return false, err
+		}
+		if inPlace, _ := element.Attribute("in_place"); inPlace != "true" || len(r.Locks) > 0 || r.Leased {
+			return false, nil
+		}
+	}
+	return true, nil
+}
+
+// planReplacement gives a replaceable file the content of a registration, if an administrator registers its original again.
+func (c *planCheck) planReplacement(p *plannedFile, f *command.NewFile) error {
+	if _, there := p.d.Replica(c.plan.rse.ID); !p.d.Withdrawn || !there || c.attached != nil {
+		return nil
+	}
+	may, err := IsReplaceable(c.v, p.d)
+	if may {
+		may, err = account.IsAdmin(c.v, c.at.Issuer)
+	}
+	if err != nil || !may {
+		return err
+	}
+	p.former = new(*p.d)
+	p.d.Bytes, p.d.Adler32, p.d.MD5, p.d.Replicas, p.d.Withdrawn = f.Bytes, f.Adler32, f.Md5, nil, false
+	return names.CheckChecksums(f)
+}
+
+// ReplaceContent deletes the replicas of a replaceable file, whose record was former. The caller stores d, which has the new content.
+func ReplaceContent(tx changes.Tx, at kv.Stamp, ref kv.Ref, former, d *did.DID) error {
+	var dropped droppedReplicas
+	for _, r := range slices.Clone(former.Replicas) {
+		element, err := rse.SharedByID(tx, r.RSE)
+		if err == nil {
+			err = dropped.drop(tx, at, element, ref, former)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	d.Revision = tx.Note(at, changes.Change{Kind: changes.DIDChanged, Ref: ref, Key: "bytes", Value: strconv.FormatUint(d.Bytes, 10)})
+	custody.Checksums{Adler32: d.Adler32, MD5: d.MD5}.Note(tx, at, ref, d)
+	if err := dropped.write(tx, at); err != nil {
+		return err
+	}
+	return did.Rejoin(tx, at, ref, d, former.Bytes)
+}

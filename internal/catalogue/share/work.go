@@ -147,8 +147,8 @@ func Applies(v kv.View, name string) (bool, error) {
 	return !exempt, err
 }
 
-// nobody is a name that no account can have.
-const nobody = "?"
+// noAccount is a name that no account can have.
+const noAccount = "?"
 
 // isVoucher reports whether an account may vouch everywhere, or at an RSE where not every account may. Otherwise one RSE
 // that trusts all accounts would end the shares of the whole cluster.
@@ -161,7 +161,7 @@ func isVoucher(v kv.View, name string) (bool, error) {
 			return false, err
 		}
 		may, err := account.May(v, name, account.ActionVouch, element, element.Name)
-		all, errAll := account.May(v, nobody, account.ActionVouch, element, element.Name)
+		all, errAll := account.May(v, noAccount, account.ActionVouch, element, element.Name)
 		if err := cmp.Or(err, errAll); err != nil || may && !all {
 			return err == nil, err
 		}

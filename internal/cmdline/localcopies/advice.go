@@ -22,7 +22,8 @@ func (w *waiter) describeMissing() string {
 	return fmt.Sprintf("%d of %d copies are missing", s.all-s.done, s.all)
 }
 
-// formatWaitCommand returns the dapple rule wait command that continues this wait, and also allows some more folders.
+// formatWaitCommand returns the dapple rule wait command that continues this wait, with a --folder
+// flag for each of folders too.
 func (w *waiter) formatWaitCommand(folders ...string) string {
 	r := &w.rules[0]
 	what := r.ID
@@ -59,7 +60,8 @@ func (w *waiter) explainHalt(ctx context.Context, r *client.Rule) error {
 	return &Unfinished{reason + ". Correct that, and then run:", w.formatWaitCommand()}
 }
 
-// fullestQuota returns the RSE of a rule at which its account has a quota with the least room, or "".
+// fullestQuota returns the RSE of a rule at which the rule's account has the least quota left, or
+// "".
 func (w *waiter) fullestQuota(ctx context.Context, r *client.Rule) (fullest string) {
 	selected := map[string]bool{}
 	for rse, err := range w.Client.ListRSEs(ctx, r.RSEExpression) {

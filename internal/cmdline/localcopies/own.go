@@ -33,7 +33,8 @@ type host struct {
 	failed []client.DIDName
 }
 
-// surveyFolders finds out which of the named folders can be used. The catalogue learns which have gone or come back.
+// surveyFolders finds out which of the named folders can be used. It records in the catalogue which
+// of them have gone away or come back.
 func (w *waiter) surveyFolders(ctx context.Context) (err error) {
 	if w.named, err = locations.Named(w.Client); err != nil {
 		return err
@@ -86,7 +87,7 @@ func (w *waiter) makeOwnCopies(ctx context.Context) (failure string, err error) 
 	if len(w.own) == 0 {
 		return "", nil
 	}
-	log := &failures{print: func(text string) { w.line.Println(w.Err, text) }}
+	log := &failureLog{print: func(text string) { w.line.Println(w.Err, text) }}
 	m, err := mover.New(mover.Config{
 		Client: w.Client, Copy: true, Once: true, Lease: lease, RSEExpression: strings.Join(w.own, "|"),
 		Folders: w.usable, OnlyToFolders: true, CheckMD5: true, Resumable: true, Hosts: w.Hosts, Web: w.Web, Logger: slog.New(log),
@@ -104,7 +105,8 @@ func (w *waiter) makeOwnCopies(ctx context.Context) (failure string, err error) 
 	return log.first, errors.Join(err, ctx.Err())
 }
 
-// hasOwnFailures reports whether one of the files that have failed belongs to the rules. The mover also gets the copies of other rules.
+// hasOwnFailures reports whether one of the failed files belongs to the awaited rules. The mover
+// also makes copies for other rules.
 func (w *waiter) hasOwnFailures(ctx context.Context) bool {
 	for _, file := range w.failed {
 		for r, err := range w.Client.RulesKeeping(ctx, file) {
@@ -119,34 +121,36 @@ func (w *waiter) hasOwnFailures(ctx context.Context) bool {
 // shownFailures is the maximum number of failed copies printed per round.
 const shownFailures = 20
 
-// failures is a slog.Handler that prints the warnings of a mover for people.
-type failures struct {
+// failureLog is a slog.Handler that prints the warnings of a mover for people.
+type failureLog struct {
 	print func(string)
 	attrs []slog.Attr
-	top   *failures // nil for the handler that has the fields below
+	top   *failureLog // nil for the handler that has the fields below
 
 	mu    sync.Mutex
 	first string
 	files []client.DIDName
 }
 
-func (f *failures) Enabled(_ context.Context, level slog.Level) bool { return level >= slog.LevelWarn }
+func (f *failureLog) Enabled(_ context.Context, level slog.Level) bool {
+	return level >= slog.LevelWarn
+}
 
-func (f *failures) WithGroup(string) slog.Handler { return f }
+func (f *failureLog) WithGroup(string) slog.Handler { return f }
 
-func (f *failures) WithAttrs(attrs []slog.Attr) slog.Handler {
-	return &failures{attrs: slices.Concat(f.attrs, attrs), top: f.findRoot()}
+func (f *failureLog) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return &failureLog{attrs: slices.Concat(f.attrs, attrs), top: f.findRoot()}
 }
 
 // findRoot returns the handler from which this one was derived, which collects the failures.
-func (f *failures) findRoot() *failures {
+func (f *failureLog) findRoot() *failureLog {
 	if f.top != nil {
 		return f.top
 	}
 	return f
 }
 
-func (f *failures) Handle(_ context.Context, r slog.Record) error {
+func (f *failureLog) Handle(_ context.Context, r slog.Record) error {
 	values := map[string]string{}
 	r.AddAttrs(f.attrs...)
 	r.Attrs(func(a slog.Attr) bool {

@@ -15,7 +15,8 @@ const maxPort = 65535
 // defaultImpl is the class with which Rucio's clients use a protocol.
 const defaultImpl = "rucio.rse.protocols.gfal.Default"
 
-// ParseAddress reads a protocol that serves reads, writes and deletions from everywhere.
+// ParseAddress parses SCHEME://HOST:PORT/PREFIX into a protocol that allows reads, writes and
+// deletions from both LAN and WAN.
 func ParseAddress(address string) (client.Protocol, error) {
 	u, err := url.Parse(address)
 	if err == nil && u.User != nil || err != nil && strings.Contains(address, "@") { // the message must not repeat it
@@ -43,7 +44,7 @@ func ParseAddress(address string) (client.Protocol, error) {
 	return client.Protocol{Scheme: u.Scheme, Hostname: u.Hostname(), Port: port, WebService: service, Prefix: prefix, Impl: defaultImpl, LAN: on, WAN: on}, nil
 }
 
-// Parse reads a local path or the URL of a server.
+// Parse converts a local path or the URL of a server to a protocol.
 func Parse(location string) (client.Protocol, error) {
 	scheme, rest, isURL := strings.Cut(location, "://")
 	if first, _, _ := strings.Cut(location, "/"); !isURL && (strings.Contains(first, ":") || strings.HasPrefix(first, "~")) {

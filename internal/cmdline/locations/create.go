@@ -18,7 +18,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 )
 
-// InPlace is the attribute of an RSE whose folder belongs to a person, and was catalogued as it is.
+// InPlace is the attribute of an RSE whose folder belongs to a person, and was catalogued without
+// moving its files.
 const InPlace = "in_place"
 
 // The classes with which Rucio's clients use folders and WebDAV without gfal.
@@ -94,14 +95,14 @@ func Add(ctx context.Context, api *client.Client, name string, p client.Protocol
 			return moved.Follow(ctx, api, p.Prefix, say)
 		}
 	}
-	return create(ctx, api, name, p, false, say)
+	return createRSE(ctx, api, name, p, false, say)
 }
 
 func refuseOverlap(location, rse string) error {
 	return refuse(conflict(), "%s overlaps with the RSE %s, so a copy there would be no second copy: choose a location outside it", location, rse)
 }
 
-// conflict is an error that has the exit code of a refusal by the nodes.
+// conflict returns an error that has the exit code of a conflict reported by a node.
 func conflict() error { return &client.Error{Status: http.StatusConflict} }
 
 func nameIfFolder(api *client.Client, p client.Protocol) error {
@@ -111,7 +112,8 @@ func nameIfFolder(api *client.Client, p client.Protocol) error {
 	return Name(api, p.Prefix)
 }
 
-// compare reports whether the place has the location of a protocol, and whether one of the two is within the other.
+// compare reports whether the RSE has the same location as the protocol other, and whether one
+// location contains the other.
 func (p *Place) compare(other client.Protocol) (same, overlaps bool) {
 	theirs := path.Clean("/" + other.Prefix)
 	for _, given := range p.Protocols {
@@ -143,13 +145,14 @@ func CheckMayCreate(ctx context.Context, api *client.Client, name string, p clie
 
 // AddInPlace adds the RSE of a folder whose files stay where they are. Deletions are off there.
 func AddInPlace(ctx context.Context, api *client.Client, name string, p client.Protocol, say func(string)) (Place, error) {
-	if err := create(ctx, api, name, p, true, say); err != nil {
+	if err := createRSE(ctx, api, name, p, true, say); err != nil {
 		return Place{}, err
 	}
 	return get(ctx, api, name)
 }
 
-// IsUnfinished reports whether a command was killed while it added the RSE. The protocol comes last.
+// IsUnfinished reports whether a command was killed while it added the RSE. Such an RSE has no
+// protocol, because that is added last.
 func (p *Place) IsUnfinished(ctx context.Context, api *client.Client, inPlace bool) (bool, error) {
 	if len(p.Protocols) > 0 || p.Deterministic == inPlace || p.Deletable == inPlace {
 		return false, nil
@@ -159,19 +162,20 @@ func (p *Place) IsUnfinished(ctx context.Context, api *client.Client, inPlace bo
 		return false, err
 	}
 	has, err := p.HasFiles(ctx, api)
-	return !has && attributes["lfn2pfn_algorithm"] == algorithm(inPlace), err
+	return !has && attributes["lfn2pfn_algorithm"] == pathAlgorithm(inPlace), err
 }
 
-func algorithm(inPlace bool) string {
+func pathAlgorithm(inPlace bool) string {
 	if inPlace {
 		return client.PathsByName
 	}
 	return client.PathsByScope
 }
 
-// begin adds the RSE, or accepts one that is unfinished.
-func begin(ctx context.Context, api *client.Client, name string, p client.Protocol, inPlace bool) error {
-	settings := map[string]any{"deterministic": !inPlace, "availability_delete": !inPlace, "lfn2pfn_algorithm": algorithm(inPlace)}
+// addBareRSE adds the RSE without its protocol. It accepts an existing RSE that is unfinished, or
+// that has the protocol p already.
+func addBareRSE(ctx context.Context, api *client.Client, name string, p client.Protocol, inPlace bool) error {
+	settings := map[string]any{"deterministic": !inPlace, "availability_delete": !inPlace, "lfn2pfn_algorithm": pathAlgorithm(inPlace)}
 	err := api.Call(ctx, http.MethodPost, []string{"rses", name}, settings, nil)
 	if answer := (*client.Error)(nil); inPlace && errors.As(err, &answer) && strings.Contains(answer.Message, "algorithm") {
 		return refuse(err, "the cluster cannot catalogue a folder in place until all its nodes are upgraded: %s", answer.Message)
@@ -192,7 +196,7 @@ func begin(ctx context.Context, api *client.Client, name string, p client.Protoc
 	return refuse(err, "the RSE %s exists already with another location: choose another name", name)
 }
 
-func create(ctx context.Context, api *client.Client, name string, p client.Protocol, inPlace bool, say func(string)) error {
+func createRSE(ctx context.Context, api *client.Client, name string, p client.Protocol, inPlace bool, say func(string)) error {
 	me, err := api.Whoami(ctx)
 	if err != nil {
 		return err
@@ -202,7 +206,7 @@ func create(ctx context.Context, api *client.Client, name string, p client.Proto
 		_, err := stat(p.Prefix)
 		missing = err != nil
 	}
-	if err := begin(ctx, api, name, p, inPlace); err != nil {
+	if err := addBareRSE(ctx, api, name, p, inPlace); err != nil {
 		return err
 	}
 	if missing {

@@ -49,7 +49,8 @@ func ensureScope(ctx context.Context, api *client.Client, scope string, say func
 	return ignoreConflict(err)
 }
 
-// ignoreConflict accepts that another command has just created the same thing.
+// ignoreConflict returns nil if err says that the item exists, because another command may have
+// just created it.
 func ignoreConflict(err error) error {
 	if errors.Is(err, client.ErrConflict) {
 		return nil
@@ -57,13 +58,14 @@ func ignoreConflict(err error) error {
 	return err
 }
 
-// refusal is a message for people in place of that of a request.
+// refusal is an error that replaces the text of its cause with a message for the user.
 type refusal struct {
 	message string
 	cause   error
 }
 
-// refuse wraps the cause twice: the command line prints only the node's text for an error that wraps it directly.
+// refuse returns a refusal with a formatted message. It wraps the cause twice, because package cli
+// prints only the node's text for an error that wraps a response directly.
 func refuse(cause error, format string, args ...any) error {
 	return &refusal{fmt.Sprintf(format, args...), fmt.Errorf("%w", cause)}
 }
@@ -71,7 +73,7 @@ func refuse(cause error, format string, args ...any) error {
 func (r *refusal) Error() string { return r.message }
 func (r *refusal) Unwrap() error { return r.cause }
 
-// Quote writes a word of a command for a shell.
+// Quote quotes a word for a POSIX shell, if necessary.
 func Quote(word string) string {
 	const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-:=,+"
 	if word != "" && strings.Trim(word, plain) == "" {

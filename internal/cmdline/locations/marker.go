@@ -34,9 +34,9 @@ func useFolder(rse, folder string, use func(*marker.Storage) error) error {
 	return use(&marker.Storage{RSE: rse, Root: "file://localhost" + strings.TrimSuffix(folder, "/") + "/", Files: files})
 }
 
-// CheckMounted returns an error if the folder is missing on this host, or is not the RSE's storage: see
-// marker.Storage.Check. If the user has named the folder, the catalogue learns of a change. So another host, which
-// never had the folder, records nothing.
+// CheckMounted returns an error if the folder is missing on this host, or is not the RSE's storage:
+// see marker.Storage.Check. It records a change in the catalogue only if the user has named the
+// folder, so that a host that never had the folder records nothing.
 func (p *Place) CheckMounted(ctx context.Context, api *client.Client) error {
 	unusable := p.hangs
 	if unusable == nil {
@@ -76,7 +76,8 @@ func CheckServer(ctx context.Context, api *client.Client, rse, root string, file
 	return nil
 }
 
-// checkStorage checks a storage against the marker that the catalogue has for its RSE. With record, it reports a change.
+// checkStorage checks a storage against the marker that the catalogue has for its RSE. If record is
+// set, it tells the catalogue when the storage has gone away or come back.
 func checkStorage(ctx context.Context, api *client.Client, s *marker.Storage, record bool) error {
 	attributes, err := api.RSEAttributes(ctx, s.RSE)
 	if err != nil {
@@ -91,7 +92,8 @@ func checkStorage(ctx context.Context, api *client.Client, s *marker.Storage, re
 	return err
 }
 
-// hasAvailableFiles returns false if the nodes do not tell. The caller's next request shows what is wrong with them.
+// hasAvailableFiles reports whether the RSE has available replicas. It returns false if a request
+// fails; the caller's next request then shows the error.
 func hasAvailableFiles(ctx context.Context, api *client.Client, rse string) bool {
 	if has, _ := (&Place{Name: rse}).HasFiles(ctx, api); has { // the next request costs more
 		for sum, err := range api.Verification(ctx, client.VerificationQuery{RSE: rse}) {
@@ -138,7 +140,7 @@ func checkPresent(ctx context.Context, api *client.Client, s *client.MarkedStora
 	return nil
 }
 
-// Servers says how a command reaches storage servers.
+// Servers configures how a command reaches storage servers.
 type Servers struct {
 	Web storage.WebAccess
 	// Hosts are the servers that the command may use; all if it is empty.
@@ -174,7 +176,7 @@ func markNew(ctx context.Context, api *client.Client, name, folder string, say f
 	}
 }
 
-// markerOwners returns the RSEs that have a marker, by its id.
+// markerOwners returns the RSEs that have a marker, keyed by the marker's id.
 func markerOwners(ctx context.Context, api *client.Client) (map[string]client.MarkedStorage, error) {
 	all, err := api.MarkedStorages(ctx)
 	owners := map[string]client.MarkedStorage{}
@@ -186,9 +188,10 @@ func markerOwners(ctx context.Context, api *client.Client) (map[string]client.Ma
 	return owners, err
 }
 
-// Recognize checks a folder that is to become a location, and that no RSE has by its path. If the folder is that of an
-// RSE and has moved, Recognize returns that RSE. name is the RSE that the user means, or "" for any.
-// Recognize refuses a clone, and a folder that is the storage of an RSE by another path, or lies within or around one.
+// Recognize checks a folder that is to become an RSE's location, and whose path no RSE has. If its
+// marker shows that an RSE's folder has moved here, Recognize returns that RSE. name is the RSE
+// that the user means, or "" for any. Recognize refuses a clone, and a folder that is the storage
+// of an RSE under another path, lies within one, or contains one.
 func Recognize(ctx context.Context, api *client.Client, all []Place, name, folder string) (moved *Place, err error) {
 	owners, err := markerOwners(ctx, api)
 	if err != nil {
@@ -237,7 +240,8 @@ func (p *Place) Follow(ctx context.Context, api *client.Client, folder string, s
 	return api.ReportMarker(ctx, p.Name, id, false)
 }
 
-// moveTo changes the prefix of the RSE's folder, and names the new folder.
+// moveTo changes the prefix of the RSE's file protocol to folder, and adds folder to the user's
+// named folders.
 func (p *Place) moveTo(ctx context.Context, api *client.Client, folder string) error {
 	if folder == p.RealFolder() {
 		return Name(api, folder)
@@ -250,8 +254,9 @@ func (p *Place) moveTo(ctx context.Context, api *client.Client, folder string) e
 	return Name(api, folder)
 }
 
-// checkApart refuses a folder that a mount or a move has put within or around the storage of an RSE. An RSE whose
-// registered folder is at that place is left to the caller, which compares the paths.
+// checkApart refuses a folder that, through a mount or a move, lies within the storage of an RSE or
+// contains it. It skips an RSE that is at its registered path, because the caller compares those
+// paths.
 func checkApart(all []Place, owners map[string]client.MarkedStorage, folder string) error {
 	ownerOf := func(at string) string {
 		id, _ := marker.ReadFolder(at)
@@ -281,7 +286,8 @@ func checkApart(all []Place, owners map[string]client.MarkedStorage, folder stri
 	return refuseOverlap(folder, other)
 }
 
-// nameIfAbove returns the name of the RSE if a folder is its own, or one of its subfolders.
+// nameIfAbove returns the name of the RSE if folder is the RSE's folder or one of its subfolders,
+// and otherwise "".
 func (p *Place) nameIfAbove(folder fs.FileInfo) string {
 	return searchFolders(p.RealFolder(), func(_ string, entry fs.DirEntry) string {
 		if info, err := entry.Info(); err == nil && os.SameFile(info, folder) {

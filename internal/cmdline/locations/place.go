@@ -20,12 +20,12 @@ type Place struct {
 	// Folder is the prefix of its first file protocol, or "" if it has none.
 	Folder string
 	real   string
-	// hangs is set if the disk of the folder has not answered.
+	// hangs is the error if a call on the folder's disk has timed out.
 	hangs error
 }
 
-// lookups is the number of RSEs that are requested at a time.
-const lookups = 8
+// concurrentLookups is the number of RSEs that are requested at a time.
+const concurrentLookups = 8
 
 // All returns all RSEs, in the order of their names.
 func All(ctx context.Context, api *client.Client) ([]Place, error) {
@@ -40,11 +40,11 @@ func All(ctx context.Context, api *client.Client) ([]Place, error) {
 	return Lookup(ctx, api, names)
 }
 
-// Lookup returns the RSEs with some names, in the same order.
+// Lookup returns the RSEs with the given names, in the same order.
 func Lookup(ctx context.Context, api *client.Client, names []string) ([]Place, error) {
 	all := make([]Place, len(names))
 	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(lookups)
+	group.SetLimit(concurrentLookups)
 	for i := range all {
 		group.Go(func() (err error) {
 			all[i], err = get(ctx, api, names[i])
@@ -66,7 +66,7 @@ func get(ctx context.Context, api *client.Client, name string) (p Place, err err
 	return p, err
 }
 
-// InFolder returns the place of an RSE in one folder, without its other details.
+// InFolder returns a Place that has only the name of an RSE and its folder.
 func InFolder(rse, folder string) *Place {
 	p := &Place{Name: rse}
 	p.setFolder(folder)
@@ -84,10 +84,11 @@ func (p *Place) setFolder(prefix string) {
 	}
 }
 
-// RealFolder is Folder without symbolic links, as far as this host has it.
+// RealFolder returns Folder with its symbolic links resolved, as far as the path exists on this
+// host.
 func (p *Place) RealFolder() string { return p.real }
 
-// HasFiles reports whether the catalogue has replicas there, in any state.
+// HasFiles reports whether the catalogue has replicas at the RSE, in any state.
 func (p *Place) HasFiles(ctx context.Context, api *client.Client) (has bool, err error) {
 	for usage, err := range api.RSEUsage(ctx, p.Name) {
 		if err != nil {
@@ -98,7 +99,8 @@ func (p *Place) HasFiles(ctx context.Context, api *client.Client) (has bool, err
 	return has, nil
 }
 
-// IsWithin reports whether the place has a folder that really is within one of some canonical folders.
+// IsWithin reports whether the RSE's folder, with its symbolic links resolved, is within one of the
+// canonical folders.
 func (p *Place) IsWithin(folders []string) bool {
 	if p.Folder == "" || len(folders) == 0 {
 		return false

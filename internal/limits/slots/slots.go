@@ -12,7 +12,8 @@ import (
 	"golang.org/x/sync/semaphore"
 )
 
-// ErrOwnLimit is the error of a task that has waited in vain behind the other tasks of its client.
+// ErrOwnLimit means that a task gave up waiting while its client's other tasks held all of that
+// client's slots.
 var ErrOwnLimit = errors.New("the client has all its slots")
 
 // Slots is a semaphore with a total limit and a limit per client. Tasks get slots in the order of their

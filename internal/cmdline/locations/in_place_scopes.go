@@ -19,7 +19,8 @@ func IsForOthers(attributes map[string]any, scope string) bool {
 	return found && attributes[InPlace] == true && !slices.Contains(strings.Split(scopes, ","), scope+":*")
 }
 
-// Reserve adds a scope to those of a folder in place, if the account may change the RSE.
+// Reserve adds a scope to the attribute in_place_for of an RSE that was catalogued in place. It
+// does nothing if the account may not change the RSE.
 func Reserve(ctx context.Context, api *client.Client, rse, scope string) error {
 	attributes, err := api.Reading(client.Reads{Level: client.Linearizable}).RSEAttributes(ctx, rse)
 	if err != nil || attributes[InPlace] != true {

@@ -15,8 +15,10 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 )
 
-// The catalogue may name any path, so commands write only below folders that the user has named. A file beside the saved
-// logins has a line for each: the URL of a node, a tab, and the folder. Earlier versions refuse new keys in config.yaml.
+// namedFile returns the path of the file that lists the folders that the user has named. Commands
+// write only below these folders, because the catalogue may name any path. Each line has the URL of
+// a node, a tab, and a folder. It is a separate file because earlier versions refuse new keys in
+// config.yaml.
 
 func namedFile() (string, error) {
 	folder, err := os.UserConfigDir()
@@ -43,7 +45,7 @@ func Named(api *client.Client) (folders []string, err error) {
 	return folders, nil
 }
 
-// Name remembers a folder, whose path must be canonical.
+// Name adds a folder to the user's named folders. Its path must be canonical.
 func Name(api *client.Client, folder string) error {
 	known, err := Named(api)
 	if err != nil || slices.Contains(known, folder) {
@@ -59,7 +61,8 @@ func Name(api *client.Client, folder string) error {
 	return nil
 }
 
-// appendNamed makes one write, so that commands which run at the same time lose no lines.
+// appendNamed appends lines to the file of named folders. It uses a single write, so that
+// concurrent commands lose no lines.
 func appendNamed(lines string) error {
 	name, err := namedFile()
 	if err == nil {
@@ -78,10 +81,10 @@ func appendNamed(lines string) error {
 
 // Canonical returns an absolute path without symbolic links. The end of the path need not exist.
 func Canonical(path string) (string, error) {
-	return filetree.Ask(path, func() (string, error) { return canonical(path) })
+	return filetree.Ask(path, func() (string, error) { return resolvePath(path) })
 }
 
-func canonical(path string) (string, error) {
+func resolvePath(path string) (string, error) {
 	if path == "" {
 		return "", errors.New("the path is empty")
 	}
@@ -90,10 +93,10 @@ func canonical(path string) (string, error) {
 		if _, broken := os.Lstat(path); broken == nil {
 			return "", fmt.Errorf("%s is a symbolic link that leads nowhere", path)
 		}
-		resolved, err = canonical(parent + ".")
+		resolved, err = resolvePath(parent + ".")
 		return filepath.Join(resolved, base), err
 	} else if errors.Is(err, fs.ErrNotExist) && parent != "" {
-		return canonical(strings.TrimRight(parent, "/"))
+		return resolvePath(strings.TrimRight(parent, "/"))
 	}
 	if err != nil || filepath.IsAbs(resolved) {
 		return resolved, err
@@ -105,7 +108,7 @@ func canonical(path string) (string, error) {
 	return filepath.Join(here, resolved), err
 }
 
-// Within reports whether a clean path is a folder or below it.
+// Within reports whether a clean path equals folder or is below it.
 func Within(path, folder string) bool {
 	below, found := strings.CutPrefix(filepath.ToSlash(path), strings.TrimSuffix(filepath.ToSlash(folder), "/"))
 	return found && (below == "" || below[0] == '/')

@@ -46,7 +46,7 @@ func (r *run) backUp() {
 	b := &backup{data, time.Now(), map[*file]file{}, slices.Clone(r.rules), map[*dataset][]*file{}, r.takeStock()}
 	b.stock.missing = those(b.stock.missing, func(c copyAt) bool { return c.file.alibis[c.place()] == nil })
 	for _, f := range r.files {
-		b.files[f] = file{pins: maps.Clone(f.pins), givenUp: f.givenUp, loose: maps.Clone(f.loose)}
+		b.files[f] = file{pins: maps.Clone(f.pins), tombstone: f.tombstone, givenUp: f.givenUp, loose: maps.Clone(f.loose)}
 	}
 	for _, d := range r.datasets {
 		b.datasets[d] = slices.Clone(d.files)
@@ -100,7 +100,7 @@ func (r *run) rewindLedger() {
 	b := r.backup
 	r.files = those(r.files, func(f *file) bool { return b.files[f].pins != nil })
 	for _, f := range r.files {
-		f.pins, f.givenUp = maps.Clone(b.files[f].pins), b.files[f].givenUp
+		f.pins, f.tombstone, f.givenUp = maps.Clone(b.files[f].pins), b.files[f].tombstone, b.files[f].givenUp
 		maps.Copy(f.loose, b.files[f].loose)
 		clear(f.alibis)
 		clear(f.edits)

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 )
 
 // The ledger is the oracle. It knows what the people of a run did and meant, and what is on the disks. Every file has content
@@ -36,6 +37,8 @@ type file struct {
 	// pins are the RSEs where the owner has put the file without a rule. It stays wanted there until a rule of the owner or of root
 	// takes it over, or root deletes it.
 	pins map[*rse]bool
+	// tombstone is set while the pin has one: an upload that only the owner's quota permits gets its rule after a day.
+	tombstone time.Time
 	// givenUp is set when nothing keeps the file any more. It can be wanted again only while safe is set: no mover has run since.
 	givenUp, safe bool
 	// edits has the content of copies that the owner has edited, by place.
@@ -117,6 +120,23 @@ func (r *run) release(f *file, account string, rses ...*rse) {
 	if slices.ContainsFunc(r.uploads, func(u *upload) bool { return u.file == f && slices.Contains(rses, u.rse) }) {
 		r.note("    so the upload of %s is cancelled", f)
 		f.troubled = true
+	}
+}
+
+// reviewUploads ends the pins of uploads that have turned bad before they got their rule. All replicas of such a file may have
+// a tombstone, and then it is not wanted.
+func (r *run) reviewUploads() {
+	for _, f := range those(r.wanted(), func(f *file) bool { return !f.tombstone.IsZero() }) {
+		if f.troubled && len(f.pins) > 0 {
+			states := r.states(f)
+			maps.DeleteFunc(f.pins, func(e *rse, _ bool) bool {
+				return !slices.Contains([]string{"AVAILABLE", "COPYING"}, states[e.place(f.scope, f.name)])
+			})
+			r.review()
+		}
+		if time.Now().After(f.tombstone) {
+			f.tombstone = time.Time{}
+		}
 	}
 }
 
@@ -211,6 +231,7 @@ func (r *run) hasCopy(data string) bool {
 // checkCustody fails the run if wanted content has no copy. It is called whenever movers have worked, before anybody else acts.
 func (r *run) checkCustody() {
 	r.dropCache()
+	r.reviewUploads()
 	for _, f := range r.wanted() {
 		for _, place := range slices.Sorted(maps.Keys(f.edits)) {
 			if !r.hasCopy(f.edits[place]) {

@@ -96,6 +96,9 @@ func (r *run) register(f *file, e *rse, state string) bool {
 // keep enters a new file into the ledger.
 func (r *run) keep(f *file, e *rse) {
 	f.pins[e] = true
+	if e.algorithm != "" && !slices.Contains(r.scratch, e) {
+		f.tombstone = time.Now().Add(25 * time.Hour)
+	}
 	r.files, r.focus = append(r.files, f), f
 	r.send(f.owner, "POST /dids/{}/{}/meta", object{"meta": object{"colour": f.data}}, nil, f.scope, f.name)
 }

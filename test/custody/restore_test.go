@@ -20,6 +20,9 @@ func (r *run) undoMistake() {
 	}
 	doubted := r.deleteEverything()
 	files := those(r.wanted(), r.isPlain)
+	for _, f := range those(r.wanted(), func(f *file) bool { return !r.isPlain(f) }) {
+		f.givenUp, f.safe = true, false // root's order ends the wish, and an intact copy may be in an older entry
+	}
 	for range 2 {
 		r.startMover(mover.Config{Copy: true, Delete: true, Greedy: true})
 	}

@@ -55,7 +55,8 @@ func (g *purgeGuard) keeps(ref kv.Ref, d *did.DID) (bool, error) {
 	return g.lacksCopy(ref, d)
 }
 
-// keepsEntry is keeps for a file in the trash. A lost file has no locks any more, but its last intact copy stays too.
+// keepsEntry is keeps for a file in the trash. A lost file has no locks any more, but what was trashed before
+// the loss stays too: even a replica that was not available may have had the last intact copy.
 func (g *purgeGuard) keepsEntry(e *trash.Entry) (bool, error) {
 	if e.File.Name == "" {
 		return false, nil
@@ -64,10 +65,16 @@ func (g *purgeGuard) keepsEntry(e *trash.Entry) (bool, error) {
 	if err != nil || !found {
 		return false, err
 	}
-	if d.Lost && e.IsReplica() && e.Release.Cause != command.DeletedAsBad {
-		return g.lacksCopy(e.File, d)
+	isBad := e.Release.Cause == command.DeletedAsBad
+	if !d.Lost || !e.IsReplica() || isBad && e.Task == trash.TaskConfirm { // a new entry has no snapshot yet
+		return g.keeps(e.File, d)
 	}
-	return g.keeps(e.File, d)
+	if isBad {
+		if was, err := trash.LoadSnapshot(g.View, e.ID); err != nil || was.DID.Lost {
+			return false, err
+		}
+	}
+	return g.lacksCopy(e.File, d)
 }
 
 // isDueAtOnce reports whether a deleted file need not wait in the trash: the RSE keeps no files there, or

@@ -15,6 +15,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/limit"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/catalogue/rule"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/rewind"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
@@ -354,4 +355,25 @@ func TestPurgeNeedsAMarkerThatWasSeenWithinTheHour(t *testing.T) {
 	refusedWith(t, command.CodeInvalidValue, "32 hexadecimal digits")(try(s, job.ReportTrash, &command.ReportTrash{Markers: []*command.MarkerReport{{Rse: "HERE"}}}))
 	s.issuer = "joe"
 	refusedWith(t, command.CodeAccessDenied, "joe")(try(s, job.ReportTrash, &command.ReportTrash{Markers: []*command.MarkerReport{{Rse: "THERE", Id: marker}}}))
+}
+
+// A replica that was not available may have had the intact file. One that a mover has read after the loss did not.
+func TestPurgeKeepsWhatWasTrashedBeforeTheFileWasLost(t *testing.T) {
+	s := newTrashStore(t, "a")
+	done(s, catalogue.AddReplicas, &command.AddReplicas{Rse: "THERE", Files: []*command.NewFile{{Scope: "s", Name: "a", Bytes: 10}}})
+	done(s, catalogue.SetSetting, &command.SetSetting{Setting: &command.Setting{Name: catalogue.SettingLostGrace, Value: "0s"}})
+	done(s, catalogue.UpdateReplicaStates, &command.UpdateReplicaStates{
+		Rse: "HERE", Files: []*command.ReplicaChange{{Scope: "s", Name: "a", State: uint32(command.StateUnavailable)}},
+	})
+	before := s.trashFile("a")
+	done(s, catalogue.AddReplicas, &command.AddReplicas{Rse: "HERE", Files: []*command.NewFile{{Scope: "s", Name: "a", Bytes: 10}}})
+	require.Empty(t, s.declareBad("THERE"))
+	require.Empty(t, s.declareBad("HERE"))
+	s.issuer = ""
+	done(s, rule.LoseFiles, &command.LoseFiles{Limit: 10})
+	s.issuer = "root"
+	after := s.discard(s.doomed(&command.LeaseDeletions{RseExpression: "HERE"})[0])
+	s.now += 8 * day
+	require.Equal(t, []uint64{after}, s.leaseTrash(s.now).Ids)
+	require.Contains(t, s.entry(before).Error, "not purged")
 }

@@ -11,7 +11,6 @@ import (
 	lru "github.com/hashicorp/golang-lru/v2"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/command"
 )
 
 const (
@@ -106,7 +105,7 @@ func (w *mailWriter) write(ctx context.Context, e *client.Change, emit emit) (se
 		err = w.writeVerdict(ctx, e, "denied", emit)
 	case e.Kind == "attachment.removed" && e.Type == "FILE" && e.Account == "":
 		err = w.keepLost(ctx, e)
-	case e.Kind == "bad.added" && strings.HasPrefix(e.Reason, command.ReasonOnlyCopy):
+	case e.Kind == "bad.added" && strings.HasPrefix(e.Reason, onlyCopy):
 		err = w.keepDamaged(ctx, e)
 	}
 	if err == nil {
@@ -134,6 +133,9 @@ func (w *mailWriter) flushMails(ctx context.Context, emit emit) error {
 func (w *mailWriter) heldCount() int {
 	return len(w.done.order) + len(w.lost.order) + len(w.damaged.order)
 }
+
+// onlyCopy is the prefix of the reason in a declaration about a file's only, damaged replica.
+const onlyCopy = "the only copy is damaged: "
 
 // keepDamaged holds a damaged file for a mail to each account that has a rule on it.
 func (w *mailWriter) keepDamaged(ctx context.Context, e *client.Change) error {

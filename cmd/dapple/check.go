@@ -11,6 +11,7 @@ import (
 	"net"
 	"net/url"
 	"path"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -200,6 +201,9 @@ func (k *checkCmd) openStorage(location string) (*storage.Tree, error) {
 	web, err := k.Access.Open(cli.TLSConfig, cli.ReadSecret)
 	if err != nil {
 		return nil, err
+	}
+	if filepath.IsAbs(location) {
+		location = (&url.URL{Scheme: "file", Path: filepath.ToSlash(location)}).String()
 	}
 	return storage.OpenTree(location, storage.Access{Web: web, S3: k.Store})
 }

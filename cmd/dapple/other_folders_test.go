@@ -133,11 +133,27 @@ func TestFileThatIsPutBackAfterACheckStays(t *testing.T) {
 	require.NoError(t, os.Remove("data/a"))
 	folder, err := filepath.Abs("data")
 	require.NoError(t, err)
-	require.Contains(t, l.prints("check --rse DATA --storage file://"+folder+" --min-age 0s --max-lost 100% --declare-lost --reason audit"), "1 declared bad")
+	require.Contains(t, l.prints("check --rse DATA --storage "+folder+" --min-age 0s --max-lost 100% --declare-lost --reason audit"), "1 declared bad")
 	l.write("data", map[string]string{"a": "an older version"})
 	require.NoError(t, os.Chtimes("data/a", time.Time{}, time.Now().Add(-time.Hour)))
 	var out strings.Builder
 	run(t.Context(), []string{"mover", "--once", "--folder", "data", "--folder", "backup"}, &out, &out)
 	require.Contains(t, out.String(), "catalogued in place")
 	require.Equal(t, "an older version", l.disk("data")["a"])
+}
+
+// On another computer, the folders of the RSEs do not exist.
+func TestGetWarnsOnceOfAFolderThatIsNotHere(t *testing.T) {
+	files := map[string]string{"a": "1", "b": "2", "c": "3"}
+	l := newBackedUp(t, files)
+	for _, folder := range []string{"data", "backup"} { // either may be the first source of a file
+		require.NoError(t, os.Rename(folder, "away"))
+		code, _, said := l.run("get lab:all from-not-" + folder)
+		require.Zero(t, code, said)
+		require.Equal(t, files, l.disk("from-not-"+folder))
+		require.LessOrEqual(t, strings.Count(said, "warning"), 1)
+		require.NoError(t, os.Rename("away", folder))
+	}
+	require.NoError(t, os.Rename("data", "away"))
+	l.expect("get lab:a nowhere --rses DATA", exitFailure, "at DATA: "+l.top+"/data/a is missing on this host")
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"sync"
 
 	"golang.org/x/sync/errgroup"
 
@@ -40,6 +41,8 @@ type download struct {
 	usable          pfnFilter
 	// lost is set if lost files have left the datasets.
 	lost error
+	// absent has the RSEs that lack a file on this host.
+	absent sync.Map
 }
 
 // Run downloads all files that it can, and fails if there are others.

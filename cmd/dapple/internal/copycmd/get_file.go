@@ -16,6 +16,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/files/checksum"
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
+	"github.com/dapple-catalogue/dapple/internal/files/marker"
 	"github.com/dapple-catalogue/dapple/internal/files/watchdog"
 	"github.com/dapple-catalogue/dapple/storage"
 )
@@ -28,6 +29,8 @@ const maxAttempts = 4
 const md5UpTo = 64 << 20
 
 const errOtherFile = conflictError("the folder has another file of that name: add --overwrite to replace it")
+
+var errNotHere = errors.New("missing on this host: mount its disk, or ask for a copy on a server")
 
 // targetError is a failure of the target folder, against which another replica does not help.
 type targetError struct{ error }
@@ -179,8 +182,11 @@ func (d *download) readAny(ctx context.Context, f *client.Replicas, sources []so
 	var failures []error
 	for _, from := range sources {
 		got, err := d.readFrom(ctx, f, from, p)
-		if err == nil && len(failures) > 0 {
+		if err == nil && len(failures) > 0 && !d.isKnownAbsent(sources[0].rse, failures) {
 			d.report.note("warning: %s:%s came from %s after a failure %v", f.Scope, f.Name, from.rse, errors.Join(failures...))
+		}
+		if errors.Is(err, storage.ErrMissing) && isLocal(from.pfn) {
+			err = fmt.Errorf("%s is %w", marker.LocalPath(from.pfn), errNotHere)
 		}
 		if err == nil || ctx.Err() != nil || errors.As(err, new(targetError)) {
 			return got, err
@@ -188,6 +194,16 @@ func (d *download) readAny(ctx context.Context, f *client.Replicas, sources []so
 		failures = append(failures, fmt.Errorf("at %s: %w", from.rse, err))
 	}
 	return checksum.Sums{}, errors.Join(failures...)
+}
+
+// isKnownAbsent reports whether all failures are files that this host lacks, and an earlier file of the RSE was missing too.
+// The folder may be on another computer, which needs only one warning.
+func (d *download) isKnownAbsent(rse string, failures []error) bool {
+	if slices.ContainsFunc(failures, func(err error) bool { return !errors.Is(err, errNotHere) }) {
+		return false
+	}
+	_, known := d.absent.LoadOrStore(rse, true)
+	return known
 }
 
 // find returns the replica of a PFN. The catalogue could name any file of this host, so a file outside the

@@ -169,7 +169,8 @@ func (u *upload) lookUp(ctx context.Context, batch []*localFile) error {
 
 func (u *upload) adopt(f *localFile, known *client.Replicas) error {
 	if compare(f.Sums, sumsOf(known)) != nil {
-		return conflictError("the catalogue has this name with other content: choose other names with --prefix")
+		return conflictError("the catalogue has this name with other content: choose other names with --prefix, " +
+			"or free the name of an interrupted upload with dapple replica delete")
 	}
 	if !hasChecksum(known) {
 		return conflictError("the catalogue has this name without a checksum to compare: record one with dapple verify, or choose other names with --prefix")

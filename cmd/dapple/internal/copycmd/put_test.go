@@ -64,7 +64,7 @@ func TestPutNeverOverwrites(t *testing.T) {
 	second := tree{"twice": "second"}.write(t, t.TempDir())
 	out := l.dapple(cli.ExitConflict, "put", source, second+"/twice", "lab:all")
 	for _, want := range []string{
-		"lab:registered: the catalogue has this name with other content: choose other names with --prefix", "lab:twice: the catalogue has",
+		"lab:registered: the catalogue has this name with other content: choose other names with --prefix", "dapple replica delete", "lab:twice: the catalogue has",
 		"lab:dark: the storage has another file", "lab:beginning: the storage has another file", "without a checksum", "already exists as a DATASET",
 	} {
 		require.Contains(t, out, want)

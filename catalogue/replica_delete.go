@@ -191,7 +191,7 @@ func (e *droppedReplicas) drop(tx changes.Tx, at kv.Stamp, element *rse.RSE, ref
 		return err
 	}
 	custody.Track(tx, &e.counters, ref, d.Bytes, &r, &did.Replica{})
-	e.counters.Add(element.ID, r.State, -1, -int64(d.Bytes))
+	e.counters.RemoveReplica(element.ID, ref, r.State, d.Bytes)
 	e.bad.move(element, ref, command.BadStateBad, command.BadStateDeleted)
 	return nil
 }

@@ -423,7 +423,7 @@ func (p *replicaPlan) write(tx changes.Tx, at kv.Stamp) error {
 		if r.IsUpload() || p.needsRoom {
 			p.putUpload(tx, at, f.ref)
 		}
-		delta.Add(p.rse.ID, r.State, 1, int64(f.d.Bytes))
+		delta.AddReplica(p.rse.ID, f.ref, r.State, f.d.Bytes)
 	}
 	if err := index.Write(tx); err != nil {
 		return err

@@ -62,6 +62,7 @@ func listDatasetReplicas(req *edge.Request) {
 		req.Fail(err)
 		return
 	}
+	req.PageByItem() // the dataset's files are counted first
 	sendDatasetReplicas(req, func(v state.View) iter.Seq2[*query.DatasetReplica, error] {
 		return query.DatasetReplicas(v, scope, name, deep, most)
 	})
@@ -109,6 +110,7 @@ func listReplicasOfDatasets(req *edge.Request) {
 		req.Fail(body.Err)
 		return
 	}
+	req.PageByItem()
 	sendDatasetReplicas(req, func(v state.View) iter.Seq2[*query.DatasetReplica, error] {
 		return kv.Rows(func(yield func(*query.DatasetReplica) bool) error {
 			for _, n := range rucio.Unique(names) {
@@ -135,7 +137,6 @@ func sendDatasetReplicas(req *edge.Request, wanted func(v state.View) iter.Seq2[
 	if _, ok := req.Negotiate(edge.TypeLines); !ok {
 		return
 	}
-	req.PageByItem() // a dataset's files are counted first
 	req.StreamLines(func(v state.View, st *edge.Stream) error {
 		for r, err := range wanted(v) {
 			if err != nil {

@@ -6,6 +6,9 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/command"
 )
 
 // newDumpedServer is newReplicaServer with a replica at ND, one that is being written, and datasets.
@@ -85,6 +88,7 @@ func TestDumpOfReplicasInPages(t *testing.T) {
 // A page ends after some time, also without a line, so that clients get an answer from an RSE that has few files.
 func TestPagesOfDumpsEndInTime(t *testing.T) {
 	ts := newReplicaServer(t, func(c *Config) { c.Limits.Query = 4 })
+	ts.Store.Tx.Delete(kv.SystemKey(kv.SystemIndexes)) // as after an upgrade
 	path, lines, pages := "/dumps/replicas?rse_expression=TWO&page_size=9", "", 0
 	for next := path; next != ""; pages++ {
 		page := ts.Do("GET", next, "").Want(t, http.StatusOK, "")
@@ -95,4 +99,29 @@ func TestPagesOfDumpsEndInTime(t *testing.T) {
 	}
 	require.Equal(t, 3, pages, "one for each file, and the end")
 	require.Equal(t, 1, strings.Count(lines, "\n"))
+}
+
+// A list about an RSE continues on a node whose indexes are at another stage.
+func TestPagesOfAnRSEContinueAtAnyStageOfTheIndexes(t *testing.T) {
+	ts := newDumpedServer(t)
+	ts.Do("POST", "/dids/s/set0", `{"type": "DATASET", "dids": [{"scope": "s", "name": "dir/b"}]}`).Want(t, http.StatusCreated, "")
+	ts.Command(command.TypeSetAccountLimit, &command.SetAccountLimit{Account: "root", Rse: "ONE", Bytes: 100})
+	ts.Do("POST", "/rules/", `{"account": "root", "copies": 1, "rse_expression": "ONE", "dids": [{"scope": "s", "name": "set"}, {"scope": "s", "name": "more"}]}`).
+		Want(t, http.StatusCreated, "")
+	for path, lines := range map[string]int{"/dumps/replicas?rse_expression=ONE&": 2, "/replicas/rse/ONE?": 4, "/locks/ONE?did_type=dataset&": 2} {
+		whole := ts.Do("GET", path, "").Want(t, http.StatusOK, "").Body.String()
+		for _, complete := range []bool{false, true} {
+			var pages []string
+			for after := ""; len(pages) == 0 || after != ""; complete = !complete {
+				kv.PutIndexProgress(ts.Store.Tx, kv.SystemIndexes, nil, complete)
+				page := ts.Do("GET", path+"page_size=1"+after, "").Want(t, http.StatusOK, "")
+				if pages, after = append(pages, page.Body.String()), page.Header().Get("X-Dapple-Next"); after != "" {
+					after = "&after=" + after
+				}
+				require.LessOrEqual(t, len(pages), lines, path)
+			}
+			require.Len(t, pages, lines, path)
+			require.Equal(t, whole, strings.Join(pages, ""), path)
+		}
+	}
 }

@@ -66,6 +66,8 @@ func Check(v kv.View) error {
 		{kv.TableParent, c.checkParent},
 		{kv.TableConstituent, c.checkConstituent},
 		{kv.TableArchive, c.checkArchive},
+		{kv.TableRSEFile, c.rseIndexCheck(kv.TableRSEFile)},
+		{kv.TableRSERun, c.rseIndexCheck(kv.TableRSERun)},
 		{kv.TableRSEPath, c.checkRSEPath},
 		{kv.TablePlainPath, c.checkPlainPath},
 		{kv.TableRSECounter, c.checkCounter},
@@ -93,6 +95,8 @@ func Check(v kv.View) error {
 		{kv.TableRuleEnd, c.checkRuleEnd},
 		{kv.TableRuleWake, c.checkRuleWake},
 		{kv.TableDatasetLock, c.checkDatasetLock},
+		{kv.TableDatasetLock, c.checkLockIndexed},
+		{kv.TableRSELock, c.checkRSELock},
 		{kv.TableTurn, c.checkTurn},
 		{kv.TableWaitingRule, c.checkWaitingRule},
 		{kv.TableUnsettled, c.checkUnsettled}, // after the turns

@@ -9,6 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/rseindex"
 )
 
 func (c *invariants) checkReplica(ref kv.Ref, d *did.DID, r *did.Replica) {
@@ -23,6 +24,9 @@ func (c *invariants) checkReplica(ref kv.Ref, d *did.DID, r *did.Replica) {
 		if names.PlainPath(r.Path) != r.Path && mustGet(kv.Reached(c.v, kv.Level9)) && (done || bytes.Compare(did.RSEPathKey(r.RSE, r.Path), last) <= 0) {
 			c.requireValue(did.PlainPathKey(r.RSE, r.Path, ref), nil, "the index of plain paths")
 		}
+	}
+	if mustGet(kv.IndexCovers(c.v, did.Key(ref))) {
+		require(mustGet(rseindex.Has(c.v, r.RSE, ref)), "the replica at %s is not in the index by RSE", at.Name)
 	}
 	c.checkCustody(ref, d, r)
 	t := &c.tallyOf(r.RSE).States[rse.CounterIndex(r.State)]

@@ -228,7 +228,7 @@ func (p *restore) addReplica(tx changes.Tx, at kv.Stamp) error {
 		return err
 	}
 	var counters rse.CounterChanges
-	counters.Add(p.RSE, r.State, 1, int64(p.file.Bytes))
+	counters.AddReplica(p.RSE, p.File, r.State, p.file.Bytes)
 	custody.Track(tx, &counters, p.File, p.file.Bytes, &did.Replica{}, &r)
 	if err := rse.AdjustCounters(tx, at, &counters); err != nil || !p.file.Lost && p.file.BadSince == 0 {
 		return err

@@ -65,8 +65,12 @@ func FeatureLevel(v View) (uint64, error) {
 	return n >> schemaBits, err
 }
 
-// PutFeatureLevel stores the feature level, together with the schema version.
+// PutFeatureLevel stores the feature level, together with the schema version. Commands below Level11 do not maintain
+// the indexes of that level, so these are not complete then.
 func PutFeatureLevel(tx Writer, level uint64) {
+	if level < Level11 {
+		tx.Delete(SystemKey(SystemIndexes))
+	}
 	putSystemNumber(tx, systemSchema, SchemaVersion|level<<schemaBits)
 }
 

@@ -65,6 +65,11 @@ const (
 	TableMetadataIndex byte = 0xc0 // metadata key 0 digest(6) of the value, scope id(4) name -> nothing
 	TableIndexQueue    byte = 0xc1 // part(1) number(8) -> the digests, or the files, of entries that are not in the index yet
 
+	// The indexes by RSE, since kv.Level11.
+	TableRSEFile byte = 0xc2 // rse id(4) scope id(4) name -> nothing; a file with a replica there
+	TableRSERun  byte = 0xc4 // rse id(4) scope id(4) name -> several such files, up to this name
+	TableRSELock byte = 0xc3 // rse id(4), dataset: scope id(4) name 0 number(8) -> nothing; a dataset lock
+
 	TableJoinToken byte = 0x3c // digest(32) -> join token record
 	TableFileStep  byte = 0x3e // scope id(4) name -> progress of a file that is removed or expires in steps
 

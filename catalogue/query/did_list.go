@@ -35,7 +35,7 @@ func InScope(v kv.View, scope string, recursive bool) iter.Seq2[ListedDID, error
 		}
 		names := kv.ScopeNames{id: scope}
 		low := did.Key(kv.Ref{Scope: id})
-		for d, err := range recordsIn(v, low, kv.PrefixEnd(low)) {
+		for d, err := range recordsIn(v, kv.View.Scan, low, kv.PrefixEnd(low)) {
 			if err != nil {
 				return err
 			}
@@ -75,11 +75,11 @@ type foundDID struct {
 	*did.DID
 }
 
-// recordsIn returns the DIDs with keys in [low, high) except for hidden ones. A record is valid until the next step.
-func recordsIn(v kv.View, low, high []byte) iter.Seq2[foundDID, error] {
+// recordsIn returns the DIDs that a source finds in [low, high), except for hidden ones. A record is valid until the next step.
+func recordsIn(v kv.View, source kv.Source, low, high []byte) iter.Seq2[foundDID, error] {
 	return kv.Rows(func(yield func(foundDID) bool) error {
 		d := &did.DID{}
-		return v.Scan(low, high, func(key, value []byte) (bool, error) {
+		return kv.ScanFrom(v, source, low, high, func(key, value []byte) (bool, error) {
 			ref, err := kv.ParseRef(key[1:])
 			if err != nil {
 				return false, err

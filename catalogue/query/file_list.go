@@ -6,14 +6,46 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/rseindex"
 )
 
 // AllFiles returns all files that have replicas, in order. It reads every DID. A record is valid until the next step.
 func AllFiles(v kv.View) iter.Seq2[did.Named, error] {
 	return kv.Rows(func(yield func(did.Named) bool) error {
-		return eachFile(v, func(f did.Named, _ kv.Ref) (bool, error) { return yield(f), nil })
+		return eachFile(v, recordsFrom(v, kv.View.Scan), func(f did.Named, _ kv.Ref) (bool, error) { return yield(f), nil })
 	})
+}
+
+// FilesAtRSEs returns the files that have a replica at one of the RSEs, in order. Until the index by RSE is complete,
+// it also returns the other files of AllFiles. A record is valid until the next step.
+func FilesAtRSEs(v kv.View, rses []uint32) iter.Seq2[did.Named, error] {
+	return kv.Rows(func(yield func(did.Named) bool) error {
+		return eachFile(v, recordsAt(v, rses...), func(f did.Named, _ kv.Ref) (bool, error) { return yield(f), nil })
+	})
+}
+
+// recordsAt returns the DIDs that rseindex.Source finds. Empty RSEs cost nothing even without the index.
+func recordsAt(v kv.View, rses ...uint32) iter.Seq2[foundDID, error] {
+	return recordsFrom(v, func(v kv.View, low, high []byte, visit func(key, value []byte) (bool, error)) error {
+		var holding []uint32
+		for _, id := range rses {
+			counters, err := rse.GetCounters(v, id)
+			if err != nil {
+				return err
+			}
+			if counters.Total().Files > 0 {
+				holding = append(holding, id)
+			}
+		}
+		return rseindex.Source(holding)(v, low, high, visit)
+	})
+}
+
+// recordsFrom returns the DIDs that a source finds in all scopes.
+func recordsFrom(v kv.View, source kv.Source) iter.Seq2[foundDID, error] {
+	return recordsIn(v, source, []byte{kv.TableDID}, []byte{kv.TableDID + 1})
 }
 
 // FileInDatasets is a file with the datasets that it is attached to.
@@ -31,7 +63,7 @@ func AllFilesInDatasets(v kv.View) iter.Seq2[*FileInDatasets, error] {
 		}
 		defer parents.stop()
 		row := &FileInDatasets{}
-		return eachFile(v, func(f did.Named, ref kv.Ref) (bool, error) {
+		return eachFile(v, recordsFrom(v, kv.View.Scan), func(f did.Named, ref kv.Ref) (bool, error) {
 			row.Named = f
 			row.Datasets, err = parents.appendParents(ref, f.DID, row.Datasets[:0])
 			return err == nil && yield(row), err
@@ -39,10 +71,9 @@ func AllFilesInDatasets(v kv.View) iter.Seq2[*FileInDatasets, error] {
 	})
 }
 
-func eachFile(v kv.View, visit func(f did.Named, ref kv.Ref) (more bool, err error)) error {
+func eachFile(v kv.View, records iter.Seq2[foundDID, error], visit func(f did.Named, ref kv.Ref) (more bool, err error)) error {
 	names := kv.ScopeNames{}
-	low := []byte{kv.TableDID}
-	for d, err := range recordsIn(v, low, kv.PrefixEnd(low)) {
+	for d, err := range records {
 		if err != nil {
 			return err
 		}

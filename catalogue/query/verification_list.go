@@ -96,16 +96,12 @@ func (s *Verification) add(d *did.DID, r *did.Replica) {
 // verifications collects a Verification per RSE number. If only is not 0, no other RSE is counted.
 type verifications struct {
 	only uint32
-	left uint64 // the number of replicas at the RSE only that are still to come
 	sums map[uint32]*Verification
 }
 
-func (all *verifications) add(d *did.DID) (more bool) {
+func (all *verifications) add(d *did.DID) {
 	for i := range d.Replicas {
 		r := &d.Replicas[i]
-		if r.RSE == all.only {
-			all.left--
-		}
 		if !r.IsPresent() || all.only != 0 && r.RSE != all.only {
 			continue
 		}
@@ -114,12 +110,10 @@ func (all *verifications) add(d *did.DID) (more bool) {
 		}
 		all.sums[r.RSE].add(d, r)
 	}
-	return all.only == 0 || all.left > 0
 }
 
 // Verifications returns the totals for each RSE that has replicas of a file or dataset, ordered by RSE name. If
-// of is empty, it reads all files of the catalogue. If element is not "", it counts only that RSE, and stops at
-// its last replica.
+// of is empty, it counts all files. If element is not "", it counts only that RSE.
 func Verifications(v kv.View, element string, of did.FullName) ([]*Verification, error) {
 	all := verifications{sums: map[uint32]*Verification{}}
 	if element != "" {
@@ -127,13 +121,9 @@ func Verifications(v kv.View, element string, of did.FullName) ([]*Verification,
 		if err != nil {
 			return nil, err
 		}
-		counters, err := rse.GetCounters(v, only.ID)
-		if err != nil {
-			return nil, err
-		}
-		all.only, all.left = only.ID, counters.Total().Files
+		all.only = only.ID
 	}
-	err := eachRecord(v, of, all.add)
+	err := eachRecord(v, of, all.only, all.add)
 	if err != nil {
 		return nil, err
 	}
@@ -148,15 +138,21 @@ func Verifications(v kv.View, element string, of did.FullName) ([]*Verification,
 	return rows, nil
 }
 
-// eachRecord visits the record of a file, those of a dataset's files, or all records if there is no name.
-func eachRecord(v kv.View, of did.FullName, visit func(*did.DID) (more bool)) error {
-	var file did.DID
+// eachRecord visits the record of a file, or those of a dataset's files. Without a name, it visits at least the files
+// at the RSE only, or all records if only is 0.
+func eachRecord(v kv.View, of did.FullName, only uint32, visit func(*did.DID)) error {
 	if of == (did.FullName{}) {
-		low := []byte{kv.TableDID}
-		return v.Scan(low, kv.PrefixEnd(low), func(_, record []byte) (bool, error) {
-			err := did.ParseRecordInto(&file, record)
-			return err == nil && visit(&file), err
-		})
+		records := recordsFrom(v, kv.View.Scan)
+		if only != 0 {
+			records = recordsAt(v, only)
+		}
+		for d, err := range records {
+			if err != nil {
+				return err
+			}
+			visit(d.DID)
+		}
+		return nil
 	}
 	ref, d, err := did.Find(v, of.Scope, of.Name)
 	switch {
@@ -168,8 +164,12 @@ func eachRecord(v kv.View, of did.FullName, visit func(*did.DID) (more bool)) er
 	case d.Type == command.TypeContainer:
 		return command.Errorf(command.CodeInvalidValue, "%s is a container: name a file or a dataset", of)
 	}
+	var file did.DID
 	return did.ScanChildRefs(v, ref, func(child kv.Ref, _ command.DIDType) (bool, error) {
 		found, err := did.LoadInto(v, child, &file)
-		return !found || visit(&file), err
+		if found {
+			visit(&file)
+		}
+		return true, err
 	})
 }

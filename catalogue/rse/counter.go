@@ -11,6 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/rseindex"
 )
 
 // CounterStates contains the letters of all replica states in the order in which their counters are stored.
@@ -103,11 +104,23 @@ func AllCounters(v kv.View) iter.Seq2[NumberedCounters, error] {
 	})
 }
 
+// CountReplicas returns the number of replicas at all RSEs.
+func CountReplicas(v kv.View) (all uint64, err error) {
+	for c, err := range AllCounters(v) {
+		if err != nil {
+			return 0, err
+		}
+		all += c.Total().Files
+	}
+	return all, nil
+}
+
 // CounterChanges collects the changes of a command, so that the counters of each RSE are read and written
 // once. The RSEs are in a sorted slice, since one command names few.
 type CounterChanges struct {
 	rses   []counterChange
 	claims []AccountClaims
+	index  rseindex.Batch
 }
 
 type counterChange struct {
@@ -125,6 +138,18 @@ func (c *CounterChanges) Add(rse uint32, s command.ReplicaState, files, bytes in
 		c.rses[at].states[i].files += files
 		c.rses[at].states[i].bytes += bytes
 	}
+}
+
+// AddReplica counts a new replica of a file, and adds it to the index by RSE.
+func (c *CounterChanges) AddReplica(rse uint32, file kv.Ref, s command.ReplicaState, bytes uint64) {
+	c.Add(rse, s, 1, int64(bytes))
+	c.index.Add(rse, file)
+}
+
+// RemoveReplica is the reverse of AddReplica.
+func (c *CounterChanges) RemoveReplica(rse uint32, file kv.Ref, s command.ReplicaState, bytes uint64) {
+	c.Add(rse, s, -1, -int64(bytes))
+	c.index.Remove(rse, file)
 }
 
 // Move moves one replica of the given size from one state to another.
@@ -154,6 +179,9 @@ func AdjustCounters(tx changes.Tx, at kv.Stamp, changes *CounterChanges) error {
 		}
 		c.Updated = at.Time
 		tx.Put(kv.IDKey(kv.TableRSECounter, change.rse), AppendCounters(nil, c))
+	}
+	if err := changes.index.Write(tx); err != nil {
+		return err
 	}
 	return changes.writeClaims(tx)
 }

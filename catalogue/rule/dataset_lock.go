@@ -29,6 +29,33 @@ func datasetLockKey(dataset kv.Ref, rule uint64) []byte {
 	return kv.AppendNumber(datasetLockPrefix(dataset), rule)
 }
 
+// rseLockKey returns the entry of a lock in the index by RSE.
+func rseLockKey(rse uint32, lockKey []byte) []byte {
+	return append(kv.IDKey(kv.TableRSELock, rse), lockKey[1:]...)
+}
+
+// IndexDatasetLock adds a stored lock to the index by RSE.
+func IndexDatasetLock(tx kv.Writer, key, value []byte) error {
+	l, err := ParseDatasetLock(key, value)
+	for _, rse := range l.RSEs {
+		tx.Put(rseLockKey(rse, key), nil)
+	}
+	return err
+}
+
+// reindexDatasetLock moves the entries of a lock in the index by RSE.
+func (s *settler) reindexDatasetLock(key []byte, from, to []uint32) {
+	if !s.indexesLocks {
+		return
+	}
+	for _, rse := range from {
+		s.tx.Delete(rseLockKey(rse, key))
+	}
+	for _, rse := range to {
+		s.tx.Put(rseLockKey(rse, key), nil)
+	}
+}
+
 // AppendDatasetLock appends the record of a lock, which ParseDatasetLock reads.
 func AppendDatasetLock(b []byte, l *DatasetLock) []byte {
 	b = binary.AppendVarint(append(b, datasetLockFormat), l.Created)

@@ -134,6 +134,18 @@ func AllDatasetLocks(v kv.View) iter.Seq2[DatasetLock, error] {
 	return kv.Records(v, low, kv.PrefixEnd(low), ParseDatasetLock)
 }
 
+// DatasetLocksAt returns the locks on datasets at an RSE, in the order of AllDatasetLocks. Until the index by RSE
+// is complete, it returns the other locks too.
+func DatasetLocksAt(v kv.View, rse uint32) iter.Seq2[DatasetLock, error] {
+	return kv.Rows(func(yield func(DatasetLock) bool) error {
+		low := []byte{kv.TableDatasetLock}
+		return kv.ScanFrom(v, kv.IndexSource(kv.IDKey(kv.TableRSELock, rse)), low, kv.PrefixEnd(low), func(key, value []byte) (bool, error) {
+			l, err := ParseDatasetLock(key, value)
+			return err == nil && yield(l), err
+		})
+	})
+}
+
 // DatasetLocksOf returns the locks on a dataset, the oldest rule first.
 func DatasetLocksOf(v kv.View, dataset kv.Ref) iter.Seq2[DatasetLock, error] {
 	low := datasetLockPrefix(dataset)

@@ -118,7 +118,7 @@ func (s *settler) setDatasetLock(r *Rule, ref kv.Ref, elements []*rse.RSE) error
 	if r.Grouping == command.GroupNone || len(elements) < int(r.Copies) {
 		return command.Errorf(command.CodeInvalidValue, "a lock on the dataset %s needs an RSE for each copy, and the grouping DATASET or ALL", ref.Name)
 	}
-	_, locked, err := loadDatasetLock(s.tx, ref, r.Number)
+	former, _, err := loadDatasetLock(s.tx, ref, r.Number)
 	if err != nil {
 		return err
 	}
@@ -132,7 +132,7 @@ func (s *settler) setDatasetLock(r *Rule, ref kv.Ref, elements []*rse.RSE) error
 		}
 	}
 	targets := append(first, rest...)
-	s.storeDatasetLock(r, ref, targets, locked)
+	s.storeDatasetLock(r, ref, targets, former.RSEs)
 	if r.Grouping == command.GroupAll {
 		r.Targets = targets[:r.Copies]
 	}

@@ -334,7 +334,9 @@ func (s *settler) settleDataset(ref kv.Ref, d *did.DID, waiting []uint64) error 
 
 // unlockDataset removes the lock of a rule on a dataset.
 func (s *settler) unlockDataset(l *DatasetLock) error {
-	s.tx.Delete(datasetLockKey(l.Dataset, l.Rule))
+	key := datasetLockKey(l.Dataset, l.Rule)
+	s.tx.Delete(key)
+	s.reindexDatasetLock(key, l.RSEs, nil)
 	s.lastTargets = datasetTargets{}
 	r, err := s.rule(l.Rule)
 	if err == nil && r != nil {

@@ -400,7 +400,7 @@ func (f *lockedFile) addReplica(i int, element *rse.RSE) error {
 		replica.Path = path
 	}
 	f.d.Replicas = slices.Insert(f.d.Replicas, i, replica)
-	f.counters.Add(element.ID, replica.State, 1, int64(f.d.Bytes))
+	f.counters.AddReplica(element.ID, f.ref, replica.State, f.d.Bytes)
 	return nil
 }
 

@@ -137,14 +137,16 @@ func (s *settler) lockDataset(r *Rule, ref kv.Ref, d *did.DID) ([]uint32, error)
 			r.Targets = targets
 		}
 	}
-	s.storeDatasetLock(r, ref, targets, locked)
+	s.storeDatasetLock(r, ref, targets, l.RSEs)
 	return targets, nil
 }
 
-// storeDatasetLock stores the lock of a rule on a dataset. replaces is set if the rule has one there already.
-func (s *settler) storeDatasetLock(r *Rule, ref kv.Ref, targets []uint32, replaces bool) {
-	s.tx.Put(datasetLockKey(ref, r.Number), AppendDatasetLock(nil, &DatasetLock{Created: s.at.Time, RSEs: targets}))
-	if !replaces {
+// storeDatasetLock stores the lock of a rule on a dataset. former has the RSEs of the lock that it replaces, if any.
+func (s *settler) storeDatasetLock(r *Rule, ref kv.Ref, targets, former []uint32) {
+	key := datasetLockKey(ref, r.Number)
+	s.tx.Put(key, AppendDatasetLock(nil, &DatasetLock{Created: s.at.Time, RSEs: targets}))
+	s.reindexDatasetLock(key, former, targets)
+	if len(former) == 0 {
 		r.DatasetLocks++
 	}
 }

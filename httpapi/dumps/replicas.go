@@ -1,6 +1,8 @@
 package dumps
 
 import (
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/query"
@@ -11,28 +13,25 @@ import (
 )
 
 // sendReplicas sends the replicas at the RSEs of an expression, or at all RSEs for "", file by file. A page
-// ends after pageTime even if it is empty, because an RSE may have few of the files. The scan stops when it has
-// seen all replicas of these RSEs.
+// ends after pageTime even if it is empty, because all files are read until the index by RSE is complete.
 func sendReplicas(v state.View, st *edge.Stream, expression string, pageTime time.Duration) error {
 	rses, err := findDumpRSEs(v, expression)
 	if err != nil {
 		return err
 	}
-	left, err := rses.countReplicas(v)
-	if err != nil {
-		return err
+	files := query.AllFiles(v)
+	if expression != "" {
+		files = query.FilesAtRSEs(v, slices.Sorted(maps.Keys(rses)))
 	}
 	var (
 		paths rse.PathBuilder
 		read  int
+		times timeTexts
 		began = time.Now()
 	)
-	for f, err := range query.AllFiles(v) {
+	for f, err := range files {
 		if err != nil {
 			return err
-		}
-		if left == 0 {
-			return nil
 		}
 		if read++; read%flushFiles == 0 && !st.IsPage() {
 			if err := st.Flush(); err != nil {
@@ -46,10 +45,9 @@ func sendReplicas(v state.View, st *edge.Stream, expression string, pageTime tim
 			if at == nil {
 				continue
 			}
-			left--
 			line := dump.Replica{
-				RSE: at.Name, Scope: f.Scope, Name: f.Name, Checksum: f.Adler32, Bytes: f.Bytes, Created: timeText(r.Created),
-				Path: at.pathOf(&paths, r), Updated: timeText(r.Updated), State: string(rune(r.State)),
+				RSE: at.Name, Scope: f.Scope, Name: f.Name, Checksum: f.Adler32, Bytes: f.Bytes, Created: times.format(r.Created),
+				Path: at.pathOf(&paths, r), Updated: times.format(r.Updated), State: string(rune(r.State)),
 			}
 			if err := st.Item(nil, line.Append(st.Open())); err != nil {
 				return err
@@ -62,5 +60,16 @@ func sendReplicas(v state.View, st *edge.Stream, expression string, pageTime tim
 	return nil
 }
 
-// timeText returns a log time as replica dumps write it.
-func timeText(micros int64) string { return dump.FormatTime(time.UnixMicro(micros)) }
+// timeTexts remembers the last time that it has formatted, because neighbouring replicas often have the same.
+type timeTexts struct {
+	micros int64
+	text   string
+}
+
+// format returns a log time as replica dumps write it.
+func (t *timeTexts) format(micros int64) string {
+	if t.text == "" || micros != t.micros {
+		*t = timeTexts{micros, dump.FormatTime(time.UnixMicro(micros))}
+	}
+	return t.text
+}

@@ -30,18 +30,6 @@ func findDumpRSEs(v kv.View, expression string) (dumpRSEs, error) {
 	return found, err
 }
 
-// countReplicas returns how many replicas the RSEs have together.
-func (e dumpRSEs) countReplicas(v kv.View) (n uint64, err error) {
-	for id := range e {
-		counters, err := rse.GetCounters(v, id)
-		if err != nil {
-			return 0, err
-		}
-		n += counters.Total().Files
-	}
-	return n, nil
-}
-
 func (e dumpRSEs) add(r *rse.RSE) {
 	one := &dumpRSE{RSE: r, algorithm: r.PathAlgorithm()}
 	if writing := r.ProtocolsFor(rse.OperationWrite, rse.DomainAll); len(writing) > 0 {

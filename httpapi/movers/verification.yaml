@@ -52,7 +52,7 @@ paths:
     get:
       tags: [movers]
       summary: Count, by RSE, the replicas that a trusted account has vouched for and the replicas that a mover has verified.
-      description: Counts the replicas that are AVAILABLE or TEMPORARY_UNAVAILABLE. Without a DID, the node reads all files of the catalogue.
+      description: Counts the replicas that are AVAILABLE or TEMPORARY_UNAVAILABLE. Without a DID, the node reads all files of the RSE, or of the catalogue.
       parameters:
         - &rse {name: rse, in: query, schema: {type: string}, description: Only this RSE.}
         - {name: scope, in: query, schema: {type: string}}

@@ -136,7 +136,7 @@ func listLocksAtRSE(req *edge.Request) {
 		if err != nil {
 			return err
 		}
-		return writeDatasetLocks(v, st, rule.NewNames(v), rule.AllDatasetLocks(v), element.ID)
+		return writeDatasetLocks(v, st, rule.NewNames(v), rule.DatasetLocksAt(v, element.ID), element.ID)
 	})
 }
 

@@ -23,11 +23,11 @@ var imports = map[string][]string{
 	"catalogue/names":    {"catalogue/kv", "command"},
 	"catalogue/changes":  {"catalogue/kv", "command"},
 	"catalogue/account":  {"catalogue/kv", "catalogue/names", "catalogue/changes", "command"},
-	"catalogue/rse":      {"catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "command"},
+	"catalogue/rse":      {"internal/catalogue/rseindex", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "command"},
 	"catalogue/exchange": {"catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/rse", "command"},
 	"catalogue/did":      {"catalogue/internal/metaindex", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "command"},
 	"catalogue":          {"catalogue/internal/metaindex", "catalogue/internal/graph", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "catalogue/transfer", "catalogue/internal/custody", "command", "internal/catalogue/share", "internal/catalogue/trash"},
-	"catalogue/query":    {"catalogue/internal/metaindex", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
+	"catalogue/query":    {"internal/catalogue/rseindex", "catalogue/internal/metaindex", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
 
 	"catalogue/internal/custody": {
 		"catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "command",
@@ -35,9 +35,11 @@ var imports = map[string][]string{
 	},
 
 	"catalogue/internal/metaindex": {"catalogue/kv"},
+	"internal/catalogue/rseindex":  {"catalogue/kv"},
 	"catalogue/internal/graph":     {"catalogue/kv", "catalogue/did"},
 
 	"catalogue/invariants": {
+		"internal/catalogue/rseindex",
 		"catalogue/internal/metaindex", "internal/catalogue/trash", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did",
 		"catalogue/limit", "catalogue/transfer", "catalogue/rule", "catalogue/subscription", "catalogue/internal/custody", "command",
 	},
@@ -80,7 +82,7 @@ var imports = map[string][]string{
 	"internal/catalogue/trash":      {"catalogue/kv", "catalogue/names", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
 	"internal/catalogue/rewind":     {"internal/catalogue/trash", "catalogue/kv", "catalogue/account", "catalogue/did", "catalogue/rse", "catalogue/rule", "catalogue/transfer", "command"},
 
-	"internal/catalogue/indexes": {"catalogue", "catalogue/changes", "catalogue/kv", "catalogue/did", "catalogue/rse", "catalogue/rule", "command"},
+	"internal/catalogue/indexes": {"internal/catalogue/rseindex", "catalogue", "catalogue/changes", "catalogue/kv", "catalogue/did", "catalogue/rse", "catalogue/rule", "command"},
 	"internal/catalogue/upgrade": {
 		"catalogue", "catalogue/kv", "catalogue/did", "catalogue/rse", "catalogue/rule", "catalogue/subscription", "command",
 	},

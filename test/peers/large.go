@@ -35,6 +35,12 @@ func largeName(i int) string {
 	return "mc26.simulation." + dataset + "." + hexSum("file", i) + ".root"
 }
 
+func largeFile(i int) client.NewFile {
+	sum := hexSum("content", i)
+	size, _ := strconv.ParseUint(sum[8:16], 16, 64) // these are hexadecimal digits
+	return client.NewFile{Scope: "bench", Name: largeName(i), Bytes: size, Adler32: sum[:8], Meta: map[string]any{"guid": hexSum("file", i)}}
+}
+
 // largeNameSQL is largeName for the number that an SQL expression has.
 func largeNameSQL(i string) string {
 	return fmt.Sprintf(`CASE WHEN %[1]s / 1000 %% 2 = 0
@@ -117,9 +123,7 @@ func loadLarge(ctx context.Context, c *client.Client, files int) error {
 		group.Go(func() error {
 			var batch []client.NewFile
 			for i := first; i < min(first+largeDataset, files); i++ {
-				sum := hexSum("content", i)
-				size, _ := strconv.ParseUint(sum[8:16], 16, 64) // these are hexadecimal digits
-				batch = append(batch, client.NewFile{Scope: "bench", Name: largeName(i), Bytes: size, Adler32: sum[:8], Meta: map[string]any{"guid": hexSum("file", i)}})
+				batch = append(batch, largeFile(i))
 			}
 			dataset := first / largeDataset
 			return errors.Join(c.AddReplicas(ctx, largeRSE(dataset), batch), c.AddReplicas(ctx, largeRSE(dataset+7), batch))

@@ -11,17 +11,28 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/catalogue/rule"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/rseindex"
 )
 
-// sources are the tables whose records have index entries, in ascending order. The function add writes the entries of
-// one record, which may exist already.
-var sources = []struct {
+// source is a table whose records have index entries. The function add writes the entries of one record, which may
+// exist already.
+type source struct {
 	table byte
 	add   func(tx kv.Writer, key, value []byte) error
-}{
-	{kv.TableDID, countReplicas},
 }
+
+// listSources returns the sources in ascending order.
+func listSources(files *fileEntries) []source {
+	return []source{
+		{kv.TableDID, files.add},
+		{kv.TableDatasetLock, rule.IndexDatasetLock},
+	}
+}
+
+// bytesPerRecord is the size of a record that counts as one more, because a file with many replicas has many entries.
+const bytesPerRecord = 64
 
 // countIndexed is the stored name of the number of replicas that the pass has read.
 const countIndexed = "indexed-replicas"
@@ -40,12 +51,9 @@ func Percent(v kv.View) (*int, error) {
 	if due, err := Due(v); err != nil || !due {
 		return nil, err
 	}
-	var all uint64
-	for c, err := range rse.AllCounters(v) {
-		if err != nil {
-			return nil, err
-		}
-		all += c.Total().Files
+	all, err := rse.CountReplicas(v)
+	if err != nil {
+		return nil, err
 	}
 	read, err := kv.SystemCount(v, countIndexed)
 	return new(int(min(100*read/max(all, 1), 99))), err
@@ -64,17 +72,17 @@ func Build(tx changes.Tx, at kv.Stamp, c *command.IndexLifetimes) ([]byte, error
 	if err != nil {
 		return nil, err
 	}
-	left := c.Limit
-	for _, source := range sources {
+	left, files := int(c.Limit), &fileEntries{}
+	for _, source := range listSources(files) {
 		low, high := []byte{source.table}, []byte{source.table + 1}
-		if left == 0 || bytes.Compare(last, high) >= 0 {
+		if left <= 0 || bytes.Compare(last, high) >= 0 {
 			continue
 		}
 		if bytes.Compare(last, low) >= 0 {
 			low = append(bytes.Clone(last), 0)
 		}
 		err := tx.Scan(low, high, func(key, value []byte) (bool, error) {
-			last, left = bytes.Clone(key), left-1
+			last, left = bytes.Clone(key), left-1-len(value)/bytesPerRecord
 			return left > 0, source.add(tx, last, bytes.Clone(value))
 		})
 		if err != nil {
@@ -85,15 +93,33 @@ func Build(tx changes.Tx, at kv.Stamp, c *command.IndexLifetimes) ([]byte, error
 		last = nil
 	}
 	kv.PutIndexProgress(tx, kv.SystemIndexes, last, left > 0)
-	return nil, nil
+	return nil, files.write(tx)
 }
 
-func countReplicas(tx kv.Writer, _, value []byte) error {
-	d, err := did.ParseRecord(value)
+// fileEntries collects the entries of the files that one command reads, so that neighbours are stored together.
+type fileEntries struct {
+	batch    rseindex.Batch
+	replicas uint64
+	file     did.DID
+}
+
+func (f *fileEntries) add(_ kv.Writer, key, value []byte) error {
+	ref, err := kv.ParseRef(key[1:])
+	if err == nil {
+		err = did.ParseRecordInto(&f.file, value)
+	}
+	for i := range f.file.Replicas {
+		f.batch.Add(f.file.Replicas[i].RSE, ref)
+		f.replicas++
+	}
+	return err
+}
+
+func (f *fileEntries) write(tx kv.Writer) error {
+	read, err := kv.SystemCount(tx, countIndexed)
 	if err != nil {
 		return err
 	}
-	read, err := kv.SystemCount(tx, countIndexed)
-	kv.PutSystemCount(tx, countIndexed, read+uint64(len(d.Replicas)))
-	return err
+	kv.PutSystemCount(tx, countIndexed, read+f.replicas)
+	return f.batch.Write(tx)
 }

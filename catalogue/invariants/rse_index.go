@@ -1,0 +1,44 @@
+package invariants
+
+import (
+	"slices"
+
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rule"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/rseindex"
+)
+
+// rseIndexCheck returns the check that each entry in a table of the index by RSE names a replica, as far as the index is built.
+func (c *invariants) rseIndexCheck(table byte) func(key, value []byte) {
+	return func(key, value []byte) {
+		entries := mustGet(rseindex.Entries(append([]byte{table}, key...), value))
+		require(len(entries) > 0, "the run is empty")
+		for _, entry := range entries {
+			id, rest := mustGet2(kv.ParseID([]byte(entry)))
+			ref := mustGet(kv.ParseRef(rest))
+			if mustGet(kv.IndexCovers(c.v, did.Key(ref))) {
+				_, there := mustGet(did.MustLoad(c.v, ref)).Replica(id)
+				require(there, "file %d:%s is not there", ref.Scope, ref.Name)
+			}
+		}
+	}
+}
+
+// checkRSELock checks that an entry in the index of dataset locks names a lock at that RSE.
+func (c *invariants) checkRSELock(key, value []byte) {
+	id, rest := mustGet2(kv.ParseID(key))
+	lock := append([]byte{kv.TableDatasetLock}, rest...)
+	record, found := mustGet2(c.v.Get(lock))
+	require(found && slices.Contains(mustGet(rule.ParseDatasetLock(lock, record)).RSEs, id), "no such lock is at the RSE")
+	requireCanonical(value, nil)
+}
+
+// checkLockIndexed checks that a dataset lock is in the index of each of its RSEs.
+func (c *invariants) checkLockIndexed(key, value []byte) {
+	if lock := append([]byte{kv.TableDatasetLock}, key...); mustGet(kv.IndexCovers(c.v, lock)) {
+		for _, id := range mustGet(rule.ParseDatasetLock(lock, value)).RSEs {
+			c.requireValue(append(kv.IDKey(kv.TableRSELock, id), key...), nil, "the index of locks by RSE")
+		}
+	}
+}

@@ -1,0 +1,120 @@
+// Package rseindex is the index of files by RSE, since kv.Level11.
+//
+// An entry is the number of an RSE and the reference of a file that has a replica there. A single entry is a key of
+// kv.TableRSEFile, which is written without a read. A key for each replica would slow bulk commands down, so these
+// pack neighbouring entries into runs in kv.TableRSERun. The key of a run is at or after its last entry, and before
+// the first entry of the next run. An entry may be in both tables.
+package rseindex
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+)
+
+// minRun is the number of new entries for which it pays to read and write a run.
+const minRun = 16
+
+// rseBytes is the length of the RSE's number at the start of an entry.
+const rseBytes = 4
+
+func entryOf(rse uint32, file kv.Ref) string {
+	var ids [2 * rseBytes]byte
+	return string(kv.AppendID(kv.AppendID(ids[:0], rse), file.Scope)) + file.Name
+}
+
+// Batch collects the changes of a command to the index. The zero value is empty.
+type Batch struct{ added, removed []string }
+
+// Add notes that a file has a replica at an RSE.
+func (b *Batch) Add(rse uint32, file kv.Ref) { b.added = append(b.added, entryOf(rse, file)) }
+
+// Remove notes that a file no longer has a replica at an RSE.
+func (b *Batch) Remove(rse uint32, file kv.Ref) { b.removed = append(b.removed, entryOf(rse, file)) }
+
+// Write stores the changes, the removals first. Below kv.Level11 it does nothing.
+func (b *Batch) Write(tx kv.Writer) error {
+	if len(b.added)+len(b.removed) == 0 {
+		return nil
+	}
+	if reached, err := kv.Reached(tx, kv.Level11); err != nil || !reached {
+		return err
+	}
+	slices.Sort(b.removed)
+	slices.Sort(b.added)
+	if err := removeEntries(tx, b.removed); err != nil {
+		return err
+	}
+	return addEntries(tx, b.added)
+}
+
+// addEntries adds sorted entries. It searches for a run at most once for minRun entries, so random names stay cheap.
+func addEntries(tx kv.Writer, entries []string) error {
+	for len(entries) > 0 {
+		var r run
+		n, err := 0, error(nil)
+		if len(entries) >= minRun {
+			if r, n, err = findRun(tx, entries); err != nil {
+				return err
+			}
+		}
+		if n < minRun {
+			n = min(minRun, len(entries))
+			for _, entry := range entries[:n] {
+				tx.Put(kv.TextKey(kv.TableRSEFile, entry), nil)
+			}
+		} else {
+			held, err := r.entries()
+			if err != nil {
+				return err
+			}
+			held = append(held, entries[:n]...)
+			slices.Sort(held)
+			putRuns(tx, slices.Compact(held), r.end)
+		}
+		entries = entries[n:]
+	}
+	return nil
+}
+
+// removeEntries removes sorted entries from both tables.
+func removeEntries(tx kv.Writer, entries []string) error {
+	for len(entries) > 0 {
+		r, n, err := findRun(tx, entries)
+		if err != nil {
+			return err
+		}
+		held, err := r.entries()
+		if err != nil {
+			return err
+		}
+		before := len(held)
+		held = slices.DeleteFunc(held, func(entry string) bool {
+			_, removed := slices.BinarySearch(entries[:n], entry)
+			return removed
+		})
+		if len(held) < before {
+			putRuns(tx, held, r.end)
+		}
+		for _, entry := range entries[:n] {
+			tx.Delete(kv.TextKey(kv.TableRSEFile, entry))
+		}
+		entries = entries[n:]
+	}
+	return nil
+}
+
+// findRun returns the run that the first of the sorted entries belongs in, and how many of the entries belong in it.
+// After the last run of an RSE, it returns the zero run.
+func findRun(v kv.View, entries []string) (r run, n int, err error) {
+	high := kv.PrefixEnd(kv.TextKey(kv.TableRSERun, entries[0][:rseBytes]))
+	after := string(high[1:])
+	err = v.Scan(kv.TextKey(kv.TableRSERun, entries[0]), high, func(key, value []byte) (bool, error) {
+		r = run{string(key[1:]), bytes.Clone(value)}
+		after = r.end + "\x00"
+		return false, nil
+	})
+	n, _ = slices.BinarySearch(entries, after)
+	return r, n, err
+}

@@ -1,0 +1,107 @@
+package rseindex
+
+import (
+	"iter"
+	"slices"
+
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+)
+
+// Source returns a kv.Source for a range of kv.TableDID that reaches to the table's end. It visits the files that have a
+// replica at one of the RSEs. While the index is incomplete, it visits all DIDs, so the caller must check each record.
+func Source(rses []uint32) kv.Source {
+	return func(v kv.View, low, high []byte, visit func(key, value []byte) (bool, error)) error {
+		indexed, err := kv.Indexed(v)
+		if err != nil || len(rses) == 0 {
+			return err
+		}
+		if !indexed {
+			return v.Scan(low, high, visit)
+		}
+		var lists []refs
+		for _, rse := range rses {
+			lists = append(lists, listTable(v, kv.TableRSERun, rse, low[1:]), listTable(v, kv.TableRSEFile, rse, low[1:]))
+		}
+		var key []byte
+		for ref, err := range mergeLists(lists) {
+			if err != nil {
+				return err
+			}
+			key = append(append(key[:0], kv.TableDID), ref...)
+			if more, err := kv.VisitRecord(v, key, visit); err != nil || !more {
+				return err
+			}
+		}
+		return nil
+	}
+}
+
+// refs is a sorted list of references, as kv.AppendRef writes them.
+type refs = iter.Seq2[string, error]
+
+// listTable lists the files of an RSE in one of the two tables, from a reference on.
+func listTable(v kv.View, table byte, rse uint32, from []byte) refs {
+	return kv.Rows(func(yield func(string) bool) error {
+		prefix := kv.IDKey(table, rse)
+		return v.Scan(slices.Concat(prefix, from), kv.PrefixEnd(prefix), func(key, value []byte) (bool, error) {
+			entries, err := Entries(key, value)
+			for _, entry := range entries {
+				if err == nil && entry[rseBytes:] >= string(from) && !yield(entry[rseBytes:]) {
+					return false, nil
+				}
+			}
+			return true, err
+		})
+	})
+}
+
+// mergeLists returns the references of all lists in order, each once.
+func mergeLists(lists []refs) refs {
+	if len(lists) == 1 {
+		return lists[0]
+	}
+	return kv.Rows(func(yield func(string) bool) error {
+		next, stop := iter.Pull2(mergeLists(lists[len(lists)/2:]))
+		defer stop()
+		other, failed, more := next()
+		for ref, err := range mergeLists(lists[:len(lists)/2]) {
+			if err != nil {
+				return err
+			}
+			for ; more && failed == nil && other <= ref; other, failed, more = next() {
+				if other != ref && !yield(other) {
+					return nil
+				}
+			}
+			if failed != nil || !yield(ref) {
+				return failed
+			}
+		}
+		for more && failed == nil && yield(other) {
+			other, failed, more = next()
+		}
+		return failed
+	})
+}
+
+// Entries returns the entries in a record of one of the two tables.
+func Entries(key, value []byte) ([]string, error) {
+	if key[0] == kv.TableRSEFile {
+		return []string{string(key[1:])}, nil
+	}
+	return run{string(key[1:]), value}.entries()
+}
+
+// Has reports whether the index has a file at an RSE.
+func Has(v kv.View, rse uint32, file kv.Ref) (bool, error) {
+	entry := entryOf(rse, file)
+	if _, found, err := v.Get(kv.TextKey(kv.TableRSEFile, entry)); err != nil || found {
+		return found, err
+	}
+	r, _, err := findRun(v, []string{entry})
+	if err != nil {
+		return false, err
+	}
+	held, err := r.entries()
+	return slices.Contains(held, entry), err
+}

@@ -78,7 +78,7 @@ func appendFrame(b, content []byte) []byte {
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// appendHeader appends the first part of a file.
+// appendHeader appends the uncompressed start of a backup: magic, format version, the header as JSON, and a checksum.
 func appendHeader(b []byte, h *Header) ([]byte, error) {
 	text, err := json.Marshal(h)
 	if err != nil {
@@ -91,7 +91,7 @@ func appendHeader(b []byte, h *Header) ([]byte, error) {
 	return binary.BigEndian.AppendUint32(b, crc32.Checksum(b, castagnoli)), nil
 }
 
-// readHeader reads the first part of a file.
+// readHeader reads and verifies the uncompressed start of a backup, and returns the header in it.
 func readHeader(r io.Reader) (h Header, err error) {
 	b := make([]byte, len(magic)+8)
 	if _, err := io.ReadFull(r, b); err != nil {

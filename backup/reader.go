@@ -89,8 +89,8 @@ func (b *Reader) readTrailer() error {
 	return json.Unmarshal(rest[4:], &b.Trailer)
 }
 
-// classifyError explains why a file cannot be read to its end: it is damaged if the seal is present, and
-// otherwise truncated. An error of the underlying reader is returned unchanged.
+// classifyError explains why a file cannot be read to its end: it is damaged if the seal (the last frame, with
+// the SHA-256) is present, and otherwise truncated. An error of the underlying reader is returned unchanged.
 func (b *Reader) classifyError(err error) error {
 	_, _ = io.Copy(io.Discard, b.source)
 	seal := appendFrame(nil, make([]byte, sha256.Size))[:frameHead]
@@ -153,7 +153,7 @@ func (u contextReader) Read(p []byte) (int, error) {
 	return u.r.Read(p)
 }
 
-// sealReader reads a file except for the seal at its end, and hashes the bytes that it returns.
+// sealReader reads a backup except for its seal (the last frame, with the SHA-256), and hashes the bytes that it returns.
 type sealReader struct {
 	r     io.Reader
 	sum   hash.Hash

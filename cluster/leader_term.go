@@ -73,8 +73,8 @@ func (n *Node) startTerm(epoch context.Context) bool {
 	return n.applyUntil(epoch, command.Command{Type: command.TypeGenesis, Payload: payload})
 }
 
-// applyUntil applies a command of the cluster itself and retries while the epoch lasts. If the
-// command is refused, the node fails.
+// applyUntil applies one of the cluster's internal commands, and retries until epoch ends with this node's
+// leadership. If the command is refused, the node fails.
 func (n *Node) applyUntil(epoch context.Context, c command.Command) bool {
 	for epoch.Err() == nil {
 		r, err := n.ApplyDirect(c)

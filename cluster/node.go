@@ -39,8 +39,8 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 	return n, err
 }
 
-// Open is Start without contact to other nodes, which begins with Join. A caller whose own start may still fail
-// thus leaves no dead member behind. Shutdown may be called without Join.
+// Open opens the node's folder and its port as Start does, but contacts no other node until Join is called. So a
+// caller whose own start fails in between leaves no dead member behind. Shutdown may be called without Join.
 func Open(ctx context.Context, cfg Config) (*Node, error) {
 	c := core.New(cfg)
 	n := &Node{core: c, join: &join.Joiner{Core: c}}
@@ -70,7 +70,8 @@ func (n *Node) Join() {
 // Failed returns a channel that delivers the node's fatal error, once. The process should then exit.
 func (n *Node) Failed() <-chan error { return n.core.Failed() }
 
-// IsLeader reports whether Raft says that this node leads. Another node may lead already.
+// IsLeader reports whether Raft considers this node the leader. The result may be stale: another node may have
+// been elected.
 func (n *Node) IsLeader() bool { return n.core.IsLeader() }
 
 // open opens the port, reads the folder, and applies the entries that the node knows to be committed.
@@ -142,7 +143,8 @@ func (n *Node) ReadLog(from uint64, visit func(*raft.Log) (more bool)) error {
 	return n.core.Store.Read(from, n.core.Config.Machine.AppliedIndex(), visit)
 }
 
-// HoldLog keeps the entries from an index on in the log, within bounds, until it is called again.
+// HoldLog keeps Raft from truncating the entries from an index on, until the next call or until they exceed a
+// size limit. 0 keeps none.
 func (n *Node) HoldLog(from uint64) {
 	if n.core.Raft() != nil {
 		n.core.Store.Hold(from)

@@ -23,7 +23,7 @@ func (n *Node) Ready(ctx context.Context) error {
 	return err
 }
 
-// ReadyWithout is Ready and also returns the members that the leader cannot reach.
+// ReadyWithout checks the node's readiness as Ready does, and also returns the members that the leader cannot reach.
 func (n *Node) ReadyWithout(ctx context.Context) ([]Missing, error) {
 	if err := n.core.Gone(); err != nil {
 		return nil, err

@@ -23,8 +23,8 @@ func (n *Node) CheckTime() (now time.Time, held time.Duration, err error) {
 	return r.Now, 0, clockFault(r)
 }
 
-// TimeDoubt returns the distance between the times that may be right: after a large jump of a single voter's clock,
-// or while the voters that respond cannot confirm a time. Unless it is 0, a leader refuses writes.
+// TimeDoubt returns the uncertainty of the cluster's time. It is not 0 after a large jump of the only voter's
+// clock, or while the voters that respond cannot confirm a time. A leader then refuses writes.
 func (n *Node) TimeDoubt() time.Duration { return n.time.Read().Doubt }
 
 // ExpiryPaused reports whether lifetimes must not expire now, because the time is not confirmed or the

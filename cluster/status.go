@@ -301,8 +301,8 @@ func (n *Node) setOwnAlarm(reason, message string) {
 	n.core.Alarms.Raise(reason, n.core.ServerID(), n.core.Config.NodeID+": "+message)
 }
 
-// writeStatus says whether the cluster accepts writes, as far as this node knows by itself. A follower asks its
-// leader instead.
+// writeStatus says whether the cluster accepts writes, based only on this node's own information. A follower
+// asks its leader instead.
 func (n *Node) writeStatus() health.Writes {
 	v := n.core.Leadership.Get()
 	if err := n.core.Absent(); err != nil {

@@ -32,7 +32,7 @@ func (t *timekeeper) handleTime(context.Context, []byte) (command.Code, []byte) 
 	return core.Answer(m)
 }
 
-// timeResponse is the outcome of one call.
+// timeResponse is the outcome of asking one node for its clock.
 type timeResponse struct {
 	id   string // empty if the call has failed
 	vote *clock.Vote
@@ -99,7 +99,7 @@ func (t *timekeeper) compareClocks() {
 	}
 }
 
-// askMember asks a voter. The response of a release that reports no clock has no vote.
+// askMember asks a voter for its clock. If the voter's release reports no clock, the result has no vote.
 func (t *timekeeper) askMember(id string) timeResponse {
 	ctx, cancel := context.WithTimeout(t.core.Ctx, t.core.TimeFor(id, timeCallLimit))
 	defer cancel()
@@ -117,7 +117,7 @@ func (t *timekeeper) askMember(id string) timeResponse {
 	return timeResponse{id, t.toVote(m)}
 }
 
-// askAddress asks a node that may not be a member yet.
+// askAddress asks the node at an address for its clock. That node may not be a member yet.
 func (t *timekeeper) askAddress(address string) timeResponse {
 	ctx, cancel := context.WithTimeout(t.core.Ctx, timeCallLimit)
 	defer cancel()
@@ -129,8 +129,8 @@ func (t *timekeeper) askAddress(address string) timeResponse {
 	return timeResponse{m.ServerID, t.toVote(m)}
 }
 
-// toVote converts a response that has just arrived. It adds nothing for the network delay, so a slow response
-// makes a clock look behind, never ahead.
+// toVote converts a node's clock readings, which have just arrived, into a clock.Vote. It adds nothing for the
+// network delay, so a slow response makes a clock look behind, never ahead.
 func (t *timekeeper) toVote(m timeMessage) *clock.Vote {
 	v := &clock.Vote{Wall: t.Origin(time.UnixMicro(m.Clock))}
 	if m.Trusted != 0 {

@@ -19,8 +19,9 @@ import (
 )
 
 const (
-	// calmPause separates two comparisons of clocks while this node's clock is confirmed, and unconfirmedPause while
-	// it is not. A jump of the clock starts a comparison at once, but not within shortestPause of the last one.
+	// calmPause is the interval between comparisons of the voters' clocks while this node's clock is confirmed, and
+	// unconfirmedPause while it is not. A jump of the clock starts a comparison at once, but not within
+	// shortestPause of the last one.
 	calmPause, unconfirmedPause, shortestPause = 5 * time.Second, time.Second, 20 * time.Millisecond
 	// savePause is the interval at which the trusted time is written to the data folder.
 	savePause = 5 * time.Minute
@@ -96,7 +97,7 @@ func (t *timekeeper) wakeIfKnown() {
 	}
 }
 
-// compareSoon starts a comparison, and returns a channel that is closed when it has ended.
+// compareSoon starts a comparison of the voters' clocks, and returns a channel that is closed when it has ended.
 func (t *timekeeper) compareSoon() <-chan struct{} {
 	done := *t.compared.Load()
 	select {
@@ -132,9 +133,9 @@ func (t *timekeeper) entryTime() time.Time {
 	return slices.MaxFunc([]time.Time{t.Remembered(), t.logTime(), time.UnixMicro(1)}, time.Time.Compare)
 }
 
-// mayDate returns an error while the time is uncertain, because a date cannot be corrected later. After a
-// jump of the clock, it waits for the next comparison, because the trusted time stands still while a host
-// sleeps.
+// mayDate returns an error while the time is too uncertain to give writes a timestamp, which cannot be corrected
+// later. After a jump of the clock, it first waits for the next comparison with the voters, because the trusted
+// time stands still while a host sleeps.
 func (t *timekeeper) mayDate() *command.Error {
 	r := t.Read()
 	for r.Undecided {
@@ -146,7 +147,7 @@ func (t *timekeeper) mayDate() *command.Error {
 	return t.checkReading(r)
 }
 
-// checkReading returns why a write would get an uncertain or wrong date at a reading, or nil.
+// checkReading returns an error if a write would get an uncertain or wrong timestamp from a clock reading.
 func (t *timekeeper) checkReading(r clock.Reading) *command.Error {
 	switch {
 	case r.Held:
@@ -197,8 +198,9 @@ func (t *timekeeper) logTime() time.Time {
 	return time.Time{}
 }
 
-// logAhead returns how far the log time is ahead of a sure reading, or 0 if that is too little to matter. The log
-// time never goes back, so a new write would get it as its date.
+// logAhead returns how far the time of the last log entry is ahead of a clock reading. It returns 0 if the
+// reading is uncertain or the difference is at most clock.JumpLimit. Log time never decreases, so a new write
+// would get that future time.
 func (t *timekeeper) logAhead(r clock.Reading) time.Duration {
 	if ahead := t.logTime().Sub(r.Now); r.Sure() && ahead > clock.JumpLimit {
 		return ahead

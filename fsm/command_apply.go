@@ -44,7 +44,8 @@ func (m *Machine) executeCommand(index uint64, run *commandHandler, c *command.C
 	if c.Type == command.TypeOnce {
 		return m.executeOnce(index, c)
 	}
-	// Only one command at a time is free, so that an account that arrives finds no queue in front of it.
+	// Forgive the work debt of an account that is the only one writing, but only if the command's session has no
+	// earlier command pending. So another account that starts to write finds no backlog in front of it.
 	if m.state.lone.Is(c.Issuer) && c.Lowest == c.Seq {
 		m.state.debts.Forgive(m.overlay, c.Issuer)
 	}
@@ -84,12 +85,14 @@ func (m *Machine) executeCommand(index uint64, run *commandHandler, c *command.C
 	return result, nil
 }
 
-// settleShare charges the work of a command to its issuer, unless the command was refused for the issuer's debt.
+// settleShare charges the work of a command against the rate limit (share) of the account that issued it, unless
+// the command was refused because that account is already over its limit.
 func (m *Machine) settleShare(c *command.Command, at kv.Stamp, work int, result *command.Result) (err error) {
 	debts, owes := m.state.debts, false
 	switch {
 	case result.Code != command.CodeOverloaded:
-		// Only a session shows whether a node sends one command at a time.
+		// Only commands in a session can make their issuer the exempt lone writer, because only a session shows whether
+		// a node sends one command at a time.
 		if err = debts.Charge(m.overlay, at, work); err == nil && debts[c.Issuer] > at.Time && c.Session != (command.SessionID{}) {
 			owes, err = kv.Reached(m.overlay, kv.Level11)
 		}
@@ -102,8 +105,8 @@ func (m *Machine) settleShare(c *command.Command, at kv.Stamp, work int, result 
 	return err
 }
 
-// runWithLimits runs a command within its issuer's share of work, and within the limits that apply to
-// all commands since kv.Level9.
+// runWithLimits runs a command within the work limit of the account that issued it, and within the limits that
+// apply to all commands from feature level 9 on.
 func (m *Machine) runWithLimits(run *commandHandler, at kv.Stamp, payload []byte, started time.Time) (answer []byte, err error) {
 	if !m.state.bounded {
 		if m.state.bounded, err = kv.Reached(m.overlay, kv.Level9); err != nil {

@@ -79,8 +79,8 @@ func hasField(message []byte, number protowire.Number) bool {
 	return false
 }
 
-// checkLevel refuses a command if the cluster's feature level is below since, because some members may
-// not know the command or its fields. The level only rises, so it is cached.
+// checkLevel refuses a command if the cluster's feature level is lower than the parameter since, because some
+// members may not know the command or its fields. The level only rises, so it is cached.
 func (m *Machine) checkLevel(run *commandHandler, since uint64) error {
 	if m.level.Load() >= since {
 		return nil

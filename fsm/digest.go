@@ -32,7 +32,7 @@ func Digest(ctx context.Context, v kv.View) (string, error) {
 	return digestOf(v, func() error { return ctx.Err() })
 }
 
-// gentleDigest is Digest, but it sleeps for pause after each digestWork.
+// gentleDigest computes the same hash as Digest, but sleeps for pause after each digestWork of work.
 //
 //nolint:forbidigo // the clock gives the rests alone: nothing of the state comes from it
 func gentleDigest(ctx context.Context, v kv.View, pause time.Duration) (string, error) {

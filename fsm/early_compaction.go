@@ -97,8 +97,9 @@ func (m *Machine) storeLoad(s *store) storeLoad {
 	return l
 }
 
-// compactionDelay staggers the members' compactions in the order of their names. A throttled compaction
-// takes twice its cost.
+// compactionDelay returns how long this node waits before it compacts, so that the members compact one at a
+// time, in the order of their names. It allows twice the estimated duration for each earlier member, because
+// compactions are throttled.
 func (m *Machine) compactionDelay(load storeLoad) (delay time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

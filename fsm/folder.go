@@ -59,8 +59,8 @@ func openFolder(fs vfs.FS, dir string) (*folder, error) {
 	return f, nil
 }
 
-// lockError adds the cause to the error of taking the lock. If another process holds it, the operating
-// system returns one of two error numbers; if this process does, Pebble returns none.
+// lockError classifies an error from locking the state folder. It returns halt.ErrInUse if another process holds
+// the lock (EAGAIN or EACCES), or if this process does (Pebble's error then has no errno).
 func lockError(err error) error {
 	var file *os.PathError
 	var number syscall.Errno
@@ -116,7 +116,8 @@ func (f *folder) findLive(names []string) error {
 	return f.checkLive(names)
 }
 
-// checkLive returns an error if the live store is missing. Only the first one is created after the pointer.
+// checkLive returns an error if the store that the pointer file names is missing. Only a folder's first store
+// may be missing, because it alone is created after the pointer is written.
 func (f *folder) checkLive(names []string) error {
 	if slices.Contains(names, f.current) {
 		return nil

@@ -62,7 +62,7 @@ func isFinal(code command.Code) bool {
 func (m *Machine) executeWrapped(index uint64, c *command.Command, carried *command.Once) (command.Result, error) {
 	inner := *c
 	if carried.Type < uint32(firstCatalogue) || carried.Type > math.MaxUint16 {
-		// Nothing that a client can send may stop the nodes.
+		// Refuse the command instead of returning an error, because nothing that a client can send may stop the nodes.
 		return command.Result{Code: command.CodeUnknownMethod, Index: index, Message: errCarried.Error()}, nil
 	}
 	inner.Type, inner.Payload = command.Type(carried.Type), carried.Payload
@@ -73,7 +73,7 @@ func (m *Machine) executeWrapped(index uint64, c *command.Command, carried *comm
 	return m.executeCommand(index, run, &inner)
 }
 
-// storeResult stores a result for the idempotency window, and deletes some expired results.
+// storeResult stores a command's result under its idempotency key until the key expires, and deletes some expired results.
 func (m *Machine) storeResult(accountName string, carried *command.Once, result command.Result) error {
 	now := m.state.time
 	window := min(max(carried.Window, 1), math.MaxInt64-now)
@@ -88,7 +88,8 @@ func (m *Machine) storeResult(accountName string, carried *command.Once, result 
 	return err
 }
 
-// unmarshalPayload decodes a payload. A field that this program does not know is as bad as an unknown command.
+// unmarshalPayload decodes a payload. It returns an error for a field that this program does not know, because
+// ignoring the field could make the nodes' states differ.
 func unmarshalPayload(payload []byte, into proto.Message) error {
 	if err := proto.Unmarshal(payload, into); err != nil {
 		return errors.Join(errPayload, err)

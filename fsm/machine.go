@@ -23,7 +23,8 @@ import (
 var (
 	// ErrClosed is returned by every call after Close.
 	ErrClosed = errors.New("state machine is closed")
-	// ErrFailed is in the chain of the latched failure: this process applies, reads and snapshots nothing more.
+	// ErrFailed is in the chain of the first error that stopped the machine. After it, this process applies, reads
+	// and snapshots nothing more.
 	ErrFailed = errors.New("state machine has failed")
 	// ErrReplayed is the result of an entry at or below the stored index, whose effect the state already has.
 	ErrReplayed = errors.New("entry is in the state already")
@@ -57,7 +58,7 @@ type Machine struct {
 	snapshots snapshotCache
 	// digestDue is set by a Digest command until its entry is committed.
 	digestDue bool
-	// digestGently throttles that digest. It is set if no caller waits for it.
+	// digestGently is set if the due digest is to be throttled, because no caller waits for it.
 	digestGently bool
 	// onceFrom is the log time at which the search for expired results of idempotency keys begins. No
 	// stored result expires earlier.
@@ -182,7 +183,8 @@ func (m *Machine) AppliedIndex() uint64 { return m.applied.Load() }
 // LogTime returns the log time of the last applied entry. It does not block.
 func (m *Machine) LogTime() time.Time { return time.UnixMicro(m.logTime.Load()) }
 
-// Pace returns the pauses of the accounts whose commands this node was slow to apply.
+// Pace returns this node's measurements of the time that it spends applying each account's commands. They are
+// used to delay accounts that occupy the state machine for too long.
 func (m *Machine) Pace() *share.Pace { return &m.pace }
 
 // OwnWork returns the total time that this node has spent applying commands of the cluster itself.

@@ -34,7 +34,7 @@ type Config struct {
 	extra []commandHandler // commands of tests
 }
 
-// On returns the configuration with another file system than the disk. It is for tests.
+// On returns a copy of the configuration that uses fs instead of the real disk. It is for tests.
 func (c Config) On(fs vfs.FS) Config {
 	c.fs = fs
 	return c

@@ -56,8 +56,8 @@ func (m *Machine) latchFailure(err error) {
 	}
 }
 
-// backgroundError latches an error of a flush or compaction. It sleeps on later errors to slow Pebble's
-// retries. If the fence is raised, the fence sleeps instead, because it can do so without holding
+// backgroundError stops the machine after an error of a flush or compaction. It sleeps on later errors to slow
+// Pebble's retries. Once all writes are stopped, disk.Fence sleeps instead, because it can do so without holding
 // Pebble's lock.
 func (m *Machine) backgroundError(err error) {
 	if errors.Is(err, disk.ErrAbandoned) {
@@ -83,7 +83,7 @@ func (m *Machine) syncFailed(err error) {
 	m.stopWrites(fmt.Errorf("sync a folder of the store: %w", err))
 }
 
-// stopWrites raises the write fence and puts the machine into the failed state.
+// stopWrites makes the file system refuse all further writes, and puts the machine into the failed state.
 func (m *Machine) stopWrites(err error) {
 	m.disk.Raise()
 	m.latchFailure(err)

@@ -53,7 +53,7 @@ type undo struct {
 	size  uint32 // size of the longest value that the running command has written
 }
 
-// maxReusedIndexes is the maximum size of the map indexes that is reused for the next batch.
+// maxReusedIndexes is the largest number of keys at which the overlay reuses its key-to-change map for the next batch.
 const maxReusedIndexes = 1 << 14
 
 func newOverlay(base kv.View) *overlay {
@@ -93,7 +93,8 @@ func (o *overlay) reset() {
 
 func (o *overlay) size() int { return o.memory.used }
 
-// ReferenceCache returns the decoded reference data of the base or, once the batch has changed any, its own.
+// ReferenceCache returns the cache of decoded reference data (accounts, scopes, RSEs). It is the underlying
+// store's cache until the batch changes such a record, and from then on a cache of the batch's own.
 func (o *overlay) ReferenceCache() *kv.ReferenceCache {
 	if !o.referenceChanged {
 		return kv.CacheOf(o.base)
@@ -114,10 +115,12 @@ func (o *overlay) Get(key []byte) (value []byte, found bool, err error) {
 	return value, found, o.cost.chargeRead(key, value)
 }
 
-// Spend implements the interface of kv.Spend.
+// Spend charges work that is equivalent to a number of records to the running command, for kv.Spend. It returns
+// an error once the command exceeds its work limit.
 func (o *overlay) Spend(records int) error { return o.cost.chargeRecords(records) }
 
-// ExemptBytes exempts the following writes from share.CheckBytes, until end is called. They still add to the issuer's debt.
+// ExemptBytes exempts the following writes from the issuing account's limit on bytes per command, until end is
+// called. They still count against that account's rate of work.
 func (o *overlay) ExemptBytes() (end func()) {
 	o.cost.exempt = true
 	return func() { o.cost.exempt = false }

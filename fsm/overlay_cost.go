@@ -20,16 +20,16 @@ const (
 	maxResult = 8 << 20
 	// readPerRecord is the number of bytes of a value that cost as much to read as one more record.
 	readPerRecord = 4 << 10
-	// bytesPerRecord is the number of payload bytes, or written bytes, that count as one record against an
-	// account's share.
+	// bytesPerRecord is the number of payload bytes, or written bytes, that count as one record against an account's
+	// work limit.
 	bytesPerRecord = 256
 	// A payload that has more than usualBytes for each record of its work consists of long texts. The log, the network and the
 	// store then cost more than the records, so textPerRecord bytes of the excess count as another record.
 	usualBytes, textPerRecord = 32, 16
-	// perScan is the charge to that share for the seek that starts a scan, and perMessage the charge for
-	// decoding a message.
+	// perScan is the number of records charged against an account's work limit for the seek that starts a scan, and
+	// perMessage the number charged for decoding a message.
 	perScan, perMessage = 3, 2
-	// smallPayload is the size up to which the messages of a payload are not counted.
+	// smallPayload is the payload size up to which decoding a command is not charged as work.
 	smallPayload = 16 << 10
 )
 
@@ -41,12 +41,13 @@ type cost struct {
 	work, written int
 	extra         int   // counts only against the share of the issuer
 	exceeded      error // why the command is refused; from then on it reads and writes nothing
-	// most is the issuer's limit on work plus extra, or 0 for none. It is read before the command begins,
-	// because a later read would invalidate a value that the command holds.
+	// most is the issuing account's limit on the sum of the fields work and extra, or 0 for none. It is read before
+	// the command begins, because a later read would invalidate a value that the command holds.
 	most int
-	// explains is set since kv.Level11, if most is not 0.
+	// explains selects the more detailed message of share.CheckBytes. It is set from feature level 11 on, if the
+	// issuer has a work limit.
 	explains bool
-	// ownBytes counts the bytes that were written while exempt was not set.
+	// ownBytes counts the written bytes that are subject to the issuer's limit on bytes: all except those under ExemptBytes.
 	ownBytes int
 	exempt   bool
 }
@@ -77,7 +78,8 @@ func (c *cost) chargeDecode(s *shape, payload []byte) error {
 	return c.chargeRecords(0)
 }
 
-// totalWork returns the work that the command counts against share.Work, given the size of its payload.
+// totalWork returns the work, in records, that the command counts against its issuer's rate limit (share.Work),
+// given the size of its payload.
 func (c *cost) totalWork(payload int) int {
 	records := c.work + c.extra + (payload+c.written)/bytesPerRecord
 	return records + max(payload-smallPayload-records*usualBytes, 0)/textPerRecord
@@ -107,14 +109,14 @@ func (c *cost) chargeWrite(records, size int) {
 	_ = c.chargeRecords(records)
 }
 
-// checkBytes refuses a command whose payload, or whose writes, are too large for the share of its issuer.
+// checkBytes marks the command as refused if size, that of its payload or its writes, exceeds the issuing account's limit.
 func (c *cost) checkBytes(size int) {
 	if c.exceeded == nil {
 		c.exceeded = share.CheckBytes(size, c.most, c.explains)
 	}
 }
 
-// chargeResult counts the command's result, and ends the counting.
+// chargeResult adds the size of the command's result to its cost. Later reads and writes are not counted.
 func (c *cost) chargeResult(size int) {
 	if c.chargeWrite(0, size); size > maxResult && c.limited && c.exceeded == nil {
 		c.exceeded = command.Errorf(command.CodeTooManyItems, "the answer would have more than %d MiB: name fewer items at once", maxResult>>20)

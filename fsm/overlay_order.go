@@ -156,8 +156,8 @@ func (o *keyOrders) indexesBetween(changes []change, low, high []byte) (places [
 	return places
 }
 
-// windowEnd returns the smallest key in [low, high) that has n predecessors from its own run in that
-// range. It returns nil if there is none.
+// windowEnd returns the key at which a scan of [low, high) must stop copying, so that it takes at most n changes
+// from any sorted run. It returns nil if no run has more than n changes in that range.
 func (o *keyOrders) windowEnd(changes []change, low, high []byte, n int) (end []byte) {
 	for _, table := range o.used {
 		if len(low) > 0 && table < low[0] || high != nil && (len(high) == 0 || table > high[0]) {

@@ -13,7 +13,7 @@ import (
 // one of them ends the generation, and the next one begins empty.
 
 const (
-	// referenceCacheBytes bounds the records and keys that a generation holds. A full one is emptied.
+	// referenceCacheBytes bounds the size of the cached reference records and their keys. A full cache is emptied.
 	referenceCacheBytes = 32 << 20
 	// maxReferenceRecord is the size of the largest record that is cached.
 	maxReferenceRecord = 64 << 10
@@ -97,8 +97,8 @@ func readThrough(g *referenceGeneration, r *dbReader, key []byte) ([]byte, bool,
 	return value, found, err
 }
 
-// Generation returns the number of the current generation of reference data, or 0 while one is changing.
-// While it stays the same, none of these records has changed.
+// Generation returns a number that changes whenever reference data (accounts, identities, scopes, RSEs) changes,
+// or 0 during such a change.
 func (m *Machine) Generation() uint64 {
 	if g := m.reference.current.Load(); g != nil {
 		return g.number

@@ -7,14 +7,14 @@ import (
 )
 
 const (
-	// sequentialGets is the number of reads of ascending keys in one table that start a run.
+	// sequentialGets is the number of reads of ascending keys in one table after which reads switch to an iterator.
 	sequentialGets = 3
 	// maxSteps is the maximum number of keys that the iterator steps over before it seeks instead.
 	maxSteps = 8
-	// A run ends after seekCredit more seeks than steps. The next pausedGets keys are then read one
-	// by one.
+	// Reads stop using the iterator once it has needed seekCredit more seeks than steps. The next pausedGets keys
+	// are then read one by one.
 	seekCredit, pausedGets = 8, 256
-	// maxForeignGets is the number of consecutive reads of other tables that end a run.
+	// maxForeignGets is the number of consecutive reads of other tables after which reads stop using the iterator.
 	maxForeignGets = 8
 )
 
@@ -30,7 +30,8 @@ type sequentialReader struct {
 	paused  int // keys still to be read one by one
 }
 
-// getInRun reads a key if it belongs to a run. If served is false, the caller reads the key itself.
+// getInRun reads a key through the iterator, if the key continues a sequence of ascending reads. If served is
+// false, the caller must read the key itself.
 func (r *sequentialReader) getInRun(db pebble.Reader, key []byte) (value []byte, found, served bool, err error) {
 	if !r.continuesRun(key) {
 		return nil, false, false, r.closeIter()
@@ -49,7 +50,7 @@ func (r *sequentialReader) getInRun(db pebble.Reader, key []byte) (value []byte,
 	return value, err == nil, true, err
 }
 
-// continuesRun records a key and reports whether it continues the run.
+// continuesRun records a key, and reports whether it continues the current sequence of ascending reads in one table.
 func (r *sequentialReader) continuesRun(key []byte) bool {
 	if r.paused > 0 {
 		r.paused--

@@ -53,7 +53,8 @@ func (m *Machine) sharedSnapshot() (*sharedSnapshot, error) {
 
 // newSharedSnapshot opens a snapshot with one reference, which belongs to the cache.
 func (m *Machine) newSharedSnapshot() (*sharedSnapshot, error) {
-	// The generation belongs to the snapshot only if it is current both before and after.
+	// Cached reference data matches the snapshot only if its generation is current both before and after the
+	// snapshot is taken.
 	reference := m.reference.current.Load()
 	s, err := m.stores.acquire()
 	if err != nil {

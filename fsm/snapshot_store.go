@@ -97,7 +97,8 @@ func (m *Machine) inspectStore(name string) (position, membership, error) {
 	return at, members, err
 }
 
-// readOnly returns the options of a store that is only read. failed gets errors that reads may return too.
+// readOnly returns the options for opening a store read-only. failed receives Pebble's background, fatal and
+// corruption errors, which reads may also return.
 func readOnly(fs vfs.FS, cache *pebble.Cache, failed func(error)) storeOptions {
 	return storeOptions{
 		fs: fs, cache: cache, memTable: minMemTable, logger: slog.New(slog.DiscardHandler), readOnly: true,

@@ -114,7 +114,7 @@ func (m *Machine) commitPosition(at position, members membership) (changed bool,
 	return true, nil
 }
 
-// markLocal says that the snapshot is the store itself.
+// markLocal tells the sink that the snapshot is this node's own flushed store, so no data will be written to the sink.
 func (s *sink) markLocal() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

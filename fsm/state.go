@@ -26,9 +26,9 @@ type state struct {
 	timeStands bool
 	// clusterID is nil before Genesis.
 	clusterID *[16]byte
-	// bounded is set once the feature level is known to be at least kv.Level9.
+	// bounded is set once the feature level is known to be at least 9, from which the limits on a command's cost apply.
 	bounded bool
-	// debts tracks each account's use of its share of apply.
+	// debts tracks how far each account is ahead of its permitted rate of work in the state machine.
 	debts share.Debts
 	lone  share.Lone
 

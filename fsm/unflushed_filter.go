@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// unflushedKeys is the capacity of a generation in keys, enough for several memtables.
+	// unflushedKeys is the number of keys that one of the two Bloom filters holds, enough for several memtables.
 	unflushedKeys = 1 << 20
 	// keysPerWord is the number of keys per 64-bit word of a full filter. A higher value causes more false positives.
 	keysPerWord = 4

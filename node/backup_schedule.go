@@ -64,8 +64,8 @@ type scheduledBackups struct {
 	// alarm raises an alarm with a message, or ends it with "".
 	alarm func(message string)
 	next  time.Time // no backup is attempted before this time
-	// archive is the log archive, or nil. least is the minimum index of the latest backup, so that the
-	// archive continues it without a gap.
+	// archive is the log archive, or nil. least is the lowest log index that the latest backup may have, if the
+	// archived log is to continue it without a gap.
 	archive *logArchive
 	least   uint64
 }
@@ -151,7 +151,8 @@ func (s *scheduledBackups) makeDue(ctx context.Context, cluster string, now time
 	if err != nil {
 		return err
 	}
-	// A node whose clock was wrong may have dated one years ahead: it must not hold up the next ones.
+	// Ignore backups dated in the future: a node whose clock was wrong may have made one, which must not delay the
+	// next backups.
 	kept := slices.DeleteFunc(backup.Of(cluster, names), func(b backup.Named) bool { return b.Time.After(now) })
 	if len(kept) > 0 {
 		last := kept[len(kept)-1]

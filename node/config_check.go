@@ -90,8 +90,9 @@ func (c *Config) checkNumbers() error {
 func (c *Config) limitConnections(limit int) {
 	configured := c.Limits.Connections
 	budget := openfiles.ForNode(limit, configured)
-	// The share of a source stays as configured. A smaller one would refuse that source's new
-	// connections, such as health checks, while a full port closes idle connections for them.
+	// Derive the limit per client address from the configured total, not from the reduced one. A lower limit would
+	// refuse that client's new connections, such as health checks, whereas at the total limit the server closes idle
+	// connections to admit them.
 	c.Limits.ConnectionsPerSource = cmp.Or(c.Limits.ConnectionsPerSource, max(1, configured/4))
 	c.Limits.Connections = budget.Connections
 	log := c.Logger.With("max_connections", budget.Connections, "open_files_limit", limit, "reserve", budget.Reserve)

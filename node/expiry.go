@@ -15,7 +15,7 @@ const (
 	indexBatch  = 10_000 // metadata records to read for the index of lifetimes, which is cheap
 )
 
-// unavailabilityDue finds temporary unavailability that has ended.
+// unavailabilityDue returns the command that ends temporary unavailability of replicas, if any has expired by now.
 func unavailabilityDue(v kv.View, now int64, size *stepSize) (due, error) {
 	at, found, err := catalogue.NextExpiry(v)
 	if err != nil || !found || at > now {
@@ -24,7 +24,8 @@ func unavailabilityDue(v kv.View, now int64, size *stepSize) (due, error) {
 	return due{number: command.TypeExpireUnavailable, message: &command.ExpireUnavailable{Limit: size.nextLimit(expiryBatch)}}, nil
 }
 
-// indexDue finds indexes that are not complete after an upgrade, or after a change of the indexed keys.
+// indexDue returns the command that continues to build an index, if one is incomplete after an upgrade or after
+// a change of the indexed keys.
 func indexDue(v kv.View, now int64, size *stepSize) (due, error) {
 	work, err := catalogue.LifetimesDue(v, now)
 	if err == nil && !work.Index {
@@ -39,8 +40,9 @@ func indexDue(v kv.View, now int64, size *stepSize) (due, error) {
 // indexQueueInterval is the interval at which the leader checks the queue of the metadata index.
 const indexQueueInterval = time.Second
 
-// indexQueueDue returns a finder of entries that wait for the metadata index. If the queue has grown during a step, it
-// finds nothing until the next interval, so that a bulk load keeps its speed.
+// indexQueueDue returns a finder whose commands add queued changes to the metadata index. If the queue has grown
+// during the last command, the finder returns nothing until the next interval, so that a bulk load keeps its
+// speed.
 func indexQueueDue() finder {
 	var stepping bool
 	var before uint64 // the end of the queue before the last step
@@ -54,8 +56,8 @@ func indexQueueDue() finder {
 	}
 }
 
-// lifetimesDue finds expired DIDs, then lost files, and then records to clean up. It finds nothing until the
-// index of lifetimes is complete.
+// lifetimesDue returns the next due command that expires DIDs, marks files as lost, or cleans up records of
+// expired DIDs, in that order. It returns none until the index of lifetimes is complete.
 func lifetimesDue(v kv.View, now int64, size *stepSize) (due, error) {
 	if _, done, err := catalogue.LifetimesIndexed(v); err != nil || !done {
 		return due{}, err

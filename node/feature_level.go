@@ -49,8 +49,8 @@ func (n *Node) heldLevel() (uint64, error) {
 	return readState(n, kv.FeatureLevel)
 }
 
-// hasLevel10 returns a function that reports whether the cluster has reached feature level 10. Until then, a node must be
-// able to return to an earlier release, even after a crash.
+// hasLevel10 returns a function that reports whether the cluster has reached feature level 10. Until then, the
+// Raft log must not use its journal file, so that a node can be downgraded even after a crash.
 func (n *Node) hasLevel10() func() bool {
 	var reached atomic.Bool
 	return func() bool {
@@ -62,11 +62,11 @@ func (n *Node) hasLevel10() func() bool {
 	}
 }
 
-// announcementAge is the time for which a logged list of effects stays current. After that, the leader
-// logs it again before the level rises.
+// announcementAge is the time after which the leader logs the effects of a pending feature level again, before
+// it raises the level.
 const announcementAge = time.Minute
 
-// announcement is the latest list of effects that the node has logged.
+// announcement records when, and for which feature level, the node last logged the effects of an upgrade.
 type announcement struct {
 	sync.Mutex
 	level uint64
@@ -85,7 +85,7 @@ func (n *Node) announceWhenReady(ctx context.Context) {
 	}
 }
 
-// announceUpgrade logs the stored settings that start to act when the feature level rises to a level.
+// announceUpgrade logs the stored settings that will take effect when the cluster's feature level rises to level.
 func (n *Node) announceUpgrade(level uint64) error {
 	n.announced.Lock()
 	defer n.announced.Unlock()

@@ -56,8 +56,8 @@ func narrowFolder(dir string) (narrowed int, err error) {
 	return narrowed, err
 }
 
-// unlessGone drops the error of a file that is not there any more: a process that holds the folder,
-// which is found out later, may remove files.
+// unlessGone returns nil if err says that a file does not exist, and otherwise err. Another process may be using
+// the folder and removing files; the node detects that process later.
 func unlessGone(err error) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil

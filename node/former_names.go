@@ -1,6 +1,7 @@
 package node
 
-// applyFormerNames copies the fields of 0.1.0 to the settings that have replaced them.
+// applyFormerNames copies each non-zero Config field that has its name from release 0.1.0 to the setting that
+// has replaced it.
 func (c *Config) applyFormerNames() {
 	override(&c.Limits.Write, c.WriteTimeout)
 	override(&c.Limits.Wait, c.IndexTimeout)

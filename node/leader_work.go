@@ -18,7 +18,7 @@ import (
 // chore is one periodic task of the leader.
 type chore struct {
 	every time.Duration
-	// complaint is logged with an error of the work, which runs again at the next interval.
+	// complaint is the log message for an error of the task. The task runs again at the next interval.
 	complaint string
 	work      func(context.Context) error
 }
@@ -40,7 +40,7 @@ func (n *Node) chores(cfg *Config) []chore {
 	}
 }
 
-// ifLeading runs work if this node leads and may date writes.
+// ifLeading runs work if this node is the leader and its time is certain enough for the timestamps of writes.
 func (n *Node) ifLeading(ctx context.Context, complaint string, work func(context.Context) error) {
 	if !n.cluster.IsLeader() || n.cluster.ExpiryPaused() {
 		return
@@ -80,9 +80,9 @@ func (n *Node) inSteps(find finder) func(context.Context) error {
 // member that stays slower falls behind without holding up the cluster.
 const slowMember = 300 * time.Millisecond
 
-// proposeAllDue proposes the commands of inSteps.
+// proposeAllDue proposes the commands that find returns, one after the other, until none is due.
 //
-// Clients' commands wait behind a node's unapplied entries. So each command waits until the members
+// Clients' commands wait behind a node's unapplied entries. So before each command, it waits until the members
 // that keep up have applied the last but one: they stay busy, and have at most two to apply.
 func (n *Node) proposeAllDue(ctx context.Context, size *stepSize, find finder) error {
 	before := uint64(0) // index of the last command in the log

@@ -72,7 +72,7 @@ type logArchive struct {
 	// waiting is the time since which entries have waited to be archived, in Unix nanoseconds; 0 if none
 	// wait.
 	waiting atomic.Int64
-	// begins is the index before the first entry of the archive's latest part without a gap.
+	// begins is the log index after which the archive has no gap.
 	begins atomic.Uint64
 }
 
@@ -206,8 +206,8 @@ func (a *logArchive) findArchiveEnd(ctx context.Context) error {
 	return nil
 }
 
-// restartArchive starts the archive over: after the latest backup or, if the log no longer reaches back to that,
-// with the next entry. The latter needs a new backup.
+// restartArchive starts the archive over, after the latest backup. If the log no longer reaches back to that
+// backup, it starts after the last applied entry, and a new backup is needed.
 func (a *logArchive) restartArchive(names []string) {
 	if kept := backup.Of(a.header.Cluster, names); len(kept) > 0 {
 		latest := kept[len(kept)-1].Index
@@ -229,7 +229,7 @@ func (a *logArchive) continueAfter(last, term, before uint64) {
 	a.source.HoldLog(last)
 }
 
-// termAt returns the term of an entry, and whether the log has that and the next one.
+// termAt returns the term of the log entry at an index, and whether the archive can continue from that entry.
 func (a *logArchive) termAt(index uint64) (term uint64, found bool) {
 	err := a.source.ReadLog(index, func(l *raft.Log) bool {
 		if l.Index == index {

@@ -50,8 +50,9 @@ func Recover(ctx context.Context, dataDir string, force bool) (cluster string, e
 	return cluster, err
 }
 
-// RecoverAt is Recover for a cluster whose log time is ahead. It also sets the log time back to now, together
-// with the times of records that are later. It leaves the ends of lifetimes unchanged, so nothing expires early.
+// RecoverAt makes a stopped node the only voter of a new cluster, as Recover does, if the timestamps in its log
+// are in the future. It sets the log time back to now, together with the times of records that are later. It
+// leaves the ends of lifetimes unchanged, so nothing expires early.
 func RecoverAt(ctx context.Context, dataDir string, force bool, now time.Time) (cluster string, err error) {
 	err = withStoppedState(dataDir, func(m *fsm.Machine) error {
 		cluster, err = recovery.Recover(ctx, dataDir, rewindingMachine{m, now}, force)

@@ -54,7 +54,7 @@ func Restore(ctx context.Context, from io.Reader, dataDir, nodeID string) (Resto
 	})
 }
 
-// restore is Restore, but calls finish before it founds the new cluster on the restored state.
+// restore makes a data folder from a backup. It calls finish on the restored state before it founds the new cluster.
 func restore(ctx context.Context, from io.Reader, dataDir, nodeID string, finish func(*Restored, *fsm.Machine) error) (r Restored, err error) {
 	if err := nodefile.ValidateName(nodeID); err != nil {
 		return r, err
@@ -102,7 +102,7 @@ func newFolder(dir, nodeID string) error {
 		return halt.Classify(err)
 	}
 	for _, entry := range entries {
-		// A file system of its own has lost+found.
+		// If the folder is the root of a file system, it has lost+found.
 		if entry.Name() != "lost+found" && entry.Name() != halfIdentity {
 			return fmt.Errorf("%w: %s has %s; name a new folder", ErrFolderNotEmpty, dir, entry.Name())
 		}

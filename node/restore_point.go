@@ -43,10 +43,10 @@ func (p Point) precedes(index uint64, written time.Time) bool {
 // ErrNotArchived is returned by RestoreTo if the backups and the archive do not reach to the point.
 var ErrNotArchived = errors.New("the archive does not have this state")
 
-// RestoreTo is Restore for the state as of a point in the log. It takes the backup with that name, or the
-// latest one before the point if name is empty, and applies the archived log to it. If the archive ends
-// before a time, the state is that of the archive's end: nothing may have been written since. progress
-// gets the part of the log that is applied.
+// RestoreTo makes a data folder as Restore does, but with the state as of a point in the log. It takes the
+// backup with that name, or the latest one before the point if name is empty, and applies the archived log to
+// it. If the point is a time after the archive's end, the result is the state at that end, because there may
+// have been no writes since. progress receives the fraction of the log that is applied.
 func RestoreTo(ctx context.Context, place storage.Place, name string, to Point, dataDir, nodeID string, progress func(part float64)) (r Restored, err error) {
 	names, err := place.List(ctx)
 	if err != nil {

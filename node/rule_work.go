@@ -14,7 +14,7 @@ import (
 // on large datasets, but slows down clients' writes, which wait behind the command (docs/operate/sizing.md).
 const filesPerStep = 1000
 
-// rulesDue finds rules and subscriptions that have pending work.
+// rulesDue returns the next command for rules or subscriptions that have pending work, if there are any.
 func rulesDue(v kv.View, now int64, size *stepSize) (due, error) {
 	waiting, err := subscription.Due(v, now)
 	if err != nil || !waiting {

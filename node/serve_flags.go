@@ -113,13 +113,14 @@ type Config struct {
 	PasswordMinLength, ChangesReaders, ChangesReadersPerAccount          int               `kong:"-"`
 	OIDCIssuers                                                          map[string]string `kong:"-"`
 	NoConsole                                                            bool              `kong:"-"`
-	// These have the names of embedded settings, whose flags kong would drop for the tag "-". An embedded number has no flag.
+	// These fields of 0.1.0 have the same names as embedded settings, whose flags kong would drop if these had the
+	// tag "-". The tag "embed" on a number creates no flag either.
 	TokenLifetime, LoginInterval, IdempotencyWindow, SnapshotInterval time.Duration `kong:"embed"`
 	LoginFailures, LogBytes                                           int           `kong:"embed"`
 	MinFreeDisk                                                       int64         `kong:"embed"`
 }
 
-// Tuning are the settings that few need to touch. The nodes of `dapple dev` take them too.
+// Tuning holds the settings that rarely need to be changed. The nodes of `dapple dev` accept them too.
 type Tuning struct {
 	Limits        edge.Limits          `embed:""`
 	Logins        auth.Limits          `embed:""`

@@ -10,7 +10,8 @@ type stepSize struct {
 	failed   bool // whether the last command was refused
 }
 
-// nextLimit returns the limit of the next command, up to full. After each success it is twice the last one.
+// nextLimit returns the maximum number of items for the next command, at most full. It doubles after each
+// successful command.
 func (s *stepSize) nextLimit(full int) uint32 {
 	s.halved = max(s.halved-1, 0)
 	if !s.failed {
@@ -27,9 +28,10 @@ func (s *stepSize) recordRefusal() {
 }
 
 const (
-	// longStep is the time of apply from which on a step of the leader delays clients' writes noticeably.
+	// longStep is the apply time from which one of the leader's periodic commands delays clients' writes noticeably.
 	longStep = 50 * time.Millisecond
-	// shortestHalved bounds how often long steps halve the size, because a part of each step does not shrink with it.
+	// shortestHalved is the maximum number of times that slow commands halve the number of items, because a part of
+	// each command's cost does not shrink with that number.
 	shortestHalved = 5
 )
 

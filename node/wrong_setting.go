@@ -5,7 +5,7 @@ import "errors"
 // ErrSettings is in the chain of an error that a setting causes: the node cannot run until it is corrected.
 var ErrSettings = errors.New("a setting is wrong")
 
-// wrongSetting marks an error with ErrSettings, and leaves its text.
+// wrongSetting adds ErrSettings to the chain of an error, without changing the error's text.
 type wrongSetting struct{ error }
 
 // markWrongSetting adds ErrSettings to the chain of an error. It returns nil for nil.

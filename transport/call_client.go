@@ -36,8 +36,8 @@ func (t *Transport) Call(ctx context.Context, address string, method byte, body 
 	return t.CallServer(ctx, "", address, method, body)
 }
 
-// CallServer is Call for the server with an id. If another server is at the address, the call is not
-// sent. An empty id accepts any node.
+// CallServer makes one internal call, as Call does, to the server with an id. If another server is at the
+// address, the call is not sent. An empty id accepts any node.
 func (t *Transport) CallServer(ctx context.Context, serverID, address string, method byte, body []byte) (command.Code, []byte, error) {
 	if len(body) > t.cfg.MaxFrame-requestHead {
 		return 0, nil, &CallError{Address: address, Err: fmt.Errorf("request of %d bytes: %w", len(body), errTooLarge)}
@@ -59,8 +59,8 @@ func (t *Transport) CallServer(ctx context.Context, serverID, address string, me
 	}
 	if err != nil {
 		p.releaseConn(c, 0)
-		// If the connection is from the pool, the others are as old as this one: the peer has likely gone.
-		// A new one says nothing about them, because its dial may have used up the caller's time.
+		// If a pooled connection fails, the peer has likely gone, so close the other idle connections too. The failure
+		// of a new connection does not show that, because its dial may have used up the caller's time.
 		if !c.idleSince.IsZero() {
 			p.closeIdle()
 		}

@@ -76,8 +76,8 @@ func (t *Transport) serveConn(c *trackedConn) {
 	t.serveCalls(secure, c, h)
 }
 
-// respondToHello returns the response to a peer's hello. If it accepts a member, the connection no longer
-// counts as a guest.
+// respondToHello returns the response to a peer's hello. If it accepts a member, the connection no longer counts
+// against the limits for non-members.
 func (t *Transport) respondToHello(c *trackedConn, h hello, peer Peer) (*RaftLayer, helloResponse) {
 	layer, serverID := t.raftLayer()
 	member := t.isMember(peer)
@@ -143,7 +143,7 @@ func (t *Transport) serveCalls(secure net.Conn, c *trackedConn, h hello) {
 		if err != nil || h.to != "" && h.to != t.ownID() { // this node may be a new incarnation by now
 			return
 		}
-		// Either side may have got its cluster since the hello.
+		// Identify the peer again for each call, because either side may have joined a cluster since the hello.
 		code, body := t.serveCall(q, t.describePeer(h, secure), c)
 		if len(body) > t.cfg.MaxFrame-replyHead {
 			t.cfg.Logger.Error("answer is larger than a frame", "method", q.method, "bytes", len(body))

@@ -32,8 +32,8 @@ func NewKey() (string, error) {
 	return base64.RawURLEncoding.EncodeToString(b), nil
 }
 
-// KeyFile holds the cluster keys of a file, one per line. This node proves the first one and accepts all.
-// The file is read again every second. It is safe for concurrent use.
+// KeyFile holds the cluster keys of a file, one per line. This node authenticates itself with the first key, and
+// accepts peers that have any of them. The file is read again every second. It is safe for concurrent use.
 type KeyFile struct {
 	path    string
 	configs *keyTLSConfigs

@@ -4,5 +4,5 @@ package transport
 
 import "net"
 
-// isOpen cannot tell here whether the peer has closed an idle connection.
+// isOpen always returns true, because this platform cannot check whether the peer has closed an idle connection.
 func isOpen(net.Conn) bool { return true }

@@ -27,7 +27,8 @@ func (t *Transport) secureServer(ctx context.Context, c *trackedConn) (net.Conn,
 	}
 }
 
-// secureClient is secureServer for the side that dials the server of an id, or any server, at address.
+// secureClient authenticates the peer of a dialled connection, and returns the connection to use from then on.
+// An empty serverID accepts any server at address.
 func (t *Transport) secureClient(ctx context.Context, c *trackedConn, address, serverID string) (net.Conn, error) {
 	switch {
 	case t.cfg.TLS != nil:

@@ -16,7 +16,7 @@ func (c *trackedConn) usesRemovedKey(keys []clusterKey) bool {
 	return id != nil && !slices.ContainsFunc(keys, func(k clusterKey) bool { return k.id == *id })
 }
 
-// trackedConn leaves the table of open connections when it is closed.
+// trackedConn is a connection that removes itself from the transport's table of open connections when it is closed.
 type trackedConn struct {
 	net.Conn
 	source  string                   // the peer's IP address, if the connection is inbound
@@ -37,8 +37,8 @@ var (
 	errTooLarge = errors.New("larger than a frame may be")
 )
 
-// trackConn registers an open connection, so that Close closes it. An inbound connection begins as a guest,
-// and may evict another guest.
+// trackConn registers an open connection, so that Close closes it. An inbound connection counts as a guest until
+// its peer proves to be a member, and may evict the oldest guest.
 func (t *Transport) trackConn(c net.Conn, inbound bool) (*trackedConn, error) {
 	tc := &trackedConn{Conn: c}
 	tc.release = func() { t.untrackConn(tc, inbound) }
@@ -75,8 +75,8 @@ func (t *Transport) untrackConn(c *trackedConn, inbound bool) {
 	}
 }
 
-// promoteGuest counts a guest's connection as a member's. It returns false if the connection is closed, or if
-// members have too many.
+// promoteGuest moves a connection from the limit for non-members (guests) to the limit for members. It returns
+// false if the connection is closed, or if members have too many.
 func (t *Transport) promoteGuest(c *trackedConn) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -49,7 +49,7 @@ type helloResponse struct {
 type Refusal struct {
 	// Code tells why: CodeOtherCluster, CodeReplaced, CodeNotReady, CodeUnknownMethod, CodeQueueFull.
 	Code command.Code
-	// Message is for people.
+	// Message is the human-readable reason.
 	Message string
 }
 

@@ -2,7 +2,7 @@ package transport
 
 import "github.com/prometheus/client_golang/prometheus"
 
-// metrics are the transport's own; labels are bounded by the table of methods.
+// metrics holds the transport's Prometheus metrics. The table of methods bounds the values of their labels.
 type metrics struct {
 	calls    *prometheus.CounterVec
 	served   *prometheus.HistogramVec

@@ -37,8 +37,9 @@ func (p Peer) Covers(address, node string) bool {
 	return p.files == nil || p.files.covers(p.cert, address, node)
 }
 
-// IsNamed reports whether the peer's certificate has the node of the server id that it claims as its common
-// name, as those of 'dapple tls node' have. Certificates of people do not count.
+// IsNamed reports whether the common name of the peer's certificate is the node name in the server id that the
+// peer claims, as in certificates from 'dapple tls node'. Certificates that are not for servers, such as those
+// of people, do not count.
 func (p Peer) IsNamed() bool {
 	node, _, full := strings.Cut(p.Name, "@")
 	return full && p.cert != nil && p.cert.Subject.CommonName == node && slices.Contains(p.cert.ExtKeyUsage, x509.ExtKeyUsageServerAuth)

@@ -92,7 +92,8 @@ func (l *RaftLayer) Close() error {
 func (l *RaftLayer) Addr() net.Addr { return raftAddr(l.local) }
 
 const (
-	// joinWait is the maximum time that Dial waits for a peer that does not run Raft yet: the leader adds a new member first.
+	// joinWait is the maximum time that Dial waits for a peer that does not run Raft yet. A new member starts Raft
+	// only after the leader has added it.
 	joinWait = 2 * time.Second
 	joinStep = 10 * time.Millisecond
 	// movedPoll is the interval at which a dial calls RaftLayer.Moved.

@@ -18,9 +18,9 @@ import (
 	"sync"
 )
 
-// TLSFiles names the PEM files of mutual TLS: this node's certificate and key, and the authorities of its
-// peers. They are read again for every connection, so that renewed ones need no restart. Files that cannot
-// be used change nothing.
+// TLSFiles names the PEM files of mutual TLS: this node's certificate and key, and the authorities of its peers.
+// They are read again for every connection, so that renewed ones need no restart. While the files are unusable,
+// the last usable contents stay in effect.
 type TLSFiles struct {
 	Cert, Key, CA string
 	// Names are patterns of the names in the nodes' certificates, if these are not for the hosts of their

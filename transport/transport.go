@@ -20,7 +20,7 @@ type Handler func(ctx context.Context, body []byte) (command.Code, []byte)
 type Method struct {
 	// Name is the method's label in metrics and messages.
 	Name string
-	// Forming lets peers call it before both ends belong to the same cluster.
+	// Forming allows peers to call the method before both ends belong to the same cluster, as they must to form or join one.
 	Forming bool
 	// Handle serves the call.
 	Handle Handler
@@ -113,7 +113,8 @@ func (t *Transport) Cluster() ClusterID {
 	return t.cluster
 }
 
-// SetCluster gives the node its cluster. Idle connections are dropped, since they were made without it.
+// SetCluster sets the id of the node's cluster. It closes idle connections, because their handshakes did not
+// carry that id.
 func (t *Transport) SetCluster(id ClusterID) {
 	t.mu.Lock()
 	t.cluster = id

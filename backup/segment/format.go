@@ -25,7 +25,7 @@ const (
 	magic         = "DAPPLELG"
 	formatVersion = 1
 	headBytes     = len(magic) + 8
-	// These limits bound the memory of Read, even for a damaged file. A writer stays below half of them.
+	// These limits bound the memory that Read uses, even for a damaged file. A writer stays below half of each limit.
 	maxFile, maxContent = 64 << 20, 64 << 20
 	maxEntries          = 1 << 20
 )

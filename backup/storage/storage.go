@@ -10,10 +10,10 @@ type Place = storage.Place
 // S3 says how to reach an object store.
 type S3 = storage.S3
 
-// Open returns the place at a location.
+// Open returns the folder or bucket that a location names.
 func Open(location string, s3 S3) (Place, error) { return storage.Open(location, s3) }
 
-// Split returns the place and the name of a file's location.
+// Split splits the location of a file into its folder or bucket, and the file's name.
 func Split(location string) (place, name string) { return storage.Split(location) }
 
 // CheckFolder returns an error if a location is a folder that does not exist.

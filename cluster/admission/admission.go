@@ -1,4 +1,4 @@
-// Package admission decides what a node must prove to become a member, or to be one at another address.
+// Package admission decides what a node must prove to join a cluster, and what a member must prove to change its address.
 package admission
 
 import (
@@ -16,8 +16,8 @@ type Security struct{ Key, Certificates bool }
 type Proof struct {
 	// Self is set if the node is already the member that it claims to be.
 	Self bool `json:"self,omitempty"`
-	// Listed is set if the node's certificate is for a host that the contacted member knows, or has a
-	// configured name.
+	// Listed is set if the node's certificate is for a host that the contacted member knows, or has a name that
+	// matches --cluster-tls-names.
 	Listed bool `json:"listed,omitempty"`
 	// Covers lists the addresses, of the members and of the node itself, for which the node's certificate is
 	// valid.
@@ -31,10 +31,10 @@ type Node struct {
 	Proof         Proof
 }
 
-// Join returns why a node may not become a member, and whether it must spend a join token. replaces lists the
-// addresses of its earlier incarnations. A node may join while a cluster with a key is forming, with a join
-// token, or with a listed certificate for its own address and all of replaces. Without a key or certificates,
-// any node may join.
+// Join returns an error if a node may not become a member, and reports whether the node must spend a join token.
+// replaces lists the addresses of earlier members with the node's name. A node may join while a cluster with a
+// key is forming, or with a join token, or with a certificate that is Proof.Listed and valid for its own address
+// and all of replaces. Without a key or certificates, any node may join.
 func (s Security) Join(n Node, replaces []string, forming bool) (useToken bool, err *command.Error) {
 	all := append(slices.Clone(replaces), n.Address)
 	isFor := n.Proof.Listed && !slices.ContainsFunc(all, func(a string) bool { return !slices.Contains(n.Proof.Covers, a) })

@@ -32,8 +32,9 @@ func Differing(here, there map[string]string) (names []string) {
 	return names
 }
 
-// Flags returns the flags with which a new node is started, so that it can talk to the others and has the
-// same settings. NAME stands for its id, also in the names of its certificate files.
+// Flags returns the command-line flags that a new node needs to connect to the members and to have the same
+// settings. In the result, NAME is a placeholder for the new node's id, also in the names of its certificate
+// files.
 func Flags(settings map[string]string, tls *transport.TLSFiles, key *transport.KeyFile, insecure bool) (all []string) {
 	switch {
 	case tls != nil:

@@ -34,7 +34,7 @@ const (
 	// ClockJump is raised for a node whose clock has jumped, and that has no other voter to confirm the new
 	// time.
 	ClockJump = "clock_jumped"
-	// LogTime is raised for a leader whose log time is ahead of the clocks.
+	// LogTime is raised for a leader if the timestamp of the last log entry is ahead of the members' clocks.
 	LogTime = "log_time_ahead"
 	// OtherCluster is raised for a node that shares addresses with another cluster.
 	OtherCluster = "other_cluster"
@@ -100,7 +100,7 @@ func (a *List) ClearAll(reason string) {
 	}
 }
 
-// Keep drops the alarms of servers that are no longer members.
+// Keep drops the alarms of all servers whose ids are not in members.
 func (a *List) Keep(members []string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// AskTime bounds the small calls between nodes on a LAN. TimeFor adds the distance.
+	// AskTime is the timeout of a small call between nodes on a LAN. TimeFor extends it for distant members.
 	AskTime = time.Second
 	// ProbeTime bounds a call that finds out whether a member can be reached, on a LAN.
 	ProbeTime = 500 * time.Millisecond
@@ -26,12 +26,13 @@ func (c *Core) Ask(ctx context.Context, address string, method byte, from, to an
 	return c.AskLong(ctx, address, method, from, to)
 }
 
-// AskLong is Ask, bounded by ctx alone.
+// AskLong makes a JSON call to the node at an address as Ask does, but has no timeout other than that of ctx.
 func (c *Core) AskLong(ctx context.Context, address string, method byte, from, to any) (command.Code, error) {
 	return c.askServer(ctx, "", address, method, from, to)
 }
 
-// askServer is AskLong for the server with an id, or for any node if the id is empty.
+// askServer makes a JSON call to the server with an id at an address, or to any node there if the id is empty.
+// Only ctx bounds the call.
 func (c *Core) askServer(ctx context.Context, id, address string, method byte, from, to any) (command.Code, error) {
 	body, err := json.Marshal(from)
 	if err != nil {
@@ -62,7 +63,7 @@ func Answer(v any) (command.Code, []byte) {
 // ErrWire is the error for an internal request or response that cannot be decoded.
 var ErrWire = errors.New("malformed internal call")
 
-// Numbers of the internal calls. They are only ever appended.
+// Numbers of the calls between nodes. They are part of the protocol, so new ones are added at the end.
 const (
 	MethodHello     = 1  // returns a node's name and cluster
 	MethodPledge    = 2  // asks a node to let the caller form the cluster

@@ -35,25 +35,25 @@ type StateMachine interface {
 	// WaitApplied returns when AppliedIndex has reached index, or with the error of ctx or of the
 	// state machine.
 	WaitApplied(ctx context.Context, index uint64) error
-	// Position is AppliedIndex with the term of that entry.
+	// Position returns the index and term of the last applied entry.
 	Position() (index, term uint64)
-	// Contradicts reports whether the state has applied another entry at an index than the one of
-	// that term. It returns false if that is not known.
+	// Contradicts reports whether the entry that the state has applied at index had a different term. It returns
+	// false if that is not known.
 	Contradicts(index, term uint64) bool
-	// ClusterID returns the cluster that Genesis named; false before Genesis.
+	// ClusterID returns the cluster's id, or false until Genesis, the cluster's first command, has been applied.
 	ClusterID() ([16]byte, bool)
 	// Err returns why the state machine has stopped, nil while it works.
 	Err() error
-	// Registered returns the latest session of each node name.
+	// Registered returns the latest session registration of each node name, which has the node's HTTP address and version.
 	Registered() ([]*command.RegisterSession, error)
 }
 
 // Digests are the digests of the state, which members compare. All methods must be safe for
 // concurrent use.
 type Digests interface {
-	// LatestDigest returns the last digest that was made and the index of its entry; 0 for none.
+	// LatestDigest returns the most recent digest of the state, and the log index at which it was made, or 0 for none.
 	LatestDigest() (index uint64, digest string)
-	// DigestAt returns the digest at an index, while it is kept.
+	// DigestAt returns the digest of the state at a log index, or false if none was made there or it is no longer kept.
 	DigestAt(index uint64) (digest string, found bool)
 	// Disown stops the state machine permanently, because its state differs from the cluster's.
 	Disown(err error)
@@ -132,13 +132,13 @@ type Port struct {
 
 // Joining configures the discovery of other nodes, with which this node forms or joins a cluster.
 type Joining struct {
-	// Join holds the cluster addresses of other nodes, or names for them in DNS as discovery.New
-	// takes them; this node's own may be among them.
+	// Join holds the cluster addresses of other nodes, or DNS names that stand for several nodes (dns+HOST:PORT,
+	// dnssrv+NAME). It may include this node's own address.
 	Join []string
-	// BootstrapExpect is the number of nodes that must take part in forming a cluster. It must be the same
-	// on every node, and more than half of the distinct addresses of Join and this node. It may be more
-	// than all of them, if not every node lists all others. 0 means all of them, and is refused if
-	// Join has a name for several nodes.
+	// BootstrapExpect is the number of nodes that must take part in forming a cluster. It must be the same on every
+	// node, and more than half of the distinct addresses of Join and this node. It may exceed the number of those
+	// addresses, if not every node lists all others. 0 means the number of those addresses, and is refused if Join
+	// has a DNS name for several nodes.
 	BootstrapExpect int
 	// Genesis returns the first command of a cluster that this node forms. If it is nil or returns an error,
 	// the node forms no cluster.

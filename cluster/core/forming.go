@@ -16,8 +16,8 @@ func (c *Core) FirstVoters() int {
 // IsForming reports whether the cluster still waits for its first voters.
 func (c *Core) IsForming() bool { return c.Voters() < c.FirstVoters() }
 
-// CheckFormed opens a new cluster for writes once it has all expected voters. Before that, a write
-// might be on the forming node alone.
+// CheckFormed lets the leader of a new cluster accept writes once the cluster has all expected voters. An
+// earlier write might be stored only on the node that formed the cluster.
 func (c *Core) CheckFormed(epoch context.Context) {
 	if c.Leadership.Get().Open || c.Voters() < c.Identity().Forming || epoch.Err() != nil {
 		return

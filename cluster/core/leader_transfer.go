@@ -18,13 +18,13 @@ import (
 const HandOverTime = 2 * time.Second
 
 const (
-	// catchUpSyncs is the time for three slow syncs. An entry waits for the one that is in progress at the successor,
-	// and for its own on both nodes.
+	// catchUpSyncs allows for three slow disk syncs while a successor catches up: an entry waits for the sync in
+	// progress at the successor, and for its own sync on both nodes.
 	catchUpSyncs = time.Second
 	// successorElectionTime bounds the wait for the result of the successor's election. Between distant nodes, that
 	// includes new connections and several syncs, and may need a second attempt.
 	successorElectionTime = 8 * time.Second
-	// outcomePause separates two checks of whether the successor leads.
+	// outcomePause is the interval between checks of whether the successor has become the leader.
 	outcomePause = 100 * time.Millisecond
 )
 
@@ -67,7 +67,7 @@ func (c *Core) stepDownFor(ctx context.Context, to string, term uint64) error {
 	if err := c.awaitSuccessor(ctx, raft.ServerID(to)); err != nil {
 		return err
 	}
-	// Raft gives the successor one election timeout to receive the newest entries and the request to stand.
+	// Raft gives the successor one election timeout to receive the newest entries and the request to start an election.
 	restore := c.extendElectionTimeout(2*time.Since(began) + 3*c.RoundTrip(to))
 	defer restore()
 	// Raft does not complete the future while it writes its log, and never once it has stopped.
@@ -77,7 +77,8 @@ func (c *Core) stepDownFor(ctx context.Context, to string, term uint64) error {
 	if errors.Is(err, raft.ErrNotLeader) || errors.Is(err, raft.ErrRaftShutdown) {
 		return err
 	}
-	// Other errors decide nothing: the request to stand may still be in flight, or another transfer may be in progress.
+	// Other errors do not show that the transfer has failed: the request to start an election may still be in
+	// flight, or another transfer may be in progress.
 	for r.State() == raft.Leader && r.CurrentTerm() == term {
 		if !c.AwaitView(ctx, c.Leadership.Get(), outcomePause) && r.State() == raft.Leader {
 			return cmp.Or(err, errNoElection)

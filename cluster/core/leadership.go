@@ -88,7 +88,8 @@ func (v *Leadership) updateView(ctx context.Context, term uint64, leading bool, 
 	return v.latest, !sameLead
 }
 
-// MarkProgress sets Ready and Open in the view of this leader's term. It does nothing once the term is over.
+// MarkProgress records in the current View whether this leader has applied all entries of earlier terms (ready),
+// and whether it accepts clients' commands (open). It does nothing if epoch belongs to an earlier leadership.
 func (v *Leadership) MarkProgress(epoch context.Context, ready, open bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -164,7 +165,8 @@ func (c *Core) WatchRaft(lead func(epoch context.Context)) {
 	}
 }
 
-// IsLeader reports whether Raft says that this node leads. Another node may lead already.
+// IsLeader reports whether Raft considers this node the leader. The result may be stale: another node may have
+// been elected.
 func (c *Core) IsLeader() bool { return c.Leadership.Get().Leading }
 
 // LastHeard returns when this node last heard from a leader or was confirmed as one, or zero.

@@ -60,8 +60,8 @@ func (c *Core) guardLog(low, last uint64) error {
 	if err := c.Store.GetLog(at, &l); err != nil {
 		return err
 	}
-	// Entries that were never committed may lie before a snapshot that came later. They then have
-	// another term than the applied entries, and may be dropped.
+	// The log may still hold uncommitted entries below the index of an installed snapshot. Their term differs from
+	// that of the applied entries, so they may be dropped.
 	if c.Config.Machine.Contradicts(at, l.Term) || (at == remembered.Index && l.Term != remembered.Term) {
 		return nil
 	}
@@ -71,7 +71,8 @@ func (c *Core) guardLog(low, last uint64) error {
 	return err
 }
 
-// Raft v1.7.3 sends snapshot after snapshot, without a pause, to a node that refuses the entries after them.
+// Raft v1.7.3 sends one snapshot after another, without a pause, to a node that refuses the entries that follow
+// the snapshot. These limits slow that loop down, and finally stop the node.
 const (
 	freeInstalls = 2                      // installed at once
 	mostInstalls = 8                      // after these the node stops
@@ -129,7 +130,7 @@ func (m raftMachine) Restore(stream io.ReadCloser) error {
 	if err := m.StateMachine.Restore(stream); err != nil {
 		return err
 	}
-	// Raft's cache forgets all entries at any deletion, also of none.
+	// Deleting the empty range 1 to 0 clears Raft's log cache, which drops all entries at any deletion.
 	if err := errors.Join(m.core.Store.DropReplaced(m.Position()), m.cache.DeleteRange(1, 0)); err != nil {
 		m.core.Fail(err)
 		return err
@@ -139,7 +140,8 @@ func (m raftMachine) Restore(stream io.ReadCloser) error {
 		return err
 	}
 	if last < m.AppliedIndex() {
-		// The log continues from here. If another snapshot follows, the leader has cut its log while this one was installed.
+		// The snapshot took this node beyond the end of its log, which is progress, so reset the count of repeated
+		// snapshots. If another one follows, the leader has truncated its log during this installation.
 		inRow.Store(0)
 		return nil
 	}

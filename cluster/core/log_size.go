@@ -9,7 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/raftlog"
 )
 
-// tuneLog converts Config.LogBytes into Raft's limits, which count entries.
+// tuneLog converts Config.LogBytes, the wanted size of the log, into Raft's snapshot settings, which count entries.
 func (c *Core) tuneLog() {
 	if !c.tuning.TryLock() {
 		return // the log is being cut for a new member
@@ -34,8 +34,9 @@ func (c *Core) neededByMembers() uint64 {
 	return c.Progress.NeededFrom(r.CurrentTerm())
 }
 
-// CutLog takes a snapshot if the log still has everything from its beginning, so that Raft does
-// not let a new member replay it. If that fails, the member replays.
+// CutLog takes a snapshot and truncates the log, if the log still begins at index 1 and has at least
+// replayBytes. A new member then gets the snapshot instead of replaying the log. If CutLog fails, it only logs a
+// warning.
 func (c *Core) CutLog() {
 	first, err := c.Store.FirstIndex()
 	if err != nil || first > 1 || c.Store.FileBytes() < replayBytes {

@@ -31,15 +31,15 @@ func (c *Core) CallMember(ctx context.Context, id string, method byte, body []by
 	return c.Transport.CallServer(ctx, id, address, method, body)
 }
 
-// AskMember is CallMember with JSON in both directions, bounded by AskTime plus the member's
-// distance. With another code than CodeOK, to is left unchanged.
+// AskMember sends from as JSON to the member with a server id, and decodes the response into to if the code is
+// CodeOK. Its timeout is AskTime, extended for the member's round-trip time.
 func (c *Core) AskMember(ctx context.Context, id string, method byte, from, to any) (command.Code, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.TimeFor(id, AskTime))
 	defer cancel()
 	return c.AskMemberLong(ctx, id, method, from, to)
 }
 
-// AskMemberLong is AskMember, bounded by ctx alone.
+// AskMemberLong makes a JSON call to a member as AskMember does, but has no timeout other than that of ctx.
 func (c *Core) AskMemberLong(ctx context.Context, id string, method byte, from, to any) (command.Code, error) {
 	address, err := c.dialAddress(id)
 	if err != nil {
@@ -57,7 +57,8 @@ func (c *Core) dialAddress(id string) (string, error) {
 	return address, nil
 }
 
-// listedAddress is AddressOf, but also knows the leader of a new node that has no membership yet.
+// listedAddress returns the address that the membership lists for a server, or "". It also finds the current
+// leader's address on a new node that has not received the membership yet.
 func (c *Core) listedAddress(id string) string {
 	if address := c.AddressOf(id); address != "" {
 		return address
@@ -68,24 +69,25 @@ func (c *Core) listedAddress(id string) string {
 	return ""
 }
 
-// Locate returns the address at which to dial a member that the membership lists at an address.
+// Locate returns the address at which to dial a member: listed, its address in the membership, unless the member
+// was found at another one.
 func (c *Core) Locate(id, listed string) string { return c.Addresses.Find(id, listed) }
 
 // RoundTrip returns the measured round-trip time to a member, or 0 if there is no measurement.
 func (c *Core) RoundTrip(id string) time.Duration { return c.Addresses.RoundTrip(id) }
 
-// TimeFor returns the time limit of a call to a member, given the limit on a LAN. The limit grows
-// with the heartbeat timeout, and allows for a dial over the member's distance.
+// TimeFor returns the timeout of a call to a member, given the timeout on a LAN. The result grows with the
+// heartbeat timeout, and adds the round trips that a new connection to that member takes.
 func (c *Core) TimeFor(id string, onLAN time.Duration) time.Duration {
 	return c.scaleTimeout(onLAN) + callTrips*c.Addresses.Distance(id)
 }
 
-// scaleTimeout stretches a time limit as much as the operator has stretched the heartbeat timeout.
+// scaleTimeout lengthens a timeout by the factor by which the configured heartbeat timeout exceeds usualHeartbeat.
 func (c *Core) scaleTimeout(limit time.Duration) time.Duration {
 	return time.Duration(float64(limit) * max(1, float64(c.Config.Heartbeat)/float64(usualHeartbeat)))
 }
 
-// hasMoved reports whether a member responds at another address.
+// hasMoved reports whether a member is known to respond at an address other than the given one.
 func (c *Core) hasMoved(id, address string) bool {
 	listed := c.listedAddress(id)
 	return listed != "" && c.Addresses.Find(id, listed) != address && c.Addresses.Works(id, listed)
@@ -110,12 +112,14 @@ func (c *Core) recordContact(o transport.Contact) {
 	}
 }
 
-// isCheap reports whether a call waits for no disk and no third node, and so measures the network.
+// isCheap reports whether a call waits for no disk and no third node, so that its duration measures the
+// network's round trip.
 func isCheap(method byte) bool {
 	return method == MethodPoll || method == MethodConfirm || method == MethodCommit || method == MethodLocate || method == MethodTime
 }
 
-// askServerID asks a member of an earlier version for its server id, which follows the term in its response.
+// askServerID asks a peer for its server id, which the handshake of earlier versions does not confirm. The id
+// follows the term in the response to MethodConfirm.
 func askServerID(call func(method byte) (command.Code, []byte, error)) (string, error) {
 	code, body, err := call(MethodConfirm)
 	if err != nil {

@@ -54,8 +54,8 @@ func (c *Core) Alive(ctx context.Context, s raft.Server) bool {
 	return responds
 }
 
-// RunOf asks the server with an id at an address for its Core.Run, and reports whether it has responded. The
-// run is "" for an earlier version.
+// RunOf asks the server with an id at an address for the random id of its process (Core.Run), and reports
+// whether the server has responded. Earlier versions respond with "".
 func (c *Core) RunOf(ctx context.Context, id, address string) (run string, responds bool) {
 	var a struct { // a part of the response to a poll
 		ServerID string `json:"server_id"`
@@ -97,7 +97,7 @@ func countVoters(servers []raft.Server) (voters int) {
 // Voters returns the number of voters.
 func (c *Core) Voters() int { return countVoters(c.Servers()) }
 
-// VotersThat returns the number of voters, and the number of voters for whose id are returns true.
+// VotersThat returns the number of all voters, and the number of voters whose server id satisfies the predicate.
 func (c *Core) VotersThat(are func(id string) bool) (voters, those int) {
 	for _, s := range c.Servers() {
 		if s.Suffrage == raft.Voter {
@@ -110,7 +110,7 @@ func (c *Core) VotersThat(are func(id string) bool) (voters, those int) {
 	return voters, those
 }
 
-// KnownServers returns the membership; before Raft runs, as this node remembers it.
+// KnownServers returns Raft's membership or, before Raft runs, the membership that this node last saved.
 func (c *Core) KnownServers() []raft.Server {
 	if c.Raft() != nil {
 		return c.Servers()

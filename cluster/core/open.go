@@ -77,7 +77,8 @@ func (c *Core) noteFailedWrite(err error) {
 	}
 }
 
-// checkFolder refuses a folder whose parts do not belong together, or that is another node's.
+// checkFolder returns an error if the log, state and node file in the data folder do not belong together, or if
+// the folder is another node's.
 func (c *Core) checkFolder() error {
 	held, has := c.Config.Machine.ClusterID()
 	if err := c.identity.CheckParts(c.Store, held, has); err != nil {
@@ -95,7 +96,7 @@ func (c *Core) Collectors() []prometheus.Collector {
 	return append(c.Transport.Collectors(), c.appends, c.failedWrites)
 }
 
-// newAppends measures appends to Raft's log.
+// newAppends returns the histogram of the duration of appends to Raft's log.
 func newAppends() prometheus.Histogram {
 	return prometheus.NewHistogram(prometheus.HistogramOpts{
 		Namespace: "dapple", Subsystem: "raft", Name: "log_store_seconds", Help: "Time of one durable append to Raft's log.",

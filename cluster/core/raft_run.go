@@ -109,7 +109,8 @@ func (c *Core) StartRaft(hooks Hooks) error {
 	return nil
 }
 
-// quietWhenDeposed logs no errors for the requests that the transport holds back after a leadership has ended.
+// quietWhenDeposed wraps a function that chooses log levels. It lowers Raft's messages about ErrNotLeader to the
+// debug level, because the transport refuses all requests with that error after a leadership has ended.
 func quietWhenDeposed(level func(slog.Level, string, []any) slog.Level) func(slog.Level, string, []any) slog.Level {
 	return func(own slog.Level, message string, args []any) slog.Level {
 		if err, _ := logging.Args(args).Get("error").(error); errors.Is(err, raft.ErrNotLeader) {
@@ -129,8 +130,8 @@ func (c *Core) IsStuck() bool {
 	return c.Store.Stuck() > c.Config.SilentAfter || since != 0 && time.Since(time.Unix(0, since)) > c.Config.ApplyLimit
 }
 
-// bootstrapLog writes the first configuration, this node alone as voter, into an empty store. A store
-// that a crash left between term and first entry is created again.
+// bootstrapLog writes the first configuration, with this node as the only voter, into an empty store. If a crash
+// has left the store with a term but no entry, it recreates the store first.
 func (c *Core) bootstrapLog(hooks Hooks) error {
 	last, err := c.Store.LastIndex()
 	if err != nil || last > 0 {

@@ -7,20 +7,22 @@ import (
 )
 
 const (
-	// A follower also waits for a heartbeat's round trip, and for one more if a packet is lost.
+	// followerRoundTrips is the number of round trips added to a follower's timeout: one for a heartbeat, and one
+	// for a lost packet.
 	followerRoundTrips = 2
-	// An election also takes the round trips of a new connection and of a request, and these writes,
-	// one after the other: term and vote at the candidate, then at a voter.
+	// These are added to the election timeout: the round trips of a new connection and a vote request, and the
+	// consecutive disk writes that store term and vote, first at the candidate and then at a voter.
 	electionRoundTrips, electionWrites = 5, 6
 	// longestBackoff bounds the election timeout that failed elections lead to.
 	longestBackoff = 8 * time.Second
-	// Measurements count up to these values. A higher one is more likely a stall, and the backoff covers the rest.
+	// Measured round trips and disk writes are capped at these values. A longer one is more likely a stall, which
+	// the backoff after failed elections covers.
 	longestRoundTrip, longestWrite = 600 * time.Millisecond, 800 * time.Millisecond
-	// timeoutStep is the unit in which measurements extend a timeout, so that those of a LAN add nothing.
+	// The time that measured delays add to a timeout is rounded down to a multiple of timeoutStep, so a LAN adds nothing.
 	timeoutStep = 100 * time.Millisecond
 )
 
-// conditions are the measurements that Raft's timeouts follow.
+// conditions are the measurements from which Raft's timeouts are computed.
 type conditions struct {
 	toLeader, toFarthest time.Duration // round-trip times to the leader, and to the farthest voter
 	write                time.Duration // one transaction of Raft's store
@@ -32,7 +34,8 @@ type conditions struct {
 // computeTimeouts returns how long a follower waits for its leader, and a candidate for its votes.
 func (t *Timing) computeTimeouts(c conditions) (follower, election time.Duration) {
 	election = t.Election + (electionRoundTrips*c.toFarthest + electionWrites*c.write).Truncate(timeoutStep)
-	// One split vote is common. More suggest delays that this node cannot measure, such as the disks of others.
+	// One split vote is common. More failed elections suggest delays that this node cannot measure, such as slow
+	// disks of other voters, so back off.
 	if c.elections > 1 {
 		election = max(election, min(election<<min(c.elections-1, 8), longestBackoff))
 	}

@@ -18,7 +18,8 @@ func (c *Core) WatchHealth() {
 			return
 		}
 		if d := c.Store.Stuck(); d > c.Config.StallLimit {
-			// If there are others, one of them leads by now (SilentAfter). This node would never respond.
+			// This node would never respond again. If there are other voters, they have elected one of themselves by now,
+			// because a stuck leader stops its heartbeats after Config.SilentAfter.
 			c.Fail(fmt.Errorf("a write of the log has been stuck for %s", d.Round(time.Second)))
 			return
 		}

@@ -55,7 +55,8 @@ func New(own string, join []string, resolver *net.Resolver) (*AddressBook, error
 	return b, nil
 }
 
-// Settings returns the distinct addresses that the settings spell out, this node's own among them.
+// Settings returns the distinct host:port addresses in the configuration, including this node's own. It omits
+// those from DNS lookups.
 func (b *AddressBook) Settings() []string { return slices.Clone(b.settings) }
 
 // UsesDNS reports whether the settings have a name that stands for several nodes.
@@ -68,7 +69,7 @@ func (b *AddressBook) Known() []string {
 	return b.withoutOwn(slices.Concat(b.settings, b.heard))
 }
 
-// All returns every address at which another node may be, after a LookUp.
+// All resolves the DNS names again, and returns every address at which another node may be.
 func (b *AddressBook) All(ctx context.Context) []string {
 	return b.withoutOwn(append(b.LookUp(ctx), b.Known()...))
 }
@@ -120,7 +121,7 @@ func (b *AddressBook) Expected(expect int) (int, error) {
 		return 0, fmt.Errorf("bootstrap-expect is needed with %s: DNS may not have all nodes yet when the first ones start", b.names[0])
 	}
 	expect = cmp.Or(expect, n)
-	// It may be more than n: nodes that ask this one become known too.
+	// expect may exceed n, because this node also learns the addresses of the nodes that contact it.
 	if 2*expect <= n {
 		return 0, fmt.Errorf("bootstrap-expect %d: with %d addresses, this node's included, it must be at least %d", expect, n, n/2+1)
 	}

@@ -5,8 +5,9 @@ import (
 	"sync"
 )
 
-// Moved holds the members that were found at another address than the membership has. A node no longer
-// uses it: see Locate in package core. The zero value is ready. It is safe for concurrent use.
+// Moved holds the members that were found at an address other than the one in the membership. A node does not
+// use this type: it finds moved members with Core.Locate. The zero value is ready. It is safe for concurrent
+// use.
 type Moved struct {
 	mu sync.Mutex
 	by map[string]move // by server id

@@ -12,7 +12,8 @@ import (
 )
 
 const (
-	// reserveName is the name of the reserve in a data folder. The file is empty while the reserve is in use.
+	// reserveName is the name of the file that reserves disk space in a data folder. The file is empty while the
+	// node uses that space.
 	reserveName = "reserve"
 	// mostReserve bounds the reserve. A higher value lets a node write for longer on a full disk, but
 	// every data folder and every copy of it grows by as much.
@@ -38,7 +39,7 @@ type Reserve struct {
 	allocate func(*os.File, int64) error // tests replace it
 }
 
-// NewReserve returns the reserve of a data folder. Measure makes the file.
+// NewReserve returns the Reserve of a data folder. Its file is created later, by Measure.
 func NewReserve(dir string, log *slog.Logger) *Reserve {
 	return &Reserve{path: filepath.Join(dir, reserveName), log: log, allocate: allocate}
 }
@@ -83,7 +84,7 @@ func (r *Reserve) logOnce(message string, args ...any) {
 	}
 }
 
-// Remove deletes the file, which an earlier start may have left.
+// Remove deletes the reserve's file, if an earlier run of the node has left one.
 func (r *Reserve) Remove() {
 	if r == nil {
 		return

@@ -8,17 +8,18 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/files/diskspace"
 )
 
-// minFreeShare and minFreeMost are the watermark by default: a share of the file system, up to a number
-// of bytes.
+// By default, a disk counts as nearly full if less than 1/minFreeShare of it is free, or less than minFreeMost
+// bytes, whichever is smaller.
 const (
 	minFreeShare = 20
 	minFreeMost  = 1 << 30
 )
 
-// Space describes a file system, in bytes. Free is the space that this process may use, including its reserve.
+// Space describes a file system, in bytes. Free is the space that this process may use. It includes Held, the
+// space that the node's reserve file occupies.
 type Space struct{ Free, Held, Size uint64 }
 
-// FreeSpace asks the operating system for the file system of a folder.
+// FreeSpace returns the size and the free space of the file system that holds a folder.
 func FreeSpace(dir string) (Space, error) {
 	var s unix.Statfs_t
 	if err := unix.Statfs(dir, &s); err != nil {

@@ -47,7 +47,7 @@ func (h Health) Writes() bool { return h.Grade > Full }
 // Leads reports whether the member may lead.
 func (h Health) Leads() bool { return h.Grade >= Alarmed }
 
-// Signs holds the observations from which the health of one member is judged.
+// Signs holds the observations from which the health of one member is computed.
 type Signs struct {
 	Name    string
 	Answers bool
@@ -81,9 +81,10 @@ func (s Signs) Health() Health {
 	return worst
 }
 
-// gradeOf returns the grade of a member with an alarm. Some alarms do not lower the grade. The member's own
-// report is newer than an alarm about its disk or log, and differing settings do not limit its abilities. The
-// next leader would also have the alarms about another cluster, the log time and a clock jump.
+// gradeOf returns the grade of a member that has an alarm with the given reason. Some alarms leave the member
+// Healthy. For its disk and log, the member's own report is more recent than the alarm. Differing settings do
+// not limit its abilities. Alarms about another cluster, the log time or a clock jump would apply to the next
+// leader too.
 func gradeOf(reason string) Grade {
 	switch reason {
 	case alarm.Disk, alarm.Replication, alarm.Settings, alarm.OtherCluster, alarm.LogTime, alarm.ClockJump:

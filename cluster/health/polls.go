@@ -55,8 +55,8 @@ func (p *Polls) Heard(id string, response Poll, committed, end uint64) {
 	})
 }
 
-// Doubt sets why a member must stay a learner, and counts the member as not caught up until it has responded
-// to two more polls. A response in flight may predate that change.
+// Doubt sets the reason why a member must stay a learner ("" for none), and counts the member as not caught up
+// until it has responded to two more polls. A response in flight may predate the member's promotion or demotion.
 func (p *Polls) Doubt(id, stays string) {
 	p.updatePoll(id, func(m *Poll) { m.State.Target, m.State.CaughtUp, m.Stays = 0, false, stays })
 }

@@ -11,13 +11,14 @@ type Report struct {
 	Free   uint64 `json:"free"`
 	Wanted uint64 `json:"wanted"`
 	Low    bool   `json:"low,omitempty"`
-	// Held is the part of Free that the reserve holds.
+	// Held is the part of Free that the node's reserve file occupies.
 	Held uint64 `json:"held,omitempty"`
-	// Tight is set if the free space without the reserve is below the watermark. It only raises an alarm.
+	// Tight is set if the free space, not counting the reserve file, is below the threshold for a nearly full disk.
+	// It raises an alarm, but refuses no writes.
 	Tight bool `json:"tight,omitempty"`
-	// Reserve says that the disk was full, and that the node uses its reserve.
+	// Reserve is set if the disk was full, and the node has emptied its reserve file to keep writing.
 	Reserve bool `json:"reserve,omitempty"`
-	// Log says why the last write of its log failed; "" if it did not.
+	// Log is the error of the member's last write to its Raft log, or "" if that write succeeded.
 	Log string `json:"log,omitempty"`
 	// Leaving is set if the member has begun to stop, so it must not become the leader.
 	Leaving bool `json:"leaving,omitempty"`
@@ -42,7 +43,7 @@ func (o *Own) Report() Report {
 	return o.report
 }
 
-// Measured records the free space, and whether the reserve is in use.
+// Measured updates the report with the free disk space, and with whether the node has had to empty its reserve file.
 func (o *Own) Measured(s Space, minFree int64, reserve bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -65,8 +65,8 @@ func (j *Joiner) greetAll() ([]helloMessage, string) {
 	return responses, silence.String()
 }
 
-// rememberPeers remembers the address of a node without a cluster, and the addresses that this node knows. So
-// each node needs the address of only one other.
+// rememberPeers adds the sender of a hello, and the peers that the sender knows, to the address book, unless the
+// sender has a cluster. So each new node needs the address of only one other.
 func (j *Joiner) rememberPeers(m helloMessage) {
 	if m.Cluster == "" {
 		j.book.Hear(append(m.Peers, m.Address)...)
@@ -139,8 +139,8 @@ func (j *Joiner) onlyJoins() bool {
 	return j.Config.Learner || token != "" || err != nil
 }
 
-// formCluster makes the cluster, if enough nodes pledge to let this one do it. The node file is written
-// before anything else, so that a crash at any later point ends in the same cluster.
+// formCluster forms a new cluster, if enough nodes promise to let no other node do so. It writes the node file
+// first, so that a restart after a crash continues with the same cluster.
 func (j *Joiner) formCluster(others map[string]helloMessage) (bool, error) {
 	start := time.Now()
 	own := j.ServerID()
@@ -179,9 +179,10 @@ func (j *Joiner) Genesis(id transport.ClusterID) (*command.Genesis, error) {
 	return g, nil
 }
 
-// collectPledges asks nodes for their pledges, all at once, and returns how many have given one.
+// collectPledges asks the other nodes concurrently to let only this node form the cluster, and returns how many
+// have promised that.
 func (j *Joiner) collectPledges(others map[string]helloMessage) int {
-	// A silent node must not use up the time in which the pledges of the others count.
+	// Time out early, so that the other nodes' pledges do not expire while this node waits for one that does not respond.
 	ctx, cancel := context.WithTimeout(j.Ctx, j.Config.PledgeTime*2/5)
 	defer cancel()
 	var granted atomic.Int64
@@ -199,8 +200,8 @@ func (j *Joiner) collectPledges(others map[string]helloMessage) int {
 	return int(granted.Load())
 }
 
-// givePledge pledges to a candidate, unless this node has pledged to another one. It returns the candidate
-// that holds the pledge.
+// givePledge promises to let only the given candidate form the cluster, unless another candidate holds that
+// promise. It returns the candidate that holds it.
 func (j *Joiner) givePledge(to string) string {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -256,10 +257,10 @@ type helloMessage struct {
 	Name     string `json:"name"`
 	ServerID string `json:"server_id"`
 	Address  string `json:"address"`
-	// Cluster tells clusters apart and is not the cluster's id, which only members learn. Earlier
-	// versions send the id. It is empty for a node without state.
+	// Cluster is the public name of the sender's cluster, or empty if it has none. The name tells clusters apart
+	// without revealing the id, which only members learn. Earlier versions send the id.
 	Cluster string `json:"cluster,omitempty"`
-	// Peers are the addresses that the sender would ask.
+	// Peers are the addresses at which the sender looks for other nodes.
 	Peers []string `json:"peers,omitempty"`
 	// Learner says that the node forms no cluster: it never votes, or it has a join token.
 	Learner bool `json:"learner,omitempty"`

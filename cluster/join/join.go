@@ -19,8 +19,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
-// joinTime bounds one attempt to join, on a LAN. It includes a flush if the log is cut, and three
-// changes of the membership.
+// joinTime bounds one attempt to join, on a LAN. It allows for the leader to flush its state for a snapshot, and
+// for three changes of the membership.
 const joinTime = 20 * time.Second
 
 // joinCluster asks members of a cluster to add this node as a learner. It returns true when the node's
@@ -45,7 +45,7 @@ func (j *Joiner) joinCluster(cluster string, members []helloMessage) (bool, erro
 			return false, err
 		}
 		if a.Renew {
-			// A copy of the folder from before it joined: it knows nothing of its time as a member.
+			// The leader knows this node as a member, but the folder is a copy from before the node joined.
 			j.Log.Error("the data folder is an older copy, from before this node was a member: it joins as a new one", "known_to", m.Name)
 			return false, j.renewIncarnation()
 		}
@@ -137,7 +137,8 @@ func (j *Joiner) announceToLeaders() {
 	}
 }
 
-// hasPlaceholder reports whether the leader has given this member's address to another node.
+// hasPlaceholder reports whether the membership lists this node at a placeholder address, because the leader has
+// given its address to another node.
 func (j *Joiner) hasPlaceholder() bool {
 	listed := j.AddressOf(j.ServerID())
 	return listed != j.Config.ClusterAdvertise && listed != addressbook.Plain(listed)
@@ -164,7 +165,8 @@ func (j *Joiner) announceOnce() bool {
 		if err != nil {
 			j.Log.Debug("address not announced", "to", address, "error", err)
 			j.recordAnnouncement(err)
-			// Only a leader that has just been elected refuses without a message. Other members could only ask it too.
+			// Only a leader that has just been elected refuses without a message. Do not try other members: they would
+			// forward to that leader.
 			if command.CodeOf(err) == command.CodeNotReady && err.Error() == "" {
 				return false
 			}
@@ -212,8 +214,8 @@ type Request struct {
 	Address  string `json:"address"`
 	// HasState says that the node is a member already and only announces its address.
 	HasState bool `json:"has_state,omitempty"`
-	// Run is the Core.Run of the sender, which tells two processes with copies of one folder apart. Earlier
-	// versions do not send it.
+	// Run is the random id of the sender's process, which tells two processes with copies of one folder apart.
+	// Earlier versions do not send it.
 	Run string `json:"run,omitempty"`
 	// Settings holds the digests of the sender's Config.Settings. Earlier versions do not send them.
 	Settings map[string]string `json:"settings,omitempty"`
@@ -239,7 +241,7 @@ type Answer struct {
 	Refused string `json:"refused,omitempty"`
 	// Duplicate is set if another process runs with the node's server id.
 	Duplicate bool `json:"duplicate,omitempty"`
-	// Renew says that the node has lost entries that it had acknowledged, and must join as a new incarnation.
+	// Renew says that the node has lost entries that it had acknowledged, and must join again under a new server id.
 	Renew bool `json:"renew,omitempty"`
 }
 

@@ -12,9 +12,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
-// EntryMark identifies an entry by its content too. A term has one leader, and so one entry at an
-// index, unless a vote was forgotten: then two leaders of one term leave logs that Raft, which
-// compares terms alone, cannot tell apart.
+// EntryMark identifies a log entry by index, term and checksum. Index and term are normally enough. But if a
+// node has forgotten its vote, one term may have two leaders, whose different entries Raft cannot tell apart.
 type EntryMark struct {
 	Index uint64 `json:"index"`
 	Term  uint64 `json:"term"`

@@ -28,10 +28,11 @@ const (
 	// RecallGrace is the time that a starting node waits for more responses once it has enough. A member
 	// that is down must not delay the start.
 	RecallGrace = 300 * time.Millisecond
-	// recallPause separates two questions to a member that does not respond.
+	// recallPause is the pause before a starting node repeats its RecallQuestion to a member that does not respond.
 	recallPause = 100 * time.Millisecond
-	// recallTrips is the number of round trips that a recall may take beyond Config.RecallTime. The question
-	// needs a dial, and so does the call back with which the other member looks for a second process.
+	// recallTrips is the number of round trips added to Config.RecallTime while a starting node waits for responses
+	// to its RecallQuestion. The question needs a dial, and so does the other member's check for a second process
+	// with the same id.
 	recallTrips = 12
 )
 
@@ -57,8 +58,8 @@ func (j *Joiner) checkOwnProgress() error {
 				"acknowledged", a.Had.String(), "has", held.String(), "known_to", a.ServerID)
 			return j.renewIncarnation()
 		case a.Voters == 1 && held.Term < a.Had.Term:
-			// An only voter elects itself. In a term that it has led before, learners could not
-			// tell its new entries from the lost ones.
+			// An only voter elects itself, so restore its lost term first. If it reused a term that it has led before,
+			// learners could not tell its new entries from the lost ones.
 			if err := j.Store.SetUint64([]byte("CurrentTerm"), a.Had.Term); err != nil {
 				return err
 			}
@@ -104,7 +105,8 @@ func (j *Joiner) AskRecall(q RecallQuestion) (all []RecallAnswer) {
 	for _, address := range addresses {
 		asking.Go(func() { j.askMember(ctx, address, q, responses) })
 	}
-	// The dials of the questions measure the distance, so it is added when the time on a LAN is over.
+	// endAfter cancels the questions after onLAN plus a number of round trips. It reads the round-trip time only
+	// after onLAN has passed, because the questions' own dials measure it.
 	endAfter := func(onLAN time.Duration, trips time.Duration) {
 		asking.Go(func() {
 			j.Sleep(onLAN, ctx.Done())
@@ -205,7 +207,7 @@ func (j *Joiner) HandleRecall(ctx context.Context, body []byte) (command.Code, [
 		ServerID: j.ServerID(), Run: j.Run, Had: j.Remembered()[q.ServerID], Voters: j.KnownVoters(), Address: j.AddressOf(q.ServerID),
 		Elsewhere: j.Elsewhere(ctx, q.ServerID, q.Run),
 	}
-	// Without a leader, it is not known whose history is the cluster's.
+	// Compare the logs only if there is a leader: without one, it is not known which log is the right one.
 	if j.Leadership.Get().LeaderID != "" {
 		a.Led, a.Contradicts = true, j.logContradicts(q.Last)
 		a.Last, _ = j.lastEntry()
@@ -221,9 +223,9 @@ func (j *Joiner) HandleRecall(ctx context.Context, body []byte) (command.Code, [
 	return core.Answer(a)
 }
 
-// Reconsider raises an alarm if this running node lacks entries that the member by remembers it to have
-// acknowledged. The node keeps running: it may have voted already, so leaving would undo nothing and would
-// cost the cluster a voter.
+// Reconsider raises an alarm if this running node's log ends before had, the progress that another member
+// remembers for it. by is that member's server id. The node keeps running: it may have voted already, so leaving
+// would undo nothing and would cost the cluster a voter.
 func (j *Joiner) Reconsider(had replication.Mark, by string) {
 	c := j.Raft()
 	if c == nil || !(replication.Mark{Term: c.CurrentTerm(), Index: c.LastIndex()}).Before(had) {
@@ -237,7 +239,7 @@ func (j *Joiner) Reconsider(had replication.Mark, by string) {
 		core.NameOf(by), j.Config.NodeID, had, held))
 }
 
-// renewIncarnation gives a new incarnation to a node that lacks entries that it had acknowledged, so that it
+// renewIncarnation gives a new server id to a node that lacks entries that it had acknowledged, so that it
 // rejoins as a new member. The log and the state stay, because their entries are still those of the cluster.
 func (j *Joiner) renewIncarnation() error {
 	fresh, err := nodefile.NewIdentity(j.Config.NodeID)
@@ -287,9 +289,9 @@ type RecallQuestion struct {
 	// Running is set if the member runs Raft. It may then have acknowledged entries after Held, which are not
 	// lost.
 	Running bool `json:"running,omitempty"`
-	// Held marks the progress that the member has stored.
+	// Held is the sender's current term and the index of its last stored entry.
 	Held replication.Mark `json:"held"`
-	// Last is the end of its log.
+	// Last identifies the last entry of the sender's log.
 	Last *EntryMark `json:"last,omitempty"`
 	// Marks holds the progress that the member remembers for each other member.
 	Marks map[string]replication.Mark `json:"marks,omitempty"`
@@ -311,9 +313,9 @@ type RecallAnswer struct {
 	Last *EntryMark `json:"last,omitempty"`
 	// Later is the responding member's membership, if its log ends later than that of the asking member.
 	Later *LaterMembership `json:"later,omitempty"`
-	// Contradicts says that this log has another entry with the index and term of the question's last.
+	// Contradicts is set if the responding member's log has a different entry at the index and term of RecallQuestion.Last.
 	Contradicts bool `json:"contradicts,omitempty"`
-	// Elsewhere is the address at which another process responds with its server id.
+	// Elsewhere is the address at which another process responds with the asking member's server id, or empty.
 	Elsewhere string `json:"elsewhere,omitempty"`
 	// replacedBy is the address of a node that refused the question because its cluster was recovered from
 	// this one. No other field is set then.

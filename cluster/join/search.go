@@ -131,8 +131,8 @@ func (j *Joiner) probeAddress(address string) {
 	if err != nil {
 		return
 	}
-	// As in IsMember, a certificate that does not identify the member must be for a known host, and is
-	// enough only without a leader.
+	// As in IsMember, a certificate that does not identify the member is accepted only if it is for a known host and
+	// this node has no leader.
 	if !p.Covers(listed, core.NameOf(id)) && !p.IsNamed() && (j.Leadership.Get().LeaderID != "" || !j.isListed(p)) {
 		return
 	}

@@ -21,8 +21,8 @@ func (j *Joiner) Stay() {
 // sooner, but sends more requests during each long election.
 const duplicateCheckPause = 10
 
-// Elsewhere returns the address at which the server id runs in a process other than run, or "" if there is
-// none. Two such processes have copies of one data folder.
+// Elsewhere returns the address at which a second process runs with the server id, or "" if there is none. run
+// is the random id (Core.Run) of the first process. Two such processes have copies of one data folder.
 func (j *Joiner) Elsewhere(ctx context.Context, id, run string) string {
 	address := j.AddressOf(id)
 	switch {

@@ -15,10 +15,12 @@ import (
 // isProtected reports whether peers must authenticate with a cluster key or a certificate.
 func (j *Joiner) isProtected() bool { return j.Config.TLS != nil || j.Config.Key != nil }
 
-// IsMember reports whether a peer that names this node's cluster may act as a member. It must be in
-// the membership, with a certificate for its address. A node that lags behind may not know a new
-// member yet, or the new address of one, and must not keep it from being elected: without a
-// membership or a leader it takes any peer that is listed, has moved, or is vouched for.
+// IsMember reports whether a peer that names this node's cluster may act as a member. The peer must be in the
+// membership, with a certificate for its address.
+//
+// A node that lags behind may not know a new member or address yet, and must not keep that member from being
+// elected. So without a membership or a leader, it also accepts a peer whose certificate is for a known host or
+// names a member, and a peer in the membership of a member with a longer log.
 func (j *Joiner) IsMember(p transport.Peer) bool {
 	servers, v := j.KnownServers(), j.Leadership.Get()
 	if isAmong(p, servers) {
@@ -54,7 +56,8 @@ func (j *Joiner) keepLaterMembership(responses []RecallAnswer) {
 	}
 }
 
-// isVouchedFor reports whether a peer is in the membership of a member that is still ahead of this one.
+// isVouchedFor reports whether a peer is in the membership that was received from a member whose log is still
+// ahead of this node's.
 func (j *Joiner) isVouchedFor(p transport.Peer) bool {
 	later := j.later.Load()
 	return later != nil && isAmong(p, later.Servers) && j.logEnd().before(later.Last)

@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// raftLogger is hclog.Logger over slog, as far as Raft uses it.
+// raftLogger implements the part of hclog.Logger that Raft uses, and writes to slog.
 type raftLogger struct {
 	to      *slog.Logger
 	level   func(level slog.Level, message string, args []any) slog.Level // at which a message is logged

@@ -182,8 +182,9 @@ func (m *Members) checkAddress(ctx context.Context, q join.Request) *command.Err
 	return nil
 }
 
-// freeAddress gives a placeholder to the member that is still listed at the address of a node, because
-// Raft refuses duplicate addresses. That member gets its new address when it announces it.
+// freeAddress handles a node whose address is still listed for another member, because Raft refuses duplicate
+// addresses. It lists that member under an equivalent spelling (addressbook.Placeholder) until the member
+// announces its new address.
 func (m *Members) freeAddress(q join.Request) error {
 	servers := m.Servers()
 	listedAt := func(address string) int {

@@ -11,7 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// JoinFlags returns the flags with which a new node is started, as admission.Flags does.
+// JoinFlags returns the command-line flags that a new node needs to connect to the members and to have the same settings.
 func (m *Members) JoinFlags() []string {
 	return admission.Flags(m.Config.Settings, m.Config.TLS, m.Config.Key, m.Config.Insecure)
 }

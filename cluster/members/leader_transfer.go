@@ -10,12 +10,11 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Lead is the action that makes another voter lead. The others are those of package
-// voters.
+// Lead is the action that transfers leadership to another voter. Package voters defines the other actions.
 const Lead voters.Action = "lead"
 
-// MoveLeadership transfers leadership to the voter s, or to the best voter if s is the zero value. It refuses
-// a voter that is too unhealthy to keep the leadership, unless this node is too.
+// MoveLeadership transfers leadership to the voter s, or to the best voter if s is the zero value. It refuses a
+// voter that is too unhealthy to lead, unless this node is also too unhealthy to lead.
 func (m *Members) MoveLeadership(ctx context.Context, s voters.Server) *command.Error {
 	own := m.watch.HealthOf(m.ServerID())
 	found := s.Voter && s.Answers()

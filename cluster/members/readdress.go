@@ -23,7 +23,8 @@ type checkedMove struct {
 	taken     *command.Error
 }
 
-// checkMove returns nil unless the request is that of a member that may move to another address without a join token.
+// checkMove makes the calls that must precede a member's change of address, and returns their results. It
+// returns nil if the request is no change of address, is not authorized, or needs a join token.
 func (m *Members) checkMove(ctx context.Context, q join.Request) *checkedMove {
 	listed := m.AddressOf(q.ServerID)
 	if listed == "" || listed == q.Address {

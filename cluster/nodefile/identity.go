@@ -26,12 +26,13 @@ type Identity struct {
 	// Forming is the number of voters that the new cluster waits for. It is set only in the node that forms
 	// the cluster, until the cluster has had that many.
 	Forming int `json:"forming,omitempty"`
-	// JoinedForming is Forming for a node that joined the cluster while it was forming.
+	// JoinedForming is the number of voters that the new cluster waits for, in a node that joined while the cluster
+	// was forming.
 	JoinedForming int `json:"joined_forming,omitempty"`
-	// Started is set once Raft's store has a term. From then on, a store without a term has been lost.
+	// Started is set once Raft's store has a term. From then on, a store without a term means that the store was lost.
 	Started bool `json:"started,omitempty"`
-	// Remembers is set once memory.json exists. From then on, a missing file has been lost. Earlier versions
-	// wrote no such file.
+	// Remembers is set once memory.json exists. From then on, a missing file means that it was lost. Earlier
+	// versions wrote no such file.
 	Remembers bool `json:"remembers,omitempty"`
 	// Rejoining is set while a node whose folder is an older copy asks to join as a new incarnation.
 	Rejoining bool `json:"rejoining,omitempty"`
@@ -46,7 +47,7 @@ type Identity struct {
 // IdentityName is the name of the file of an Identity.
 const IdentityName = "node.json"
 
-// ErrNoIdentity is returned for a folder without the file.
+// ErrNoIdentity is returned for a data folder without node.json.
 var ErrNoIdentity = errors.New("no node file")
 
 // NewIdentity returns the identity of a new data folder, with a random incarnation.

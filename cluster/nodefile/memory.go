@@ -22,7 +22,7 @@ const MemoryName = "memory.json"
 
 const memoryVersion = 1
 
-// memoryFile is the content of the file.
+// memoryFile is the content of memory.json.
 type memoryFile struct {
 	Version int `json:"version"`
 	// Commit is the last entry that this node knew to be committed, with the term of that entry.
@@ -51,8 +51,9 @@ type Memory struct {
 	kept  bool // there is a file
 }
 
-// LoadMemory reads the file of a folder. A folder that is new, or that an earlier version has
-// written, has none.
+// LoadMemory reads memory.json from a data folder. If the file is missing, it returns an empty Memory, or
+// halt.ErrFolderIncomplete if expected is set. A folder that is new, or from an earlier version, has no such
+// file.
 func LoadMemory(dir string, expected bool) (*Memory, error) {
 	m := &Memory{path: filepath.Join(dir, MemoryName), now: memoryFile{Version: memoryVersion}}
 	b, err := os.ReadFile(m.path)
@@ -85,7 +86,7 @@ func (m *Memory) Commit() replication.Mark {
 	return m.now.Commit
 }
 
-// Committed records a later entry that is committed.
+// Committed records that an entry is committed, unless a later one is recorded already.
 func (m *Memory) Committed(c replication.Mark) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -105,7 +106,7 @@ func (m *Memory) Learn(marks map[string]replication.Mark) {
 	}
 }
 
-// Peers returns how much each member is known to have acknowledged.
+// Peers returns the last log position that each member is known to have acknowledged, by server id.
 func (m *Memory) Peers() map[string]replication.Mark {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -173,16 +174,17 @@ func (m *Memory) Save() error {
 	return err
 }
 
-// Exists reports whether there is a file.
+// Exists reports whether memory.json was loaded or has been saved.
 func (m *Memory) Exists() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.kept
 }
 
-// IsLost reports whether a member that has held, but had acknowledged had, must rejoin as a new member. It
-// need not with two voters, because both take part in every decision and the longer log wins. Nor need a
-// single voter, because no other could admit it. voters is 0 if the number is not known.
+// IsLost reports whether a member must rejoin as a new member because its stored progress (held) is behind the
+// progress that it once acknowledged (had). It returns false with two voters, because both take part in every
+// decision and the longer log wins, and with one voter, because no other could admit it. voters is 0 if the
+// number is not known.
 func IsLost(held, had replication.Mark, voters int) bool {
 	return held.Before(had) && voters != 1 && voters != 2
 }

@@ -82,10 +82,10 @@ func (a *Admission) addPending(account string, commands, bytes int, forwarded bo
 	}
 }
 
-// Pending returns all pending commands.
+// Pending returns the number and size of all pending commands, including forwarded ones.
 func (a *Admission) Pending() Load { return a.all.load() }
 
-// PendingOwn returns the pending commands of this node's own clients.
+// PendingOwn returns the number and size of the pending commands of this node's own clients.
 func (a *Admission) PendingOwn() Load { return a.own.load() }
 
 // Answered records the response time of a small or a large command.
@@ -118,7 +118,8 @@ func (a *Admission) NewLeader() {
 
 // Measured holds the measurements that an Admission has taken from responses and refusals.
 type Measured struct {
-	// Fastest is the fastest response since the current baseline began, 0 if there was none.
+	// Fastest is the shortest recent response time, which is the baseline for detecting slow responses, or 0 if
+	// there was none.
 	Fastest time.Duration
 	// SlowWindows is the number of consecutive windows with slow responses.
 	SlowWindows int

@@ -10,8 +10,8 @@ const (
 	slowResponse = 10 * time.Millisecond
 	slowRatio    = 4
 	alwaysSlow   = 500 * time.Millisecond
-	// baselineTime is the minimum lifetime of a baseline; the maximum is twice as long. While many
-	// commands are pending, the baseline is kept longer.
+	// baselineTime is the minimum lifetime of a baseline, the fastest recent response time; the maximum is twice as
+	// long. While many commands are pending, the baseline is kept longer.
 	baselineTime = time.Minute
 	// overloadWindows is the number of consecutive slow windows, each shorter than calmTime, after which
 	// the limiter engages. A higher value rides out longer bursts and disk stalls, but reacts later to
@@ -22,7 +22,7 @@ const (
 	decreaseFactor   = 0.8
 	increaseCommands = 16
 	increaseBytes    = 48 << 10
-	// calmTime without a slow window or a refusal disengages the limiter.
+	// calmTime is the time without a slow window or a refusal after which the limiter disengages.
 	calmTime = time.Second
 	// The limit never falls below minCommands and minBytes, which keep the log busy, nor below
 	// minAnySize commands of any size: large ones are slow without any overload.
@@ -77,9 +77,9 @@ func (p *latencies) isSlow() bool {
 	return p.fastestInWindow >= min(max(slowResponse, slowRatio*shorterOf(p.previousBaseline, p.baseline)), alwaysSlow)
 }
 
-// recordResponse records the response time of a small or a large command, and adjusts the limit. pending is
-// the load of this node's own clients. Below the minimum limit it does not prolong the limit, and below twice
-// the minimum it does not engage the limiter.
+// recordResponse records the response time of a small or a large command, and adjusts the limit. pending is the
+// load of this node's own clients. Slow responses engage the limiter only if pending is at least twice the
+// minimum limit, and keep it engaged only if pending is at least that minimum.
 func (l *limiter) recordResponse(now time.Time, took time.Duration, large bool, pending Load) {
 	of := &l.small
 	if large {
@@ -116,8 +116,9 @@ func (l *limiter) recordResponse(now time.Time, took time.Duration, large bool, 
 	}
 }
 
-// rotateBaselines begins a new period for the baselines once baselineTime has passed. While much is pending,
-// it keeps the old baselines, because all new responses may include time in the queue.
+// rotateBaselines starts a new measurement of the fastest response times once baselineTime has passed. If much
+// is set, many commands are pending, and it keeps the old times, because all new responses may include time in
+// the queue.
 func (l *limiter) rotateBaselines(now time.Time, much bool) {
 	age := now.Sub(l.baselineStart)
 	if much || l.isEngaged(now) || age < baselineTime {

@@ -107,8 +107,8 @@ func (s *Store) errMissing(index uint64) error {
 	return fmt.Errorf("%s: %w: entry %d is missing", s.path, halt.ErrLogDamaged, index)
 }
 
-// verifyEntries is Verify, but calls missing for each entry that the log lacks, and stops if that returns an
-// error.
+// verifyEntries reads the entries from low to high and verifies their checksums. It calls missing for each entry
+// that the log lacks, and stops if that returns an error.
 func (s *Store) verifyEntries(ctx context.Context, low, high uint64, missing func(index uint64) error) error {
 	first, last, err := s.indexRange()
 	for index := max(low, first); err == nil && last > 0 && index <= min(high, last) && ctx.Err() == nil; index++ {

@@ -25,22 +25,23 @@ const journalMark, keyJournalTerm = "journal", "JournalTerm"
 // journalPause is the time for which appends go straight to bbolt after the journal has found the disk full.
 const journalPause = time.Minute
 
-// journal stores small appends with one sync, where bbolt needs two. DESIGN.md explains it. Only the holder
-// of Store.writeLock may use it.
+// journal is a small write-ahead file in front of bbolt. It stores a small append with one sync, where bbolt
+// needs two (DESIGN.md). Only the holder of Store.writeLock may use it.
 type journal struct {
 	file *os.File    // nil if the store is read-only, or open for a recovery
 	info os.FileInfo // of file
 	pass uint64
 	next int // the sector of the next record; journalSectors sends the next append to bbolt
-	// failed is set if the content of the file or the mark is uncertain. The journal must then end before any
-	// other write.
+	// failed is set if a failed write has left the journal's content, or its marker in bbolt, uncertain. The journal
+	// must then be emptied into bbolt and removed before any other write.
 	failed          bool
 	record, sectors []byte // buffers
 }
 
 func (s *Store) journalPath() string { return filepath.Join(filepath.Dir(s.path), JournalName) }
 
-// withWriteLock runs a write that depends on the journal, and then checks that the store's files still exist.
+// withWriteLock runs write under writeLock, after ending a failed journal. It then checks that the store's files
+// still exist.
 func (s *Store) withWriteLock(write func() error) error {
 	s.writeLock <- struct{}{}
 	defer func() { <-s.writeLock }()
@@ -110,7 +111,8 @@ func continuesLog(logs []*raft.Log, last uint64) bool {
 	return last > 0
 }
 
-// storeInBolt stores the tail and further entries in one transaction. The journal then starts a new pass.
+// storeInBolt stores the entries that are only in the journal, followed by logs, in one bbolt transaction. The
+// journal is then reused from its first sector, with the next pass number.
 func (s *Store) storeInBolt(logs []*raft.Log) error {
 	j, tail := s.journal, s.tailEntries()
 	if j != nil {
@@ -154,8 +156,9 @@ func (s *Store) syncJournal(f *os.File) error {
 	return s.sync(f)
 }
 
-// deleteInBolt removes entries. If bbolt's last entry is among them, the old records would count again after a crash.
-// So an empty record starts a new pass first.
+// deleteInBolt removes the entries from low to high. If bbolt's last entry is among them, the journal's old
+// records would be replayed after a crash. So it first invalidates them with an empty record at the start of the
+// journal.
 func (s *Store) deleteInBolt(low, high uint64) error {
 	return s.withWriteLock(func() error {
 		last, err := s.lastInBolt()
@@ -192,7 +195,7 @@ func (s *Store) BeginJournal() {
 	})
 }
 
-// beginJournal creates the journal, if there is none, and then marks bbolt.
+// beginJournal creates the journal if there is none, and then records in bbolt that a journal is in use.
 func (s *Store) beginJournal() error {
 	if s.journal != nil {
 		return nil
@@ -239,8 +242,8 @@ func (s *Store) endJournal() error {
 	return s.removeJournal()
 }
 
-// ResetTerm is EndJournal for a new cluster. It also replaces the term and forgets the vote, so damage to
-// them does no harm. Raft must not run.
+// ResetTerm prepares the store for a new cluster: it moves the journal's entries into bbolt, removes the
+// journal, replaces the term and forgets the vote. So a damaged term or vote does no harm. Raft must not run.
 func (s *Store) ResetTerm(term uint64) error {
 	if err := s.storeInBolt(nil); err != nil {
 		return err
@@ -251,8 +254,8 @@ func (s *Store) ResetTerm(term uint64) error {
 	return s.removeJournal()
 }
 
-// removeJournal closes and removes the journal, for which bbolt must have no mark. If bbolt's file has been
-// replaced, the journal beside it belongs to another store, and stays.
+// removeJournal closes and removes the journal. bbolt must no longer record that a journal is in use. If bbolt's
+// file has been replaced, the journal beside it belongs to another store, and stays.
 func (s *Store) removeJournal() error {
 	if s.journal.file != nil {
 		_ = s.journal.file.Close() // its content no longer counts
@@ -283,9 +286,10 @@ var errJournalLost = fmt.Errorf("%s is lost, which has the latest entries: %w", 
 
 // JournalDamage describes the damage that the journal had when the store was opened.
 type JournalDamage struct {
-	// Harmless is damage beyond the last record.
+	// Harmless describes damage beyond the journal's last record, which loses no entries, or is nil.
 	Harmless error
-	// Lost is damage that may have destroyed acknowledged entries. Only a store for a recovery opens with it.
+	// Lost describes damage that may have destroyed acknowledged entries, or is nil. Such a store can be opened only
+	// for a recovery.
 	Lost error
 	// Stored is the last entry that the journal is known to have had before it lost entries, or 0.
 	Stored uint64
@@ -324,7 +328,7 @@ func (s *Store) loadJournal() error {
 	return s.Damage.Lost
 }
 
-// loadRemains is loadJournal for a recovery, which accepts that entries are lost.
+// loadRemains loads the journal for a recovery. Unlike loadJournal, it returns no error if entries are lost.
 func (s *Store) loadRemains() error {
 	if err := s.loadJournal(); s.Damage.Lost == nil {
 		return err
@@ -357,7 +361,8 @@ func (s *Store) takeJournal() error {
 	return nil
 }
 
-// closeJournal ends a writable journal. On a full disk it stays, as after a crash.
+// closeJournal moves the entries of a writable journal into bbolt, and removes the journal. If the disk is full,
+// the file stays, as after a crash.
 func (s *Store) closeJournal() error {
 	s.writeLock <- struct{}{}
 	defer func() { <-s.writeLock }()

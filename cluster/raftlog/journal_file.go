@@ -189,8 +189,8 @@ func mayHideRecord(b []byte, labels []label, at int, pass uint64) bool {
 	if l := labels[at]; l != (label{}) {
 		return l.pass == pass && slices.Contains(labels[at:min(at+l.count, journalSectors)], label{})
 	}
-	// The first sector may have begun a later pass. Another one is unused if its label still names a record of an
-	// earlier pass, unless the number of that pass is the damaged part.
+	// The sector is damaged. Sector 0 may always have begun a record. Any other sector held none if its label still
+	// names a record of an earlier pass through the file, unless the pass number itself is the damaged part.
 	sector := slices.Clone(b[at*sectorBytes:][:sectorBytes])
 	l := labelOf(sector)
 	binary.BigEndian.PutUint64(sector[4:], pass)

@@ -8,9 +8,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// A log that lacks the last entry of an installed snapshot must go (figure 13 of the Raft paper), and Raft v1.7.3 keeps
-// it. Some of its entries may never have been committed. The node would archive them, and as a leader send them as
-// committed ones.
+// A log that lacks the last entry of an installed snapshot must be discarded (figure 13 of the Raft paper), but
+// Raft v1.7.3 keeps it. Some of its entries may never have been committed. The node would archive them, and as a
+// leader send them as committed ones.
 
 // DropReplaced removes the entries up to index, unless the log has the entry with that index and term, which
 // is the last one in the state. It keeps later entries, because a running Raft relies on them and replaces
@@ -23,8 +23,9 @@ func (s *Store) DropReplaced(index, term uint64) error {
 	return s.deleteInBolt(0, index)
 }
 
-// DropForeign is DropReplaced, but removes all entries if the one after index has an earlier term, and so
-// cannot follow the state. Raft must not run.
+// DropForeign removes entries that do not belong to a state whose last entry has the given index and term. If
+// the entry after index has an earlier term, it empties the log. Otherwise it calls DropReplaced. Raft must not
+// run.
 func (s *Store) DropForeign(index, term uint64) error {
 	next, err := s.termAt(index + 1)
 	if err != nil {
@@ -36,8 +37,8 @@ func (s *Store) DropForeign(index, term uint64) error {
 	return s.deleteInBolt(0, math.MaxUint64)
 }
 
-// Tidy is Verify for the entries up to index, the last one in the state. It also removes the entries before a
-// gap, because earlier versions kept entries that a snapshot had replaced.
+// Tidy verifies the checksums of the entries up to index, the last one in the state. If there is a gap, it
+// removes the entries before it, because earlier versions kept entries that a snapshot had replaced.
 func (s *Store) Tidy(ctx context.Context, index uint64) error {
 	var missing uint64
 	err := s.verifyEntries(ctx, 0, index, func(at uint64) error {
@@ -50,7 +51,8 @@ func (s *Store) Tidy(ctx context.Context, index uint64) error {
 	return s.deleteInBolt(0, missing)
 }
 
-// isReplaced reports whether the log begins before the end of a state, and does not have its last entry.
+// isReplaced reports whether the log begins at or before index, but has no entry with that index and term. A
+// snapshot has then replaced the log's entries.
 func (s *Store) isReplaced(index, term uint64) (bool, error) {
 	first, err := s.FirstIndex()
 	if err != nil || first == 0 || first > index {

@@ -159,7 +159,8 @@ func (s RaftStore) DeleteRange(low, high uint64) error {
 // The keys of Raft's stable store.
 const keyTerm, keyVoteTerm, keyVoteCandidate = "CurrentTerm", "LastVoteTerm", "LastVoteCand"
 
-// Set implements raft.StableStore. The candidate of a vote is followed by its term.
+// Set implements raft.StableStore. After the candidate of a vote, it also stores the vote's term, which
+// SetUint64 has deferred.
 func (s RaftStore) Set(key, value []byte) error {
 	err := s.Store.Set(key, value)
 	if err == nil && string(key) == keyVoteCandidate {

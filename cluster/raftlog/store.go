@@ -56,7 +56,7 @@ type Store struct {
 	MayTruncate func(low, last uint64) error
 	// Leads, if set, reports whether this node leads.
 	Leads func() bool
-	// SnapshotsInRow counts the snapshots since the last append that ended within the log.
+	// SnapshotsInRow counts the snapshots installed since the last append that did not reach beyond the end of the log.
 	SnapshotsInRow atomic.Int32
 
 	// Needed, if set, returns the first entry that a member needs to catch up, or 0. The log keeps the
@@ -88,13 +88,14 @@ func Open(dir string, seconds prometheus.Observer) (*Store, error) {
 	return openWritable(dir, seconds, (*Store).takeJournal)
 }
 
-// OpenRemains is Open for a recovery: if the journal is lost or damaged, the store has the entries before the damage.
-// The folder remains unfit for Open until the first write, EndJournal or ResetTerm.
+// OpenRemains opens the store for a recovery. Unlike Open, it accepts a lost or damaged journal, and keeps the
+// entries before the damage. Open refuses the folder until the first write, EndJournal or ResetTerm.
 func OpenRemains(dir string, seconds prometheus.Observer) (*Store, error) {
 	return openWritable(dir, seconds, (*Store).loadRemains)
 }
 
-// OpenStoppedRemains is OpenStopped, but accepts the same damage as OpenRemains.
+// OpenStoppedRemains opens the store of a stopped node read-only. Unlike OpenStopped, it accepts a lost or
+// damaged journal.
 func OpenStoppedRemains(dir string) (*Store, error) {
 	return openStore(filepath.Join(dir, FileName), openStoppedBolt, (*Store).loadRemains)
 }
@@ -288,8 +289,8 @@ func (s *Store) Set(key, value []byte) error {
 	return s.runTransaction(func() error { return s.bolt.Set(key, value) })
 }
 
-// maxStuckStep is the longest time between two calls of Stuck that counts. A higher value takes longer pauses of
-// the process for a stuck disk; below the time between two calls, a stuck disk is found too late.
+// maxStuckStep is the most time that Stuck counts between two of its calls. A higher value mistakes longer
+// pauses of the process for a stuck disk. A value below the interval of the calls detects a stuck disk too late.
 const maxStuckStep = 2 * time.Second
 
 // Stuck returns for how long the running append has taken, or 0 if none runs. Call it every second. At most
@@ -352,7 +353,8 @@ func (s *Store) Hold(from uint64) { s.held.Store(from) }
 // the file grows with it and never shrinks.
 const heldBytes = 512 << 20
 
-// lastRemovable returns the last entry up to high that Raft may remove at the beginning of the log.
+// lastRemovable returns the index, at most high, up to which Raft may truncate the beginning of the log without
+// losing entries that Hold or Needed keep. last is the log's last index.
 func (s *Store) lastRemovable(high, last uint64) uint64 {
 	holds := []uint64{s.held.Load()}
 	if s.Needed != nil {

@@ -29,7 +29,7 @@ func (r *Reader) Confirm(ctx context.Context) (index uint64, err *command.Error)
 	return r.confirms.awaitNext(ctx, r.Ctx)
 }
 
-// ConfirmSoon starts a confirmation of this leader in the background, which keeps LeaderContact current.
+// ConfirmSoon asks the voters in the background to confirm this node as the leader, which keeps LeaderContact current.
 func (r *Reader) ConfirmSoon() { r.confirms.addCaller() }
 
 // confirmLeadership returns the commit index, once a majority of the voters has responded that it knows no
@@ -62,7 +62,7 @@ func (f *confirmer) confirmLeadership() (uint64, *command.Error) {
 	return now.Index, nil
 }
 
-// roundTime returns the time limit of a round, which allows for the most distant voter.
+// roundTime returns the timeout for asking the voters to confirm this leader, which allows for the most distant voter.
 func (r *Reader) roundTime() time.Duration {
 	limit, own := r.Config.Heartbeat, r.Raft().ID
 	for _, s := range r.Servers() {

@@ -59,8 +59,8 @@ func (r *Reader) askLeader() (uint64, *command.Error) {
 	if v.Leading || v.LeaderAddr == "" {
 		return 0, command.Errorf(command.CodeNoLeader, "the leader has just changed")
 	}
-	// The leader may have a round under way and needs another one. Its distance from the voters is
-	// at most its distance from this node plus theirs.
+	// The leader may have to finish one round of calls to the voters before it starts the one for this request. Its
+	// round trip to a voter is at most the sum of this node's round trips to both.
 	ctx, cancel := context.WithTimeout(v.Epoch, r.TimeFor(v.LeaderID, core.ProbeTime)+r.roundTime())
 	defer cancel()
 	code, body, err := r.CallMember(ctx, v.LeaderID, core.MethodReadIndex, nil)
@@ -88,9 +88,9 @@ func (r *Reader) HandleReadIndex(ctx context.Context, _ []byte) (command.Code, [
 	return command.CodeOK, binary.AppendUvarint(nil, index)
 }
 
-// HeardWithin returns an error if this node has not heard from a leader within limit. A leader
-// counts as heard if a majority of the voters has confirmed it within limit, or does so now; the
-// index is then the commit index of that moment. Otherwise it is 0.
+// HeardWithin returns an error if this node has not heard from a leader within limit. On the leader, it instead
+// requires that a majority of the voters has confirmed its leadership within limit, or does so now, and returns
+// the commit index of that moment. On other nodes the index is 0.
 func (r *Reader) HeardWithin(ctx context.Context, limit time.Duration) (uint64, error) {
 	if err := r.Absent(); err != nil {
 		return 0, err
@@ -114,7 +114,7 @@ func (r *Reader) HeardWithin(ctx context.Context, limit time.Duration) (uint64, 
 	}
 }
 
-// heardWithin is HeardWithin for a node that is not the leader.
+// heardWithin returns an error if this node, which is not the leader, has not heard from a leader within limit.
 func (r *Reader) heardWithin(v core.View, limit time.Duration) error {
 	at := r.LastHeard(v)
 	if at.IsZero() {

@@ -2,7 +2,7 @@ package read
 
 import "github.com/prometheus/client_golang/prometheus"
 
-// metrics count the rounds that find read indexes.
+// metrics count the requests for a read index, each of which serves a group of concurrent reads.
 type metrics struct {
 	rounds       *prometheus.CounterVec
 	roundCallers *prometheus.HistogramVec

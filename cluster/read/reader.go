@@ -21,7 +21,8 @@ func New(c *core.Core, w *watch.Watcher) *Reader {
 	return &Reader{Core: c, watch: w, confirms: newRounds(), asks: newRounds(), metrics: newMetrics()}
 }
 
-// Start runs the rounds of the leader and of the follower.
+// Start starts the goroutines that obtain read indexes: from the voters while this node leads, and otherwise
+// from the leader.
 func (r *Reader) Start() {
 	r.Tasks.Go(func() {
 		f := &confirmer{r: r, slots: map[raft.ServerID]chan struct{}{}}

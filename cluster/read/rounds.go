@@ -16,7 +16,7 @@ type rounds struct {
 	wake chan struct{} // holds a token while there is a next round
 }
 
-// round is one run. Its index and err are set before done is closed.
+// round is one request for a read index, which several callers share. Its index and err are set before done is closed.
 type round struct {
 	callers int
 	done    chan struct{}
@@ -27,7 +27,7 @@ type round struct {
 // newRounds returns rounds that begin once run is called.
 func newRounds() *rounds { return &rounds{wake: make(chan struct{}, 1)} }
 
-// addCaller counts a caller into the next round.
+// addCaller adds a caller to the next round, which it creates if necessary, and returns that round.
 func (r *rounds) addCaller() *round {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -48,7 +48,8 @@ func (r *rounds) beginNext() *round {
 	return b
 }
 
-// run calls ask once for each round, and then seen, until ctx ends.
+// run executes one round after another until ctx ends. It calls ask for each round's result, and then passes the
+// round to seen.
 func (r *rounds) run(ctx context.Context, ask func() (uint64, *command.Error), seen func(*round)) {
 	for {
 		select {

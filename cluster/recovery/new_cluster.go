@@ -46,8 +46,8 @@ func Found(ctx context.Context, dir string, m StateMachine) (cluster string, err
 	return foundCluster(ctx, dir, m, next, replication.Mark{Term: term, Index: index}, false)
 }
 
-// Begin marks an empty data folder as one that a command is still making, so that no node starts
-// from it before Found has returned.
+// Begin marks an empty data folder as unfinished, so that no node starts from it before Found has returned.
+// command names the operator's command that is filling the folder.
 func Begin(dir, node, command string) error {
 	identity, err := nodefile.NewIdentity(node)
 	if err != nil {

@@ -52,8 +52,8 @@ func (r *Remains) Lost() uint64 { return max(r.Committed.Index, r.Stored, r.Last
 type Member struct {
 	Name, Address string
 	Voter         bool
-	// Had marks the progress that the member was known to have acknowledged. Entries after Remains.Last
-	// are lost.
+	// Had is the last log position that the member was known to have acknowledged. If it is after Remains.Last, a
+	// recovery loses the entries in between.
 	Had replication.Mark
 	// Running is set if some program accepts connections at the member's address.
 	Running bool
@@ -72,8 +72,8 @@ func Survey(ctx context.Context, dir string, m StateMachine) (Remains, error) {
 	return SurveyStopped(ctx, dir, index, term, members)
 }
 
-// SurveyStopped is Survey without a state machine. index and term identify the last entry in the state, and
-// members is the membership at that entry.
+// SurveyStopped describes the data in the folder of a stopped node as Survey does, but needs no state machine.
+// index and term identify the last entry in the state, and members is the membership at that entry.
 func SurveyStopped(ctx context.Context, dir string, index, term uint64, members []raft.Server) (r Remains, err error) {
 	own, err := nodefile.LoadIdentity(dir)
 	if err != nil {

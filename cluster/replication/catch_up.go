@@ -17,7 +17,7 @@ type catchUp struct {
 	moved time.Time // when a snapshot ended, or from grew
 }
 
-// beginSnapshot notes that a peer needs the log behind a snapshot.
+// beginSnapshot records that a peer is receiving a snapshot at m, and will need the log entries after it.
 func (p *Progress) beginSnapshot(id raft.ServerID, m Mark) {
 	p.changePeer(id, func(known *Peer) {
 		if known.catchUp.term != m.Term {

@@ -113,7 +113,7 @@ func (p *earlyPipeline) sendRequest(q *raft.AppendEntriesRequest, r *raft.Append
 	return f, err
 }
 
-// sendOffers sends entries early, until the pipeline is closed.
+// sendOffers sends the entries that the leader is still writing to its own log, until the pipeline is closed.
 func (p *earlyPipeline) sendOffers() {
 	for {
 		select {
@@ -142,7 +142,8 @@ func (p *earlyPipeline) sendEarly(q raft.AppendEntriesRequest) {
 	}
 }
 
-// passResponses hands each response to Raft once Raft has asked to send the entries, until the pipeline is closed.
+// passResponses passes the peer's responses to Raft, until the pipeline is closed. It holds back a response for
+// entries that were sent early until Raft has asked to send them.
 func (p *earlyPipeline) passResponses() {
 	var held []raft.AppendFuture
 	for {

@@ -16,7 +16,7 @@ import (
 const (
 	// beatRoundTrips is the number of round trips that a heartbeat may take, including the handshakes of a new connection.
 	beatRoundTrips = 6
-	// nearRoundTrip is the distance up to which those round trips fit into the lease.
+	// nearRoundTrip is the longest round-trip time at which beatRoundTrips round trips fit into the leader's lease.
 	nearRoundTrip = 20 * time.Millisecond
 )
 
@@ -29,7 +29,8 @@ type beat struct {
 	err      error
 }
 
-// appendHeartbeat is AppendEntries for a heartbeat. Raft makes one call per peer at a time.
+// appendHeartbeat sends a heartbeat. For a distant peer, it reports success while the heartbeat is in flight and
+// not overdue. Raft makes one call per peer at a time.
 func (t *Transport) appendHeartbeat(id raft.ServerID, a raft.ServerAddress, q *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) error {
 	roundTrip := t.roundTrip(id)
 	stored, _ := t.beats.Load(id)

@@ -13,14 +13,16 @@ import (
 // the entry only once that is committed, for which it is not needed.
 
 const (
-	// commitWait is the maximum time that a request waits for that commit. commitPoll is the polling interval.
+	// commitWait is the maximum time that a request waits for the commit of a membership change that takes its
+	// peer's vote away. commitPoll is the polling interval.
 	commitWait = time.Second
 	commitPoll = 5 * time.Millisecond
 )
 
 var errNotCommitted = errors.New("a change of the members that leaves this one without a vote is not committed yet")
 
-// awaitLostVote returns once a request leaves its peer without a vote by committed entries alone.
+// awaitLostVote delays a request whose entries demote or remove its peer, until that membership change is
+// committed. It returns errNotCommitted after commitWait, or if this server is no longer the leader.
 func (t *Transport) awaitLostVote(peer raft.ServerID, q *raft.AppendEntriesRequest) error {
 	r, index := t.requests.owner.Load(), lostVoteAt(peer, q)
 	if index == 0 || r == nil {
@@ -34,8 +36,9 @@ func (t *Transport) awaitLostVote(peer raft.ServerID, q *raft.AppendEntriesReque
 	return nil
 }
 
-// lostVoteAt returns the index of a membership in which the peer has no vote, if the request does not commit it, or 0.
-// Memberships of earlier terms do not count: the leader may not know yet that they are committed, and may need the peer.
+// lostVoteAt returns the index of an uncommitted membership entry in a request that leaves the peer without a
+// vote, or 0 if there is none. Entries of earlier terms do not count: the leader may not know yet that they are
+// committed, and may need the peer to commit them.
 func lostVoteAt(peer raft.ServerID, q *raft.AppendEntriesRequest) uint64 {
 	votes := func(s raft.Server) bool { return s.ID == peer && s.Suffrage == raft.Voter }
 	for _, e := range slices.Backward(q.Entries) {

@@ -62,9 +62,9 @@ func (n *notifier) readCounts(id raft.ServerID) (told, failures uint64) {
 	return n.notified, n.failures[id]
 }
 
-// awaitNotification returns once there are more notifications than seen, or after most. It returns at once if
-// the log has entries after sent, because Raft stores entries before it counts them, and may still have to
-// send them.
+// awaitNotification waits until the count of notifications differs from seen, but no longer than most. It
+// returns at once if the log has entries after the index sent, because Raft stores entries before it advances
+// its last index, and may still have to send them.
 func (n *notifier) awaitNotification(seen, sent uint64, most time.Duration) {
 	n.mu.Lock()
 	if n.notified != seen || n.last > sent {

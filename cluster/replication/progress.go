@@ -165,7 +165,7 @@ func (p *Progress) Cut(id raft.ServerID) {
 	}
 }
 
-// CutAll is Cut for all peers. Raft does not end while a sender waits in a pipeline.
+// CutAll closes the pipelines to all peers. Raft cannot shut down while a sender waits in a pipeline.
 func (p *Progress) CutAll() {
 	p.mu.Lock()
 	peers := slices.Collect(maps.Keys(p.peers))

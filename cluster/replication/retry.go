@@ -14,7 +14,7 @@ import (
 const (
 	// absencePoll is the interval at which a request for an absent peer checks whether the peer is back.
 	absencePoll = 50 * time.Millisecond
-	// refusalPause follows a request that a peer could not store.
+	// refusalPause is the pause after a request whose entries a peer could not store.
 	refusalPause = 250 * time.Millisecond
 )
 

@@ -72,7 +72,7 @@ func (t *Transport) SendEarly() (writing func(entries []*raft.Log)) {
 	return t.early.offerEntries
 }
 
-// Notify says that there may be something to send, such as a commit, or nothing more to send at all.
+// Notify wakes the idle pipelines, because there may be a new commit index to send, or because their work has ended.
 func (t *Transport) Notify() { t.news.notify() }
 
 // Notifying returns a log that notifies the transport of new entries. stored is called with the outcome of
@@ -114,7 +114,8 @@ func (t *Transport) dialTarget(id raft.ServerID, a raft.ServerAddress) raft.Serv
 // Consumer implements raft.Transport.
 func (t *Transport) Consumer() <-chan raft.RPC { return t.requests.toRaft }
 
-// SetHeartbeatHandler implements raft.Transport. It does nothing, see requests.
+// SetHeartbeatHandler implements raft.Transport. It ignores Raft's handler, which races with Raft's main
+// goroutine. The type requests handles heartbeats instead.
 func (t *Transport) SetHeartbeatHandler(func(raft.RPC)) {}
 
 // Close implements raft.WithClose. Further calls do nothing.

@@ -39,7 +39,8 @@ func (q *requests) forgetLeader() {
 	}
 }
 
-// busyVoting is the minimum time that Raft must have been busy for a pre-vote to count as overtaken.
+// busyVoting is the minimum time that a pre-vote request must have waited for Raft before this server assumes
+// that it was storing its own vote meanwhile, and refuses the request.
 const busyVoting = 50 * time.Millisecond
 
 // refuseOvertakenPreVote refuses a pre-vote, and returns true, if this server was still storing its own vote in

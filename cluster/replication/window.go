@@ -24,8 +24,8 @@ const (
 	MostInFlight = 64
 	// leastInFlight is the window on a LAN: the peer stores one request while the next one waits.
 	leastInFlight = 2
-	// leastService is the lowest time that a request is assumed to take at the peer. A lower value
-	// sends more and smaller requests to distant peers.
+	// leastService is the minimum time that a peer is assumed to need to store one request. A lower value sends more
+	// and smaller requests to distant peers.
 	leastService = 4 * time.Millisecond
 )
 

@@ -2,7 +2,7 @@ package voters
 
 import "fmt"
 
-// Action is a change of one server.
+// Action is a membership change that concerns one server: its promotion, demotion or removal.
 type Action string
 
 // The actions.
@@ -14,7 +14,7 @@ const (
 
 var doing = map[Action]string{Remove: "removing", Promote: "promoting", Demote: "demoting"}
 
-// afterAction returns the voters after an action.
+// afterAction returns the counts of voters as they would be after an action on a server.
 func (c Count) afterAction(a Action, s Server) Count {
 	c.add(s, -1)
 	if a == Promote {

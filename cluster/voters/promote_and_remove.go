@@ -38,11 +38,11 @@ func (r Rules) Next(servers []Server, forming bool) (Action, Server, bool) {
 	return "", Server{}, false
 }
 
-// Waits returns why a learner is not promoted yet; empty if it is due.
+// Waits returns why a learner is not promoted yet, or "" if its promotion is due.
 //
-// An even number of voters tolerates no more losses than the odd one below it, and if the new voter
-// fails, one loss fewer. So nothing is gained by haste there, and the learner first has to prove
-// stable. A learner that makes the number odd can only help.
+// An even number of voters tolerates no more losses than the odd number below it, and one loss fewer if the new
+// voter fails. So a learner that would make the number even must first keep up for PromoteAfter. A learner that
+// makes the number odd can only help.
 func (r Rules) Waits(servers []Server, s Server, forming bool) string {
 	c := CountOf(servers)
 	switch {

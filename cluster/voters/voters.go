@@ -20,14 +20,14 @@ type Server struct {
 	health.Health
 	// Away is the time for which the member has responded to no poll, heartbeat or append.
 	Away time.Duration
-	// Applied is the index up to which it has applied the log.
+	// Applied is the index up to which the member has applied the log.
 	Applied uint64
 	// CaughtUp is set if the member keeps up with the log. Stable is the time for which it has done so.
 	CaughtUp bool
 	Stable   time.Duration
 	// Stays is the reason why the member must stay a learner, or empty if it may vote.
 	Stays string
-	// Preferred says that the leader's settings name it as a preferred leader.
+	// Preferred is set if the leader's settings name the member as a preferred leader.
 	Preferred bool
 }
 

@@ -41,7 +41,7 @@ func (c *digestComparison) recordDigest(member string, index uint64, digest stri
 	}
 }
 
-// AgreedIndex returns the last index at which a majority agreed.
+// AgreedIndex returns the last log index at which a majority of the voters had the same digest of the state.
 func (c *digestComparison) AgreedIndex() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -93,8 +93,8 @@ func (c *digestComparison) evaluateDigests(self string, servers []raft.Server, l
 	return c.agreed, differ, news
 }
 
-// findMajority notes the digest of a majority of the voters. It reports whether the voters have several
-// digests, and whether one of them is silent.
+// findMajority records the digest that a majority of the voters has, if there is one. It reports whether the
+// voters have different digests, and whether any voter has not sent one.
 func (c *digestComparison) findMajority(servers []raft.Server, known map[string]string) (several, silent bool) {
 	votes, voters := map[string]int{}, 0
 	for _, s := range servers {

@@ -18,8 +18,8 @@ import (
 // Before that, it hands over to a healthy voter, if there is one.
 
 const (
-	// diskInterval is the interval at which a node checks its free space. It bounds how much is written
-	// below the watermark.
+	// diskInterval is the interval at which a node checks its free space. It bounds how much is written before the
+	// node notices a nearly full disk.
 	diskInterval = 500 * time.Millisecond
 	// yieldTime is the time for which a leader on a LAN whose disk is low still accepts writes while it
 	// transfers leadership. A lower value refuses writes that the next leader could accept.

@@ -6,7 +6,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// silenceExpiry is the time for which a failed heartbeat counts as evidence. Raft reports each further
+// silenceExpiry is the time for which a failed heartbeat marks a voter as unreachable. Raft reports each further
 // failure, but it reports the recovery only once, and that event may be dropped.
 const silenceExpiry = time.Minute
 

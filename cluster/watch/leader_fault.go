@@ -44,7 +44,8 @@ type confirmedFault struct {
 	refuses bool
 }
 
-// diagnosis follows one leaderFault through the probes. It belongs to the goroutine that probes.
+// diagnosis tracks one reason why this node cannot use a leader, across successive probes of the members. It
+// belongs to the goroutine that probes.
 type diagnosis struct {
 	leaderFault
 	since, confirmed time.Time
@@ -185,8 +186,8 @@ func (w *Watcher) describeFault(f leaderFault) string {
 		"check that the voters reach each other, and their logs"
 }
 
-// handshakeFaultOr describes a failed handshake with a node. If fault is empty, the calls got no response,
-// and it returns advice.
+// handshakeFaultOr returns a message about the failed handshake with a node. If fault is empty, because the
+// calls got no response at all, it returns the text advice instead.
 func handshakeFaultOr(fault, node, advice string) string {
 	if fault == "" {
 		return advice

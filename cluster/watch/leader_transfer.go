@@ -9,9 +9,9 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/voters"
 )
 
-// Times of a leader that hands over by itself, in multiples of Config.PollInterval.
+// Pauses between a leader's automatic leadership transfers, in multiples of Config.PollInterval.
 const (
-	// surveyPolls separates two surveys that find no successor: 3 s.
+	// surveyPolls is the pause after the leader has asked the voters whom they can dial, and found no successor: 3 s.
 	surveyPolls = 6
 	// unreachablePausePolls is the first pause between two transfers by a leader that cannot be dialled: 5 s.
 	unreachablePausePolls = 10
@@ -70,7 +70,8 @@ func (w *Watcher) pollIntervals(count int) time.Duration {
 	return time.Duration(count) * w.Config.PollInterval
 }
 
-// mayTransfer reports whether the pauses after the last survey, and after the last transfer for a reason, are over.
+// mayTransfer reports whether this leader may try a leadership transfer for a reason: the pauses after the last
+// search for a successor, and after the last transfer for that reason, are over.
 func (t *Term) mayTransfer(reason transferReason) bool {
 	b := t.w.backoffs[reason].Load()
 	return t.epoch.Err() == nil && !t.w.Stopping.Load() &&
@@ -94,7 +95,8 @@ func (t *Term) transferWithBackoff(reason transferReason, to string, firstPause 
 	_ = t.w.TransferTo(t.epoch, to) // which logs it
 }
 
-// successors returns the other voters that could take over at once, and keep their votes.
+// successors returns the other voters that could become the leader at once: they are healthy, caught up, and not
+// due to be demoted.
 func (w *Watcher) successors(all []voters.Server) []voters.Server {
 	return slices.DeleteFunc(slices.Clone(all), func(s voters.Server) bool {
 		return s.ID == w.ServerID() || !s.Voter || !s.Leads() || !s.CaughtUp || s.Stays != ""

@@ -90,8 +90,9 @@ func (w *Watcher) HealthOf(id string) health.Health {
 	return signs.Health()
 }
 
-// PatientMembers is Members, but voters that have only just missed a call keep the health that they last reported. So
-// one lost call refuses no writes, and does not hide a full disk.
+// PatientMembers returns this leader's observations of all members. Unlike in Members, voters that have only
+// just missed a call keep the health that they last reported. So one lost call refuses no writes, and does not
+// hide a full disk.
 func (w *Watcher) PatientMembers() []voters.Server {
 	all := w.Members()
 	for i, s := range all {

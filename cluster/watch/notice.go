@@ -89,7 +89,7 @@ func (w *Watcher) HandleNotice(_ context.Context, body []byte) (command.Code, []
 	return command.CodeInvalidValue, []byte("no member has that id")
 }
 
-// MajorityLeft reports whether the voters that have not announced a stop are no majority.
+// MajorityLeft reports whether so many voters have announced a stop that the remaining ones are no majority.
 func (w *Watcher) MajorityLeft() bool {
 	voters, here := w.VotersThat(func(id string) bool { return !w.isLeaving(id) })
 	return here <= voters/2

@@ -146,7 +146,7 @@ type pollQuestion struct {
 type PollMessage struct {
 	ServerID string `json:"server_id"`
 	Applied  uint64 `json:"applied"`
-	// Run is the member's Core.Run. Earlier versions do not send it.
+	// Run is the random id of the member's process. Earlier versions do not send it.
 	Run string `json:"run,omitempty"`
 	// Features is the newest feature level that the member supports. Earlier versions do not send it.
 	Features uint64 `json:"features,omitempty"`
@@ -163,7 +163,7 @@ type PollMessage struct {
 	// earlier versions send neither.
 	Leader string `json:"leader,omitempty"`
 	Term   uint64 `json:"term,omitempty"`
-	// Dialled is set if the poll asked the member to call all voters.
+	// Dialled lists the voters that the member could not reach. It is nil unless the poll asked the member to call all voters.
 	Dialled *dialReport `json:"dialled,omitempty"`
 	// Rejected says why the handshake of the member's last call to the asking node has failed. Members of earlier
 	// versions do not send it.

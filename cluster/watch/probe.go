@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/core"
 )
 
-// probePause separates two probes of a member.
+// probePause is the interval at which a node without a responding leader polls the other members.
 const probePause = 200 * time.Millisecond
 
 // watchReach probes the members while this node has no leader that responds, until the node ends.

@@ -24,7 +24,7 @@ type expectation struct {
 
 // expectations lists the messages that Raft logs even on a healthy cluster.
 var expectations = map[string]expectation{
-	// No leader: at the start, or because the leader has said that it stops.
+	// An election is expected just after the start, or if the leader has announced that it stops.
 	"heartbeat timeout reached, starting election": {slog.LevelInfo, func(w *Watcher, a logging.Args) bool {
 		return w.isStarting() || w.leaderLeft(a.Get("last-leader-id"))
 	}},
@@ -37,12 +37,12 @@ var expectations = map[string]expectation{
 	"rejecting pre-vote request since our last index is greater": {slog.LevelInfo, nil},
 	"rejecting vote request since our last term is greater":      {slog.LevelInfo, nil},
 	"rejecting pre-vote request since our last term is greater":  {slog.LevelInfo, nil},
-	// A member that has just come back may stand before the leader has found it. After a start, two may stand at
-	// the same time.
+	// A member that has just come back may start an election before the leader has reached it. After a start, two
+	// members may do so at the same time.
 	"rejecting vote request since we have a leader":     {slog.LevelInfo, isFromReturnedMember},
 	"rejecting pre-vote request since we have a leader": {slog.LevelInfo, isFromReturnedMember},
 
-	// A member that has said that it stops. These come again and again while it is away.
+	// Raft repeats these messages for as long as a member is away. They are expected if that member has announced its stop.
 	"failed to make requestVote RPC":          {slog.LevelDebug, func(w *Watcher, a logging.Args) bool { return w.isStarting() || concernsLeavingMember(w, a) }},
 	"failed to contact":                       {slog.LevelInfo, lateContact},
 	"failed to appendEntries to":              {slog.LevelDebug, concernsLeavingMember},
@@ -55,7 +55,8 @@ var expectations = map[string]expectation{
 		return w.Stopping.Load() || w.MajorityLeft()
 	}},
 
-	// A member whose log is behind: it is new, or was away. If the log no longer has the entries that it needs, it gets a snapshot.
+	// These messages are expected for a member whose log is behind because it is new or was away. If the leader's
+	// log no longer has the entries that the member needs, it gets a snapshot.
 	"failed to get log": {slog.LevelInfo, func(w *Watcher, a logging.Args) bool {
 		first, err := w.Store.FirstIndex()
 		return err == nil && a.Index("index") < first
@@ -65,11 +66,11 @@ var expectations = map[string]expectation{
 	}},
 	"appendEntries rejected, sending older logs": {slog.LevelInfo, func(w *Watcher, a logging.Args) bool { return w.mayBeBehind(a) }},
 
-	// This node has just started, and its state holds all that is committed: Raft does not count
-	// the state before that.
+	// Just after a start, Raft may not know yet that the state already holds all committed entries, so this message
+	// is expected.
 	"skipping application of old log": {slog.LevelInfo, func(w *Watcher, _ logging.Args) bool { return w.justStarted() }},
 
-	// This node hands the leadership over, or stops.
+	// A newer term is expected if this node has just transferred leadership, or is stopping.
 	"peer has newer term, stopping replication": {slog.LevelInfo, func(w *Watcher, _ logging.Args) bool {
 		since := w.HandedOver.Load()
 		return w.Stopping.Load() || since != nil && time.Since(*since) < reconnectGrace
@@ -91,8 +92,8 @@ func concernsLeavingMember(w *Watcher, a logging.Args) bool {
 		strings.Contains(fmt.Sprint(a.Get("error")), "this node is "+id+",")
 }
 
-// lateContact reports whether the response to a heartbeat is late by less than the lease. The next check
-// finds it longer if the member has died.
+// lateContact reports whether Raft's warning about a late heartbeat is expected: the member is leaving, or has
+// been silent for less than twice the lease. If the member has died, Raft's next warning names a longer time.
 func lateContact(w *Watcher, a logging.Args) bool {
 	late, ok := a.Get("time").(time.Duration)
 	return concernsLeavingMember(w, a) || (ok && late < 2*w.Config.Lease)
@@ -165,9 +166,9 @@ var campaignMessages = []string{
 	"failed to make requestVote RPC",
 }
 
-// RaftLevelOnce is RaftLevel, but messages that Raft repeats keep their level only once per interval. These
-// are the messages about elections, and the warnings and errors about failed or refused appends. A node that
-// knows why it has no leader logs that reason instead of its elections.
+// RaftLevelOnce returns the log level of a Raft message as RaftLevel does, but repeated messages keep their
+// level only once per interval. These are the messages about elections, and the warnings and errors about failed
+// or refused appends. A node that knows why it has no leader logs that reason instead of its elections.
 func (w *Watcher) RaftLevelOnce(level slog.Level, message string, args []any) slog.Level {
 	at := w.RaftLevel(level, message, args)
 	switch campaign := slices.Contains(campaignMessages, message); {

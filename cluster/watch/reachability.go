@@ -59,8 +59,8 @@ type Peer struct {
 	clock    bool
 	leader   string // the leader that it named in its last response, with the term
 	term     uint64
-	// rejected is the transport.HandshakeFault of this node's last call to the member. rejects is that of the
-	// member's last call to this node, as the member has reported it.
+	// rejected says why the handshake of this node's last call to the member failed, or is "". rejects says the same
+	// for the member's last call to this node, as the member has reported it.
 	rejected, rejects string
 }
 
@@ -196,7 +196,8 @@ func (r *Reach) Wake() {
 	}
 }
 
-// Enough returns a context that ends while there is no quorum, or this node is cut off from the leader.
+// Enough returns a context that is cancelled when a majority of the voters is unreachable, or this node is cut
+// off from the leader.
 func (r *Reach) Enough() context.Context {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -14,8 +14,8 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/voters"
 )
 
-// Stalls watches, through one term of a leader, the replication to members that respond its polls.
-// It belongs to the goroutine that leads.
+// Stalls detects members that respond to the leader's polls but accept no log entries, during one term. It
+// belongs to the goroutine that leads.
 type Stalls struct {
 	w     *Watcher
 	term  uint64

@@ -39,8 +39,9 @@ func (w *Writer) checkCommand(c *command.Command) *command.Result {
 	return newRefusal(command.CodeFailed, "the command could not be checked: %v", err)
 }
 
-// datesRecords reports whether a command stores its time in records, and so needs a certain time. A leader
-// needs TermStart and RegisterSession to serve reads, and delays Genesis itself until it has a trusted time.
+// datesRecords reports whether commands of a type store timestamps, and so must be refused while the time is
+// uncertain. A leader needs TermStart and RegisterSession to serve reads, and delays Genesis itself until it has
+// a trusted time.
 func datesRecords(t command.Type) bool {
 	return t != command.TypeTermStart && t != command.TypeRegisterSession && t != command.TypeGenesis
 }

@@ -120,8 +120,8 @@ func (d *dispatcher) acquireSlot(v core.View, slots chan<- struct{}) bool {
 	return false
 }
 
-// awaitMoreCommands waits until the group in flight has finished, or the queue is worth another entry. Each
-// entry costs every node a sync.
+// awaitMoreCommands waits until the group in flight has finished, or enough commands are queued to justify a
+// second log entry. Each entry costs every node a disk sync.
 func (d *dispatcher) awaitMoreCommands(v core.View) {
 	select {
 	case <-d.groupDone:
@@ -171,8 +171,8 @@ func (d *dispatcher) appendGroup(ps []*Proposal, commands []command.Command) {
 	})
 }
 
-// mayForwardLarge keeps one of the calls to the leader free of large commands, so that small ones need not wait for
-// any of those.
+// mayForwardLarge reports whether another group of large commands may be sent to the leader. One of the
+// concurrent calls is reserved for small commands, so that they do not wait behind large ones.
 func (d *dispatcher) mayForwardLarge() bool { return int(d.large.Load()) < max(1, cap(d.remote)-1) }
 
 // forwardGroup sends a group to the leader. It abandons the call when it sees another leader, because an

@@ -44,7 +44,7 @@ func (w *Writer) sendCommands(ctx context.Context, v core.View, commands []byte,
 	return w.callLeader(ctx, v, core.MethodPropose, commands)
 }
 
-// callLeader calls the leader of a view. A view that a caller has made may have only an address.
+// callLeader calls the leader of a view: by its server id or, if the view has none, by its address alone.
 func (w *Writer) callLeader(ctx context.Context, v core.View, method byte, body []byte) (command.Code, []byte, error) {
 	if v.LeaderID == "" {
 		return w.Transport.Call(ctx, v.LeaderAddr, method, body)
@@ -62,7 +62,8 @@ func (w *Writer) HandlePropose(ctx context.Context, body []byte) (command.Code, 
 	return w.serveForwarded(ctx, commands, nil)
 }
 
-// HandleTraced is HandlePropose for commands of which some are traced.
+// HandleTraced queues another node's commands as HandlePropose does. Its request also carries the commands'
+// trace contexts.
 func (w *Writer) HandleTraced(ctx context.Context, body []byte) (command.Code, []byte) {
 	commands, parents, err := decodeTraced(body)
 	if err != nil {

@@ -25,14 +25,15 @@ func refuseForwarded(c *command.Command) *command.Result {
 	return nil
 }
 
-// isOpenToAllNodes reports whether any node may propose a command without an issuer. Nodes do so to finish
-// requests that delete or restore named DIDs.
+// isOpenToAllNodes reports whether a follower may forward a command that no account has issued. Nodes do so to
+// finish requests that delete or restore named DIDs.
 func isOpenToAllNodes(c *command.Command) bool {
 	var expire command.ExpireDIDs
 	return c.Type == command.TypeExpireDIDs && proto.Unmarshal(c.Payload, &expire) == nil && len(expire.Dids) > 0
 }
 
-// checkCarried refuses a Once command that wraps a command that only the leader may propose.
+// checkCarried refuses a Once command, which adds an idempotency key to another command, if only the leader may
+// propose the wrapped command.
 func checkCarried(c *command.Command) *command.Result {
 	var once command.Once
 	if err := proto.Unmarshal(c.Payload, &once); err != nil {

@@ -6,9 +6,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// prepareGroup returns the commands of a group to send and the proposals that they belong to, without
-// those that were given up. Commands of this node that have no number yet get one from s. It reuses
-// the memory of ps.
+// prepareGroup returns the proposals of a group whose callers still wait, and the commands to send for them.
+// This node's commands that have no sequence number yet get one from s. It reuses the memory of ps.
 func prepareGroup(ps []*Proposal, s *Session) ([]*Proposal, []command.Command) {
 	live := ps[:0]
 	commands := make([]command.Command, 0, len(ps))

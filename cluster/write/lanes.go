@@ -28,7 +28,8 @@ func (s *lanes) laneOf(p *Proposal) *lane {
 	return l
 }
 
-// takeGroup removes and returns the next proposals, as Queue.takeGroup does.
+// takeGroup removes and returns the next proposals, taking one from each node in turn: at most count, and at
+// most size bytes unless the first alone is larger. It skips this node's proposals unless own is set.
 func (s *lanes) takeGroup(count, size int, own bool) (taken []*Proposal) {
 	bytes := 0
 	for len(taken) < count {

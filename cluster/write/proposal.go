@@ -151,8 +151,9 @@ func (p *Proposal) handleFailure(sure bool, why *command.Error) bool {
 	return false
 }
 
-// giveUp fails the proposal because its caller has stopped waiting. If no copy may have taken effect, why is
-// the reported reason.
+// giveUp fails the proposal because its caller has stopped waiting. The error is CodeUnknownOutcome if a sent
+// copy of the command may have taken effect. Otherwise it is the failure of the last attempt or, without one,
+// the error why.
 func (p *Proposal) giveUp(why *command.Error, cause error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

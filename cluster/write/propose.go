@@ -72,7 +72,7 @@ func (w *Writer) awaitProposal(ctx context.Context, p *Proposal) {
 	}
 }
 
-// whyWaiting says why a proposal may not have been sent.
+// whyWaiting returns the likely reason why a proposal is still queued, as the error for a caller that stops waiting.
 func (w *Writer) whyWaiting() *command.Error {
 	v := w.Leadership.Get()
 	switch {

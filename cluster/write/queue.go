@@ -10,11 +10,11 @@ import (
 )
 
 const (
-	// A group of this size is worth a log entry of its own beside the one in flight.
+	// While a log entry is in flight, the next one is started only once this many commands or bytes are queued.
 	worthCommands = 32
 	worthBytes    = 64 << 10
-	// largeBytes is the size from which a command is large: small ones do not wait behind those. A lower value
-	// lets fewer commands share a log entry.
+	// largeBytes is the size from which a command counts as large. Large commands are queued separately, so that
+	// small ones do not wait behind them. A lower value lets fewer commands share a log entry.
 	largeBytes = 16 << 10
 )
 
@@ -102,7 +102,7 @@ func (q *Queue) recordResponseTime(ps []*Proposal) {
 	q.Admission.Answered(now.Sub(oldest), ps[0].isLarge())
 }
 
-// lanesOf returns the lanes for proposals of a size.
+// lanesOf returns the queues for large proposals or those for small ones, depending on the size of p.
 func (q *Queue) lanesOf(p *Proposal) *lanes {
 	if p.isLarge() {
 		return &q.large
@@ -117,8 +117,7 @@ func (q *Queue) adjustTotals(p *Proposal, times int) {
 
 func (q *Queue) isWorth() bool { return q.count >= worthCommands || q.bytes >= worthBytes }
 
-// worthEntry reports whether the waiting proposals are worth a log entry of their own while another
-// one is in flight.
+// worthEntry reports whether enough proposals are queued to start a log entry while another one is in flight.
 func (q *Queue) worthEntry() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -154,9 +153,9 @@ func signal(c chan struct{}) {
 // takeGroup removes the next proposals and returns them: at most count, and at most size bytes unless the first
 // alone is larger. If own is false, this node's own proposals stay, and if large is false, large ones do.
 //
-// They are either all small or all large, and the two kinds alternate. So a small proposal waits for few large ones,
-// however many there are, and large ones do not starve. After small ones, a group of large ones is no larger than is
-// worth an entry, because the next small ones wait for it.
+// A group is either all small or all large, and the two kinds alternate. So a small proposal waits for few large
+// ones, however many there are, and large ones do not starve. A large group that follows a small one is limited
+// to worthBytes, because the next small proposals wait for it.
 func (q *Queue) takeGroup(count, size int, own, large bool) (taken []*Proposal) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -36,8 +36,9 @@ func (w *Writer) keepSession() {
 	}
 }
 
-// registerSession opens a session. Each attempt uses a new id: if a copy of an earlier attempt is applied
-// late, it closes the session in use, which commands notice, instead of emptying it.
+// registerSession registers a new session for this node through the log. Each attempt uses a new id. If an
+// earlier attempt is applied late, it therefore closes the session in use, which later commands detect, instead
+// of silently clearing that session's stored results.
 func (w *Writer) registerSession(v core.View) (*Session, error) {
 	s, err := newSession()
 	if err != nil {
@@ -62,7 +63,7 @@ func (w *Writer) registerSession(v core.View) (*Session, error) {
 	return s, nil
 }
 
-// loseSession forgets s if it is the session in use.
+// loseSession forgets s if it is the current session, so that a new one is registered.
 func (w *Writer) loseSession(s *Session) {
 	if s != nil && w.session.CompareAndSwap(s, nil) {
 		w.Log.Warn("the session was closed by another incarnation of this node; registering a new one")

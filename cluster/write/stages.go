@@ -29,8 +29,8 @@ type stages struct {
 	span   trace.Span // of the present stage, nil between two; under the proposal's mu
 }
 
-// startTrace lets the proposal record its stages below the span in ctx, if there is one that is sampled.
-// tracer is nil on nodes that trace nothing. Call trace before the proposal is added to a Queue.
+// startTrace makes the proposal record its stages as children of the span in ctx, if that span is sampled.
+// tracer is nil on nodes that trace nothing. Call it before the proposal is added to a Queue.
 func (p *Proposal) startTrace(ctx context.Context, tracer trace.Tracer) {
 	if tracer == nil {
 		return
@@ -54,8 +54,8 @@ func enterStage(next Stage, ps ...*Proposal) {
 	}
 }
 
-// enterApplyStage begins the stage applying at the time when apply began, unless that time is zero. Call it
-// before handleResult.
+// enterApplyStage starts the trace span for the state machine's work on the command, at the time begun. It does
+// nothing if that time is zero. Call it before handleResult.
 func (p *Proposal) enterApplyStage(begun time.Time) {
 	if p.stages != nil && !begun.IsZero() {
 		p.enterStage(applying, begun)

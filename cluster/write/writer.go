@@ -31,8 +31,9 @@ func New(c *core.Core, w *watch.Watcher) *Writer {
 	return NewWithClock(c, w, c.Config.Now, func() bool { return true })
 }
 
-// NewWithClock is New with another clock for the stamps. While known returns false, a leader appends only
-// the commands of the cluster itself. Call Leadership.WakeAll when that ends. Neither function may block.
+// NewWithClock returns a Writer as New does, but takes the timestamps of entries from now. While known returns
+// false, a leader appends only the cluster's internal commands. Call Leadership.WakeAll when known becomes true.
+// Neither function may block.
 func NewWithClock(c *core.Core, w *watch.Watcher, now func() time.Time, known func() bool) *Writer {
 	return &Writer{
 		Core: c, watch: w, clock: Clock{now: now}, timeKnown: known,

@@ -39,14 +39,14 @@ type Throttle struct {
 
 // Backlog describes a store's pending compaction and flush work.
 type Backlog struct {
-	// Runs is the number of runs in level 0.
+	// Runs is the number of sorted runs (sublevels) in Pebble's level 0.
 	Runs int
 	// MemTables is the number of memtables, including the active one.
 	MemTables int
 }
 
-// NewThrottle returns a throttle. It stops throttling compactions while the number of runs is at the
-// limit, and flushes while the number of memtables is.
+// NewThrottle returns a throttle. It does not slow compactions while the backlog has limit.Runs or more, nor
+// flushes while it has limit.MemTables or more.
 func NewThrottle(limit Backlog) *Throttle {
 	return &Throttle{limit: limit, stopped: make(chan struct{})}
 }

@@ -9,16 +9,16 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// errFenced is the error of every write once the fence is up.
+// errFenced is the error of every write after Fence.Raise has stopped all writes.
 var errFenced = errors.New("the store has failed: nothing more is written")
 
 // RetryPause is the delay that slows Pebble's retries. Pebble retries a failed flush or compaction at
 // once and forever.
 const RetryPause = 10 * time.Millisecond
 
-// Fence is a file system that refuses all writes once the fence is raised. If Pebble cannot tell whether
-// its manifest reached the disk, it expects the process to end at once. Until the node has shut down, the
-// fence keeps it from writing another one and from removing files that the disk still refers to.
+// Fence is a file system that refuses all writes once Raise has been called. If Pebble cannot tell whether its
+// manifest reached the disk, it expects the process to end at once. Until the node has shut down, the Fence
+// keeps Pebble from writing another manifest, and from removing files that the manifest on disk still refers to.
 type Fence struct {
 	vfs.FS
 	raised *atomic.Bool
@@ -26,10 +26,11 @@ type Fence struct {
 	syncFailed func(error)
 }
 
-// NewFence returns a file system whose fence is down.
+// NewFence returns a file system that passes writes to fs until Raise is called.
 func NewFence(fs vfs.FS) *Fence { return &Fence{FS: fs, raised: &atomic.Bool{}} }
 
-// ForPebble returns the same fence for use by Pebble. syncFailed must raise it.
+// ForPebble returns a Fence that stops writes together with f. It passes the errors of syncing a folder to
+// syncFailed instead of returning them, because Pebble would panic. syncFailed must call Raise.
 func (f *Fence) ForPebble(syncFailed func(error)) *Fence {
 	return &Fence{FS: f.FS, raised: f.raised, syncFailed: syncFailed}
 }
@@ -57,8 +58,8 @@ func (f *Fence) wrapFile(file vfs.File, err error) (vfs.File, error) {
 // Unwrap implements vfs.FS.
 func (f *Fence) Unwrap() vfs.FS { return f.FS }
 
-// GetDiskUsage implements vfs.FS. Once the fence is up, it takes RetryPause: Pebble calls it after each flush and
-// compaction, without its lock.
+// GetDiskUsage implements vfs.FS. Once writes are stopped, it sleeps for RetryPause to slow Pebble's retries:
+// Pebble calls it after each flush and compaction, without holding its lock.
 func (f *Fence) GetDiskUsage(path string) (vfs.DiskUsage, error) {
 	if f.Raised() {
 		time.Sleep(RetryPause) //nolint:forbidigo // nothing of the state comes from it

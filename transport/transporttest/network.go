@@ -10,9 +10,8 @@ import (
 	"time"
 )
 
-// Network is a transport.Hook that the nodes of one test share. Links are directed by who dials:
-// both connections that a dialled to b and the other way round are affected by the fault that is set for the
-// pair.
+// Network is a transport.Hook that the nodes of one test share. A fault applies to the traffic from one node to
+// another, whichever of the two dialled the connection.
 type Network struct {
 	mu    sync.Mutex
 	names map[string]string // address to name
@@ -62,7 +61,7 @@ func (n *Network) Set(from, to string, f Fault) {
 	n.link([2]string{from, to}).fault = f
 }
 
-// Cut parts two nodes in both directions.
+// Cut disconnects two nodes in both directions.
 func (n *Network) Cut(a, b string) {
 	n.Set(a, b, Fault{Cut: true})
 	n.Set(b, a, Fault{Cut: true})
@@ -77,7 +76,7 @@ func (n *Network) Heal(a, b string) {
 // Isolate cuts a node from all the others that have a name.
 func (n *Network) Isolate(name string) { n.each(name, n.Cut) }
 
-// Rejoin ends Isolate.
+// Rejoin removes the faults between a node and all other named nodes, which undoes Isolate.
 func (n *Network) Rejoin(name string) { n.each(name, n.Heal) }
 
 func (n *Network) each(name string, do func(a, b string)) {
@@ -138,7 +137,7 @@ func (n *Network) Wrap(from, to string, raw net.Conn) net.Conn {
 	return c
 }
 
-// conn is a connection that from dialled to to.
+// conn is a connection between two named nodes, to which the Network applies its faults.
 type conn struct {
 	net.Conn
 	n        *Network

@@ -18,8 +18,8 @@ const (
 	hintLifetime = time.Minute
 )
 
-// Book is safe for concurrent use. Its methods take a member's server id, and the address at which
-// the membership lists that member.
+// Book records the address at which each member responds, and its round-trip time. The methods take a member's
+// server id, and the address that the membership lists for it. Book is safe for concurrent use.
 type Book struct {
 	news chan struct{}
 
@@ -63,8 +63,9 @@ func (m *member) address() string {
 	return m.listed
 }
 
-// entryLocked returns the entry of a member. If the membership has changed its address, the entry
-// starts again: the leader knows better.
+// entryLocked returns the entry of a member, which it creates if necessary. If the member's listed address has
+// changed, it forgets the address that was found, because the leader's change is more reliable. The caller holds
+// b.mu.
 func (b *Book) entryLocked(id, listed string) *member {
 	listed = Plain(listed)
 	m := b.members[id]
@@ -96,8 +97,8 @@ func (b *Book) Works(id, listed string) bool {
 	return b.entryLocked(id, listed).state == working
 }
 
-// Worked records that a member has responded at an address. The listed address always wins. Another
-// one counts only if it is in use already; see Found.
+// Worked records that a member has responded at an address. If that is the listed address, the book returns to
+// it. Any other address is ignored unless the book already uses it; only Found switches to a new one.
 func (b *Book) Worked(id, listed, address string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -183,7 +184,7 @@ func (b *Book) signal() {
 	}
 }
 
-// Keep forgets the servers that are no longer members.
+// Keep forgets all servers whose ids are not in ids.
 func (b *Book) Keep(ids []string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

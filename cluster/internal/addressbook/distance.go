@@ -50,9 +50,9 @@ func (b *Book) RoundTrip(id string) time.Duration {
 	return b.trips[id].shortest()
 }
 
-// Distance returns the round trip that time limits must allow for. A member that was never tried may
-// be far away. One that has never responded gets no extra time: a dial outlasts its call, and measures
-// the member when it is back.
+// Distance returns the round-trip time that timeouts must allow for a member. It is LongestRoundTrip if the
+// member was never tried, and 0 if it was tried but has never responded. The latter is safe, because a dial
+// continues after its call has timed out, and measures the round trip once the member is back.
 func (b *Book) Distance(id string) time.Duration {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -2,9 +2,9 @@ package addressbook
 
 import "strings"
 
-// Placeholder returns a spelling of an address that is not taken: the same, with zeros before the port.
-// Raft compares addresses as text, so a placeholder frees the address for another member. Every version
-// can still dial it and check a certificate against its host, so a member loses nothing by getting one.
+// Placeholder returns an equivalent spelling of an address for which taken is false, by adding zeros before the
+// port (host:07080). Raft compares addresses as text, so giving a member a placeholder frees its address for
+// another member. Every version can still dial the placeholder and check a certificate against its host.
 func Placeholder(address string, taken func(string) bool) string {
 	port := strings.LastIndexByte(address, ':') + 1
 	for taken(address) {
@@ -13,7 +13,7 @@ func Placeholder(address string, taken func(string) bool) string {
 	return address
 }
 
-// Plain returns the address that a placeholder stands for. It returns any other address unchanged.
+// Plain removes the zeros that Placeholder has put before the port of an address. It returns any other address unchanged.
 func Plain(address string) string {
 	port := strings.LastIndexByte(address, ':') + 1
 	digits := strings.TrimLeft(address[port:], "0")

@@ -15,14 +15,15 @@ import (
 const (
 	// Limit is the maximum difference between two clocks that are considered to agree.
 	Limit = 10 * time.Second
-	// JumpLimit is the largest step back that a single voter follows at once. A higher value raises fewer
-	// alarms, but lets lifetimes expire that much earlier.
+	// JumpLimit is the largest backward jump of the wall clock that the only voter of a cluster accepts at once. A
+	// higher value raises fewer alarms, but lets lifetimes expire that much earlier.
 	JumpLimit = time.Minute
-	// catchUpLimit is the largest step back after which a single voter resumes by itself, once its clock has caught
-	// up. It covers the steps of ntpd, which gives up at an offset of 1,000 s.
+	// catchUpLimit is the largest backward jump of the wall clock after which the only voter of a cluster resumes
+	// writes by itself, once its clock has caught up. It covers the steps of ntpd, which gives up at an offset of
+	// 1,000 s.
 	catchUpLimit = 20 * time.Minute
-	// DowntimeLimit is the longest sleep or stop after which a node still finds its clock plausible. A node
-	// cannot tell either from a clock that is ahead.
+	// DowntimeLimit is the longest suspension or downtime after which a node still finds its clock plausible. To the
+	// node, both look the same as a clock that has jumped ahead.
 	DowntimeLimit = 7 * 24 * time.Hour
 )
 
@@ -50,17 +51,19 @@ type Keeper struct {
 	state atomic.Pointer[state]
 }
 
-// state is never modified once it is published.
+// state holds the Keeper's latest decision about which time to trust. It is never modified once it is published.
 type state struct {
 	origin time.Time // of the trusted time; zero until there is one
 	own    time.Time // origin of the wall clock at the last decision
 	// alone is set if there is no other voter to ask.
 	alone bool
-	// held is set while a single voter does not follow a jump. heldAt is the age of the Keeper at that jump.
+	// held is set while the cluster's only voter ignores an implausible jump of its wall clock. heldAt is the age of
+	// the Keeper at that jump.
 	held   bool
 	heldAt time.Duration
-	// spread is set while no majority agrees on a time. Without a trusted time, it is the distance between the voters'
-	// clocks. With one that no clock agrees with, it is the distance between that time and this node's clock.
+	// spread is not zero while no majority agrees on a time. If there is no trusted time, it is the difference
+	// between the voters' clocks. If no clock agrees with the trusted time, it is the difference between that time
+	// and this node's clock.
 	spread time.Duration
 }
 
@@ -73,24 +76,25 @@ func New(wall func() time.Time, saved Saved) *Keeper {
 
 // Reading is the time of a node at one moment.
 type Reading struct {
-	// Now is the trusted time. Unless Known, it is the wall clock, but not before the saved time.
+	// Now is the trusted time if Known is set. Otherwise it is the wall clock, but no earlier than the time saved
+	// before the last restart.
 	Now time.Time
 	// Wall is the wall clock.
 	Wall time.Time
 	// Known is set once there is a trusted time.
 	Known bool
-	// Held is set while a single voter does not follow a jump of its clock.
+	// Held is set while the cluster's only voter ignores an implausible jump of its wall clock.
 	Held bool
-	// Wrong is set if other voters contradict the wall clock, or have yet to confirm an implausible one.
+	// Wrong is set if other voters contradict the wall clock, or if it is implausible and they have not confirmed it yet.
 	Wrong bool
-	// Undecided is set from a jump of the wall clock until the next decision.
+	// Undecided is set after a jump of the wall clock, until Weigh or WeighAlone has decided which time to trust.
 	Undecided bool
-	// Doubt is the distance between the times that may be right: the size of a jump that nothing confirms, or
-	// the disagreement of the voters before there is a trusted time. Nothing may be dated unless Doubt is 0.
+	// Doubt is the uncertainty of the time: the size of a clock jump that nothing confirms, or the difference
+	// between the voters' clocks before there is a trusted time. No record may get a timestamp unless Doubt is 0.
 	Doubt time.Duration
 }
 
-// Sure reports whether Now is a trusted time that records may be dated with.
+// Sure reports whether Now is certain enough to be used as the timestamp of records.
 func (r Reading) Sure() bool { return r.Known && !r.Undecided && r.Doubt == 0 }
 
 // Read returns the time. It does not block.
@@ -127,16 +131,18 @@ func (k *Keeper) Read() Reading {
 	return r
 }
 
-// Jumped delivers a token when Read finds that the wall clock has jumped since the last decision.
+// Jumped returns a channel that receives a value when Read finds a new jump of the wall clock.
 func (k *Keeper) Jumped() <-chan struct{} { return k.jumped }
 
-// Origin returns the origin of a clock that has just shown a time.
+// Origin converts the current reading of a clock into its origin: the time that the clock would have shown when
+// the Keeper was made.
 func (k *Keeper) Origin(showed time.Time) time.Time {
 	return showed.Round(0).Add(-time.Since(k.started))
 }
 
-// ownOrigin returns the origin of the wall clock. It reads again if the process was paused between
-// the two clocks, because that would look like a jump.
+// ownOrigin returns the time that the wall clock would have shown when the Keeper was made. It retries if the
+// process was paused between reading the wall clock and the monotonic clock, because that would look like a
+// jump.
 func (k *Keeper) ownOrigin() time.Time {
 	for {
 		before := time.Now()

@@ -5,13 +5,14 @@ import (
 	"time"
 )
 
-// Vote holds the clocks that one voter has reported, each as an origin (see Keeper).
+// Vote holds the clocks that one voter has reported. Each is given as the time that it would have shown when
+// this node's Keeper was made (Keeper.Origin), so that votes from different moments can be compared.
 type Vote struct {
 	// Wall is the voter's wall clock.
 	Wall time.Time
 	// Trusted is the voter's trusted time; zero if it has none or does not report it.
 	Trusted time.Time
-	// Sure is Reading.Sure of the voter.
+	// Sure is set if the voter considers its trusted time certain enough for timestamps.
 	Sure bool
 }
 
@@ -20,7 +21,7 @@ type Poll struct {
 	Votes []Vote
 	// Voters is the number of voters, without those whose release reports no clock.
 	Voters int
-	// Voter is set if this node is one of them.
+	// Voter is set if this node is a voter itself.
 	Voter bool
 	// Complete is set if no more votes will come.
 	Complete bool

@@ -25,9 +25,10 @@ func (k *Keeper) WeighAlone(logTime time.Time) {
 	k.state.Store(&next)
 }
 
-// followsClock reports whether a single voter follows a clock with an origin: at most DowntimeLimit ahead of the trusted
-// time, and not before the time that the node had reached. So a clock that was set back by at most
-// catchUpLimit is admitted when it has caught up.
+// followsClock reports whether the cluster's only voter accepts a wall clock, given as its origin
+// (Keeper.Origin). The clock must be at most DowntimeLimit ahead of the trusted time, and not before the time
+// that the node had reached at the jump. So a clock that was set back by at most catchUpLimit is accepted once
+// it has caught up.
 func (s *state) followsClock(own time.Time, elapsed time.Duration) bool {
 	var waited time.Duration
 	if s.held {
@@ -36,8 +37,9 @@ func (s *state) followsClock(own time.Time, elapsed time.Duration) bool {
 	return within(own, s.origin.Add(-waited), DowntimeLimit+waited)
 }
 
-// timeBeforeStart returns the last time that was known before the start. A folder without a saved time is new, restored,
-// or from an earlier release. Its age says nothing about the clock.
+// timeBeforeStart returns the last time that the node knew before it started: the saved time, or the time of the
+// last log entry if that is later and before own, the wall clock. Without a saved time it returns own, because
+// the folder is new, restored or from an earlier release, so its age says nothing about the clock.
 func (k *Keeper) timeBeforeStart(own, logged time.Time) time.Time {
 	switch {
 	case k.saved.Time.IsZero():
@@ -48,8 +50,8 @@ func (k *Keeper) timeBeforeStart(own, logged time.Time) time.Time {
 	return k.saved.Time
 }
 
-// Confirm ends a hold: the node trusts its wall clock again. It returns false, and changes nothing, if the wall
-// clock is more than JumpLimit from the time that the operator gives.
+// Confirm makes the node trust its wall clock again after a jump that it has ignored. It returns false, and
+// changes nothing, if the wall clock is more than JumpLimit from now, the time that the operator gives.
 func (k *Keeper) Confirm(now time.Time) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()

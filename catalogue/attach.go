@@ -30,7 +30,7 @@ type attacher struct {
 
 // write stores all changes: replicas first, because the attachments rely on their files.
 func (a *attacher) write(tx changes.Tx) error {
-	if err := a.authorize(); err != nil {
+	if err := a.authorizeChanges(); err != nil {
 		return err
 	}
 	for _, plan := range a.plans {
@@ -41,7 +41,7 @@ func (a *attacher) write(tx changes.Tx) error {
 	return a.writeAuthorized(tx)
 }
 
-func (a *attacher) check() error {
+func (a *attacher) checkResult() error {
 	if a.work.Limited {
 		if err := a.checkCycles(); err != nil {
 			return err
@@ -70,7 +70,7 @@ func (a *attacher) attachTo(r *command.Attachment) error {
 	if err := a.checkRSEName(r.Rse); err != nil {
 		return err
 	}
-	parent, err := a.must(r.Scope, r.Name)
+	parent, err := a.requireDID(r.Scope, r.Name)
 	if err != nil {
 		return err
 	}
@@ -129,7 +129,7 @@ func areNamesAscending(children []*command.Child) bool {
 func (a *attacher) attachToDataset(parent *changedDID, name did.FullName, children []*command.Child) error {
 	files := make([]*changedDID, len(children))
 	for i, child := range children {
-		file, err := a.must(child.GetFile().GetScope(), child.GetFile().GetName())
+		file, err := a.requireDID(child.GetFile().GetScope(), child.GetFile().GetName())
 		if err != nil {
 			return err
 		}
@@ -175,12 +175,12 @@ func (a *attacher) checkLost(child *command.Child, d *did.DID) error {
 // attachOnce attaches a DID. If the DID is already attached, it is skipped, or refused with the error code
 // in the parameter twice.
 func (a *attacher) attachOnce(parent, child *changedDID, twice command.Code, name did.FullName) error {
-	there, err := a.attached(parent, child.ref)
+	there, err := a.isAttached(parent, child.ref)
 	switch {
 	case err != nil:
 		return err
 	case !there:
-		return a.attach(parent, child)
+		return a.attachChild(parent, child)
 	case !a.ignoreDuplicate:
 		return command.Errorf(twice, "Data identifier '%s' is attached to '%s' already", child.ref.Name, name)
 	}
@@ -197,7 +197,7 @@ func (a *attacher) attachToContainer(parent *changedDID, name did.FullName, chil
 		if scope == name.Scope && childName == name.Name {
 			return command.Errorf(command.CodeUnsupportedOperation, "Self-append is not valid!")
 		}
-		collection, err := a.must(scope, childName)
+		collection, err := a.requireDID(scope, childName)
 		if err != nil {
 			return err
 		}
@@ -210,7 +210,7 @@ func (a *attacher) attachToContainer(parent *changedDID, name did.FullName, chil
 				scope, childName, t, collections[0].did.Type)
 		}
 		if t == command.TypeContainer && above == nil && !a.work.Limited {
-			if above, err = a.ancestors(parent.ref); err != nil {
+			if above, err = a.findAncestors(parent.ref); err != nil {
 				return err
 			}
 		}
@@ -240,7 +240,7 @@ func (a *attacher) attachToArchive(parent *changedDID, name did.FullName, childr
 		if f.GetScope() == name.Scope && f.GetName() == name.Name {
 			return command.Errorf(command.CodeUnsupportedOperation, "Self-append is not valid!")
 		}
-		file, err := a.find(f.GetScope(), f.GetName())
+		file, err := a.findDID(f.GetScope(), f.GetName())
 		if err != nil {
 			return err
 		}
@@ -284,10 +284,10 @@ func (a *attacher) addToArchiveOnce(parent, file *changedDID, name did.FullName)
 	case there:
 		return command.Errorf(command.CodeAlreadyAttached, "Data identifier '%s' is in archive '%s' already", file.ref.Name, name)
 	}
-	a.pack(e)
+	a.addToArchive(e)
 	if !file.did.Constituent {
 		file.did.Constituent = true
-		a.touch(file)
+		a.markChanged(file)
 	}
 	return nil
 }
@@ -295,7 +295,7 @@ func (a *attacher) addToArchiveOnce(parent, file *changedDID, name did.FullName)
 // addConstituent creates the DID of a file that exists only in an archive.
 func (a *attacher) addConstituent(child *command.Child) (*changedDID, error) {
 	f := child.File
-	scope, err := a.mustScope(f.GetScope())
+	scope, err := a.requireScopeID(f.GetScope())
 	if err != nil {
 		return nil, err
 	}
@@ -308,7 +308,7 @@ func (a *attacher) addConstituent(child *command.Child) (*changedDID, error) {
 	if !child.HasBytes || f.Bytes > did.MaxFileBytes {
 		return nil, command.Errorf(command.CodeInvalidObject, "File %s:%s needs its size in bytes", f.Scope, f.Name)
 	}
-	hidden, err := a.load(kv.Ref{Scope: scope, Name: f.Name})
+	hidden, err := a.loadDID(kv.Ref{Scope: scope, Name: f.Name})
 	if err != nil {
 		return nil, err
 	}
@@ -319,7 +319,7 @@ func (a *attacher) addConstituent(child *command.Child) (*changedDID, error) {
 	if err != nil {
 		return nil, err
 	}
-	file := a.add(kv.Ref{Scope: scope, Name: f.Name}, &did.DID{Type: command.TypeFile, Account: a.issuer, Bytes: f.Bytes, Adler32: f.Adler32, MD5: f.Md5})
+	file := a.addDID(kv.Ref{Scope: scope, Name: f.Name}, &did.DID{Type: command.TypeFile, Account: a.issuer, Bytes: f.Bytes, Adler32: f.Adler32, MD5: f.Md5})
 	file.meta.Lay(meta)
 	return file, nil
 }
@@ -342,19 +342,19 @@ func (a *attacher) markArchive(archive *changedDID) error {
 		return nil
 	}
 	archive.did.Archive = true
-	a.touch(archive)
+	a.markChanged(archive)
 	parents, err := a.parentsOf(archive)
 	if err != nil {
 		return err
 	}
 	for _, ref := range append(parents, a.newParents()[archive.ref]...) {
-		parent, err := a.mustLoad(ref)
+		parent, err := a.mustLoadDID(ref)
 		if err != nil {
 			return err
 		}
 		if !parent.did.Archive {
 			parent.did.Archive = true
-			a.touch(parent)
+			a.markChanged(parent)
 		}
 	}
 	return nil

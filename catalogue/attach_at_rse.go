@@ -17,9 +17,9 @@ type filesAtRSE struct {
 	indexes  map[did.FullName]int // indexes in files
 }
 
-// atRSE queues the children of a dataset for registration as replicas at an RSE. It does nothing if rse is
+// queueReplicas queues the children of a dataset for registration as replicas at an RSE. It does nothing if rse is
 // "".
-func (a *attacher) atRSE(rse string, children []*command.Child) {
+func (a *attacher) queueReplicas(rse string, children []*command.Child) {
 	if rse == "" || len(children) == 0 {
 		return
 	}
@@ -62,7 +62,7 @@ func (r *filesAtRSE) addFile(name did.FullName, child *command.Child) {
 	}
 }
 
-// planReplicas checks the files that atRSE has recorded. Below kv.Level8, every file needs its size and can
+// planReplicas checks the files that queueReplicas has recorded. Below kv.Level8, every file needs its size and can
 // be registered at only one RSE.
 func (a *attacher) planReplicas() error {
 	if len(a.rses) == 0 {
@@ -114,7 +114,7 @@ func (a *attacher) planReplicasAt(r *filesAtRSE, known bool) error {
 	for i := range plan.files {
 		f := &plan.files[i]
 		if attached.registered(f.ref) == nil {
-			a.remember(&changedDID{ref: f.ref, did: f.d, planned: f.meta})
+			a.cacheDID(&changedDID{ref: f.ref, did: f.d, planned: f.meta})
 		}
 	}
 	a.plans = append(a.plans, plan)

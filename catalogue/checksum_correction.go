@@ -12,9 +12,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// takeChecksums plans the correction of a file's checksums if an administrator sets the metadata keys adler32 or md5,
+// planChecksumCorrection plans the correction of a file's checksums if an administrator sets the metadata keys adler32 or md5,
 // since kv.Level11. It returns the other keys. For all other accounts, the two keys stay reserved.
-func (c *didChanges) takeChecksums(d *changedDID, set map[string]string) (rest map[string]string, err error) {
+func (c *didChanges) planChecksumCorrection(d *changedDID, set map[string]string) (rest map[string]string, err error) {
 	if cmp.Or(set["adler32"], set["md5"]) == "" || d.did.Type != command.TypeFile {
 		return set, nil
 	}

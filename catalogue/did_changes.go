@@ -20,20 +20,20 @@ type didChanges struct {
 	schema *names.Schema
 
 	dids    map[kv.Ref]*changedDID
-	order   []*changedDID // as they were first read
+	order   []*changedDID // in the order in which the DIDs were first read
 	edges   map[edge]bool // of collections: true to attach, false to detach
 	written []edge        // the keys of edges in the order of the request
 	packed  map[edge]bool
-	archive []edge // the keys of packed in the order of the request
-	parents upward // of edges, nil until first needed
-	holders upward // of packed, nil until first needed
+	archive []edge    // the keys of packed in the order of the request
+	parents parentMap // built from edges; nil until first needed
+	holders parentMap // built from packed; nil until first needed
 	names   kv.ScopeNames
 	scopes  map[string]uint32
 	rses    map[string]bool // RSEs that are known to exist
 	work    did.WorkLimit
 	foreign int // how many datasets of other accounts parentsOf has not counted as work
 
-	allowed map[scopeEffect]bool // cache of the permissions that authorize has granted
+	allowed map[scopeEffect]bool // cache of the permissions that authorizeChanges has granted
 	// creatorsAttach lets an issuer that may create DIDs in a scope also attach to its collections.
 	creatorsAttach bool
 }
@@ -59,12 +59,12 @@ type changedDID struct {
 // edge leads from a collection to a child, or from an archive to a constituent.
 type edge struct{ parent, child kv.Ref }
 
-// upward maps a DID to the collections or archives that the command adds it to. It is built on first use
+// parentMap maps a DID to the collections or archives that the command adds it to. It is built on first use
 // and then kept up to date: rebuilding it for each attachment would take quadratic time.
-type upward map[kv.Ref][]kv.Ref
+type parentMap map[kv.Ref][]kv.Ref
 
-func upwardOf(edges []edge, there map[edge]bool) upward {
-	up := make(upward, len(edges))
+func newParentMap(edges []edge, there map[edge]bool) parentMap {
+	up := make(parentMap, len(edges))
 	for _, e := range edges {
 		if there[e] {
 			up.add(e)
@@ -73,7 +73,7 @@ func upwardOf(edges []edge, there map[edge]bool) upward {
 	return up
 }
 
-func (u upward) add(e edge) {
+func (u parentMap) add(e edge) {
 	if u != nil {
 		u[e.child] = append(u[e.child], e.parent)
 	}
@@ -99,8 +99,8 @@ func newDIDChanges(v kv.View, at kv.Stamp) (*didChanges, error) {
 	}, nil
 }
 
-// scope returns the number of a scope, or 0 if it does not exist.
-func (c *didChanges) scope(name string) (uint32, error) {
+// findScopeID returns the number of a scope, or 0 if it does not exist.
+func (c *didChanges) findScopeID(name string) (uint32, error) {
 	if id, known := c.scopes[name]; known {
 		return id, nil
 	}
@@ -111,21 +111,21 @@ func (c *didChanges) scope(name string) (uint32, error) {
 	return id, err
 }
 
-// find returns a DID, including new ones of this command, or nil if there is none.
-func (c *didChanges) find(scope, name string) (*changedDID, error) {
-	id, err := c.scope(scope)
+// findDID returns a DID, including new ones of this command, or nil if there is none.
+func (c *didChanges) findDID(scope, name string) (*changedDID, error) {
+	id, err := c.findScopeID(scope)
 	if err != nil || id == 0 {
 		return nil, err
 	}
-	d, err := c.load(kv.Ref{Scope: id, Name: name})
+	d, err := c.loadDID(kv.Ref{Scope: id, Name: name})
 	if err != nil || d == nil || d.did.Hidden {
 		return nil, err
 	}
 	return d, nil
 }
 
-// load is like find, but takes a reference and also returns hidden DIDs.
-func (c *didChanges) load(ref kv.Ref) (*changedDID, error) {
+// loadDID is like findDID, but takes a reference and also returns hidden DIDs.
+func (c *didChanges) loadDID(ref kv.Ref) (*changedDID, error) {
 	if d, known := c.dids[ref]; known {
 		return d, nil
 	}
@@ -133,44 +133,44 @@ func (c *didChanges) load(ref kv.Ref) (*changedDID, error) {
 	if err != nil || !found {
 		return nil, err
 	}
-	return c.remember(&changedDID{ref: ref, did: d, empty: d.Length == 0}), nil
+	return c.cacheDID(&changedDID{ref: ref, did: d, empty: d.Length == 0}), nil
 }
 
-// mustLoad is load for a DID that another record refers to.
-func (c *didChanges) mustLoad(ref kv.Ref) (*changedDID, error) {
-	d, err := c.load(ref)
+// mustLoadDID is like loadDID, for a DID that another record refers to.
+func (c *didChanges) mustLoadDID(ref kv.Ref) (*changedDID, error) {
+	d, err := c.loadDID(ref)
 	if err == nil && d == nil {
 		_, err = did.MustLoad(c.v, ref)
 	}
 	return d, err
 }
 
-func (c *didChanges) remember(d *changedDID) *changedDID {
+func (c *didChanges) cacheDID(d *changedDID) *changedDID {
 	c.dids[d.ref] = d
 	c.order = append(c.order, d)
 	return d
 }
 
-// must is find, but refuses a missing DID.
-func (c *didChanges) must(scope, name string) (*changedDID, error) {
-	d, err := c.find(scope, name)
+// requireDID is like findDID, but refuses a missing DID.
+func (c *didChanges) requireDID(scope, name string) (*changedDID, error) {
+	d, err := c.findDID(scope, name)
 	if err == nil && d == nil {
 		err = did.Missing(c.v, scope, name)
 	}
 	return d, err
 }
 
-func (c *didChanges) add(ref kv.Ref, d *did.DID) *changedDID {
+func (c *didChanges) addDID(ref kv.Ref, d *did.DID) *changedDID {
 	d.Created, d.Updated, d.Revision = c.at.Time, c.at.Time, c.at.Revision
-	return c.remember(&changedDID{ref: ref, did: d, changed: true, isNew: true, empty: true})
+	return c.cacheDID(&changedDID{ref: ref, did: d, changed: true, isNew: true, empty: true})
 }
 
-func (c *didChanges) touch(d *changedDID) {
+func (c *didChanges) markChanged(d *changedDID) {
 	d.changed = true
 	d.did.Updated, d.did.Revision = c.at.Time, c.at.Revision
 }
 
-func (c *didChanges) attached(parent *changedDID, child kv.Ref) (bool, error) {
+func (c *didChanges) isAttached(parent *changedDID, child kv.Ref) (bool, error) {
 	e := edge{parent.ref, child}
 	if attached, known := c.edges[e]; known || parent.empty {
 		return attached, nil
@@ -179,7 +179,7 @@ func (c *didChanges) attached(parent *changedDID, child kv.Ref) (bool, error) {
 	return found, err
 }
 
-func (c *didChanges) attach(parent, child *changedDID) error {
+func (c *didChanges) attachChild(parent, child *changedDID) error {
 	events, err := c.eventsOf(child)
 	if err != nil {
 		return err
@@ -193,12 +193,12 @@ func (c *didChanges) attach(parent, child *changedDID) error {
 	c.parents.add(e)
 	parent.did.CountChild(child.did)
 	parent.did.Archive = parent.did.Archive || child.did.Archive
-	c.touch(parent)
+	c.markChanged(parent)
 	return nil
 }
 
-// detach removes a child from a collection. As in Rucio, the totals of the last close shrink too.
-func (c *didChanges) detach(parent, child *changedDID) error {
+// removeChild removes a child from a collection. As in Rucio, the totals of the last close shrink too.
+func (c *didChanges) removeChild(parent, child *changedDID) error {
 	events, err := c.eventsOf(child)
 	if err != nil {
 		return err
@@ -214,7 +214,7 @@ func (c *didChanges) detach(parent, child *changedDID) error {
 		p.ClosedLength -= min(1, p.ClosedLength)
 		p.ClosedSize -= min(child.did.Bytes, p.ClosedSize)
 	}
-	c.touch(parent)
+	c.markChanged(parent)
 	return nil
 }
 
@@ -258,7 +258,7 @@ func (c *didChanges) parentsOf(d *changedDID) (parents []kv.Ref, err error) {
 		return parents, err
 	}
 	for _, ref := range parents {
-		parent, err := c.mustLoad(ref)
+		parent, err := c.mustLoadDID(ref)
 		if err != nil {
 			return nil, err
 		}
@@ -279,18 +279,18 @@ func (c *didChanges) inArchive(e edge) (bool, error) {
 	return found, err
 }
 
-func (c *didChanges) ancestors(ref kv.Ref) (map[kv.Ref]bool, error) {
+func (c *didChanges) findAncestors(ref kv.Ref) (map[kv.Ref]bool, error) {
 	return graph.Above(ref, c.newParents(), c.storedParents)
 }
 
-func (c *didChanges) newParents() upward {
+func (c *didChanges) newParents() parentMap {
 	if c.parents == nil {
-		c.parents = upwardOf(c.written, c.edges)
+		c.parents = newParentMap(c.written, c.edges)
 	}
 	return c.parents
 }
 
-func (c *didChanges) pack(e edge) {
+func (c *didChanges) addToArchive(e edge) {
 	c.packed[e] = true
 	c.archive = append(c.archive, e)
 	c.holders.add(e)
@@ -299,7 +299,7 @@ func (c *didChanges) pack(e edge) {
 // archivesAbove returns every archive that contains a file, also through others, after the changes so far.
 func (c *didChanges) archivesAbove(ref kv.Ref) (map[kv.Ref]bool, error) {
 	if c.holders == nil {
-		c.holders = upwardOf(c.archive, c.packed)
+		c.holders = newParentMap(c.archive, c.packed)
 	}
 	return graph.Above(ref, c.holders, func(file kv.Ref, visit func(kv.Ref) (bool, error)) error {
 		return did.ScanArchiveRefs(c.v, file, visit)
@@ -308,7 +308,7 @@ func (c *didChanges) archivesAbove(ref kv.Ref) (map[kv.Ref]bool, error) {
 
 // write stores the changes, unless the issuer lacks the permission for one of them. Then it writes nothing.
 func (c *didChanges) write(tx changes.Tx) error {
-	if err := c.authorize(); err != nil {
+	if err := c.authorizeChanges(); err != nil {
 		return err
 	}
 	return c.writeAuthorized(tx)
@@ -345,7 +345,7 @@ func (c *didChanges) writeAuthorized(tx changes.Tx) error {
 	}
 	for _, d := range c.order {
 		if d.changed {
-			d.put(tx)
+			d.putRecord(tx)
 		}
 	}
 	for _, d := range c.order { // last, because it changes the stored datasets
@@ -358,9 +358,9 @@ func (c *didChanges) writeAuthorized(tx changes.Tx) error {
 	return nil
 }
 
-// put stores the DID's record. If the DID is another account's dataset, the write does not count against
+// putRecord stores the DID's record. If the DID is another account's dataset, the write does not count against
 // the issuer's byte limit.
-func (d *changedDID) put(tx changes.Tx) {
+func (d *changedDID) putRecord(tx changes.Tx) {
 	if d.foreign {
 		if counting, ok := tx.(interface{ ExemptBytes() (end func()) }); ok {
 			defer counting.ExemptBytes()()
@@ -403,8 +403,8 @@ func (c *didChanges) writeEdges(tx changes.Tx) error {
 	return nil
 }
 
-func (c *didChanges) mustScope(name string) (uint32, error) {
-	id, err := c.scope(name)
+func (c *didChanges) requireScopeID(name string) (uint32, error) {
+	id, err := c.findScopeID(name)
 	if err == nil && id == 0 {
 		err = command.Errorf(command.CodeScopeNotFound, "Scope '%s' not found!", name)
 	}

@@ -50,7 +50,7 @@ func (c *didChanges) setEvents(d *changedDID, set []did.MetadataEntry) error {
 		return err
 	}
 	for _, ref := range parents {
-		parent, err := c.mustLoad(ref)
+		parent, err := c.mustLoadDID(ref)
 		if err != nil {
 			return err
 		}

@@ -24,12 +24,12 @@ type scopeEffect struct {
 	effect didEffect
 }
 
-// authorize refuses the command if the issuer lacks the permission for one of the collected changes, since kv.Level10.
+// authorizeChanges refuses the command if the issuer lacks the permission for one of the collected changes, since kv.Level10.
 // It does not matter how the command came to a DID: by its name, as a child, or through a path or an archive.
 //
 // Changes that follow from others need no permission: the events and the archive flag of a dataset, and the list
 // of the collections that contain a DID.
-func (c *didChanges) authorize() error {
+func (c *didChanges) authorizeChanges() error {
 	for _, d := range c.order {
 		var err error
 		if d.isNew {

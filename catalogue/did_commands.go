@@ -30,7 +30,7 @@ func AddDIDs(tx changes.Tx, at kv.Stamp, c *command.AddDIDs) ([]byte, error) {
 			return nil, err // a refusal of the collection takes precedence over one of its contents
 		}
 		if command.DIDType(n.Type) == command.TypeDataset {
-			plan.atRSE(n.Rse, n.Children)
+			plan.queueReplicas(n.Rse, n.Children)
 		}
 	}
 	if err := plan.planReplicas(); err != nil {
@@ -41,7 +41,7 @@ func AddDIDs(tx changes.Tx, at kv.Stamp, c *command.AddDIDs) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		added := changes.add(made.ref, made.did)
+		added := changes.addDID(made.ref, made.did)
 		added.meta, added.allowed = made.meta, effectCreate
 		if len(n.Children) == 0 {
 			if err := changes.checkRSEName(n.Rse); err != nil {
@@ -54,7 +54,7 @@ func AddDIDs(tx changes.Tx, at kv.Stamp, c *command.AddDIDs) ([]byte, error) {
 			return nil, err
 		}
 	}
-	if err := plan.check(); err != nil {
+	if err := plan.checkResult(); err != nil {
 		return nil, err
 	}
 	return nil, plan.write(tx)
@@ -65,7 +65,7 @@ func (c *didChanges) checkCollection(n *command.NewCollection) (*changedDID, err
 	if t != command.TypeDataset && t != command.TypeContainer {
 		return nil, command.Errorf(command.CodeUnsupportedOperation, "Only collection (dataset/container) can be registered.")
 	}
-	scope, err := c.mustScope(n.Scope)
+	scope, err := c.requireScopeID(n.Scope)
 	if err != nil {
 		return nil, err
 	}
@@ -83,7 +83,7 @@ func (c *didChanges) checkCollection(n *command.NewCollection) (*changedDID, err
 		return nil, err
 	}
 	ref := kv.Ref{Scope: scope, Name: n.Name}
-	existing, err := c.load(ref)
+	existing, err := c.loadDID(ref)
 	if err != nil {
 		return nil, err
 	}
@@ -147,12 +147,12 @@ func attachDIDs(tx changes.Tx, at kv.Stamp, c *command.AttachDIDs, named didEffe
 		if a.Rse == "" {
 			continue
 		}
-		parent, err := changes.find(a.Scope, a.Name)
+		parent, err := changes.findDID(a.Scope, a.Name)
 		if err != nil {
 			return err
 		}
 		if parent != nil && parent.did.Type == command.TypeDataset && (parent.did.Open || plan.intoClosed) {
-			plan.atRSE(a.Rse, a.Children)
+			plan.queueReplicas(a.Rse, a.Children)
 		}
 	}
 	if err := plan.planReplicas(); err != nil {
@@ -163,7 +163,7 @@ func attachDIDs(tx changes.Tx, at kv.Stamp, c *command.AttachDIDs, named didEffe
 			return err
 		}
 	}
-	if err := plan.check(); err != nil {
+	if err := plan.checkResult(); err != nil {
 		return err
 	}
 	return plan.write(tx)
@@ -179,7 +179,7 @@ func DetachDIDs(tx changes.Tx, at kv.Stamp, c *command.DetachDIDs) ([]byte, erro
 	if err != nil {
 		return nil, err
 	}
-	parent, err := changes.must(c.Scope, c.Name)
+	parent, err := changes.requireDID(c.Scope, c.Name)
 	if err != nil {
 		return nil, err
 	}
@@ -196,15 +196,15 @@ func DetachDIDs(tx changes.Tx, at kv.Stamp, c *command.DetachDIDs) ([]byte, erro
 		if child.Scope == c.Scope && child.Name == c.Name {
 			return nil, command.Errorf(command.CodeUnsupportedOperation, "Self-detach is not valid.")
 		}
-		if err := changes.detachChild(parent, did.FullName{Scope: c.Scope, Name: c.Name}, did.FullName{Scope: child.Scope, Name: child.Name}); err != nil {
+		if err := changes.detachNamedChild(parent, did.FullName{Scope: c.Scope, Name: c.Name}, did.FullName{Scope: child.Scope, Name: child.Name}); err != nil {
 			return nil, err
 		}
 	}
 	return nil, changes.write(tx)
 }
 
-func (c *didChanges) detachChild(parent *changedDID, parentName, childName did.FullName) error {
-	child, err := c.find(childName.Scope, childName.Name)
+func (c *didChanges) detachNamedChild(parent *changedDID, parentName, childName did.FullName) error {
+	child, err := c.findDID(childName.Scope, childName.Name)
 	if err != nil {
 		return err
 	}
@@ -214,14 +214,14 @@ func (c *didChanges) detachChild(parent *changedDID, parentName, childName did.F
 			return err
 		}
 	} else {
-		if attached, err = c.attached(parent, child.ref); err != nil {
+		if attached, err = c.isAttached(parent, child.ref); err != nil {
 			return err
 		}
 	}
 	if !attached {
 		return command.Errorf(command.CodeDIDNotFound, "Data identifier '%s' not found under '%s'", childName, parentName)
 	}
-	return c.detach(parent, child)
+	return c.removeChild(parent, child)
 }
 
 // SetDIDStatus executes command.SetDIDStatus: it opens or closes a collection. Closing stores the current totals.
@@ -296,7 +296,7 @@ func SetMetadata(tx changes.Tx, at kv.Stamp, c *command.SetMetadata) ([]byte, er
 	}
 	changes.work.Allow(len(c.Dids))
 	for _, m := range c.Dids {
-		d, err := changes.must(m.Scope, m.Name)
+		d, err := changes.requireDID(m.Scope, m.Name)
 		if err != nil {
 			return nil, err
 		}
@@ -318,7 +318,7 @@ func (c *didChanges) setMetadata(d *changedDID, m *command.DIDMetadata, recursiv
 	if err := c.schema.CheckMetadata(m.Set); err != nil {
 		return err
 	}
-	values, err := c.takeChecksums(d, m.Set)
+	values, err := c.planChecksumCorrection(d, m.Set)
 	if err == nil {
 		values, err = c.takeAvailability(d, values)
 	}
@@ -360,7 +360,7 @@ func (c *didChanges) setMetadata(d *changedDID, m *command.DIDMetadata, recursiv
 		if err != nil {
 			return err
 		}
-		child, err := c.load(at.Ref)
+		child, err := c.loadDID(at.Ref)
 		if err == nil && child == nil {
 			_, err = did.MustLoad(c.v, at.Ref)
 		}

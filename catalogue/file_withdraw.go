@@ -38,7 +38,7 @@ func (c *didChanges) takeAvailability(d *changedDID, set map[string]string) (res
 	parents, err := c.parentsOf(d)
 	for i := 0; i < len(parents) && err == nil; i++ {
 		var parent *changedDID
-		parent, err = c.mustLoad(parents[i])
+		parent, err = c.mustLoadDID(parents[i])
 		fixed = fixed || err == nil && (parent.did.Monotonic || !parent.did.Open)
 	}
 	if err == nil && withdraws && fixed {
@@ -47,7 +47,7 @@ func (c *didChanges) takeAvailability(d *changedDID, set map[string]string) (res
 	}
 	if d.did.Withdrawn != withdraws {
 		d.did.Withdrawn, d.rejoins = withdraws, true
-		c.touch(d)
+		c.markChanged(d)
 	}
 	rest = maps.Clone(set)
 	delete(rest, "availability")

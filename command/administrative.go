@@ -1,7 +1,7 @@
 package command
 
-// Administrative reports whether the command changes who may do what, or what the cluster consists of, rather than what it
-// catalogues. Such commands belong into an audit log.
+// Administrative reports whether the command changes who may do what, or the cluster's membership or
+// settings, rather than the catalogued data. Such commands belong in an audit log.
 func (t Type) Administrative() bool {
 	switch t {
 	case TypeAddAccount, TypeUpdateAccount, TypeDeleteAccount, TypeSetAccountAttribute, TypeDeleteAccountAttribute,

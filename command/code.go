@@ -67,7 +67,7 @@ const (
 	CodeOverloaded       Code = 63 // too many bodies or logins in flight
 	CodeUnsupportedSort  Code = 64 // no such sorting of replicas
 	CodeInputValidation  Code = 65 // a value breaks a rule of the server's configuration
-	CodeUnparsablePath   Code = 66 // scope and name cannot be told from the path
+	CodeUnparsablePath   Code = 66 // the path does not determine scope and name
 	CodeNotServed        Code = 67 // a path that Rucio serves and this program does not
 )
 
@@ -149,9 +149,9 @@ const (
 	CodeRequestNotFound           Code = 251
 	CodeSubscriptionNotFound      Code = 252
 	CodeSubscriptionExists        Code = 253
-	CodeUnsupportedRuleOperation  Code = 254 // a locked rule, or one with a child, that is to end
+	CodeUnsupportedRuleOperation  Code = 254 // an attempt to delete a rule that is locked or has a child
 	CodeRSEWriteBlocked           Code = 255 // no RSE of the expression can be written to
-	CodeInvalidValueForKey        Code = 256 // a value that the option cannot have
+	CodeInvalidValueForKey        Code = 256 // an invalid value of an option
 )
 
 // String returns the code's number. Higher layers provide names and messages for users.

@@ -23,7 +23,7 @@ type Command struct {
 	// Lowest is the smallest sequence number of the session that had no result yet when the command was
 	// sent.
 	Lowest uint64
-	// Issuer is the account on whose behalf the command is; empty for the cluster itself.
+	// Issuer is the account on whose behalf the command runs, or "" for the cluster itself.
 	Issuer string
 	// Payload is the protobuf encoding of the message of that Type.
 	Payload []byte
@@ -31,8 +31,8 @@ type Command struct {
 
 // Entry is one entry of the log: commands that were proposed together, in order, and the time they are to be stamped with.
 type Entry struct {
-	// Time is the leader's clock in microseconds since 1970-01-01 UTC. The state machine raises it where it would not
-	// be later than the entry before.
+	// Time is the leader's clock in microseconds since 1970-01-01 UTC. The state machine raises it if it
+	// is not later than that of the previous entry.
 	Time     int64
 	Commands []Command
 }
@@ -126,7 +126,7 @@ func DecodeEntry(b []byte) (Entry, error) {
 	return e, nil
 }
 
-// AppendCommand appends the encoding of c, as it stands in an entry and as it travels between nodes.
+// AppendCommand appends the encoding of c, which entries and calls between nodes both use.
 func AppendCommand(b []byte, c *Command) []byte {
 	b = binary.AppendUvarint(b, uint64(c.Type))
 	b = append(b, c.Session[:]...)

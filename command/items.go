@@ -70,7 +70,7 @@ func (n *itemCounts) add(c proto.Message) {
 	case *Import:
 		n.addImport(c)
 	default:
-		n.addRuled(c)
+		n.addRuleOrJobCommand(c)
 	}
 }
 
@@ -89,8 +89,8 @@ func (n *itemCounts) addImport(c *Import) {
 	}
 }
 
-// addRuled counts the items of the commands for rules and movers.
-func (n *itemCounts) addRuled(c proto.Message) {
+// addRuleOrJobCommand counts the items of the commands for rules and movers.
+func (n *itemCounts) addRuleOrJobCommand(c proto.Message) {
 	switch c := c.(type) {
 	case *AddRules:
 		n.rules += len(c.Dids)

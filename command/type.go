@@ -20,7 +20,7 @@ const (
 	TypeOnce Type = 5
 	// TypeTrimChanges drops the oldest part of the change feed.
 	TypeTrimChanges Type = 7
-	// TypeRaiseFeatures makes the rules of a higher feature level hold from its entry on.
+	// TypeRaiseFeatures raises the feature level, with effect from its entry on.
 	TypeRaiseFeatures Type = 8
 
 	TypeAddAccount             Type = 10
@@ -66,8 +66,9 @@ const (
 	TypeDetachDIDs   Type = 52
 	TypeSetDIDStatus Type = 53
 	TypeSetMetadata  Type = 54
-	// TypeExpireDIDs ends DIDs whose lifetime is over, TypeResurrectDIDs brings them back, TypeForgetExpired makes that impossible, and
-	// TypeIndexLifetimes backfills the index with lifetimes that were set below feature level 8.
+	// TypeExpireDIDs removes expired DIDs, TypeResurrectDIDs restores them, TypeForgetExpired deletes the
+	// data saved for that, and TypeIndexLifetimes backfills the index with lifetimes that were set below
+	// feature level 8.
 	TypeExpireDIDs     Type = 55
 	TypeResurrectDIDs  Type = 56
 	TypeForgetExpired  Type = 57
@@ -141,7 +142,7 @@ const (
 	TypeEmptyTrash   Type = 174
 )
 
-// String returns the name of the command, or its number where the number has none.
+// String returns the name of the command, or its number if it is unknown.
 func (t Type) String() string {
 	if name, ok := typeName(t); ok {
 		return name
@@ -187,7 +188,7 @@ func Types() []Type {
 type typeRow struct {
 	number Type
 	name   string
-	// since is the feature level from which on every member knows the command: 0, 8 or 9, see kv.Level8.
+	// since is the first feature level at which every member knows the command. See kv.Level8.
 	since uint64
 }
 

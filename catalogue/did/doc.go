@@ -9,5 +9,5 @@
 // equal the sums over its files. Hidden collections are in no other collection, and queries leave
 // them out.
 //
-// Start with did_record.go and did.go, then read attachment.go and parent.go.
+// Start with did_record.go, replica_record.go and did.go, then read attachment.go and parent.go.
 package did

@@ -81,7 +81,7 @@ func FindShown(key string) (ShownField, bool) {
 // meta may be nil if the field is Recorded.
 func (f ShownField) Value(d *DID, meta []MetadataEntry) (text string, has bool) {
 	if f.Recorded {
-		return recorded(d, f.Key)
+		return recordedValue(d, f.Key)
 	}
 	stored, found := FindMetadata(meta, f.Key)
 	switch f.Key {
@@ -111,8 +111,8 @@ func (f ShownField) Value(d *DID, meta []MetadataEntry) (text string, has bool) 
 	return stored, found
 }
 
-// recorded returns the value of a key that the record of a DID has.
-func recorded(d *DID, key string) (text string, has bool) {
+// recordedValue returns the value of a key that the record of a DID has.
+func recordedValue(d *DID, key string) (text string, has bool) {
 	switch key {
 	case "availability":
 		return d.Availability(), true
@@ -154,7 +154,7 @@ func SearchTerm(key, text string, t command.DIDType) metaindex.Term {
 	if key == metaindex.GUID {
 		return metaindex.NewTerm(key, text, true)
 	}
-	return metaindex.NewTerm(key, plainValue(text), t == command.TypeFile)
+	return metaindex.NewTerm(key, normalizeValue(text), t == command.TypeFile)
 }
 
 // storedTerm returns the term of a stored value.
@@ -189,9 +189,9 @@ func TermsOf(v kv.View, ref kv.Ref, record []byte, keys []string) (terms []metai
 	return terms, nil
 }
 
-// plainValue returns the same text for all values that a search takes as equal, such as 5 and 5.0. The stored entries
+// normalizeValue returns the same text for all values that a search takes as equal, such as 5 and 5.0. The stored entries
 // depend on it, so it must not change.
-func plainValue(text string) string {
+func normalizeValue(text string) string {
 	if n, ok := ParseDecimal(text); ok {
 		return strconv.Itoa(n.sign()) + n.digits + "e" + strconv.FormatInt(n.point, 10)
 	}

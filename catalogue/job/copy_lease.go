@@ -116,7 +116,7 @@ func (l *copyLease) leaseAtRSE(element *rse.RSE, lease uint64) error {
 	if l.looks <= rest {
 		l.leased.More = true
 		place.after = waiting.Place()
-		place.at(l.now).store(l.tx)
+		place.toStored(l.now).store(l.tx)
 	}
 	return nil
 }

@@ -54,16 +54,16 @@ func LeaseDeletions(tx changes.Tx, at kv.Stamp, c *command.LeaseDeletions) ([]by
 		copies: did.CopySearch{View: tx, Now: at.Time, Trusts: did.Unsuspected, Looks: otherLooks},
 	}
 	for _, element := range elements {
-		if err := l.add(element, true); err != nil {
+		if err := l.leaseAtRSE(element, true); err != nil {
 			return nil, err
 		}
 	}
 	for _, element := range elements {
-		if err := l.addUnlocked(element, c.Greedy); err != nil {
+		if err := l.leaseCached(element, c.Greedy); err != nil {
 			return nil, err
 		}
 	}
-	l.leased.More = l.level9 && l.isSpent()
+	l.leased.More = l.level9 && l.isBudgetSpent()
 	if err := l.edits.Write(tx); err != nil {
 		return nil, err
 	}
@@ -121,13 +121,13 @@ const (
 	archiveLooks = 40
 )
 
-// isSpent reports whether the command has used up its budget for examining replicas.
-func (l *deletionLease) isSpent() bool { return l.looks <= 0 || l.copies.Looks <= 0 }
+// isBudgetSpent reports whether the command has used up its budget for examining replicas.
+func (l *deletionLease) isBudgetSpent() bool { return l.looks <= 0 || l.copies.Looks <= 0 }
 
-// add leases the deletion of replicas at an RSE. mustGo selects those to delete at once; otherwise it
+// leaseAtRSE leases the deletion of replicas at an RSE. mustGo selects those to delete at once; otherwise it
 // selects the cached replicas.
-func (l *deletionLease) add(element *rse.RSE, mustGo bool) error {
-	if !element.AvailableDelete || !l.mover.Uses(element, rse.OperationDelete) || l.isSpent() {
+func (l *deletionLease) leaseAtRSE(element *rse.RSE, mustGo bool) error {
+	if !element.AvailableDelete || !l.mover.Uses(element, rse.OperationDelete) || l.isBudgetSpent() {
 		return nil
 	}
 	place := storedCursor{key: deletionCursorKey(element, mustGo)}
@@ -138,11 +138,11 @@ func (l *deletionLease) add(element *rse.RSE, mustGo bool) error {
 	began := bytes.Clone(last)
 	place.last = began
 	last, err = l.leaseAfter(element, mustGo, began)
-	if err == nil && len(began) > 0 && !l.isSpent() && len(l.replicas) < l.limit { // reached the end of the index, so wrap around
+	if err == nil && len(began) > 0 && !l.isBudgetSpent() && len(l.replicas) < l.limit { // reached the end of the index, so wrap around
 		place.last = nil
 		last, err = l.leaseAfter(element, mustGo, nil)
 	}
-	if l.isSpent() {
+	if l.isBudgetSpent() {
 		place.last = last
 	}
 	if !bytes.Equal(began, place.last) {
@@ -171,16 +171,16 @@ func (l *deletionLease) leaseAfter(element *rse.RSE, mustGo bool, after []byte) 
 		if !found || !bytes.Equal(entry.Key, did.ObsoleteKey(entry.File, r.Replica)) { // leased by this command
 			continue
 		}
-		if _, err := l.take(element, entry.File, r); err != nil {
+		if _, err := l.leaseReplica(element, entry.File, r); err != nil {
 			return nil, err
 		}
 	}
 	return last, nil
 }
 
-// take leases the deletion of a replica unless it must be kept for now. It reports whether the deletion
+// leaseReplica leases the deletion of a replica unless it must be kept for now. It reports whether the deletion
 // will free the replica's bytes.
-func (l *deletionLease) take(element *rse.RSE, file kv.Ref, r catalogue.EditedReplica) (taken bool, err error) {
+func (l *deletionLease) leaseReplica(element *rse.RSE, file kv.Ref, r catalogue.EditedReplica) (taken bool, err error) {
 	if stays, err := l.mustStay(file, r); err != nil || stays {
 		return false, err
 	}

@@ -82,7 +82,7 @@ func (l *deletionLease) chooseSurvivor(file kv.Ref, r catalogue.EditedReplica) (
 	if l.isKept(r) || l.copies.Looks <= 0 {
 		return 0, true, nil
 	}
-	stays, err = l.unmet.need(l.v, file, r)
+	stays, err = l.unmet.needReplica(l.v, file, r)
 	l.copies.Looks, l.unmet.looked = l.copies.Looks-l.unmet.looked, 0
 	return 0, stays, err
 }

@@ -29,8 +29,8 @@ func (p *scanCursor) load(v kv.View, now int64) error {
 	return err
 }
 
-// at returns the stored form of the cursor, stamped with the time now.
-func (p *scanCursor) at(now int64) storedCursor {
+// toStored returns the stored form of the cursor, stamped with the time now.
+func (p *scanCursor) toStored(now int64) storedCursor {
 	if p.after == nil {
 		return storedCursor{key: p.key}
 	}

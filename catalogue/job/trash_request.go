@@ -101,7 +101,7 @@ func RestoreTrash(tx changes.Tx, at kv.Stamp, c *command.RestoreTrash) ([]byte, 
 		return nil, err
 	}
 	for _, e := range entries {
-		if err := assign(tx, e.Entry, trash.TaskRestore); err != nil {
+		if err := assignTask(tx, e.Entry, trash.TaskRestore); err != nil {
 			return nil, err
 		}
 	}
@@ -141,16 +141,16 @@ func EmptyTrash(tx changes.Tx, at kv.Stamp, c *command.EmptyTrash) ([]byte, erro
 		}
 	}
 	for _, e := range entries {
-		if err := assign(tx, e.Entry, trash.TaskPurge); err != nil {
+		if err := assignTask(tx, e.Entry, trash.TaskPurge); err != nil {
 			return nil, err
 		}
 	}
 	return nil, nil
 }
 
-// assign gives an entry a task. A mover that is still moving the file keeps it until its lease ends, but its report
+// assignTask gives an entry a task. A mover that is still moving the file keeps it until its lease ends, but its report
 // no longer counts.
-func assign(tx kv.Writer, e *trash.Entry, task trash.Task) error {
+func assignTask(tx kv.Writer, e *trash.Entry, task trash.Task) error {
 	if e.Lease == 0 && (e.Task == trash.TaskNone || e.Error != "") {
 		e.Until = 0
 	}

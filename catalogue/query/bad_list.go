@@ -69,13 +69,13 @@ func BadReplicas(v kv.View, filter BadFilter) iter.Seq2[*BadRow, error] {
 			if filter.Scope != "" && name.Scope != filter.Scope {
 				continue
 			}
-			rse, err := rses.find(v, d.RSE)
+			rse, err := rses.findRSE(v, d.RSE)
 			if err != nil {
 				return err
 			}
 			row := &BadRow{BadReplica: d.BadReplica, Scope: name.Scope, Name: name.Name, RSE: rse}
 			if filter.Open {
-				if row.Verdict, err = judgeDeclared(v, &d); err != nil {
+				if row.Verdict, err = verdictOnDeclared(v, &d); err != nil {
 					return err
 				}
 			}
@@ -87,9 +87,9 @@ func BadReplicas(v kv.View, filter BadFilter) iter.Seq2[*BadRow, error] {
 	})
 }
 
-// judgeDeclared returns the verdict on the replica of a declaration. It returns "" if the declaration is a stranger's,
+// verdictOnDeclared returns the verdict on the replica of a declaration. It returns "" if the declaration is a stranger's,
 // or is about a replica that no longer exists.
-func judgeDeclared(v kv.View, d *did.Declaration) (did.Verdict, error) {
+func verdictOnDeclared(v kv.View, d *did.Declaration) (did.Verdict, error) {
 	file, found, err := did.Load(v, d.Ref)
 	if err != nil || !found || d.ByStranger {
 		return "", err
@@ -152,7 +152,7 @@ func declarationsOf(v kv.View, filter *BadFilter, element *rse.RSE) iter.Seq2[di
 
 type rsesByID map[uint32]*rse.RSE
 
-func (m rsesByID) find(v kv.View, id uint32) (*rse.RSE, error) {
+func (m rsesByID) findRSE(v kv.View, id uint32) (*rse.RSE, error) {
 	if r := m[id]; r != nil {
 		return r, nil
 	}

@@ -42,7 +42,7 @@ func (l *ReplicaList) newListedRSE(rse *rse.RSE) *listedRSE {
 // including the schemes in more. If the query has no schemes, it uses those of the RSE's best protocols. A
 // protocol that serves both domains is shown as LAN.
 func (q *ReplicaQuery) selectProtocols(element *rse.RSE, more ...string) []listedProtocol {
-	domains := q.domains(element)
+	domains := q.shownDomains(element)
 	schemes := slices.Clone(q.Schemes)
 	if len(schemes) == 0 {
 		for _, domain := range domains {
@@ -75,8 +75,8 @@ func (q *ReplicaQuery) selectProtocols(element *rse.RSE, more ...string) []liste
 	return list
 }
 
-// domains returns the domains in which an RSE is shown. The local one comes last, so that it wins.
-func (q *ReplicaQuery) domains(element *rse.RSE) []string {
+// shownDomains returns the domains in which an RSE is shown. The local one comes last, so that it wins.
+func (q *ReplicaQuery) shownDomains(element *rse.RSE) []string {
 	switch q.Domain {
 	case rse.DomainAll:
 		return []string{rse.DomainWAN, rse.DomainLAN}

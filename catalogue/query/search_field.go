@@ -157,7 +157,7 @@ func (c *condition) holds(s *subject) (bool, error) {
 	if c.any {
 		return true, nil
 	}
-	value, found, err := s.value(c)
+	value, found, err := s.valueFor(c)
 	if err != nil {
 		return false, err
 	}
@@ -244,8 +244,8 @@ func (c *condition) acceptsOrder(order int) bool {
 	}
 }
 
-// value returns the DID's value for the key of a condition as text, or false if it has none.
-func (s *subject) value(c *condition) (string, bool, error) {
+// valueFor returns the DID's value for the key of a condition as text, or false if it has none.
+func (s *subject) valueFor(c *condition) (string, bool, error) {
 	switch c.key {
 	case "name":
 		return s.ref.Name, true, nil

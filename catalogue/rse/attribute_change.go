@@ -13,7 +13,7 @@ func SetAttribute(tx changes.Tx, at kv.Stamp, c *command.SetRSEAttribute) ([]byt
 	if err := validateAttribute(c.Key, c.Value); err != nil {
 		return nil, err
 	}
-	r, err := changeableRSE(tx, at, c.Rse, account.ActionAddRSEAttribute)
+	r, err := findRSEToChange(tx, at, c.Rse, account.ActionAddRSEAttribute)
 	if err != nil {
 		return nil, err
 	}
@@ -74,7 +74,7 @@ func checkPathAlgorithmKnown(v kv.View, key, value string) error {
 
 // DeleteAttribute executes command.DeleteRSEAttribute. The attribute with the RSE's own name stays.
 func DeleteAttribute(tx changes.Tx, at kv.Stamp, c *command.DeleteRSEAttribute) ([]byte, error) {
-	r, err := changeableRSE(tx, at, c.Rse, account.ActionDeleteRSEAttribute)
+	r, err := findRSEToChange(tx, at, c.Rse, account.ActionDeleteRSEAttribute)
 	switch {
 	case err != nil:
 		return nil, err

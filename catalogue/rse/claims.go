@@ -77,7 +77,7 @@ func UnreadOfOthers(v kv.View, account, rse uint32) (uint64, error) {
 		return 0, err
 	}
 	own, err := GetClaims(v, account, rse)
-	return minus(all.Unread, own.Unread), err
+	return saturatingSubtract(all.Unread, own.Unread), err
 }
 
 func putClaims(tx kv.Writer, account, rse uint32, c Claims) {

@@ -25,7 +25,7 @@ const defaultHostname = "localhost"
 
 // AddProtocol executes command.AddProtocol: it adds a protocol to an RSE.
 func AddProtocol(tx changes.Tx, at kv.Stamp, c *command.AddProtocol) ([]byte, error) {
-	r, err := changeableRSE(tx, at, c.Rse, account.ActionAddProtocol)
+	r, err := findRSEToChange(tx, at, c.Rse, account.ActionAddProtocol)
 	if err != nil {
 		return nil, err
 	}
@@ -57,7 +57,7 @@ func (r *RSE) addProtocol(v kv.View, s *command.ProtocolSettings) (Protocol, err
 
 // UpdateProtocols executes command.UpdateProtocols: it changes the protocol with a scheme, a host name and a port.
 func UpdateProtocols(tx changes.Tx, at kv.Stamp, c *command.UpdateProtocols) ([]byte, error) {
-	r, err := changeableRSE(tx, at, c.Rse, account.ActionUpdateProtocols)
+	r, err := findRSEToChange(tx, at, c.Rse, account.ActionUpdateProtocols)
 	if err != nil {
 		return nil, err
 	}
@@ -115,7 +115,7 @@ func (r *RSE) changeProtocol(v kv.View, i int, s *command.ProtocolSettings) erro
 // DeleteProtocols executes command.DeleteProtocols: it removes all protocols of a scheme, or only those
 // with a host name and port.
 func DeleteProtocols(tx changes.Tx, at kv.Stamp, c *command.DeleteProtocols) ([]byte, error) {
-	r, err := changeableRSE(tx, at, c.Rse, account.ActionDeleteProtocols)
+	r, err := findRSEToChange(tx, at, c.Rse, account.ActionDeleteProtocols)
 	if err != nil {
 		return nil, err
 	}

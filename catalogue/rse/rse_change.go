@@ -67,7 +67,7 @@ func requireRSENameFree(v kv.View, name string) error {
 
 // Update executes command.UpdateRSE: it changes the given properties of an RSE and its name.
 func Update(tx changes.Tx, at kv.Stamp, c *command.UpdateRSE) ([]byte, error) {
-	r, err := changeableRSE(tx, at, c.Name, account.ActionUpdateRSE)
+	r, err := findRSEToChange(tx, at, c.Name, account.ActionUpdateRSE)
 	if err != nil {
 		return nil, err
 	}
@@ -132,7 +132,7 @@ func checkEmpty(v kv.View, r *RSE) error {
 // Delete executes command.DeleteRSE: it deletes an RSE that holds no files. The name becomes free, the
 // number does not.
 func Delete(tx changes.Tx, at kv.Stamp, c *command.DeleteRSE) ([]byte, error) {
-	r, err := changeableRSE(tx, at, c.Name, account.ActionDeleteRSE)
+	r, err := findRSEToChange(tx, at, c.Name, account.ActionDeleteRSE)
 	if err != nil {
 		return nil, err
 	}
@@ -166,8 +166,8 @@ func Delete(tx changes.Tx, at kv.Stamp, c *command.DeleteRSE) ([]byte, error) {
 // maxRSEParts is the maximum number of attributes, of protocols and of limits of one RSE.
 const maxRSEParts = 256
 
-// changeableRSE returns the RSE with a name if the issuer may perform the action on it.
-func changeableRSE(v kv.View, at kv.Stamp, name string, action account.Action) (*RSE, error) {
+// findRSEToChange returns the RSE with a name if the issuer may perform the action on it.
+func findRSEToChange(v kv.View, at kv.Stamp, name string, action account.Action) (*RSE, error) {
 	r, err := Get(v, name)
 	if err == nil {
 		err = account.AuthorizeOn(v, at.Issuer, action, r, name)

@@ -71,16 +71,16 @@ func getSpaceReport(v kv.View, rse uint32) (r SpaceReport, found bool, err error
 	return r, err == nil, kv.RecordError(err, "free space of", "an RSE")
 }
 
-// noteSpace stores a storage's report of its free space. An implausible report deletes the stored one, so
+// storeSpaceReport stores a storage's report of its free space. An implausible report deletes the stored one, so
 // the free space becomes unknown.
-func noteSpace(tx changes.Tx, at kv.Stamp, rse uint32, c *command.SetRSEUsage) error {
+func storeSpaceReport(tx changes.Tx, at kv.Stamp, rse uint32, c *command.SetRSEUsage) error {
 	if c.Source != UsageSourceStorage {
 		return nil
 	}
 	if keeps, err := kv.Reached(tx, kv.Level9); err != nil || !keeps {
 		return err
 	}
-	r := SpaceReport{Reported: at.Time, Free: c.GetFree(), Total: plus(c.GetFree(), c.GetUsed())}
+	r := SpaceReport{Reported: at.Time, Free: c.GetFree(), Total: saturatingAdd(c.GetFree(), c.GetUsed())}
 	if c.Used == nil {
 		r.Total = 0
 	}
@@ -99,7 +99,7 @@ func noteSpace(tx changes.Tx, at kv.Stamp, rse uint32, c *command.SetRSEUsage) e
 		return err
 	}
 	if found && at.Time-last.Reported <= reportAge {
-		r.owe(&last)
+		r.updateOwedBytes(&last)
 	}
 	tx.Put(spaceKey(rse), AppendSpaceReport(nil, &r))
 	return noteClaimsReported(tx, rse)
@@ -115,12 +115,12 @@ func (r *SpaceReport) isCredible(c *command.SetRSEUsage) bool {
 	return c.Used == nil || *c.Used >= r.Stored/2
 }
 
-// owe sets Owed to the bytes deleted since the last report that the storage does not yet show as free, if
+// updateOwedBytes sets Owed to the bytes deleted since the last report that the storage does not yet show as free, if
 // they are more than half of the deleted bytes.
-func (r *SpaceReport) owe(last *SpaceReport) {
-	deleted := plus(last.Owed, minus(last.Stored, r.Stored))
-	expected := minus(plus(plus(last.Free, last.Owed), last.Stored), r.Stored)
-	hidden := min(minus(expected, r.Free), deleted)
+func (r *SpaceReport) updateOwedBytes(last *SpaceReport) {
+	deleted := saturatingAdd(last.Owed, saturatingSubtract(last.Stored, r.Stored))
+	expected := saturatingSubtract(saturatingAdd(saturatingAdd(last.Free, last.Owed), last.Stored), r.Stored)
+	hidden := min(saturatingSubtract(expected, r.Free), deleted)
 	since := r.Reported
 	if last.Owed > 0 {
 		since = last.OwedSince
@@ -152,7 +152,7 @@ func (s *Space) Missing() uint64 {
 	if !s.Known {
 		return 0
 	}
-	return minus(s.MinFree, s.Free+s.claimed)
+	return saturatingSubtract(s.MinFree, s.Free+s.claimed)
 }
 
 // Lack returns the number of bytes by which Free is below MinFree, or -1 if the free space is unknown. It
@@ -161,7 +161,7 @@ func (s *Space) Lack() (bytes int64, keeps bool) {
 	if s.MinFree > 0 && !s.Known {
 		return -1, true
 	}
-	return int64(minus(s.MinFree, s.Free)), s.MinFree > 0
+	return int64(saturatingSubtract(s.MinFree, s.Free)), s.MinFree > 0
 }
 
 // Deletable returns how many bytes deletions may free. It is 0 if the storage's total size is at most
@@ -185,8 +185,8 @@ func (s *Space) IsDue(now int64) bool {
 	return s.MinFree > 0 && (s.measured == 0 || now-s.measured >= measureInterval)
 }
 
-// add merges one source's figures into s, keeping the smallest free and total space.
-func (s *Space) add(free, total uint64) {
+// mergeFigures merges one source's figures into s, keeping the smallest free and total space.
+func (s *Space) mergeFigures(free, total uint64) {
 	if !s.Known || free < s.Free {
 		s.Free = free
 	}
@@ -203,8 +203,9 @@ func SpaceOf(v kv.View, rse uint32, now int64) (s Space, err error) {
 	return measureSpace(v, rse, now, false)
 }
 
-// measureSpace is SpaceOf unless forPurge is set. Then unread bytes do not count against LimitTotal, so that a file that
-// does not exist gets nothing in the trash destroyed. Below kv.Level11, the purge ignores LimitTotal.
+// measureSpace is SpaceOf unless forPurge is set. Then unread bytes do not count against LimitTotal, so
+// that registering a nonexistent file cannot cause a purge of the trash. Below kv.Level11, the purge
+// ignores LimitTotal.
 func measureSpace(v kv.View, rse uint32, now int64, forPurge bool) (s Space, err error) {
 	least, err := getLimit(v, rse, LimitMinFree)
 	if err != nil || least <= 0 {
@@ -219,37 +220,39 @@ func measureSpace(v kv.View, rse uint32, now int64, forPurge bool) (s Space, err
 	if err != nil {
 		return s, err
 	}
-	claims, err := GetClaims(v, 0, rse) // the next report of the storage shows which of them are true
+	claims, err := GetClaims(v, 0, rse) // the storage's next report shows which claimed files exist
 	if err != nil {
 		return s, err
 	}
-	staying := minus(counters.staying(), claims.Stored)
+	staying := saturatingSubtract(counters.remainingBytes(), claims.Stored)
 	r, found, err := getSpaceReport(v, rse)
 	if err != nil {
 		return s, err
 	}
 	s.measured = r.Reported
 	if found && now-r.Reported <= reportAge {
-		s.add(minus(plus(plus(r.Free, r.Owed), r.Stored), staying+min(claims.Stored, claims.Reported)), r.Total)
+		s.mergeFigures(saturatingSubtract(saturatingAdd(saturatingAdd(r.Free, r.Owed), r.Stored), staying+min(claims.Stored, claims.Reported)), r.Total)
 	}
 	total, err := getLimit(v, rse, LimitTotal)
 	if total > 0 && (level >= kv.Level11 || !forPurge) {
-		s.add(minus(uint64(total), staying), uint64(total))
+		s.mergeFigures(saturatingSubtract(uint64(total), staying), uint64(total))
 	}
 	if total > 0 && level >= kv.Level11 && !forPurge { // a registration counts unread replicas against the limit too
-		s.claimed = minus(s.Free, minus(uint64(total), counters.staying()))
+		s.claimed = saturatingSubtract(s.Free, saturatingSubtract(uint64(total), counters.remainingBytes()))
 		s.Free -= s.claimed
 	}
 	return s, err
 }
 
-// staying returns the bytes that are at the storage and that no mover is deleting.
-func (c *Counters) staying() uint64 {
+// remainingBytes returns the bytes of the replicas that are at the storage and that no mover is deleting.
+func (c *Counters) remainingBytes() uint64 {
 	return c.Of(command.StateAvailable).Bytes + c.Of(command.StateBad).Bytes + c.Of(command.StateTemporarilyUnavailable).Bytes
 }
 
-// stored returns the bytes that are at the storage.
-func (c *Counters) stored() uint64 { return c.staying() + c.Of(command.StateBeingDeleted).Bytes }
+// storedBytes returns the bytes that are at the storage.
+func (c *Counters) storedBytes() uint64 {
+	return c.remainingBytes() + c.Of(command.StateBeingDeleted).Bytes
+}
 
 // StoredBytes returns how many bytes the catalogue knows to be at the storage of an RSE.
 func StoredBytes(v kv.View, rse uint32) (uint64, error) {
@@ -257,12 +260,12 @@ func StoredBytes(v kv.View, rse uint32) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	trash, err := TrashSizeOf(v, rse) // it is not among the bytes that stay, so SpaceOf counts it as free
-	return plus(counters.stored(), trash.Bytes), err
+	trash, err := TrashSizeOf(v, rse) // remainingBytes omits the trash, so SpaceOf counts it as free
+	return saturatingAdd(counters.storedBytes(), trash.Bytes), err
 }
 
-// plus adds numbers of bytes. The sum saturates, because a storage may report any number.
-func plus(a, b uint64) uint64 { return a + min(b, math.MaxUint64-a) }
+// saturatingAdd adds numbers of bytes. The sum saturates, because a storage may report any number.
+func saturatingAdd(a, b uint64) uint64 { return a + min(b, math.MaxUint64-a) }
 
-// minus returns a-b, or 0 if b is larger.
-func minus(a, b uint64) uint64 { return a - min(a, b) }
+// saturatingSubtract returns a-b, or 0 if b is larger.
+func saturatingSubtract(a, b uint64) uint64 { return a - min(a, b) }

@@ -93,7 +93,7 @@ func TrashExcess(v kv.View, rse uint32, now int64) (excess uint64, short bool, e
 		return 0, false, err
 	}
 	space, err := measureSpace(v, rse, now, true)
-	space.Free = minus(space.Free, size.Bytes)
+	space.Free = saturatingSubtract(space.Free, size.Bytes)
 	lack := space.Deletable()
-	return minus(min(lack, size.Bytes), size.Purging), lack > 0, err
+	return saturatingSubtract(min(lack, size.Bytes), size.Purging), lack > 0, err
 }

@@ -33,13 +33,13 @@ type faultyTx struct {
 	reads, failing int
 }
 
-func (f *faultyTx) fails() bool {
+func (f *faultyTx) shouldFail() bool {
 	f.reads++
 	return f.reads == f.failing
 }
 
 func (f *faultyTx) Get(key []byte) ([]byte, bool, error) {
-	if f.fails() {
+	if f.shouldFail() {
 		return nil, false, ErrStore
 	}
 	return f.Tx.Get(key)
@@ -47,7 +47,7 @@ func (f *faultyTx) Get(key []byte) ([]byte, bool, error) {
 
 // Scan implements View. A failing one visits nothing.
 func (f *faultyTx) Scan(low, high []byte, visit func(key, value []byte) (bool, error)) error {
-	if f.fails() {
+	if f.shouldFail() {
 		return ErrStore
 	}
 	return f.Tx.Scan(low, high, visit)

@@ -28,14 +28,14 @@ func New() *Tx {
 
 // Clone returns an independent copy of the store.
 func (t *Tx) Clone() *Tx {
-	total := t.flush()
+	total := t.flushEvents()
 	return &Tx{MemStore: t.MemStore.Clone(), running: t.running, before: total, through: t.through}
 }
 
 // Get implements View.
 func (t *Tx) Get(key []byte) ([]byte, bool, error) {
 	if string(key) == string(kv.SystemKey(changes.SystemFeed)) {
-		t.flush()
+		t.flushEvents()
 	}
 	return t.MemStore.Get(key)
 }
@@ -43,7 +43,7 @@ func (t *Tx) Get(key []byte) ([]byte, bool, error) {
 // Scan implements View. It visits the keys that existed when it began and still exist.
 func (t *Tx) Scan(low, high []byte, visit func(key, value []byte) (bool, error)) error {
 	if len(low) > 0 && low[0] == kv.TableChange {
-		t.flush()
+		t.flushEvents()
 	}
 	return t.MemStore.Scan(low, high, visit)
 }
@@ -52,7 +52,7 @@ func (t *Tx) Scan(low, high []byte, visit func(key, value []byte) (bool, error))
 func (t *Tx) Note(at kv.Stamp, c changes.Change) uint64 {
 	t.Writes++
 	if at != t.running {
-		t.before = t.flush()
+		t.before = t.flushEvents()
 		t.changes.Begin()
 		t.running = at
 	}
@@ -75,23 +75,23 @@ func (t *Tx) Revision() uint64 { return t.running.Revision + max(t.changes.Count
 func (t *Tx) Trim(through uint64) {
 	t.through = through
 	low, high := changes.Range(through)
-	t.quietly(func() {
+	t.writeUncounted(func() {
 		_ = t.MemStore.Scan(low, high, func(key, _ []byte) (bool, error) { // a map does not fail
 			t.Delete(key)
 			return true, nil
 		})
 	})
-	t.flush()
+	t.flushEvents()
 }
 
-// flush stores the events of the running command and returns the size of the feed.
-func (t *Tx) flush() uint64 {
+// flushEvents stores the events of the running command and returns the size of the feed.
+func (t *Tx) flushEvents() uint64 {
 	key, value := t.changes.Record(t.running, t.running.Revision, t.before)
 	if key == nil {
 		return t.before
 	}
 	feed := changes.Feed{Through: t.through, Total: t.before + changes.RecordSize(key, value)}
-	t.quietly(func() {
+	t.writeUncounted(func() {
 		if t.Revision() > t.through {
 			t.Put(key, value)
 		}
@@ -100,9 +100,9 @@ func (t *Tx) flush() uint64 {
 	return feed.Total
 }
 
-// quietly runs write without counting its writes: the feed belongs to the state machine, not to the
+// writeUncounted runs write without counting its writes: the feed belongs to the state machine, not to the
 // command.
-func (t *Tx) quietly(write func()) {
+func (t *Tx) writeUncounted(write func()) {
 	writes := t.Writes
 	write()
 	t.Writes = writes

@@ -26,7 +26,7 @@ func (s *Service) loginUserpass(req *edge.Request) {
 			return nil, err
 		}
 		failed := true // a panic counts as a failed attempt
-		defer func() { attempt.settle(failed) }()
+		defer func() { attempt.finish(failed) }()
 		grant, err := s.loginWithPassword(req, attempt, req.GetHeader("X-Rucio-Account"), username, req.GetHeader("X-Rucio-Password"))
 		failed = edge.CodeOf(err) == command.CodeCannotAuthenticate && !isAmbiguousAccount(err)
 		return grant, err

@@ -56,10 +56,10 @@ func newLoginLimit(burst int, interval time.Duration, queue int) (*loginLimit, e
 	return &loginLimit{burst: burst, interval: interval, queue: queue, now: time.Now, seen: seen}, err
 }
 
-// reserve returns a function that finishes the attempt and must be called, or an edge.LimitError if too
+// reserveAttempt returns a function that finishes the attempt and must be called, or an edge.LimitError if too
 // many attempts have failed. If the result depends on attempts in flight, it waits for them until the
 // context ends.
-func (l *loginLimit) reserve(ctx context.Context, source, user string) (settle func(failed bool), err error) {
+func (l *loginLimit) reserveAttempt(ctx context.Context, source, user string) (settle func(failed bool), err error) {
 	digest := sha256.Sum256([]byte(user)) // a name may be long
 	pairKey := source + string(digest[:])
 	for {

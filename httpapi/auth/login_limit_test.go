@@ -165,7 +165,7 @@ func TestWrongPasswordsAreSlowedDown(t *testing.T) {
 func takeAllTurns(t *testing.T, queue *passwordQueue) (leave func()) {
 	for i := range cap(queue.turns) {
 		var err error
-		leave, err = queue.enter(t.Context(), strconv.Itoa(i))
+		leave, err = queue.acquireSlot(t.Context(), strconv.Itoa(i))
 		require.NoError(t, err)
 	}
 	return leave

@@ -12,15 +12,15 @@ import (
 type passwordAttempt struct {
 	service *Service
 	req     *edge.Request
-	// settle records the outcome of the attempt. It must be called exactly once.
-	settle func(failed bool)
+	// finish records the outcome of the attempt. It must be called exactly once.
+	finish func(failed bool)
 }
 
 // beginAttempt returns an edge.LimitError if too many attempts for the user name have failed.
 func (s *Service) beginAttempt(req *edge.Request, username string) (passwordAttempt, error) {
 	ctx, cancel := context.WithTimeout(req.Context(), s.node.Limits().Wait)
 	defer cancel()
-	settle, err := s.loginLimit.reserve(ctx, req.ClientNetwork(), username)
+	settle, err := s.loginLimit.reserveAttempt(ctx, req.ClientNetwork(), username)
 	return passwordAttempt{s, req, settle}, err
 }
 
@@ -29,7 +29,7 @@ func (a passwordAttempt) matches(secret, hash string) (bool, error) {
 	s, source := a.service, a.req.ClientNetwork()
 	ctx, cancel := context.WithTimeout(a.req.Context(), s.node.Limits().Wait)
 	defer cancel()
-	leave, err := s.loginQueue.enter(ctx, source)
+	leave, err := s.loginQueue.acquireSlot(ctx, source)
 	if err != nil {
 		return false, err
 	}
@@ -48,6 +48,6 @@ func (s *Service) provePassword(req *edge.Request, username, secret, hash string
 	if err != nil {
 		return false, err
 	}
-	defer func() { attempt.settle(err == nil && !good) }()
+	defer func() { attempt.finish(err == nil && !good) }()
 	return attempt.matches(secret, hash)
 }

@@ -31,7 +31,7 @@ func (s *Service) passwordHash(username string) (string, error) {
 func (s *Service) hashPassword(ctx context.Context, account, secret string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.node.Limits().Wait)
 	defer cancel()
-	leave, err := s.hashQueue.enter(ctx, account)
+	leave, err := s.hashQueue.acquireSlot(ctx, account)
 	if err != nil {
 		return "", err
 	}

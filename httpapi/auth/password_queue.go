@@ -13,36 +13,36 @@ import (
 // milliseconds of a core and 19 MiB. A few more requests may wait; one client can use at most half of the
 // slots.
 type passwordQueue struct {
-	name    edge.Limit
-	turns   chan struct{}
-	waiting atomic.Int64
-	places  int64 // maximum number of waiting requests
-	most    int   // maximum number of running and waiting requests of one client
-	clients *slots.Slots
+	name       edge.Limit
+	turns      chan struct{}
+	waiting    atomic.Int64
+	maxWaiting int64 // maximum number of waiting requests
+	most       int   // maximum number of running and waiting requests of one client
+	clients    *slots.Slots
 }
 
-// hashPlaces is the maximum number of new passwords that may wait to be hashed. Only administrators
+// maxWaitingHashes is the maximum number of new passwords that may wait to be hashed. Only administrators
 // create passwords, one at a time.
-const hashPlaces = 8
+const maxWaitingHashes = 8
 
 // newPasswordQueue returns a queue that lets one request per two cores run, and as many as places
 // wait.
 func newPasswordQueue(name edge.Limit, places int) *passwordQueue {
 	turns := max(1, runtime.GOMAXPROCS(0)/2)
 	most := max(1, (turns+places)/2)
-	return &passwordQueue{name: name, turns: make(chan struct{}, turns), places: int64(places), most: most, clients: slots.New(most, 0)}
+	return &passwordQueue{name: name, turns: make(chan struct{}, turns), maxWaiting: int64(places), most: most, clients: slots.New(most, 0)}
 }
 
-// enter waits for a slot, which leave releases. It returns an edge.LimitError if the queue is full or the
+// acquireSlot waits for a slot, which leave releases. It returns an edge.LimitError if the queue is full or the
 // context ends. A client that has used up its share of the slots waits for one of its own first, because
 // many jobs behind one address may log in at once.
-func (g *passwordQueue) enter(ctx context.Context, client string) (leave func(), err error) {
+func (g *passwordQueue) acquireSlot(ctx context.Context, client string) (leave func(), err error) {
 	free, err := g.clients.Take(ctx, client)
 	if err != nil {
 		return nil, edge.OverLimit(g.name, 0, "too many passwords of one client to check at one time; try again later (the limit is %d)", g.most)
 	}
 	defer g.waiting.Add(-1)
-	if g.waiting.Add(1) <= g.places {
+	if g.waiting.Add(1) <= g.maxWaiting {
 		select {
 		case g.turns <- struct{}{}:
 			return func() { <-g.turns; free() }, nil
@@ -50,5 +50,5 @@ func (g *passwordQueue) enter(ctx context.Context, client string) (leave func(),
 		}
 	}
 	free()
-	return nil, edge.OverLimit(g.name, 0, "too many passwords to check at one time; try again later (%d may wait)", g.places)
+	return nil, edge.OverLimit(g.name, 0, "too many passwords to check at one time; try again later (%d may wait)", g.maxWaiting)
 }

@@ -40,8 +40,8 @@ func LoadDebts(v kv.View) (Debts, error) {
 	return debts, err
 }
 
-// owed returns for how many microseconds an account has used its share in advance.
-func (d Debts) owed(at kv.Stamp) int64 {
+// owedTime returns for how many microseconds an account has used its share in advance.
+func (d Debts) owedTime(at kv.Stamp) int64 {
 	owed := d[at.Issuer] - at.Time
 	if owed < 0 || owed > maxDebt { // owed > maxDebt only after log time was set back
 		return 0
@@ -51,7 +51,7 @@ func (d Debts) owed(at kv.Stamp) int64 {
 
 // Admit returns CodeOverloaded if the issuer has used more than its share. The command may be sent again.
 func (d Debts) Admit(v kv.View, at kv.Stamp) error {
-	if d.owed(at) <= credit {
+	if d.owedTime(at) <= credit {
 		return nil
 	}
 	rate, err := Work.In(v)
@@ -59,7 +59,7 @@ func (d Debts) Admit(v kv.View, at kv.Stamp) error {
 		return err
 	}
 	refusal := TooMuchWork(at.Issuer, rate)
-	refusal.Details = binary.AppendVarint(nil, d.owed(at)-credit)
+	refusal.Details = binary.AppendVarint(nil, d.owedTime(at)-credit)
 	return refusal
 }
 
@@ -95,7 +95,7 @@ func (d Debts) Charge(tx kv.Writer, at kv.Stamp, work int) error {
 	if err != nil {
 		return err
 	}
-	paid := at.Time + min(d.owed(at)+int64(work)*second/int64(rate), maxDebt)
+	paid := at.Time + min(d.owedTime(at)+int64(work)*second/int64(rate), maxDebt)
 	d[at.Issuer] = paid
 	tx.Put(kv.SystemKey(systemDebt+at.Issuer), binary.AppendVarint([]byte{debtFormat}, paid))
 	return nil
@@ -117,20 +117,20 @@ func MostWork(v kv.View, name string) (int, error) {
 	return max(rate, UsualWork), err
 }
 
-// mostBytes is the number of bytes that a command may contain, and may write, for each record of MostWork.
-const mostBytes = 30
+// bytesPerWork is the number of bytes that a command may contain, and may write, for each record of MostWork.
+const bytesPerWork = 30
 
 // CheckBytes refuses a command that contains or writes too many bytes. most is the result of MostWork for its issuer.
 // explains is false where the message is part of the state below kv.Level11.
 func CheckBytes(size, most int, explains bool) error {
-	if most == 0 || (size-1)/mostBytes < most {
+	if most == 0 || (size-1)/bytesPerWork < most {
 		return nil
 	}
-	refusal := Work.Refuse(most*mostBytes, "the request contains or stores too many bytes, so name fewer items at once, or shorten the texts")
+	refusal := Work.Refuse(most*bytesPerWork, "the request contains or stores too many bytes, so name fewer items at once, or shorten the texts")
 	if !explains {
 		return refusal
 	}
-	return command.Errorf(command.CodeTooManyItems, "%v, which is %d bytes for each of the %d records that one write may cost", refusal, mostBytes, most)
+	return command.Errorf(command.CodeTooManyItems, "%v, which is %d bytes for each of the %d records that one write may cost", refusal, bytesPerWork, most)
 }
 
 // Applies reports whether shares limit an account. They limit no admin, and no account below kv.Level10. Since

@@ -15,8 +15,8 @@ import (
 // deleted. Since kv.Level10, the file keeps its last copy for such a rule too. Only the rules of accounts that may give the file
 // up count, because no quota limits how much a rule without locks could keep. They must be on the file, or on a collection of its scope.
 
-// mostAbove is the maximum number of collections above a file for which their rules are still considered.
-const mostAbove = 1000
+// maxCollectionsAbove is the maximum number of collections above a file for which their rules are still considered.
+const maxCollectionsAbove = 1000
 
 // unmetRules finds stuck rules that cover a file but hold no lock on it. The zero value is ready for use
 // by one command.
@@ -28,15 +28,15 @@ type unmetRules struct {
 	looked int
 }
 
-// need reports whether a stuck rule may lack a lock on the file of a replica, and needs the replica as a source.
-func (u *unmetRules) need(v kv.View, file kv.Ref, r catalogue.EditedReplica) (bool, error) {
+// needReplica reports whether a stuck rule may lack a lock on the file of a replica, and needs the replica as a source.
+func (u *unmetRules) needReplica(v kv.View, file kv.Ref, r catalogue.EditedReplica) (bool, error) {
 	if r.Replica.State != command.StateAvailable || r.Replica.Claimant != 0 || r.File().IsBeyondRules() {
 		return false, nil
 	}
 	u.above.View = v
-	parents, err := u.above.AboveUpTo(file, r.File(), mostAbove)
+	parents, err := u.above.AboveUpTo(file, r.File(), maxCollectionsAbove)
 	if errors.Is(err, did.ErrCrowded) { // other accounts can attach a file to any number of collections
-		u.looked += mostAbove
+		u.looked += maxCollectionsAbove
 	} else if err != nil {
 		return false, err
 	}
@@ -45,7 +45,7 @@ func (u *unmetRules) need(v kv.View, file kv.Ref, r catalogue.EditedReplica) (bo
 		if ref.Scope != file.Scope {
 			continue
 		}
-		rules, err := u.on(v, ref)
+		rules, err := u.rulesOn(v, ref)
 		if err != nil {
 			return false, err
 		}
@@ -59,8 +59,8 @@ func (u *unmetRules) need(v kv.View, file kv.Ref, r catalogue.EditedReplica) (bo
 	return false, nil
 }
 
-// on returns the rules of a DID that lack locks, one for each account.
-func (u *unmetRules) on(v kv.View, ref kv.Ref) ([]*rule.Rule, error) {
+// rulesOn returns the rules of a DID that lack locks, one for each account.
+func (u *unmetRules) rulesOn(v kv.View, ref kv.Ref) ([]*rule.Rule, error) {
 	rules, known := u.known[ref]
 	if known {
 		return rules, nil

@@ -27,13 +27,13 @@ func isGreedy(element *rse.RSE) bool {
 	return value == "true"
 }
 
-// addUnlocked leases the deletion of cached replicas at an RSE. A greedy reaper gets all of them. Since
+// leaseCached leases the deletion of cached replicas at an RSE. A greedy reaper gets all of them. Since
 // kv.Level9, other reapers get all at a greedy RSE, and elsewhere as many as are needed to reach the
 // minimum free space.
-func (l *deletionLease) addUnlocked(element *rse.RSE, greedy bool) error {
+func (l *deletionLease) leaseCached(element *rse.RSE, greedy bool) error {
 	l.eviction = command.DeletedFromCache
 	if greedy {
-		return l.add(element, false)
+		return l.leaseAtRSE(element, false)
 	}
 	if !l.level9 || !element.AvailableDelete || !l.mover.Uses(element, rse.OperationDelete) || l.isFull() {
 		return nil
@@ -53,19 +53,19 @@ func (l *deletionLease) addUnlocked(element *rse.RSE, greedy bool) error {
 	if missing == 0 || l.isFull() {
 		return nil
 	}
-	return l.makeRoom(element, missing)
+	return l.evictLeastRecentlyRead(element, missing)
 }
 
-func (l *deletionLease) isFull() bool { return l.isSpent() || len(l.replicas) >= l.limit }
+func (l *deletionLease) isFull() bool { return l.isBudgetSpent() || len(l.replicas) >= l.limit }
 
-// unlocked is a replica that no rule locks.
-type unlocked struct {
+// cachedReplica is a replica that no rule locks.
+type cachedReplica struct {
 	catalogue.EditedReplica
 	file kv.Ref
 	used int64 // time of the last read, or of the release
 }
 
-func compareUse(a, b unlocked) int {
+func compareLastUse(a, b cachedReplica) int {
 	return cmp.Or(cmp.Compare(a.used, b.used), did.CompareRefs(a.file, b.file))
 }
 
@@ -93,27 +93,27 @@ func (l *deletionLease) evictUnread(element *rse.RSE, missing uint64) error {
 		}
 		l.looks--
 		place.after = entry.Key
-		one, err := l.unlocked(element, entry)
+		one, err := l.loadCached(element, entry)
 		if err == nil && one.used > 0 && custody.IsUnread(one.Replica) {
-			_, err = l.takeUnlocked(element, one)
+			_, err = l.evictCached(element, one)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	l.places = append(l.places, place.at(l.now))
+	l.places = append(l.places, place.toStored(l.now))
 	return nil
 }
 
-// makeRoom leases the deletion of the least recently read replicas at an RSE, until they add up to missing
+// evictLeastRecentlyRead leases the deletion of the least recently read replicas at an RSE, until they add up to missing
 // bytes.
-func (l *deletionLease) makeRoom(element *rse.RSE, missing uint64) error {
+func (l *deletionLease) evictLeastRecentlyRead(element *rse.RSE, missing uint64) error {
 	place := scanCursor{key: kv.SystemKey(fmt.Sprintf("reaper/%d/room", element.ID))}
 	if err := place.load(l.v, l.now); err != nil {
 		return err
 	}
 	var (
-		found   []unlocked // in order of their last use
+		found   []cachedReplica // in order of their last use
 		after   = place.after
 		horizon int64 // found has every replica that was last used before this time
 		more    = true
@@ -127,7 +127,7 @@ func (l *deletionLease) makeRoom(element *rse.RSE, missing uint64) error {
 		for _, entry := range entries {
 			l.looks--
 			after = entry.Key
-			one, err := l.unlocked(element, entry)
+			one, err := l.loadCached(element, entry)
 			if err != nil {
 				return err
 			}
@@ -138,12 +138,12 @@ func (l *deletionLease) makeRoom(element *rse.RSE, missing uint64) error {
 		if more = len(entries) == wanted; !more {
 			horizon = math.MaxInt64
 		}
-		slices.SortFunc(found, compareUse)
+		slices.SortFunc(found, compareLastUse)
 		for len(found) > 0 && found[0].used <= horizon && missing > 0 && len(l.replicas) < l.limit && l.copies.Looks > 0 {
 			one := found[0]
 			found = found[1:]
 			place.after = did.ObsoleteKeyAt(element.ID, one.used, one.file)
-			freed, err := l.takeUnlocked(element, one)
+			freed, err := l.evictCached(element, one)
 			if err != nil {
 				return err
 			}
@@ -153,36 +153,36 @@ func (l *deletionLease) makeRoom(element *rse.RSE, missing uint64) error {
 	if missing == 0 || !more && len(found) == 0 {
 		place.after = nil
 	}
-	l.postpone(found)
-	l.places = append(l.places, place.at(l.now))
+	l.postponeEviction(found)
+	l.places = append(l.places, place.toStored(l.now))
 	return nil
 }
 
-// unlocked returns the replica of an entry, or the zero value if this command has leased it already.
-func (l *deletionLease) unlocked(element *rse.RSE, entry did.ObsoleteEntry) (unlocked, error) {
+// loadCached returns the replica of an entry, or the zero value if this command has leased it already.
+func (l *deletionLease) loadCached(element *rse.RSE, entry did.ObsoleteEntry) (cachedReplica, error) {
 	r, found, err := l.edits.FindRef(element, entry.File)
 	if err != nil || !found || string(did.ObsoleteKey(entry.File, r.Replica)) != string(entry.Key) {
-		return unlocked{}, err
+		return cachedReplica{}, err
 	}
-	return unlocked{r, entry.File, max(r.Replica.Tombstone, r.Replica.Accessed)}, nil
+	return cachedReplica{r, entry.File, max(r.Replica.Tombstone, r.Replica.Accessed)}, nil
 }
 
-// takeUnlocked leases a replica unless it must stay for now, and returns how many bytes become free. It
+// evictCached leases a replica unless it must stay for now, and returns how many bytes become free. It
 // skips replicas that rules released less than the RSE's TombstoneDelay ago.
-func (l *deletionLease) takeUnlocked(element *rse.RSE, one unlocked) (freed uint64, err error) {
+func (l *deletionLease) evictCached(element *rse.RSE, one cachedReplica) (freed uint64, err error) {
 	if grace := element.TombstoneDelay(); grace > 0 && one.Replica.Updated+grace*1_000_000 > l.now {
 		return 0, nil
 	}
-	taken, err := l.take(element, one.file, one.EditedReplica)
+	taken, err := l.leaseReplica(element, one.file, one.EditedReplica)
 	if !taken {
 		return 0, err
 	}
 	return one.File().Bytes, nil
 }
 
-// postpone moves the tombstones of replicas that were read after their release to the time of that read,
+// postponeEviction moves the tombstones of replicas that were read after their release to the time of that read,
 // so that they are evicted later.
-func (l *deletionLease) postpone(all []unlocked) {
+func (l *deletionLease) postponeEviction(all []cachedReplica) {
 	for _, one := range all {
 		if one.used == one.Replica.Tombstone {
 			continue
@@ -190,6 +190,6 @@ func (l *deletionLease) postpone(all []unlocked) {
 		released := one.Replica.Updated
 		one.Replica.Tombstone = one.used
 		l.edits.Touch(one.EditedReplica)
-		one.Replica.Updated = released // the grace time does not begin again
+		one.Replica.Updated = released // the tombstone delay must not restart
 	}
 }

@@ -6,7 +6,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// HasGoodCopy reports whether a file has a replica that is good and vouched for, even if it is out of reach for now.
+// HasGoodCopy reports whether a file has a replica that is good and vouched for, even if it is temporarily
+// unavailable.
 func (d *DID) HasGoodCopy() bool {
 	return slices.ContainsFunc(d.Replicas, func(r Replica) bool { return r.IsPresent() && r.Claimant == 0 })
 }
@@ -43,11 +44,11 @@ func BadSinceKey(at int64, ref kv.Ref) []byte {
 	return kv.AppendRef(kv.TimeKey(kv.TableBadSince, at), ref)
 }
 
-// archivesAtOnce is the maximum number of archives of a file that are examined to find a good one.
-const archivesAtOnce = 100
+// maxExaminedArchives is the maximum number of archives of a file that are examined to find a good one.
+const maxExaminedArchives = 100
 
 // InGoodArchive reports whether a file can be read from an archive. It returns true without proof once it
-// has examined archivesAtOnce archives.
+// has examined maxExaminedArchives archives.
 func InGoodArchive(v kv.View, ref kv.Ref, d *DID) (bool, error) {
 	if !d.Constituent {
 		return false, nil
@@ -59,7 +60,7 @@ func InGoodArchive(v kv.View, ref kv.Ref, d *DID) (bool, error) {
 			return false, err
 		}
 		looked++
-		good = a.HasGoodCopy() || looked == archivesAtOnce
+		good = a.HasGoodCopy() || looked == maxExaminedArchives
 		return !good, nil
 	})
 	return good, err

@@ -141,7 +141,8 @@ func (p *plan) marker() client.DIDName {
 	return client.DIDName{Scope: scope, Name: p.run + ".ready"}
 }
 
-// awaitTargets adds the marker, and waits until every target has it, because the clients read without a session.
+// awaitTargets adds a final marker dataset, and waits until every target node has it. The load clients may read from
+// any node, and must find all of setup's data there.
 func (p *plan) awaitTargets(ctx context.Context, c *client.Client) error {
 	if err := ignoreConflict(c.AddDID(ctx, p.marker(), "DATASET")); err != nil {
 		return err

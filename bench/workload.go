@@ -47,7 +47,8 @@ var workloads = map[string]workload{
 // Workloads returns the names of all workloads.
 func Workloads() []string { return slices.Sorted(maps.Keys(workloads)) }
 
-// minFilesFor returns the number of files that one request needs: a batch for an ordered workload, and otherwise 1.
+// minFilesFor returns the number of files that one request needs: a full batch if the workload processes its files
+// in order, and otherwise 1.
 func (w workload) minFilesFor(batch int) int {
 	if w.ordered {
 		return batch
@@ -73,7 +74,8 @@ func (p *plan) chunkSize() int {
 	return setupBatch / p.Batch * p.Batch
 }
 
-// rseOf returns the number of the RSE that has copy number copied of setup's file i.
+// rseOf returns the number of the RSE that holds a replica of setup's file i. copied numbers the file's replicas from
+// 0.
 func (p *plan) rseOf(i, copied int) int { return (i/p.chunkSize() + copied) % p.RSEs }
 
 // datasetSize returns the number of files in a dataset, 0 if there are none.
@@ -125,7 +127,8 @@ func generateDeletions(p *plan, _ int) httpload.Generator {
 	}
 }
 
-// generateRules makes a rule for each of setup's files where the file is, until none is left.
+// generateRules creates one rule for each of setup's files, at the RSE that already has the file, until no file is
+// left.
 func generateRules(p *plan, _ int) httpload.Generator {
 	return func(r *httpload.Request) bool {
 		n := int(p.used.Add(1) - 1)

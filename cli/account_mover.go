@@ -26,7 +26,8 @@ type moverAccount struct {
 	RSEs     []string
 	Login    client.Identity
 	Password string
-	// Existing is set if the account exists already. It then gets the login only if it has none, or with WantsLogin.
+	// Existing is set if the account exists already. Such an account gets Login only if it has no login yet, or if
+	// WantsLogin is set.
 	Existing, WantsLogin bool
 }
 

@@ -42,7 +42,7 @@ type drainedRule struct {
 	// Result is MOVES, or STAYS for a rule that cannot move or whose copies are stuck. Reason says why.
 	Result string `json:"result"`
 	Reason string `json:"reason"`
-	// RSEExpression says where the rule moves, and Successor is the rule there.
+	// RSEExpression says where the rule moves, and Successor is the id of the new rule there.
 	RSEExpression string `json:"rse_expression"`
 	Successor     string `json:"successor"`
 }
@@ -53,7 +53,7 @@ type drain struct {
 	drainTargets
 	drainForecast
 	progress io.Writer
-	// report prints a rule at once, for programs and for a dry run.
+	// report prints the outcome for one rule immediately, in machine-readable output and in a dry run.
 	report func(*drainedRule) error
 	// stays holds the rules that cannot move, by id. They are not tried again in this run.
 	stays map[string]*drainedRule

@@ -18,7 +18,7 @@ type rseMarkCmd struct {
 	Storage storageflags.Flags `embed:"" prefix:"storage-"`
 }
 
-// Run writes a new marker to the storage, and records it.
+// Run writes a new marker file, which identifies the RSE's storage, and records the marker in the catalogue.
 func (m *rseMarkCmd) Run(ctx context.Context, s *Streams) error {
 	var wanted client.Protocol
 	if m.Folder != "" {

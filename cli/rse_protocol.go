@@ -182,9 +182,9 @@ func addressOf(p *client.Protocol) string {
 	return p.Scheme + "://" + p.Hostname + port + p.WebService + p.Prefix
 }
 
-// rseProtocolCmd shares its grammar with account identity and account quota: the owner's name alone
-// lists the items, further arguments set one, and --delete deletes one. All three delegate to the
-// commands of earlier releases.
+// rseProtocolCmd lists, sets or deletes an RSE's protocols, with the same grammar as account identity and account
+// quota: the RSE's name alone lists them, further arguments set one, and --delete deletes one. It delegates to the
+// separate commands for each action.
 type rseProtocolCmd struct {
 	Session `embed:""`
 	Format  `embed:""`

@@ -175,7 +175,7 @@ type activityShare struct {
 	Share    string `json:"share"`
 }
 
-// Run changes the shares, or shows them.
+// Run changes or shows the share of transfers that each activity gets.
 func (a *rseSharesCmd) Run(ctx context.Context, s *Streams) error {
 	return a.Do(s, func(api *client.Client) error {
 		for _, share := range a.Set {

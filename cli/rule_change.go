@@ -164,7 +164,8 @@ func (u *ruleUpdateCmd) Run(ctx context.Context, s *Streams) error {
 	})
 }
 
-// undoesPurge reports whether the update undoes rule delete --purge, which lets a rule end within the hour.
+// undoesPurge reports whether the update extends the life of a rule that `rule delete --purge` has set to expire
+// within an hour.
 func (u *ruleUpdateCmd) undoesPurge(ctx context.Context, api *client.Client, id string) (bool, error) {
 	if !u.Endless && (u.Lifetime == nil || time.Duration(*u.Lifetime) <= time.Hour) {
 		return false, nil

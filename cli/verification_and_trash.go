@@ -27,8 +27,8 @@ type safetyFacts struct {
 // catalogue.
 const countTimeout = 2 * time.Second
 
-// ReadVerification counts the verified replicas. If asked is false, it gives up after a short time, and
-// ignores a node that cannot count.
+// ReadVerification fetches the counts of replicas whose checksums were verified. If asked is false (the user has not
+// requested them), it gives up after countTimeout, and ignores a node that cannot count.
 func (f *safetyFacts) ReadVerification(ctx context.Context, api *client.Client, q client.VerificationQuery, asked bool) error {
 	counting := ctx
 	if !asked {
@@ -67,8 +67,8 @@ func (f *safetyFacts) ReadTrash(ctx context.Context, api *client.Client, rse str
 	return err
 }
 
-// Lines formats the facts as lines for display. moment formats an API timestamp. With ofFile, each
-// verification sum describes one replica.
+// Lines formats the facts as lines for display. moment formats an API timestamp. Set ofFile if the facts are about
+// one file, so that each RSE's counts describe a single replica.
 func (f *safetyFacts) Lines(ofFile bool, moment func(*string) string) (lines []field) {
 	if t := f.Trash; t != nil {
 		kept := "keeps files for " + strconv.FormatFloat(t.Days, 'f', -1, 64) + " days"

@@ -128,8 +128,8 @@ func sourceNames(sources []savedSource) (all []string) {
 	return all
 }
 
-// beginWindow registers a window of input lines that ends at a position. Call end once the window
-// is imported, to advance the checkpoint.
+// beginWindow registers a window (a group of input lines imported together) that ends at a position. Call end once
+// the window is imported, to advance the checkpoint.
 func (c *checkpoint) beginWindow(at position) (end func() error) {
 	w := &windowEnd{at: at}
 	c.mu.Lock()

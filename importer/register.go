@@ -56,7 +56,7 @@ func fileBytes(f *client.NewFile) int {
 	return keys + len(f.Scope) + len(f.Name) + len(f.Adler32) + len(f.MD5) + len(f.PFN)
 }
 
-// acceptedFiles holds the files of a window that have at least one accepted replica.
+// acceptedFiles holds the files, among the lines that are imported together, that have at least one accepted replica.
 type acceptedFiles struct {
 	mu       sync.Mutex
 	accepted map[*item]bool

@@ -17,8 +17,7 @@ import (
 	"github.com/dapple-catalogue/dapple/importer/internal/mirror"
 )
 
-// rememberedFiles is the size of a rehearsal's caches. A line is compared with at most this many
-// earlier files.
+// rememberedFiles is the size of a dry run's caches. A line is compared with at most this many earlier files.
 const rememberedFiles = 200_000
 
 // rehearsal replaces the writes of an import in a dry run. It repeats the server's checks, using the
@@ -100,8 +99,8 @@ func (h *rehearsal) addRSE(ctx context.Context, rse string) error {
 	return err
 }
 
-// handleCheckResult reports whether err, the result of checking an item, is nil. It reports a
-// refusal of the item, and returns any other error, which ends the run.
+// handleCheckResult takes the error from checking an item, and returns true if it is nil. If the error is a refusal,
+// it reports the item as refused. It returns any other error, which ends the run.
 func (h *rehearsal) handleCheckResult(i *item, where string, err error) (bool, error) {
 	if isRefusal(err) {
 		h.run.refuseItem(i, where, err)
@@ -110,7 +109,7 @@ func (h *rehearsal) handleCheckResult(i *item, where string, err error) (bool, e
 	return err == nil, err
 }
 
-// checkWindow is the dry run of importRun.window: it checks the items and writes nothing.
+// checkWindow is the dry run of importWindow: it checks a group of items and writes nothing.
 func (h *rehearsal) checkWindow(ctx context.Context, items []*item, accepted map[*item]bool) error {
 	for some := range slices.Chunk(items, h.run.cfg.Batch) {
 		if err := h.checkRegistration(ctx, some, accepted); err != nil {

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// row holds the fields that a table row names differently from a line. A line that a program has converted
+// row holds the table columns that have no direct counterpart in the JSON line format. A JSON line that was converted
 // from a table may have them too.
 type row struct {
 	DID      string      `json:"did"`

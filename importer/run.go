@@ -22,14 +22,14 @@ const (
 	// windowBatches is the number of batches of lines that are sorted by RSE together, so that requests are
 	// full even if the files of many RSEs alternate.
 	windowBatches = 32
-	// windowBytes bounds the text of a window's lines, which may be long.
+	// windowBytes bounds the total size of the input lines that are imported together as one window.
 	windowBytes = 16 << 20
 	// valueBytes is the memory that a metadata value needs besides its text.
 	valueBytes = 128
 	// batchBytes bounds a request with long names. Servers take bodies of 64 MiB, but not many at a time.
 	batchBytes = 2 << 20
-	// windowsInFlight is the number of windows imported concurrently, so that the next one starts while
-	// the previous one finishes.
+	// windowsInFlight is the number of windows (groups of input lines) imported concurrently, so that the next one starts
+	// while the previous one finishes.
 	windowsInFlight  = 2
 	knownDatasets    = 100_000
 	progressInterval = 200 * time.Millisecond

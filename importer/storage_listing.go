@@ -132,8 +132,8 @@ func localFolder(at *rse.RSE) string {
 	return ""
 }
 
-// findLocal returns the absolute path that a listed file would have in the first folder. If the
-// item has no size, findLocal reads it from the first folder that has the file.
+// findLocal returns the absolute path that a listed file would have in folders[0]. If the item has no size, findLocal
+// reads the size from the first of the folders that has the file.
 func findLocal(i *item, listed string, folders []string) (first string) {
 	for _, folder := range folders {
 		local := filepath.FromSlash(listed)

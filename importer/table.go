@@ -217,8 +217,8 @@ func (t *table) isEmpty(cells []string) bool {
 	return !slices.ContainsFunc(cells, hasText) || isTotal || slices.EqualFunc(cells, t.titles, func(cell, title string) bool { return strings.TrimSpace(cell) == title })
 }
 
-// parseRow parses the cells of a row. If the CSV reader has reported the error wrong, parseRow
-// explains that error instead.
+// parseRow parses the cells of a row. If wrong, the CSV reader's error for this row, is not nil, parseRow explains
+// that error instead.
 func (t *table) parseRow(cells []string, text []byte, wrong *csv.ParseError) (*item, error) {
 	if wrong != nil {
 		return nil, fmt.Errorf("the quotation mark at character %d is in the middle of a text: double it, and put the text into quotation marks", wrong.Column)
@@ -264,7 +264,7 @@ func (t *table) parseCells(cells []string, spaced bool) (*item, error) {
 
 var totalsLabel = regexp.MustCompile(`^(?i:(?:grand |sub)?totals?|sum):?$`)
 
-// checkTotals refuses the sum below a spreadsheet's rows, which --scope and --rse would turn into a file.
+// checkTotals refuses a spreadsheet's totals row, which --scope and --rse would otherwise turn into a file.
 func (l *line) checkTotals() error {
 	label := l.Name + l.Path
 	if l.Bytes == "" || l.Scope != "" || l.DID != "" || l.RSE != "" || l.Adler32 != "" || l.MD5 != "" || !totalsLabel.MatchString(label) {

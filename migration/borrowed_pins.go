@@ -6,8 +6,8 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// whyBorrowed explains a pin. Dapple keeps a replica that its rules have only borrowed, but Rucio gives it a
-// tombstone when its last rule ends.
+// whyBorrowed is the report's reason for a pin (a protective rule in Rucio) on a borrowed replica: one that Dapple
+// keeps after its rules end. Rucio would give that replica a tombstone when its last rule ends.
 const whyBorrowed = "its rules only borrow it and expire, so a pin keeps it in Rucio"
 
 // noteBorrowed records the borrowed replicas of a file, which the source keeps after their rules have ended.
@@ -19,7 +19,8 @@ func (g *reaperGuard) noteBorrowed(file client.DIDName, replicas map[string]repl
 	}
 }
 
-// requestPinsForBorrowed requests pins for the borrowed replicas that outlive all their rules.
+// requestPinsForBorrowed requests a pin (a protective rule in Rucio) for each replica that the source keeps beyond
+// the end of all its rules.
 func (g *reaperGuard) requestPinsForBorrowed(ctx context.Context) error {
 	for at, outlives := range g.borrowed.snapshot() {
 		end, err := g.sourceEnds.lockEndOfReplica(ctx, at)

@@ -7,9 +7,9 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// requestPinsForChanged requests pins for replicas that both sides have, that the source keeps without a rule,
-// and that changed later at the source than in Rucio. Such a replica may have been uploaded again or lost its
-// tombstone, while Rucio still has the tombstone.
+// requestPinsForChanged requests pins (protective rules in Rucio) for replicas that both sides have, that the source
+// keeps without a rule, and that changed later at the source than in Rucio. Such a replica may have been uploaded
+// again or lost its tombstone, while Rucio still has the tombstone.
 func (r *fileCopier) requestPinsForChanged(ctx context.Context, files []client.DIDName, there, here *fileData) error {
 	kept := map[replicaID]bool{}
 	for _, file := range files {
@@ -37,7 +37,7 @@ func (r *fileCopier) requestPinsForChanged(ctx context.Context, files []client.D
 			r.guard.unruled.Add(1)
 		}
 	}
-	// Rucio was not in use while the source was. So any later change in Rucio was made by an earlier run.
+	// No user wrote to Rucio while the source was in use, so an earlier run made any later change in Rucio.
 	newer, err := listTimes(ctx, r.target, changed, latest)
 	if err != nil {
 		return targetError(err)

@@ -87,7 +87,7 @@ func (r *collectionCopier) newCollection(did client.DIDName, from fields) client
 	}
 }
 
-// addCollections adds collections to the target, and records the refused ones in left.
+// addCollections adds collections to the target. It stores the reason for each refused one in the map left, by name.
 func (r *collectionCopier) addCollections(ctx context.Context, missing []client.NewDID, left map[string]string) error {
 	return sendBisecting(missing, func(some []client.NewDID) error {
 		add := func() error { return r.target.AddDIDs(ctx, some) }

@@ -24,7 +24,8 @@ const (
 	suspicionTime = 10 * 24 * time.Hour
 )
 
-// declarationCopier compares and copies the declarations about replicas, and the quarantined files.
+// declarationCopier compares and copies the declarations of bad, suspicious and unavailable replicas, and the
+// quarantined files.
 type declarationCopier struct{ *run }
 
 // declarationKind identifies the declarations with one state, BAD or SUSPICIOUS, at one RSE.
@@ -87,8 +88,8 @@ func (r *declarationCopier) skipPastDeclarations(ctx context.Context) error {
 	return nil
 }
 
-// reasonsByDay maps a day to the reason of its declarations, or to "" if they have several. The API does not
-// report the reason of each declaration.
+// reasonsByDay maps a day to the reason that all bad-replica declarations of that day share, or to "" if their
+// reasons differ. The API reports reasons only per day.
 type reasonsByDay map[time.Time]string
 
 func (d reasonsByDay) add(day time.Time, reason string) {
@@ -138,7 +139,8 @@ func (r *declarationCopier) compareDeclared(ctx context.Context, of declarationK
 	return nil
 }
 
-// missingDeclarations returns the names of the files whose replicas are to be declared.
+// missingDeclarations returns the names of the files that have a declaration at the source (there) which the target
+// (here) lacks, grouped by request.
 func (r *declarationCopier) missingDeclarations(there, here []client.Declaration, reasons reasonsByDay) map[declarationBatch][]string {
 	missing := map[declarationBatch][]string{}
 	known, seen := map[client.DIDName]int{}, map[client.DIDName]int{}

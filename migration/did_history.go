@@ -19,8 +19,8 @@ const (
 	keyAccesses = "access_cnt"
 )
 
-// historyOfNewDID returns the history keys to send when creating a DID. closed_at is set later, because a new
-// collection is open.
+// historyOfNewDID returns the history keys (times and access counts) to send when creating a DID. closed_at is set
+// later, because a new collection is open.
 func (r *run) historyOfNewDID(from fields) map[string]any {
 	past := r.compareHistory(from, fields{})
 	delete(past, keyClosed)
@@ -64,8 +64,8 @@ func (f fields) count(key string) (n int64) {
 	return n
 }
 
-// compareHistories compares the history keys of a scope's collections. It runs after all other changes to them,
-// because each change sets updated_at, and closing sets closed_at.
+// compareHistories compares the history keys (times and access counts) of a scope's collections. It runs after all
+// other changes to them, because each change sets updated_at, and closing sets closed_at.
 func (r *collectionCopier) compareHistories(ctx context.Context, scope string) error {
 	list, err := listNames(ctx, r.source, scope, "collection")
 	if err != nil {
@@ -99,7 +99,8 @@ func (r *collectionCopier) compareHistoryBatch(ctx context.Context, dids []clien
 	return targetError(r.setMetadata(ctx, kindCollection, nil, changes))
 }
 
-// historyOfFile returns the history keys to update for an existing file. A new file gets them when it is created.
+// historyOfFile returns the history keys (times and access counts) to update for an existing file. A new file gets
+// them when it is created.
 func (r *fileCopier) historyOfFile(from, to fields) map[string]any {
 	if to == nil {
 		return nil

@@ -57,7 +57,8 @@ func (s *syncMap[K, V]) snapshot() map[K]V {
 	return maps.Clone(s.all)
 }
 
-// noteIfExpired records a source collection whose lifetime has passed: as overdue if it has a locked rule, and else as ended.
+// noteIfExpired records a source collection whose expiry time, end, has passed: in r.overdue if a locked rule
+// prevents its removal, and otherwise in r.ended.
 func (r *collectionCopier) noteIfExpired(ctx context.Context, did client.DIDName, end string) error {
 	if !hasEnded(end) {
 		return nil
@@ -76,8 +77,9 @@ func hasLockedRule(ctx context.Context, api *client.Client, did client.DIDName) 
 	return slices.ContainsFunc(rules, func(one rule) bool { return one.Locked && one.Name == did.Name }), err
 }
 
-// suspendExpiry clears the lifetime of an overdue collection at the target before its rules change. Otherwise
-// the target would remove the collection as soon as no rule is locked. compareOverdue restores the lifetime.
+// suspendExpiry clears the target's lifetime of an overdue collection (expired, but kept by a locked rule) before its
+// rules change. Otherwise the target would remove the collection as soon as no rule is locked. compareOverdue
+// restores the lifetime.
 func (r *run) suspendExpiry(ctx context.Context, did client.DIDName) error {
 	if !r.overdue.has(did) {
 		return nil

@@ -58,7 +58,8 @@ func (r *run) eachBatch(
 	return g.Wait()
 }
 
-// findGone calls remove with batches of the target's DIDs that the source no longer has.
+// findGone calls remove with batches of the target's DIDs that the source no longer has. there lists the source's
+// names.
 func (r *run) findGone(ctx context.Context, scope, kind string, there *nameList, remove func(context.Context, []client.DIDName) error) error {
 	var missing []string
 	check := func() error {

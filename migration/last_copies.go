@@ -27,15 +27,16 @@ func (r *run) readSourceDeclarations(ctx context.Context) error {
 	return nil
 }
 
-// isGoodCopy reports whether both movers and Rucio can rely on a replica of the source. Suspicious replicas do
-// not count, because Rucio receives declarations from more days than movers consider.
+// isGoodCopy reports whether a replica of the source is available, trusted, and at a readable RSE that is not
+// volatile. A suspicious replica does not count: Rucio also receives declarations that are too old for movers to
+// consider.
 func (r *run) isGoodCopy(at replicaID, one replica) bool {
 	rse := r.owners.storages[at.rse]
 	return one.state == stateAvailable && !one.distrusted && rse.Readable && !rse.Volatile && r.declared[at] != stateSuspicious
 }
 
-// annotateReplicas adds derived facts to the source's replicas. A replica that is being replaced counts as BAD,
-// because its stored file still is. For a copy into Rucio, it also marks last copies.
+// annotateReplicas sets the state BAD on each source replica that is declared bad and being copied again, because its
+// stored file is still bad. For a copy into Rucio, it also marks each file's last copies.
 func (r *run) annotateReplicas(files []client.DIDName, all replicasByFile) {
 	for _, file := range files {
 		for rse, one := range all[file.Name] {

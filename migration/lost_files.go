@@ -22,8 +22,8 @@ func hasNoCopy(file fields, replicas map[string]replica) bool {
 	return isLost(file)
 }
 
-// isGivenUp reports whether a file is finally lost. Dapple already reports a file as LOST during the grace
-// time, while a bad replica may still turn out to be good.
+// isGivenUp reports whether a file is lost for good: none of its replicas is bad or being copied. Dapple reports a
+// file as LOST earlier, during a grace period in which a bad replica may still prove to be good.
 func isGivenUp(file fields, replicas map[string]replica) bool {
 	for _, one := range replicas {
 		if one.state == stateBad || one.state == stateCopying {

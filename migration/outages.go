@@ -31,7 +31,7 @@ func (o *outage) replicaID() replicaID {
 	return replicaID{client.DIDName{Scope: o.Scope, Name: o.Name}, o.RSE}
 }
 
-// stateToCopy returns the state that a replica of the source should get at the target.
+// stateToCopy returns the state that the source's replica want should get at the target.
 func (r *fileCopier) stateToCopy(at replicaID, want replica) string {
 	end := r.outages[at].Ends
 	switch {

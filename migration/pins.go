@@ -17,18 +17,17 @@ const (
 	whyPin     = "added in Rucio to keep a stored file that may have or get a tombstone there"
 )
 
-// pinRequest holds the state changes that go with the pin for a replica.
-// If was is set, the replica has that state in Rucio and must become available. The state changes only together
-// with the pin, because it is a later run's only sign of the tombstone.
-// If then is set, the replica gets that state after the pin, because a new rule on an unavailable replica would
-// request a transfer.
+// pinRequest holds the state changes that accompany a replica's pin (a protective rule in Rucio). If was is set, the
+// replica has that state in Rucio and must become available. That change happens only together with the pin, because
+// the old state is a later run's only sign of the tombstone. If then is set, the replica gets that state after the
+// pin, because a new rule on an unavailable replica would request a transfer.
 type pinRequest struct{ was, then string }
 
-// pinKey returns the key of a replica's pin. Its expression has parentheses, so that it differs from an
-// ordinary rule for that RSE, which a lost file keeps without a lock.
+// pinKey returns the key of the rule that pins (protects) a replica in Rucio. Its RSE expression has parentheses, so
+// that it differs from an ordinary rule for that RSE, which a lost file keeps without a lock.
 func (r *run) pinKey(at replicaID) ruleKey { return ruleKey{at.file, r.self, "(" + at.rse + ")", 1} }
 
-// requestPinsForFile requests a pin for each replica of a file that the source keeps.
+// requestPinsForFile requests a pin (a protective rule in Rucio) for each replica of a file that the source keeps.
 func (r *fileCopier) requestPinsForFile(file client.DIDName, replicas map[string]replica) {
 	for rse, one := range replicas {
 		if one.isStored() && useOf(one) >= useKept {
@@ -37,16 +36,16 @@ func (r *fileCopier) requestPinsForFile(file client.DIDName, replicas map[string
 	}
 }
 
-// requestPinForNew requests a pin for a new replica that gets a tombstone in Rucio, but has neither a tombstone
-// nor a rule at the source.
+// requestPinForNew requests a pin (a protective rule) for a new replica that gets a tombstone in Rucio, but has
+// neither a tombstone nor a rule at the source.
 func (g *reaperGuard) requestPinForNew(at replicaID, want replica) {
 	if g != nil && g.temporary[at.rse] && useOf(want) == useKept && want.tombstone == "" {
 		g.pinRequests.add(at)
 	}
 }
 
-// requestPinsIfRevived requests pins for a file that the source has found or registered again, because Rucio
-// may have given up its replicas.
+// requestPinsIfRevived requests pins (protective rules) for a file that the source has found after a loss, or has
+// deleted and registered again. Rucio may have marked the file's replicas for deletion.
 func (r *fileCopier) requestPinsIfRevived(file client.DIDName, from, to fields, replicas map[string]replica) {
 	switch {
 	case isLost(to):
@@ -59,8 +58,8 @@ func (r *fileCopier) requestPinsIfRevived(file client.DIDName, from, to fields, 
 }
 
 // protectRewrittenFile keeps Rucio from deleting or overwriting a file that the source has recreated with other
-// content. It makes the replicas available, so that no rule copies the old content there, and requests pins. It
-// returns the replicas that Rucio will then have.
+// content. It makes the replicas available, so that no rule copies the old content there, and requests pins
+// (protective rules). It returns the replicas that Rucio will then have.
 func (r *fileCopier) protectRewrittenFile(b *fileBatch, file client.DIDName, from fields, replicas, present map[string]replica) map[string]replica {
 	all := map[string]replica{}
 	maps.Copy(all, present)
@@ -83,8 +82,8 @@ func (r *fileCopier) protectRewrittenFile(b *fileBatch, file client.DIDName, fro
 	return all
 }
 
-// addRequestedPins adds each requested pin, unless a rule locks the replica for long enough. It runs after all
-// other rule changes.
+// addRequestedPins adds each requested pin (a protective rule in Rucio), unless another rule locks the replica for
+// long enough. It runs after all other rule changes.
 func (g *reaperGuard) addRequestedPins(ctx context.Context) error {
 	if !g.copies { // a comparison cannot know what a copy would hold back, and has already reported each removal
 		clear(g.ending)
@@ -153,7 +152,8 @@ func (g *reaperGuard) keepsStuckLock(ctx context.Context, at replicaID) (bool, e
 	return keeps, nil
 }
 
-// makeAvailable sets the state of a replica that is to become available, and reports whether Rucio now has the stored file.
+// makeAvailable sets a replica in Rucio to AVAILABLE if d.was is set, after cancelling any transfer to it. It reports
+// whether Rucio now lists the replica as stored.
 func (g *reaperGuard) makeAvailable(ctx context.Context, at replicaID, d pinRequest) (bool, error) {
 	here, err := g.readFiles(ctx, g.target, []client.DIDName{at.file}, false)
 	is := here.replicas[at.file.Name][at.rse]
@@ -172,7 +172,8 @@ func (r *run) setState(ctx context.Context, at replicaID, state string) error {
 	return r.target.UpdateStates(ctx, at.rse, []client.NewState{{Scope: at.file.Scope, Name: at.file.Name, State: stateLetters[state]}})
 }
 
-// addPin adds a pin. Without a quota, that takes an approval and Rucio's injector.
+// addPin adds the rule that protects a replica from Rucio's reaper. If the account has no quota, the rule needs
+// approval: addPin approves it and returns errPinWaits, because Rucio's injector daemon has yet to start it.
 func (g *reaperGuard) addPin(ctx context.Context, at replicaID) error {
 	key := g.pinKey(at)
 	pin := ruleOptions{account: key.account, expression: key.expression, copies: 1, priority: 3, notify: "N", comment: pinComment, ignoresAvailability: true}
@@ -197,7 +198,8 @@ func (g *reaperGuard) addPin(ctx context.Context, at replicaID) error {
 	return nil
 }
 
-// keepsPin reports whether a rule of Rucio is a pin for a stored file that the source still uses.
+// keepsPin reports whether a rule in Rucio is a pin (a protective rule that a migration added) for a stored file that
+// the source still uses.
 func (g *reaperGuard) keepsPin(ctx context.Context, is *rule) (bool, error) {
 	if g == nil || stringOrEmpty(is.Comment) != pinComment || isExpired(&is.Rule) {
 		return false, nil

@@ -24,11 +24,13 @@ type Reaping struct {
 	CachedBytes uint64 `json:"cached_bytes"`
 	// Items names the first 1000 replicas of both kinds.
 	Items []string `json:"items,omitempty"`
-	// Unruled and Unlocked count replicas that the source keeps, that get no pin, and that may have an old tombstone in Rucio.
-	// Unruled replicas have no rule. Unlocked replicas have a rule in Rucio that has yet to lock them.
+	// Unruled and Unlocked count replicas that the source keeps, that get no protective rule in Rucio, and that may have
+	// an old tombstone there. Unruled replicas have no rule. Unlocked replicas have a rule in Rucio that has yet to lock
+	// them.
 	Unruled  int64 `json:"kept_without_rule"`
 	Unlocked int64 `json:"not_locked_yet"`
-	// Unprotected is set if the source is too old to report which replicas it keeps, so that last copies get no pins.
+	// Unprotected is set if the source is too old to report which replicas it keeps, so that last copies get no
+	// protective rule in Rucio.
 	Unprotected bool `json:"last_copies_unprotected,omitempty"`
 }
 
@@ -58,8 +60,8 @@ const adviceDaemons = "run rucio-judge-injector --run-once, rucio-judge-cleaner 
 
 const whyHeld = "gone at the source, but kept in Rucio to protect stored files"
 
-// attachmentLink is the attachment of a child to a parent. Without a parent, it stands for the collection child
-// and all its attachments.
+// attachmentLink is the attachment of a child DID to a parent. If parent is empty, the link stands for every
+// attachment of the collection named in child.
 type attachmentLink struct{ child, parent client.DIDName }
 
 // reaperGuard keeps removals in a Rucio from deleting stored files that the source uses. Removals name only catalogue
@@ -79,7 +81,8 @@ type reaperGuard struct {
 	// locks caches the locks of Rucio's rules, and parents the parents of its collections.
 	locks   map[string]map[replicaID]bool
 	parents map[client.DIDName][]client.DIDName
-	// ruled are DIDs with a rule that is held back. cached are DIDs and rules whose end must not purge replicas.
+	// ruled are the DIDs with a rule whose removal is held back. cached are the DIDs and rules whose removal must not
+	// purge replicas, because the source keeps those replicas as a cache.
 	ruled  map[client.DIDName]bool
 	cached map[string]bool
 	// spared are the replicas that must not get a tombstone, with the reason.
@@ -87,13 +90,14 @@ type reaperGuard struct {
 	counted map[replicaID]bool
 	unused  map[string]bool // whether the source has no DID in a scope
 	reaping Reaping
-	// unruled counts Reaping.Unruled. pending are the replicas that a rule of Rucio has yet to lock.
+	// unruled counts the replicas that the source keeps without a rule, for Reaping.Unruled. pending are the replicas
+	// that a rule of Rucio has yet to lock.
 	unruled atomic.Int64
 	pending syncMap[replicaID, bool]
-	// borrowed maps each borrowed replica to the time until which the source keeps it.
+	// borrowed maps each replica that the source keeps beyond the end of its rules to the time until which it is kept.
 	borrowed syncMap[replicaID, time.Time]
-	// unmet lists, by file, the source's rules that lack a lock on it. awaited has the sources of each file for
-	// which a rule waits. needed is the time until which such a rule may need a replica.
+	// unmet lists, by file, the source's rules that lack a lock on that file. awaited has, for each file that still needs
+	// a copy, the replicas to copy from. needed is the time until which such a replica may be needed.
 	unmet                  map[client.DIDName][]*client.Rule
 	awaited                syncMap[client.DIDName, sourceReplicas]
 	needed                 map[replicaID]time.Time
@@ -295,7 +299,8 @@ func (s *storedFile) heldBackError() error {
 	return fmt.Errorf("%w, or its reaper would delete the stored file of %s: %s", errHeldBack, s.replicaID, why)
 }
 
-// checkReplicas adds the replicas of the removals to spared if the source uses their stored files, and counts the others.
+// checkReplicas examines the replicas that the removals would delete. It adds those whose stored files the source
+// uses to g.spared, and counts the others for the report.
 func (g *reaperGuard) checkReplicas(ctx context.Context, removals []removal) error {
 	doomed, files := map[replicaID]bool{}, didSet{}
 	for _, one := range removals {
@@ -323,7 +328,8 @@ func (g *reaperGuard) checkReplicas(ctx context.Context, removals []removal) err
 	return err
 }
 
-// countReaped counts the replicas that the reaper will delete, and reports whether any of them is a cache at the source.
+// countReaped counts the replicas that the reaper will delete, and reports whether the source keeps any of them as a
+// cached copy.
 func (g *reaperGuard) countReaped(all []*storedFile) (cached bool) {
 	for _, s := range all {
 		cached = cached || s.use == useCache

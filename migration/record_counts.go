@@ -72,7 +72,8 @@ func (t *tally) tableEntry(name string) *Table {
 	return &t.report.Tables[i]
 }
 
-// countRecordsLocked counts records of a kind that were read, and records that are left out. The caller holds t.mu.
+// countRecordsLocked adds to the totals of a kind's table: read records were read, and left records are left out for
+// the given reason. The caller holds t.mu.
 func (t *tally) countRecordsLocked(kind string, read, left int64, item, reason string) {
 	name, found := tableOfKind[kind]
 	if !found {

@@ -154,8 +154,8 @@ func (r *referenceCopier) listTarget(ctx context.Context, kind referenceKind, ow
 	return here, err
 }
 
-// compareReference compares an item of the source with the target's, which is nil if it is missing. In a copy,
-// it adds or updates it.
+// compareReference compares the source's item (want) with the target's, which is nil if it is missing. In a copy, it
+// also adds or updates the target's item.
 func (r *referenceCopier) compareReference(ctx context.Context, kind string, want, is *reference) error {
 	switch {
 	case want.leftOut != "":
@@ -199,7 +199,7 @@ func (r *referenceCopier) compareReference(ctx context.Context, kind string, wan
 	})
 }
 
-// changedKeys returns the members of the JSON object want that differ in the JSON object is.
+// changedKeys compares two JSON objects, and returns the members of the first whose values differ in the second.
 func changedKeys(want, is string) (changed fields) {
 	var old fields
 	_, _ = json.Unmarshal([]byte(want), &changed), json.Unmarshal([]byte(is), &old) // this package encoded both

@@ -38,7 +38,7 @@ type removal struct {
 	rses        []string
 	// held is the reason that the item must stay, or nil.
 	held error
-	// keep, if set, is called for a held item that would otherwise expire by itself.
+	// keep, if set, is called when the removal is held back. It stops the item from expiring by itself.
 	keep func(context.Context) error
 }
 
@@ -47,8 +47,8 @@ type removalQueue struct {
 	most int
 	mu   sync.Mutex
 	n    int
-	// waiting becomes nil when the limit is exceeded, unless a reaperGuard needs the removals to count the files
-	// that they would delete.
+	// waiting holds the queued removals by rank. It becomes nil when Config.MaxDelete is exceeded, unless a reaperGuard
+	// needs the removals to count the files that they would delete.
 	waiting map[removalRank][]removal
 }
 

@@ -18,7 +18,8 @@ type replica struct {
 	tombstone string
 	// distrusted is set if a Dapple does not count the replica as a good copy.
 	distrusted bool
-	// outlives is the time until which Dapple keeps a borrowed replica after its rules end. It is zero for other replicas.
+	// outlives is the time until which Dapple keeps the replica even after its rules end. It is zero for a replica that
+	// ends with its rules.
 	outlives time.Time
 	// last is set, in a copy into Rucio, if the source keeps the replica because it is the file's last copy.
 	last bool
@@ -40,7 +41,8 @@ func (r replica) staysWithoutRule() bool {
 	return !r.locked && r.tombstone == "" || r.outlives.Equal(never)
 }
 
-// keptUntil returns the future time from which the source may delete a stored file that no rule locks, or the zero time.
+// keptUntil returns the time until which the source keeps a stored replica even without a rule: its future tombstone,
+// or else r.outlives. It returns the zero time if there is no such time.
 func (r replica) keptUntil() time.Time {
 	switch {
 	case !r.isStored():

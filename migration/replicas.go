@@ -70,7 +70,8 @@ func (r *fileCopier) compareReplica(b *fileBatch, at replicaID, meta fields, wan
 	r.planStateChange(b, at, want, is, change)
 }
 
-// planStateChange schedules a replica's state change for the step where it is safe: with the batch, the removals or the pins.
+// planStateChange schedules a replica's state change for the step where it is safe: with the batch b, with the queued
+// removals, or with the protective rules that are added to Rucio last.
 func (r *fileCopier) planStateChange(b *fileBatch, at replicaID, want, is replica, change client.NewState) {
 	switch {
 	case want.state == stateBeingDeleted: // only after the rules that lock it have ended
@@ -90,8 +91,8 @@ func (r *fileCopier) planStateChange(b *fileBatch, at replicaID, want, is replic
 	}
 }
 
-// isBeingHandled reports whether the target's replica differs from the state want only because the target has
-// already reacted to that state.
+// isBeingHandled reports whether the target's replica has already moved on from the state want by itself. For
+// example, a replica that is unavailable at the source is being copied at the target.
 func (r *fileCopier) isBeingHandled(want string, is replica) bool {
 	switch want {
 	case stateUnavailable:

@@ -97,7 +97,7 @@ func (s storage) sameFile(path string, other storage, otherPath string) bool {
 	return s.anyPair(other, func(a, b folder) bool { return a.fullPath(path) == b.fullPath(otherPath) })
 }
 
-// anyPair reports whether the function is returns true for any folder of s and folder of other on the same server.
+// anyPair reports whether a predicate holds for any pair of a folder of s and a folder of other on the same server.
 func (s storage) anyPair(other storage, is func(a, b folder) bool) bool {
 	for _, a := range s.folders {
 		if slices.ContainsFunc(other.folders, func(b folder) bool { return a.sameServer(b) && is(a, b) }) {

@@ -65,7 +65,8 @@ func (g *reaperGuard) staysLocked(ctx context.Context, at replicaID) (bool, erro
 	return g.staysBelow(ctx, at.file, ruled)
 }
 
-// staysBelow reports whether did is in others, or will still be below one of them after the removals.
+// staysBelow reports whether did is one of the DIDs in others, or will still be a descendant of one of them after the
+// removals.
 func (g *reaperGuard) staysBelow(ctx context.Context, did client.DIDName, others didSet) (bool, error) {
 	if len(others) == 0 || others[did] {
 		return others[did], nil
@@ -103,8 +104,9 @@ func parentsOf(ctx context.Context, api *client.Client, did client.DIDName) ([]c
 	return parents, err
 }
 
-// noteUnlocked records the replicas that a rule locks at the source, but not in Rucio. They keep any tombstone there, so
-// they need pins unless Rucio's injector or evaluator will still lock them. p.is is nil if Rucio refused the rule.
+// noteUnlocked records the replicas that a rule locks at the source, but not in Rucio. They keep any tombstone there,
+// so they need pins (protective rules) unless Rucio's injector or evaluator will still lock them. p.is is nil if
+// Rucio refused the rule.
 func (g *reaperGuard) noteUnlocked(ctx context.Context, p rulePair) (err error) {
 	stopped := p.takesNoLocks()
 	if _, oneRSE := g.rses[p.want.RSEExpression]; p.want.LocksOK == 0 || !stopped && oneRSE && p.want.LocksOK == p.is.LocksOK {
@@ -139,8 +141,8 @@ func (g *reaperGuard) noteUnlocked(ctx context.Context, p rulePair) (err error) 
 	return g.notePending(ctx, p.want.key().did, pending)
 }
 
-// notePending records the replicas that a rule of Rucio has yet to lock. If Rucio refused to attach a file
-// below the rule's DID, the rule will never lock it, so its replica needs a pin.
+// notePending records the replicas that a rule of Rucio has yet to lock. If Rucio refused to attach a file below the
+// rule's DID, the rule will never lock it, so its replica needs a pin (a protective rule).
 func (g *reaperGuard) notePending(ctx context.Context, did client.DIDName, pending []replicaID) error {
 	if len(pending) == 0 {
 		return nil
@@ -159,7 +161,8 @@ func (g *reaperGuard) notePending(ctx context.Context, did client.DIDName, pendi
 	return nil
 }
 
-// takesNoLocks reports whether Rucio's rule may never lock the files that it has not locked yet.
+// takesNoLocks reports whether Rucio's rule may never lock further files, because it is missing, suspended, or stuck
+// with an error.
 func (p rulePair) takesNoLocks() bool {
 	switch {
 	case p.is == nil:

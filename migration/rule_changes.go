@@ -20,10 +20,11 @@ func (r *run) setOptions(ctx context.Context, id string, set ruleUpdate) error {
 	return r.target.Call(ctx, http.MethodPut, []string{"rules", id}, map[string]any{"options": set}, nil)
 }
 
-// rulePair is a rule of the source (want) and its counterpart at the target (is).
+// rulePair is a rule of the source (field want) and its counterpart at the target (field is).
 type rulePair struct {
 	want, is *rule
-	// child is the target's counterpart of the rule that want waits for, or nil.
+	// child is the target's counterpart of the source rule's child rule, or nil. A rule does not expire before its child
+	// is satisfied.
 	child *rule
 }
 

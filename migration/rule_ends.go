@@ -38,8 +38,8 @@ type ruleEnds struct {
 	ends    map[client.DIDName]time.Time
 	// paths caches the results of connectedUntil for collections, by the collection and the DID above it.
 	paths map[attachmentLink]time.Time
-	// endless are the replicas that a rule is known to lock forever. listed are the pairs of dataset and rule that
-	// were examined for it. Both are nil for the target, where few replicas are looked up.
+	// endless are the replicas that a rule is known to lock forever. listed are the pairs of dataset and rule already
+	// searched for such replicas. Both are nil for the target, where few replicas are looked up.
 	endless map[replicaID]bool
 	listed  map[ruledSet]bool
 }
@@ -112,7 +112,8 @@ func (e *ruleEnds) lockEndOfReplica(ctx context.Context, at replicaID) (last tim
 	return last, nil
 }
 
-// releaseTimes returns the rules of a file followed by unmet, and the time when each releases the file, by rule id.
+// releaseTimes returns the rules that lock a file, followed by the extra rules in unmet. ends has the time at which
+// each rule releases the file, by rule id.
 func (e *ruleEnds) releaseTimes(ctx context.Context, file client.DIDName, unmet []*client.Rule) (rules []*client.Rule, ends map[string]time.Time, err error) {
 	locking, err := client.Collect(e.api.RulesOfFile(ctx, file))
 	if err != nil && !errors.Is(err, client.ErrNotFound) {
@@ -196,8 +197,8 @@ func (e *ruleEnds) releaseTime(ctx context.Context, one *client.Rule, file clien
 	return earlierTime(end, own), err
 }
 
-// connectedUntil returns the time until which the collections between did and top keep did below top. It
-// returns the zero time if did is not below top.
+// connectedUntil returns the time until which did stays a descendant of top, given the lifetimes of the collections
+// between them. It returns the zero time if did is not below top.
 func (e *ruleEnds) connectedUntil(ctx context.Context, did, top client.DIDName) (end time.Time, err error) {
 	if did == top {
 		return never, nil

@@ -23,7 +23,7 @@ import (
 type chosenRSEs struct {
 	client.DIDName
 	RSEs []string `json:"rses"`
-	// Stuck are those of RSEs at which no copy is under way.
+	// Stuck lists the entries of RSEs to which no transfer is in progress.
 	Stuck []string `json:"stuck,omitempty"`
 }
 
@@ -84,7 +84,8 @@ func (r *ruleCopier) compareAllLocks(ctx context.Context, wanted []*rule, there,
 // lockChanges are the changes that give a rule of the target the locks of the source.
 type lockChanges struct {
 	items []chosenRSEs
-	// moved are the DIDs that are locked at other RSEs. The other items change only whether a copy is under way.
+	// moved are the DIDs that the target locks at other RSEs than the source does. The remaining items differ only in
+	// whether a transfer is in progress.
 	moved []client.DIDName
 	// unneeded are the files, by RSE, for which only the target has chosen to make a copy.
 	unneeded map[string][]client.DIDName
@@ -105,7 +106,8 @@ func (r *ruleCopier) compareLocks(ctx context.Context, p rulePair, isNew bool) e
 	return targetError(r.setLocks(ctx, p, c))
 }
 
-// planDatasetLocks compares the RSEs that get the files which are attached later.
+// planDatasetLocks compares a rule's dataset locks, which choose the RSEs for files that are attached later. It adds
+// the differences to c.
 func (r *ruleCopier) planDatasetLocks(ctx context.Context, p rulePair, c *lockChanges) error {
 	if p.want.DIDType == typeFile || p.want.Grouping == "NONE" {
 		return nil
@@ -161,8 +163,9 @@ func (r *ruleCopier) planFileLocks(ctx context.Context, p rulePair, c *lockChang
 	return targetError(err)
 }
 
-// setLocks sends the changes. The rule is suspended until the last request, so that it chooses no RSEs of its own. If
-// the run ends before that, the next run finds another state than the source's, and continues.
+// setLocks sends a rule's lock changes to the target. The rule stays suspended until the last request, so that it
+// chooses no RSEs of its own. If the run ends earlier, the next run sees that the rule's state differs from the
+// source's, and continues.
 func (r *ruleCopier) setLocks(ctx context.Context, p rulePair, c *lockChanges) error {
 	send := func(items []chosenRSEs, state string) error {
 		return r.setOptions(ctx, p.is.ID, ruleUpdate{"locks": append([]chosenRSEs{}, items...), "state": state})
@@ -195,14 +198,15 @@ func (r *ruleCopier) setLocks(ctx context.Context, p rulePair, c *lockChanges) e
 	return nil
 }
 
-// settlePoll is the pause between two readings of rules that are still settling.
+// settlePoll is the pause between two reads of the target's rules while some have yet to reach their final state.
 const settlePoll = 200 * time.Millisecond
 
-// settleTimeout is the longest wait for such rules. A rule that takes longer then shows as a difference.
+// settleTimeout is the longest wait for the target's rules to reach their final state. A rule that takes longer is
+// reported as a difference.
 const settleTimeout = 10 * time.Minute
 
-// readSettledRules returns the target's rules once they show their state. A large rule that has resumed is REPLICATING
-// without a copy to wait for, until the leader has gone through its files.
+// readSettledRules returns the target's rules once their states are up to date, or after settleTimeout. A large rule
+// that has resumed shows REPLICATING with no pending transfer until the leader has examined all its files.
 func (r *ruleCopier) readSettledRules(ctx context.Context, scope string) (ruleSet, error) {
 	for began := time.Now(); ; {
 		here, err := r.readRules(ctx, r.target, scope)

@@ -132,7 +132,7 @@ func (r *ruleCopier) findEndedRules(ctx context.Context, scope string) error {
 	return nil
 }
 
-// keepRule keeps Rucio's daemons from removing a rule, by its own lifetime or with its DID.
+// keepRule stops Rucio's daemons from removing a rule when its own lifetime or that of its DID ends.
 func (r *ruleCopier) keepRule(ctx context.Context, is *rule) error {
 	did := is.key().did
 	here, err := r.readMetadata(ctx, r.target, []client.DIDName{did}, false)

@@ -45,7 +45,8 @@ type run struct {
 	outages    map[replicaID]outage
 	// declared has the replicas that are declared bad or suspicious at the source.
 	declared map[replicaID]string
-	// pinRequests are the replicas that the source uses, and that may have a tombstone in Rucio.
+	// pinRequests are the replicas that need a pin (a protective rule in Rucio): the source uses them, and they may have
+	// a tombstone in Rucio.
 	pinRequests syncMap[replicaID, pinRequest]
 }
 

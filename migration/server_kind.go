@@ -15,7 +15,7 @@ import (
 type targetInfo struct {
 	// rucio is set for a Rucio, which lacks some requests of a Dapple.
 	rucio bool
-	// historyKeys are the history keys of a DID that the target lets a client set.
+	// historyKeys are the metadata keys with a DID's times and access counts that the target lets a client set.
 	historyKeys []string
 	// zeroPriority is the meaning of protocol priority 0 at the target.
 	zeroPriority zeroPriority

@@ -98,7 +98,8 @@ func listTransferLimits(ctx context.Context, r *run, api *client.Client, _ strin
 	return list, nil
 }
 
-// extendLimit adds the parts of a limit that only one of the systems has.
+// extendLimit adds a transfer limit's Dapple-only fields (source RSEs, speed) to the item one and to the request
+// body. It notes in one the fields that the target cannot store, including Rucio's volume and strategy.
 func (r *run) extendLimit(one *reference, l *transferLimit, body map[string]any) {
 	if l.Volume > 0 || l.Strategy != "" && l.Strategy != "fifo" {
 		one.noEffect = []string{"volume, deadline and strategy are left out: only the number of transfers is limited"}

@@ -9,9 +9,9 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// whySource explains a pin. Movers keep the last good copy of a file while a rule waits for another copy, but
-// Rucio's reaper keeps it only while a transfer is queued. So that copy needs a pin, unless its own rules last
-// as long as every rule of the file.
+// whySource is the report's reason for a pin (a protective rule in Rucio) on a replica that a pending transfer needs.
+// Movers keep the last good copy of a file while a rule waits for another copy, but Rucio's reaper keeps it only
+// while a transfer is queued. So that copy needs a pin, unless its own rules last as long as every rule of the file.
 const whySource = "another rule needs it as a source, and its own rules expire first, so a pin keeps it in Rucio"
 
 const whyLastGood = "the copy that stays without a rule is not good, so a pin keeps this one in Rucio when its rules expire"
@@ -88,13 +88,14 @@ func filesBelow(ctx context.Context, api *client.Client, did client.DIDName) (di
 type sourceReplicas struct {
 	rses []string
 	good bool
-	// until is the time up to which a replica that is not good stays without a rule, or the zero time. Until then, movers keep
-	// a source for it, even after all rules have ended.
+	// until is the time up to which the source keeps an unreliable replica of the file without a rule, or the zero time.
+	// Until then, movers also keep a replica to repair it from, even after all rules have ended.
 	until time.Time
 }
 
-// noteSources records the source replicas of a file that still needs a copy, for a rule or for a kept replica
-// that is not good. It skips a file with a good copy that stays without a rule.
+// noteSources records in g.awaited the replicas from which a file may still have to be copied: for a waiting rule, or
+// to repair an unreliable replica that the source keeps. It skips a file that has a good copy which is kept forever
+// even without a rule.
 func (g *reaperGuard) noteSources(file client.DIDName, replicas map[string]replica) {
 	var good, doubtful []string
 	locked, until := 0, time.Time{}
@@ -127,7 +128,8 @@ func (g *reaperGuard) noteSources(file client.DIDName, replicas map[string]repli
 	}
 }
 
-// requestPinsForSources requests pins for source replicas whose rules expire while another replica may still need them.
+// requestPinsForSources requests a pin (a protective rule in Rucio) for each replica whose rules expire while it may
+// still be needed as the source of a transfer.
 func (g *reaperGuard) requestPinsForSources(ctx context.Context) error {
 	for file, from := range g.awaited.snapshot() {
 		rest := slices.DeleteFunc(slices.Clone(from.rses), func(rse string) bool { return g.sourceEnds.endless[replicaID{file, rse}] })

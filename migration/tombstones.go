@@ -100,7 +100,8 @@ func (r *tombstoneCopier) guessTombstone(at replicaID, is replica) (want replica
 	return want, !cache
 }
 
-// lacksProtection reports whether the target may lack a rule or an attachment of the source.
+// lacksProtection reports whether the target may lack a rule, collection or attachment of the source, so that
+// replicas there may be unlocked by mistake.
 func (t *tally) lacksProtection() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -26,8 +26,8 @@ type Address struct {
 // encryptedSchemes are the schemes with TLS.
 var encryptedSchemes = []string{"https", "stomps", "smtps", "smtp+starttls"}
 
-// check returns an error if the URL has none of the schemes, contains credentials, or would send the password unencrypted.
-func (a *Address) check(schemes ...string) error {
+// checkURL returns an error if the URL has none of the schemes, contains credentials, or would send the password unencrypted.
+func (a *Address) checkURL(schemes ...string) error {
 	u := a.URL
 	if u == nil || u.Host == "" || u.Hostname() == "" || !slices.Contains(schemes, u.Scheme) {
 		return fmt.Errorf("%w: the address must be like %s://HOST", ErrConfig, strings.Join(schemes, "://HOST or "))

@@ -43,7 +43,7 @@ func openCursors(path string) (*cursors, error) {
 		err = fmt.Errorf("%s is in use by another dapple notify: stop that one first", path)
 	}
 	if err == nil {
-		err = p.read()
+		err = p.readStateFile()
 	}
 	if err != nil {
 		return nil, errors.Join(err, lock.Close())
@@ -51,7 +51,7 @@ func openCursors(path string) (*cursors, error) {
 	return p, nil
 }
 
-func (p *cursors) read() error {
+func (p *cursors) readStateFile() error {
 	text, err := os.ReadFile(p.path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -66,15 +66,15 @@ func (p *cursors) read() error {
 	return nil
 }
 
-func (p *cursors) get(target string) (at cursor, known bool) {
+func (p *cursors) getCursor(target string) (at cursor, known bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	at, known = p.of[target]
 	return at, known
 }
 
-// set stores a target's cursor. It replaces the file atomically, and returns when it is on disk.
-func (p *cursors) set(target string, at cursor) error {
+// saveCursor stores a target's cursor. It replaces the file atomically, and returns when it is on disk.
+func (p *cursors) saveCursor(target string, at cursor) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	next := maps.Clone(p.of)

@@ -36,9 +36,9 @@ func newCache[K comparable, V any]() *lru.Cache[K, V] {
 	return cache
 }
 
-func (w *catalogueWriter) kinds() string { return "did,attachment,rule,replica" }
+func (w *catalogueWriter) eventKinds() string { return "did,attachment,rule,replica" }
 
-func (w *catalogueWriter) write(ctx context.Context, e *client.Change, emit emit) (settled bool, err error) {
+func (w *catalogueWriter) writeMessages(ctx context.Context, e *client.Change, emit emit) (settled bool, err error) {
 	w.api = clientAfterEvent(w.api, e)
 	switch e.Kind {
 	case "did.added", "did.deleted":

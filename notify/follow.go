@@ -18,7 +18,8 @@ import (
 // value costs memory if the target is down.
 const queuedItems = 500
 
-// item is an element of a target's queue: a message, or a marker that all messages up to the revision settled precede it.
+// item is an element of a target's queue: either a message, or a marker that all messages up to a revision (settled)
+// have been queued.
 type item struct {
 	message *Message
 	settled uint64
@@ -39,7 +40,7 @@ type follower struct {
 // followFeed reads the feed until the context ends or the catalogue returns a permanent error.
 func (f *follower) followFeed(ctx context.Context) error {
 	f.read = f.settled
-	query := client.ChangeQuery{Since: f.settled, Kinds: f.writer.kinds(), Heartbeats: true, Present: f.once}
+	query := client.ChangeQuery{Since: f.settled, Kinds: f.writer.eventKinds(), Heartbeats: true, Present: f.once}
 	for e, err := range f.api.Changes(ctx, query) {
 		if err != nil {
 			return err
@@ -65,7 +66,7 @@ func (f *follower) followFeed(ctx context.Context) error {
 func (f *follower) writeWithRetry(ctx context.Context, e *client.Change) (settled bool, err error) {
 	pauses := newBackoff()
 	for {
-		settled, err = f.writer.write(ctx, e, func(kind string, payload any) error {
+		settled, err = f.writer.writeMessages(ctx, e, func(kind string, payload any) error {
 			return f.enqueueItem(ctx, item{message: newMessage(e, kind, payload, f.settled)})
 		})
 		if err == nil || ctx.Err() != nil || isPermanent(err) {

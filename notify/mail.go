@@ -30,7 +30,7 @@ type Mailer struct {
 
 // NewMailer returns the target at an smtp, smtp+starttls or smtps URL. from is the sender's address.
 func NewMailer(a Address, from string) (*Mailer, error) {
-	if err := a.check("smtp", "smtp+starttls", "smtps"); err != nil {
+	if err := a.checkURL("smtp", "smtp+starttls", "smtps"); err != nil {
 		return nil, err
 	}
 	if _, err := mail.ParseAddress(from); err != nil {

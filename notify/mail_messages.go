@@ -38,7 +38,7 @@ type lostFiles struct {
 	count int
 }
 
-func (f lostFiles) with(name string) lostFiles {
+func (f lostFiles) withFile(name string) lostFiles {
 	if f.count++; len(f.names) < maxNamed {
 		f.names = append(f.names, oneLine(name))
 	}
@@ -59,7 +59,7 @@ type orderedMap[K comparable, V any] struct {
 	values map[K]V
 }
 
-func (h *orderedMap[K, V]) set(key K, value V) {
+func (h *orderedMap[K, V]) putEntry(key K, value V) {
 	if h.values == nil {
 		h.values = map[K]V{}
 	}
@@ -69,8 +69,8 @@ func (h *orderedMap[K, V]) set(key K, value V) {
 	h.values[key] = value
 }
 
-// drain calls do for each entry in order, and deletes the entry on success. It stops at the first error.
-func (h *orderedMap[K, V]) drain(do func(K, V) error) error {
+// drainEntries calls do for each entry in order, and deletes the entry on success. It stops at the first error.
+func (h *orderedMap[K, V]) drainEntries(do func(K, V) error) error {
 	for len(h.order) > 0 {
 		key := h.order[0]
 		if err := do(key, h.values[key]); err != nil {
@@ -86,9 +86,9 @@ func newMailWriter(api *client.Client) *mailWriter {
 	return &mailWriter{api: api, silent: newCache[string, struct{}]()}
 }
 
-func (w *mailWriter) kinds() string { return "rule,attachment.removed,bad.added" }
+func (w *mailWriter) eventKinds() string { return "rule,attachment.removed,bad.added" }
 
-func (w *mailWriter) write(ctx context.Context, e *client.Change, emit emit) (settled bool, err error) {
+func (w *mailWriter) writeMessages(ctx context.Context, e *client.Change, emit emit) (settled bool, err error) {
 	w.api = clientAfterEvent(w.api, e)
 	if e.Kind == client.KindHeartbeat || w.heldCount() >= maxHeld {
 		if err := w.flushMails(ctx, emit); err != nil {
@@ -117,16 +117,16 @@ func (w *mailWriter) write(ctx context.Context, e *client.Change, emit emit) (se
 // keepDone remembers a rule that is satisfied now.
 func (w *mailWriter) keepDone(e *client.Change) {
 	if strings.HasPrefix(e.Kind, "rule.") && becomesOK(e) && !w.silent.Contains(e.Key) {
-		w.done.set(e.Key, struct{}{})
+		w.done.putEntry(e.Key, struct{}{})
 	}
 }
 
 // flushMails emits the mails for all held rules and files.
 func (w *mailWriter) flushMails(ctx context.Context, emit emit) error {
 	return errors.Join(
-		w.done.drain(func(id string, _ struct{}) error { return w.writeDone(ctx, id, emit) }),
-		w.lost.drain(func(dataset client.DIDName, files lostFiles) error { return w.writeLost(ctx, dataset, files, emit) }),
-		w.damaged.drain(func(account string, files lostFiles) error { return w.writeDamaged(ctx, account, files, emit) }),
+		w.done.drainEntries(func(id string, _ struct{}) error { return w.writeDone(ctx, id, emit) }),
+		w.lost.drainEntries(func(dataset client.DIDName, files lostFiles) error { return w.writeLost(ctx, dataset, files, emit) }),
+		w.damaged.drainEntries(func(account string, files lostFiles) error { return w.writeDamaged(ctx, account, files, emit) }),
 	)
 }
 
@@ -149,7 +149,7 @@ func (w *mailWriter) keepDamaged(ctx context.Context, e *client.Change) error {
 		}
 	}
 	for _, account := range accounts {
-		w.damaged.set(account, w.damaged.values[account].with(e.Scope+":"+e.Name+" at "+e.RSE))
+		w.damaged.putEntry(account, w.damaged.values[account].withFile(e.Scope+":"+e.Name+" at "+e.RSE))
 	}
 	return nil
 }
@@ -167,7 +167,7 @@ func (w *mailWriter) keepLost(ctx context.Context, e *client.Change) error {
 		return err
 	}
 	dataset := client.DIDName{Scope: e.Scope, Name: e.Name}
-	w.lost.set(dataset, w.lost.values[dataset].with(e.ChildScope+":"+e.ChildName))
+	w.lost.putEntry(dataset, w.lost.values[dataset].withFile(e.ChildScope+":"+e.ChildName))
 	return nil
 }
 

@@ -52,11 +52,11 @@ type emit func(kind string, payload any) error
 
 // writer turns events of the change feed into messages.
 type writer interface {
-	// kinds returns the kinds of events that the writer needs, for client.ChangeQuery.Kinds.
-	kinds() string
-	// write emits the messages of an event. It may collect several events for one message, and returns settled
-	// false until that message is emitted. If write fails, it is called again for the same event.
-	write(ctx context.Context, e *client.Change, emit emit) (settled bool, err error)
+	// eventKinds returns the kinds of events that the writer needs, for client.ChangeQuery.Kinds.
+	eventKinds() string
+	// writeMessages emits the messages of an event. It may collect several events for one message, and returns settled
+	// false until that message is emitted. If it fails, it is called again for the same event.
+	writeMessages(ctx context.Context, e *client.Change, emit emit) (settled bool, err error)
 }
 
 func newMessage(e *client.Change, kind string, payload any, resume uint64) *Message {

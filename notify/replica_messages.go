@@ -15,7 +15,7 @@ type replica struct{ scope, name, rse string }
 
 func replicaOf(e *client.Change) replica { return replica{e.Scope, e.Name, e.RSE} }
 
-// request is the API's description of a copy that rules wait for.
+// request is a pending transfer, as the API describes it.
 type request struct {
 	ID        string `json:"id"`
 	RSEID     string `json:"dest_rse_id"`
@@ -24,7 +24,7 @@ type request struct {
 	Activity  string `json:"activity"`
 	Attempts  int    `json:"retry_count"`
 	CreatedAt string `json:"created_at"`
-	// Attributes has the dataset of the rule, if it is on one.
+	// Attributes names the dataset of the rule, if the rule is on a dataset.
 	Attributes struct {
 		Scope *string `json:"ds_scope"`
 		Name  *string `json:"ds_name"`

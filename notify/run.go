@@ -120,7 +120,7 @@ func (n *Notifier) serveTarget(ctx context.Context, s *sender) error {
 		defer close(f.items)
 		ended <- f.followFeed(ctx)
 	}()
-	err = s.run(ctx, f.items, start)
+	err = s.deliverAll(ctx, f.items, start)
 	cancel()
 	if stopped := <-ended; !errors.Is(stopped, context.Canceled) {
 		err = cmp.Or(stopped, err)
@@ -143,7 +143,7 @@ func (n *Notifier) startCursor(ctx context.Context, target string) (start cursor
 	if err != nil {
 		return start, err
 	}
-	start, known := n.cursors.get(target)
+	start, known := n.cursors.getCursor(target)
 	if n.cfg.Since != nil {
 		start.Revision, known = *n.cfg.Since, true
 	}
@@ -158,7 +158,7 @@ func (n *Notifier) startCursor(ctx context.Context, target string) (start cursor
 				start.Revision, n.cfg.State, newest, err)
 		}
 	}
-	return start, n.cursors.set(target, start)
+	return start, n.cursors.saveCursor(target, start)
 }
 
 // firstRevision returns the revision of the first event or heartbeat.
@@ -186,7 +186,7 @@ type Progress struct {
 // Progress returns the progress of all targets. It may be called while Run runs.
 func (n *Notifier) Progress() (all []Progress) {
 	for _, s := range n.senders {
-		all = append(all, s.progress())
+		all = append(all, s.readProgress())
 	}
 	return all
 }

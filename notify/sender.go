@@ -24,13 +24,13 @@ const (
 	linger = 100 * time.Millisecond
 	// cursorInterval is the interval at which the cursor is saved while there is nothing to send.
 	cursorInterval = 10 * time.Second
-	// maxSuspects is the number of consecutive messages that a target may refuse before others are tried and
-	// the target is assumed to refuse everything.
+	// maxSuspects is the number of consecutive messages that a target may refuse before the sender tests it with other
+	// messages. If it refuses those too, the target counts as failing.
 	maxSuspects = 20
 	// lateInterval is the retry interval for messages that the target has deferred.
 	lateInterval = 15 * time.Minute
-	// lateTime is the maximum age of a deferred message, and maxLate the maximum number of them. Others count
-	// as refused.
+	// lateTime is the maximum age of a deferred message, and maxLate the maximum number of them. A message beyond either
+	// limit counts as refused.
 	lateTime, maxLate = 24 * time.Hour, 1000
 	// shutdownTimeout is how long a delivery may continue after the process is asked to stop. If it is interrupted,
 	// its messages may be sent twice.
@@ -67,8 +67,8 @@ func newSender(target Target, kept *cursors, logger *slog.Logger, once bool) *se
 	return &sender{target: target, cursors: kept, logger: logger, once: once, pauses: newBackoff()}
 }
 
-// run delivers messages until items is closed and none is pending, or the context ends.
-func (s *sender) run(ctx context.Context, items <-chan item, start cursor) error {
+// deliverAll delivers messages until items is closed and none is pending, or the context ends.
+func (s *sender) deliverAll(ctx context.Context, items <-chan item, start cursor) error {
 	defer s.target.Close()
 	s.items, s.settled, s.late, s.kept, s.keptAt = items, start.Revision, start.Late, start.Revision, time.Now()
 	sending, cancel := context.WithCancel(context.WithoutCancel(ctx))
@@ -210,7 +210,8 @@ func (s *sender) sendPending(ctx context.Context) (moved bool, err error) {
 	return moved || taken, err
 }
 
-// probeTarget sends one message of each type, and the newest, until the target accepts one. It returns the remaining messages.
+// probeTarget tests whether a target that keeps refusing accepts anything at all. It sends the first message of each
+// type in rest, and finally the last message, and stops at the first success. It returns the undelivered messages.
 func (s *sender) probeTarget(ctx context.Context, rest []Message) (left []Message, taken bool) {
 	tried := map[string]bool{}
 	for i := range rest {
@@ -285,14 +286,14 @@ func (s *sender) saveCursor(now bool) {
 	if !now && (revision == s.kept || time.Since(s.keptAt) < cursorInterval) {
 		return
 	}
-	if err := s.cursors.set(s.target.Name(), cursor{Revision: revision, Late: s.late}); err != nil {
+	if err := s.cursors.saveCursor(s.target.Name(), cursor{Revision: revision, Late: s.late}); err != nil {
 		s.logger.Error("the place in the change feed is not kept; messages will come again after a restart", "error", err)
 		return
 	}
 	s.kept, s.keptAt = revision, time.Now()
 }
 
-func (s *sender) progress() Progress {
+func (s *sender) readProgress() Progress {
 	p := Progress{
 		Target: s.target.Name(), Sent: s.sent.Load(), Refused: s.refused.Load(), Failures: s.failed.Load(), Stopped: s.stopped.Load(),
 	}

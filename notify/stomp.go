@@ -23,7 +23,7 @@ type Broker struct {
 // NewBroker returns the target at a stomp or stomps URL. destination is the broker's name for a topic or queue,
 // such as /topic/rucio. The default virtualHost is "/".
 func NewBroker(a Address, destination, virtualHost string) (*Broker, error) {
-	if err := a.check("stomp", "stomps"); err != nil {
+	if err := a.checkURL("stomp", "stomps"); err != nil {
 		return nil, err
 	}
 	if destination == "" {
@@ -49,22 +49,22 @@ func (b *Broker) Send(ctx context.Context, messages []Message) (taken int, err e
 	ctx, cancel := context.WithTimeout(ctx, b.address.Timeout)
 	defer cancel()
 	reused := b.conn != nil
-	taken, err = b.send(ctx, messages)
+	taken, err = b.sendBatch(ctx, messages)
 	var refusal *Refusal
 	if reused && taken == 0 && err != nil && !errors.As(err, &refusal) && ctx.Err() == nil {
-		return b.send(ctx, messages) // the broker has closed an idle connection
+		return b.sendBatch(ctx, messages) // the broker has closed an idle connection
 	}
 	return taken, err
 }
 
-func (b *Broker) send(ctx context.Context, messages []Message) (taken int, err error) {
+func (b *Broker) sendBatch(ctx context.Context, messages []Message) (taken int, err error) {
 	defer func() {
 		if err != nil {
 			b.Close()
 		}
 	}()
 	if b.conn == nil {
-		if b.conn, err = b.connect(ctx); err != nil {
+		if b.conn, err = b.openConnection(ctx); err != nil {
 			return 0, err
 		}
 	}
@@ -106,9 +106,9 @@ func (b *Broker) awaitReceipts(messages []Message) (taken int, err error) {
 			return taken, err
 		}
 		if f.command == "ERROR" {
-			return taken, &Refusal{Reason: f.reason()}
+			return taken, &Refusal{Reason: f.errorMessage()}
 		}
-		if i, numbered := f.receipt(len(messages)); numbered {
+		if i, numbered := f.parseReceipt(len(messages)); numbered {
 			confirmed[i] = true
 		}
 		for taken < len(messages) && confirmed[taken] {
@@ -118,7 +118,7 @@ func (b *Broker) awaitReceipts(messages []Message) (taken int, err error) {
 	return taken, nil
 }
 
-func (b *Broker) connect(ctx context.Context) (*stompConn, error) {
+func (b *Broker) openConnection(ctx context.Context) (*stompConn, error) {
 	var (
 		conn   net.Conn
 		err    error
@@ -145,7 +145,7 @@ func (b *Broker) connect(ctx context.Context) (*stompConn, error) {
 		f, err = c.readFrame()
 	}
 	if err == nil && f.command != "CONNECTED" {
-		err = fmt.Errorf("the broker refused the login: %s", f.reason())
+		err = fmt.Errorf("the broker refused the login: %s", f.errorMessage())
 	}
 	if err != nil {
 		return nil, errors.Join(err, conn.Close())

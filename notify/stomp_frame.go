@@ -49,14 +49,14 @@ type frame struct {
 	body    string
 }
 
-// receipt returns the number in the frame's receipt, or false if it has none below limit.
-func (f *frame) receipt(limit int) (int, bool) {
+// parseReceipt returns the number in the frame's receipt, or false if it has none below limit.
+func (f *frame) parseReceipt(limit int) (int, bool) {
 	i, err := strconv.Atoi(f.headers["receipt-id"])
 	return i, err == nil && i >= 0 && i < limit
 }
 
-// reason returns the message of an ERROR frame, without the stack trace that may follow.
-func (f *frame) reason() string {
+// errorMessage returns the message of an ERROR frame, without the stack trace that may follow.
+func (f *frame) errorMessage() string {
 	first, _, _ := strings.Cut(f.body, "\n")
 	return fmt.Sprintf("%.300s", cmp.Or(strings.TrimSpace(f.headers["message"]+" "+first), f.command))
 }

@@ -22,8 +22,8 @@ func FuzzBrokerFrames(f *testing.F) {
 			require.Positive(t, ends)
 			require.Contains(t, string(sent), frame.body+"\x00")
 			require.LessOrEqual(t, len(frame.body), maxFrame)
-			require.NotEmpty(t, frame.reason())
-			if i, found := frame.receipt(10); found {
+			require.NotEmpty(t, frame.errorMessage())
+			if i, found := frame.parseReceipt(10); found {
 				require.True(t, i >= 0 && i < 10, i)
 			}
 		}

@@ -26,7 +26,7 @@ type Webhook struct {
 // NewWebhook returns the target at an http or https URL. With a user, it uses basic authentication. Without
 // one, the password is a bearer token.
 func NewWebhook(a Address) (*Webhook, error) {
-	if err := a.check("http", "https"); err != nil {
+	if err := a.checkURL("http", "https"); err != nil {
 		return nil, err
 	}
 	transport := http.DefaultTransport.(*http.Transport).Clone()
@@ -46,7 +46,7 @@ func (w *Webhook) Close() { w.http.CloseIdleConnections() }
 
 // Send posts the messages. If the target refuses a batch, Send retries its halves until it has found the refused message.
 func (w *Webhook) Send(ctx context.Context, messages []Message) (taken int, err error) {
-	err = w.post(ctx, messages)
+	err = w.postBatch(ctx, messages)
 	if err == nil {
 		return len(messages), nil
 	}
@@ -65,7 +65,7 @@ func (w *Webhook) Send(ctx context.Context, messages []Message) (taken int, err 
 // maxResponseBytes is the maximum number of bytes read from a response.
 const maxResponseBytes = 4096
 
-func (w *Webhook) post(ctx context.Context, messages []Message) error {
+func (w *Webhook) postBatch(ctx context.Context, messages []Message) error {
 	body, err := json.Marshal(messages)
 	if err != nil {
 		return err

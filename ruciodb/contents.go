@@ -36,7 +36,7 @@ type child struct {
 	Adler32, MD5      *string
 }
 
-// eachChild calls do for each child of the collections. It overwrites the slice in.
+// eachChild calls do for each child of the collections. It overwrites the elements of its argument in.
 func (d *Database) eachChild(ctx context.Context, in dids, do func(parent did, c *child) error) error {
 	after := make(dids, len(in))
 	for len(in) > 0 {
@@ -97,7 +97,7 @@ func (d *Database) listFiles(r *http.Request, out io.Writer) error {
 	lines := json.NewEncoder(out)
 	return d.eachChild(r.Context(), body.DIDs, func(parent did, c *child) error {
 		if c.Parent != "D" {
-			return unsupported("%s:%s is no dataset, and the files below a container are not read from a database", parent.Scope, parent.Name)
+			return newUnsupportedError("%s:%s is no dataset, and the files below a container are not read from a database", parent.Scope, parent.Name)
 		}
 		return lines.Encode(struct {
 			did

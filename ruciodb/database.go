@@ -112,8 +112,8 @@ func (d *Database) checkSchema(ctx context.Context) error {
 	return conn.QueryRow(ctx, `SELECT atthasdef `+priorityColumn).Scan(&d.zeroIsOff)
 }
 
-// priorityColumn finds a column that has a default up to Rucio 38. Version 39 made the priority 0 the
-// first choice, and removed it as the default.
+// priorityColumn is an SQL fragment that selects a protocol priority column, whose default reveals the Rucio version.
+// Up to Rucio 38 the default is 0, for disabled. Version 39 made 0 the first choice, and removed the default.
 const priorityColumn = `FROM pg_attribute WHERE attrelid = 'rse_protocols'::regclass AND attname = 'read_wan'`
 
 // otherVOsQuery returns the names of all VOs except the default one. With several VOs, account and scope names

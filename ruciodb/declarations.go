@@ -20,7 +20,7 @@ func (d *Database) listDeclarations(r *http.Request, out io.Writer) error {
 	asked := r.URL.Query()
 	rse, state, since := asked.Get("rse"), asked.Get("state"), asked.Get("younger_than")
 	if state != "T" && state != "L" && state != "B" && state != "S" {
-		return unsupported("only declarations as bad, suspicious, unavailable or lost are read from a database")
+		return newUnsupportedError("only declarations as bad, suspicious, unavailable or lost are read from a database")
 	}
 	var after *string
 	if since != "" {

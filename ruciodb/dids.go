@@ -32,12 +32,12 @@ func decodeBody(r *http.Request, into any) error {
 	return nil
 }
 
-// didType returns the expression for the name of a DID's type.
+// didType returns an SQL expression that converts a column with a DID's type letter to the type's name.
 func didType(column string) string {
 	return `CASE ` + column + `::text WHEN 'F' THEN 'FILE' WHEN 'D' THEN 'DATASET' WHEN 'C' THEN 'CONTAINER' ELSE ` + column + `::text END`
 }
 
-// timeText returns the expression for a time as the API writes it.
+// timeText returns an SQL expression that formats a time column as the API does.
 func timeText(column string) string {
 	return `to_char(` + column + `, 'Dy, DD Mon YYYY HH24:MI:SS "UTC"')`
 }
@@ -73,11 +73,11 @@ func (d *Database) listMetadata(r *http.Request, out io.Writer) error {
 	statement := fixedMetadataQuery
 	switch {
 	case body.Inherit:
-		return unsupported("inherited metadata are not read from a database")
+		return newUnsupportedError("inherited metadata are not read from a database")
 	case body.Plugin == "JSON":
 		statement = ownMetadataQuery
 	case body.Plugin != "DID_COLUMN":
-		return unsupported("metadata of the plugin %s are not read from a database", body.Plugin)
+		return newUnsupportedError("metadata of the plugin %s are not read from a database", body.Plugin)
 	}
 	scopes, names := body.DIDs.asColumns()
 	found, err := queryRows(r.Context(), d, pgx.RowTo[string], statement, scopes, names)

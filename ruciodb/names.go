@@ -30,7 +30,7 @@ func (d *Database) listNames(r *http.Request, out io.Writer) error {
 	asked := r.URL.Query()
 	types := searchTypes[asked.Get("type")]
 	if types == nil || asked.Get("long") != "true" || len(asked) != 2 {
-		return unsupported("a search with conditions is not read from a database")
+		return newUnsupportedError("a search with conditions is not read from a database")
 	}
 	last := ""
 	for {

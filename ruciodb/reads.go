@@ -21,7 +21,7 @@ type simpleRead struct {
 	rows string
 }
 
-func (r *simpleRead) sql() string { return r.form.before + r.rows + r.form.after }
+func (r *simpleRead) buildStatement() string { return r.form.before + r.rows + r.form.after }
 
 // owner is a kind of entity that a read can be restricted to. If the entity does not exist, the response is an error.
 type owner struct{ key, class, sql string }
@@ -39,9 +39,9 @@ type responseForm struct{ before, after, empty string }
 var (
 	// lines has an object on each line, with the columns as keys.
 	lines = &responseForm{`SELECT row_to_json(t)::text FROM (`, `) t`, ""}
-	// list is a list of the column value.
+	// list is a JSON array of the values in the column named value.
 	list = &responseForm{`SELECT json_agg(value)::text FROM (`, `) t HAVING count(*) > 0`, "[]"}
-	// object is an object with the columns key and value.
+	// object is a JSON object built from the columns named key and value.
 	object = &responseForm{`SELECT json_object_agg(key, value)::text FROM (`, `) t HAVING count(*) > 0`, "{}"}
 )
 
@@ -125,22 +125,22 @@ func (d *Database) listByParameter(sql, parameter, byDefault string) readHandler
 // registerRoutes registers all reads.
 func (d *Database) registerRoutes() {
 	for _, one := range append(reads[:], optionalReads[:]...) {
-		d.handle(one.pattern, func(r *http.Request, out io.Writer) error { return d.serveSimpleRead(r, out, &one) })
+		d.registerRead(one.pattern, func(r *http.Request, out io.Writer) error { return d.serveSimpleRead(r, out, &one) })
 	}
-	d.handle("GET /accounts", d.listByParameter(accountsQuery, "account_status", "ACTIVE"))
-	d.handle("GET /replicas/quarantine", d.listByParameter(quarantineQuery, "rse", ""))
-	d.handle("GET /tables", d.countTables)
-	d.handle("GET /rses/{rse}", d.getRSE)
-	d.handle("POST /replicas/exists", d.listDetails)
-	d.handle("POST /replicas/list", d.listReplicas)
-	d.handle("POST /dids/bulkmeta", d.listMetadata)
-	d.handle("POST /dids/bulkfiles", d.listFiles)
-	d.handle("GET /dids/{scope}/dids/search", d.listNames)
-	d.handle("GET /dids/{scope}/{name}/dids", d.listContent)
-	d.handle("GET /rules", d.listRules)
-	d.handle("GET /replicas/bad/states", d.listDeclarations)
-	d.handle("/", func(r *http.Request, _ io.Writer) error {
-		return unsupported("%s %s is not read from a database", r.Method, r.URL.Path)
+	d.registerRead("GET /accounts", d.listByParameter(accountsQuery, "account_status", "ACTIVE"))
+	d.registerRead("GET /replicas/quarantine", d.listByParameter(quarantineQuery, "rse", ""))
+	d.registerRead("GET /tables", d.countTables)
+	d.registerRead("GET /rses/{rse}", d.getRSE)
+	d.registerRead("POST /replicas/exists", d.listDetails)
+	d.registerRead("POST /replicas/list", d.listReplicas)
+	d.registerRead("POST /dids/bulkmeta", d.listMetadata)
+	d.registerRead("POST /dids/bulkfiles", d.listFiles)
+	d.registerRead("GET /dids/{scope}/dids/search", d.listNames)
+	d.registerRead("GET /dids/{scope}/{name}/dids", d.listContent)
+	d.registerRead("GET /rules", d.listRules)
+	d.registerRead("GET /replicas/bad/states", d.listDeclarations)
+	d.registerRead("/", func(r *http.Request, _ io.Writer) error {
+		return newUnsupportedError("%s %s is not read from a database", r.Method, r.URL.Path)
 	})
 }
 
@@ -151,7 +151,7 @@ func allStatements() []string {
 		declarationsQuery, accountsQuery, namedRulesQuery,
 	}
 	for _, one := range reads {
-		all = append(all, one.sql())
+		all = append(all, one.buildStatement())
 	}
 	return all
 }
@@ -161,7 +161,7 @@ func (d *Database) serveSimpleRead(r *http.Request, out io.Writer, one *simpleRe
 	if one.owner != nil {
 		name = append(name, r.PathValue(one.owner.key))
 	}
-	found, err := queryRows(r.Context(), d, pgx.RowTo[string], one.sql(), name...)
+	found, err := queryRows(r.Context(), d, pgx.RowTo[string], one.buildStatement(), name...)
 	if err != nil {
 		return err
 	}

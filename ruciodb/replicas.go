@@ -55,9 +55,9 @@ func (d *Database) listReplicas(r *http.Request, out io.Writer) error {
 		return err
 	}
 	if !body.AllStates || !body.Available || body.Archives == nil || *body.Archives {
-		return unsupported("only the replicas of files themselves, in all states and at all RSEs, are read from a database")
+		return newUnsupportedError("only the replicas of files themselves, in all states and at all RSEs, are read from a database")
 	}
-	storages, err := d.storages(r.Context())
+	storages, err := d.loadStorages(r.Context())
 	if err != nil {
 		return err
 	}
@@ -69,14 +69,14 @@ func (d *Database) listReplicas(r *http.Request, out io.Writer) error {
 	lines := json.NewEncoder(out)
 	for len(rows) > 0 {
 		if !rows[0].IsFile {
-			return unsupported("%s:%s is no file, and replicas of the files below a collection are not read from a database", rows[0].Scope, rows[0].Name)
+			return newUnsupportedError("%s:%s is no file, and replicas of the files below a collection are not read from a database", rows[0].Scope, rows[0].Name)
 		}
 		file := &fileReplicas{
 			Scope: rows[0].Scope, Name: rows[0].Name, Bytes: rows[0].Bytes, Adler32: rows[0].Adler32, MD5: rows[0].MD5,
 			RSEs: map[string][]string{}, States: map[string]string{},
 		}
 		for len(rows) > 0 && rows[0].Scope == file.Scope && rows[0].Name == file.Name {
-			file.add(&rows[0], storages)
+			file.addReplica(&rows[0], storages)
 			rows = rows[1:]
 		}
 		if err := lines.Encode(file); err != nil {
@@ -86,7 +86,7 @@ func (d *Database) listReplicas(r *http.Request, out io.Writer) error {
 	return nil
 }
 
-func (f *fileReplicas) add(row *replicaRow, storages map[string]*storage) {
+func (f *fileReplicas) addReplica(row *replicaRow, storages map[string]*storage) {
 	if row.RSE == nil {
 		return
 	}
@@ -95,7 +95,7 @@ func (f *fileReplicas) add(row *replicaRow, storages map[string]*storage) {
 	if at == nil { // the RSE is newer than the cache: a later list has the PFN
 		return
 	}
-	if pfn := at.pfn(f.Scope, f.Name, row.Path); pfn != "" {
+	if pfn := at.buildPFN(f.Scope, f.Name, row.Path); pfn != "" {
 		f.RSEs[*row.RSE] = []string{pfn}
 	}
 }
@@ -120,9 +120,9 @@ func (d *Database) listDetails(r *http.Request, out io.Writer) error {
 		return err
 	}
 	if !body.Details {
-		return unsupported("only the details of replicas are read from a database")
+		return newUnsupportedError("only the details of replicas are read from a database")
 	}
-	storages, err := d.storages(r.Context())
+	storages, err := d.loadStorages(r.Context())
 	if err != nil {
 		return err
 	}
@@ -132,7 +132,7 @@ func (d *Database) listDetails(r *http.Request, out io.Writer) error {
 		file, details := rows[0], []replicaDetail{}
 		for ; len(rows) > 0 && rows[0].Scope == file.Scope && rows[0].Name == file.Name; rows = rows[1:] {
 			if row := &rows[0]; row.RSE != nil {
-				details = append(details, replicaDetail{*row.RSE, row.State, storages[*row.RSE].path(row.Scope, row.Name, row.Path), row.Locked, row.Tombstone})
+				details = append(details, replicaDetail{*row.RSE, row.State, storages[*row.RSE].resolvePath(row.Scope, row.Name, row.Path), row.Locked, row.Tombstone})
 			}
 		}
 		if file.IsFile {

@@ -117,7 +117,7 @@ func testPriorityZero(t *testing.T, url string, admin *pgx.Conn) {
 		version, err := c.Ping(t.Context())
 		require.NoError(t, err)
 		require.Contains(t, version, tt.version)
-		storages, err := d.storages(t.Context())
+		storages, err := d.loadStorages(t.Context())
 		require.NoError(t, err)
 		require.Equal(t, tt.scheme, storages["DISK"].protocol.Scheme, version)
 	}
@@ -327,7 +327,7 @@ func documentedRole(t *testing.T) string {
 // A failure after a response has begun ends the response with the reason.
 func TestBrokenAnswer(t *testing.T) {
 	d := &Database{mux: http.NewServeMux()}
-	d.handle("GET /dids/{scope}/dids/search", func(_ *http.Request, out io.Writer) error {
+	d.registerRead("GET /dids/{scope}/dids/search", func(_ *http.Request, out io.Writer) error {
 		for range writeSize {
 			if err := writeLines(out, `{"name":"f"}`); err != nil {
 				return err

@@ -57,7 +57,7 @@ func (d *Database) listRules(r *http.Request, out io.Writer) error {
 		return err
 	}
 	if asked.Get("scope") == "" || len(asked) != 1 {
-		return unsupported("only the rules of a scope are read from a database")
+		return newUnsupportedError("only the rules of a scope are read from a database")
 	}
 	var last ruleRow
 	for {

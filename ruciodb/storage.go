@@ -57,7 +57,8 @@ func (d *Database) getRSE(r *http.Request, out io.Writer) error {
 	return json.NewEncoder(out).Encode(answer)
 }
 
-// The path algorithms whose paths are known. Others are code in a policy package.
+// The algorithms for deriving a file's path that this package can compute. Others are Python code in a Rucio policy
+// package.
 const (
 	algorithmHash     = "hash"
 	algorithmIdentity = "identity"
@@ -112,16 +113,16 @@ func (d *Database) newStorage(text string) (name string, s *storage, err error) 
 	return row.RSE, s, nil
 }
 
-// pfn returns the PFN of a replica, "" if it has none. path is the path stored in the database.
-func (s *storage) pfn(scope, name string, path *string) string {
-	if known := s.path(scope, name, path); known != "" && s.protocol != nil {
+// buildPFN returns the PFN of a replica, "" if it has none. path is the path stored in the database.
+func (s *storage) buildPFN(scope, name string, path *string) string {
+	if known := s.resolvePath(scope, name, path); known != "" && s.protocol != nil {
 		return s.protocol.PFN(known)
 	}
 	return ""
 }
 
-// path returns the path of a replica, "" if it is not known. stored is the path in the database. s may be nil.
-func (s *storage) path(scope, name string, stored *string) string {
+// resolvePath returns the path of a replica, "" if it is not known. stored is the path in the database. s may be nil.
+func (s *storage) resolvePath(scope, name string, stored *string) string {
 	switch {
 	case stored != nil:
 		return *stored
@@ -141,8 +142,8 @@ type storageCache struct {
 // storageCacheTime is how long the RSEs are cached.
 const storageCacheTime = time.Minute
 
-// storages returns all RSEs by name. The caller must not change them.
-func (d *Database) storages(ctx context.Context) (map[string]*storage, error) {
+// loadStorages returns all RSEs by name. The caller must not change them.
+func (d *Database) loadStorages(ctx context.Context) (map[string]*storage, error) {
 	c := &d.storage
 	c.mu.Lock()
 	defer c.mu.Unlock()

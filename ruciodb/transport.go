@@ -79,14 +79,14 @@ func notFound(class, item string) error {
 	return &apiError{http.StatusNotFound, class, item + " does not exist"}
 }
 
-func unsupported(format string, args ...any) error {
+func newUnsupportedError(format string, args ...any) error {
 	return &apiError{http.StatusNotFound, "UnsupportedOperation", fmt.Sprintf(format, args...)}
 }
 
 // readHandler writes the response to a read. Its error becomes the response, or aborts a response that has begun.
 type readHandler func(r *http.Request, out io.Writer) error
 
-func (d *Database) handle(pattern string, read readHandler) {
+func (d *Database) registerRead(pattern string, read readHandler) {
 	d.mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 		out := bufio.NewWriterSize(w, writeSize)
 		err := read(r, out)
@@ -94,7 +94,7 @@ func (d *Database) handle(pattern string, read readHandler) {
 			err = out.Flush()
 		}
 		if err != nil {
-			w.(*pipeResponse).fail(err) // RoundTrip passes no other type
+			w.(*pipeResponse).sendError(err) // RoundTrip passes no other type
 		}
 	})
 }
@@ -102,7 +102,7 @@ func (d *Database) handle(pattern string, read readHandler) {
 // writeSize is the number of bytes of a response that are passed on at a time.
 const writeSize = 64 << 10
 
-func (a *pipeResponse) fail(err error) {
+func (a *pipeResponse) sendError(err error) {
 	select {
 	case <-a.began:
 		_ = a.pipe.CloseWithError(err) // does not fail

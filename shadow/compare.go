@@ -32,15 +32,15 @@ func (f findings) anyUnknown() bool {
 
 // compareResponses returns the differences between Dapple's response to a request and Rucio's.
 func (s *Shadow) compareResponses(e *exchange, got *reply) (all findings) {
-	for _, what := range s.differences(e, got) {
+	for _, what := range s.findDifferences(e, got) {
 		all = append(all, finding{what, whyKnown(e, what)})
 	}
 	return all
 }
 
-func (s *Shadow) differences(e *exchange, got *reply) []string {
-	if got.status != e.rucio.status || e.rucio.exception() != "" && got.exception() != e.rucio.exception() {
-		return []string{fmt.Sprintf("Rucio %s, Dapple %s", e.rucio.summary(), got.summary())}
+func (s *Shadow) findDifferences(e *exchange, got *reply) []string {
+	if got.status != e.rucio.status || e.rucio.exceptionClass() != "" && got.exceptionClass() != e.rucio.exceptionClass() {
+		return []string{fmt.Sprintf("Rucio %s, Dapple %s", e.rucio.describeStatus(), got.describeStatus())}
 	}
 	if got.status >= http.StatusBadRequest || e.kind == login || e.method == http.MethodHead || e.method == http.MethodOptions {
 		return nil
@@ -69,19 +69,19 @@ func (s *Shadow) differences(e *exchange, got *reply) []string {
 	return slices.Compact(places)
 }
 
-// summary describes a response by its status and exception class, or as "200 empty".
-func (a *reply) summary() string {
+// describeStatus describes a response by its status and exception class, or as "200 empty".
+func (a *reply) describeStatus() string {
 	if a.status == http.StatusOK && len(bytes.TrimSpace(a.body)) == 0 {
 		return "200 empty"
 	}
-	return strings.TrimSpace(fmt.Sprint(a.status, " ", a.exception()))
+	return strings.TrimSpace(fmt.Sprint(a.status, " ", a.exceptionClass()))
 }
 
-// exception returns the exception class that a response reports, or "".
-func (a *reply) exception() string { return a.header.Get(headerException) }
+// exceptionClass returns the exception class that a response reports, or "".
+func (a *reply) exceptionClass() string { return a.header.Get(headerException) }
 
-// decompress decompresses the body, and reports whether it could.
-func (a *reply) decompress() bool {
+// decompressBody decompresses the body, and reports whether it could.
+func (a *reply) decompressBody() bool {
 	switch a.header.Get("Content-Encoding") {
 	case "", "identity":
 		return true
@@ -102,7 +102,7 @@ func (a *reply) decompress() bool {
 // path or method, or a redirect that adds a trailing slash.
 func (a *reply) isUnrouted() bool {
 	return a.status == http.StatusPermanentRedirect ||
-		(a.status == http.StatusNotFound || a.status == http.StatusMethodNotAllowed) && a.exception() == ""
+		(a.status == http.StatusNotFound || a.status == http.StatusMethodNotAllowed) && a.exceptionClass() == ""
 }
 
 // sortedLines returns the lines of a text such as a Metalink, whose files have no order.

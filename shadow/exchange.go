@@ -90,7 +90,7 @@ func (e *exchange) recordResponse(response *http.Response, done func()) {
 	}
 	if response.Body == http.NoBody || response.ContentLength == 0 || e.method == http.MethodHead {
 		e.answered.length = 0
-		e.answered.finish()
+		e.answered.signalDone()
 		return
 	}
 	if response.StatusCode != http.StatusSwitchingProtocols {
@@ -105,6 +105,6 @@ func (e *exchange) freeUnlessQueued() {
 }
 
 func (e *exchange) freeBodies() {
-	e.asked.free()
-	e.answered.free()
+	e.asked.releaseMemory()
+	e.answered.releaseMemory()
 }

@@ -78,7 +78,7 @@ var knownDifferences = [...]knownDifference{
 // whyKnown returns the explanation of an intended difference, or "" for an unexpected one.
 func whyKnown(e *exchange, what string) string {
 	for _, known := range knownDifferences {
-		if matchesPattern(known.route, e.name()) && matchesPattern(known.what, what) && (known.when == nil || known.when(e)) {
+		if matchesPattern(known.route, e.formatRoute()) && matchesPattern(known.what, what) && (known.when == nil || known.when(e)) {
 			return known.why
 		}
 	}

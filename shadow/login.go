@@ -75,7 +75,7 @@ func (s *Shadow) expectLogin(ctx context.Context, e *exchange) {
 	if token == "" {
 		return
 	}
-	e.login = sync.OnceValues(func() (*reply, error) { return s.dapple.send(ctx, e.newRequest("", s.ids)) })
+	e.login = sync.OnceValues(func() (*reply, error) { return s.dapple.sendRequest(ctx, e.newRequest("", s.ids)) })
 	s.sessions.known.Add(token, sync.OnceValues(func() (session, error) {
 		got, err := e.login()
 		if err == nil && got.status != http.StatusOK {
@@ -119,7 +119,7 @@ func (s *Shadow) logInFor(ctx context.Context, theirs string) (session, error) {
 	if s.cfg.User == "" {
 		return refused, nil
 	}
-	got, err := s.rucio.send(ctx, &request{method: http.MethodGet, path: "/accounts/whoami", header: http.Header{headerToken: {theirs}}})
+	got, err := s.rucio.sendRequest(ctx, &request{method: http.MethodGet, path: "/accounts/whoami", header: http.Header{headerToken: {theirs}}})
 	if err != nil {
 		return refused, err
 	}
@@ -135,7 +135,7 @@ func (s *Shadow) logIn(ctx context.Context, account string) (session, error) {
 	if account != "" {
 		header.Set(headerAccount, account)
 	}
-	got, err := s.dapple.send(ctx, &request{method: http.MethodGet, path: "/auth/userpass", header: header})
+	got, err := s.dapple.sendRequest(ctx, &request{method: http.MethodGet, path: "/auth/userpass", header: header})
 	if err != nil {
 		return session{}, fmt.Errorf("log in to Dapple: %w", err)
 	}

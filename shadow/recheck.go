@@ -30,7 +30,8 @@ func (s *Shadow) recheckLater(e *exchange, got *reply, found findings) bool {
 	}
 }
 
-// recheckAll repeats the queued reads when they are due. Once played is closed, it repeats the rest without delay and returns.
+// recheckAll repeats the queued reads when they are due. Once the channel played is closed, it repeats the rest
+// without delay and returns.
 func (s *Shadow) recheckAll(ctx context.Context, played <-chan struct{}) {
 	for {
 		var r *recheck
@@ -54,7 +55,7 @@ func (s *Shadow) recheckAll(ctx context.Context, played <-chan struct{}) {
 
 // recheckOne repeats a read at Rucio and then at Dapple. If either fails, the original difference counts.
 func (s *Shadow) recheckOne(ctx context.Context, r *recheck) {
-	rucio, err := s.rucio.send(ctx, r.newRequest(r.header.Get(headerToken), nil))
+	rucio, err := s.rucio.sendRequest(ctx, r.newRequest(r.header.Get(headerToken), nil))
 	if err != nil || rucio.status == http.StatusUnauthorized {
 		s.report.addResult(r.exchange, r.got, r.found)
 		return
@@ -69,6 +70,6 @@ func (s *Shadow) recheckOne(ctx context.Context, r *recheck) {
 	if found := s.compareResponses(&now, got); found.anyUnknown() {
 		s.report.addResult(&now, got, found)
 	} else {
-		s.report.count(Passing)
+		s.report.countOutcome(Passing)
 	}
 }

@@ -31,17 +31,17 @@ func newRecorder(body io.ReadCloser, length int64, held *atomic.Int64) *recorder
 func (r *recorder) Read(p []byte) (int, error) {
 	n, err := r.ReadCloser.Read(p)
 	if r.appendRead(p[:n], errors.Is(err, io.EOF)) {
-		r.finish()
+		r.signalDone()
 	}
 	return n, err
 }
 
 func (r *recorder) Close() error {
-	r.finish()
+	r.signalDone()
 	return r.ReadCloser.Close()
 }
 
-func (r *recorder) finish() {
+func (r *recorder) signalDone() {
 	if r.done != nil {
 		r.once.Do(r.done)
 	}
@@ -62,8 +62,8 @@ func (r *recorder) appendRead(p []byte, ended bool) bool {
 	return r.whole
 }
 
-// ended reports whether the body has been read to its end.
-func (r *recorder) ended() bool {
+// hasEnded reports whether the body has been read to its end.
+func (r *recorder) hasEnded() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.whole || r.length == 0
@@ -85,8 +85,7 @@ func (r *recorder) takeBody() (body []byte, cut bool) {
 	return r.kept, cut
 }
 
-// free releases the memory.
-func (r *recorder) free() {
+func (r *recorder) releaseMemory() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.dropCopy()

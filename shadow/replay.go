@@ -52,11 +52,11 @@ func (s *Shadow) replayExchange(ctx context.Context, e *exchange) {
 	got, err := s.sendToDapple(ctx, e)
 	switch {
 	case errors.Is(err, errNoLogin):
-		s.report.count(NoLogin)
+		s.report.countOutcome(NoLogin)
 	case err != nil:
 		s.report.countUnanswered(e, err)
-	case got.cut || e.rucio.cut || !e.rucio.decompress():
-		s.report.count(NotCompared)
+	case got.cut || e.rucio.cut || !e.rucio.decompressBody():
+		s.report.countOutcome(NotCompared)
 	default:
 		found := s.compareResponses(e, got)
 		if s.recheckLater(e, got, found) {
@@ -76,7 +76,7 @@ func (s *Shadow) sendToDapple(ctx context.Context, e *exchange) (*reply, error) 
 	if err != nil {
 		return nil, err
 	}
-	return s.dapple.send(ctx, e.newRequest(token, s.ids))
+	return s.dapple.sendRequest(ctx, e.newRequest(token, s.ids))
 }
 
 // newRequest returns a copy of the client's request with another token. If known is not nil, it translates the ids for Dapple.

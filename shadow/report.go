@@ -33,7 +33,7 @@ type Difference struct {
 type Summary struct {
 	// Requests counts the requests by outcome.
 	Requests map[Outcome]int64 `json:"requests"`
-	// Differences are the kinds, unknown ones first, the most frequent first.
+	// Differences lists each kind of difference: unexpected ones first, then by descending frequency.
 	Differences []Difference `json:"differences"`
 }
 
@@ -76,7 +76,7 @@ func (r *Report) Summary() Summary {
 	return s
 }
 
-func (r *Report) count(outcome Outcome) {
+func (r *Report) countOutcome(outcome Outcome) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.requests[outcome]++
@@ -84,9 +84,9 @@ func (r *Report) count(outcome Outcome) {
 
 // countUnanswered counts a request that Dapple did not respond to. It logs a write, because Dapple now lacks it.
 func (r *Report) countUnanswered(e *exchange, err error) {
-	r.count(Unanswered)
+	r.countOutcome(Unanswered)
 	if e.kind == write {
-		r.logger.Warn("a write is missing in Dapple, which did not answer", "route", e.name(), "path", e.path, "error", err)
+		r.logger.Warn("a write is missing in Dapple, which did not answer", "route", e.formatRoute(), "path", e.path, "error", err)
 	}
 }
 
@@ -110,7 +110,7 @@ func (r *Report) addResult(e *exchange, got *reply, found findings) {
 }
 
 func (r *Report) addKind(e *exchange, f finding) {
-	key := kindKey{e.name(), f}
+	key := kindKey{e.formatRoute(), f}
 	if kind := r.kinds[key]; kind != nil {
 		kind.Count++
 		return
@@ -126,8 +126,8 @@ func (r *Report) addKind(e *exchange, f finding) {
 	}
 }
 
-// name is the method and the route.
-func (e *exchange) name() string { return e.method + " " + e.route.path }
+// formatRoute returns the request's method and route pattern.
+func (e *exchange) formatRoute() string { return e.method + " " + e.route.path }
 
 // record is a line of the file of differences.
 type record struct {
@@ -159,12 +159,12 @@ func (r *Report) writeDifference(e *exchange, got *reply, found findings) {
 	}
 	line := record{
 		Time: e.at, Method: e.method, Path: e.path, Route: e.route.path,
-		Rucio: e.rucio.recorded(), Dapple: got.recorded(),
+		Rucio: e.rucio.toRecordedAnswer(), Dapple: got.toRecordedAnswer(),
 	}
 	if e.kind == login {
 		line.Rucio.Body, line.Dapple.Body = "", ""
 	} else {
-		line.Query, line.Request = e.query, hidePasswords(shorten(e.sent))
+		line.Query, line.Request = e.query, hidePasswords(truncateBody(e.sent))
 	}
 	for _, f := range found {
 		line.What = append(line.What, f.What)
@@ -179,11 +179,11 @@ func (r *Report) writeDifference(e *exchange, got *reply, found findings) {
 	}
 }
 
-func (a *reply) recorded() recordedAnswer {
-	return recordedAnswer{Status: a.status, Exception: a.header.Get(headerException), Body: shorten(a.body)}
+func (a *reply) toRecordedAnswer() recordedAnswer {
+	return recordedAnswer{Status: a.status, Exception: a.header.Get(headerException), Body: truncateBody(a.body)}
 }
 
-func shorten(body []byte) string {
+func truncateBody(body []byte) string {
 	if len(body) > maxRecorded {
 		return fmt.Sprintf("%s... (%d bytes)", body[:maxRecorded], len(body))
 	}

@@ -47,11 +47,11 @@ func newServer(nodes ...string) *server {
 	}}
 }
 
-func (s *server) close() { s.http.CloseIdleConnections() }
+func (s *server) closeIdleConnections() { s.http.CloseIdleConnections() }
 
-// send tries the nodes in turn until one responds, for up to replayTimeout. A write has an idempotency key, so
+// sendRequest tries the nodes in turn until one responds, for up to replayTimeout. A write has an idempotency key, so
 // Dapple applies it only once.
-func (s *server) send(ctx context.Context, r *request) (*reply, error) {
+func (s *server) sendRequest(ctx context.Context, r *request) (*reply, error) {
 	ctx, cancel := context.WithTimeout(ctx, replayTimeout)
 	defer cancel()
 	if r.method != http.MethodGet {
@@ -62,7 +62,7 @@ func (s *server) send(ctx context.Context, r *request) (*reply, error) {
 	}
 	for attempt := 1; ; attempt++ {
 		node := s.nodes[int(s.next.Load())%len(s.nodes)]
-		got, err := s.attempt(ctx, node, r)
+		got, err := s.sendToNode(ctx, node, r)
 		if err == nil {
 			return got, nil
 		}
@@ -76,7 +76,7 @@ func (s *server) send(ctx context.Context, r *request) (*reply, error) {
 	}
 }
 
-func (s *server) attempt(ctx context.Context, node string, r *request) (*reply, error) {
+func (s *server) sendToNode(ctx context.Context, node string, r *request) (*reply, error) {
 	address := node + r.path
 	if r.query != "" {
 		address += "?" + r.query

@@ -53,8 +53,8 @@ func (s *Shadow) Run(ctx context.Context) {
 	s.replayAll(ctx)
 	close(played)
 	rechecks.Wait()
-	s.rucio.close()
-	s.dapple.close()
+	s.rucio.closeIdleConnections()
+	s.dapple.closeIdleConnections()
 }
 
 // Stop makes Run return once the queue is empty. Later requests are still proxied to Rucio, but not compared.
@@ -67,19 +67,19 @@ func (s *Shadow) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	proxy := s.proxy // a copy, with a hook for this request
 	proxy.ModifyResponse = func(response *http.Response) error {
 		makeRedirectRelative(response.Header, s.upstream)
-		if !e.asked.ended() { // net/http would discard the rest of the body, which the transport still reads
+		if !e.asked.hasEnded() { // net/http would discard the rest of the body, which the transport still reads
 			w.Header().Set("Connection", "close")
 		}
-		e.recordResponse(response, func() { s.enqueue(e) })
+		e.recordResponse(response, func() { s.queueExchange(e) })
 		return nil
 	}
 	proxy.ServeHTTP(w, r)
 }
 
-// enqueue hands a finished exchange to Run. It never blocks.
-func (s *Shadow) enqueue(e *exchange) {
+// queueExchange hands a finished exchange to Run. It never blocks.
+func (s *Shadow) queueExchange(e *exchange) {
 	if reason := s.whyNotReplayed(e); reason != "" {
-		s.report.count(reason)
+		s.report.countOutcome(reason)
 		return
 	}
 	e.queued = true
@@ -87,7 +87,7 @@ func (s *Shadow) enqueue(e *exchange) {
 	case s.queue <- e:
 	default:
 		e.queued = false
-		s.report.count(Dropped)
+		s.report.countOutcome(Dropped)
 	}
 }
 

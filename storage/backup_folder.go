@@ -11,17 +11,17 @@ import (
 	"time"
 )
 
-// backupFolder is a Place on a file system.
+// backupFolder is a Place that keeps backups in a folder of a file system.
 type backupFolder string
 
-// temporary ends the name of a file that is being written.
+// temporary is the suffix of a file that is being written.
 const temporary = ".tmp"
 
-// staleAfter is the age from which on a temporary file was certainly left by a killed process.
+// staleAfter is the age at which a temporary file is assumed to be left over from a killed process.
 const staleAfter = 24 * time.Hour
 
-// Put implements Place. Only the user can read the file, because a backup has secrets. A missing folder is an
-// error: it may be on a share that is gone, and the backups would fill the disk of the node instead.
+// Put implements Place. Only the owner can read the file, because a backup contains secrets. A missing folder is an
+// error: it may be on an unmounted network share, and the backups would fill the node's own disk instead.
 func (f backupFolder) Put(ctx context.Context, name string, write func(w io.Writer) error) error {
 	if err := CheckFolder(string(f)); err != nil {
 		return err
@@ -49,7 +49,8 @@ func (f backupFolder) Put(ctx context.Context, name string, write func(w io.Writ
 	return errors.Join(dir.Sync(), dir.Close()) // makes the new name durable
 }
 
-// removeStale removes what killed processes have left. It ignores errors: the files only take space.
+// removeStale deletes the temporary files that killed processes have left. It ignores errors: the files only take
+// space.
 func (f backupFolder) removeStale() {
 	left, _ := filepath.Glob(filepath.Join(string(f), ".*"+suffix+".*"+temporary))
 	parts, _ := filepath.Glob(filepath.Join(string(f), ".dapple-*"+temporary)) // of the archived log

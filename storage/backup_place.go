@@ -14,7 +14,8 @@ import (
 // Place keeps backups. It is a folder, or the objects of a bucket that begin with a prefix. A backup appears
 // under its name when it is complete, and not before.
 type Place interface {
-	// Put stores what write writes under a name. If write or Put fails, what was there stays.
+	// Put stores the output of the function write under a name. After an error, an existing file of that name is
+	// unchanged.
 	Put(ctx context.Context, name string, write func(w io.Writer) error) error
 	// Open reads a file. The caller closes it. The error is fs.ErrNotExist if there is none.
 	Open(ctx context.Context, name string) (io.ReadCloser, error)
@@ -22,17 +23,17 @@ type Place interface {
 	List(ctx context.Context) ([]string, error)
 	// Delete removes a file.
 	Delete(ctx context.Context, name string) error
-	// Locate returns where a file is, as Split understands it.
+	// Locate returns the full path or s3:// URL of a file, in the form that Split parses.
 	Locate(name string) string
 }
 
-// scheme begins the location of a bucket.
+// scheme is the prefix of a location in a bucket.
 const scheme = "s3://"
 
-// suffix ends the name of a backup in a bucket. Otherwise a location there means a prefix.
+// suffix marks a location in a bucket as a backup file. A location without it is a key prefix.
 const suffix = ".backup"
 
-// Open returns the place at a location: a folder, or s3://BUCKET/PREFIX. It does not connect yet.
+// Open returns the backup store at a location: a folder, or s3://BUCKET/PREFIX. It does not connect yet.
 func Open(location string, s3 S3) (Place, error) {
 	rest, remote := strings.CutPrefix(location, scheme)
 	if !remote {
@@ -62,8 +63,8 @@ func CheckFolder(location string) error {
 	return nil
 }
 
-// Split returns the location of the place and the name of a file in it. The name is empty if the location is
-// that of a place: it ends with a slash, is a folder that exists, or is a prefix in a bucket.
+// Split splits a location into the folder or bucket prefix that holds backups (place) and a file name. The name is
+// empty if the location ends with a slash, is an existing folder, or is a prefix in a bucket.
 func Split(location string) (place, name string) {
 	if strings.HasPrefix(location, scheme) {
 		if i := strings.LastIndexByte(location, '/'); i > len(scheme) && strings.HasSuffix(location, suffix) {

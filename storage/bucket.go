@@ -32,7 +32,8 @@ const amazon = "https://s3.amazonaws.com"
 // 320 GB, and each part is held in memory.
 const partBytes = 32 << 20
 
-// bucket has the objects of a bucket that begin with a prefix. It is a Place, and a Tree uses files and exists.
+// bucket gives access to the objects below a prefix of an S3 bucket. It implements Place, and provides the listing
+// and the existence check of a Tree.
 type bucket struct {
 	client *minio.Client
 	name   string
@@ -74,7 +75,7 @@ func s3Keys() *credentials.Credentials {
 	return credentials.NewChainCredentials([]credentials.Provider{&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}})
 }
 
-// HasKeys reports whether there are keys for object stores.
+// HasKeys reports whether S3 credentials are configured.
 func HasKeys() bool {
 	keys, err := s3Keys().GetWithContext(nil)
 	return err == nil && keys.AccessKeyID != ""
@@ -90,8 +91,8 @@ func (b *bucket) Put(ctx context.Context, name string, write func(w io.Writer) e
 		err := write(to)
 		written <- err
 		if err != nil {
-			// The client takes io.ErrUnexpectedEOF itself, with which a broken connection ends, for the end of
-			// the object, and would complete it.
+			// Wrap the error: the S3 client treats a bare io.ErrUnexpectedEOF, as from a broken connection, as the end of the
+			// data, and would store a truncated object.
 			err = fmt.Errorf("upload: %w", err)
 		}
 		_ = to.CloseWithError(err)
@@ -127,7 +128,7 @@ func (b *bucket) List(ctx context.Context) (names []string, err error) {
 	return names, ctx.Err() // a canceled listing just ends
 }
 
-// listFiles lists the objects below the bucket's prefix, as a Listing must.
+// listFiles calls visit for each object below the bucket's prefix. It returns an error if the listing is incomplete.
 func (b *bucket) listFiles(ctx context.Context, visit func(File) error) error {
 	for object := range b.client.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: b.prefix, Recursive: true}) {
 		if object.Err != nil {
@@ -147,7 +148,7 @@ func (b *bucket) listFiles(ctx context.Context, visit func(File) error) error {
 	return ctx.Err()
 }
 
-// exists is an Exists.
+// exists reports whether an object exists. It returns an error unless the store gives a clear response.
 func (b *bucket) exists(ctx context.Context, name string) (bool, error) {
 	if name == "" { // a prefix is no object
 		return b.client.BucketExists(ctx, b.name)

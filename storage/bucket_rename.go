@@ -45,8 +45,9 @@ func md5Of(object *minio.ObjectInfo) string {
 	return hex.EncodeToString(sum)
 }
 
-// checkFree returns ErrExists if there is such an object. A login that may not list the bucket gets 403
-// for a missing one. That counts as free for a conditional request, which the store refuses for a name in use.
+// checkFree returns ErrExists if the object exists. A login that may not list the bucket gets 403 for a missing
+// object. If conditional is set, a 403 counts as missing, because the store will refuse the conditional write if the
+// name is in use.
 func (r *bucketReplica) checkFree(ctx context.Context, conditional bool) error {
 	_, err := r.client.StatObject(ctx, r.name, r.key, minio.StatObjectOptions{})
 	switch {
@@ -58,8 +59,8 @@ func (r *bucketReplica) checkFree(ctx context.Context, conditional bool) error {
 	return r.explainError(r.key, err)
 }
 
-// wholeCopy is the size up to which an object is copied in one request, and that of the parts of a
-// larger one. S3 allows 5 GB, but a request should end well before a proxy gives up on it.
+// wholeCopy is the largest object size that is copied in one request, and the part size for larger objects. S3 allows
+// 5 GB, but a request should end well before a proxy times out.
 const wholeCopy = 1 << 30
 
 // Rename lets the store copy the object, compares the copy, and deletes the object.

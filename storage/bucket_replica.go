@@ -22,7 +22,7 @@ type bucketReplica struct {
 	store *objectStore
 }
 
-// objectStore is the server of buckets.
+// objectStore is an S3 server, with its client and its known capabilities.
 type objectStore struct {
 	client *minio.Client
 	// unconditional is set once the store has shown that it does not know If-None-Match.
@@ -44,8 +44,8 @@ func (s S3) withTransportOf(client *http.Client) S3 {
 	return s
 }
 
-// inBucket returns the object that a PFN names: s3s://HOST:PORT/BUCKET/KEY. With s3, the store is asked by HTTPS only
-// at its usual port.
+// inBucket returns the object that a PFN names: s3s://HOST:PORT/BUCKET/KEY. The scheme s3 uses plain HTTP, unless the
+// port is 443 or omitted.
 func (r *Replicas) inBucket(u *url.URL) (Replica, error) {
 	name, key, _ := strings.Cut(strings.TrimPrefix(u.Path, "/"), "/")
 	if name == "" || key == "" {
@@ -77,13 +77,14 @@ func (r *bucketReplica) Open(ctx context.Context, _ bool) (io.ReadCloser, error)
 	return object, err
 }
 
-// Delete ignores NoSuchKey, which Google's store answers where Amazon's reports success.
+// Delete deletes the object. It ignores NoSuchKey, which Google's store returns for a missing object where Amazon's
+// reports success.
 func (r *bucketReplica) Delete(ctx context.Context) error {
 	return ignoreMissing(r.bucket.Delete(ctx, r.key))
 }
 
-// Confirm believes that an object is missing if its bucket is there, and that one is damaged if the store does not
-// send something for every name.
+// Confirm double-checks the error shown, and returns nil if it is credible. For ErrMissing, the bucket must exist and
+// the object must still be missing. For ErrDamaged, the store must report a random name as missing.
 func (r *bucketReplica) Confirm(ctx context.Context, shown error) error {
 	key := r.key
 	if errors.Is(shown, ErrDamaged) {

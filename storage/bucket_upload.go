@@ -20,7 +20,8 @@ const (
 	maxParts   = 10_000
 )
 
-// partSize returns the size of the parts of a file: at least the given one.
+// partSize returns the part size for uploading a file of size bytes: at least least bytes, and enough to fit in
+// maxParts parts.
 func partSize(size, least int64) int64 { return max(least, (size+maxParts-1)/maxParts) }
 
 // Write uploads large files in parts. The store makes the object when it has all of them, and
@@ -108,7 +109,8 @@ func (r *bucketReplica) inParts(ctx context.Context, c *Content, options minio.P
 }
 
 // publishObject calls create, which makes the object. With Content.Displace, it frees the name first, and asks the
-// store to refuse a name that is in use. Swift does not know that condition.
+// store to refuse a name that is in use. Stores without conditional writes, such as Swift, get only a check
+// beforehand.
 func (r *bucketReplica) publishObject(ctx context.Context, c *Content, create func(exclusive bool) error) error {
 	if c.Displace == nil {
 		return create(false)
@@ -167,11 +169,12 @@ func (p *partReader) readNextPart() error {
 	return nil
 }
 
-// partBody returns the current part. Sending it counts as progress, because that may take longer than a
-// copy may go without any.
+// partBody returns a reader for the current part. Reading it reports progress, because sending one part may take
+// longer than the timeout for a stalled copy.
 func (p *partReader) partBody() io.Reader { return sentPart{bytes.NewReader(p.buffer), p.progress} }
 
-// sentPart can seek, so that the client can repeat a request.
+// sentPart is the request body for one part of an upload. It reports progress, and can seek so that the client can
+// retry.
 type sentPart struct {
 	io.ReadSeeker
 	progress func(bytes int64) error

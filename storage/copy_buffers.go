@@ -12,8 +12,8 @@ const (
 	// pieceSize is the number of bytes of a file that are read and written at a time. Smaller pieces take
 	// more processor time.
 	pieceSize = 1 << 20
-	// answerBuffer is for the headers of answers, and for small files. It is not larger than a
-	// piece, which is then read without a copy in between.
+	// answerBuffer is the size of a connection's read buffer, which serves response headers and small files. It is no
+	// larger than pieceSize, so that full pieces bypass the buffer.
 	answerBuffer = 64 << 10
 	// idleConnections is the maximum number of connections to a server that stay open for the next files.
 	idleConnections = 64

@@ -13,12 +13,12 @@ import (
 	"github.com/minio/minio-go/v7"
 )
 
-// IsRefused reports whether a storage did not allow what was asked for, for example because of a login.
+// IsRefused reports whether a storage has denied a request, for example for missing or wrong credentials.
 func IsRefused(err error) bool {
 	return errors.Is(err, fs.ErrPermission) || hasStatus(err, http.StatusUnauthorized, http.StatusForbidden, http.StatusMethodNotAllowed)
 }
 
-// IsFull reports whether a storage has no room for a file.
+// IsFull reports whether a storage has no free space for a file.
 func IsFull(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || hasStatus(err, http.StatusInsufficientStorage) ||
 		errors.Is(err, badCopy{short: true})
@@ -55,8 +55,8 @@ func hasStatus(err error, statuses ...int) bool {
 	return hasWebStatus(err, statuses...) || errors.As(err, &object) && slices.Contains(statuses, object.StatusCode)
 }
 
-// Responds reports whether the storage of a file responds in any way to a question about another name.
-// For a folder of this host, it returns what the last call of Folders found.
+// Responds reports whether the storage of a file is reachable: it queries a random name, and any response counts. For
+// a local folder, it reports whether the disk responded to the last call of Folders.
 func Responds(ctx context.Context, file Replica) bool {
 	switch file := file.(type) {
 	case *webReplica:

@@ -12,16 +12,16 @@ import (
 	"time"
 )
 
-// folder is one below which files may be read, written and deleted. os.Root keeps names and symbolic links
-// inside. It may be missing for a while, such as when its disk is not mounted.
+// folder is a local folder below which files may be read, written and deleted. os.Root keeps names and symbolic links
+// inside it. The folder may be missing for a while, such as when its disk is not mounted.
 type folder struct {
 	path string // absolute, without a slash at its end
-	// parts has, for each subfolder, a function that returns the names of its parts: see removeParts.
+	// parts caches, for each subfolder, a function that lists the partial files that interrupted writes have left there.
 	parts sync.Map
 
 	mu   sync.Mutex
 	root *Root // nil while the folder is missing
-	// looking is set while a goroutine asks the disk, and hangs if that has not responded in time.
+	// looking is set while a goroutine checks that the folder exists. hangs is set if that check has timed out.
 	looking, hangs bool
 }
 
@@ -71,7 +71,7 @@ func (f *folder) setLooking(now bool) bool {
 	return changed
 }
 
-// isHanging reports whether the disk did not respond the last check, and has not done so since.
+// isHanging reports whether the last check of the folder has timed out and is still blocked.
 func (f *folder) isHanging() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -76,7 +76,8 @@ func (r *folderReplica) Rename(ctx context.Context, to Stored) error {
 	return nil
 }
 
-// SyncNames writes the names of files in folders to their disks: see Content.SyncLater.
+// SyncNames syncs the parent folders of local files, so that their names survive a crash. Call it after writes with
+// Content.SyncLater.
 func SyncNames(files []Replica) {
 	synced := map[string]bool{}
 	for _, file := range files {
@@ -87,7 +88,8 @@ func SyncNames(files []Replica) {
 	}
 }
 
-// removeEmptyFolders deletes a folder that has the name of the file, if no file is below it. Deletions leave such folders.
+// removeEmptyFolders deletes a folder that occupies the file's name, if it contains no files at any depth. Deletions
+// leave such folders behind.
 func (r *folderReplica) removeEmptyFolders(ctx context.Context) bool {
 	if is, _ := r.IsFolder(ctx); !is { // the walk would follow a symbolic link
 		return false
@@ -105,8 +107,8 @@ func (r *folderReplica) removeEmptyFolders(ctx context.Context) bool {
 	return err == nil
 }
 
-// syncFolder writes the name of a copy to its disk, before the original is deleted from another one.
-// Not every system can do that for a folder.
+// syncFolder syncs the file's parent folder, so that the name survives a crash. It ignores errors, because not every
+// system can sync a folder.
 func (r *folderReplica) syncFolder() {
 	if folder, err := openFolder(r.root.Root, path.Dir(r.name)); err == nil {
 		_ = folder.Sync()
@@ -176,7 +178,7 @@ func renameByLink(root *os.Root, from, to string) error {
 	return err
 }
 
-// wrapExists adds ErrExists to the error of the file system that means the same.
+// wrapExists makes the file system's "already exists" error also match ErrExists.
 func wrapExists(err error) error {
 	if errors.Is(err, fs.ErrExist) {
 		return fmt.Errorf("%w: %w", ErrExists, err)

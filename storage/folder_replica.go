@@ -44,8 +44,8 @@ func inFolders(folders []*folder, u *url.URL) (Replica, error) {
 	return nil, fmt.Errorf("%s is in none of the mover's folders", clean)
 }
 
-// Hangs reports whether one of the files is in a folder whose disk did not respond the last call of Folders, and has not done
-// so since. Calls that use such a file may never return.
+// Hangs reports whether one of the files is on a local disk that is still blocking the last check by Folders. Calls
+// that use such a file may never return.
 func Hangs(files ...Replica) bool {
 	return slices.ContainsFunc(files, func(file Replica) bool {
 		local, is := file.(*folderReplica)
@@ -88,7 +88,8 @@ func (r *folderReplica) Write(ctx context.Context, c Content) error {
 			return err
 		}
 	}
-	// In a folder of another spelling, a check would find the file under a path that no replica has.
+	// On a disk that ignores case, refuse an existing folder whose name differs in case: a storage check would list the
+	// file under a path that no replica has.
 	if err := r.checkSpelling(folder, errors.New("not written")); err != nil {
 		return err
 	}
@@ -116,7 +117,7 @@ func (r *folderReplica) Write(ctx context.Context, c Content) error {
 	})
 }
 
-// takeName gives a part the name of the file, unless that is in use (ErrExists).
+// takeName renames the temporary file part to the file's final name. It returns ErrExists if that name is in use.
 func (r *folderReplica) takeName(ctx context.Context, part string) error {
 	err := r.root.RenameNew(part, r.name)
 	if errors.Is(err, ErrExists) && r.removeEmptyFolders(ctx) {
@@ -125,8 +126,9 @@ func (r *folderReplica) takeName(ctx context.Context, part string) error {
 	return err
 }
 
-// attributes returns the mode of a copy in a folder, and its modification time or the zero time. A copy is as private as
-// an original on this host, and has its time. A time in the future would make damage to the copy look like an edit.
+// attributes returns the mode and the modification time (or the zero time) for a new local copy. A copy of a local
+// original keeps its restricted permissions and its time. A time in the future is dropped, because it would make
+// damage to the copy look like an edit.
 func (c *Content) attributes() (mode fs.FileMode, modified time.Time) {
 	mode, original := 0o644, c.Original
 	if from, local := c.From.(*folderReplica); local {
@@ -143,8 +145,8 @@ func (c *Content) attributes() (mode fs.FileMode, modified time.Time) {
 	return mode & (original.Mode() | 0o600), modified
 }
 
-// replaceFile writes a file to the disk. It has the name part until it is complete, so that nothing reads half of
-// it. When it is on the disk, rename gives it its name. After an error, the part is deleted.
+// replaceFile writes a file under the temporary name part, so that no reader sees half of it, syncs it, and calls
+// rename to give it its final name. After an error, it deletes the temporary file.
 func replaceFile(root *Root, part string, mode fs.FileMode, write func(*os.File) error, rename func() error) error {
 	file, err := root.OpenFile(part, os.O_CREATE|os.O_EXCL|os.O_WRONLY|syscall.O_NONBLOCK, mode) // see openFolder
 	if err != nil {
@@ -169,8 +171,8 @@ func (r *folderReplica) Delete(ctx context.Context) error {
 	return checkLinks(r.name, r.root.Stat, r.root.Lstat)
 }
 
-// removeFile opens the folder of the file first, which waits for a disk that hangs. The context may have ended by then, and
-// another mover may have made a new copy.
+// removeFile deletes the file, unless ctx has ended. It opens the parent folder before it checks ctx: that call
+// blocks while a disk hangs, and meanwhile another mover may have made a new copy.
 func (r *folderReplica) removeFile(ctx context.Context) error {
 	folder, err := r.root.OpenRoot(path.Dir(r.name))
 	if err != nil {
@@ -183,7 +185,8 @@ func (r *folderReplica) removeFile(ctx context.Context) error {
 	return folder.Remove(path.Base(r.name))
 }
 
-// Confirm believes that a file is missing if its folder exists.
+// Confirm double-checks the error shown, and returns nil if it is credible. For ErrMissing, the file's folder must
+// exist and the name must still be absent. Other errors are always credible.
 func (r *folderReplica) Confirm(_ context.Context, shown error) error {
 	if !errors.Is(shown, ErrMissing) {
 		return nil

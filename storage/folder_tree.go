@@ -19,7 +19,7 @@ type folderListing struct {
 	visit func(File) error
 	// following are the targets of the links that lead to the current folder. None is entered twice.
 	following []string
-	// outside has the link to each folder outside of the root.
+	// outside maps each folder outside the root that the listing has entered to the symbolic link that led there.
 	outside map[string]string
 }
 
@@ -68,7 +68,7 @@ func listFolder(name string) Listing {
 	}
 }
 
-// visitFolder lists a folder. The path in as is the one under which the listing has it.
+// visitFolder lists the folder name recursively. as.Path is the path under which the listing reports that folder.
 func (l *folderListing) visitFolder(ctx context.Context, name string, as File) error {
 	entries, err := os.ReadDir(name)
 	if errors.Is(err, fs.ErrNotExist) && name != l.root { // deleted since its parent was read
@@ -145,7 +145,8 @@ func (l *folderListing) visitLink(ctx context.Context, name string, as File) err
 	return l.visitFolder(ctx, target, as)
 }
 
-// checkOutside returns an error if a folder outside of the root is in another one.
+// checkOutside returns an error if two symbolic links lead to nested folders outside the root, whose files would be
+// listed twice.
 func (l *folderListing) checkOutside() error {
 	for folder, link := range l.outside {
 		for parent := filepath.Dir(folder); parent != folder; folder, parent = parent, filepath.Dir(parent) {

@@ -9,8 +9,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/files/watchdog"
 )
 
-// UntilSilent returns a listing that fails if the storage brings no file for some time. The listing below it goes on until
-// its storage answers: no context ends a system call on a disk that hangs.
+// UntilSilent wraps a listing so that it fails if no file arrives for the duration longest. The wrapped listing keeps
+// running until its storage responds, because a context cannot interrupt a system call on a hung disk.
 func UntilSilent(list Listing, longest time.Duration) Listing {
 	return func(ctx context.Context, visit func(File) error) error {
 		ctx, w := watchdog.Start(ctx, longest, fmt.Errorf("the storage has listed no file for %s: see whether its disk or server hangs", longest))

@@ -22,25 +22,25 @@ type Replica interface {
 	Write(ctx context.Context, c Content) error
 	// Delete deletes the file. One that does not exist is no error.
 	Delete(ctx context.Context) error
-	// Confirm returns an error unless the storage can be believed that the file is missing (ErrMissing) or damaged
-	// (ErrDamaged), as shown by Open and by reading: the storage may be away for a moment, or want a login.
+	// Confirm double-checks an ErrMissing or ErrDamaged (shown) from opening or reading the file. It returns an error if
+	// that result may be false, for example because the storage is briefly down or asks for a login.
 	Confirm(ctx context.Context, shown error) error
 	// IsFolder reports whether there is a folder in the place of the file.
 	IsFolder(ctx context.Context) (bool, error)
 }
 
 var (
-	// ErrMissing is a file that does not exist, by the word of its storage. It is not fs.ErrNotExist, which is also
+	// ErrMissing means that the storage itself reports a file as missing. It differs from fs.ErrNotExist, which is also
 	// the error for a folder that is not mounted.
 	ErrMissing = errors.New("no such file")
-	// ErrDamaged is a file that was read and is not what it should be.
+	// ErrDamaged means that a file was read, and has the wrong size or checksum.
 	ErrDamaged = errors.New("the file is damaged")
-	// ErrDeleting is a file that may be deleted at any moment, because the storage did not respond a DELETE.
+	// ErrDeleting means that the storage did not respond to a DELETE, so the file may still be deleted at any moment.
 	ErrDeleting = errors.New("the storage did not say whether it has deleted what was left, and may do so later")
 )
 
-// SameFile reports whether two replicas are one file, by their URLs: a deletion of one takes the other, too. It cannot
-// tell if a storage has several names or ports.
+// SameFile reports whether the URLs of two replicas name the same file, so that deleting one deletes both. It misses
+// a match if a storage has several host names or ports.
 func SameFile(a, b Replica) bool {
 	switch one := a.(type) {
 	case *webReplica:
@@ -69,34 +69,36 @@ type Content struct {
 	Adler32 string // "" if it is not known
 	// From is the source replica.
 	From Replica
-	// Original describes the source if that is a file of this host, but no replica.
+	// Original describes the source if it is a local file that is not a replica.
 	Original fs.FileInfo
-	// Open may be called several times.
+	// Open returns a reader for the data. It may be called several times.
 	Open func() (io.ReadCloser, error)
-	// Progress is told how many more bytes a direct copy has. It returns an error if the copy is to end.
+	// Progress is called with the number of further bytes that a server-to-server copy has transferred. An error aborts
+	// the copy.
 	Progress func(bytes int64) error
-	// Compare reads a file, and returns ErrDamaged if it is not the one that is written.
+	// Compare reads a file to its end, and returns ErrDamaged if it differs from this content.
 	Compare func(io.Reader) error
-	// Mine reports whether the file is still the mover's to write. If it is not, another mover may have
-	// written it, and nothing there may be deleted.
+	// Mine reports whether this mover is still assigned to write the file. If not, another mover may have written the
+	// file, and it must not be deleted.
 	Mine func(ctx context.Context) bool
 	// Displace, if it is set, frees the file's name or refuses to. Write then never overwrites or
 	// deletes a file of that name: it calls Displace when the new content is complete and the name is
 	// in use, and again if the name is still in use afterwards.
 	Displace func(ctx context.Context) error
 
-	// Resumable is for a writer that repeats the work after it was killed. RemoveParts then finds what the write
-	// has left. In a folder, Write itself deletes what earlier processes have left of the file, and the name of the
-	// file is on the disk when Write returns.
+	// Resumable is for a writer that repeats its work after it was killed. The temporary file then gets a name that
+	// RemoveParts can find. In a local folder, Write also deletes the file's older temporary files, and syncs the folder
+	// before it returns.
 	Resumable bool
-	// SyncLater leaves it to the caller to write the name of a Resumable file to the disk, with SyncNames.
+	// SyncLater makes a Resumable write skip the sync of the folder. The caller must then call SyncNames.
 	SyncLater bool
-	// Writer, if it is set, decides the name of a Resumable part on a WebDAV server, so that the next upload replaces
-	// one that the server does not list. Two processes must never use one Writer at the same time.
+	// Writer, if set, determines the temporary name of a Resumable upload to a WebDAV server, so that the next upload
+	// overwrites a leftover even if the server does not list it. Two processes must never use one Writer at the same
+	// time.
 	Writer string
 
-	// duplicate is set if the content stays at its source until the copy is proven, so that a broken
-	// upload may be deleted without Displace.
+	// duplicate is set if the source keeps the content until the copy is verified, so that a broken upload may be deleted
+	// without calling Displace.
 	duplicate bool
 }
 
@@ -110,10 +112,11 @@ type Replicas struct {
 	stores map[string]*objectStore // by endpoint
 }
 
-// Schemes are those of the protocols that Replicas speaks, besides file.
+// Schemes are the URL schemes that Replicas supports, besides file.
 var Schemes = [...]string{"dav", "davs", "http", "https", "s3", "s3s"}
 
-// OpenReplicas opens the folders that file:// may use, as far as they are there: see Folders. It does not connect yet.
+// OpenReplicas returns a Replicas whose file:// PFNs are confined to the given folders. A missing folder is no error;
+// Folders reports it. OpenReplicas does not connect to any server.
 func OpenReplicas(folders []string, access WebAccess) (*Replicas, error) {
 	r := &Replicas{web: newWeb(access), stores: map[string]*objectStore{}}
 	for _, name := range folders {

@@ -14,8 +14,8 @@ import (
 	"github.com/google/uuid"
 )
 
-// OpenAt is Replica.Open from an offset, which must be below the size of the file. It also returns where
-// the content begins: at 0 if the storage sends only whole files.
+// OpenAt opens a file for reading from an offset, which must be below the file's size. It also returns the offset at
+// which the content really begins: 0 if the storage sends only whole files.
 func OpenAt(ctx context.Context, file Replica, offset int64) (io.ReadCloser, int64, error) {
 	if web, is := file.(*webReplica); is && offset > 0 {
 		response, err := web.sendWithoutBody(ctx, http.MethodGet, web.url, http.Header{"Range": {fmt.Sprintf("bytes=%d-", offset)}})
@@ -40,15 +40,15 @@ func OpenAt(ctx context.Context, file Replica, offset int64) (io.ReadCloser, int
 	return body, 0, err
 }
 
-// tagBytes is the number of bytes of the id in a part's name that are derived from the name of its file. The
-// others differ between writers, so that two never share a part. tagLength is the offset in the part's name
-// at which the derived bytes end.
+// The name of a resumable write's temporary file contains a UUID. Its first tagBytes bytes derive from the final
+// name. The rest differs between writers, so that two never share a temporary file. tagLength is the offset in the
+// name at which the derived bytes end.
 const (
 	tagBytes  = 6
 	tagLength = len(".dapple-12345678-1234")
 )
 
-// partName returns a new name for the file at a path while it is not complete.
+// partName returns a new temporary name under which to write the file at a path.
 func (c *Content) partName(file string) string {
 	if !c.Resumable {
 		return partName()
@@ -56,7 +56,8 @@ func (c *Content) partName(file string) string {
 	return taggedPartName(file)
 }
 
-// webPartName is partName for a server, on which an upload replaces a part of the same name.
+// webPartName returns the temporary name for an upload to a server. A resumable write with a Writer always gets the
+// same name, so that it overwrites its own leftover.
 func (c *Content) webPartName(file string) string {
 	if !c.Resumable || c.Writer == "" {
 		return c.partName(file)
@@ -72,8 +73,8 @@ func withTag(id uuid.UUID, file string) string {
 	return ".dapple-" + id.String() + ".part"
 }
 
-// RemoveParts deletes what killed writes of Resumable content have left beside files. It lists each folder
-// once. If such a write is still running, it fails. progress is called after each step.
+// RemoveParts deletes the temporary files that killed Resumable writes of the given files have left. It lists each
+// folder once. A write that is still running then fails. progress is called after each step.
 func RemoveParts(ctx context.Context, files []Replica, progress func()) error {
 	type folder struct {
 		file Replica
@@ -117,8 +118,8 @@ func isPart(name string) bool {
 	return len(name) > tagLength && strings.HasPrefix(name, ".dapple-") && strings.HasSuffix(name, ".part")
 }
 
-// removeParts deletes the parts of this file that were there when the process first wrote into its folder. One that
-// cannot be deleted does no harm to the file.
+// removeParts deletes the temporary files that earlier processes have left for this file. It lists each folder only
+// once per process, and ignores errors, because a leftover does not harm the file.
 func (r *folderReplica) removeParts() {
 	folder, tag := path.Dir(r.name), taggedPartName(r.name)[:tagLength]
 	listed, _ := r.folder.parts.LoadOrStore(folder, sync.OnceValue(func() (parts []string) {
@@ -137,7 +138,7 @@ func (r *folderReplica) removeParts() {
 	}
 }
 
-// removeBeside deletes the selected files in the folder of this one.
+// removeBeside deletes the files in this file's folder for which selected returns true.
 func (r *folderReplica) removeBeside(selected func(name string) bool) error {
 	folder, err := r.root.Open(path.Dir(r.name))
 	if err != nil {
@@ -162,7 +163,7 @@ func (r *folderReplica) removeBeside(selected func(name string) bool) error {
 	}
 }
 
-// removeBeside deletes the selected files in the folder of this one.
+// removeBeside deletes the files in this file's folder for which selected returns true.
 func (r *webReplica) removeBeside(ctx context.Context, selected func(name string) bool) error {
 	found, err := r.getProperties(ctx, parentOf(r.url), "1")
 	if isMissing(err) {

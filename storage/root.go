@@ -9,14 +9,16 @@ import (
 )
 
 // Root is an os.Root that needs fewer system calls, which are most of the cost of a small file. An os.Root opens each
-// folder of a path, and Linux can resolve the whole path in one call. Where that call fails, the os.Root decides.
+// folder of a path, and Linux can resolve the whole path in one call. If that call fails, Root falls back to the
+// os.Root.
 type Root struct {
 	*os.Root
-	// top is the same folder, or nil if it cannot be opened again.
+	// top is the root folder opened as a file, for direct system calls. It is nil if the folder cannot be opened that
+	// way.
 	top *os.File
 }
 
-// NewRoot takes the result of opening an os.Root.
+// NewRoot wraps the results of a call such as os.OpenRoot in a Root. If err is not nil, it returns err.
 func NewRoot(root *os.Root, err error) (*Root, error) {
 	if err != nil {
 		return nil, err
@@ -31,7 +33,7 @@ func (r *Root) Close() error {
 	return r.Root.Close()
 }
 
-// OpenFile is os.Root.OpenFile.
+// OpenFile opens a file below the root, as os.Root.OpenFile does.
 func (r *Root) OpenFile(name string, flag int, mode fs.FileMode) (*os.File, error) {
 	if file, err := r.openAtOnce(name, flag, mode); err == nil {
 		return file, nil
@@ -39,17 +41,18 @@ func (r *Root) OpenFile(name string, flag int, mode fs.FileMode) (*os.File, erro
 	return r.Root.OpenFile(name, flag, mode)
 }
 
-// isAbsent reports whether it is certain that nothing has a name, and that no symbolic link is on the way to it.
+// isAbsent reports whether a path certainly does not exist, and passes through no symbolic link.
 func (r *Root) isAbsent(name string) bool { return errors.Is(r.lookUpAtOnce(name), fs.ErrNotExist) }
 
-// SetModified sets the modification time of an open file with a name. A file system without times is no failure.
+// SetModified sets the modification time of an open file whose path is name, unless modified is zero. It ignores
+// errors, because some file systems store no times.
 func (r *Root) SetModified(file *os.File, name string, modified time.Time) {
 	if !modified.IsZero() && setModifiedAtOnce(file, modified) != nil {
 		_ = r.Chtimes(name, time.Time{}, modified)
 	}
 }
 
-// RenameNew is the function RenameNew for two names in one folder.
+// RenameNew renames a file within one folder. It returns ErrExists if the new name is in use.
 func (r *Root) RenameNew(from, to string) (err error) {
 	folder := r.top
 	if name := path.Dir(to); name != "." {

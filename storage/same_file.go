@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// ErrShared is a file that is another replica too.
+// ErrShared means that two replicas are the same stored file.
 var ErrShared = errors.New("another replica is the same file")
 
 // CheckLinked returns ErrShared if a file of this host is one of the others, by a link or a mount.
@@ -22,9 +22,10 @@ func CheckLinked(r Replica, others []Replica) error {
 	return nil
 }
 
-// ProbeShared returns ErrShared if a file is one of the others by any address: it writes an empty file beside the file, and
-// looks for that beside the others. It returns another error if a storage fails to say. A storage that is full or
-// refuses takes no probe, and must still be emptied: then only links are found.
+// ProbeShared returns ErrShared if r is the same stored file as one of the others, under any address. It writes an
+// empty file next to r, and checks whether that file appears next to the others. It returns another error if a
+// storage fails to respond. A storage that is full or refuses the write must still allow deletions, so there
+// ProbeShared detects only links.
 func ProbeShared(ctx context.Context, r Replica, others []Replica) error {
 	probed, can := r.(prober)
 	if err := CheckLinked(r, others); err != nil || !can {
@@ -61,7 +62,8 @@ func inOneFolder(a, b Replica) bool {
 	return err == nil && os.SameFile(here, there)
 }
 
-// A prober calls look while an empty file with a name is beside it. If it does not exist itself, it does nothing.
+// A prober creates an empty file in its own folder, calls look with that file's name, and deletes the file. If the
+// prober's own file does not exist, it does nothing.
 type prober interface {
 	probe(ctx context.Context, look func(name string) error) error
 }
@@ -106,7 +108,7 @@ func (r *webReplica) probe(ctx context.Context, look func(name string) error) er
 	return look(name)
 }
 
-// probeApart returns an error if a file that an upload would replace is its source.
+// probeApart returns an error if the existing file that an upload would replace is the upload's own source, from.
 func (r *webReplica) probeApart(ctx context.Context, from Replica) error {
 	if holder, _ := r.findHolder(ctx); holder == "" { // the upload shows what is wrong with the storage
 		return nil
@@ -142,8 +144,8 @@ func hasBeside(ctx context.Context, r Replica, name string) (bool, error) {
 	return false, nil
 }
 
-// CheckSpelling returns ErrShared if a file of this host, or one of its folders, has another name, which its disk takes
-// for the same because it ignores case. In a trash, each file has a folder of its own, and so no other name.
+// CheckSpelling returns ErrShared if a disk that ignores case stores a local file, or one of its folders, under a
+// name that differs in case. It skips files in the trash, because each has a folder of its own.
 func CheckSpelling(file Replica) error {
 	r, local := file.(*folderReplica)
 	if !local || strings.Contains(r.path, "/"+TrashFolder+"/") {
@@ -152,8 +154,8 @@ func CheckSpelling(file Replica) error {
 	return r.checkSpelling(r.name, ErrShared)
 }
 
-// checkSpelling returns refusal if the disk spells a path below the root in another way. It lists folders only on a disk
-// that ignores case.
+// checkSpelling returns an error that wraps refusal if a component of the path at exists on the disk in different
+// case. It lists folders only on a disk that ignores case.
 func (r *folderReplica) checkSpelling(at string, refusal error) error {
 	for ; at != "."; at = path.Dir(at) {
 		folder, name := path.Split(at)

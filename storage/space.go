@@ -14,11 +14,12 @@ import (
 // Space holds the used and free space that a storage reports, in bytes.
 type Space struct{ Used, Free uint64 }
 
-// ErrSpaceUnknown is the error for storage that does not tell its space.
+// ErrSpaceUnknown means that a storage does not report its used and free space.
 var ErrSpaceUnknown = errors.New("the storage does not report its space")
 
-// Space asks for the space of the folder that PFNs name, each by another protocol. The first one that tells it counts. If the
-// folder holds files, one of this host that is empty tells nothing: its disk is not mounted.
+// Space returns the used and free space of a storage folder. pfns address that folder by different protocols, and the
+// first that responds counts. Set holds if the folder should contain files: an empty local folder is then an error,
+// because its disk is not mounted.
 func (r *Replicas) Space(ctx context.Context, pfns []string, holds bool) (Space, error) {
 	failed := ErrSpaceUnknown
 	for _, pfn := range pfns {
@@ -41,7 +42,8 @@ func (r *Replicas) Space(ctx context.Context, pfns []string, holds bool) (Space,
 	return Space{}, failed
 }
 
-// folderSpace asks the file system of a folder. One that hangs is not asked again before it has answered.
+// folderSpace returns the used and free space of a local folder's file system. It does not query a hung file system
+// again until the earlier query returns.
 func (r *Replicas) folderSpace(ctx context.Context, u *url.URL, holds bool) (Space, error) {
 	clean := path.Clean("/" + u.Path)
 	if _, busy := r.asked.LoadOrStore(clean, true); busy {
@@ -95,7 +97,8 @@ func spaceIn(folders []*folder, clean string, holds bool) (Space, error) {
 // quotaPropfindBody asks for the properties of RFC 4331.
 const quotaPropfindBody = `<?xml version="1.0" encoding="utf-8"?><propfind xmlns="DAV:"><prop><quota-available-bytes/><quota-used-bytes/></prop></propfind>`
 
-// askForSpace asks a WebDAV server. Some answer with a negative number if they do not know.
+// askForSpace returns the used and free space that a WebDAV server reports. Some servers send a negative number for
+// "unknown".
 func (w *web) askForSpace(ctx context.Context, u *url.URL) (Space, error) {
 	found, err := w.sendPropfind(ctx, u, "0", quotaPropfindBody)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/files/diskspace"
 )
 
-// diskSpace asks the file system that a folder is in.
+// diskSpace returns the used and free space of the file system that holds a folder.
 func diskSpace(folder *os.File) (Space, error) {
 	var s unix.Statfs_t
 	if err := unix.Fstatfs(int(folder.Fd()), &s); err != nil {

@@ -13,7 +13,7 @@ import (
 // TrashFolder is the folder below an RSE's prefix in which movers keep deleted files.
 const TrashFolder = ".dapple-trash"
 
-// ErrExists is a name that is in use, and that must not be overwritten.
+// ErrExists means that a name is in use and must not be overwritten.
 var ErrExists = errors.New("the name is in use")
 
 // Info describes a stored file. The times and the checksums are zero if the storage cannot tell.

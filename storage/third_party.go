@@ -42,8 +42,8 @@ func ThirdParties(from, to Replica) (ways []ThirdParty) {
 
 func (t *ThirdParty) route() string { return t.Way + " " + t.from.url.Host + " " + t.to.url.Host }
 
-// ErrWayGivenUp marks the failure of a direct copy after which ThirdParties leaves that way out for
-// a while. Only the first such failure after a success has it.
+// ErrWayGivenUp marks the failed server-to-server copy after which ThirdParties omits that mode (pull or push) for a
+// while. Only the first such failure after a success carries it.
 var ErrWayGivenUp = errors.New("this way is not tried for 10 minutes")
 
 // Write copies the file, whole or not at all.
@@ -110,7 +110,8 @@ func (t *ThirdParty) removeLocalCopy(ctx context.Context, part *webReplica) erro
 
 var errNoResult = errors.New("the storage did not say whether the copy succeeded")
 
-// readMarkers reads the progress of a copy to its result. Only more bytes count as progress.
+// readMarkers reads the progress markers in the response to a COPY until the final success or failure. It calls
+// c.Progress only when the byte count grows.
 func readMarkers(body io.Reader, c *Content) error {
 	last := int64(0)
 	lines := bufio.NewScanner(body)
@@ -140,14 +141,15 @@ func readMarkers(body io.Reader, c *Content) error {
 }
 
 const (
-	// manyFailures is after how many failures in a row a way is left out: the storages may not know it, or not reach
-	// each other, which takes them a minute to find out.
+	// manyFailures is the number of consecutive failures after which a copy mode (pull or push) is skipped. The storages
+	// may not support it or may not reach each other, which takes them a minute to find out.
 	manyFailures = 3
-	// failureBackoff is the time for which a failing way is skipped.
+	// failureBackoff is the time for which a failing copy mode (pull or push) is skipped.
 	failureBackoff = 10 * time.Minute
 )
 
-// wayFailures counts how often ways between two servers have failed in a row. It is safe for concurrent use.
+// wayFailures counts consecutive failures per route, such as pulls between two servers or renames at one. It is safe
+// for concurrent use.
 type wayFailures struct {
 	mu    sync.Mutex
 	count map[string]int
@@ -160,7 +162,7 @@ func (f *wayFailures) many(route string) bool {
 	return f.count[route] >= manyFailures && time.Since(f.last[route]) < failureBackoff
 }
 
-// note returns how often the way has now failed in a row.
+// note records the result of an attempt on a route, and returns the route's number of consecutive failures.
 func (f *wayFailures) note(route string, err error) int {
 	f.mu.Lock()
 	defer f.mu.Unlock()

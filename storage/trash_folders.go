@@ -27,8 +27,9 @@ func RemoveTrashFolders(ctx context.Context, file Replica) {
 	}
 }
 
-// isEmptyAbove reports whether a collection above the file is empty. A server deletes a collection with all its files.
-// If the server lists nothing, the entry's only file has gone, unless the server may have misread its name.
+// isEmptyAbove reports whether a WebDAV collection above this removed trash file is empty, so that a recursive DELETE
+// is safe. If the server cannot list collections, it assumes so, because the collection held only this file, unless
+// the server may have misread the file's name.
 func (r *webReplica) isEmptyAbove(ctx context.Context, collection *url.URL) bool {
 	found, err := r.getProperties(ctx, collection, "1")
 	if hasWebStatus(err, http.StatusMethodNotAllowed, http.StatusNotImplemented) {
@@ -37,8 +38,8 @@ func (r *webReplica) isEmptyAbove(ctx context.Context, collection *url.URL) bool
 	return err == nil && len(found) <= 1
 }
 
-// isEntryFolder reports whether a folder belongs to one entry of the trash. Its first folder in the trash is named
-// TIME-ID, whereas the files of release 0.3.0 share folders with two digits.
+// isEntryFolder reports whether a folder belongs to a single trashed file: its top folder in the trash is named
+// TIME-ID. Files that release 0.3.0 trashed share folders with two-digit names instead.
 func isEntryFolder(name string) bool {
 	_, below, found := strings.Cut("/"+name, "/"+TrashFolder+"/")
 	first, _, _ := strings.Cut(below, "/")

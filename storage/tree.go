@@ -26,8 +26,8 @@ type File struct {
 	Path string
 	// Modified is the time at which the file was written, or the zero time if it is unknown.
 	Modified time.Time
-	// Alias means that the listing also has the file under another path, because of a symbolic link. An
-	// alias is never dark: deleting it would delete the file.
+	// Alias means that the listing also has the file under another path, because of a symbolic link. An alias must never
+	// be reported as an orphan: deleting it would delete the file.
 	Alias bool
 }
 

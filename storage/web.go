@@ -14,12 +14,13 @@ import (
 // WebAccess configures access to storage by HTTP and WebDAV. The zero value uses http.DefaultClient and no token.
 type WebAccess struct {
 	HTTP *http.Client
-	// Token returns the bearer token for a host that has its own, else "". For "" it returns the one for all others, if there
-	// is one. A server gets the token of the host that is asked. After a redirect, it gets its own, or that one if it is the
-	// same host or one of TokenHosts: hosts, or domains with all hosts in them. After an error, it gets none.
+	// Token returns a host's own bearer token, or "" if it has none. Token("") returns the default token, if any. After a
+	// redirect, a server gets its own token if it has one. Otherwise it gets the first server's token only if it is the
+	// same host or is in TokenHosts, which lists hosts and domains. If Token fails, no token is sent.
 	Token      func(host string) (string, error)
 	TokenHosts []string
-	// PlainToken also sends tokens and passwords over http://, where others can read them. To this host they are always sent.
+	// PlainToken also sends tokens and passwords over http://, where others can read them. To localhost they are always
+	// sent.
 	PlainToken bool
 	// Password returns USER:PASSWORD for a server that has one, else "". A server is HOST at the usual port of its scheme, else
 	// HOST:PORT. It gets its password instead of a token. No other server gets it, also not after a redirect.
@@ -129,8 +130,8 @@ func (w *web) sendRequest(request *http.Request) (*http.Response, error) {
 	return nil, &statusError{request.Method, request.URL, response.Request.URL, response.Status, response.StatusCode, w.explainResponse(request, response)}
 }
 
-// learnTraits sends OPTIONS to a server that has not responded yet, so that its serverTraits are known. It returns
-// only timeouts: after another error, the next request shows what is wrong.
+// learnTraits sends OPTIONS to a server that has not responded yet, to learn its properties, such as whether it is an
+// XRootD. It returns only timeouts: after another error, the next request shows what is wrong.
 func (w *web) learnTraits(ctx context.Context, u *url.URL) error {
 	if w.servers.traitsOf(u).heard.Load() {
 		return nil
@@ -251,8 +252,8 @@ func (w *web) explainResponse(request *http.Request, response *http.Response) st
 	return ""
 }
 
-// sameServer reports whether a response comes from the server that was asked. One that leads from http to
-// https is the same.
+// sameServer reports whether a response comes from the server that was asked. A redirect from http to https on one
+// host counts as the same server.
 func sameServer(asked, from *url.URL) bool {
 	return asked.Host == from.Host || asked.Scheme == "http" && from.Scheme == "https" && asked.Hostname() == from.Hostname()
 }

@@ -55,8 +55,8 @@ func (l *webListing) resolveHref(ctx context.Context, href string) string {
 	return escaped
 }
 
-// learnEscaping asks for a file by both names that its href may mean, to learn whether the server escapes names.
-// If the responses do not show that, the next file may.
+// learnEscaping finds out whether the server escapes the names in listings: it queries both paths that an href may
+// mean. If the responses are inconclusive, a later file decides.
 func (l *webListing) learnEscaping(ctx context.Context, escaped, plain string) {
 	isEscaped, err := l.server.exists(ctx, l.urlOf(escaped))
 	if err != nil {

@@ -31,7 +31,7 @@ func (w *web) findPassword(to *url.URL) (login, withheld string) {
 	return login, ""
 }
 
-// passwordHint says what to do if a server asks for a password, else "".
+// passwordHint returns advice for the user if a server's challenges ask for a password, and otherwise "".
 func (w *web) passwordHint(to *url.URL, challenges []string) string {
 	login, withheld := w.findPassword(to)
 	switch {

@@ -11,7 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
-// Rename also renames the twins that other servers behind a redirector have, each on its server.
+// Rename renames the file on its server. Behind a redirector, it renames the file on every data server that has it.
 func (r *webReplica) Rename(ctx context.Context, to Stored) error {
 	target, web := to.(*webReplica)
 	if !web || serverName(webAddress(r.url)) != serverName(webAddress(target.url)) {
@@ -101,14 +101,14 @@ func (r *webReplica) sendMove(ctx context.Context, to *webReplica, overwrite str
 	return server, nil
 }
 
-// forEachTwin calls a function that frees the name at one server and returns that server. Behind a
-// redirector, it repeats the call while another server has the name.
+// forEachTwin calls free, which deletes or renames the file at one server and returns that server's host. Behind a
+// redirector, it repeats the call while another data server still has a file of that name.
 func (r *webReplica) forEachTwin(ctx context.Context, free func() (server string, err error)) error {
 	var done []string
 	for attempt := range maxTwins {
 		server, err := free()
-		// A server has the file, but free and holder may be in step with the redirector's turns. Once a server is
-		// done, each call needs the check below.
+		// A server has the file, but a round-robin redirector may send every findHolder there and every call of free
+		// elsewhere, so retry free alone. After a first success, each call needs the check below.
 		if attempt > 0 && len(done) == 0 && isMissingBehind(err) {
 			err = askAgainBehind(ctx, func() (err error) {
 				server, err = free()
@@ -146,8 +146,9 @@ func (r *webReplica) findHolder(ctx context.Context) (server string, err error) 
 	return server, err
 }
 
-// sendToHolder sends a GET or HEAD for the file, and retries it until a server that has the file responds. A retry of
-// several requests together would fall in step with a redirector's turns, and send each one to the same server again.
+// sendToHolder sends a GET or HEAD for the file, and retries it until a server that has the file responds. It retries
+// this request alone, because a round-robin redirector may send each of several repeated requests to the same server
+// every time.
 func (r *webReplica) sendToHolder(ctx context.Context, method string, header http.Header) (response *http.Response, err error) {
 	err = askAgainBehind(ctx, func() (err error) {
 		response, err = r.sendWithoutBody(ctx, method, r.url, header.Clone())
@@ -201,7 +202,7 @@ func (r *webReplica) renameNew(ctx context.Context, to *webReplica, c *Content) 
 
 // renameOver gives an upload its final name, and replaces a file of that name.
 func (r *webReplica) renameOver(ctx context.Context, to *webReplica, c *Content) error {
-	// After an error, the response to the MOVE has to tell whether the name is in use.
+	// If this lookup fails, the response to the MOVE shows whether the name is in use.
 	if holder, _ := to.findHolder(ctx); holder != "" {
 		err := to.checkReplaceable(ctx, r, c)
 		if err == nil && holder != to.url.Host { // the upload may be on another server
@@ -224,8 +225,8 @@ func (r *webReplica) renameOver(ctx context.Context, to *webReplica, c *Content)
 	return asNotRenamed(err)
 }
 
-// checkRenamed takes the result of a MOVE to this name, looks whether the file is there, and counts
-// failures.
+// checkRenamed takes the error of a MOVE to this name and, if it is nil, compares the renamed file with c. It records
+// the outcome in the server's count of failed renames.
 func (r *webReplica) checkRenamed(ctx context.Context, c *Content, err error) error {
 	if err == nil {
 		err = r.checkUpload(ctx, c, false)
@@ -234,7 +235,8 @@ func (r *webReplica) checkRenamed(ctx context.Context, c *Content, err error) er
 	return asNotRenamed(err)
 }
 
-// asNotRenamed marks the errors after which an upload under the final name may still work.
+// asNotRenamed adds errNotRenamed to the errors of a rename after which a direct upload to the final name may still
+// work.
 func asNotRenamed(err error) error {
 	if errors.Is(err, ErrDamaged) || refusesMove(err) || hasWebStatus(err, http.StatusPreconditionFailed) {
 		return fmt.Errorf("%w: %w", errNotRenamed, err)

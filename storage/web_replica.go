@@ -171,7 +171,7 @@ func (r *webReplica) makeCollection(ctx context.Context, u *url.URL) error {
 	return r.sendMKCOL(ctx, u)
 }
 
-// sendMKCOL waits while the server has locked the name for another request.
+// sendMKCOL creates one collection. It retries while the server has locked the name for another request.
 func (r *webReplica) sendMKCOL(ctx context.Context, u *url.URL) error {
 	for attempt := 1; ; attempt++ {
 		err := drainResponse(r.sendWithoutBody(ctx, "MKCOL", u, nil))
@@ -212,8 +212,9 @@ func (r *webReplica) removeName(ctx context.Context) error {
 	return err
 }
 
-// Confirm believes that a file is missing if its folder is there before and after the server says so, and that one is
-// damaged if the server does not send something for every name.
+// Confirm double-checks the error shown, and returns nil if it is credible. For ErrMissing, the file's folder must
+// exist before and after the server reports the file missing again. For ErrDamaged, the server must report a random
+// name as missing.
 func (r *webReplica) Confirm(ctx context.Context, shown error) error {
 	if errors.Is(shown, ErrDamaged) {
 		return r.checkPages(ctx)
@@ -234,7 +235,7 @@ func (r *webReplica) Confirm(ctx context.Context, shown error) error {
 }
 
 // checkPages returns an error unless the server says that a file with a random name beside this one is missing.
-// Otherwise it may send a page for every name, such as that of a login, and what looks like a damaged file is none.
+// Otherwise it may send a page for every name, such as that of a login, which would look like a damaged file.
 func (r *webReplica) checkPages(ctx context.Context) error {
 	other := webAddress(r.url)
 	other.Path, other.RawPath = strings.TrimSuffix(r.url.Path, "/")+"-dapple-check-"+rand.Text(), ""

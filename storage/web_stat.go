@@ -49,8 +49,8 @@ func (r *webReplica) Stat(ctx context.Context) (Info, error) {
 	return info, nil
 }
 
-// checkName returns an error if the server takes the name for another one. XRootD ends a name at a
-// question mark, even an escaped one.
+// checkName returns an error if the server would misread the file's name. XRootD cuts a name at a question mark, even
+// an escaped one.
 func (r *webReplica) checkName(ctx context.Context) error {
 	if !strings.Contains(r.url.Path, "?") {
 		return nil
@@ -71,8 +71,9 @@ func (r *webReplica) folderError() error {
 // sendHead returns the headers of this very file, with its checksum if the server has one (RFC 3230).
 func (r *webReplica) sendHead(ctx context.Context) (*http.Response, error) {
 	response, err := r.sendToHolder(ctx, http.MethodHead, http.Header{"Want-Digest": {"adler32"}})
-	// XRootD refuses this if it has no checksums. Others answer 202 while they compute it.
-	// A 404 is repeated too: a redirector may prefer a server without the file for more than one round of retries.
+	// Retry without asking for a checksum: XRootD refuses the request if it has no checksums, and other servers respond
+	// 202 while they compute one. A 404 is retried too: a redirector may prefer a server without the file for more than
+	// one round of retries.
 	if hasWebStatus(err) || err == nil && response.StatusCode != http.StatusOK {
 		response, err = r.sendToHolder(ctx, http.MethodHead, nil)
 	}

@@ -31,9 +31,9 @@ func (s *serverTraits) mayRedirect() bool {
 // for concurrent use.
 type webTransport struct {
 	pooled http.RoundTripper
-	// single uses each connection once. XRootD up to 5.7.0 closes the connection after a redirect,
-	// although it says Keep-Alive. And only on a connection that is to be closed does net/http hold
-	// back a body for which the server has not asked.
+	// single is a transport that uses each connection once. XRootD up to 5.7.0 closes the connection after a redirect,
+	// although it says Keep-Alive. Also, net/http withholds a body that the server has not asked for only if the
+	// connection will be closed.
 	single  http.RoundTripper
 	servers sync.Map // *serverTraits by host and port
 }
@@ -93,9 +93,9 @@ var (
 	slashes     = regexp.MustCompile(`//+`)
 )
 
-// redirectTarget reports whether a Location names another server. If it has the asked path in
-// XRootD's spelling, the result has the asked path itself. Up to 5.8.1, XRootD escapes nothing, so
-// that a#1 would be a. With anySlashes, the number of slashes in a row may differ too.
+// redirectTarget reports whether a redirect's location names another server. If the location repeats the requested
+// path, corrected has that path properly escaped: XRootD up to 5.8.1 escapes nothing, so the name "a#1" would be read
+// as "a". With anySlashes, paths also match if they differ in repeated slashes.
 func redirectTarget(asked *url.URL, location string, anySlashes bool) (corrected string, elsewhere bool) {
 	parts := absoluteURL.FindStringSubmatch(location)
 	if parts == nil || parts[2] == asked.Host {

@@ -15,7 +15,7 @@ import (
 // webFolders is the number of folders of a WebDAV server that are read concurrently.
 const webFolders = 8
 
-// webListing reads folder after folder of a WebDAV server: few servers list all at once.
+// webListing lists a WebDAV server one folder at a time, because few servers support recursive listings.
 type webListing struct {
 	server *web
 	url    *url.URL // any URL at the server

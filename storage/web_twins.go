@@ -7,22 +7,24 @@ import (
 	"net/http"
 )
 
-// Behind a redirector, several data servers may have a name. Stat describes one of these twins, and Delete removes all.
+// Behind a redirector, several data servers may each have a file of the same name. These files are called twins. Stat
+// describes one twin, and Delete removes all.
 
 type (
-	// expectedKey is the key of a context's Info: see OnlyLike.
+	// expectedKey is the context key for the Info that a file must match to be deleted. OnlyLike sets it.
 	expectedKey struct{}
 	// pinnedKey marks the context of a request that follows no redirect.
 	pinnedKey struct{}
 )
 
-// OnlyLike returns a context in which Delete fails at the first twin that differs from a description by Stat.
-// Without checksums, a twin also differs if it is newer.
+// OnlyLike returns a context in which Delete checks the file at each data server behind a redirector, and fails at
+// the first that differs from described, a result of Stat. Without checksums, a newer file counts as different.
 func OnlyLike(ctx context.Context, described Info) context.Context {
 	return context.WithValue(ctx, expectedKey{}, described)
 }
 
-// checkTwin asks the server to which a DELETE is redirected about its file, before the DELETE goes there.
+// checkTwin runs before a DELETE follows a redirect to a data server. It returns an error if that server's file
+// differs from the description given to OnlyLike.
 func (w *web) checkTwin(next, first *http.Request) error {
 	want, asked := first.Context().Value(expectedKey{}).(Info)
 	if !asked || first.Method != http.MethodDelete || sameServer(first.URL, next.URL) {

@@ -16,8 +16,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
-// Write uploads the file beside its place, and renames it when it is whole. If the server refuses that, it uploads the file
-// in place.
+// Write uploads the file under a temporary name, and renames it when it is complete. If the server refuses that,
+// Write uploads directly to the final name.
 func (r *webReplica) Write(ctx context.Context, c Content) error {
 	if err := r.checkName(ctx); err != nil {
 		return err
@@ -44,8 +44,8 @@ func (r *webReplica) isRenamable() bool { return r.url.EscapedPath() == r.url.Pa
 // renameFailureKey returns the key under which wayFailures counts the failed MOVE requests of this server.
 func (r *webReplica) renameFailureKey() string { return "rename " + r.url.Host }
 
-// writeBeside has the function write upload the file under a temporary name, checks it, and renames it. So a late
-// or failed request cannot harm a good copy. For prove, see checkUpload.
+// writeBeside calls write to upload the file under a temporary name, checks the upload, and renames it. So a late or
+// failed request cannot harm a good copy. With prove, it reads the upload back if the server reports no checksum.
 func (r *webReplica) writeBeside(ctx context.Context, c *Content, prove bool, write func(part *webReplica) error) error {
 	part := &webReplica{web: r.web, url: parentOf(r.url)}
 	part.url.Path += c.webPartName(r.url.Path)
@@ -69,7 +69,7 @@ func (r *webReplica) writeBeside(ctx context.Context, c *Content, prove bool, wr
 	return err
 }
 
-// uploadPart uploads a file that is to be renamed. Its name begins with a dot, which some servers refuse.
+// uploadPart uploads the content to a temporary name. That name begins with a dot, which some servers refuse.
 func (r *webReplica) uploadPart(ctx context.Context, c *Content) error {
 	err := r.uploadFile(ctx, c, nil)
 	if hasWebStatus(err, http.StatusBadRequest, http.StatusForbidden) {
@@ -78,14 +78,14 @@ func (r *webReplica) uploadPart(ctx context.Context, c *Content) error {
 	return err
 }
 
-// partName returns a new name for a file that is not complete.
+// partName returns a new, random name for a temporary file.
 func partName() string { return ".dapple-" + uuid.NewString() + ".part" }
 
-// errNotRenamed is the error for a file that the server does not take under another name first, or does not rename.
+// errNotRenamed means that the server refuses an upload under a temporary name, or the rename that follows.
 var errNotRenamed = errors.New("the storage does not rename the file")
 
-// checkReplaceable returns an error if an upload must not replace what has its name: a folder, with which a MOVE would
-// delete all that is in it, the source itself, or the copy of another mover.
+// checkReplaceable returns an error if the final name is taken by something that an upload must not replace: a
+// folder, which a MOVE would delete with its contents, the upload's own source, or another mover's copy.
 func (r *webReplica) checkReplaceable(ctx context.Context, part *webReplica, c *Content) error {
 	folder, err := r.isFolder(ctx, r.url)
 	if err != nil {
@@ -119,7 +119,8 @@ func (r *webReplica) writeInPlace(ctx context.Context, c *Content) error {
 	return r.finishInPlace(ctx, c, r.uploadFile(ctx, c, nil))
 }
 
-// writeNew uploads the file under its own name, or returns ErrExists if Displace is to free that name.
+// writeNew uploads the file directly to its final name. It returns ErrExists if that name is in use, so that the
+// caller can call Content.Displace.
 func (r *webReplica) writeNew(ctx context.Context, c *Content) error {
 	err := r.checkFree(ctx)
 	if err == nil {
@@ -140,8 +141,8 @@ func (r *webReplica) writeNew(ctx context.Context, c *Content) error {
 	return err
 }
 
-// checkOwnName returns an error if the name must not be freed before an upload. It reads the source
-// once, so that a file never gives way to one that cannot be had.
+// checkOwnName returns an error if the existing file must not be displaced by an upload: it is a folder, another
+// mover may have written it, or the source cannot be read to its end.
 func (r *webReplica) checkOwnName(ctx context.Context, c *Content) error {
 	if folder, _ := r.isFolder(ctx, r.url); folder {
 		return r.folderError()
@@ -255,8 +256,8 @@ const (
 	inspectTimeout = 3 * time.Second
 )
 
-// deletePart deletes what a broken upload has left. The server may still be busy with it. A file that is whole
-// stays, and so does one about which the server says nothing: the next attempt replaces it.
+// deletePart deletes the incomplete file of a broken upload, and retries while the server has it locked. It keeps a
+// file that is complete or cannot be inspected: the next attempt replaces it.
 func (r *webReplica) deletePart(ctx context.Context, c *Content) error {
 	ctx, cancel := context.WithTimeout(ctx, cleanupTimeout)
 	defer cancel()

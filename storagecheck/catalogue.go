@@ -11,9 +11,8 @@ import (
 )
 
 const (
-	// stateChanged is the pseudo-state of a replica that has changed since the storage was listed.
-	// The file may have been written or deleted since then, so it counts neither as lost nor as
-	// dark.
+	// stateChanged is the pseudo-state of a replica that has changed since the storage was listed. The file may have been
+	// written or deleted since then, so it counts neither as lost nor as dark (unknown to the catalogue).
 	stateChanged = "?"
 	// stateUpdated is the pseudo-state of an available replica that was updated after the storage
 	// was listed. The update may be only a rule's lock or release; see changedFiles.
@@ -58,8 +57,8 @@ func (r *dumpReader) addReplica(replica *dump.Replica, add func(record) error) e
 	return add(r.recordOf(replica))
 }
 
-// readDump calls add with the records of a replica dump and returns the number of available
-// replicas. doubtful is set if any has the pseudo-state stateUpdated.
+// readDump calls add with the records of a replica dump and returns the number of available replicas. doubtful is set
+// if any of them was updated after the storage was listed.
 func (r *dumpReader) readDump(from io.Reader, add func(record) error) (count int64, doubtful bool, err error) {
 	limit := ""
 	if !r.cutoff.IsZero() {

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// askBatch is the number of files queried between two checks of the storage itself.
+	// askBatch is the number of files queried between two health checks of the storage.
 	askBatch = 256
 	// askConcurrency is the number of concurrent existence queries to the storage.
 	askConcurrency = 16

@@ -21,7 +21,8 @@ type darkPath struct {
 	isFolder bool
 }
 
-// darkPaths holds back dark paths until the comparison has passed all paths that could be below them.
+// darkPaths holds back dark paths (listed, but unknown to the catalogue) until the comparison has passed all paths
+// that could be below them.
 type darkPaths struct {
 	// waiting holds the undecided dark paths in ascending order.
 	waiting []*darkPath

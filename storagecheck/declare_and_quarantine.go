@@ -17,7 +17,7 @@ import (
 // actBatch is the maximum number of files that one request declares or quarantines.
 const actBatch = 1000
 
-// Limit is the maximum number of lost or dark files for which a check still takes action. It guards
+// Limit is the maximum number of lost or dark (uncatalogued) files for which a check still takes action. It guards
 // against a listing that is incomplete or belongs to another RSE. The zero value allows no file.
 type Limit struct {
 	files int64

@@ -46,8 +46,8 @@ type Config struct {
 	// ListedAt is the start time of a listing that was made earlier. The catalogue is then asked once, and
 	// replicas whose state, path or existence has changed since are left out.
 	ListedAt time.Time
-	// MinAge is the minimum age of a dark file, because a client may be about to register a younger
-	// one. It applies only if the listing has modification times.
+	// MinAge is the minimum age of a file that is reported as dark (unknown to the catalogue), because a client may be
+	// about to register a younger one. It applies only if the listing has modification times.
 	MinAge time.Duration
 	// Progress, if set, is called now and then with the current step and its number of files, one call at a time.
 	Progress func(step string, files int64)

@@ -70,7 +70,7 @@ func (d *Deletion) readRules(ctx context.Context, c client.DIDName) error {
 		if err != nil {
 			return err
 		}
-		// Earlier versions ignore the parameter, and list the current rules.
+		// An older node ignores the request for ended rules, and lists the current ones.
 		ended = slices.DeleteFunc(ended, func(r client.Rule) bool {
 			return slices.ContainsFunc(current, func(other client.Rule) bool { return other.ID == r.ID })
 		})

@@ -163,7 +163,7 @@ func (r *sheetReader) addText(parent, name string, text []byte) error {
 	if name == "v" && r.kind == "inlineStr" { // some writers repeat the text there
 		return nil
 	}
-	return r.text.add(parent, name, text)
+	return r.text.appendElement(parent, name, text)
 }
 
 // parseReference reads the name of a cell such as AB12. It returns 0 for a part that is missing or invalid.
@@ -257,10 +257,10 @@ func (r *sheetReader) parseCell(stored string) (Cell, error) {
 	case "", "n":
 		return r.book.numberCell(strings.TrimSpace(stored), r.style)
 	case "s":
-		text, err := r.book.texts.get(stored)
-		return Cell{Text: unescape(text)}, err
+		text, err := r.book.texts.lookUpText(stored)
+		return Cell{Text: unescapeText(text)}, err
 	case "inlineStr", "str":
-		return Cell{Text: unescape(stored)}, nil
+		return Cell{Text: unescapeText(stored)}, nil
 	case "b":
 		return Cell{Text: strings.ToUpper(strconv.FormatBool(isTrue(strings.TrimSpace(stored)))), Kind: Boolean}, nil
 	case "d":

@@ -23,8 +23,8 @@ const (
 // cellText collects the text of a cell, which can have several runs in different fonts.
 type cellText []byte
 
-// add appends the content of an element if it is a part of the value. Phonetic hints (rPh) and formulas are not.
-func (c *cellText) add(parent, name string, text []byte) error {
+// appendElement appends the content of an element if it is a part of the value. Phonetic hints (rPh) and formulas are not.
+func (c *cellText) appendElement(parent, name string, text []byte) error {
 	if name == "v" || name == "t" && parent != "rPh" {
 		*c = append(*c, text...)
 	}
@@ -37,7 +37,7 @@ func (c *cellText) add(parent, name string, text []byte) error {
 // escaped matches UTF-16 code units that are written as _x000D_, because XML cannot hold all characters.
 var escaped = regexp.MustCompile(`(_x[0-9A-Fa-f]{4}_)+`)
 
-func unescape(text string) string {
+func unescapeText(text string) string {
 	if !strings.Contains(text, "_x") {
 		return text
 	}
@@ -62,15 +62,15 @@ type sharedTexts struct {
 
 func (b *Book) readTexts(ctx context.Context, part string) error {
 	var text cellText
-	return b.walkPart(ctx, part, maxStreamed, visitor{text: text.add, end: func(name string) (err error) {
+	return b.walkPart(ctx, part, maxStreamed, visitor{text: text.appendElement, end: func(name string) (err error) {
 		if name == "si" {
-			text, err = text[:0], b.texts.add(text)
+			text, err = text[:0], b.texts.addText(text)
 		}
 		return err
 	}})
 }
 
-func (s *sharedTexts) add(text []byte) (err error) {
+func (s *sharedTexts) addText(text []byte) (err error) {
 	if len(s.ends) == maxTexts {
 		return fmt.Errorf("it has more than %d different texts", maxTexts)
 	}
@@ -90,7 +90,7 @@ func (s *sharedTexts) add(text []byte) (err error) {
 	return err
 }
 
-func (s *sharedTexts) get(number string) (string, error) {
+func (s *sharedTexts) lookUpText(number string) (string, error) {
 	n, err := strconv.Atoi(strings.TrimSpace(number))
 	if err != nil || n < 0 || n >= len(s.ends) {
 		return "", fmt.Errorf("the workbook has no text with the number %.20q", number)
@@ -107,7 +107,7 @@ func (s *sharedTexts) get(number string) (string, error) {
 	return string(text), err
 }
 
-func (s *sharedTexts) close() error {
+func (s *sharedTexts) removeFile() error {
 	if s.file == nil {
 		return nil
 	}

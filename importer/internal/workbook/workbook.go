@@ -77,7 +77,7 @@ func (d *directoryReader) ReadAt(to []byte, offset int64) (int, error) {
 }
 
 // Close removes the temporary file.
-func (b *Book) Close() error { return b.texts.close() }
+func (b *Book) Close() error { return b.texts.removeFile() }
 
 func partName(folder, target string) string {
 	if target = strings.ReplaceAll(target, `\`, "/"); !path.IsAbs(target) {
@@ -145,7 +145,7 @@ func (b *Book) readLinks(ctx context.Context, part string) (links, error) {
 	}})
 }
 
-// visitor has the functions that walk calls, all optional. Names are without their namespace.
+// visitor holds the optional callbacks for the start, text and end of XML elements. Element names have no namespace.
 type visitor struct {
 	start func(parent string, e *xml.StartElement) error
 	text  func(parent, name string, text []byte) error
@@ -165,7 +165,7 @@ func (b *Book) walkPart(ctx context.Context, name string, limit uint64, v visito
 	content, err := part.Open()
 	if err == nil {
 		defer content.Close()
-		err = v.visit(ctx, xmlstream.NewReader(content))
+		err = v.walkTokens(ctx, xmlstream.NewReader(content))
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", part.Name, err)
@@ -173,7 +173,7 @@ func (b *Book) walkPart(ctx context.Context, name string, limit uint64, v visito
 	return nil
 }
 
-func (v visitor) visit(ctx context.Context, tokens xml.TokenReader) error {
+func (v visitor) walkTokens(ctx context.Context, tokens xml.TokenReader) error {
 	open, ended := []string{"", ""}, errors.New("it has no XML element")
 	for ctx.Err() == nil {
 		token, err := tokens.Token()

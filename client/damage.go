@@ -5,6 +5,7 @@ import (
 	"iter"
 	"net/http"
 	"net/url"
+	"strconv"
 )
 
 // DamagedReplica is a replica whose stored file does not match the catalogue.
@@ -80,6 +81,24 @@ type UnvouchedReplica struct {
 // UnvouchedReplicas lists the replicas at an RSE that are not vouched for, or those at all RSEs if rse is "".
 func (c *Client) UnvouchedReplicas(ctx context.Context, rse string) iter.Seq2[UnvouchedReplica, error] {
 	return lines[UnvouchedReplica](ctx, c, request{method: http.MethodGet, path: "/verification/unvouched", query: VerificationQuery{RSE: rse}.values()})
+}
+
+// UnvouchedReplicaPage returns up to size lines of UnvouchedReplicas, and the cursor of the next page, which is empty
+// after the last page. after is the cursor from the previous call, or empty for the first page.
+func (c *Client) UnvouchedReplicaPage(ctx context.Context, rse, after string, size int) (page []UnvouchedReplica, next string, err error) {
+	r := request{method: http.MethodGet, path: "/verification/unvouched", query: VerificationQuery{RSE: rse}.values()}
+	r.query.Set("page_size", strconv.Itoa(size))
+	if after != "" {
+		r.query.Set("after", after)
+	}
+	page, err = Collect(items(ctx, c, r, func(response *http.Response) func(*UnvouchedReplica) error {
+		next = response.Header.Get("X-Dapple-Next")
+		return jsonItems[UnvouchedReplica](response)
+	}))
+	if err != nil {
+		return nil, "", err
+	}
+	return page, next, nil
 }
 
 // VerificationQuery selects the replicas at an RSE, those of a file or dataset, or both. Without a

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
@@ -37,27 +39,29 @@ type claimPause struct {
 // claimReader reads unvouched replicas, one at a time.
 type claimReader struct {
 	*scrubber
-	// paused has the replicas that have failed, and under the name of an RSE alone those of other movers.
+	// paused has the replicas that have failed. Under the name of an RSE alone, it has the pause of the whole RSE.
 	paused map[client.UnvouchedReplica]claimPause
+	// cursors has the position in the list of each RSE whose pass has begun.
+	cursors map[string]string
 }
 
 // readClaims reads the unvouched replicas at the mover's RSEs until the context ends or, with Once, each one once.
 func (scr *scrubber) readClaims(ctx context.Context) {
-	r := claimReader{scr, map[client.UnvouchedReplica]claimPause{}}
+	r := claimReader{scr, map[client.UnvouchedReplica]claimPause{}, map[string]string{}}
 	for said := ""; ctx.Err() == nil; {
 		began := time.Now()
-		tried, err := r.readRound(ctx)
+		more, err := r.readRound(ctx)
 		if err != nil && ctx.Err() == nil && !errors.Is(err, errNotRecorded) && err.Error() != said {
 			said = err.Error()
 			scr.cfg.Logger.Warn("unvouched replicas are not read; the mover tries again later", "error", err)
 		}
 		rest := claimRest * time.Since(began)
 		switch {
-		case scr.cfg.Once && (tried == 0 || err != nil || len(r.paused) >= rememberedClaims):
+		case scr.cfg.Once && !more:
 			return
 		case scr.cfg.Once:
 			continue
-		case tried == 0:
+		case !more:
 			rest = max(rest, scr.cfg.Idle)
 		}
 		sleep(ctx, rest)
@@ -77,87 +81,110 @@ func (r *claimReader) pauseClaim(c client.UnvouchedReplica) {
 	}
 }
 
-// listDueClaims returns the next replicas to read, by RSE.
-func (r *claimReader) listDueClaims(ctx context.Context) (map[string][]client.UnvouchedReplica, error) {
-	all, stay := map[string][]client.UnvouchedReplica{}, map[client.UnvouchedReplica]claimPause{}
-	err := r.level10.sendIfSupported(func() error {
-		for c, err := range r.cfg.Client.UnvouchedReplicas(ctx, "") {
-			if err != nil {
-				return err
-			}
-			whole := client.UnvouchedReplica{RSE: c.RSE}
-			for _, key := range [...]client.UnvouchedReplica{c, whole} {
-				if pause, found := r.paused[key]; found {
-					stay[key] = pause
-				}
-			}
-			if c.State == "AVAILABLE" && len(all[c.RSE]) < claimsPerRound && !r.isPaused(c) && !r.isPaused(whole) {
-				all[c.RSE] = append(all[c.RSE], c)
-			}
-		}
-		r.paused = stay
-		return nil
+// listClaimPage returns a page of the unvouched replicas at an RSE, or at all RSEs if rse is "".
+func (r *claimReader) listClaimPage(ctx context.Context, rse, after string, size int) (claims []client.UnvouchedReplica, next string, err error) {
+	err = r.level10.sendIfSupported(func() (err error) {
+		claims, next, err = r.cfg.Client.UnvouchedReplicaPage(ctx, rse, after, size)
+		return err
 	})
-	return all, err
+	return claims, next, err
 }
 
-// readRound reads some replicas at each RSE, and returns how many it has tried.
-func (r *claimReader) readRound(ctx context.Context) (tried int, err error) {
-	due, err := r.listDueClaims(ctx)
-	if err != nil || len(due) == 0 {
-		return 0, err
+// readRound reads the next page of replicas at each RSE that is not paused. more is set if a list has further pages.
+func (r *claimReader) readRound(ctx context.Context) (more bool, err error) {
+	if some, _, err := r.listClaimPage(ctx, "", "", 1); err != nil || len(some) == 0 {
+		return false, err
 	}
+	// A replica that is still in the list would have been paused again by now.
+	maps.DeleteFunc(r.paused, func(_ client.UnvouchedReplica, pause claimPause) bool {
+		return !r.cfg.Once && time.Since(pause.until) > longestClaimPause
+	})
 	rses, err := client.Collect(r.cfg.Client.ListRSEs(ctx, r.cfg.RSEExpression))
-	for _, rse := range rses {
-		claims := due[rse.RSE]
-		if len(claims) == 0 || ctx.Err() != nil {
+	for i := 0; i < len(rses) && ctx.Err() == nil; i++ {
+		whole := client.UnvouchedReplica{RSE: rses[i].RSE}
+		if r.isPaused(whole) {
 			continue
 		}
-		tried += len(claims)
-		for _, c := range claims { // one that is vouched for leaves the list
+		if err := r.readPage(ctx, whole.RSE); err != nil && ctx.Err() == nil {
+			r.pauseClaim(whole)
+			if !errors.Is(err, errNotRecorded) && !errors.Is(err, errElsewhere) {
+				r.cfg.Logger.Warn("unvouched replicas are not read; the mover tries again later", "rse", whole.RSE, "error", err)
+			}
+		}
+		if r.cursors[whole.RSE] != "" {
+			more = true
+		} else if !r.isPaused(whole) {
+			r.paused[whole] = claimPause{until: time.Now().Add(r.cfg.Idle)}
+		}
+	}
+	return more, err
+}
+
+// readPage reads the replicas on the next page of an RSE's list, and reports the correct ones. It returns an error if
+// the storage or the catalogue fails.
+func (r *claimReader) readPage(ctx context.Context, rse string) error {
+	claims, next, err := r.listClaimPage(ctx, rse, r.cursors[rse], claimsPerRound)
+	r.cursors[rse] = next
+	due, names := map[client.DIDName]client.UnvouchedReplica{}, []client.DIDName(nil)
+	for _, c := range claims {
+		if name := (client.DIDName{Scope: c.Scope, Name: c.Name}); c.State == "AVAILABLE" && !r.isPaused(c) {
+			due[name], names = c, append(names, name)
 			r.pauseClaim(c)
 		}
-		if err := r.readAt(ctx, rse.RSE, claims); err != nil && ctx.Err() == nil {
-			r.pauseClaim(client.UnvouchedReplica{RSE: rse.RSE})
-			if !errors.Is(err, errNotRecorded) && !errors.Is(err, errElsewhere) {
-				r.cfg.Logger.Warn("unvouched replicas are not read; the mover tries again later", "rse", rse.RSE, "error", err)
+	}
+	if len(names) == 0 {
+		return err
+	}
+	files, err := r.listStored(ctx, rse, names)
+	if err != nil {
+		return err
+	}
+	reports := claimReports{verifiedBatch{rse: rse}, map[string]*verifiedBatch{}}
+	for i := range files {
+		f, c := &files[i], due[files[i].name()]
+		if reports.claims.isDue() || f.Bytes > largeFile {
+			if err := r.sendReports(ctx, &reports, due); err != nil {
+				return err
 			}
 		}
-	}
-	return tried, err
-}
-
-// readAt reads unvouched replicas at one RSE, and reports the correct ones. It returns an error if the storage or
-// the catalogue fails.
-func (r *claimReader) readAt(ctx context.Context, rse string, claims []client.UnvouchedReplica) error {
-	for _, c := range claims {
-		files, err := r.listStored(ctx, rse, []client.DIDName{{Scope: c.Scope, Name: c.Name}})
-		if err != nil {
-			return err
-		}
-		if len(files) == 0 {
-			continue
-		}
-		batch := verifiedBatch{rse: rse}
-		switch err = r.readClaim(ctx, &files[0], &batch); {
+		switch err = r.readClaim(ctx, f, &reports); {
 		case errors.Is(err, errStalled), ctx.Err() != nil:
-			return err
+			return errors.Join(err, r.sendReports(ctx, &reports, due))
 		case errors.Is(err, errElsewhere):
 		case err != nil && r.paused[c].length <= r.cfg.Idle: // the first time
 			r.cfg.Logger.Info("a replica stays unvouched", "file", c.Scope+":"+c.Name, "rse", rse, "claimant", c.Claimant, "error", err)
 		}
-		vouched, err := r.reportVerified(ctx, &batch)
-		if err != nil {
-			return err
-		}
-		r.found.vouched.Add(int64(vouched))
 	}
-	return nil
+	return r.sendReports(ctx, &reports, due)
 }
 
-// readClaim reads an unvouched replica, and adds it to the batch if it is right. Other content with a given Adler-32
+// claimReports collects the unvouched replicas that were right and, by RSE, the copies that they were compared with.
+type claimReports struct {
+	claims    verifiedBatch
+	witnesses map[string]*verifiedBatch
+}
+
+// sendReports reports the witnesses first, because they can give a file the MD5 that its unvouched replica must match.
+func (r *claimReader) sendReports(ctx context.Context, reports *claimReports, due map[client.DIDName]client.UnvouchedReplica) error {
+	for _, rse := range slices.Sorted(maps.Keys(reports.witnesses)) {
+		if err := r.sendVerified(ctx, reports.witnesses[rse]); err != nil {
+			return err
+		}
+	}
+	files := reports.claims.files
+	vouched, err := r.reportVerified(ctx, &reports.claims)
+	r.found.vouched.Add(int64(vouched))
+	if vouched == len(files) { // they have all left the list
+		for _, f := range files {
+			delete(r.paused, due[client.DIDName{Scope: f.Scope, Name: f.Name}])
+		}
+	}
+	return err
+}
+
+// readClaim reads an unvouched replica, and adds it to the reports if it is right. Other content with a given Adler-32
 // is easy to make, so a file without an MD5 is compared with a vouched copy, if one is within reach.
-func (scr *scrubber) readClaim(ctx context.Context, f *storedFile, batch *verifiedBatch) error {
+func (scr *scrubber) readClaim(ctx context.Context, f *storedFile, reports *claimReports) error {
 	replica, err := scr.replicas.Find(f.PFNs)
 	if err != nil {
 		return fmt.Errorf("%w: %w", errElsewhere, err)
@@ -186,20 +213,20 @@ func (scr *scrubber) readClaim(ctx context.Context, f *storedFile, batch *verifi
 			return fmt.Errorf("%w: it differs from the replica at %s", storage.ErrDamaged, others[i].RSE)
 		}
 		if !hasChecksum(&f.DeletionJob) {
-			batch.addFile(f, sums, true)
+			reports.claims.addFile(f, sums, true)
 			return nil
 		}
 		// The other replica may have come from a stranger too. Only the catalogue knows whether it can give the file an MD5.
-		witness := verifiedBatch{rse: others[i].RSE}
-		witness.addFile(&others[i], theirs, false)
-		if err := scr.sendVerified(ctx, &witness); err != nil {
-			return err
+		at := others[i].RSE
+		if reports.witnesses[at] == nil {
+			reports.witnesses[at] = &verifiedBatch{rse: at}
 		}
+		reports.witnesses[at].addFile(&others[i], theirs, false)
 	}
 	if !hasChecksum(&f.DeletionJob) {
 		return errors.New("the file has no checksum, and this mover can read no vouched copy to compare it with")
 	}
-	batch.addFile(f, sums, false)
+	reports.claims.addFile(f, sums, false)
 	return nil
 }
 

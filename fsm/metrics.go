@@ -32,6 +32,7 @@ type metrics struct {
 	sentBytes    prometheus.Counter
 	views        atomic.Int64  // number of open views
 	reads        atomic.Uint64 // reads of the store by closed views and by the scans of commands
+	keysRead     atomic.Uint64 // keys that closed views have read
 }
 
 func newMetrics() *metrics {
@@ -114,6 +115,7 @@ var (
 	appliedDesc = prometheus.NewDesc("dapple_fsm_applied_index", "Index of the last log entry applied to this node's catalogue.", nil, nil)
 	failedDesc  = prometheus.NewDesc("dapple_fsm_failed", "1 if the state machine has stopped after a failure.", nil, nil)
 	viewsDesc   = prometheus.NewDesc("dapple_fsm_views", "Read views that are open.", nil, nil)
+	keysDesc    = prometheus.NewDesc("dapple_fsm_keys_read_total", "Keys that closed read views have read from the store.", nil, nil)
 
 	levelFilesDesc = prometheus.NewDesc("dapple_pebble_level_files", "Tables in a level.", []string{"level"}, nil)
 	levelBytesDesc = prometheus.NewDesc("dapple_pebble_level_bytes", "Size of a level's tables.", []string{"level"}, nil)
@@ -159,7 +161,7 @@ func (c *collector) Describe(to chan<- *prometheus.Desc) {
 	for _, part := range c.m.stats.collectors() {
 		part.Describe(to)
 	}
-	for _, d := range []*prometheus.Desc{appliedDesc, failedDesc, viewsDesc, levelFilesDesc, levelBytesDesc} {
+	for _, d := range []*prometheus.Desc{appliedDesc, failedDesc, viewsDesc, keysDesc, levelFilesDesc, levelBytesDesc} {
 		to <- d
 	}
 	for i := range pebbleMetrics {
@@ -182,6 +184,7 @@ func (c *collector) Collect(to chan<- prometheus.Metric) {
 	gauge(appliedDesc, float64(c.m.AppliedIndex()))
 	gauge(failedDesc, failed)
 	gauge(viewsDesc, float64(c.m.stats.views.Load()))
+	to <- prometheus.MustNewConstMetric(keysDesc, prometheus.CounterValue, float64(c.m.stats.keysRead.Load()))
 	live, err := c.m.stores.acquire()
 	if err != nil {
 		return

@@ -24,11 +24,14 @@ type dbReader struct {
 	gaps      gaps.Set // known empty ranges of the live store; only apply uses them
 	// gets and scans count the searches in the store.
 	gets, scans uint64
+	// keys counts the keys that lookups have asked for, and that scans have visited.
+	keys uint64
 }
 
 var _ kv.View = (*dbReader)(nil)
 
 func (r *dbReader) Get(key []byte) ([]byte, bool, error) {
+	r.keys++
 	if err := r.releaseValue(); err != nil {
 		return nil, false, err
 	}
@@ -159,6 +162,7 @@ func (r *dbReader) visitAll(iter *pebble.Iterator, visit func(key, value []byte)
 		if r.stop != nil && r.stop.Load() {
 			return ErrClosed
 		}
+		r.keys++
 		value, err := iter.ValueAndErr()
 		if err != nil {
 			return err

@@ -69,6 +69,7 @@ func (v *View) Close() error {
 	}
 	err := errors.Join(v.reader.done(), v.snapshot.release())
 	v.snapshot = nil
+	v.stats.keysRead.Add(v.reader.keys)
 	v.stats.views.Add(-1)
 	v.stats.reads.Add(v.reader.gets + v.reader.scans)
 	return err

@@ -272,6 +272,9 @@ func (n *Node) fail(err error) {
 // Ready returns nil if the node can serve reads and writes, and otherwise the reason why it cannot.
 func (n *Node) Ready(ctx context.Context) error { return n.cluster.Ready(ctx) }
 
+// StoreMetrics returns the metrics of the state machine and its store, which are much cheaper to collect than all of /metrics.
+func (n *Node) StoreMetrics() prometheus.Collector { return n.machine.Collector() }
+
 // readyInterval is the interval at which awaitReady checks whether the node has caught up.
 const readyInterval = 500 * time.Millisecond
 

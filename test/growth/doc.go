@@ -6,4 +6,7 @@
 //
 // The cost is the memory that the process allocates. With -long, the tests use larger sizes and also judge processor time,
 // which finds loops that allocate nothing. No check uses wall time.
+//
+// A further test counts the keys that each read route, page and read-only command needs. The count must not rise with
+// unrelated records, unless the answer is about the whole catalogue or scope, or the read is a search without an index.
 package growth

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/node"
 )
 
 type object = map[string]any
@@ -21,6 +22,7 @@ type object = map[string]any
 // world is a node in this process, so that its allocations can be counted.
 type world struct {
 	t      *testing.T
+	node   *node.Node
 	base   string
 	web    *http.Client
 	tokens map[string]string // by account
@@ -47,7 +49,8 @@ func newWorld(t *testing.T) *world {
 	if testing.Short() {
 		t.Skip("the race detector changes what is allocated")
 	}
-	w := &world{t: t, base: testcluster.Start(t, 1).URLs()[0], tokens: map[string]string{}}
+	cluster := testcluster.Start(t, 1)
+	w := &world{t: t, node: cluster.Node(0), base: cluster.URLs()[0], tokens: map[string]string{}}
 	w.web = &http.Client{
 		Timeout: 5 * time.Minute, Transport: &http.Transport{DisableCompression: true},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },

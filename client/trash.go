@@ -5,6 +5,9 @@ import (
 	"iter"
 	"net/http"
 	"net/url"
+	"slices"
+	"strconv"
+	"strings"
 )
 
 // TrashEntry is a file that a mover has moved to the trash of its RSE.
@@ -54,18 +57,48 @@ const (
 // TrashQuery selects entries of the trash. Empty fields select everything, and Name needs Scope.
 type TrashQuery struct {
 	RSEExpression, Scope, Name string
+	// Prefix is the beginning of the names in Scope, and DeletedBy an account. Nodes before 0.4.0 ignore both.
+	Prefix, DeletedBy string
+}
+
+func (q TrashQuery) values() url.Values {
+	query := url.Values{}
+	for key, value := range map[string]string{"rse_expression": q.RSEExpression, "scope": q.Scope, "name": q.Name, "prefix": q.Prefix, "deleted_by": q.DeletedBy} {
+		if value != "" {
+			query.Set(key, value)
+		}
+	}
+	return query
 }
 
 // ListTrash lists the entries that the account may see, the oldest first. With a scope, they are in
 // the order of their names.
 func (c *Client) ListTrash(ctx context.Context, q TrashQuery) iter.Seq2[TrashEntry, error] {
-	query := url.Values{}
-	for key, value := range map[string]string{"rse_expression": q.RSEExpression, "scope": q.Scope, "name": q.Name} {
-		if value != "" {
-			query.Set(key, value)
+	return lines[TrashEntry](ctx, c, request{method: http.MethodGet, path: "/trash", query: q.values()})
+}
+
+// trashIDsPerQuery keeps a URL within the limits of common proxies.
+const trashIDsPerQuery = 200
+
+// FindTrash returns, by their ids, those entries of a query that have one of some ids.
+func (c *Client) FindTrash(ctx context.Context, q TrashQuery, ids []uint64) (map[uint64]TrashEntry, error) {
+	found := map[uint64]TrashEntry{}
+	for some := range slices.Chunk(ids, trashIDsPerQuery) {
+		query, texts := q.values(), make([]string, len(some))
+		for i, id := range some {
+			texts[i] = strconv.FormatUint(id, 10)
+		}
+		query.Set("id", strings.Join(texts, ","))
+		for e, err := range lines[TrashEntry](ctx, c, request{method: http.MethodGet, path: "/trash", query: query}) {
+			if err != nil {
+				return nil, err
+			}
+			if slices.Contains(some, e.ID) { // nodes before 0.4.0 send all entries
+				found[e.ID] = e
+			}
 		}
 	}
-	return lines[TrashEntry](ctx, c, request{method: http.MethodGet, path: "/trash", query: query})
+	return found, nil
 }
 
 // MaxTrashIDs is the maximum number of entries that one call of RestoreTrash or EmptyTrash may

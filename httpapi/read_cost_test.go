@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
@@ -54,7 +55,7 @@ func TestReadsOfAnRSEEndAtItsLastReplica(t *testing.T) {
 	require.Empty(t, body)
 }
 
-func TestRulesAreReadOnceForAllSubscriptions(t *testing.T) {
+func TestRulesAreReadAtMostOnceForAllSubscriptions(t *testing.T) {
 	ts, _ := ruleServer(t)
 	const subscriptions, rules = 10, 30
 	for i := range subscriptions {
@@ -65,6 +66,11 @@ func TestRulesAreReadOnceForAllSubscriptions(t *testing.T) {
 	}
 	body, records := ts.scannedBy("/subscriptions/root/rules/states")
 	require.Equal(t, subscriptions, strings.Count(body, "\n"))
+	require.Less(t, records, int64(rules))
+
+	kv.PutIndexProgress(ts.Store.Tx, kv.SystemIndexes, nil, false) // as after an upgrade
+	scanned, records := ts.scannedBy("/subscriptions/root/rules/states")
+	require.Equal(t, body, scanned)
 	require.Greater(t, records, int64(rules))
 	require.Less(t, records, int64(3*rules))
 }

@@ -94,6 +94,7 @@ func Check(v kv.View) error {
 		{kv.TableDIDRule, c.checkDIDRule},
 		{kv.TableRuleEnd, c.checkRuleEnd},
 		{kv.TableRuleWake, c.checkRuleWake},
+		{kv.TableRuleIndex, c.checkRuleIndex},
 		{kv.TableDatasetLock, c.checkDatasetLock},
 		{kv.TableDatasetLock, c.checkLockIndexed},
 		{kv.TableRSELock, c.checkRSELock},
@@ -124,6 +125,7 @@ func Check(v kv.View) error {
 		{kv.TableTrashDue, c.trashIndexCheck(kv.TableTrashDue)},
 		{kv.TableTrashName, c.trashIndexCheck(kv.TableTrashName)},
 		{kv.TableTrashPath, c.trashIndexCheck(kv.TableTrashPath)},
+		{kv.TableTrashAccount, c.trashIndexCheck(kv.TableTrashAccount)},
 		{kv.TableTrashSize, c.checkTrashSize},
 		{kv.TableTrashSnapshot, c.checkTrashSnapshot},
 	} {

@@ -37,6 +37,16 @@ func (c *invariants) checkRuleIndexes(r *rule.Rule) {
 	if r.Wake != 0 {
 		c.requireValue(append(kv.TimeKey(kv.TableRuleWake, r.Wake), number...), nil, "the index of rules that wake")
 	}
+	if mustGet(kv.IndexCovers(c.v, append([]byte{kv.TableRule}, number...))) {
+		for _, key := range r.IndexKeys() {
+			c.requireValue(key, nil, "the index of rules")
+		}
+	}
+}
+
+func (c *invariants) checkRuleIndex(key, value []byte) {
+	number, _ := mustGet2(kv.ParseNumber(key[max(len(key)-8, 0):]))
+	requireAmong(c.mustRule(number).IndexKeys(), kv.TableRuleIndex, key, value)
 }
 
 // willExpire reports whether a rule expires at its expiry time. It does not if it is locked, waits for

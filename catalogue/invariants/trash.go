@@ -21,6 +21,11 @@ func (c *invariants) checkTrashEntry(key, value []byte) {
 	for _, index := range e.IndexKeys() {
 		c.requireValue(index, nil, "an index of the trash")
 	}
+	if mustGet(kv.IndexCovers(c.v, trash.Key(id))) {
+		for _, index := range e.AccountKeys() {
+			c.requireValue(index, nil, "the index of the trash by account")
+		}
+	}
 	_, found := mustGet2(c.v.Get(trash.SnapshotKey(id)))
 	require(found == e.IsReplica(), "it has a snapshot: %t, and was a replica: %t", found, e.IsReplica())
 }
@@ -35,10 +40,17 @@ func (c *invariants) trashEntryOf(key []byte) *trash.Entry {
 
 func (c *invariants) trashIndexCheck(table byte) func(key, value []byte) {
 	return func(key, value []byte) {
-		whole, keys := append([]byte{table}, key...), c.trashEntryOf(key).IndexKeys()
-		require(slices.ContainsFunc(keys[:], func(k []byte) bool { return bytes.Equal(k, whole) }), "the entry belongs elsewhere")
-		requireCanonical(value, nil)
+		e := c.trashEntryOf(key)
+		keys := e.IndexKeys()
+		requireAmong(append(e.AccountKeys(), keys[:]...), table, key, value)
 	}
+}
+
+// requireAmong checks that an entry of an index is one of those that its record should have.
+func requireAmong(keys [][]byte, table byte, key, value []byte) {
+	whole := append([]byte{table}, key...)
+	require(slices.ContainsFunc(keys, func(k []byte) bool { return bytes.Equal(k, whole) }), "the entry belongs elsewhere")
+	requireCanonical(value, nil)
 }
 
 func (c *invariants) checkTrashSize(key, _ []byte) {

@@ -101,6 +101,9 @@ const (
 	// waits.
 	TableTurn byte = 0x6c
 
+	// TableRuleIndex has the rules by account, state, subscription and RSE, since kv.Level11: letter(1) value number(8) -> nothing.
+	TableRuleIndex byte = 0xc8
+
 	TableWaitingRule byte = 0xb6 // account id(4) number(8) -> nothing; rules that wait for approval, since kv.Level10
 	TableComparing   byte = 0xb7 // key of TableUnmatched or TableEdited -> the subscription to compare next, since kv.Level10
 
@@ -127,6 +130,7 @@ const (
 	TableTrashSize     byte = 0xa4 // rse id(4) -> files and bytes
 	TableTrashSnapshot byte = 0xa5 // id(8) -> the DID with its metadata and datasets, as it was
 	TableTrashPath     byte = 0xa6 // rse id(4) plain path 0 id(8) -> nothing
+	TableTrashAccount  byte = 0xc9 // owner or deleter(1) account id(4) id(8) -> nothing, since kv.Level11
 
 	TableAccountUsage byte = 0x70 // account id(4) rse id(4) -> files and bytes that rules of the account lock
 	TableLocalLimit   byte = 0x71 // account id(4) rse id(4) -> bytes

@@ -45,7 +45,7 @@ func IndexDatasetLock(tx kv.Writer, key, value []byte) error {
 
 // reindexDatasetLock moves the entries of a lock in the index by RSE.
 func (s *settler) reindexDatasetLock(key []byte, from, to []uint32) {
-	if !s.indexesLocks {
+	if !s.level11 {
 		return
 	}
 	for _, rse := range from {

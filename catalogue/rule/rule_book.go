@@ -16,14 +16,15 @@ import (
 type ruleBook struct {
 	tx changes.Tx
 	at kv.Stamp
-	// level10 is set if the cluster has reached kv.Level10.
-	level10 bool
+	// level10 and level11 are set if the cluster has reached kv.Level10 and kv.Level11.
+	level10, level11 bool
 
 	rules          map[uint64]*Rule             // by number; nil for a removed rule
 	order          []*Rule                      // in the order of first access
 	oldStates      map[uint64]command.RuleState // states before the command; a new rule has none
 	edited         map[uint64]bool              // rules with changed options
 	oldWaitingKeys map[uint64][]byte            // keys in kv.TableWaitingRule before the command
+	oldIndexKeys   map[uint64][][]byte          // keys in kv.TableRuleIndex before the command
 
 	above          did.Ancestors
 	onDIDs         map[kv.Ref][]*Rule         // cache of rulesOn, for collections
@@ -62,6 +63,12 @@ func (b *ruleBook) rule(number uint64) (*Rule, error) {
 			b.oldWaitingKeys = map[uint64][]byte{}
 		}
 		b.oldWaitingKeys[number] = waitingKey(r)
+	}
+	if b.level11 {
+		if b.oldIndexKeys == nil {
+			b.oldIndexKeys = map[uint64][][]byte{}
+		}
+		b.oldIndexKeys[number] = r.IndexKeys()
 	}
 	b.trackRule(r)
 	return r, nil
@@ -176,6 +183,9 @@ func (b *ruleBook) writeRules() error {
 	}
 	for _, r := range b.order {
 		b.indexWaiting(r.Number, b.rules[r.Number])
+		if b.level11 {
+			replaceIndexKeys(b.tx, b.oldIndexKeys[r.Number], b.rules[r.Number].IndexKeys())
+		}
 		if b.rules[r.Number] != nil {
 			b.noteChange(r)
 			putRule(b.tx, r)

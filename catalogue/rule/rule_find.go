@@ -88,13 +88,16 @@ func FindID(v kv.View, id [16]byte) (*Rule, bool, error) {
 // All returns every rule, the oldest first.
 func All(v kv.View) iter.Seq2[*Rule, error] {
 	low := []byte{kv.TableRule}
-	return kv.Records(v, low, kv.PrefixEnd(low), func(key, value []byte) (*Rule, error) {
-		number, _, err := kv.ParseNumber(key[1:])
-		if err != nil {
-			return nil, err
-		}
-		return ParseRecord(number, value)
-	})
+	return kv.Records(v, low, kv.PrefixEnd(low), parseStored)
+}
+
+// parseStored decodes a rule from its key and its value.
+func parseStored(key, value []byte) (*Rule, error) {
+	number, _, err := kv.ParseNumber(key[1:])
+	if err != nil {
+		return nil, err
+	}
+	return ParseRecord(number, value)
 }
 
 // OfDID returns the rules of a DID itself, not those of collections above it, the oldest first.

@@ -9,6 +9,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/idset"
 )
 
 // Listed is a rule for a listing, with the names of its scope and account.
@@ -80,31 +82,32 @@ type Where struct {
 	ID, Scope, Name string
 	// RSE selects the rules that have locks at this RSE, or have chosen it for the future files of a dataset.
 	RSE string
+	// Account is the name of the owner, and Subscription the id of a subscription.
+	Account, Subscription string
+	State                 command.RuleState
 }
 
 // Select returns the rules that match w, except those that are ending. The rules of one DID come oldest first.
 func Select(v kv.View, w Where) iter.Seq2[*Rule, error] {
 	return kv.Rows(func(yield func(*Rule) bool) error {
-		fits := func(*Rule) (bool, error) { return true, nil }
+		var element uint32
 		if w.RSE != "" {
-			element, err := rse.GetShared(v, w.RSE)
+			found, err := rse.GetShared(v, w.RSE)
 			if err != nil {
 				return err
 			}
-			fits = func(r *Rule) (bool, error) { return r.usesRSE(v, element.ID) }
+			element = found.ID
 		}
-		rules, err := w.candidateRules(v)
+		rules, err := w.candidateRules(v, element)
 		if err != nil || rules == nil {
 			return err
 		}
+		names := NewNames(v)
 		for r, err := range rules {
 			if err != nil {
 				return err
 			}
-			if r.Ending {
-				continue
-			}
-			if fit, err := fits(r); err != nil {
+			if fit, err := w.matchesRule(names, r, element); err != nil {
 				return err
 			} else if fit && !yield(r) {
 				return nil
@@ -112,6 +115,22 @@ func Select(v kv.View, w Where) iter.Seq2[*Rule, error] {
 		}
 		return nil
 	})
+}
+
+// matchesRule checks the conditions that candidateRules may not have applied. element is the number of the RSE, or 0.
+func (w Where) matchesRule(names *Names, r *Rule, element uint32) (bool, error) {
+	if r.Ending || w.State != 0 && r.State != w.State || w.Subscription != "" && r.Subscription != w.Subscription {
+		return false, nil
+	}
+	if w.Account != "" {
+		if owner, err := names.Account(r.Account); err != nil || owner != w.Account {
+			return false, err
+		}
+	}
+	if element == 0 {
+		return true, nil
+	}
+	return r.usesRSE(names.v, element)
 }
 
 // usesRSE reports whether the rule locks files at an RSE, or has chosen the RSE for the future files of a dataset.
@@ -135,7 +154,7 @@ func (r *Rule) usesRSE(v kv.View, element uint32) (bool, error) {
 }
 
 // candidateRules returns the rules in the narrowest index that w allows, or nil if no rule can match.
-func (w Where) candidateRules(v kv.View) (iter.Seq2[*Rule, error], error) {
+func (w Where) candidateRules(v kv.View, element uint32) (iter.Seq2[*Rule, error], error) {
 	if digits, begins := strings.CutSuffix(w.ID, "*"); begins {
 		return rulesWithIDPrefix(v, digits), nil
 	}
@@ -148,7 +167,8 @@ func (w Where) candidateRules(v kv.View) (iter.Seq2[*Rule, error], error) {
 		return func(yield func(*Rule, error) bool) { yield(r, nil) }, nil
 	}
 	if w.Scope == "" {
-		return All(v), nil
+		sets, err := w.indexedSets(v, element)
+		return idset.Records(v, []byte{kv.TableRule}, sets, parseStored), err
 	}
 	scope, found, err := account.FindScopeID(v, w.Scope)
 	if err != nil || !found {

@@ -14,8 +14,6 @@ type commandState struct {
 	*ruleBook
 	// level9 is set if the cluster has reached kv.Level9.
 	level9 bool
-	// indexesLocks is set if the cluster has the index of dataset locks by RSE.
-	indexesLocks bool
 	// budget is the number of files that the command may still examine. The remaining work stays in kv.TableUnsettled.
 	budget int
 	// strict makes the command refuse a new rule that cannot be satisfied, instead of creating a stuck rule.
@@ -49,8 +47,9 @@ type settler struct {
 
 func newSettler(tx changes.Tx, at kv.Stamp, files int) (*settler, error) {
 	level, err := kv.FeatureLevel(tx)
-	c := &commandState{ruleBook: newRuleBook(tx, at), level9: level >= kv.Level9, indexesLocks: level >= kv.Level11, budget: files, sizeWork: newSizeWork()}
+	c := &commandState{ruleBook: newRuleBook(tx, at), level9: level >= kv.Level9, budget: files, sizeWork: newSizeWork()}
 	s := &settler{commandState: c, selector: newRSESelector(c), queue: settleQueue{commandState: c}, immobile: map[uint64]bool{}}
+	s.level11 = level >= kv.Level11
 	if s.level10 = level >= kv.Level10; s.level10 && err == nil {
 		s.rulesAboveLimit, err = share.RulesAbove.In(tx)
 	}

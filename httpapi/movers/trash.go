@@ -1,11 +1,8 @@
 package movers
 
 import (
-	"cmp"
 	"fmt"
-	"iter"
 
-	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/job"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
@@ -82,74 +79,14 @@ func newTrashAnswer(v kv.View, e *trash.Entry, element *rse.RSE) (a trashAnswer,
 	return a, err
 }
 
-// trashFilter selects the entries of some RSEs that an account may see.
-type trashFilter struct {
-	issuer *account.Account
-	rses   map[uint32]*rse.RSE
-	// whole holds the RSEs at which the account may see all entries, not only its own.
-	whole map[uint32]bool
-}
-
-func newTrashFilter(v kv.View, issuer, expression string) (f trashFilter, err error) {
-	f = trashFilter{rses: map[uint32]*rse.RSE{}, whole: map[uint32]bool{}}
-	if f.issuer, err = account.GetActive(v, issuer); err != nil {
-		return f, err
-	}
-	var selected []*rse.RSE
-	if expression == "" {
-		selected, err = kv.Collect(rse.AllShared(v))
-	} else {
-		selected, err = rse.ResolveExpression(v, expression)
-	}
-	if err != nil {
-		return f, err
-	}
-	for _, element := range selected {
-		manages, err := trash.Manages(v, issuer, element)
-		moves, other := account.MayMove(v, issuer, element)
-		if err := cmp.Or(err, other); err != nil {
-			return f, err
-		}
-		f.rses[element.ID], f.whole[element.ID] = element, manages || moves
-	}
-	return f, nil
-}
-
-func (f *trashFilter) shows(v kv.View, e *trash.Entry) (bool, error) {
-	if f.rses[e.RSE] == nil || f.whole[e.RSE] {
-		return f.whole[e.RSE], nil
-	}
-	return e.IsOwnedBy(v, f.issuer)
-}
-
-// entries returns the candidate trash entries for a query, using the narrowest index.
-func (f *trashFilter) entries(v kv.View, scope, name string) (iter.Seq2[*trash.Entry, error], error) {
-	if scope != "" {
-		s, err := account.GetScope(v, scope)
-		if err != nil {
-			return nil, err
-		}
-		return trash.Named(v, kv.Ref{Scope: s.ID, Name: name}, 0), nil
-	}
-	if name != "" {
-		return nil, command.Errorf(command.CodeInvalidValue, "'name' needs 'scope'")
-	}
-	for id := range f.rses {
-		if len(f.rses) == 1 {
-			return trash.At(v, id), nil
-		}
-	}
-	return trash.All(v), nil
-}
-
 // listTrash handles GET /trash.
 func listTrash(req *edge.Request) {
 	req.ReadLines(func(v state.View, line func(value any) error) error {
-		filter, err := newTrashFilter(v, req.Issuer(), req.Query("rse_expression"))
+		filter, err := newTrashFilter(v, req)
 		if err != nil {
 			return err
 		}
-		entries, err := filter.entries(v, req.Query("scope"), req.Query("name"))
+		entries, err := filter.listCandidates(v)
 		if err != nil {
 			return err
 		}

@@ -8,6 +8,9 @@ paths:
         - {name: rse_expression, in: query, schema: {type: string}, description: An RSE expression. The default is all RSEs.}
         - {name: scope, in: query, schema: {type: string}}
         - {name: name, in: query, schema: {type: string}, description: Needs `scope`.}
+        - {name: prefix, in: query, schema: {type: string}, description: Only names that begin with this text. Needs `scope`.}
+        - {name: id, in: query, schema: {type: string}, description: 'Only these entries, separated by commas. An id that is not in the trash is skipped.'}
+        - {name: deleted_by, in: query, schema: {type: string}, description: Only the files that this account has deleted.}
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
         - {$ref: '#/components/parameters/Limit'}

@@ -31,6 +31,13 @@ func readFilters(query url.Values) (where rule.Where, filters []ruleFilter, err 
 	if scope := query.Get("scope"); !strings.Contains(scope, "*") {
 		where.Scope, where.Name = scope, query.Get("name")
 	}
+	if owner := query.Get("account"); !strings.Contains(owner, "*") {
+		where.Account = owner
+	}
+	if state, given := command.ParseRuleState(query.Get("state")); given {
+		where.State = state
+	}
+	where.Subscription = query.Get("subscription_id")
 	return where, filters, nil
 }
 

@@ -224,20 +224,24 @@ func countRulesOfSubscriptions(req *edge.Request) {
 	})
 }
 
-// ruleStates counts the rules in each state, by the id of their subscription. It reads all rules when it is first used.
+// ruleStates counts the rules in each state, by the id of their subscription. Until the index of rules is complete, it
+// reads all rules when it is first used.
 type ruleStates map[string]map[command.RuleState]int
 
 func (all *ruleStates) countsFor(v state.View, id string) (map[command.RuleState]int, error) {
-	if *all != nil {
+	var where rule.Where
+	switch indexed, err := kv.Indexed(v); {
+	case err != nil:
+		return nil, err
+	case indexed:
+		where.Subscription = id
+	case *all != nil:
 		return (*all)[id], nil
 	}
 	*all = ruleStates{}
-	for r, err := range rule.All(v) {
+	for r, err := range rule.Select(v, where) {
 		if err != nil {
 			return nil, err
-		}
-		if r.Ending {
-			continue
 		}
 		if (*all)[r.Subscription] == nil {
 			(*all)[r.Subscription] = map[command.RuleState]int{}
@@ -286,13 +290,9 @@ func eachRuleOf(v state.View, owner, name string, visit func(r *rule.Rule) error
 	if err != nil {
 		return err
 	}
-	id := s.IDString()
-	for r, err := range rule.All(v) {
+	for r, err := range rule.Select(v, rule.Where{Subscription: s.IDString()}) {
 		if err != nil {
 			return err
-		}
-		if r.Subscription != id || r.Ending {
-			continue
 		}
 		if err := visit(r); err != nil {
 			return err

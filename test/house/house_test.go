@@ -35,6 +35,7 @@ var imports = map[string][]string{
 	},
 
 	"catalogue/internal/metaindex": {"catalogue/kv"},
+	"internal/catalogue/idset":     {"catalogue/kv"},
 	"internal/catalogue/rseindex":  {"catalogue/kv"},
 	"catalogue/internal/graph":     {"catalogue/kv", "catalogue/did"},
 
@@ -50,7 +51,7 @@ var imports = map[string][]string{
 		"catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/rule", "command", "internal/catalogue/share",
 	},
 	"catalogue/rule": {
-		"catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did",
+		"internal/catalogue/idset", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did",
 		"catalogue/limit", "catalogue/transfer", "catalogue/internal/custody", "command", "internal/catalogue/share",
 	},
 	"catalogue/job": {
@@ -79,10 +80,10 @@ var imports = map[string][]string{
 	"cluster/internal/clock":        {},
 	"cluster/internal/addressbook":  {},
 	"internal/catalogue/storedpath": {"catalogue/kv", "catalogue/names", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
-	"internal/catalogue/trash":      {"catalogue/kv", "catalogue/names", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
+	"internal/catalogue/trash":      {"internal/catalogue/idset", "catalogue/kv", "catalogue/names", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
 	"internal/catalogue/rewind":     {"internal/catalogue/trash", "catalogue/kv", "catalogue/account", "catalogue/did", "catalogue/rse", "catalogue/rule", "catalogue/transfer", "command"},
 
-	"internal/catalogue/indexes": {"internal/catalogue/rseindex", "catalogue", "catalogue/changes", "catalogue/kv", "catalogue/did", "catalogue/rse", "catalogue/rule", "command"},
+	"internal/catalogue/indexes": {"internal/catalogue/trash", "internal/catalogue/rseindex", "catalogue", "catalogue/changes", "catalogue/kv", "catalogue/did", "catalogue/rse", "catalogue/rule", "command"},
 	"internal/catalogue/upgrade": {
 		"catalogue", "catalogue/kv", "catalogue/did", "catalogue/rse", "catalogue/rule", "catalogue/subscription", "command",
 	},
@@ -153,7 +154,7 @@ var imports = map[string][]string{
 		"httpapi/auth", "httpapi/edge", "httpapi/rucio", "httpapi/rules", "httpapi/state", "catalogue/kv", "catalogue/names", "catalogue/account",
 		"catalogue/rse", "catalogue/did", "catalogue/exchange", "command",
 	},
-	"httpapi/movers": {"internal/catalogue/trash", "internal/catalogue/storedpath", "catalogue/kv", "catalogue/account", "catalogue/rse", "httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue/did", "catalogue/query", "catalogue/job", "catalogue/transfer", "command"},
+	"httpapi/movers": {"internal/catalogue/idset", "internal/catalogue/trash", "internal/catalogue/storedpath", "catalogue/kv", "catalogue/account", "catalogue/rse", "httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue/did", "catalogue/query", "catalogue/job", "catalogue/transfer", "command"},
 	"httpapi/dumps": {
 		"httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue", "catalogue/query", "catalogue/kv", "catalogue/account", "catalogue/rse",
 		"catalogue/did", "dump",

@@ -14,6 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/rseindex"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
 // source is a table whose records have index entries. The function add writes the entries of one record, which may
@@ -27,7 +28,9 @@ type source struct {
 func listSources(files *fileEntries) []source {
 	return []source{
 		{kv.TableDID, files.add},
+		{kv.TableRule, rule.IndexRecord},
 		{kv.TableDatasetLock, rule.IndexDatasetLock},
+		{kv.TableTrash, trash.IndexRecord},
 	}
 }
 

@@ -192,7 +192,10 @@ func Put(tx kv.Writer, e *Entry) error {
 	e.Count(&size, 1)
 	rse.PutTrashSize(tx, e.RSE, size)
 	Replace(tx, was, e)
-	return nil
+	if was != nil {
+		return nil
+	}
+	return e.changeAccountKeys(tx, func(key []byte) { tx.Put(key, nil) })
 }
 
 // Replace stores an entry and its indexes, but does not count it. was is nil for a new entry.
@@ -227,5 +230,5 @@ func Delete(tx kv.Writer, e *Entry) error {
 	}
 	tx.Delete(SnapshotKey(e.ID))
 	tx.Delete(Key(e.ID))
-	return nil
+	return e.changeAccountKeys(tx, tx.Delete)
 }

@@ -9,13 +9,19 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/idset"
 )
 
 const idBytes = 8
 
 // indexed returns the entries of a range of an index.
 func indexed(v kv.View, low, high []byte) iter.Seq2[*Entry, error] {
-	return kv.Records(v, low, high, func(key, _ []byte) (*Entry, error) {
+	return kv.Records(v, low, high, entryLoader(v))
+}
+
+// entryLoader returns a function that loads the entry whose ID ends a key.
+func entryLoader(v kv.View) func(key, _ []byte) (*Entry, error) {
+	return func(key, _ []byte) (*Entry, error) {
 		id, _, err := kv.ParseNumber(key[max(len(key)-idBytes, 0):])
 		if err != nil {
 			return nil, err
@@ -25,26 +31,29 @@ func indexed(v kv.View, low, high []byte) iter.Seq2[*Entry, error] {
 			err = fmt.Errorf("%w: an index of the trash has entry %d, which does not exist", kv.ErrRecord, id)
 		}
 		return e, err
-	})
+	}
 }
 
-// All returns all entries, the oldest first.
-func All(v kv.View) iter.Seq2[*Entry, error] {
-	table := []byte{kv.TableTrash}
-	return indexed(v, table, kv.PrefixEnd(table))
+// All returns the entries whose ids are in all sets, the oldest first.
+func All(v kv.View, sets ...idset.Set) iter.Seq2[*Entry, error] {
+	return idset.Records(v, []byte{kv.TableTrash}, sets, entryLoader(v))
 }
 
-// At returns the entries at an RSE, the oldest first.
-func At(v kv.View, element uint32) iter.Seq2[*Entry, error] {
-	prefix := kv.IDKey(kv.TableTrashAge, element)
+// At is like All for the entries at an RSE.
+func At(v kv.View, element uint32, sets ...idset.Set) iter.Seq2[*Entry, error] {
+	return idset.Records(v, kv.IDKey(kv.TableTrashAge, element), sets, entryLoader(v))
+}
+
+// WithPrefix returns the entries of a scope whose names begin with a text, in the order of their names.
+func WithPrefix(v kv.View, start kv.Ref) iter.Seq2[*Entry, error] {
+	prefix := kv.AppendRef([]byte{kv.TableTrashName}, start)
 	return indexed(v, prefix, kv.PrefixEnd(prefix))
 }
 
 // Named returns the entries of a file from an ID on, the oldest first. Without a name, it returns all of the scope.
 func Named(v kv.View, file kv.Ref, from uint64) iter.Seq2[*Entry, error] {
 	if file.Name == "" {
-		prefix := kv.IDKey(kv.TableTrashName, file.Scope)
-		return indexed(v, prefix, kv.PrefixEnd(prefix))
+		return WithPrefix(v, file)
 	}
 	return indexed(v, kv.AppendNumber(namePrefix(file), from), kv.PrefixEnd(namePrefix(file)))
 }

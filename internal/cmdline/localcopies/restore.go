@@ -145,7 +145,7 @@ func (r *Restore) Wait(ctx context.Context) error {
 		if err := w.restoreOwn(ctx, rses, r.AtServers); err != nil {
 			return err
 		}
-		if err := r.updateStates(ctx, rses); err != nil {
+		if err := r.updateStates(ctx); err != nil {
 			return err
 		}
 		if rses = r.waitingRSEs(); len(rses) == 0 {
@@ -171,16 +171,17 @@ func (r *Restore) waitingRSEs() []string {
 	return slices.Sorted(maps.Keys(rses))
 }
 
-// updateStates compares the accepted entries with those that are left in the trash of some RSEs.
-func (r *Restore) updateStates(ctx context.Context, rses []string) error {
-	left := map[uint64]client.TrashEntry{}
-	for _, rse := range rses {
-		for e, err := range r.Client.ListTrash(ctx, client.TrashQuery{RSEExpression: rse}) {
-			if err != nil {
-				return err
-			}
-			left[e.ID] = e
+// updateStates reads the accepted entries that were still waiting.
+func (r *Restore) updateStates(ctx context.Context) error {
+	var waiting []uint64
+	for i := range r.Accepted {
+		if e := &r.Accepted[i]; e.State == client.TrashRestoring {
+			waiting = append(waiting, e.ID)
 		}
+	}
+	left, err := r.Client.FindTrash(ctx, client.TrashQuery{}, waiting)
+	if err != nil {
+		return err
 	}
 	for i := range r.Accepted {
 		e := &r.Accepted[i]

@@ -1,10 +1,12 @@
 package trashcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"iter"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -59,16 +61,47 @@ func (s *selection) isEverything() bool {
 	return s.RSE == "" && s.Since == 0 && s.By == "" && s.Rule == "" && len(s.Files) == 0
 }
 
-// buildQuery returns the narrowest query that has the entries of all targets.
-func (s *selection) buildQuery(targets []target) client.TrashQuery {
-	q := client.TrashQuery{RSEExpression: s.RSE}
-	if len(targets) > 0 && !slices.ContainsFunc(targets, func(t target) bool { return t.scope != targets[0].scope }) {
-		q.Scope = targets[0].scope
-	}
-	if len(targets) == 1 && !targets[0].isPrefix {
-		q.Name = targets[0].name
+// buildQuery returns the query for the flags and a target that is no id. The zero target selects all files.
+func (s *selection) buildQuery(t target) client.TrashQuery {
+	q := client.TrashQuery{RSEExpression: s.RSE, DeletedBy: s.By, Scope: t.scope, Name: t.name}
+	if t.isPrefix {
+		q.Name, q.Prefix = "", t.name
 	}
 	return q
+}
+
+// listCandidates lists at least the entries of the targets: by name if all targets are in one scope, else the oldest first.
+func (s *selection) listCandidates(ctx context.Context, api *client.Client, targets []target) (iter.Seq2[client.TrashEntry, error], error) {
+	if len(targets) == 0 {
+		return api.ListTrash(ctx, s.buildQuery(target{})), nil
+	}
+	inOneScope := !slices.ContainsFunc(targets, func(t target) bool { return t.id != 0 || t.scope != targets[0].scope })
+	if inOneScope && len(targets) == 1 {
+		return api.ListTrash(ctx, s.buildQuery(targets[0])), nil
+	}
+	found, ids := map[uint64]client.TrashEntry{}, []uint64(nil)
+	for _, t := range targets {
+		if t.id != 0 {
+			ids = append(ids, t.id)
+			continue
+		}
+		for e, err := range api.ListTrash(ctx, s.buildQuery(t)) {
+			if answer := (*client.Error)(nil); errors.As(err, &answer) && answer.Class == "ScopeNotFound" && !inOneScope {
+				break
+			} else if err != nil {
+				return nil, err
+			}
+			found[e.ID] = e
+		}
+	}
+	numbered, err := api.FindTrash(ctx, s.buildQuery(target{}), ids)
+	maps.Copy(found, numbered)
+	return cli.Each(slices.SortedFunc(maps.Values(found), func(a, b client.TrashEntry) int {
+		if inOneScope && a.Name != b.Name {
+			return strings.Compare(a.Name, b.Name)
+		}
+		return cmp.Compare(a.ID, b.ID)
+	})), err
 }
 
 func (s *selection) passesFlags(e *client.TrashEntry, now time.Time) bool {
@@ -93,7 +126,11 @@ func (s *selection) visitEntries(ctx context.Context, api *client.Client, mustMa
 			return err
 		}
 	}
-	for e, err := range api.ListTrash(ctx, s.buildQuery(targets)) {
+	entries, err := s.listCandidates(ctx, api, targets)
+	if err != nil {
+		return explainOldNode(ctx, api, err)
+	}
+	for e, err := range entries {
 		if err != nil {
 			return explainOldNode(ctx, api, err)
 		}

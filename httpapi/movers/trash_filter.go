@@ -1,0 +1,138 @@
+package movers
+
+import (
+	"cmp"
+	"iter"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/idset"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
+)
+
+// trashFilter selects the entries that a request asks for, and that its account may see.
+type trashFilter struct {
+	issuer *account.Account
+	rses   map[uint32]*rse.RSE
+	// whole holds the RSEs at which the account may see all entries, not only its own.
+	whole map[uint32]bool
+	// The remaining fields are the parameters of the request. ids is sorted.
+	expression, scope, name, prefix string
+	ids                             []uint64
+	deleter                         *account.Account
+}
+
+func newTrashFilter(v kv.View, req *edge.Request) (f trashFilter, err error) {
+	f = trashFilter{rses: map[uint32]*rse.RSE{}, whole: map[uint32]bool{}}
+	if f.issuer, err = account.GetActive(v, req.Issuer()); err != nil {
+		return f, err
+	}
+	if err := f.readParameters(v, req); err != nil {
+		return f, err
+	}
+	var selected []*rse.RSE
+	if f.expression == "" {
+		selected, err = kv.Collect(rse.AllShared(v))
+	} else {
+		selected, err = rse.ResolveExpression(v, f.expression)
+	}
+	if err != nil {
+		return f, err
+	}
+	for _, element := range selected {
+		manages, err := trash.Manages(v, req.Issuer(), element)
+		moves, other := account.MayMove(v, req.Issuer(), element)
+		if err := cmp.Or(err, other); err != nil {
+			return f, err
+		}
+		if f.rses[element.ID] = element; manages || moves {
+			f.whole[element.ID] = true
+		}
+	}
+	return f, nil
+}
+
+func (f *trashFilter) readParameters(v kv.View, req *edge.Request) (err error) {
+	f.expression, f.scope, f.name, f.prefix = req.Query("rse_expression"), req.Query("scope"), req.Query("name"), req.Query("prefix")
+	switch {
+	case f.name != "" && f.scope == "":
+		return command.Errorf(command.CodeInvalidValue, "'name' needs 'scope'")
+	case f.prefix != "" && (f.scope == "" || f.name != ""):
+		return command.Errorf(command.CodeInvalidValue, "'prefix' needs 'scope', and does not go with 'name'")
+	}
+	if list, given := req.GetQuery("id"); given {
+		for text := range strings.SplitSeq(list, ",") {
+			id, err := strconv.ParseUint(text, 10, 64)
+			if err != nil {
+				return command.Errorf(command.CodeInvalidValue, "'id' is a list of numbers with commas between them; '%.64s' is no id", text)
+			}
+			f.ids = append(f.ids, id)
+		}
+		slices.Sort(f.ids)
+	}
+	if name := req.Query("deleted_by"); name != "" {
+		var found bool
+		if f.deleter, found, err = account.Find(v, name); !found {
+			f.ids = []uint64{} // as in the list of rules, an unknown account matches nothing
+		}
+	}
+	return err
+}
+
+func (f *trashFilter) shows(v kv.View, e *trash.Entry) (bool, error) {
+	if _, named := slices.BinarySearch(f.ids, e.ID); f.ids != nil && !named || f.deleter != nil && e.Release.Account != f.deleter.ID {
+		return false, nil
+	}
+	if f.rses[e.RSE] == nil || f.whole[e.RSE] {
+		return f.whole[e.RSE], nil
+	}
+	return e.IsOwnedBy(v, f.issuer)
+}
+
+// listCandidates returns the entries that the indexes select. It includes all entries for which shows is true.
+func (f *trashFilter) listCandidates(v kv.View) (iter.Seq2[*trash.Entry, error], error) {
+	if f.scope != "" {
+		s, err := account.GetScope(v, f.scope)
+		if err != nil {
+			return nil, err
+		}
+		if f.name == "" {
+			return trash.WithPrefix(v, kv.Ref{Scope: s.ID, Name: f.prefix}), nil
+		}
+		return trash.Named(v, kv.Ref{Scope: s.ID, Name: f.name}, 0), nil
+	}
+	sets, err := f.narrowIDs(v)
+	for id := range f.rses {
+		if len(f.rses) == 1 {
+			return trash.At(v, id, sets...), err
+		}
+	}
+	return trash.All(v, sets...), err
+}
+
+// narrowIDs returns sets that each contain the ids of all entries for which shows is true.
+func (f *trashFilter) narrowIDs(v kv.View) (sets []idset.Set, err error) {
+	if f.ids != nil {
+		return []idset.Set{idset.Of(f.ids)}, nil
+	}
+	indexed, err := kv.Indexed(v)
+	if indexed && f.deleter != nil {
+		sets = append(sets, trash.DeletedBy(f.deleter.ID))
+	}
+	if indexed && len(f.whole) < len(f.rses) {
+		var own idset.Set
+		own, err = trash.OwnedBy(v, f.issuer)
+		sets = append(sets, idset.Union(own, trash.AtAny(maps.Keys(f.whole))))
+	}
+	if f.expression != "" && (len(f.rses) > 1 || sets != nil) {
+		sets = append(sets, trash.AtAny(maps.Keys(f.rses)))
+	}
+	return sets, err
+}

@@ -1,0 +1,134 @@
+package httpapi
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/invariants"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
+	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
+)
+
+// trashed is the test's own record of an entry.
+type trashed struct {
+	entry                      *trash.Entry
+	rse, scope, owner, deleter string
+}
+
+// trashStory adds and removes entries at random. joe owns the scope j, and ann is the mover of ONE.
+type trashStory struct {
+	*testServer
+	random  *rand.Rand
+	entries []trashed
+	lastID  uint64
+}
+
+func (s *trashStory) change() {
+	tx := s.Store.Tx
+	if len(s.entries) > 0 && s.random.IntN(4) == 0 {
+		i := s.random.IntN(len(s.entries))
+		require.NoError(s.T, trash.Delete(tx, s.entries[i].entry))
+		s.entries = slices.Delete(s.entries, i, i+1)
+		return
+	}
+	accounts, element := []string{"root", "root", "joe", "ann"}, s.random.IntN(3)
+	one := trashed{nil, []string{"ONE", "TWO", "THREE"}[element], []string{"s", "s", "j"}[s.random.IntN(3)], accounts[s.random.IntN(4)], accounts[s.random.IntN(4)]}
+	idOf := func(name string) uint32 {
+		a, err := account.Get(tx, name)
+		require.NoError(s.T, err)
+		return a.ID
+	}
+	scope, _, err := account.FindScopeID(tx, one.scope)
+	require.NoError(s.T, err)
+	s.lastID++
+	one.entry = &trash.Entry{
+		ID: s.lastID, RSE: uint32(element + 1), File: kv.Ref{Scope: scope, Name: fmt.Sprint("f", s.random.IntN(20))}, Owner: idOf(one.owner), Path: "/p",
+		Release: did.Release{Cause: command.DeletedByRepair, Account: idOf(one.deleter)},
+	}
+	require.NoError(s.T, trash.Put(tx, one.entry))
+	s.entries = append(s.entries, one)
+}
+
+// listIDs reads a list in pages.
+func (s *trashStory) listIDs(issuer, query string) (ids []uint64) {
+	for after := ""; ; {
+		page := s.Do("GET", "/trash?page_size=4&"+query+after, "", apitest.As(issuer)).Want(s.T, 200, "")
+		for _, line := range page.Lines(s.T) {
+			ids = append(ids, uint64(line.(map[string]any)["id"].(float64)))
+		}
+		if after = "&after=" + page.Header().Get(edge.HeaderNext); after == "&after=" {
+			return ids
+		}
+	}
+}
+
+func (s *trashStory) compareLists() {
+	require.NoError(s.T, invariants.Check(s.Store.Tx))
+	for query, selects := range map[string]func(trashed) bool{
+		"":                                  func(trashed) bool { return true },
+		"rse_expression=TWO":                func(e trashed) bool { return e.rse == "TWO" },
+		"rse_expression=ONE|THREE":          func(e trashed) bool { return e.rse != "TWO" },
+		"deleted_by=joe":                    func(e trashed) bool { return e.deleter == "joe" },
+		"deleted_by=ann&rse_expression=ONE": func(e trashed) bool { return e.deleter == "ann" && e.rse == "ONE" },
+		"deleted_by=unknown":                func(trashed) bool { return false },
+		"id=9,3,9,999":                      func(e trashed) bool { return e.entry.ID == 3 || e.entry.ID == 9 },
+		"scope=s&prefix=f1":                 func(e trashed) bool { return e.scope == "s" && strings.HasPrefix(e.entry.File.Name, "f1") },
+		"scope=j&deleted_by=root":           func(e trashed) bool { return e.scope == "j" && e.deleter == "root" },
+	} {
+		entries := slices.Clone(s.entries)
+		if strings.HasPrefix(query, "scope") {
+			slices.SortStableFunc(entries, func(a, b trashed) int { return strings.Compare(a.entry.File.Name, b.entry.File.Name) })
+		}
+		for _, issuer := range []string{"root", "joe", "ann"} {
+			var want []uint64
+			for _, e := range entries {
+				if selects(e) && (issuer == "root" || e.owner == issuer || issuer == "joe" && e.scope == "j" || issuer == "ann" && e.rse == "ONE") {
+					want = append(want, e.entry.ID)
+				}
+			}
+			require.Equal(s.T, want, s.listIDs(issuer, query), "%s: %s", issuer, query)
+		}
+	}
+}
+
+// The lists are right at feature level 10, while the index by account is built, and afterwards.
+func TestTrashListsAgreeWithModel(t *testing.T) {
+	s := &trashStory{testServer: newTestServer(t), random: rand.New(rand.NewPCG(1, 0))}
+	s.Command(command.TypeGenesis, &command.Genesis{
+		Schema: kv.SchemaVersion, Features: kv.Level10, ClusterId: apitest.ClusterID[:], RootIdentity: "ddmlab", RootPassword: "$hash", KeyId: "k", KeySeed: make([]byte, 32),
+	})
+	s.Command(command.TypeAddAccount, &command.AddAccount{Name: "joe", Type: "USER"})
+	s.Command(command.TypeAddAccount, &command.AddAccount{Name: "ann", Type: "USER"})
+	for _, target := range []string{"/rses/ONE", "/rses/TWO", "/rses/THREE", "/accounts/root/scopes/s", "/accounts/joe/scopes/j"} {
+		s.Do("POST", target, "{}").Want(t, 201, "")
+	}
+	s.Do("POST", "/rses/ONE/attr/"+account.AttributeMoverAccounts, `{"value": "ann"}`).Want(t, 201, "")
+	for range 50 {
+		s.change()
+	}
+	s.compareLists()
+	s.CommandAs("", command.TypeRaiseFeatures, &command.RaiseFeatures{Level: kv.Level11})
+	for range 8 {
+		for range 3 {
+			s.change()
+		}
+		s.CommandAs("", command.TypeIndexLifetimes, &command.IndexLifetimes{Limit: 10})
+		s.compareLists()
+	}
+	complete, err := kv.Indexed(s.Store.Tx)
+	require.NoError(t, err)
+	require.True(t, complete)
+	for _, query := range []string{"id=", "id=1,x", "id=-1", "prefix=f", "scope=s&name=f&prefix=f", "name=f"} {
+		s.Do("GET", "/trash?"+query, "").Want(t, 400, "ValueError")
+	}
+}

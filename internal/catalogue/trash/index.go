@@ -1,0 +1,70 @@
+package trash
+
+import (
+	"iter"
+
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/idset"
+)
+
+// These functions return the prefixes of kv.TableTrashAccount. Their letters are stored.
+
+func ownerPrefix(id uint32) []byte { return kv.AppendID([]byte{kv.TableTrashAccount, 'o'}, id) }
+
+func deleterPrefix(id uint32) []byte { return kv.AppendID([]byte{kv.TableTrashAccount, 'd'}, id) }
+
+// AccountKeys returns the entry's keys in kv.TableTrashAccount, which never change.
+func (e *Entry) AccountKeys() [][]byte {
+	return [][]byte{kv.AppendNumber(ownerPrefix(e.Owner), e.ID), kv.AppendNumber(deleterPrefix(e.Release.Account), e.ID)}
+}
+
+// IndexRecord adds a stored entry to kv.TableTrashAccount.
+func IndexRecord(tx kv.Writer, key, value []byte) error {
+	id, _, err := kv.ParseNumber(key[1:])
+	if err != nil {
+		return err
+	}
+	e, err := ParseEntry(id, value)
+	if err != nil {
+		return err
+	}
+	return e.changeAccountKeys(tx, func(key []byte) { tx.Put(key, nil) })
+}
+
+// changeAccountKeys calls change for each of AccountKeys, since kv.Level11.
+func (e *Entry) changeAccountKeys(v kv.View, change func(key []byte)) error {
+	reached, err := kv.Reached(v, kv.Level11)
+	if reached {
+		for _, key := range e.AccountKeys() {
+			change(key)
+		}
+	}
+	return err
+}
+
+// DeletedBy returns the ids of the entries that an account has deleted. It needs kv.Indexed.
+func DeletedBy(id uint32) idset.Set { return idset.Ordered(deleterPrefix(id)) }
+
+// AtAny returns the ids of the entries at some RSEs.
+func AtAny(elements iter.Seq[uint32]) idset.Set {
+	var sets []idset.Set
+	for id := range elements {
+		sets = append(sets, idset.Ordered(kv.IDKey(kv.TableTrashAge, id)))
+	}
+	return idset.Union(sets...)
+}
+
+// OwnedBy returns the ids of the entries for which Entry.IsOwnedBy is true. It needs kv.Indexed.
+func OwnedBy(v kv.View, owner *account.Account) (idset.Set, error) {
+	sets := []idset.Set{idset.Ordered(ownerPrefix(owner.ID))}
+	scopes, err := account.Scopes(v, owner.Name)
+	for _, scope := range scopes {
+		id, _, err := account.FindScopeID(v, scope)
+		if err != nil {
+			return nil, err
+		}
+		sets = append(sets, idset.Unordered(kv.IDKey(kv.TableTrashName, id)))
+	}
+	return idset.Union(sets...), err
+}

@@ -56,7 +56,7 @@ var imports = map[string][]string{
 	},
 	"catalogue/job": {
 		"internal/catalogue/trash", "internal/catalogue/storedpath", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/transfer",
-		"catalogue/rule", "catalogue/internal/custody", "command",
+		"catalogue/rule", "catalogue/internal/custody", "command", "catalogue/limit",
 	},
 	"catalogue/damage": {"catalogue", "catalogue/internal/custody", "catalogue/names", "catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
 	"catalogue/report": {
@@ -139,7 +139,7 @@ var imports = map[string][]string{
 	"httpapi/geo":    {"httpapi/rucio", "catalogue/query", "catalogue/kv", "catalogue/rse", "command"},
 	"httpapi/edge":   {"httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/names", "catalogue/account", "command", "internal/process/settings", "internal/catalogue/share", "internal/limits/slots", "internal/process/timing"},
 	"httpapi/server": {"httpapi/edge", "httpapi/rucio", "command", "internal/limits/connlimit", "httpapi/internal/plainhttp"},
-	"httpapi/auth":   {"internal/files/textfile", "httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/account", "command", "internal/security/password", "internal/process/settings"},
+	"httpapi/auth":   {"internal/files/textfile", "httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/account", "command", "internal/limits/slots", "internal/security/password", "internal/process/settings"},
 	"httpapi/operate": {
 		"httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/account", "catalogue/rse",
 		"client", "cluster", "cluster/members", "cluster/voters", "command", "internal/catalogue/upgrade", "internal/catalogue/indexes",
@@ -262,7 +262,7 @@ var imports = map[string][]string{
 	"internal/process/settings":   {},
 	"internal/process/timing":     {},
 	"fsm/internal/gaps":           {},
-	"internal/catalogue/share":    {"catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/did", "command"},
+	"internal/catalogue/share":    {"catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/did", "command", "catalogue/rse"},
 	"internal/limits/slots":       {},
 	"internal/text/severity":      {},
 	"internal/text/typo":          {},

@@ -80,6 +80,19 @@ func TestDeletionSparesTheFileThatAServerServes(t *testing.T) {
 	requireText(t, "content", folder, "data", "f")
 }
 
+// A backup that cp -al has made has the content of its originals, and shares all damage with them.
+func TestHardLinkIsNoSecondCopy(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	one, two := s.folder("ONE"), s.folder("TWO")
+	file := s.put("ONE", one, "f", "content")
+	require.NoError(t, os.Mkdir(filepath.Join(two, "data"), 0o755))
+	require.NoError(t, os.Link(filepath.Join(one, "data", "f"), filepath.Join(two, "data", "f")))
+	s.want(file, "TWO")
+	require.EqualValues(t, 1, s.run().Failed)
+	require.Contains(t, s.failure(file, "TWO"), "no second copy")
+}
+
 // One storage has two addresses. A request that fails is no proof that they are two storages.
 func TestFileStaysIfAProbeFails(t *testing.T) {
 	t.Parallel()

@@ -16,7 +16,7 @@ var ErrShared = errors.New("another replica is the same file")
 
 // CheckLinked returns ErrShared if a file of this host is one of the others, by a link or a mount.
 func CheckLinked(r Replica, others []Replica) error {
-	if slices.ContainsFunc(others, func(other Replica) bool { return inOneFolder(r, other) }) {
+	if slices.ContainsFunc(others, func(other Replica) bool { return isSameInode(r, other, path.Dir) }) {
 		return ErrShared
 	}
 	return nil
@@ -27,6 +27,9 @@ func CheckLinked(r Replica, others []Replica) error {
 // storage fails to respond. A storage that is full or refuses the write must still allow deletions, so there
 // ProbeShared detects only links.
 func ProbeShared(ctx context.Context, r Replica, others []Replica) error {
+	if slices.ContainsFunc(others, func(other Replica) bool { return isSameInode(r, other, path.Clean) }) { // a hard link
+		return ErrShared
+	}
 	probed, can := r.(prober)
 	if err := CheckLinked(r, others); err != nil || !can {
 		return err
@@ -47,18 +50,18 @@ func ProbeShared(ctx context.Context, r Replica, others []Replica) error {
 	return err
 }
 
-// inOneFolder reports whether two local files are the same entry of the same folder, by whatever paths.
-func inOneFolder(a, b Replica) bool {
+// isSameInode reports whether two local files have the same name, and one inode at the path that part derives from theirs.
+func isSameInode(a, b Replica, part func(name string) string) bool {
 	one, local := a.(*folderReplica)
 	other, alsoLocal := b.(*folderReplica)
 	if !local || !alsoLocal || path.Base(one.name) != path.Base(other.name) {
 		return false
 	}
-	here, err := one.root.Stat(path.Dir(one.name))
+	here, err := one.root.Stat(part(one.name))
 	if err != nil {
 		return false
 	}
-	there, err := other.root.Stat(path.Dir(other.name))
+	there, err := other.root.Stat(part(other.name))
 	return err == nil && os.SameFile(here, there)
 }
 

@@ -155,5 +155,5 @@ func TestGetWarnsOnceOfAFolderThatIsNotHere(t *testing.T) {
 		require.NoError(t, os.Rename("away", folder))
 	}
 	require.NoError(t, os.Rename("data", "away"))
-	l.expect("get lab:a nowhere --rses DATA", exitFailure, "at DATA: "+l.top+"/data/a is missing on this host")
+	l.expect("get lab:a nowhere --rses DATA", exitFailure, l.top+"/data/a is missing on this host")
 }

@@ -16,7 +16,6 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/files/checksum"
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
-	"github.com/dapple-catalogue/dapple/internal/files/marker"
 	"github.com/dapple-catalogue/dapple/internal/files/watchdog"
 	"github.com/dapple-catalogue/dapple/storage"
 )
@@ -186,7 +185,7 @@ func (d *download) readAny(ctx context.Context, f *client.Replicas, sources []so
 			d.report.note("warning: %s:%s came from %s after a failure %v", f.Scope, f.Name, from.rse, errors.Join(failures...))
 		}
 		if errors.Is(err, storage.ErrMissing) && isLocal(from.pfn) {
-			err = fmt.Errorf("%s is %w", marker.LocalPath(from.pfn), errNotHere)
+			err = fmt.Errorf("%s is %w", from.pfn, errNotHere)
 		}
 		if err == nil || ctx.Err() != nil || errors.As(err, new(targetError)) {
 			return got, err

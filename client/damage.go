@@ -102,7 +102,7 @@ func (c *Client) UnvouchedReplicaPage(ctx context.Context, rse, after string, si
 }
 
 // VerificationQuery selects the replicas at an RSE, those of a file or dataset, or both. Without a
-// DID, the node reads all files of the catalogue.
+// DID, the node reads all files of the RSE, or of the catalogue.
 type VerificationQuery struct {
 	RSE, Scope, Name string
 }

@@ -3,11 +3,13 @@ package custody
 import (
 	"bytes"
 	"maps"
+	"net/http"
 	"os"
 	"path"
 	"slices"
 	"strings"
 
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 	"github.com/dapple-catalogue/dapple/storage"
 	"github.com/dapple-catalogue/dapple/storagecheck"
 )
@@ -52,6 +54,12 @@ func (r *run) declareCopyBad(f *file, e *rse) {
 func (r *run) checkStorage() {
 	e := pick(r, r.rses...)
 	ctx, admin := r.t.Context(), r.clients[root]
+	var servers locations.Servers
+	servers.Web.HTTP = &http.Client{Transport: operator{r}}
+	if err := locations.CheckNotAway(ctx, admin, e.name, servers); err != nil { // as dapple check does
+		r.note("root cannot check %s: %v", e.name, err)
+		return
+	}
 	tree, err := storage.OpenTree("file://"+r.onDisk(e.folder), storage.Access{})
 	r.must(err)
 	var (

@@ -83,7 +83,7 @@ func (s *settler) setLocksOn(r *Rule, chosen *command.ChosenRSEs) error {
 	if err != nil {
 		return err
 	}
-	if !slices.Contains(rules, r) || d.Lost || d.Type == command.TypeContainer {
+	if !slices.Contains(rules, r) || d.IsBeyondRules() || d.Type == command.TypeContainer {
 		return command.Errorf(command.CodeInvalidValue, "%s:%s is no file or dataset that the rule applies to", chosen.Scope, chosen.Name)
 	}
 	var elements []*rse.RSE

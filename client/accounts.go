@@ -45,7 +45,7 @@ func (c *Client) AddAccount(ctx context.Context, account, kind, email string) er
 // Permission reports whether an account may perform an action, and why.
 type Permission struct {
 	Allowed bool `json:"allowed"`
-	// Because lists the conditions that allow the action, or the reason for refusing it.
+	// Because lists the conditions that allow the action, or gives the reason for refusing it.
 	Because string `json:"because"`
 	// Permission states who may perform the action. Source is the setting or policy that defines
 	// this, or "default".
@@ -179,7 +179,8 @@ type UnlockedUsage struct {
 	Bytes int64  `json:"bytes_unlocked"`
 }
 
-// UnlockedUsage lists that space for each RSE where an account has locks or a quota.
+// UnlockedUsage lists the space of the replicas that an account has registered and that no rule locks. It has one
+// item per RSE at which the account has locks or a quota.
 func (c *Client) UnlockedUsage(ctx context.Context, account string) iter.Seq2[UnlockedUsage, error] {
 	return lines[UnlockedUsage](ctx, c, request{method: http.MethodGet, path: path("accounts", account, "usage", "local")})
 }

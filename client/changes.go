@@ -59,8 +59,7 @@ type ChangeQuery struct {
 	Heartbeats bool
 }
 
-// silence is the longest time without an event or a heartbeat. After it, the connection of a feed
-// counts as broken.
+// silence is the longest time that Changes waits for an event or a heartbeat before it treats the connection as broken.
 const silence = time.Minute
 
 // Changes yields events in order, each exactly once. If the connection breaks, it resumes at the
@@ -106,7 +105,7 @@ type changeFeed struct {
 	client *Client
 	query  ChangeQuery
 	yield  func(Change, error) bool
-	// answered is set if a node has responded to the latest request, and began if one has responded to any.
+	// answered is set if a node has responded to the latest request. began is set if a node has responded to any request.
 	answered, began bool
 }
 

@@ -51,7 +51,7 @@ type Client struct {
 	key   string // the Idempotency-Key of its writes, or "" for a new key per write
 }
 
-// connection holds the state that all Clients from one call of New share.
+// connection holds the nodes, token and session that a Client shares with its copies from WithKey and Reading.
 type connection struct {
 	// keepsKeys is set once a server that supports idempotency keys has responded.
 	keepsKeys atomic.Bool
@@ -116,9 +116,8 @@ func (c *Client) Ping(ctx context.Context) (version string, err error) {
 	return answer.Version, err
 }
 
-// Call sends a request to a route that has no method of its own. It escapes the parts and joins
-// them into the path. Unless they are nil, body is sent as JSON and the response is decoded into
-// the last argument.
+// Call sends a request to a route that has no method of its own. parts are the unescaped segments of the URL path.
+// body is sent as JSON, and the response is decoded into the argument into. Either may be nil.
 func (c *Client) Call(ctx context.Context, method string, parts []string, body, into any) error {
 	return c.call(ctx, request{method: method, path: path(slices.Clone(parts)...), body: body}, into)
 }

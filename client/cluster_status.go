@@ -52,8 +52,8 @@ type Writes struct {
 type Voters struct {
 	Total     int `json:"total"`
 	Reachable int `json:"reachable"`
-	// Writing is the number of voters that can take part in writes: they are reachable, their logs
-	// keep up, and their disks have free space.
+	// Writing is the number of voters that can take part in writes: they are reachable, their logs keep up, and their
+	// disks have free space.
 	Writing int `json:"writing"`
 	// Needed is the number of voters that a write needs.
 	Needed int `json:"needed"`
@@ -92,7 +92,7 @@ type Member struct {
 
 // Alarm is a fault of a member that needs an operator.
 type Alarm struct {
-	// Reason is a label of dapple_cluster_alarms, Member the id of the member.
+	// Reason is the kind of alarm, as in the labels of the metric dapple_cluster_alarms. Member is the id of the faulty member.
 	Reason  string `json:"reason"`
 	Member  string `json:"member"`
 	Message string `json:"message"`

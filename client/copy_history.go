@@ -12,7 +12,7 @@ import (
 type PastCopy struct {
 	Scope string `json:"scope"`
 	Name  string `json:"name"`
-	// Source is the nearest readable RSE, or nil if there was none.
+	// Source is the nearest RSE from which the file could be read, or nil if there was none.
 	Source *string `json:"source_rse"`
 	RSE    string  `json:"dest_rse"`
 	// State is DONE or FAILED. A failure has an Error and a Cause, one of the constants such as CauseRefused.
@@ -33,7 +33,8 @@ type CopyHistoryQuery struct {
 	Limit int
 }
 
-// CopyHistory lists attempts to copy files, the latest first. Each RSE keeps its last 5,000 copies and failures.
+// CopyHistory lists attempts to copy files, the latest first. The catalogue keeps the last 5,000 copies and failures
+// per RSE.
 func (c *Client) CopyHistory(ctx context.Context, q CopyHistoryQuery) iter.Seq2[PastCopy, error] {
 	query := url.Values{"src_rse": {"*"}, "dst_rse": {"*"}, "request_states": {"D,F"}, "latest": {"true"}, "limit": {strconv.Itoa(q.Limit)}}
 	if q.From != "" {

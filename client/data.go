@@ -14,8 +14,8 @@ type ExportQuery struct {
 	// NoDistances omits the distances between RSEs, of which a large installation can have a
 	// million.
 	NoDistances bool
-	// Accounts adds the accounts with their identities, without passwords. If Rucio imports such a document, it
-	// deletes all other accounts.
+	// Accounts adds the accounts with their identities, without passwords. If Rucio imports such a document, it deletes
+	// every account that the document does not list.
 	Accounts bool
 }
 

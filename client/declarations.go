@@ -15,11 +15,10 @@ type Declaration struct {
 	RSE       string `json:"rse"`
 	State     string `json:"state"`
 	CreatedAt string `json:"created_at"` // in the API's time format
-	// Account made the declaration, and Reason explains it. Both are set only if the query has
-	// Details.
+	// Account made the declaration, and Reason explains it. Both are set only with DeclarationQuery.Details.
 	Account string  `json:"account,omitempty"`
 	Reason  *string `json:"reason,omitempty"`
-	// Verdict is the one on the replica now. It is set only if the query has Open.
+	// Verdict says whether the replica is a good copy now. It is set only with DeclarationQuery.Open.
 	Verdict Verdict `json:"verdict,omitempty"`
 }
 
@@ -29,14 +28,14 @@ type DeclarationQuery struct {
 	State string
 	// RSE is the name of an RSE, or empty for all RSEs.
 	RSE string
-	// File selects the declarations about one file, if it has a name. Nodes of 0.1.0 ignore it.
+	// File selects the declarations about one file, unless File.Name is empty. Nodes of 0.1.0 ignore it.
 	File DIDName
 	// Since omits declarations from before this time.
 	Since time.Time
 	// Details requests the account and reason of each declaration. Rucio does not support it.
 	Details bool
-	// Open selects the declarations about replicas that are now suspect or changed, without the reports of strangers.
-	// Nodes of 0.3.0 and earlier ignore it, and set no Verdict.
+	// Open selects the declarations about replicas that are still suspect or changed. It omits reports from accounts
+	// that are not trusted with the file. Nodes of 0.3.0 and earlier ignore Open, and set no Verdict.
 	Open bool
 }
 

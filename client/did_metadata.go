@@ -39,7 +39,7 @@ func (c *Client) DeleteMetadata(ctx context.Context, did DIDName, key string) er
 	}, nil)
 }
 
-// The parts of metadata that MetadataOfMany can ask for.
+// The values for the argument part of MetadataOfMany, which selects the keys to return.
 const (
 	FixedMetadata = "DID_COLUMN" // the keys that the API defines
 	OwnMetadata   = "JSON"       // the keys that clients have added

@@ -26,8 +26,8 @@ type DIDSearch struct {
 	// Any holds alternative sets of conditions. A DID must match all conditions of at least one
 	// set. A value is a string, a number, a boolean, or nil for a missing value.
 	Any []map[string]any
-	// Current requests live sizes, and AccessedAt and CreatedAt in FoundDID. Rucio does not support
-	// it. A node of 0.1.0 responds as if it were not set.
+	// Current requests the current sizes of datasets instead of those at their last close, and fills in
+	// FoundDID.AccessedAt and CreatedAt. Rucio does not support it, and a node of 0.1.0 ignores it.
 	Current bool
 	// MixedKeys allows conditions on built-in keys, such as project, together with keys that clients
 	// have added. Rucio refuses such a search, and a node before 0.3.0 causes ErrNeedsUpgrade.
@@ -36,16 +36,16 @@ type DIDSearch struct {
 	Limit int
 }
 
-// FoundDID is a result of a search. Type, Bytes and Length are empty if the search has a condition
-// on a key that clients have added, unless it sets Current.
+// FoundDID is a result of a search. If the search has a condition on a client-defined metadata key, Type, Bytes and
+// Length are empty unless DIDSearch.Current is set.
 type FoundDID struct {
 	Scope  string  `json:"scope"`
 	Name   string  `json:"name"`
 	Type   string  `json:"did_type"`
 	Bytes  *uint64 `json:"bytes"`
 	Length *uint64 `json:"length"`
-	// AccessedAt and CreatedAt are in the API's time format, and are set only if the search has
-	// Current. AccessedAt is nil if the DID was never read.
+	// AccessedAt and CreatedAt are in the API's time format, and are set only with DIDSearch.Current. AccessedAt is nil
+	// if the DID was never read.
 	AccessedAt *string `json:"accessed_at,omitempty"`
 	CreatedAt  *string `json:"created_at,omitempty"`
 }
@@ -90,8 +90,8 @@ func (c *Client) SearchDIDs(ctx context.Context, s DIDSearch) iter.Seq2[FoundDID
 	}
 }
 
-// search sends the query of a search. It asks for mixed keys only after a refusal, because older
-// nodes refuse any search with that parameter.
+// search sends a search request. It adds the parameter for DIDSearch.MixedKeys only after the node has refused the
+// search without it, because older nodes refuse any search with that parameter.
 func (c *Client) search(ctx context.Context, s DIDSearch, query url.Values) iter.Seq2[FoundDID, error] {
 	return func(yield func(FoundDID, error) bool) {
 		for found, err := range lines[FoundDID](ctx, c, request{method: http.MethodGet, path: path("dids", s.Scope, "dids", "search"), query: query}) {

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// DIDName names a DID.
+// DIDName is a data identifier (DID): the scope and name of a file, dataset or container.
 type DIDName struct {
 	Scope string `json:"scope"`
 	Name  string `json:"name"`
@@ -110,17 +110,20 @@ func (c *Client) CountDID(ctx context.Context, did DIDName) (DID, error) {
 type Completeness struct {
 	// Files is the number of files that were examined. In a container, a file counts once for each of its datasets.
 	Files uint64 `json:"files"`
-	// Missing is the number of these files that have neither a good nor a suspect copy, of their own or in an archive.
+	// Missing is the number of examined files that have neither a good nor a suspect copy, not even inside an archive.
 	Missing uint64 `json:"missing"`
 	// Suspect is the number of files whose best copy is suspicious or changed.
 	Suspect uint64 `json:"suspect"`
-	// SuspectReplicas is the number of available replicas that are suspicious, changed, away or closed for reading.
+	// SuspectReplicas is the number of available replicas that are suspicious or changed, or whose RSE is closed for
+	// reading or appears unmounted (see RSE.Away).
 	SuspectReplicas uint64 `json:"suspect_replicas"`
 	// CompleteAt is the number of RSEs that have a good copy of every file. Nodes of 0.3.0 do not count them.
 	CompleteAt uint64 `json:"complete_at"`
-	// Lost is one of the lost files that have left the DID's datasets, as SCOPE:NAME, or "". They count as Missing.
+	// Lost names one file, as SCOPE:NAME, that was removed from the DID's datasets because it was lost. It is "" if
+	// there is none. Such files count as Missing.
 	Lost string `json:"lost,omitempty"`
-	// KnowsLost is set unless files may have left the DID's datasets as lost before feature level 11.
+	// KnowsLost is set if an empty Lost proves that no file was lost. It is false if a lost file may have been removed
+	// from the DID's datasets before feature level 11, which began to record such removals.
 	KnowsLost bool `json:"knows_lost"`
 	// Partial is set if the DID has more files than the node examines.
 	Partial bool `json:"partial"`

@@ -78,7 +78,7 @@ var (
 	ErrNeedsUpgrade = errors.New("upgrade all nodes of the cluster first")
 )
 
-// Is implements errors.Is for the variables above.
+// Is reports whether the response matches target, one of the package's errors such as ErrNotFound. errors.Is calls it.
 func (e *Error) Is(target error) bool {
 	switch target {
 	case ErrNotFound:
@@ -121,12 +121,13 @@ func needsUpgrade(err error, feature string) error {
 
 const classDenied = "AccessDenied"
 
-// isInvalid reports whether the request can never succeed as it is.
+// isInvalid reports whether the request is wrong, so that repeating it unchanged can never succeed.
 func (e *Error) isInvalid() bool {
 	return e.Status == http.StatusBadRequest || e.Status == http.StatusRequestEntityTooLarge || e.Status == http.StatusUnprocessableEntity
 }
 
-// matchesNoRSE reports whether an RSE expression is valid but selects nothing. A malformed one has the same exception class.
+// matchesNoRSE reports whether the error says that a valid RSE expression selects no RSE. The exception class alone
+// does not tell, because a malformed expression has the same class.
 func (e *Error) matchesNoRSE() bool {
 	return e.Class == "InvalidRSEExpression" && strings.Contains(e.Message, "empty set")
 }

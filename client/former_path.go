@@ -5,15 +5,15 @@ import (
 	"reflect"
 )
 
-// formerPath is the import path that this package had in the first release. Programs written for that
-// still use it, with a replace directive for the module dapple.
+// formerPath is the import path of this package in the first release. Programs written for that release still import
+// it, with a replace directive for the module dapple.
 const formerPath = "dapple/client"
 
-// floatNumbers is set in such programs. They expect numbers in metadata as float64, which has fewer
-// digits than json.Number.
+// floatNumbers is true if the program imports this package as formerPath. Such a program expects numbers in metadata
+// as float64, although json.Number would keep more digits.
 var floatNumbers = reflect.TypeFor[Client]().PkgPath() == formerPath
 
-// withFloats returns a value of decoded JSON in which numbers are of type float64.
+// withFloats returns a decoded JSON value with every json.Number converted to float64.
 func withFloats(value any) any {
 	switch value := value.(type) {
 	case json.Number:

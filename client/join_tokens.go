@@ -33,7 +33,7 @@ func (c *Client) LetNodeIn(ctx context.Context, token string, lifetime time.Dura
 	return answer.Flags, err
 }
 
-// noAddress is the address of a member that was restored from a backup and has not started yet.
+// noAddress is the placeholder address of a member that was restored from a backup and has not started yet.
 const noAddress = "unknown:0"
 
 // WhereToJoin returns the members' known cluster addresses, which a new node needs in --join. It

@@ -7,25 +7,26 @@ import (
 	"net/url"
 )
 
-// MarkedStorage is the storage of an RSE, with the state of its marker file.
+// MarkedStorage is the storage of an RSE, with the state of its marker. The marker is a small file with an id, by
+// which movers detect that a disk is unmounted or was swapped.
 type MarkedStorage struct {
 	RSE string `json:"rse"`
 	// PFNs are the URLs of the RSE's root folder.
 	PFNs []string `json:"pfns"`
-	// Marker is the id that the marker must have, or "" if the RSE has no marker yet.
+	// Marker is the id that the storage's marker file must contain, or "" if the RSE has no marker yet.
 	Marker string `json:"marker"`
-	// Away is set if the marker was missing when it was last reported.
+	// Away is set if the last report said that the marker file is missing, for example because the disk is unmounted.
 	Away bool `json:"away"`
-	// MayReport is set if the RSE has a marker or may get one, and the account may report it.
-	// Due is set if no mover has found the marker lately.
+	// MayReport is set if the RSE has a marker file or may get one, and the account may call ReportMarker for it. Due is
+	// set if no mover has found the marker recently.
 	MayReport bool `json:"may_report"`
 	Due       bool `json:"due"`
 	// HasFiles is set if the RSE has available replicas.
 	HasFiles bool `json:"has_files"`
 }
 
-// MarkedStorages returns the storages of all RSEs. A node of an earlier release returns only some, and only their
-// RSE and PFNs.
+// MarkedStorages returns the storage and marker state of every RSE. A node of an earlier release returns only some
+// RSEs, and sets only the fields RSE and PFNs.
 func (c *Client) MarkedStorages(ctx context.Context) (all []MarkedStorage, err error) {
 	r := request{method: http.MethodGet, path: path("deletions", "storages"), query: url.Values{"markers": {"true"}}}
 	err = c.Reading(Reads{Level: Linearizable}).call(ctx, r, &all)
@@ -35,8 +36,8 @@ func (c *Client) MarkedStorages(ctx context.Context) (all []MarkedStorage, err e
 	return all, err
 }
 
-// ReportMarker reports that the storage of an RSE has the marker with an id, or that this marker is missing. An RSE
-// without a marker gets that id, unless another RSE has it.
+// ReportMarker reports that the marker file with this id was found on an RSE's storage or, if missing is set, that
+// it was not. If the RSE has no marker id yet, the catalogue records this one, unless another RSE has it.
 func (c *Client) ReportMarker(ctx context.Context, rse, id string, missing bool) error {
 	markers := []map[string]any{{"rse": rse, "id": id, "missing": missing}}
 	return c.write(ctx, http.MethodPost, path("trash", "report"), map[string]any{"reports": []any{}, "markers": markers})

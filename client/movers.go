@@ -35,9 +35,8 @@ type CopyJob struct {
 	// Sources lists the RSEs from which the file can be read, the nearest first. If there are none,
 	// the mover must report the copy as failed.
 	Sources []Source `json:"sources"`
-	// Unvouched is set if an account that cannot vouch for the file has registered the destination.
-	// An existing file there may be forged, so accept it only if its MD5 is right or it equals a
-	// source.
+	// Unvouched is set if an untrusted account has registered a replica at the destination, and no mover has verified
+	// it. The file there may be forged, so accept it only if its MD5 is right or its content equals a source.
 	Unvouched bool `json:"unvouched,omitempty"`
 }
 
@@ -81,11 +80,11 @@ type MoverAbilities struct {
 // JobReport is the result of a job.
 type JobReport struct {
 	Job
-	// Outcome is one of the constants below.
+	// Outcome is the result of the job, one of the constants such as JobReturned.
 	Outcome string `json:"outcome"`
 	// Reason explains a failure.
 	Reason string `json:"reason,omitempty"`
-	// Cause is the category of a failure, one of the constants below. The default is CauseOther.
+	// Cause is the category of a failure, one of the constants such as CauseRefused. The default is CauseOther.
 	Cause string `json:"cause,omitempty"`
 	// Source is the RSE from which the file was copied. Traffic reports use it.
 	Source string `json:"source,omitempty"`
@@ -103,7 +102,7 @@ const (
 	JobReturned = "returned"
 )
 
-// The causes by which failures are counted.
+// The values of JobReport.Cause: the categories by which reports count failed jobs.
 const (
 	CauseNoSource = "no_source" // no readable RSE has the file
 	CauseRefused  = "refused"   // a storage server denied access

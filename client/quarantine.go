@@ -21,8 +21,8 @@ type QuarantinedFile struct {
 	// Bytes is 0 if the size is not known.
 	Bytes     uint64 `json:"bytes"`
 	CreatedAt string `json:"created_at"` // the time of the quarantine, in the API's time format
-	// CreatedMicros is that time in microseconds since 1970. It is 0 if the list was not limited by
-	// a time, or if the node runs an earlier release.
+	// CreatedMicros is CreatedAt in microseconds since 1970. It is 0 if ListQuarantined was called with the zero time,
+	// or if the node runs an earlier release.
 	CreatedMicros int64 `json:"created_us,omitempty"`
 	// PFNs are the URLs at which to delete the file, the preferred one first.
 	PFNs []string `json:"pfns"`

@@ -9,8 +9,9 @@ import (
 const maxRedirects = 10
 
 // checkRedirect follows a redirect only within the same server, because package http would send the token and
-// password to any other. It also refuses a redirect that changes the method, because a write would become a
-// read and seem to have worked. The redirect is then the response: see redirectedTo.
+// password to any other. It also refuses a redirect that changes the method, because a write would become a read and
+// seem to have worked. The caller then receives the redirect as the response, and redirectedTo turns it into an
+// error message.
 func checkRedirect(next *http.Request, via []*http.Request) error {
 	last := via[len(via)-1]
 	if len(via) >= maxRedirects || next.Method != last.Method || !sameServer(last.URL, next.URL) {

@@ -25,7 +25,7 @@ type replicaReader struct {
 	from   *bufio.Reader
 	query  *ReplicaQuery
 	buffer []byte
-	// text is a copy of buffer. All strings of a file are substrings of it, to save allocations.
+	// text is the current message as a string. All strings of a decoded file are substrings of it, to save allocations.
 	text string
 }
 
@@ -130,12 +130,12 @@ func (f *Replicas) addPFN(all fields) error {
 	return all.err
 }
 
-// fields steps through the fields of a message that is a part of the reader's buffer.
+// fields iterates over the protobuf fields of the message between the offsets from and to in the reader's buffer.
 type fields struct {
 	reader   *replicaReader
 	from, to int
 	err      error
-	// The current field has a value or a text, or neither if it is of another type.
+	// number is the current field's number. value holds a varint and text a length-delimited field; other types set neither.
 	number protowire.Number
 	value  uint64
 	text   string

@@ -39,8 +39,7 @@ type Added struct {
 	Scope  string `json:"scope"`
 	Name   string `json:"name"`
 	Status int    `json:"status"` // 201 if the file is registered
-	// PathKept is set if the replica already existed and kept its path instead of taking the PFN's
-	// path.
+	// PathKept is set if the replica already existed, and kept its old path instead of the path in the request's PFN.
 	PathKept bool   `json:"path_kept"`
 	Class    string `json:"ExceptionClass"`
 	Message  string `json:"ExceptionMessage"`
@@ -134,7 +133,7 @@ type ReplicaQuery struct {
 	Domain    string    `json:"domain,omitempty"` // wan, lan or all
 	Sort      string    `json:"sort,omitempty"`   // geoip, distance or random
 	Versions  bool      `json:"versions,omitempty"`
-	// Verdicts adds the verdict on each replica.
+	// Verdicts requests Replicas.Verdicts, which says for each replica whether it is a good copy.
 	Verdicts bool `json:"verdicts,omitempty"`
 	// IgnoreAvailability also lists replicas at RSEs that are closed for reading.
 	IgnoreAvailability bool `json:"ignore_availability,omitempty"`
@@ -163,8 +162,8 @@ type PFN struct {
 // Verdict says whether a replica is a good copy, or else why it is not. Later versions may add verdicts.
 type Verdict string
 
-// VerdictGood is a copy to rely on, and VerdictUnvouched one that only a stranger has registered. All other verdicts
-// say what is wrong with a replica: see docs/reference/good-copies.md.
+// VerdictGood is a copy to rely on. VerdictUnvouched is one that only an untrusted account has registered, and that
+// no mover has verified. All other verdicts say what is wrong with a replica: see docs/reference/good-copies.md.
 const (
 	VerdictGood      Verdict = "good"
 	VerdictUnvouched Verdict = "unvouched"
@@ -183,9 +182,10 @@ type Replicas struct {
 	PFNs    map[string]PFN      `json:"pfns"`
 	RSEs    map[string][]string `json:"rses"`
 	States  map[string]string   `json:"states"`
-	// Versions are the versions by RSE, if the query requested them.
+	// Versions holds the version of each replica by RSE, for conditional writes. It is set only if the query requested it.
 	Versions map[string]uint64 `json:"versions"`
-	// Verdicts are the verdicts by RSE, if the query requested them. Nodes of 0.3.0 and earlier send none.
+	// Verdicts says for each RSE whether its replica is a good copy. It is set only with ReplicaQuery.Verdicts. Nodes of
+	// 0.3.0 and earlier send none.
 	Verdicts map[string]Verdict `json:"verdicts,omitempty"`
 	// Parents are the collections above the file as SCOPE:NAME, if the query requested them.
 	Parents []string `json:"parents"`

@@ -48,10 +48,9 @@ type ReportedWeek struct {
 	Week  string `json:"week"`
 	Files uint64 `json:"files"`
 	Bytes uint64 `json:"bytes"`
-	// Grown is nil if the previous week is unknown.
+	// Grown is the change in stored bytes since the previous week, or nil if that week is unknown.
 	Grown *int64 `json:"grown_bytes"`
-	// Complete is false if some RSEs held files before their history began. The sums are then too
-	// low.
+	// Complete is false if some RSEs already held files before their usage was first recorded. The totals are then too low.
 	Complete bool `json:"complete"`
 }
 
@@ -67,8 +66,8 @@ func (c *Client) ReportGrowth(ctx context.Context, f ReportFilter, weeks int) (a
 type ReportedTraffic struct {
 	// Week is the date of the week's Monday in UTC, such as 2026-01-05.
 	Week string `json:"week"`
-	// Source is nil if the movers did not report it. A site is nil if its RSE lacks the attribute
-	// site.
+	// Source is the RSE that was copied from, or nil if the movers did not report it. A site is nil if its RSE lacks the
+	// attribute site.
 	Source          *string `json:"source"`
 	SourceSite      *string `json:"source_site"`
 	Destination     *string `json:"destination"`
@@ -114,7 +113,7 @@ func (c *Client) ReportTransfers(ctx context.Context, expression string) iter.Se
 
 // ReportedLink summarises the copies between two RSEs.
 type ReportedLink struct {
-	// Source is nil if it is not known.
+	// Source is the RSE that was copied from, or nil if it is not known.
 	Source      *string `json:"source"`
 	Destination *string `json:"destination"`
 	TransferDay
@@ -129,15 +128,14 @@ func (c *Client) ReportLinks(ctx context.Context) iter.Seq2[ReportedLink, error]
 type DatasetFilter struct {
 	// Scope restricts the report to one scope. If it is empty, the report covers all scopes.
 	Scope string
-	// Parts is the maximum number of parts of the catalogue to read, or 0 for all. A part has up to
-	// 20,000 datasets.
+	// Parts limits the number of requests that a report makes, or is 0 for no limit. Each request reads up to 20,000 datasets.
 	Parts int
 }
 
 // ReadDatasets reports how much of the catalogue a report has read.
 type ReadDatasets struct {
 	Datasets int
-	// Complete is false if DatasetFilter.Parts left datasets out.
+	// Complete is false if the report stopped at the limit DatasetFilter.Parts before it had read all datasets.
 	Complete bool
 }
 
@@ -166,7 +164,7 @@ func (c *Client) LargestDatasets(ctx context.Context, f DatasetFilter, limit int
 
 // ReportedSpace is the total of the datasets that have the same value for a metadata key.
 type ReportedSpace struct {
-	// Value is nil for the datasets that lack the key.
+	// Value is the datasets' value of the metadata key, or nil for the datasets that lack the key.
 	Value    *string `json:"value"`
 	Datasets uint64  `json:"datasets"`
 	Files    uint64  `json:"files"`
@@ -202,7 +200,7 @@ func (c *Client) ReportSpace(ctx context.Context, f DatasetFilter, key string) (
 	return all, read, err
 }
 
-// reportParts requests the parts of a report by dataset one after the other, and calls add with the rows of each.
+// reportParts requests a dataset report page by page, up to f.Parts pages, and calls add with the rows of each page.
 func reportParts[T any](ctx context.Context, c *Client, path string, query url.Values, f DatasetFilter, add func([]T)) (read ReadDatasets, err error) {
 	if f.Scope != "" {
 		query.Set("scope", f.Scope)

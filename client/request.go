@@ -31,7 +31,7 @@ type request struct {
 	public bool
 	// header holds additional request headers.
 	header http.Header
-	// whole makes each attempt read the entire response, so that an interrupted response is retried like a missing one.
+	// whole makes each attempt read the entire response body, so that the request is also retried if the body breaks off.
 	whole bool
 }
 
@@ -249,7 +249,8 @@ func (c *Client) currentSession() string {
 	return c.session
 }
 
-// keepSession stores the session cookie of a response, unless the client has one with a higher log index.
+// keepSession stores the response's session cookie, by which the client reads its own writes. It keeps the current
+// cookie if that has a higher log index.
 func (c *Client) keepSession(response *http.Response) {
 	for _, cookie := range response.Cookies() {
 		if cookie.Name != sessionCookie {

@@ -60,7 +60,8 @@ type RSE struct {
 	// MinFreeSpace, or -1 if the free space is unknown. It is nil if the RSE does not have that
 	// limit.
 	MissingSpace *int64 `json:"missing_space,omitempty"`
-	// Away is set if the storage lacks the RSE's marker. It is set only in the list of all RSEs.
+	// Away is set if the marker file that identifies the RSE's storage is missing, for example because the disk is
+	// unmounted. It is set only in the list of all RSEs.
 	Away bool `json:"away,omitempty"`
 	// RSEPlace is the RSE's location. It is set only in the list of all RSEs.
 	RSEPlace

@@ -287,7 +287,7 @@ func (c *Client) LocksOf(ctx context.Context, ruleID string) iter.Seq2[Lock, err
 	return lines[Lock](ctx, c, request{method: http.MethodGet, path: path("rules", ruleID, "locks")})
 }
 
-// Neighbour is a rule that locks some of another rule's files at one RSE.
+// Neighbour is a rule that locks some of the same files as another rule. Files counts those files at one RSE.
 type Neighbour struct {
 	RuleID string `json:"rule_id"`
 	RSE    string `json:"rse"`

@@ -6,7 +6,7 @@ import (
 	"net/url"
 )
 
-// Storage is the storage of an RSE that has the limit MinFreeSpace.
+// Storage is the storage system of an RSE that has the limit MinFreeSpace, so that movers must measure its free space.
 type Storage struct {
 	RSE string `json:"rse"`
 	// PFNs has the URL of the RSE's root folder for each protocol, the preferred one first.

@@ -14,7 +14,7 @@ type Subscription struct {
 	State   string `json:"state"` // ACTIVE, UPDATED, INACTIVE or BROKEN; Rucio also has NEW
 	// Error describes the last rule that could not be added, or is nil. Rucio does not report it.
 	Error *string `json:"error"`
-	// Filter and Rules are JSON.
+	// Filter selects the collections, and Rules lists the rules to add to each of them. Both are JSON text.
 	Filter      string  `json:"filter"`
 	Rules       string  `json:"replication_rules"`
 	Comment     *string `json:"comments"`

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// TransferLimit limits the concurrent copies at each RSE of an expression, or on each link.
+// TransferLimit limits the concurrent copies at each RSE of an expression, or on each link from one RSE to another.
 type TransferLimit struct {
 	RSEExpression string `json:"rse_expression"`
 	// SourceRSEExpression makes the limit apply to each link from one of these RSEs to an RSE of
@@ -65,7 +65,8 @@ func (c *Client) ActivityShares(ctx context.Context) (map[string]string, error) 
 	return shares, nil
 }
 
-// SetActivityShare sets the share of an activity, from 1 to 1000. An empty share deletes it.
+// SetActivityShare sets the weight, from 1 to 1000, by which copies of an activity are scheduled against those of
+// other activities. An empty share deletes the weight.
 func (c *Client) SetActivityShare(ctx context.Context, activity, share string) error {
 	at := path("cluster", "settings", "activity-share", activity)
 	if share == "" {

@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// accountList is the page of accounts, sorted by usage or by name.
+// accountList holds the data of the page that lists accounts, sorted by usage or by name.
 type accountList struct {
 	ByName bool
 	// Close counts the accounts that are close to a quota.
@@ -35,7 +35,7 @@ func (u *accountUse) addUsage(rse string, files, bytes int64, limit *client.Byte
 	}
 }
 
-// rankedAccounts is the number of accounts that the page reads to find those with the highest usage.
+// rankedAccounts is the maximum number of accounts that the page reads to find those with the highest usage.
 const rankedAccounts = 10_000
 
 func showAccounts(p *page) error {

@@ -20,7 +20,7 @@ type account struct {
 	CreatedAt string `json:"created_at"`
 }
 
-// accountPage is one account.
+// accountPage holds the data of the page about one account.
 type accountPage struct {
 	account
 	Usage []accountSpace
@@ -29,7 +29,7 @@ type accountPage struct {
 	Files, Bytes int64
 	Scopes       []string
 	Rules        list[rule]
-	// Identities can log in to the account.
+	// Identities are the credentials that can log in to the account.
 	Identities []client.Identity
 }
 

@@ -50,7 +50,7 @@ type apiResponse struct {
 	status int
 	header http.Header
 	body   bytes.Buffer
-	// tail is the number of last lines to keep when a long response is truncated. 0 keeps all lines.
+	// tail is the number of lines to keep from the end of a long response, whose start is dropped. 0 keeps all lines.
 	tail int
 }
 
@@ -127,7 +127,7 @@ func newCall(method, path string, body any) (call, error) {
 	return call{Method: method, Path: path, Body: string(text)}, err
 }
 
-// getTail reads a long list from the API, and keeps at least its last lines.
+// getTail reads a long list from the API. It keeps at least the given number of lines from the end, and may drop the rest.
 func (p *page) getTail(path string, lines int) (*apiResponse, error) {
 	return p.callAPIInto(&apiResponse{header: http.Header{}, tail: lines}, call{Method: http.MethodGet, Path: path}, nil)
 }
@@ -218,7 +218,7 @@ var searchTime = 150 * time.Millisecond
 const (
 	// fullSearchTime replaces searchTime if the user asks for the complete result.
 	fullSearchTime = 15 * time.Second
-	// queryWhole is the query parameter that asks for the complete result.
+	// queryWhole is the query parameter by which the user asks a slow search to run for fullSearchTime instead of searchTime.
 	queryWhole = "whole"
 )
 
@@ -230,7 +230,7 @@ func (p *page) searchTimeout() time.Duration {
 	return searchTime
 }
 
-// Whole returns the URL that asks for this page's complete result, or "" if the request already does.
+// Whole returns the URL that reloads this page with the longer search time limit, or "" if the page already uses it.
 func (p *page) Whole() string {
 	if p.Query(queryWhole) != "" {
 		return ""

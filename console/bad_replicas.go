@@ -83,7 +83,7 @@ func (l *badList) markUnreadable(p *page) error {
 	return err
 }
 
-// Groups returns the list with one heading for each reason.
+// Groups returns the declarations grouped by RSE and reason, with those of unreadable files in groups of their own.
 func (l badList) Groups() (groups []badGroup) {
 	for _, r := range l.Items {
 		reason := formatAny(r.Reason)

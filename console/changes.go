@@ -56,7 +56,7 @@ type changePage struct {
 	Events []change
 	// Skipped is the approximate number of events that were omitted because the page is full.
 	Skipped int
-	// First is set for the first poll of a page.
+	// First is set if this is the browser's first poll since it opened the page.
 	First  bool
 	Filter changeFilter
 }
@@ -125,8 +125,8 @@ func showChanges(p *page) error {
 	return p.renderPage("changes", filter)
 }
 
-// farBehind is the number of revisions by which a page may lag behind and still receive all of them. A
-// page that slept for a night continues near the present.
+// farBehind is the maximum number of revisions that an open page catches up on. Older events are skipped, so a
+// browser that slept for a night continues near the present.
 const farBehind = 2000
 
 // filteredChanges is the number of past revisions that a page with a filter searches when it opens.

@@ -11,7 +11,7 @@ import (
 
 // concern is a problem that the overview lists for an operator's attention.
 type concern struct {
-	// Tone is red for an urgent problem, and amber for one that can wait for a day.
+	// Tone is the colour: red for an urgent problem, and amber for one that can wait for a day.
 	Tone string
 	// Where names the affected object. Label sums up the problem in two or three words, and Text completes
 	// a sentence that begins with Where.
@@ -26,8 +26,8 @@ type concern struct {
 // shownConcerns is the maximum number of RSEs that the overview names per kind of problem, the worst first.
 const shownConcerns = 5
 
-// lateBackup is the age at which the last backup needs attention if the cluster makes scheduled
-// backups. At that age, a daily backup has failed.
+// lateBackup is the age at which the last backup needs attention if the cluster makes scheduled backups. It is just
+// over a day, so it means that a daily backup has failed.
 const lateBackup = 26 * time.Hour
 
 // limitConcerns returns the first shownConcerns items, and sets o.More if it drops any.
@@ -70,7 +70,8 @@ func (o *overview) pausedDeletions() []concern {
 	}}
 }
 
-// lostFiles returns one concern while a dataset lacks a lost or withdrawn file. No rule shows that.
+// lostFiles returns one concern if any dataset is incomplete because a file is lost or withdrawn. The state of the
+// dataset's rules does not reveal this.
 func (o *overview) lostFiles() []concern {
 	scope, name, found := strings.Cut(o.Lost, ":")
 	if !found {
@@ -119,7 +120,7 @@ func (o *overview) stuckRules() (found []concern) {
 	return found
 }
 
-// awayRSEs returns a concern per RSE whose storage lacks its marker.
+// awayRSEs returns a concern per RSE whose storage lacks its marker file, which usually means that a disk is unmounted.
 func (o *overview) awayRSEs() (found []concern) {
 	for _, rse := range limitConcerns(o, o.Metrics.byRSE("dapple_catalogue_storage_away")) {
 		found = append(found, concern{

@@ -9,15 +9,15 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// containerLocations says where the datasets below a container are.
+// containerLocations lists the RSEs that hold the datasets below a container, with the container's totals.
 type containerLocations struct {
 	Scope, Name string
 	// Datasets, Files and Bytes are the totals of all datasets below the container.
 	Datasets, Files, Bytes int64
 	RSEs                   []containerReplica
-	// Partial is set if the container is too large to look at all of it.
+	// Partial is set if the container is too large to count all of its datasets in time.
 	Partial bool
-	// Completeness is nil if the files were not examined.
+	// Completeness counts the files that lack a good copy. It is nil if the files were not examined.
 	Completeness *client.Completeness
 }
 
@@ -56,7 +56,8 @@ type locationCount struct {
 	*containerLocations
 	p    *page
 	seen map[didName]bool
-	// containers are not listed yet, and the replicas of datasets are not read yet.
+	// containers queues the containers whose children are still to be listed, and datasets those whose replicas are
+	// still to be read.
 	containers []didName
 	datasets   []didLine
 	rses       map[string]*containerReplica

@@ -14,7 +14,7 @@ import (
 
 // copyPage shows the movers' copy attempts: the latest ones, or those for one file.
 type copyPage struct {
-	// File is SCOPE:NAME, "" for all. From and To are RSE expressions, "" for all.
+	// File, From and To filter the attempts by SCOPE:NAME and by source and destination RSE expression. "" selects all.
 	File, From, To string
 	// State is DONE or FAILED, "" for both.
 	State string
@@ -83,7 +83,7 @@ func (c *copyPage) readLatest(p *page) (err error) {
 	return c.readLinks(p)
 }
 
-// readLinks finds the busiest of up to 100,000 links.
+// readLinks finds the pairs of RSEs between which the most bytes were copied. It reads up to 100,000 pairs.
 func (c *copyPage) readLinks(p *page) error {
 	query := url.Values{"page_size": {"10000"}}
 	for range 10 {

@@ -26,7 +26,7 @@ type didLine struct {
 	// Places are the RSEs where rules keep a dataset, and States counts the replicas of a file.
 	Places []string     `json:"-"`
 	States []stateCount `json:"-"`
-	// Near is set if a file has the same scope as its dataset, so the page omits the scope.
+	// Near is set if the file has the same scope as the dataset that lists it, so that the page omits the scope.
 	Near bool `json:"-"`
 	// Searched is the part of the name that the page highlights.
 	Searched string `json:"-"`
@@ -38,9 +38,9 @@ func (d didLine) Is() string { return strings.ToLower(cmp.Or(d.Type, d.Kind)) }
 // didList is the page that searches one scope for DIDs.
 type didList struct {
 	Scopes []string
-	// Scope, Name and Type are the search terms. Without a search, Scope is the first scope.
+	// Scope, Name and Type are the search terms. Before the user searches, Scope is the first of Scopes.
 	Scope, Name, Type string
-	// Within is set if no name begins with the text, so the page lists the names that contain it.
+	// Within is set if no name begins with the search text, so that the page lists the names that contain it.
 	Within bool
 	list[didLine]
 }
@@ -48,7 +48,7 @@ type didList struct {
 // didTypes lists the DID types that a search can select.
 var didTypes = []string{"collection", "dataset", "container", "file", "all"}
 
-// Unknown reports whether there is no such scope.
+// Unknown reports whether the searched scope does not exist.
 func (l didList) Unknown() bool { return !slices.Contains(l.Scopes, l.Scope) }
 
 // Types returns the DID types that a search can select.
@@ -107,7 +107,7 @@ func (l *didList) searchNames(p *page, pattern string) (err error) {
 	return nil
 }
 
-// didPage is one DID.
+// didPage holds the data of the page about one file, dataset or container.
 type didPage struct {
 	Scope, Name string
 	Type        string
@@ -125,14 +125,14 @@ type didPage struct {
 	Rules    []rule
 	replicaList
 	Datasets []datasetReplica
-	// Counted is the number of files that were looked up at the RSEs; 0 for all.
+	// Counted is the number of the dataset's files that the per-RSE counts cover, or 0 if they cover all files.
 	Counted      int64
 	Verification verification
-	// Completeness is nil if the files were not examined.
+	// Completeness counts the files that lack a good copy. It is nil if the files were not examined.
 	Completeness *client.Completeness
 }
 
-// countedFiles is the number of a dataset's files that a page looks up, unless the user asks for all.
+// countedFiles is the maximum number of a dataset's files whose replicas a page counts, unless the user asks for all.
 const countedFiles = 20_000
 
 // shownParents is the maximum number of parent collections that the page of a DID shows.
@@ -178,7 +178,8 @@ var timeKeyLabels = map[string]string{"created_at": "Created", "updated_at": "Ch
 // Label returns the display name of the key.
 func (m metaValue) Label() string { return cmp.Or(timeKeyLabels[m.Key], m.Key) }
 
-// IsTime reports whether the catalogue has set the value, which is a time. Users' values are shown exactly as they are stored.
+// IsTime reports whether the key is a built-in timestamp, which the page formats. Users' values are shown as they
+// are stored.
 func (m metaValue) IsTime() bool { return timeKeyLabels[m.Key] != "" }
 
 // addTotals fills in the missing sizes of the collections in a list. A dataset gets its current size,
@@ -329,7 +330,7 @@ var shownElsewhere = []string{
 	"is_new", "availability", "hidden", "obsolete", "suppressed", "complete", "purge_replicas",
 }
 
-// shownIfTrue are the built-in keys that are false for most DIDs.
+// shownIfTrue lists the built-in metadata keys that the page shows only if they are true, because they rarely are.
 var shownIfTrue = []string{"constituent", "is_archive", "monotonic", "transient"}
 
 // readMetadata returns the DID's metadata that has a value, sorted by key.

@@ -14,7 +14,7 @@ import (
 // replicaList holds a file's replicas in all states, the most urgent first.
 type replicaList struct {
 	Replicas []replica
-	// Gone are the latest declarations about copies that no longer exist.
+	// Gone holds the latest declarations (such as BAD) about the file's replicas that no longer exist.
 	Gone []badReplica
 	// Good is the number of RSEs that have a good copy.
 	Good int
@@ -28,12 +28,12 @@ func (l replicaList) Readable() bool {
 // replica is a copy of a file.
 type replica struct {
 	RSE, State string
-	// Since is the time of the replica's last change; "" for the copy in an archive.
+	// Since is the time of the replica's last change, or "" if the copy is inside an archive.
 	Since string
 	PFNs  []string
 	// Readable is set if the API offers the replica to clients.
 	Readable bool
-	// Declared is the declaration that still applies to the replica; nil for none.
+	// Declared is the declaration, such as BAD or SUSPICIOUS, that still applies to the replica, or nil.
 	Declared *badReplica
 }
 
@@ -159,8 +159,8 @@ func (l *replicaList) addDeclarations(p *page, scope, name string) error {
 // never made. The API uses the same state for such a replica and for one that once existed.
 const stateNotCopied = "NOT_COPIED_YET"
 
-// markNotCopied sets stateNotCopied on the replicas that never arrived, within a time limit. The files
-// must have their Versions.
+// markNotCopied sets stateNotCopied on the unavailable replicas that were never copied. It stops after a time limit.
+// Each file must have been listed with its Versions.
 func (p *page) markNotCopied(files ...listedReplicas) {
 	_, _ = p.withTimeout(searchTime/2, func() error { // after a timeout, the remaining replicas stay UNAVAILABLE
 		for _, file := range files {

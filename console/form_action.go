@@ -13,13 +13,13 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/text/typo"
 )
 
-// actionPage is the confirmation of an action.
+// actionPage holds the data of the page that explains an action and asks the user to confirm it.
 type actionPage struct {
 	form.Action
 	Name string
 	Back string
-	// Settled are the fields that the URL fixes and that Text does not name. Open are the fields that the
-	// user fills in.
+	// Settled are the fields whose values come from the URL, except those that the explanation in Text already names.
+	// Open are the fields that the user fills in.
 	Settled, Open []input
 	Values        url.Values
 	Text          string
@@ -28,7 +28,7 @@ type actionPage struct {
 	// IDs name the rules that the action is about, and Rules are those of them that exist.
 	IDs   []string
 	Rules []rule
-	// Offer helps to choose the RSEs of a new rule.
+	// Offer holds the sizes and quotas that help the user choose RSEs. It is set only in the form that adds a rule.
 	Offer *ruleOffer
 	// Suggested holds the autocomplete values by list: "rses" or "accounts".
 	Suggested map[string][]string
@@ -38,7 +38,7 @@ type actionPage struct {
 type input struct {
 	form.Field
 	Value string
-	// Problem says what is wrong with the value, and Meant is a similar one that exists.
+	// Problem says what is wrong with the value. Meant is a similar name that exists, for a "did you mean" hint.
 	Problem, Meant string
 	Focus          bool
 }
@@ -77,7 +77,7 @@ func actionOf(p *page) (*actionPage, error) {
 	return page, err
 }
 
-// addField adds an input for a field, unless the URL fixes its value.
+// addField adds a field to a.Open, or to a.Settled if settled says that the URL supplies its value. It skips hidden fields.
 func (a *actionPage) addField(f form.Field, settled bool) {
 	in := input{Field: f, Value: f.Default}
 	if f.Kind == "password" { // never send a password back to the browser
@@ -121,7 +121,7 @@ func showAction(p *page) error {
 	return page.renderForm(p, nil)
 }
 
-// renderForm responds with the form, its suggestions, and the problems of refusal if that is not nil.
+// renderForm responds with the form and its autocomplete values. If refusal is not nil, the form shows its error messages.
 func (a *actionPage) renderForm(p *page, refusal error) error {
 	a.Rules = p.rulesWith(a.IDs)
 	if a.Name == "add-rule" {
@@ -174,7 +174,8 @@ const (
 	mostNames = 50_000
 )
 
-// namesOf returns up to most names of "rses" or "accounts". After an error, it returns the names read so far.
+// namesOf returns the names of RSEs or accounts, as list selects with "rses" or "accounts". most limits their
+// number. After an error, it returns the names read so far.
 func (p *page) namesOf(list string, most int) (names []string, err error) {
 	query := url.Values{"page_size": {strconv.Itoa(namesPerPage)}}
 	for len(names) < most {

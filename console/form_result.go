@@ -11,8 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/console/form"
 )
 
-// resultReaders interpret the API's response for actions whose success status is not enough. Each
-// returns a notice, or an error if the change was not made.
+// resultReaders check the response body for the actions that can fail even though the API responds with success, or
+// that report details. Each returns a notice, or an error if the change was not made.
 var resultReaders = map[string]func(*page, *apiResponse) (notice, error){
 	"declare-bad": readDeclareBadResult, "declare-several-bad": readDeclareSeveralResult, "add-rule": readAddRuleResult,
 }
@@ -20,7 +20,8 @@ var resultReaders = map[string]func(*page, *apiResponse) (notice, error){
 // actionGuards refuse requests that the API would accept, but that do more than their page says.
 var actionGuards = map[string]func(*page, url.Values) error{"delete-protocol": keepOtherAddresses, "delete-identity": keepWayToRoot}
 
-// keepOtherAddresses refuses to remove an address without a host if others have its scheme. The API would remove them all.
+// keepOtherAddresses refuses to delete an RSE's protocol that has no host name while other protocols have the same
+// scheme. The API would delete all protocols with that scheme.
 func keepOtherAddresses(p *page, values url.Values) error {
 	at, err := url.Parse(values.Get("address"))
 	if err != nil || at.Hostname() != "" {
@@ -33,7 +34,7 @@ func keepOtherAddresses(p *page, values url.Values) error {
 	return err
 }
 
-// keepWayToRoot refuses to remove the last identity of root.
+// keepWayToRoot refuses to remove the last identity of the account root, after which no one could log in as root.
 func keepWayToRoot(p *page, values url.Values) error {
 	if values.Get("account") != "root" || !p.Admin {
 		return nil

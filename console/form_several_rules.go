@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// chooseRules collects the ids of the selected rules. If there are several, it switches to the plural texts.
+// chooseRules collects the ids of the selected rules in a.IDs. If there are several, the page uses the texts of a.Several.
 func (a *actionPage) chooseRules() error {
 	for _, id := range a.Values["rule"] {
 		if id != "" && !slices.Contains(a.IDs, id) {

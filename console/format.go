@@ -194,8 +194,8 @@ type segment struct {
 // minSegmentWidth is the minimum width of a segment in percent, so that one stuck copy in a million is visible.
 const minSegmentWidth = 1
 
-// newBar returns the segments of a bar. parts are triples of a tone, a number and a text. The full
-// width stands for the sum of the numbers, or for whole if that is larger.
+// newBar returns the segments of a stacked bar. parts has three values per segment: a colour, a number and a label.
+// The full width stands for the sum of the numbers, or for whole if that is larger.
 func newBar(whole any, parts ...any) []segment {
 	var bar []segment
 	sum := 0.0
@@ -225,7 +225,7 @@ func rsePath(name string) string     { return Root + "rses" + apiPath(name) }
 func rulePath(id string) string      { return Root + "rules" + apiPath(id) }
 func accountPath(name string) string { return Root + "accounts" + apiPath(name) }
 
-// actionPath returns the URL of an action's confirmation page. pairs are the names and values of fixed fields.
+// actionPath returns the URL of an action's confirmation page. pairs alternates the names and values of prefilled fields.
 func actionPath(name string, pairs ...string) string {
 	values := url.Values{}
 	for i := 0; i+1 < len(pairs); i += 2 {
@@ -270,7 +270,7 @@ func newMenuEntry(p *page, section, path, text string) menuEntry {
 	return menuEntry{path, text, p.Section == section}
 }
 
-// dappleCommand returns a dapple command line. It quotes words in place.
+// dappleCommand returns a dapple command line with the given arguments. It shell-quotes them, which modifies words.
 func dappleCommand(words ...string) string {
 	for i, word := range words {
 		words[i] = shellQuote(word)

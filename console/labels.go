@@ -9,7 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/text/severity"
 )
 
-// Tones are the colours of states, bars and figures. Normal has none.
+// A tone is the colour of a state, a bar or a figure. toneNormal leaves it uncoloured.
 const (
 	toneNormal = ""
 	toneBusy   = "blue"  // in progress
@@ -73,13 +73,13 @@ func fullTone(percent float64) string {
 	return toneNormal
 }
 
-// namedLink links to the page of a DID.
+// namedLink returns an HTML link to the page of a DID. The text searched, if given, is highlighted.
 func namedLink(scope, name string, searched ...string) template.HTML {
 	return template.HTML(fmt.Sprintf(`<a class="name" href="%s" title="%s">%s</a>`,
 		template.HTMLEscapeString(didPath(scope, name)), template.HTMLEscapeString(scope+":"+name), nametext.Shown(scope, name, searched...)))
 }
 
-// nearLink is namedLink without the scope.
+// nearLink returns an HTML link to the page of a DID that shows only its name, without the scope.
 func nearLink(scope, name string) template.HTML {
 	return template.HTML(fmt.Sprintf(`<a class="name" href="%s" title="%s">%s</a>`,
 		template.HTMLEscapeString(didPath(scope, name)), template.HTMLEscapeString(scope+":"+name), nametext.Shown("", name)))

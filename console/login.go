@@ -130,7 +130,8 @@ func tokenExpiry(got *apiResponse) time.Time {
 	return ends
 }
 
-// renewLogin keeps users logged in while they open pages. Requests that a page sends automatically do not count.
+// renewLogin extends the user's token and updates its cookie when the user opens a page. Background requests of
+// scripts do not renew the token, so an idle login expires.
 func (p *page) renewLogin() {
 	if p.r.Method != http.MethodGet || p.fromScript() || !strings.Contains(p.r.Header.Get("Accept"), "text/html") {
 		return

@@ -55,8 +55,8 @@ type rseValue struct {
 	Value float64
 }
 
-// byRSE returns a metric's positive values with their RSEs, the largest first. wanted are pairs of a
-// label and a value that the series must have.
+// byRSE returns a metric's positive values with their RSEs, the largest first. wanted alternates the names and
+// values of labels that the series must have.
 func (m metrics) byRSE(name string, wanted ...string) (found []rseValue) {
 	for _, one := range m[name].GetMetric() {
 		if value := one.GetGauge().GetValue(); value > 0 && hasLabels(one, wanted) {

@@ -14,19 +14,19 @@ import (
 
 // overview is the console's start page.
 type overview struct {
-	// Cluster is nil unless the user is an admin.
+	// Cluster is the cluster's status. It is nil unless the user is an admin.
 	Cluster *client.ClusterStatus
 	Metrics metrics
 	Stuck   []rule
-	// Bad counts the bad, suspect and changed replicas by RSE, the most first. Uncounted is set if that timed out, and
-	// hasSuspects if some of them are not declared bad.
+	// Bad counts the bad, suspect and changed replicas by RSE, the highest count first. Uncounted is set if counting
+	// timed out. hasSuspects is set if Bad includes suspect or changed replicas.
 	Bad                    []rseValue
 	Uncounted, hasSuspects bool
 	// Backup is the time of the last backup, and Certificate the earliest expiry of the node's
 	// certificates. Each is zero if there is none. For users who are not admins, only scheduled backups
 	// count.
 	Backup, Certificate time.Time
-	// Lost is a file that its datasets lack because it is lost or withdrawn, as SCOPE:NAME, or "".
+	// Lost names one lost or withdrawn file that makes a dataset incomplete, as SCOPE:NAME, or is "".
 	Lost string
 	// Paused is set while deletions are paused.
 	Paused bool
@@ -58,7 +58,8 @@ func (o overview) Leader() string {
 	return ""
 }
 
-// knownLag is the maximum age of a node's last response for its lag to be meaningful. A new leader has old responses.
+// knownLag is the maximum time since a member last responded to the leader for its reported lag to be shown. Older
+// values are stale, as they are right after an election.
 const knownLag = 5 // seconds
 
 // Behind returns how many entries a node has yet to apply, nil if that is not known.
@@ -141,8 +142,9 @@ func (o overview) StuckRules() string {
 	return strconv.Itoa(len(o.Stuck))
 }
 
-// countBad counts the replicas that are bad, suspect or changed. For the bad ones, it takes the open declarations if
-// there are more of these, because a bad replica whose new copy is queued has the state COPYING.
+// countBad fills o.Bad with the number of bad, suspect and changed replicas per RSE. For bad replicas it takes the
+// larger of two counts, the replicas in the state BAD and the unresolved declarations, because a bad replica whose
+// repair is queued has the state COPYING.
 func (o *overview) countBad(p *page) (err error) {
 	var declared, reported []badReplica
 	o.Uncounted, err = p.withTimeout(searchTime, func() (err error) {

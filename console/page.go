@@ -23,8 +23,8 @@ type page struct {
 	// Account is the logged-in account; "" without a login. Admin is set for root and admins.
 	Account string
 	Admin   bool
-	// Calls are the requests to the API behind the page. Command does the same in a shell, and Also has the commands for
-	// parts of the page.
+	// Calls are the API requests from which the page was built. Command is the equivalent shell command, and Also lists
+	// further commands for parts of the page.
 	Calls   []call
 	Command string
 	Also    []string
@@ -53,7 +53,8 @@ func (c *Console) publicHandler(h handler) http.HandlerFunc {
 	}
 }
 
-// loggedInHandler adapts a handler that needs a login. It also takes a page slot and renews the token.
+// loggedInHandler adapts a handler that needs a login. The result also waits until the limit on concurrent pages
+// admits the request, and renews the user's token.
 func (c *Console) loggedInHandler(h handler) http.HandlerFunc {
 	return c.publicHandler(func(p *page) error {
 		cookie, err := p.r.Cookie(tokenCookie)

@@ -17,12 +17,12 @@ const (
 	maxName, maxPFN = 1100, 4096
 	// maxAddress bounds the path and query of a page, which repeats them in its links.
 	maxAddress = 16 << 10
-	// slotWait is the maximum time that a page waits for a slot.
+	// slotWait is the maximum time that a request waits if too many pages are being built.
 	slotWait = 5 * time.Second
 )
 
-// newPageSlots bounds the pages in progress, which hold the responses of the API in memory. They may be a quarter of
-// the long reads of the API, and one account may have a quarter of the pages.
+// newPageSlots returns the limiter for pages that are being built, which hold API responses in memory. It admits a
+// quarter as many pages as the API admits long reads, and one account may have a quarter of those pages.
 func newPageSlots(longReads int) *slots.Slots { return slots.New(pageLimits(longReads)) }
 
 func pageLimits(longReads int) (perAccount, total int) {
@@ -43,8 +43,8 @@ func (p *page) awaitBody() error {
 	return formError(err)
 }
 
-// takeSlot waits for a page slot, and returns the function that frees it. The change feed and backups
-// need no slot, because the API limits their routes.
+// takeSlot waits until the limit on concurrent pages admits this one, and returns the function that frees its slot.
+// The change feed and backups need no slot, because the API limits their routes.
 func (p *page) takeSlot() (free func(), err error) {
 	if path := strings.TrimPrefix(p.r.URL.Path, Root); path == "changes/next" || path == "backup" {
 		return func() {}, nil
@@ -71,7 +71,7 @@ func (p *page) takeSearchTurn() (free func(), err error) {
 	return free, nil
 }
 
-// checkSearched refuses a text that is longer than any name or PFN.
+// checkSearched refuses a search text that is longer than any name or PFN.
 func checkSearched(text string) error {
 	most := maxName
 	if strings.Contains(text, "://") {

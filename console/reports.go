@@ -9,19 +9,19 @@ import (
 	"strings"
 )
 
-// reportPage is a report drawn as a chart.
+// reportPage holds the data of a page that draws one report as a chart.
 type reportPage struct {
 	Show string
 	// By is the key by which the report groups its sums: account, rse, or a metadata key.
 	By string
-	// Legend names the parts of the bars, the largest first. Others is set if there are more.
+	// Legend names the bar segments that have their own colour, the largest first. Others is set if there are more segments.
 	Legend []string
 	Others bool
 	Rows   []reportRow
 	Weeks  []reportWeek
 	// Whole is the sum of the bytes of all rows. Left counts the rows that are not shown.
 	Whole, Left int64
-	// Partial is set if there was no time for the whole report.
+	// Partial is set if the time limit ended the report early.
 	Partial bool
 }
 
@@ -57,7 +57,7 @@ type report struct {
 // shownRows is the maximum number of bars in a report. legendParts is the number of bar segments with their own colour.
 const shownRows, legendParts = 50, 5
 
-// reports are in the order of the page.
+// reports lists the charts in the order in which the page offers them.
 var reports = []report{
 	{"usage", "Usage", readUsageReport},
 	{"growth", "Growth", readGrowthReport},
@@ -175,7 +175,7 @@ func readWeeklySizes(p *page, query url.Values) ([]reportWeek, error) {
 // fewestWeeks is the minimum number of weeks that a chart shows, even for a young catalogue.
 const fewestWeeks = 12
 
-// Latest returns the weeks with files, the latest first.
+// Latest returns the weeks whose file count is above zero, the latest first.
 func (r reportPage) Latest() (weeks []reportWeek) {
 	for _, w := range slices.Backward(r.Weeks) {
 		if w.Files > 0 {
@@ -185,13 +185,13 @@ func (r reportPage) Latest() (weeks []reportWeek) {
 	return weeks
 }
 
-// reportPart is a part of a report that reads many datasets.
+// reportPart is one page of the API's response for a report over datasets. Next is nil on the last page.
 type reportPart[T any] struct {
 	Rows []T
 	Next *string
 }
 
-// eachRow calls visit for each row in all parts of a report.
+// eachRow requests all pages of a report over datasets, and calls visit for each row.
 func eachRow[T any](p *page, path string, query url.Values, visit func(T)) error {
 	p.Calls = append(p.Calls, call{Method: http.MethodGet, Path: path + "?" + query.Encode()})
 	for {

@@ -28,7 +28,8 @@ type rseLine struct {
 	// Site is the RSE's site, and Place the tier and country of the site; "" if the RSE's attributes do not give them.
 	Site  string `json:"-"`
 	Place string `json:"-"`
-	// InPlace is set for a catalogued folder, where deletions are off on purpose.
+	// InPlace is set if the RSE is an existing folder whose files were registered where they are. Deletions are disabled
+	// there on purpose.
 	InPlace bool `json:"-"`
 }
 
@@ -45,7 +46,7 @@ type usage struct {
 	UpdatedAt         string `json:"updated_at"`
 }
 
-// share is the part of a whole that is used.
+// share is a used amount with its total, such as the used bytes of a disk or quota.
 type share struct{ Used, Whole float64 }
 
 func (s share) usedPercent() float64 { return percentOf(s.Used, s.Whole) }
@@ -93,7 +94,7 @@ func (l rseLine) Problems() string {
 // rseList holds the RSEs that match an expression, grouped by site, the fullest first.
 type rseList struct {
 	Expression string
-	// Flat is set for a list without sites, the fullest first.
+	// Flat is set if the page lists the RSEs without grouping them by site, the fullest first.
 	Flat  bool
 	Sites []rseSite
 	// Full counts the RSEs that are at least 95 % full, and Filling the others that are at least 85 % full.
@@ -221,7 +222,7 @@ func (p *page) usageOf(rse string) ([]usage, error) {
 	return decodeLines[usage](got)
 }
 
-// rsePage is one RSE.
+// rsePage holds the data of the page about one RSE.
 type rsePage struct {
 	rseLine
 	Settings   rseSettings
@@ -233,15 +234,15 @@ type rsePage struct {
 	// Distances lists the distances to other RSEs, the nearest first. MoreDistances is set if reading them timed out.
 	Distances     []client.Distance
 	MoreDistances bool
-	// Trash is empty until the cluster has a trash.
+	// Trash is the size of the RSE's trash. It is empty until the cluster's feature level supports the trash.
 	Trash        []client.TrashUsage
 	Verification verification
 }
 
-// Ignored names the attributes that have an effect in Rucio, and none here.
+// Ignored names the RSE's attributes that have an effect in Rucio but none in Dapple.
 func (r rsePage) Ignored() []string { return rseattr.Notes(r.Attributes) }
 
-// readDistances asks for the distance to each RSE, since the API has no list.
+// readDistances reads the distances from this RSE with one request per other RSE, because the API cannot list them.
 func (r *rsePage) readDistances(p *page) (err error) {
 	r.MoreDistances, err = p.withTimeout(p.searchTimeout()/2, func() error {
 		names, err := p.namesOf("rses", mostNames)

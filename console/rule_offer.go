@@ -12,15 +12,16 @@ import (
 // keep it, and the account's remaining quotas.
 type ruleOffer struct {
 	didLine
-	// Account is charged for the copies. Rooms are its quotas, sorted by free space, the largest first.
+	// Account is the account that the new rule is charged to. Rooms are its quotas by RSE, those with the most free space first.
 	Account string
 	Rooms   []accountSpace
 }
 
-// shownRooms is the maximum number of RSEs that the offer lists.
+// shownRooms is the maximum number of RSE quotas that the form for a new rule lists.
 const shownRooms = 8
 
-// readRuleOffer returns the offer for a DID, or nil if the DID does not exist.
+// readRuleOffer reads the size, locations and quotas that the form for a new rule shows. It returns nil if the DID
+// does not exist.
 func (p *page) readRuleOffer(did, account string) *ruleOffer {
 	defer func(noted []call) { p.Calls = noted }(p.Calls) // the page lists only the request that its form sends
 	name, whole := form.DID(did)

@@ -60,10 +60,10 @@ func (r rule) Bar() []segment {
 // Locks is the number of copies that the rule wants.
 func (r rule) Locks() int64 { return r.OK + r.Replicating + r.Stuck }
 
-// ruleStates are in order of urgency.
+// ruleStates lists the states of a rule, the most urgent first.
 var ruleStates = []string{"STUCK", "WAITING_APPROVAL", "SUSPENDED", "REPLICATING", "INJECT", "OK"}
 
-// ruleTab is a choice of states on the page of rules.
+// ruleTab is a tab on the page of rules, which filters the list by one or more states.
 type ruleTab struct {
 	// State is the query parameter that selects the tab: a state, or a name for several states.
 	State, Name string
@@ -88,7 +88,7 @@ type ruleList struct {
 // Tabs returns the tabs by which the list can be filtered.
 func (ruleList) Tabs() []ruleTab { return ruleTabs }
 
-// ruleCount counts rules on a page. More is set if the next page may have others.
+// ruleCount is the number of rules in one state on a page. More is set if the next page may have more rules in that state.
 type ruleCount struct {
 	Rules int
 	More  bool
@@ -150,8 +150,8 @@ func analysisPath(rule string, copies int) string {
 	return apiPath("rules", rule, "analysis") + "?" + query.Encode()
 }
 
-// explainStuck replaces the error noSource of stuck rules with a specific reason, within searchTime. It
-// asks the API once per RSE expression.
+// explainStuck replaces the generic error MissingSourceReplica of stuck rules with a specific reason. It asks the
+// API once per RSE expression, and stops after searchTime.
 func (p *page) explainStuck(rules []rule) { p.explainCauses(rules, len(rules)) }
 
 // explainCauses is explainStuck with an upper limit on the number of RSE expressions that it explains.
@@ -203,7 +203,7 @@ func (g ruleGroup) Retry() string {
 // ruleTable is a table of rules on a page.
 type ruleTable struct {
 	Groups []ruleGroup
-	// Acts is set if the user is an admin, and some rules are stuck or wait for approval.
+	// Acts is set if the table offers actions: the user is an admin, and some rules are stuck or wait for approval.
 	Acts bool
 	// Whole is set if the list has no other page.
 	Whole bool
@@ -280,7 +280,7 @@ func (l *ruleList) readPage(p *page, query url.Values) error {
 	return nil
 }
 
-// rulePage is one rule.
+// rulePage holds the data of the page about one rule.
 type rulePage struct {
 	rule
 	shownCopies
@@ -288,7 +288,8 @@ type rulePage struct {
 	Why []stuckCopy
 	// Obstacles explain why copies are waiting although no mover has tried them.
 	Obstacles []string
-	// Completeness is that of the rule's DID. It is set if the rule is OK, which says nothing about damage.
+	// Completeness counts the files of the rule's DID that lack a good copy. It is set only if the rule's state is OK,
+	// because that state ignores damaged replicas.
 	Completeness *client.Completeness
 }
 
@@ -317,13 +318,13 @@ type shownCopies struct {
 	More, Partial bool
 }
 
-// lock holds a replica for a rule.
+// lock is a rule's lock on the replica of a file at an RSE.
 type lock struct{ Scope, Name, RSE, State string }
 
 // shownLocks is the maximum number of copies that a page shows.
 const shownLocks = 200
 
-// showRule shows how far a rule is and what is missing.
+// showRule shows a rule with its progress and its missing copies.
 func showRule(p *page) (err error) {
 	id := p.r.PathValue("rule")
 	p.Section, p.Command = "rules", dappleCommand("rule", "show", id)

@@ -16,10 +16,10 @@ import (
 // searchPage holds the results of the search box.
 type searchPage struct {
 	Text string
-	// Conditions are set if the text asks for metadata.
+	// Conditions are the metadata conditions in the search text, if it has any.
 	Conditions []where.Condition
-	// Show is the kind of the chosen tab, Scope the only one that is searched, and Sort the order. "" is all kinds, all
-	// scopes, and the newest first.
+	// Show is the kind of hit that the selected tab shows, Scope restricts the search to one scope, and Sort is the
+	// order. When empty, they mean all kinds, all scopes, and the newest first.
 	Show, Scope, Sort string
 	AllScopes         []string
 	RSEs, Accounts    []string
@@ -123,7 +123,7 @@ func ofKind(lines []didLine, kind string) []didLine {
 	return slices.DeleteFunc(slices.Clone(lines), func(d didLine) bool { return d.Is() != kind })
 }
 
-// listOthers adds the RSEs, accounts and scopes that contain the text.
+// listOthers finds the RSEs, accounts and scopes whose names contain the search text, ignoring case.
 func (s *searchPage) listOthers(p *page) {
 	having := func(names []string, _ error) []string { // ignore errors: the other hits are still useful
 		names = slices.DeleteFunc(names, func(name string) bool { return !strings.Contains(strings.ToLower(name), strings.ToLower(s.Text)) })
@@ -156,9 +156,9 @@ func (s *searchPage) searchNames(p *page) error {
 	return err
 }
 
-// searchCollections finds datasets and containers until the deadline first. If there are too many, it
-// searches for the selected tab's kind until the deadline second, so that the other kind does not crowd
-// it out.
+// searchCollections finds matching datasets and containers. If it finds too many, it searches again for only the
+// selected tab's kind, so that the other kind does not crowd it out. first and second are the deadlines of the two
+// searches.
 func (s *searchPage) searchCollections(p *page, scopes []string, wanted url.Values, first, second time.Time) error {
 	err := s.Collections.searchScopes(p, scopes, wanted, "collection", first)
 	if err != nil || !s.Collections.Full || s.Show != "dataset" && s.Show != "container" {

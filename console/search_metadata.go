@@ -50,5 +50,6 @@ func (s *searchPage) filterParams() (url.Values, error) {
 	return url.Values{"filters": {string(filters)}, "keys.mixed": {"true"}}, err
 }
 
-// AsName returns the URL that searches for the text in names, which may also contain an equals sign.
+// AsName returns the URL that searches for the text as part of a name instead of as a metadata condition. A name may
+// contain an equals sign too.
 func (s *searchPage) AsName() string { return searchPath("*" + s.Text + "*") }

@@ -16,7 +16,7 @@ import (
 
 // settingsPage has the members of the cluster, and the settings that differ from their defaults.
 type settingsPage struct {
-	// Cluster is nil unless the user is an admin.
+	// Cluster is the cluster's status. It is nil unless the user is an admin.
 	Cluster *client.ClusterStatus
 	// Permissions holds the permission settings by action, and Settings all other settings.
 	Settings, Permissions map[string]string

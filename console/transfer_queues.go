@@ -18,7 +18,8 @@ type requestPage struct {
 	Size float64
 	// Moving lists the copies in progress.
 	Moving []copyRequest
-	// Stuck are the rules whose copies are in no queue. Unfinished is set if other rules lack copies that are not queued yet.
+	// Stuck are the stuck rules, whose copies are in no queue. Unfinished is set if nothing is queued or stuck, but some
+	// rule still lacks copies.
 	Stuck      []ruleGroup
 	Unfinished bool
 }
@@ -31,7 +32,7 @@ func (g ruleGroup) StuckCopies() (n int64) {
 	return n
 }
 
-// readRules finds the rules that lack copies although the queues may be empty.
+// readRules sets r.Stuck and r.Unfinished, so that the page can say that rules lack copies even if all queues are empty.
 func (r *requestPage) readRules(p *page) error {
 	stuck, _, err := readList[rule](p, "/rules", url.Values{"state": {"STUCK"}, "page_size": {strconv.Itoa(countedRules)}})
 	if err != nil {
@@ -65,8 +66,8 @@ type queue struct {
 	Size float64 `json:"-"`
 }
 
-// Rest estimates the time that the pending copies need at the rate of the last 24 hours. A mover that
-// was mostly idle is faster than that, so a queue younger than youngQueue has no estimate.
+// Rest estimates the time that the pending copies need at the rate of the last 24 hours. That rate is too low if
+// movers were mostly idle, so there is no estimate until a copy has waited for youngQueue.
 func (q queue) Rest() string {
 	switch {
 	case q.Size == 0:
@@ -77,7 +78,7 @@ func (q queue) Rest() string {
 	return formatAge(time.Duration(min(q.Size/float64(q.Bytes), maxEstimateDays) * 24 * float64(time.Hour)))
 }
 
-// maxEstimateDays caps the estimate of Rest.
+// maxEstimateDays caps the estimated time, in days, that the page shows for a queue to drain.
 const maxEstimateDays = 9999
 
 // Files counts the RSE's pending copies: waiting, running and failed.
@@ -100,7 +101,7 @@ const youngQueue = 5 * time.Minute
 // lateCopy is the waiting time after which a copy is highlighted, as in the alert DappleCopiesWait.
 const lateCopy = 4 * time.Hour
 
-// copyRequest is a copy that a mover makes.
+// copyRequest is a transfer request: a file that a mover copies to an RSE.
 type copyRequest struct {
 	Scope, Name string
 	From        string `json:"source_rse"`

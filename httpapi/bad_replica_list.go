@@ -21,7 +21,7 @@ func badReplicaListRoutes() []edge.Route {
 	}
 }
 
-// listBad lists declarations about replicas, or the PFNs of their files.
+// listBad lists the declarations that replicas are bad or suspicious, or only the PFNs of those replicas.
 func listBad(req *edge.Request) {
 	if _, ok := req.Negotiate(edge.TypeLines); !ok {
 		return
@@ -120,8 +120,8 @@ func readBadFilter(req *edge.Request) (filter query.BadFilter, pfns bool, limit 
 	return filter, pfns, limit, err
 }
 
-// badPFNs returns a row function that passes the PFNs of each row's file to show, each PFN only once.
-// bestPFNs selects the PFNs.
+// badPFNs returns a callback for declarations that passes the PFNs of each declared file to show, each PFN only
+// once. It passes the file's first PFN at rse, or all its PFNs if it has none there.
 func badPFNs(v state.View, rse string, show func(pfn string) error) func(r *query.BadRow) error {
 	shown := map[string]bool{}
 	once := func(pfn string) error {

@@ -55,7 +55,7 @@ func declareBad(req *edge.Request) {
 	}
 }
 
-// maxReason is the maximum number of characters of a reason that are stored.
+// maxReason is the maximum number of characters that are stored of the reason for declaring a replica bad.
 const maxReason = 255
 
 // cutReason truncates a reason to maxReason characters. Clients often pass on long error messages of the storage.

@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// chunkBytes and chunkEvents bound the events read from one view, because an open view keeps the store
-	// from removing old data.
+	// chunkBytes and chunkEvents bound the events read from one view (a snapshot of the store), because an open view
+	// keeps the store from removing old data.
 	chunkBytes  = 256 << 10
 	chunkEvents = 20_000
 )
@@ -40,9 +40,9 @@ type feedReader struct {
 	readsQuarantine bool
 }
 
-// readChunk appends the next events from the store. tail is true if there are no more for now. It holds
-// a view only until it returns. The readers of one account take turns, so together they use at most one
-// processor.
+// readChunk appends the next events from the store to b. tail is true if the reader has caught up. The readers of
+// one account take turns, so together they use at most one processor. No view of the store stays open after the
+// call.
 func (f *feedReader) readChunk(b []byte) (_ []byte, tail bool, err error) {
 	free, err := f.feeds.turns.Take(f.ctx, f.req.Issuer())
 	if err != nil {
@@ -82,7 +82,7 @@ func (f *feedReader) lastRevision(newest uint64) uint64 {
 	return min(f.until, newest)
 }
 
-// appendEvents appends events until the chunk is full or the view has no more. tail is true in the second case.
+// appendEvents appends events to b until the chunk is full or the view has no more. tail is true if it has no more.
 func (f *feedReader) appendEvents(b []byte, v state.View) (_ []byte, tail bool, err error) {
 	limit, seen, sent := len(b)+chunkBytes, 0, 0
 	defer func() { f.feeds.sent.Add(float64(sent)) }()

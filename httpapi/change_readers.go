@@ -21,7 +21,7 @@ import (
 // feedRetry is the retry delay for a reader that has found no free slot. Readers hold their slots for a long time.
 const feedRetry = 10 * time.Second
 
-// The limits of the change feed, as metrics name them.
+// The names of the change feed's limits, which label refusals in metrics.
 const (
 	limitFeeds     edge.Limit = "changes"       // readers of the change feed
 	limitFeedShare edge.Limit = "changes_share" // readers of one account

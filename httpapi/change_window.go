@@ -12,10 +12,11 @@ import (
 )
 
 const (
-	// sharingReaders is the minimum number of readers at which following readers share one window of the
-	// newest events. The window encodes every event, so a few readers with filters cost less without it.
+	// sharingReaders is the minimum number of live feed readers at which they share one cache of the newest encoded
+	// events. The cache encodes every event, so a few readers with filters cost less without it.
 	sharingReaders = 8
-	// windowEvents and windowBytes bound the shared window. A reader that is further behind reads from the store.
+	// windowEvents and windowBytes bound the cache of the newest events that feed readers share. A reader that is
+	// further behind reads from the store.
 	windowEvents = 16 << 10
 	windowBytes  = 4 << 20
 	// sendBytes limits the bytes that a reader takes from the window at once. More would outgrow the
@@ -26,13 +27,14 @@ const (
 	// maxGather.
 	gatherPerReader = 20 * time.Microsecond
 	maxGather       = 100 * time.Millisecond
-	// compressedReaders is the number of readers up to which a new following reader may get a compressed
-	// feed. Each compressor takes about a megabyte, and compresses the same events as the others.
+	// compressedReaders is the number of feed readers above which a new live reader gets an uncompressed feed. Each
+	// compressor takes about a megabyte, and compresses the same events as the others.
 	compressedReaders = 64
 )
 
-// eventWindow has all events after the revision from, up to the revision through, which was the newest at index.
-// Events are only appended, so a copy of a window stays valid. The zero value has never been filled.
+// eventWindow caches the feed's events with revisions above from, up to and including through. through was the
+// newest revision at the log index in the field index. Events are only appended, so a copy of a window stays valid.
+// The zero value has never been filled.
 type eventWindow struct {
 	from, through, index uint64
 	events               []encodedEvent
@@ -45,7 +47,7 @@ type encodedEvent struct {
 	json []byte
 }
 
-// sharedWindow reads and encodes the newest events once for all following readers. It is safe for concurrent use.
+// sharedWindow reads and encodes the newest events once for all live feed readers. It is safe for concurrent use.
 type sharedWindow struct {
 	mu     sync.Mutex
 	window eventWindow
@@ -125,7 +127,8 @@ func (f *feedReader) appendNext(b []byte) (_ []byte, tail bool, err error) {
 	return b, tail, f.ctx.Err()
 }
 
-// appendWindow is appendEvents for a window that has all events after the reader's position.
+// appendWindow appends the cached events that match the reader's filter to b, and advances the reader. The window
+// must have all events after the reader's position. tail is true if the reader has reached the window's end.
 func (f *feedReader) appendWindow(b []byte, w eventWindow) (_ []byte, tail bool) {
 	since, limit, sent := f.since.Load(), len(b)+sendBytes, 0
 	defer func() {

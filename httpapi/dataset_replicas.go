@@ -25,9 +25,9 @@ func datasetReplicaRoutes() []edge.Route {
 	}
 }
 
-// withDIDFallback wraps the handler of a route that the first release did not have. If the DID in the
-// path does not exist, but a DID whose name includes the route's suffix does, it calls whole for that
-// DID, as the first release did.
+// withDIDFallback wraps the handler route, whose path is a DID followed by a suffix. If that DID does not exist, but
+// a DID whose name ends in the suffix does, it calls the handler whole for the longer name. This keeps URLs working
+// that meant such a DID in the first release, which lacked the route.
 func withDIDFallback(route, whole func(*edge.Request)) func(*edge.Request) {
 	return func(req *edge.Request) {
 		scope, name := req.DID()
@@ -68,7 +68,7 @@ func listDatasetReplicas(req *edge.Request) {
 	})
 }
 
-// examinedFiles bounds the cost of showCompleteness.
+// examinedFiles is the maximum number of files that one completeness request examines.
 const examinedFiles = 100_000
 
 // showCompleteness counts the files of a DID that have no good copy.

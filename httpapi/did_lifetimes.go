@@ -42,9 +42,8 @@ func expiresAtOnce(meta map[string]string) bool {
 	return err == nil && seconds <= 0
 }
 
-// expireNow expires DIDs whose new lifetime is already over, and returns when they are no longer
-// listed. It only logs an error, because the request's change is stored and the leader will finish the
-// expiry soon.
+// expireNow removes DIDs whose new lifetime is already over, and waits until they are gone from lists. A failure is
+// only logged, because the new lifetime is already stored and the leader will finish the expiry soon.
 func expireNow(req *edge.Request, dids []*command.DIDName) {
 	if len(dids) == 0 || req.Supported(command.TypeExpireDIDs) != nil {
 		return

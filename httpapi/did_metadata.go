@@ -43,8 +43,8 @@ func parsePlugin(name string) (metadataPlugin, error) {
 
 const defaultPlugin = "DID_COLUMN"
 
-// readMetadata returns the metadata of a DID in the API's form. If the plugin excludes the built-in
-// keys, a missing DID has empty metadata and causes no error.
+// readMetadata returns the metadata of a DID in the API's format. If p selects only users' keys, a missing DID has
+// empty metadata and causes no error.
 func (p metadataPlugin) readMetadata(v state.View, scope, name string) (map[string]any, error) {
 	answer := map[string]any{}
 	d, err := did.Get(v, scope, name)

@@ -23,8 +23,8 @@ func searchRoutes() []edge.Route {
 	}
 }
 
-// searchDIDs serves GET /dids/<scope>/dids/search. The parameter filters is a Python or JSON list of
-// dictionaries, of which a DID must match at least one. It must also match all other query parameters.
+// searchDIDs serves GET /dids/<scope>/dids/search. The parameter filters is a Python or JSON list of dictionaries. A
+// DID must match at least one of them, and also all other query parameters.
 func searchDIDs(req *edge.Request) {
 	search, form, err := newSearch(req)
 	if err != nil {
@@ -122,7 +122,8 @@ func parseForm(req *edge.Request) (foundForm, error) {
 	return nameForm, err
 }
 
-// queryMixedKeys sets query.SearchOptions.MixedKeys. The dot keeps it apart from conditions on metadata keys.
+// queryMixedKeys is the query parameter that lets a search combine built-in and user-defined metadata keys. The dot
+// in its name keeps it from being read as a condition on a metadata key.
 const queryMixedKeys = "keys.mixed"
 
 func newSearch(req *edge.Request) (search *query.Search, form foundForm, err error) {

@@ -78,9 +78,8 @@ type quarantinedResponse struct {
 	CreatedMicros int64 `json:"created_us,omitempty"`
 }
 
-// listQuarantined serves GET /replicas/quarantine with the quarantined files of an RSE. It requires the
-// permission to release them, or a reaper would learn that it lacks the permission only after it has
-// deleted them.
+// listQuarantined serves GET /replicas/quarantine with the quarantined files of an RSE. It requires the permission
+// to release them. Otherwise a mover could delete the files and then be unable to remove them from the list.
 func listQuarantined(req *edge.Request) {
 	before, err := req.QueryTime("older_than")
 	if err != nil {
@@ -111,7 +110,8 @@ func listQuarantined(req *edge.Request) {
 			if err != nil {
 				return err
 			}
-			// A path in the trash was quarantined below kv.Level11. A mover of 0.2.0 would delete the file.
+			// With older_than, skip paths inside the trash, which could be quarantined below kv.Level11. A mover of 0.2.0 would
+			// delete those files.
 			if before != 0 && (file.Created > before || trash.Holds(file.Path)) {
 				continue
 			}

@@ -140,7 +140,7 @@ func (l *existenceLines) appendDetails(b []byte, file did.FullName, replicas []d
 	return append(b, text...), err
 }
 
-// isGood reports whether the deletion of another replica may rely on a replica.
+// isGood reports whether a replica is reliable enough that another replica of the file may be deleted.
 func (l *existenceLines) isGood(file did.FullName, r *did.Replica) (bool, error) {
 	scope, _, err := l.scopes.Find(l.details, file.Scope)
 	if err != nil {

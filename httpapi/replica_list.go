@@ -40,10 +40,11 @@ type replicaListing struct {
 	// wanted are the schemes that the client named explicitly.
 	wanted      []string
 	contentType string
-	// brief and glfn are the options of a metalink; see rucio.NewMetalinkEncoder.
+	// brief omits optional attributes from a metalink, and glfn is the first path segment of each file's global name in it.
 	brief bool
 	glfn  string
-	// limit is the maximum number of PFNs per file, or -1 for all. order sorts the PFNs for client.
+	// limit is the maximum number of PFNs per file, or -1 for all. order is the sort order of the PFNs, and client the
+	// location from which distances are measured.
 	limit  int
 	order  geo.Order
 	client geo.Client
@@ -106,7 +107,7 @@ func (r *replicaLists) listReplicas(req *edge.Request) {
 
 // readQuery parses the query parameters of a list. sort is the sort order from the body, or "".
 func (l *replicaListing) readQuery(req *edge.Request, sort string) (err error) {
-	// The last order that is given wins, but all of them must be valid.
+	// The order can be given in the body, as "select" and as "sort". The last of these wins, but all must be valid.
 	for _, order := range [...]string{sort, req.DefaultQuery("select", sort), req.DefaultQuery("sort", req.DefaultQuery("select", sort))} {
 		if l.order, err = pfnOrder(order); err != nil {
 			return err
@@ -237,8 +238,8 @@ func (r *replicaLists) sendReplicas(req *edge.Request, l *replicaListing) {
 	st.Finish(l.writeReplicas(st, v, list, sorter, &signer, req.Context().Err))
 }
 
-// writeReplicas streams the files of the list, or a sample of them. If alive returns an error, sampling
-// stops with that error.
+// writeReplicas streams the files of the list, or a random sample of them. While it samples, it calls alive, and
+// stops if that returns an error.
 func (l *replicaListing) writeReplicas(st *edge.Stream, v kv.View, list *query.ReplicaList, sorter *geo.Sorter, signer *signing.List, alive func() error) error {
 	files := list.Files()
 	if l.sample > 0 {
@@ -295,9 +296,9 @@ func (l *replicaListing) writeReplicas(st *edge.Stream, v kv.View, list *query.R
 	return nil
 }
 
-// makeURLs signs the PFNs of a file. In a metalink, it escapes unsigned PFNs if the name is a path,
-// because readers such as Rucio's download client use them as URLs unchanged. If two RSEs share a PFN
-// and only one signs it, the PFN no longer counts as repeated.
+// makeURLs turns the PFNs of a file into the URLs to send, signed where the RSE requires it. In a metalink, it
+// escapes unsigned PFNs if the name is a path, because readers such as Rucio's download client use them as URLs
+// unchanged. After signing, it marks duplicate PFNs again, because equal PFNs of two RSEs may now differ.
 func (l *replicaListing) makeURLs(v kv.View, signer *signing.List, f *query.ListedFile) error {
 	pathName, err := account.HasPathNames(v, f.Scope)
 	if err != nil {
@@ -332,7 +333,8 @@ func markRepeated(pfns []query.ListedPFN) {
 
 var listedDomains = []string{rse.DomainWAN, rse.DomainLAN, rse.DomainAll}
 
-// listedDomain reads the network domain of a list. If it is null or missing, the client's site decides.
+// listedDomain reads the field "domain", which selects LAN or WAN protocols. It returns "" if the field is null or
+// missing, and the client's site then decides.
 func listedDomain(fields rucio.Object) (string, error) {
 	const key = "domain"
 	if !fields.Has(key) {

@@ -15,8 +15,8 @@ import (
 // clients make a node look up.
 const maxSiteName = 250
 
-// readOptions reads the configuration options that affect a list: the site's cache and the lifetime of
-// signatures. Both are reference data, so they are cached in memory.
+// readOptions reads the /config options that affect a replica list: the caching proxy of the client's site, and the
+// lifetime of signed URLs. The node keeps both in memory.
 func (l *replicaListing) readOptions(v kv.View, signs bool) (err error) {
 	if l.cacheSite != "" && len(l.cacheSite) <= maxSiteName && l.query.Domain != rse.DomainLAN {
 		if l.cache, err = siteCache(v, l.cacheSite); err != nil {
@@ -48,7 +48,7 @@ func siteCache(v kv.View, site string) (string, error) {
 
 // applySettings adds the prefix of the site's cache and the RSEs' multirange options to a file's sorted PFNs.
 func (l *replicaListing) applySettings(pfns []query.ListedPFN) {
-	// Readers of the binary list treat everything after the host as the path, so they get no options.
+	// Clients of the protobuf format treat everything after the host as the path, so their PFNs get no options appended.
 	changed, hasOptions := false, l.contentType != edge.TypeReplicas
 	for i := range pfns {
 		p := &pfns[i]
@@ -68,10 +68,10 @@ func (l *replicaListing) applySettings(pfns []query.ListedPFN) {
 	}
 }
 
-// uncachedHosts are the object stores that Rucio keeps away from caches, which drop signatures.
+// uncachedHosts are the object stores whose PFNs Rucio never routes through a site's caching proxy, which drops signatures.
 var uncachedHosts = [...]string{"storage.googleapis.com", "atlas-google-cloud.cern.ch", "amazonaws.com"}
 
-// isCached reports whether the site's clients read a PFN through its cache.
+// isCached reports whether clients at clientSite read a PFN through that site's caching proxy.
 func isCached(p *query.ListedPFN, clientSite string) bool {
 	scheme, _, _ := strings.Cut(p.PFN, ":")
 	if p.Domain == rse.DomainLAN || scheme != "root" && scheme != "http" && scheme != "https" {

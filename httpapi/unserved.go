@@ -26,7 +26,8 @@ var unservedPaths = [...]struct{ methods, path string }{
 	{"POST DELETE", "/rses/:rse/qos_policy/:policy"},
 }
 
-// unservedResources are Rucio's resources whose routes are unserved unless the table has them.
+// unservedResources are the first path segments of Rucio's API below which every path counts as a route that Dapple
+// does not serve, unless the routing table has it.
 var unservedResources = [...]string{
 	"heartbeats", "lifetime_exceptions",
 	"meta_conventions", "nongrid_traces", "opendata", "requests", "vos",

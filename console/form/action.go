@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// Action is a change that a user can make. Its page explains the effect and has a form for the open values.
-// Nothing changes until the user submits it.
+// Action is a change that a user can make. Its page explains the effect, and has a form for the values that its URL
+// does not supply. Nothing changes until the user submits the form.
 type Action struct {
 	Title, Button string
 	// Explain describes the effect before the change, and Said confirms it afterwards. All texts may
@@ -22,12 +22,12 @@ type Action struct {
 	Fields []Field
 	// Request builds the request to the API. Its error has a Problem for each invalid value.
 	Request func(values url.Values) (Request, error)
-	// Stored rewrites the values of a successful request to the form in which they were stored, for Said.
-	// It may be nil.
+	// Stored normalises the values of a successful request as the catalogue has stored them, so that the confirmation
+	// Said shows them correctly. It may be nil.
 	Stored func(values url.Values)
 	// Command returns the arguments of the equivalent dapple command.
 	Command func(values url.Values) []string
-	// Done is the page to show afterwards, relative to the console's root; "" is the one that the user came from.
+	// Done is the page to show after the action, relative to the console's root. With "", the user returns to the previous page.
 	Done string
 	// Shows is the page of the created object, relative to the console's root, or "" if there is none.
 	Shows string
@@ -38,10 +38,10 @@ type Action struct {
 	Several *Several
 }
 
-// Several has the texts of an action about several rules. %d stands for their number.
+// Several holds the texts of an action when it is applied to several rules. %d stands for the number of rules.
 type Several struct{ Title, Explain, Said string }
 
-// Field is a value of an action. If the URL of the page has it, the page shows it instead of an input.
+// Field is one input of an action's form. If the page's URL supplies the value, the page shows it as fixed text instead.
 type Field struct {
 	Name, Label, Help string
 	// Choices lists all allowed values. The first is preselected.
@@ -66,7 +66,7 @@ type Request struct {
 	Body         any
 }
 
-// Named returns the action that has this name in its URL.
+// Named returns the action with the given name, as it appears in the URL of the action's page.
 func Named(name string) (a Action, known bool) {
 	for _, group := range actionGroups {
 		if a, known = group[name]; known {

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// badCommand returns the shell command that is equivalent to badRequest.
+// badCommand returns the arguments of the dapple command that declares the form's replicas bad.
 func badCommand(v url.Values) []string {
 	words := []string{"replica", "bad"}
 	if !strings.Contains(v.Get("replicas"), "://") {

@@ -93,7 +93,8 @@ func settingRequest(name string, v url.Values) Request {
 	return Request{http.MethodPut, Path("cluster", "settings", name), map[string]string{"value": v.Get("value")}}
 }
 
-// memberAction completes an action that gives a member a role, or removes it if the role is "".
+// memberAction adds the fields, request and shell command to an action on a cluster member. The action gives the
+// member a role, or removes the member if role is "".
 func memberAction(command string, a Action, role string) Action {
 	a.Fields = []Field{memberField, membershipField}
 	if role != "voter" {

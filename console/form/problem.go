@@ -19,7 +19,7 @@ type Problem struct {
 
 func (p *Problem) Error() string { return p.Text }
 
-// Wrong returns a Problem as an error.
+// Wrong returns a *Problem for a form field, with a message formatted as by fmt.Sprintf.
 func Wrong(field, format string, args ...any) error {
 	return &Problem{Field: field, Text: fmt.Sprintf(format, args...)}
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// The fields that several actions have.
+// Form fields that several actions share.
 var (
 	didField    = Field{Name: "did", Label: "DID", Help: "SCOPE:NAME", Required: true, Example: "SCOPE:NAME"}
 	rseField    = Field{Name: "rse", Label: "RSE", Required: true, Suggest: "rses"}
@@ -18,7 +18,7 @@ var (
 
 const retryExplained = "Dapple requests the stuck copies again now, instead of at the next regular attempt."
 
-// dailyActions are the routine actions on replicas, rules and the leadership.
+// dailyActions are the routine actions on replicas and rules, and the transfer of the cluster's leadership.
 var dailyActions = map[string]Action{
 	"lead": {
 		Title: "Hand over leadership", Button: "Hand over",

@@ -265,7 +265,7 @@ func addressIn(v url.Values) (at *url.URL, port uint64, err error) {
 	return at, port, nil
 }
 
-// protocolRequest builds the request that adds an address to an RSE.
+// protocolRequest builds the request that adds a protocol, which the form takes as a URL, to an RSE.
 func protocolRequest(v url.Values) (Request, error) {
 	at, port, err := addressIn(v)
 	if err != nil {

@@ -10,7 +10,7 @@ const (
 	// Interval is the time between two samples of the last hour. A shorter interval shows shorter peaks,
 	// and makes the page larger.
 	Interval = 10 * time.Second
-	// dayInterval is the time between two samples of the day.
+	// dayInterval is the time between two samples in the history of the last day.
 	dayInterval = 5 * time.Minute
 )
 
@@ -21,8 +21,8 @@ type History struct {
 	added     int
 }
 
-// Add stores a sample. Call it once per Interval. Each sample of the day keeps the worst lag, queue
-// length and free disk space of its interval, so that it hides no peak.
+// Add stores a sample. Call it once per Interval. The history of the day has fewer samples, and each keeps the worst
+// lag, queue length and free disk space of its interval, so that no peak is hidden.
 func (h *History) Add(s Sample) {
 	const step = int(dayInterval / Interval)
 	h.mu.Lock()

@@ -9,8 +9,8 @@ import (
 	dto "github.com/prometheus/client_model/go"
 )
 
-// Sample is the load at one time. Counts are sums since the node's start; the browser makes rates and percentiles of the
-// differences between two samples.
+// Sample is the node's load at one time. Counts are totals since the node started. The browser computes rates and
+// percentiles from the differences between samples.
 type Sample struct {
 	Time   float64 `json:"time"` // Unix time in seconds
 	Writes float64 `json:"writes"`
@@ -18,7 +18,8 @@ type Sample struct {
 	// Latencies counts the successful requests within each of Samples.Bounds. Its last element counts all
 	// successful requests.
 	Latencies []uint64 `json:"latencies"`
-	// Lag is in entries of the log, Queue in pending commands, and Disk in free bytes, 0 if that is not known.
+	// Lag is the number of log entries still to be applied, Queue the number of pending commands, and Disk the free disk
+	// space in bytes, or 0 if that is unknown.
 	Lag   float64 `json:"lag"`
 	Queue float64 `json:"queue"`
 	Disk  float64 `json:"disk"`
@@ -33,7 +34,8 @@ type Samples struct {
 	Samples []Sample `json:"samples"`
 }
 
-// Read returns the present sample from the metrics of a node. followerLag is 0 unless the node leads.
+// Read returns one sample of the current load, taken from a node's metrics. followerLag is the lag of the slowest
+// follower if the node is the leader, and 0 otherwise.
 func Read(families []*dto.MetricFamily, followerLag uint64) Samples {
 	var all Samples
 	s := Sample{Time: float64(time.Now().UnixMilli()) / 1000}

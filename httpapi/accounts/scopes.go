@@ -67,7 +67,8 @@ func listAccountScopes(req *edge.Request) {
 
 func addScope(req *edge.Request) { proposeScope(req, false) }
 
-// addPathScope has a route of its own, because an earlier release would ignore a parameter and add an ordinary scope.
+// addPathScope adds a scope whose DID names are file paths. It has a route of its own, because an earlier release
+// would ignore a parameter and add an ordinary scope.
 func addPathScope(req *edge.Request) {
 	level, err := req.FeatureLevel()
 	if err == nil && level < kv.Level10 {
@@ -90,7 +91,7 @@ func proposeScope(req *edge.Request, pathNames bool) {
 	req.ProposeCreated(command.TypeAddScope, add)
 }
 
-// setScopeOwner gives a scope to the account of the path.
+// setScopeOwner makes the account in the URL path the owner of a scope.
 func setScopeOwner(req *edge.Request) {
 	give := &command.SetScopeOwner{Name: req.Param("scope"), Account: req.Param("account")}
 	if _, ok := req.Propose(command.TypeSetScopeOwner, give); ok {

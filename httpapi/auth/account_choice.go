@@ -53,13 +53,12 @@ func (e *ambiguousAccountError) Answer(req *edge.Request) bool {
 	return true
 }
 
-// accountFilter reports whether an identity may get an account that it did not name.
+// accountFilter reports whether chooseAccount may choose an account for an identity that named none.
 type accountFilter func(account string) (bool, error)
 
-// chooseAccount returns the account that an identity acts as: the named one, else its default, else
-// its only one. It returns *undecided if there are several to choose from, and
-// CodeCannotAuthenticate if there is none. Call it only for an authenticated identity, because both
-// errors reveal its accounts. filter may be nil.
+// chooseAccount returns the account that an identity acts as: the named one, else its default, else its only one. It
+// returns *ambiguousAccountError if there are several to choose from, and CodeCannotAuthenticate if there is none.
+// Call it only for an authenticated identity, because both errors reveal its accounts. filter may be nil.
 func chooseAccount(v kv.View, identity *account.Identity, named string, filter accountFilter) (string, error) {
 	if named != "" {
 		granted, err := account.IdentityHasAccount(v, identity.Type, identity.Name, named)
@@ -69,8 +68,7 @@ func chooseAccount(v kv.View, identity *account.Identity, named string, filter a
 	if err != nil {
 		return "", err
 	}
-	// A default that is suspended is refused: the identity must not act as another account without
-	// knowing.
+	// If the default account is suspended, refuse the login instead of silently choosing another account.
 	if account, found := account.DefaultAccount(grants); found {
 		return requireActive(v, account, true, nil)
 	}

@@ -17,7 +17,8 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
 
-// Authenticate implements edge.Authenticator.
+// Authenticate verifies the request's token, from this cluster or a trusted OIDC issuer, and returns the caller. It
+// implements edge.Authenticator.
 func (s *Service) Authenticate(req *edge.Request) (*edge.Principal, error) {
 	text := bearerToken(req)
 	if text == "" {
@@ -39,7 +40,8 @@ func (s *Service) Authenticate(req *edge.Request) (*edge.Principal, error) {
 	return held.principal, nil
 }
 
-// Prove implements edge.Authenticator.
+// Prove checks only the signature and expiry of the request's token, and returns its owner. It returns "" if this
+// node does not have the signing key yet. It implements edge.Authenticator.
 func (s *Service) Prove(req *edge.Request) (client string, err error) {
 	text := bearerToken(req)
 	if text == "" {
@@ -86,8 +88,8 @@ func bearerToken(req *edge.Request) string {
 // node does not have (yet).
 var errUnknownKey = errors.New("unknown signing key")
 
-// claimsOf checks signature and expiry of a token and waits until this node is at the index at
-// which it was issued.
+// claimsOf checks a token's signature and expiry, and returns its claims. It waits until this node has applied the
+// log index at which the token was issued.
 func (t *tokens) claimsOf(req *edge.Request, text string) (*claims, error) {
 	if held := t.cachedClaims(text); held != nil {
 		return held, nil

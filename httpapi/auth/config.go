@@ -7,7 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// The limits of this package, as metrics name them.
+// The names of this package's limits, which label refusals in metrics.
 const (
 	limitLogin      edge.Limit = "login"        // wrong passwords of one user from one source
 	limitLoginQueue edge.Limit = "login_queue"  // passwords to check at a time
@@ -19,7 +19,7 @@ const (
 
 // Config configures the logins and tokens of a Service.
 type Config struct {
-	// Limits is a separate struct because `dapple dev` accepts these settings too.
+	// Limits bounds tokens and logins. It is a separate struct because `dapple dev` accepts these settings too.
 	Limits `kong:"-"`
 
 	PasswordLength int               `name:"password-min-length" shared:"" default:"8" help:"Minimum length of a new password. Existing passwords stay valid. A short first password of root only causes a warning."`
@@ -30,7 +30,7 @@ type Config struct {
 	OIDCLifetime time.Duration `name:"oidc-login-lifetime" shared:"" default:"12h" help:"Lifetime of a browser login at an OpenID Connect issuer."`
 }
 
-// Check returns an error if the issuers or the file of clients are not valid. It contacts no issuer.
+// Check returns an error if the OIDC issuers or the OIDC client file are invalid. It contacts no issuer.
 func (c *Config) Check() error {
 	_, issuersErr := newOIDCIssuers(c.OIDC, nil)
 	_, clientsErr := newOIDCClients(c.OIDCClients, nil)

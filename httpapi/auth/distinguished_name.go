@@ -11,8 +11,8 @@ import (
 	"unicode/utf8"
 )
 
-// attributeNames are OpenSSL's short names for the parts of distinguished names. Versions up to
-// 0.1.0 wrote those from firstLaterName on as numbers.
+// attributeNames maps OIDs to OpenSSL's short names for the parts of a distinguished name. Identities stored by
+// 0.1.0 and earlier have the numeric OID for the entries from index firstLaterName on.
 var attributeNames = [...]struct {
 	id   asn1.ObjectIdentifier
 	name string
@@ -68,8 +68,8 @@ func isUnambiguous(parts []namePart) bool {
 	return !slices.ContainsFunc(parts, func(p namePart) bool { return ambiguousText.MatchString(p.value) })
 }
 
-// subjectNames returns the spellings of a subject. There are none for a subject that would look like
-// another.
+// subjectNames returns all spellings under which the catalogue may store a certificate's subject. It returns none if
+// the subject is ambiguous as a string, because it could then impersonate another subject.
 func subjectNames(name pkix.RDNSequence) []string {
 	all := nameParts(name, len(attributeNames))
 	if !isUnambiguous(all) {
@@ -78,9 +78,9 @@ func subjectNames(name pkix.RDNSequence) []string {
 	return removeDuplicates(append(spellName(all), spellName(nameParts(name, firstLaterName))...))
 }
 
-// spellName returns the ways in which the catalogue may have a name: as the grid writes it, /C=CH/CN=x,
-// and as RFC 4514 does, CN=x,C=CH. Rucio has the names that its proxy sends, and OpenSSL, which writes
-// them, escapes letters beyond ASCII: é is \xC3\xA9 in the first form, and \C3\A9 in the second.
+// spellName returns the spellings under which the catalogue may store a distinguished name: the grid form
+// /C=CH/CN=x, and the RFC 4514 form CN=x,C=CH. It also returns both with OpenSSL's escapes, because Rucio stores
+// names as its reverse proxy sends them: é is \xC3\xA9 in the first form, and \C3\A9 in the second.
 func spellName(all []namePart) []string {
 	write := func(before, between string, escape func(string) string) string {
 		texts := make([]string, len(all))
@@ -102,7 +102,7 @@ func spellName(all []namePart) []string {
 	})
 }
 
-// escapeBytes writes each byte beyond visible ASCII in hexadecimal digits after a mark.
+// escapeBytes replaces each byte outside printable ASCII with the prefix mark and two hexadecimal digits.
 func escapeBytes(value, mark string) string {
 	var b strings.Builder
 	for i := range len(value) {
@@ -115,7 +115,7 @@ func escapeBytes(value, mark string) string {
 	return b.String()
 }
 
-// specialEscaper are the characters that RFC 4514 always escapes.
+// specialEscaper escapes the characters that RFC 4514 always escapes.
 var specialEscaper = strings.NewReplacer(`,`, `\,`, `+`, `\+`, `"`, `\"`, `\`, `\\`, `<`, `\<`, `>`, `\>`, `;`, `\;`)
 
 func escapeSpecials(value string) string {
@@ -129,14 +129,14 @@ func escapeSpecials(value string) string {
 	return value
 }
 
-// gridProxyPart matches the part that a grid proxy adds to the name of its owner, in both forms.
+// gridProxyPart matches the CN that a grid proxy certificate adds to its owner's name, in grid or RFC 4514 form.
 var gridProxyPart = regexp.MustCompile(`^/.*(/CN=(?:limited proxy|proxy|[0-9]+))$|^(CN=(?:limited proxy|proxy|[0-9]+), *)[^,]`)
 
 // maxGridProxies is the maximum depth of a chain of grid proxies.
 const maxGridProxies = 16
 
-// distinguishedNames returns the spellings of a name that a proxy has sent. If it is that of a grid
-// proxy, those of its owner come first, as Rucio finds them.
+// distinguishedNames returns the spellings of a certificate subject that a reverse proxy has sent. If the subject
+// belongs to a grid proxy certificate, the spellings of its owner's name come first, as in Rucio.
 func distinguishedNames(name string) []string {
 	var all []string
 	for range maxGridProxies {
@@ -153,7 +153,7 @@ func distinguishedNames(name string) []string {
 	return removeDuplicates(all)
 }
 
-// partStart matches the beginning of a part in the grid's form.
+// partStart matches the start of a part, such as /CN=, in the grid form of a distinguished name.
 var partStart = regexp.MustCompile(`/[A-Za-z0-9.]+=`)
 
 // parseName parses a distinguished name in grid or RFC 4514 form, with OpenSSL's escapes. It returns false

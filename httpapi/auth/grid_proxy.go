@@ -18,8 +18,7 @@ func isProxy(cert *x509.Certificate) bool {
 	return slices.ContainsFunc(cert.Extensions, func(e pkix.Extension) bool { return e.Id.Equal(proxyInfo) })
 }
 
-// checkProxy checks the first certificate of a chain against the second, whose holder signed it:
-// RFC 3820, sections 3.4 and 4.1.
+// checkProxy validates the proxy certificate chain[0] against its signer chain[1], as in RFC 3820, sections 3.4 and 4.1.
 func checkProxy(chain []*x509.Certificate, now time.Time) error {
 	proxy := chain[0]
 	if len(chain) < 2 {

@@ -7,7 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// maxImportedPasswords bounds the passwords of a document: each costs the node as much as a login.
+// maxImportedPasswords is the maximum number of passwords in one import document. Hashing each costs as much as a login.
 const maxImportedPasswords = 100
 
 // ImportedLogins tracks the user names and passwords of one import document. A user name may belong to
@@ -17,11 +17,12 @@ type ImportedLogins struct {
 	req       *edge.Request
 	byName    map[string]importedLogin
 	passwords int
-	// lockedHash is the hash of a password that no one knows, "" until it is needed.
+	// lockedHash is the hash of an unguessable password, for new user names that are imported without one. It is ""
+	// until first use.
 	lockedHash string
 }
 
-// importedLogin is a user name of the document.
+// importedLogin is a user name in an import document, with its password.
 type importedLogin struct {
 	// first is the command that sets the password of a new user name. Later ones only grant it more
 	// accounts.
@@ -29,14 +30,15 @@ type importedLogin struct {
 	secret string
 }
 
-// ImportedLogins returns an empty ImportedLogins for a request. This node must have caught up before
-// SetPassword is called.
+// ImportedLogins returns an empty ImportedLogins for an import request. Catch up with the leader before calling
+// SetPassword, which looks up existing user names.
 func (s *Service) ImportedLogins(req *edge.Request) *ImportedLogins {
 	return &ImportedLogins{service: s, req: req, byName: map[string]importedLogin{}}
 }
 
-// SetPassword sets the hash that apply needs for a user name. secret is "" if the document has no password there: a user name
-// that exists keeps its own, and a new one cannot log in until an admin sets one.
+// SetPassword fills in the password hash of an imported user name, in the first command that adds that name. secret
+// is the password from the import document, or "" if it has none. Without a password, an existing user name keeps
+// its own, and a new one cannot log in until an admin sets one.
 func (l *ImportedLogins) SetPassword(add *command.AddIdentity, secret string) (err error) {
 	login, named := l.byName[add.Identity]
 	switch {

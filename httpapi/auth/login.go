@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
-// The methods of logging in, as the metrics name them.
+// The login methods, as labels of the login metric.
 const (
 	methodUserpass = "userpass"
 	methodX509     = "x509"

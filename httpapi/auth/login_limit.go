@@ -39,12 +39,12 @@ type attemptCounter struct {
 	settled  chan struct{} // closed when the next attempt finishes
 }
 
-// maxLoginKeys bounds how many sources and users from them are remembered. If there are more, the
-// least recently seen are forgotten.
+// maxLoginKeys is the maximum number of source addresses, and pairs of user and source, whose failed logins are
+// tracked. Beyond it, the least recently seen are evicted.
 const maxLoginKeys = 65536
 
-// maxWaitingLogins is the maximum number of logins of one user from one source that may wait until others
-// finish. Each costs its connection. Many jobs of one user start at the same time.
+// maxWaitingLogins is the maximum number of logins of one user from one source that may wait for earlier ones to
+// finish. It is high because many jobs of one user start at once, and a waiting login costs only its connection.
 const maxWaitingLogins = 1024
 
 // sourceShare is the number of failures allowed to all users from one source before the limit gets
@@ -106,8 +106,9 @@ func (l *loginLimit) errLoginsOpen() error {
 		"(the limit is %d at once, less recent failures: --login-failures)", l.burst)
 }
 
-// missingTokens returns how many tokens the failure limiter lacks to allow an attempt; 0 or less means none. wait
-// is set if the attempts in flight could use up the remaining tokens.
+// missingTokens returns how many tokens the user's bucket of failed logins lacks for another attempt; 0 or less
+// allows it. all counts the whole source address, and pair the user from that source. wait is set if the attempts in
+// flight could use up the remaining tokens.
 func (l *loginLimit) missingTokens(all, pair *attemptCounter) (missing float64, wait bool) {
 	now, need := l.now(), 1.0
 	if all.failures.TokensAt(now)-float64(all.open) < 1 {

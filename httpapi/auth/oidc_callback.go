@@ -134,12 +134,12 @@ func (s *Service) grantOIDC(req *edge.Request, login *oidcLogin) (*issuedToken, 
 
 func errUsedLogin() error { return errCannotAuthenticate("this login was used already; begin again") }
 
-// storeOnce stores a text on all nodes for as long as a login may take, and refuses a key that has one. The
-// text is kept as the response to a request with an idempotency key: such responses are replicated, and
-// forgotten after their time. The request changes no metadata, and is root's, since a client that polls
-// may not know which account it will get.
+// storeOnce stores a text under a key on all nodes for loginTime. It fails if the key already has a text. The text
+// travels in the record of an idempotency key, because those records are replicated and expire by themselves. The
+// command that it wraps changes nothing. It is issued as root, because a polling client may not know its account
+// yet.
 func (s *Service) storeOnce(req *edge.Request, key []byte, text string) error {
-	// Anyone who finds an old code can send it again and again: the log must not grow with it.
+	// Check locally before proposing, so that replaying an old login code cannot make the Raft log grow.
 	if _, found, err := s.loadStored(key); err != nil || found {
 		return cmp.Or(err, errUsedLogin())
 	}

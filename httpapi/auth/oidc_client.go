@@ -21,7 +21,7 @@ import (
 // callbackPath is the path to which an issuer redirects browsers, as in Rucio.
 const callbackPath = "/auth/oidc_code"
 
-// oidcClient is the registration of this cluster at an issuer, by which its users log in.
+// oidcClient is this cluster's registration as an OAuth client at an OIDC issuer, through which users log in.
 type oidcClient struct {
 	// name is the name by which users choose the issuer.
 	name       string
@@ -32,7 +32,7 @@ type oidcClient struct {
 	http   *http.Client
 }
 
-// registration is an entry of the file of clients, which has the form of Rucio's idpsecrets.json.
+// registration is an entry of --oidc-client-file, which has the format of Rucio's idpsecrets.json.
 type registration struct {
 	Issuer       string   `json:"issuer"`
 	ClientID     string   `json:"client_id"`
@@ -40,7 +40,7 @@ type registration struct {
 	RedirectURIs []string `json:"redirect_uris"`
 }
 
-// LoginIssuers returns the names of the issuers at which users log in, in their order.
+// LoginIssuers returns the names of the OIDC issuers at which users can log in, the default one first.
 func (c *Config) LoginIssuers() ([]string, error) {
 	entries, err := readRegistrations(c.OIDCClients)
 	return slices.Sorted(maps.Keys(entries)), err
@@ -61,7 +61,8 @@ func readRegistrations(file string) (map[string]registration, error) {
 	return entries, nil
 }
 
-// newOIDCClients makes the clients of a file. The first one is for users who name no issuer.
+// newOIDCClients reads the OIDC client file, and returns its clients sorted by name. The first is the default for
+// users who name no issuer.
 func newOIDCClients(file string, refused func()) ([]*oidcClient, error) {
 	entries, err := readRegistrations(file)
 	if err != nil {
@@ -106,7 +107,8 @@ func (c *oidcClient) oauthConfig(provider *oidc.Provider, scopes []string) *oaut
 	if !slices.Contains(scopes, oidc.ScopeOpenID) {
 		scopes = append([]string{oidc.ScopeOpenID}, scopes...)
 	}
-	// The library would try both methods in turn, and so send a code twice and report the wrong error.
+	// Choose how to send the client secret. The library would try the header and then the form, which sends the
+	// authorization code twice and reports the wrong error.
 	var offered struct {
 		Methods []string `json:"token_endpoint_auth_methods_supported"`
 	}
@@ -119,8 +121,7 @@ func (c *oidcClient) oauthConfig(provider *oidc.Provider, scopes []string) *oaut
 	return &oauth2.Config{ClientID: c.id, ClientSecret: c.secret, Endpoint: endpoint, RedirectURL: c.base + callbackPath, Scopes: scopes}
 }
 
-// nonceOf returns the nonce of a login by the browser that has a secret. It ties the ID token to that
-// browser.
+// nonceOf derives a login's OIDC nonce from the secret in the browser's cookie, which ties the ID token to that browser.
 func nonceOf(secret string) string { return oauth2.S256ChallengeFromVerifier(secret) }
 
 func errOtherBrowser() error {

@@ -25,9 +25,9 @@ const (
 	maxIssuerRedirects = 5
 )
 
-// issuerTransport is an http.RoundTripper for an issuer's configuration and keys. It serves the last good
-// response if requests exceed the rate limit or the issuer fails. The caller caches a response for
-// keysFresh, so the transport serves it for the rest of keysStale.
+// issuerTransport is an http.RoundTripper for an OIDC issuer's configuration and keys. It replays the last good
+// response if requests exceed the rate limit or the issuer fails. It does so for keysStale minus keysFresh, because
+// its caller caches each response for another keysFresh.
 type issuerTransport struct {
 	base    http.RoundTripper
 	refused func() // counts a request that the rate limit suppressed

@@ -26,25 +26,24 @@ import (
 type oidcLogin struct {
 	Ends   int64  `json:"e"` // in seconds since 1970
 	Issuer string `json:"i"` // name of the oidcClient
-	// Account is the one that the client named, "" for the default.
+	// Account is the account that the client asked for, or "" for the identity's default.
 	Account string `json:"a,omitempty"`
 	// Poll is the key under which the result is stored for a polling client, or nil.
 	Poll []byte `json:"p,omitempty"`
-	// From is the address of a client that polls.
+	// From is the network address of the polling client that began the login.
 	From string `json:"f,omitempty"`
-	// Console is the page of the web console to go to, "" for logins of other clients.
+	// Console is the console page to open after the login, or "" if the client is not the web console.
 	Console string `json:"c,omitempty"`
 	// Verifier is the secret of PKCE, and Nonce ties the login to a browser. They are set when the browser
 	// is redirected to the issuer.
 	Verifier string `json:"v,omitempty"`
 	Nonce    string `json:"n,omitempty"`
-	// Identity is set once the issuer has authenticated the user. Proved is the log time at that moment.
+	// Identity is set once the issuer has authenticated the user. Proved is the time of the last Raft log entry at that moment.
 	Identity string `json:"s,omitempty"`
 	Proved   int64  `json:"t,omitempty"`
 }
 
-// stage names the step of a login for which a sealed text is valid. The text of one stage cannot be used
-// for another.
+// stage names a step of an OIDC login. Login state that was encrypted for one stage is not valid at another.
 type stage string
 
 const (
@@ -74,15 +73,16 @@ func (s *Service) sealLogin(now stage, login oidcLogin) (string, error) {
 	return base64.RawURLEncoding.EncodeToString(box.Seal(nil, nil, text, []byte(now))), nil
 }
 
-// unsealLogin returns the login of a text that sealLogin made for the same stage. It refuses other texts,
-// and logins that have expired.
+// unsealLogin decrypts login state that sealLogin has encrypted for the same stage. It refuses any other text, and
+// logins that have expired.
 func (s *Service) unsealLogin(now stage, text string) (login oidcLogin, err error) {
 	keys, err := s.signingKeys()
 	if err != nil {
 		return login, err
 	}
 	sealed, err := base64.RawURLEncoding.DecodeString(text)
-	// The decoder accepts several spellings of the same bytes. A code works once, so only one of them may be valid.
+	// Base64 decoding accepts several spellings of the same bytes. Accept only the canonical one, or a single-use code
+	// could be redeemed again under another spelling.
 	canonical := err == nil && base64.RawURLEncoding.EncodeToString(sealed) == text
 	for i := 0; i < len(keys) && canonical; i++ {
 		box, err := newLoginCipher(&keys[i])
@@ -124,7 +124,7 @@ func newLoginCipher(key *account.SigningKey) (cipher.AEAD, error) {
 	return cipher.NewGCMWithRandomNonce(block)
 }
 
-// The headers of Rucio's clients, and the one by which the web console names the page to go to.
+// The headers of an OIDC login. All are Rucio's, except headerConsole, which names the console page to open afterwards.
 const (
 	headerLoginURL  = "X-Rucio-OIDC-Auth-URL"
 	headerIssuer    = "X-Rucio-Client-Authorize-Issuer"
@@ -137,8 +137,8 @@ const (
 // consoleRoot is the path below which all pages of the console are.
 const consoleRoot = "/ui/"
 
-// beginOIDC responds with the URL at which its user logs in. It neither contacts the issuer nor stores
-// anything.
+// beginOIDC starts an OIDC login, and responds with the URL that the user must open in a browser. It neither
+// contacts the issuer nor stores anything.
 func (s *Service) beginOIDC(req *edge.Request) {
 	req.Header("Cache-Control", "no-store")
 	client, err := s.oidcClient(req.GetHeader(headerIssuer))
@@ -165,7 +165,7 @@ func (s *Service) beginOIDC(req *edge.Request) {
 	req.Write(http.StatusOK, edge.TypeBytes, nil)
 }
 
-// oidcClient returns the client at the issuer that a user names, or at the first one.
+// oidcClient returns this cluster's registration at the issuer with the given name or URL. "" selects the default issuer.
 func (s *Service) oidcClient(name string) (*oidcClient, error) {
 	if len(s.clients) == 0 {
 		return nil, errCannotAuthenticate("this cluster has no issuer to log in at; its operator can name one in --oidc-client-file")
@@ -210,8 +210,8 @@ func (s *Service) redirectOIDC(req *edge.Request) {
 	}
 }
 
-// issuerURL returns the issuer's login URL for a browser, and gives the browser the secret that the login
-// is tied to.
+// issuerURL returns the issuer's login URL for a browser. It also sets a cookie with a secret that ties the login to
+// that browser.
 func (s *Service) issuerURL(req *edge.Request) (login oidcLogin, target string, err error) {
 	if login, err = s.unsealLogin(stageBegun, req.Request.URL.RawQuery); err != nil {
 		return login, "", err
@@ -240,8 +240,8 @@ func (s *Service) issuerURL(req *edge.Request) (login oidcLogin, target string, 
 	return login, client.oauthConfig(provider, s.scopes).AuthCodeURL(state, oidc.Nonce(login.Nonce), oauth2.S256ChallengeOption(login.Verifier)), nil
 }
 
-// fetchOIDC gives a client its token. The client names the code that its user got, or the address that
-// the user opened.
+// fetchOIDC responds with the token of a completed OIDC login. The client sends either the code that the browser
+// showed to its user or, if it polls, the login URL that the user opened.
 func (s *Service) fetchOIDC(req *edge.Request) {
 	grant, err := s.redeemCode(req)
 	if err != nil {

@@ -35,8 +35,8 @@ func errCannotAuthenticate(format string, args ...any) error {
 	return command.Errorf(command.CodeCannotAuthenticate, "Cannot authenticate: "+format, args...)
 }
 
-// clockLeeway is the maximum time by which the clock of an issuer may be ahead of this node's. If the
-// tokens of an account were revoked, a token counts as issued that much earlier, so that none survives.
+// clockLeeway is the maximum time by which an issuer's clock may be ahead of this node's. When a token is checked
+// against the revocation of all tokens of an account, it counts as issued that much earlier, so that none escapes.
 const clockLeeway = 30 * time.Second
 
 // verifyOIDC checks a token against the keys of an issuer that the operator trusts, and its times.
@@ -60,7 +60,7 @@ func (s *Service) verifyOIDC(ctx context.Context, issuer, text string) (*oidc.ID
 	var more struct {
 		NotBefore *jwt.NumericDate `json:"nbf"`
 		Scope     jwt.ClaimStrings `json:"scope"`
-		// SCP has the scopes in the tokens of Entra and Okta.
+		// SCP is the claim in which Microsoft Entra and Okta list a token's scopes.
 		SCP jwt.ClaimStrings `json:"scp"`
 	}
 	latest := s.tokens.now().Add(clockLeeway)

@@ -7,8 +7,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/security/password"
 )
 
-// passwordAttempt is one attempt to prove a user name, which the limit on failed logins has admitted. It is the only way to compare a
-// password, so that no route lets a client guess without a limit.
+// passwordAttempt is one password check that the limit on failed logins has admitted. Passwords can be compared only
+// through it, so no route lets a client guess without a limit.
 type passwordAttempt struct {
 	service *Service
 	req     *edge.Request
@@ -24,7 +24,8 @@ func (s *Service) beginAttempt(req *edge.Request, username string) (passwordAtte
 	return passwordAttempt{s, req, settle}, err
 }
 
-// matches reports whether a password matches a hash. Without a hash, it takes as long and returns false.
+// matches reports whether a password matches a hash. If hash is empty, it returns false after the same amount of
+// work, so that timing does not reveal whether the user exists.
 func (a passwordAttempt) matches(secret, hash string) (bool, error) {
 	s, source := a.service, a.req.ClientNetwork()
 	ctx, cancel := context.WithTimeout(a.req.Context(), s.node.Limits().Wait)

@@ -28,7 +28,7 @@ func (s *Service) setPassword(req *edge.Request) {
 	req.ProposeEmpty(command.TypeSetPassword, set)
 }
 
-// newPassword checks who may change which password, and hashes the new one.
+// newPassword checks that the caller may change the password, and returns the command that stores the new password's hash.
 func (s *Service) newPassword(req *edge.Request, body rucio.Object, secret string) (set *command.SetPassword, err error) {
 	set = &command.SetPassword{Identity: req.Principal.Identity}
 	if body.Has("current") {

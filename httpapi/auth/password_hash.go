@@ -9,7 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/security/password"
 )
 
-// passwordHash returns the hash of an identity's password, "" where there is no such identity.
+// passwordHash returns the stored password hash of a user name, or "" if the user name does not exist.
 func (s *Service) passwordHash(username string) (string, error) {
 	v, err := s.node.Reader().View()
 	if err != nil {
@@ -26,8 +26,8 @@ func (s *Service) passwordHash(username string) (string, error) {
 	return identity.PasswordHash, nil
 }
 
-// hashPassword hashes a new password for an account that may make one. It has its own queue: a hash
-// costs as much as a login, and must not delay logins.
+// hashPassword hashes a new password on behalf of an account, whose permission the caller has checked. New passwords
+// have their own queue, because a hash costs as much as a login and must not delay logins.
 func (s *Service) hashPassword(ctx context.Context, account, secret string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.node.Limits().Wait)
 	defer cancel()
@@ -48,7 +48,7 @@ func (s *Service) HashGranted(req *edge.Request, granted, identity, secret strin
 	}
 	ctx, cancel := context.WithTimeout(req.Context(), s.node.Limits().Wait)
 	defer cancel()
-	// An identity that was just made elsewhere must be known here.
+	// Catch up with the leader, so that an identity that was just added through another node is found.
 	if err := s.node.CatchUp(ctx); err != nil {
 		return "", err
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/security/password"
 )
 
-// checkNewPassword refuses passwords that are too short, the user name, or unfit for a header.
+// checkNewPassword refuses a password that is too short, equals the user name, or cannot be sent in an HTTP header.
 func (s *Service) checkNewPassword(identity, secret string) error {
 	if err := password.CheckNew(secret); err != nil {
 		return command.Errorf(command.CodeInvalidValue, "%v", err)

@@ -25,8 +25,8 @@ type passwordQueue struct {
 // create passwords, one at a time.
 const maxWaitingHashes = 8
 
-// newPasswordQueue returns a queue that lets one request per two cores run, and as many as places
-// wait.
+// newPasswordQueue returns a queue that runs one password check per two cores. places is the number of requests that
+// may wait.
 func newPasswordQueue(name edge.Limit, places int) *passwordQueue {
 	turns := max(1, runtime.GOMAXPROCS(0)/2)
 	most := max(1, (turns+places)/2)

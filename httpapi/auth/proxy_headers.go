@@ -7,12 +7,12 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// The headers in which a certificate proxy passes on a client's certificate: its verdict and the
-// subject. No other header counts.
+// The headers in which a trusted reverse proxy reports a client certificate: the result of verifying it, and its
+// subject. All other headers are ignored.
 const (
 	headerProxyVerdict = "X-Ssl-Client-Verify"
 	headerProxySubject = "X-Ssl-Client-S-Dn"
-	// proxyVerified is the only verdict that makes the subject count, as nginx and Apache write it.
+	// proxyVerified is the verification result that nginx and Apache send for a valid certificate. No other value is accepted.
 	proxyVerified = "SUCCESS"
 )
 

@@ -28,8 +28,8 @@ type Service struct {
 	ignoredCertificate sync.Once
 }
 
-// New makes the service of a node. It fails on an OIDC issuer without URL or audience, and if the
-// node has such a service already.
+// New returns the authentication service of a node. It fails if an OIDC issuer lacks its URL or audience, or if the
+// node already has such a service.
 func New(node *edge.Node, cfg Config) (*Service, error) {
 	settings.SetDefaults(&cfg.Limits)
 	s := &Service{

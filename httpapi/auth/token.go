@@ -31,10 +31,11 @@ type claims struct {
 	// LogTime is the log time at issue, in microseconds. Revocations are compared with it, because it does
 	// not depend on the nodes' clocks.
 	LogTime int64 `json:"log_time"`
-	// LoggedIn is the time of the login, on a token that renews another.
+	// LoggedIn is the time of the original login. It is set only on renewed tokens.
 	LoggedIn *jwt.NumericDate `json:"auth_time,omitempty"`
 
-	// validIn is the catalogue generation in which the token was last found valid, or 0.
+	// validIn is the value of state.Reader.Generation at which the token was last found valid, or 0. While that counter
+	// is unchanged, the token needs no new check against the catalogue.
 	validIn atomic.Uint64
 	// key is the id of the key that signed the token.
 	key string
@@ -110,7 +111,7 @@ func errNoSigningKey() error {
 // tokenCacheSize bounds the tokens whose signature is remembered; each takes about a kilobyte.
 const tokenCacheSize = 8192
 
-// clusterID returns the id of this node's cluster as tokens name it.
+// clusterID returns the id of this node's cluster in the form that tokens contain.
 func (t *tokens) clusterID() string {
 	id, _ := t.node.ClusterID()
 	return hex.EncodeToString(id[:])

@@ -32,7 +32,7 @@ func (held *claims) isFromTheFuture(now time.Time) bool {
 // hasExpired reports whether a token has expired.
 func (held *claims) hasExpired(now time.Time) bool { return !now.Before(held.ExpiresAt.Time) }
 
-// refusalOf returns the refusal of a token that jwt did not accept.
+// refusalOf converts a validation error of package jwt into a CodeCannotAuthenticate error for the client.
 func refusalOf(err error) error {
 	if errors.Is(err, jwt.ErrTokenExpired) {
 		return errCannotAuthenticate("the token has expired")

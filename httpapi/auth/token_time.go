@@ -22,9 +22,9 @@ func (t *tokens) mayIssue() error {
 	return err
 }
 
-// mayJudgeExpiry returns an error if this node has started with an implausible clock, and the voters have
-// not told it the time yet. A good token may seem expired then, so the client must try another node and
-// keep its token.
+// mayJudgeExpiry returns an error if this node started with an implausible clock, and has not yet learned the
+// cluster's time from the voters. A valid token may then seem expired, so the client must keep its token and try
+// another node.
 func (t *tokens) mayJudgeExpiry() error {
 	if _, _, err := t.node.CheckTime(); err != nil && command.CodeOf(err) == command.CodeNoLeader {
 		return err
@@ -32,7 +32,7 @@ func (t *tokens) mayJudgeExpiry() error {
 	return nil
 }
 
-// logTime returns the time of the last entry in a state, or 1970 if it cannot be read.
+// logTime returns the timestamp of the last Raft log entry that a view reflects, or 1970 if it cannot be read.
 func logTime(v kv.View) time.Time {
 	_, written, _ := kv.Clock(v)
 	return time.UnixMicro(written)

@@ -42,8 +42,8 @@ func (s *Service) loginX509(req *edge.Request) {
 	})
 }
 
-// CertificateName returns the name of the holder of the client's certificate as an identity, or
-// CodeInvalidValue if the request came with no valid one.
+// CertificateName returns the subject of the client's certificate as the name of an X509 identity. It returns
+// CodeInvalidValue if the request has no valid certificate.
 func (s *Service) CertificateName(req *edge.Request) (string, error) {
 	names, err := s.certificateNames(req)
 	if err != nil {

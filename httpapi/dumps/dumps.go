@@ -41,7 +41,8 @@ func dumpReplicas(req *edge.Request) {
 	streamDump(req, typeReplicas, true, func(v state.View, st *edge.Stream) error { return sendReplicas(v, st, expression, pageTime) })
 }
 
-// dumpActionText completes the refusal "Account X can not ...". Dumps need permission, because each reads the whole catalogue.
+// dumpActionText names the action in the error "Account X can not ...". Dumps need a permission, because each reads
+// the whole catalogue.
 const dumpActionText = "dump the catalogue"
 
 // mayDumpReplicas refuses the request unless the account is an admin, or the mover of every RSE of the

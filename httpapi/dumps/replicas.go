@@ -12,8 +12,9 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
-// sendReplicas sends the replicas at the RSEs of an expression, or at all RSEs for "", file by file. A page
-// ends after pageTime even if it is empty, because all files are read until the index by RSE is complete.
+// sendReplicas sends the replicas at the RSEs of an expression, or at all RSEs for "", file by file. A page ends
+// after pageTime even if it is empty, because the scan may read many files without a match while the index by RSE is
+// being built.
 func sendReplicas(v state.View, st *edge.Stream, expression string, pageTime time.Duration) error {
 	rses, err := findDumpRSEs(v, expression)
 	if err != nil {
@@ -60,13 +61,13 @@ func sendReplicas(v state.View, st *edge.Stream, expression string, pageTime tim
 	return nil
 }
 
-// timeTexts remembers the last time that it has formatted, because neighbouring replicas often have the same.
+// timeTexts caches the last formatted timestamp, because consecutive replicas often have the same one.
 type timeTexts struct {
 	micros int64
 	text   string
 }
 
-// format returns a log time as replica dumps write it.
+// format formats a time in microseconds since 1970 for a replica dump.
 func (t *timeTexts) format(micros int64) string {
 	if t.text == "" || micros != t.micros {
 		*t = timeTexts{micros, dump.FormatTime(time.UnixMicro(micros))}

@@ -17,7 +17,7 @@ type dumpRSE struct {
 	pfns *rse.PFNBuilder
 }
 
-// dumpRSEs are RSEs by their number.
+// dumpRSEs maps the internal numbers of RSEs to their settings for a dump.
 type dumpRSEs map[uint32]*dumpRSE
 
 // findDumpRSEs returns the RSEs of an expression, or all of them for "".

@@ -82,7 +82,7 @@ func (req *Request) ReadBodyUpTo(limit int64) ([]byte, error) {
 	if err := req.admitBody(); err != nil {
 		return nil, err
 	}
-	// One byte more than announced, so that the end is seen without growing.
+	// Allow one byte more than Content-Length, so that the read that finds the end need not grow the buffer.
 	expected, first := length+1, int64(firstBuffer)
 	if length < 0 {
 		expected, first = limit+1, firstUnknown
@@ -128,7 +128,7 @@ func (req *Request) ReadBodyUpTo(limit int64) ([]byte, error) {
 		return body, rucio.CheckBody(body, cmp.Or(req.maxKeys, rucio.MaxKeys))
 	}
 	if !refused {
-		// The rest of the body will not come; the connection is of no more use.
+		// The rest of the body will not arrive, so the connection cannot be reused.
 		req.Header("Connection", "close")
 		err = command.Errorf(command.CodeInvalidJSON, "cannot decode json parameter: the body is cut off")
 	}
@@ -196,5 +196,5 @@ func isSlow(err error) bool {
 	return errors.As(err, &over) && over.limit == limitSlowBody
 }
 
-// BodyEnded reports whether reading the body has ended, at its end or with an error.
+// BodyEnded reports whether the body has been read to its end, or reading it has failed.
 func (req *Request) BodyEnded() bool { return req.bodyEnded }

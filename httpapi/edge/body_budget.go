@@ -66,8 +66,8 @@ type heldBody struct {
 	deadline time.Time // see shareDeadline; zero before the first wait
 }
 
-// growBody copies body into a buffer of the given capacity. It fails if the additional bytes exceed the
-// node's budget or the client's share.
+// growBody copies body into a buffer of the given capacity. It fails if the additional bytes exceed the node's or
+// the client's limit on body memory.
 func (req *Request) growBody(body []byte, size int64) ([]byte, error) {
 	if err := req.chargeBodyBytes(size - int64(cap(body))); err != nil {
 		return nil, err
@@ -75,7 +75,7 @@ func (req *Request) growBody(body []byte, size int64) ([]byte, error) {
 	return append(make([]byte, 0, size), body...), nil
 }
 
-// chargeBodyBytes charges more bytes of the body to the node's budget and to the client's shares.
+// chargeBodyBytes counts additional bytes of the body against the node's and the client's limits on body memory.
 func (req *Request) chargeBodyBytes(more int64) error {
 	held := &req.body
 	if !req.Node.bodies.reserveBytes(more) {
@@ -89,8 +89,8 @@ func (req *Request) chargeBodyBytes(more int64) error {
 	return req.chargeBodyShares(held.bytes - firstBuffer)
 }
 
-// chargeBodyShares raises the bytes charged to the client's shares to size. Callers exclude the first
-// firstBuffer bytes, because most bodies are small and cost no more than a connection.
+// chargeBodyShares counts the body, now size bytes in total, against the per-client limits on body memory. Callers
+// exclude the first firstBuffer bytes, because most bodies are small and cost no more than a connection.
 func (req *Request) chargeBodyShares(size int64) error {
 	held := &req.body
 	if size <= held.shared {
@@ -114,8 +114,8 @@ func (req *Request) chargeBodyShares(size int64) error {
 	return nil
 }
 
-// bodyClients returns the clients whose shares a body is charged to: the account, if the request has
-// one, and the source address, unless it is a trusted proxy.
+// bodyClients returns the keys of the per-client memory limits that a body counts against: the account, if the
+// request has one, and the source address, unless it is a trusted proxy.
 func (req *Request) bodyClients() (clients []string) {
 	if account := req.Issuer(); account != "" {
 		clients = append(clients, "account "+account)
@@ -126,8 +126,8 @@ func (req *Request) bodyClients() (clients []string) {
 	return clients
 }
 
-// chargeCommandBytes charges the memory of a command that is much larger than its body, before the
-// command is encoded. A command may repeat one text of the body for each item.
+// chargeCommandBytes counts a command that is much larger than its request body against the limits on body memory,
+// before the command is encoded. That happens when a command repeats one string of the body for each item.
 func (req *Request) chargeCommandBytes(size int64) error {
 	if size <= 2*req.body.bytes+firstBuffer {
 		return nil

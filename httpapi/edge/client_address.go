@@ -65,7 +65,7 @@ func parseHop(text string) (netip.Addr, error) {
 	return address.Unmap(), err
 }
 
-// unknownProxies bounds how many proxies are named in the log.
+// unknownProxies is the maximum number of untrusted proxy addresses that the node warns about in its log.
 const unknownProxies = 16
 
 // warnOfUntrustedProxy logs, once per address, that an untrusted peer sends X-Forwarded-For.

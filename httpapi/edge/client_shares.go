@@ -12,7 +12,7 @@ type Shares struct {
 	held map[string]int64
 }
 
-// NewShares returns Shares that let each client hold at most most units.
+// NewShares returns Shares in which each client may hold up to the given number of units.
 func NewShares(most int64) *Shares { return &Shares{Most: most, held: map[string]int64{}} }
 
 // Take reserves n units for a client. It reserves nothing and returns false if the client would

@@ -74,11 +74,13 @@ type Limits struct {
 	Stall             time.Duration `name:"stream-timeout" default:"30s" help:"Close a response stream if the client reads nothing for this long."`
 	IdempotencyWindow time.Duration `name:"idempotency-window" shared:"" default:"1h" help:"How long a repeated write with the same Idempotency-Key gets the original response."`
 	Body              int64         `name:"max-body" default:"67108864" help:"Maximum size of a request body in bytes."`
-	// BodiesInFlight is the total for all bodies. One account or one client address can use at most half of it.
+	// BodiesInFlight is the maximum total size of all request bodies in memory. One account or one client address can
+	// use at most half of it.
 	BodiesInFlight int64         `name:"max-bodies-in-flight" default:"268435456" help:"Maximum total size of request bodies in memory, in bytes; requests beyond it get 503."`
 	BodyTime       time.Duration `name:"body-timeout" default:"2m" help:"Refuse a request if its body takes longer than this to arrive."`
 	Items          int           `name:"max-items" default:"10000" help:"Maximum number of items in a bulk request."`
-	// Connections is the total for all clients. If no connection is idle at the limit, new ones wait.
+	// Connections is the maximum number of connections of all clients together. At the limit, new ones wait unless an
+	// idle one can be closed.
 	Connections          int `name:"max-connections" default:"4096" help:"Maximum number of client connections; beyond it, idle ones are closed."`
 	ConnectionsPerSource int `name:"max-connections-per-source" help:"Maximum number of connections from one source that is not a trusted proxy; 0 is a quarter of --max-connections."`
 	LongReads            int `name:"max-long-reads" default:"128" help:"Maximum number of long lists and searches in progress; others get 503. One account may use half of this limit."`

@@ -15,16 +15,15 @@ const (
 	// permission before the limit engages. A higher value spares a client that tries a long list of names,
 	// and lets a hostile one add more to the log.
 	refusedBurst = 100
-	// refusedInterval is the interval at which such an account may try again.
+	// refusedInterval is the minimum time between two writes of an account once refusedBurst of its writes have been denied.
 	refusedInterval = time.Second
-	// refusedAccounts bounds how many accounts are remembered; the least recently refused are
-	// forgotten.
+	// refusedAccounts is the maximum number of accounts whose denied writes are tracked. The least recently denied are evicted.
 	refusedAccounts = 4096
 )
 
-// deniedWrites rate-limits accounts whose writes are repeatedly denied for lack of permission. Only
-// apply checks permissions, so each denied write adds a useless entry to the log. A successful write
-// resets the account's limit. deniedWrites is safe for concurrent use.
+// deniedWrites rate-limits accounts whose writes are repeatedly denied for lack of permission. Permissions are
+// checked only when the state machine applies a command, so each denied write adds a useless entry to the Raft log.
+// A successful write resets the account's limit. deniedWrites is safe for concurrent use.
 type deniedWrites struct {
 	now func() time.Time
 

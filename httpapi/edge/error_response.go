@@ -165,7 +165,7 @@ type mismatchError struct {
 
 func (e *mismatchError) Error() string { return e.refusal.Message }
 
-// Unwrap returns the refusal, which has the code.
+// Unwrap returns the underlying error, which carries the error code.
 func (e *mismatchError) Unwrap() error { return e.refusal }
 
 func (e *mismatchError) AppendFields(b []byte) []byte {

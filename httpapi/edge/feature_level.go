@@ -7,7 +7,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Supported returns CodeNotReady while the cluster has members that do not know a command yet.
+// Supported returns CodeNotReady if commands of type t need a higher feature level than the cluster has, as during
+// an upgrade.
 func (req *Request) Supported(t command.Type) error {
 	if t.Features() == 0 {
 		return nil
@@ -42,7 +43,8 @@ func (req *Request) FeatureLevel() (uint64, error) {
 	return level, err
 }
 
-// ReadLocal reads a value from the state as this node has applied it. An error does not fail the request.
+// ReadLocal calls read with a view of this node's current state, which may be stale. It returns any error to the
+// caller, and sends no response.
 func ReadLocal[T any](req *Request, read func(kv.View) (T, error)) (value T, err error) {
 	v, err := req.Node.reader.View()
 	if err != nil {

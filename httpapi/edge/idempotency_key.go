@@ -50,7 +50,8 @@ func (req *Request) wrapWithKey(t command.Type, payload []byte) (command.Type, [
 	if err != nil || key == "" {
 		return t, payload, err
 	}
-	// Client keys contain no spaces, so the key with a counter cannot equal another client key.
+	// Each command of a request gets the key with a space and a counter appended. Clients' keys contain no
+	// spaces, so this cannot collide with one of them.
 	whole := sha256.Sum256(strconv.AppendInt(append([]byte(key), ' '), int64(req.proposals), 10))
 	req.proposals++
 	payload, err = proto.Marshal(&command.Once{
@@ -75,7 +76,8 @@ func (req *Request) fingerprint(key string) []byte {
 	return h.Sum(nil)[:digestSize]
 }
 
-// hashBody stores the body's SHA-256 if the request has an idempotency key or asks for a page.
+// hashBody stores the body's SHA-256 if the request has an idempotency key or asks for a page of a list. Both need a
+// fingerprint of the request.
 func (req *Request) hashBody(body []byte) {
 	if key, err := req.IdempotencyKey(); req.wanted == nil && (err != nil || key == "") {
 		return

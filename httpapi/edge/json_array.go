@@ -5,9 +5,9 @@ import "bytes"
 // jsonArray turns the lines of a stream into one JSON array, part by part. An array that breaks off
 // has no closing bracket.
 type jsonArray struct {
-	// complete is set before the last part.
+	// complete is set before the last chunk is converted, so that it gets the closing bracket.
 	complete bool
-	// begun is set once the array has an item, and inLine while a line continues in the next part.
+	// begun is set once the array has an item. inLine is set if the previous chunk ended in the middle of a line.
 	begun, inLine bool
 	part          []byte
 }

@@ -62,13 +62,13 @@ func (e *LimitError) Error() string { return e.cause.Error() }
 // Unwrap returns the command.Error that has the code.
 func (e *LimitError) Unwrap() error { return e.cause }
 
-// retryAfter is the value of the header Retry-After.
+// retryAfter returns the value of the header Retry-After.
 func (e *LimitError) retryAfter() string {
 	return strconv.Itoa(max(1, int(math.Ceil(e.after.Seconds()))))
 }
 
-// limitHint returns text to append to an error's message, naming the limit that the request exceeded.
-// It returns "" unless the error comes from code that does not know the limit.
+// limitHint returns text to append to an error's message, which names the limit that the request exceeded. It
+// returns "" for errors that are not about a limit, or that already name it.
 func (req *Request) limitHint(err error) string {
 	switch {
 	case errors.As(err, new(*rucio.LongListError)):
@@ -79,8 +79,8 @@ func (req *Request) limitHint(err error) string {
 	return ""
 }
 
-// explainQuota returns text to append to the message of a command that apply has refused for a quota.
-// It returns "" if the node has no details.
+// explainQuota returns details to append to the error of a command that the state machine refused for exceeding a
+// quota. It returns "" if there are none.
 func (req *Request) explainQuota(refused proto.Message, code command.Code) string {
 	if req.Node.ExplainQuota == nil || code != command.CodeInsufficientAccountLimit && code != command.CodeRSEOverQuota {
 		return ""

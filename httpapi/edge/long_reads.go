@@ -15,12 +15,13 @@ import (
 )
 
 const (
-	// minResponseRate is the minimum number of bytes per second that a client must read of a long response,
-	// on average over Limits.Stall, if other reads lack a slot.
+	// minResponseRate is the minimum rate, in bytes per second averaged over Limits.Stall, at which a client must read a
+	// long response. It is enforced only while other long reads are refused for lack of a slot.
 	minResponseRate = 16 << 10
 	// maxRetryAfter caps Retry-After, because a slot may become free sooner than the average read takes.
 	maxRetryAfter = 30 * time.Second
-	// pausedTurn is the wait before each turn of an account that share.Pace has paused.
+	// pausedTurn is the delay before each slice of a long read while its account is paused for slow writes (see
+	// share.Pace). It leaves CPU time to the state machine.
 	pausedTurn = 2 * time.Millisecond
 )
 
@@ -40,7 +41,8 @@ type longReads struct {
 
 	mu           sync.Mutex
 	meanDuration time.Duration // moving average of the duration of reads
-	// lastRefusal is when a read last found no slot of its account or, under "", none of the node.
+	// lastRefusal holds, by account, the time at which a read was last refused because the account's slots were all
+	// taken. The key "" is for the slots of the whole node.
 	lastRefusal map[string]time.Time
 }
 
@@ -55,7 +57,8 @@ func newLongReads(limits *Limits) *longReads {
 	}
 }
 
-// beginRead waits up to Limits.Refusal for a slot and a turn. If it gets none, it returns a LimitError.
+// beginRead waits up to Limits.Refusal until a long read may start: it needs a slot, which bounds memory, and a turn
+// on the CPU. If it gets none, it returns a LimitError.
 func (l *longReads) beginRead(ctx context.Context, account string) (*longRead, error) {
 	waiting, cancel := context.WithTimeout(ctx, l.limits.Refusal)
 	defer cancel()
@@ -87,12 +90,12 @@ func (l *longReads) refuseRead(ctx context.Context, by Limit, full string) error
 		"(--max-long-reads is %d, and one account may have half of them)", l.limits.LongReads)
 }
 
-// longRead is a read that holds a slot. Only one goroutine may use it.
+// longRead is a read of much data that holds one of the Limits.LongReads slots. Only one goroutine may use it.
 type longRead struct {
 	all     *longReads
 	account string
 	begun   time.Time
-	// freeTurn is nil while the read has no turn.
+	// freeSlot releases the read's slot, and freeTurn its turn on the CPU. freeTurn is nil while the read has no turn.
 	freeSlot, freeTurn func()
 
 	sent    int           // bytes sent since the last check of the client's speed

@@ -26,8 +26,9 @@ type Node struct {
 	// ClientAuthorities returns the authorities that may sign client certificates, or nil if there
 	// are none. Set it before the first request.
 	ClientAuthorities func() *x509.CertPool
-	// ExplainQuota returns text to append to a refusal for a quota, or "". The messages of apply are part of the
-	// replicated state, so released ones cannot change. ExplainQuota may be nil. Set it before the first request.
+	// ExplainQuota returns details to append to the error for an exceeded quota, or "". The state machine cannot add
+	// them, because its messages are replicated state and must not change between releases. ExplainQuota may be nil. Set
+	// it before the first request.
 	ExplainQuota func(v state.View, issuer string, refused proto.Message, code command.Code) (string, error)
 	// Metrics counts all requests.
 	Metrics *Metrics
@@ -46,8 +47,8 @@ type Node struct {
 	bodyShares      *Shares // of accounts and sources
 	pending         pendingWrites
 	delayedRefusals atomic.Int64 // number of requests in delayRefusal
-	// waits counts, per account, the requests that wait for this node to catch up, or for a turn. anonymousWaits
-	// counts them per source address if the account is unknown.
+	// waits counts, per account, the requests that wait for this node to catch up, or for the account's earlier
+	// requests. anonymousWaits counts them per source address if the account is unknown.
 	waits, anonymousWaits *Shares
 	deniedWrites          *deniedWrites
 
@@ -126,7 +127,8 @@ func (n *Node) Leave() { n.leaving.Store(true) }
 // Leaving reports whether Leave was called.
 func (n *Node) Leaving() bool { return n.leaving.Load() }
 
-// Refused counts a refusal by a limit that no LimitError reports.
+// Refused counts a refusal by a limit in the metrics. Call it for refusals that are not sent as a LimitError, which
+// is counted automatically.
 func (n *Node) Refused(by Limit) { n.Metrics.countRefusal(by) }
 
 // RequireCluster returns CodeNotReady until this node knows its cluster. A restarted member does not

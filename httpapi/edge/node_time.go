@@ -6,7 +6,8 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
-// CheckTime implements state.Clock.
+// CheckTime returns the cluster's time, and an error if this node's clock is wrong. If the node has no state.Clock,
+// it returns the local time.
 func (n *Node) CheckTime() (now time.Time, held time.Duration, err error) {
 	if clock, ok := n.freshness.(state.Clock); ok {
 		return clock.CheckTime()

@@ -58,9 +58,9 @@ var ErrPageFull = errors.New("the page is full")
 // errPositionGone refuses a cursor whose position is no longer in the list.
 var errPositionGone = command.Errorf(command.CodeInvalidValue, "what '%s' stands after is no longer in the list: begin again", queryAfter)
 
-// listPosition is the position of a list after a line: the current keys of the store's scans, the
-// outermost first. For a line that came from no scan, it is a value that identifies the line, and the
-// number of times that this value has occurred.
+// listPosition identifies a line of a list, so that the next page can resume after it. keys holds the current key of
+// each nested scan of the store, the outermost first. If the line came from no scan, line identifies it, and count
+// is the number of times that this value has occurred.
 type listPosition struct {
 	keys  [][]byte
 	line  []byte
@@ -257,7 +257,7 @@ func inTableOf(read, key []byte) []byte {
 	return append([]byte{read[0]}, key[1:]...)
 }
 
-// locateLine returns whether the current line comes after the cursor, and the line's position. id
+// locateLine reports whether the current line comes after the request's cursor, and returns the line's position. id
 // distinguishes the line from the others of its list.
 func (v *pagedView) locateLine(id []byte) (bool, listPosition) {
 	if len(v.stack) > 0 && !v.byItem {
@@ -286,7 +286,8 @@ type PageFilter struct {
 	at    listPosition // position after the last line
 }
 
-// openPage is Paged for a request that asks for a part of its list.
+// openPage returns a view that resumes at the request's cursor, and the filter that selects the page's lines. It
+// refuses a cursor that belongs to another request.
 func (req *Request) openPage(v state.View) (state.View, *PageFilter, error) {
 	p, own := req.wanted, req.fingerprintOfList()
 	if p.hasCursor && p.fingerprint != own {
@@ -298,8 +299,8 @@ func (req *Request) openPage(v state.View) (state.View, *PageFilter, error) {
 	return paged, &PageFilter{page: p, view: paged}, nil
 }
 
-// acceptLine reports whether a line belongs to the page, which has gathered bytes so far. It returns
-// ErrPageFull if the line belongs to the next page.
+// acceptLine reports whether a line belongs to the current page. gathered is the page's size so far, in bytes. It
+// returns ErrPageFull if the line belongs to the next page.
 func (g *PageFilter) acceptLine(id []byte, gathered int) (bool, error) {
 	show, at := g.view.locateLine(id)
 	if !show {

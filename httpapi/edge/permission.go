@@ -7,9 +7,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Permitted returns CodeAccessDenied if the request's account may not perform an action. Call it only
-// to avoid expensive work, because apply checks the command again. Before it denies, Permitted catches
-// up with the leader and checks again.
+// Permitted returns CodeAccessDenied if the request's account may not perform an action. Call it only to avoid
+// expensive work, because the state machine checks the command again. Before it denies, Permitted catches up with
+// the leader and checks again.
 func (req *Request) Permitted(action account.Action, objects ...string) error {
 	err := req.May(action, objects...)
 	if CodeOf(err) != command.CodeAccessDenied {
@@ -23,7 +23,8 @@ func (req *Request) Permitted(action account.Action, objects ...string) error {
 	return req.May(action, objects...)
 }
 
-// May is Permitted on this node's current state, which may be stale.
+// May returns CodeAccessDenied if the request's account may not perform an action. Unlike Permitted, it uses only
+// this node's current state, which may be stale.
 func (req *Request) May(action account.Action, objects ...string) error {
 	v, err := req.Node.reader.View()
 	if err != nil {

@@ -28,14 +28,14 @@ func (req *Request) ProposeBody(read rucio.CommandReader) (result command.Result
 	return req.Propose(t, message)
 }
 
-// ProposeCreated is Propose for a handler that responds with "Created".
+// ProposeCreated submits a command as Propose does, and responds with 201 "Created" if it succeeds.
 func (req *Request) ProposeCreated(t command.Type, message proto.Message) {
 	if _, ok := req.Propose(t, message); ok {
 		req.WriteCreated()
 	}
 }
 
-// ProposeEmpty is Propose for a handler whose response has no body.
+// ProposeEmpty submits a command as Propose does, and responds with 200 and no body if it succeeds.
 func (req *Request) ProposeEmpty(t command.Type, message proto.Message) {
 	if _, ok := req.Propose(t, message); ok {
 		req.WriteEmpty()
@@ -100,7 +100,7 @@ func (req *Request) proposeCommand(t command.Type, message proto.Message) (resul
 		req.Node.Metrics.repeated.Inc()
 	}
 	if result.Index > 0 {
-		// Refusals set the session too: other nodes may not have the state that caused the refusal yet.
+		// A refused command sets the session cookie too, so that the client's next read sees the state that caused the refusal.
 		req.setSession(result.Index)
 	}
 	if result.Code != command.CodeOK {
@@ -110,7 +110,8 @@ func (req *Request) proposeCommand(t command.Type, message proto.Message) (resul
 	return result, nil
 }
 
-// ProposeForCluster is ProposeAs for a command that has no issuing account.
+// ProposeForCluster submits a command that no account issues, and waits for its result. Like ProposeAs, it sends no
+// response.
 func (req *Request) ProposeForCluster(t command.Type, message proto.Message) (command.Result, error) {
 	return req.ProposeAs("", t, message)
 }
@@ -150,8 +151,8 @@ func (req *Request) checkItems(message proto.Message) error {
 	return nil
 }
 
-// checkNames refuses invalid names of new files while the cluster is below feature level 8, where apply
-// does not check them.
+// checkNames refuses invalid names of new files while the cluster is below feature level 8. From that level on, the
+// state machine checks them.
 func (req *Request) checkNames(message proto.Message) error {
 	if level, err := req.FeatureLevel(); err != nil || level >= kv.Level8 {
 		return err

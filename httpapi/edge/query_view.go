@@ -17,9 +17,9 @@ const (
 	lineTime = 5 * time.Millisecond
 )
 
-// QueryView is the view of one query. It ends the query if the client disconnects, or if the query runs
-// for Limits.Query without producing enough lines. Time spent waiting for the client does not count. On
-// a Long route, a query that reads or sends much data must acquire one of Limits.LongReads slots.
+// QueryView is the view of the catalogue that one query reads. It ends the query if the client disconnects, or if
+// the query runs for Limits.Query without producing enough lines. Time spent waiting for the client does not count.
+// On a Long route, a query that reads or sends much data must acquire one of Limits.LongReads slots.
 type QueryView struct {
 	state.View
 	ctx   context.Context
@@ -100,7 +100,7 @@ func (v *QueryView) takeTurn() (err error) {
 	return err
 }
 
-// endTurn ends the turn of a query that is about to wait for its client.
+// endTurn lets other long queries use the CPU while this one waits for its client.
 func (v *QueryView) endTurn() {
 	if v != nil && v.long != nil {
 		v.long.endTurn()

@@ -29,7 +29,7 @@ type Request struct {
 
 	// wanted is the page that the request asks for, or nil for the whole list.
 	wanted *page
-	// byItem is set by PageByItem.
+	// byItem is set if the list's pages resume after a line's content instead of a key of the store. See PageByItem.
 	byItem bool
 	// asArray is set if the client accepts a list only as one JSON array.
 	asArray bool
@@ -38,12 +38,13 @@ type Request struct {
 	fields rucio.Fields // see Fields
 	// bodyEnded is set when the body is read to its end, or broke off.
 	bodyEnded bool
-	// maxKeys is the maximum number of keys in the body; 0 for rucio.MaxKeys.
+	// maxKeys is the maximum number of JSON keys in the body. 0 means rucio.MaxKeys.
 	maxKeys int
-	// digest is the SHA-256 of the body, or nil if no fingerprint needs it.
+	// digest is the SHA-256 of the body. It is nil unless the request has an idempotency key or asks for a page of a list.
 	digest []byte
 	id     string // see ID
-	// headerValues holds the values that Tell has set, which saves one allocation per header.
+	// headerValues is the shared backing array for the values of response headers that Tell sets. It saves one
+	// allocation per header.
 	headerValues []string
 	headerArray  [8]string
 	// proposals counts the commands of the request: each has an idempotency key of its own.

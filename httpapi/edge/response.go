@@ -47,7 +47,7 @@ func (req *Request) WriteJSON(status int, value any) {
 	req.Write(status, TypeJSON, rucio.AppendSpaced(make([]byte, 0, len(body)+len(body)/4), body))
 }
 
-// WritePage is WritePageAs with status 200.
+// WritePage responds with status 200 and an HTML page that may not run scripts, load resources or be framed.
 func (req *Request) WritePage(body []byte) { req.WritePageAs(http.StatusOK, body) }
 
 // WritePageAs responds with an HTML page that may not run scripts, load resources or be framed.
@@ -89,7 +89,7 @@ func (req *Request) ExtendWrite() {
 	_ = http.NewResponseController(req.Writer).SetWriteDeadline(time.Now().Add(req.Limits().Stall))
 }
 
-// Values of Vary. They are shared and must not be changed.
+// The values of the response header Vary. All responses share these slices, so they must not be modified.
 var varyAccept, varyEncoding = []string{"Accept"}, []string{"Accept-Encoding"}
 
 // addVary adds the name of a request header to the Vary header of the response.

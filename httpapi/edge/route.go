@@ -12,7 +12,7 @@ type Route struct {
 	Path    string
 	Handler func(*Request)
 	Access  Access
-	// MayBeLong is set if a read may scan or send much data; see Long.
+	// MayBeLong is set if a read may scan or send much data, so that it can count against Limits.LongReads.
 	MayBeLong bool
 	// ownLimit is set if Rucio's API gives the parameter limit another meaning than the size of a page.
 	ownLimit bool
@@ -26,14 +26,14 @@ const (
 	NeedsToken Access = iota
 	// AccessPublic routes need no token.
 	AccessPublic
-	// NeedsTokenToRead is NeedsToken for a POST that changes nothing. Such a request has a consistency
-	// level, like every GET that needs a token.
+	// NeedsTokenToRead routes are POSTs that need a token and change nothing. Like a GET that needs a token, such a
+	// request first waits until the node's state is as fresh as the client demands.
 	NeedsTokenToRead
 	// NotServed routes exist in Rucio but not in Dapple. They respond with CodeNotServed, with or without a token.
 	NotServed
 )
 
-// Reads reports whether requests of the route have a consistency level.
+// Reads reports whether the route only reads the catalogue, so that its requests may choose a consistency level.
 func (r *Route) Reads() bool {
 	return r.Access == NeedsTokenToRead || r.Method == http.MethodGet && r.Access == NeedsToken
 }
@@ -66,12 +66,11 @@ func Options(path string, handler func(*Request)) Route {
 // Public returns the route with access for everyone, without a token.
 func (r Route) Public() Route { r.Access = AccessPublic; return r }
 
-// Reading returns the route of a POST that changes nothing. Such a request has a consistency level,
-// as a GET has.
+// Reading marks the route of a POST that changes nothing. Like a GET, such a request may choose a consistency level.
 func (r Route) Reading() Route { r.Access = NeedsTokenToRead; return r }
 
-// OwnLimit returns the route of a list for which Rucio defines the parameter limit. On other routes
-// it is the size of a page.
+// OwnLimit marks the route of a list whose handler interprets the parameter limit as Rucio defines it. On other
+// routes, limit is the size of a page.
 func (r Route) OwnLimit() Route { r.ownLimit = true; return r }
 
 // Long marks the route of a read that may scan or send much data. A request that does so needs one of

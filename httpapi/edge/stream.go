@@ -52,14 +52,14 @@ type Stream struct {
 	contentType string
 	// gather selects the lines of a page. It is nil if the whole list is sent.
 	gather *PageFilter
-	// query is the view that the lines come from, nil if its time is not limited.
+	// query is the view from which the lines are read, and which enforces their time limit. It is nil if there is no limit.
 	query *QueryView
 	// count is the number of lines written so far.
 	count int
 	// encoder compresses the output into packed. It is nil if the response is not compressed.
 	encoder compressor
 	packed  bytes.Buffer
-	// uncompressed disables compression; see Uncompressed.
+	// uncompressed disables compression, for data that is already compressed.
 	uncompressed bool
 	// array is nil unless the lines are sent as one JSON array.
 	array *jsonArray
@@ -76,7 +76,8 @@ func (st *Stream) Uncompressed() *Stream {
 	return st
 }
 
-// StreamQuery is Stream for the lines of a query. v comes from View, and gather from Paged.
+// StreamQuery begins a streamed response for the lines of a query. v is the result of View, and gather the page
+// filter from Paged. The caller must end the stream with Finish.
 func (req *Request) StreamQuery(contentType string, v *QueryView, gather *PageFilter) *Stream {
 	st := &Stream{node: req.Node, req: req, contentType: contentType, query: v, gather: gather}
 	if req.asArray && contentType == TypeLines {
@@ -96,7 +97,7 @@ func (st *Stream) PageIsDue() bool {
 	return st.IsPage() && !st.gather.view.byItem && !st.gather.page.until.IsZero() && time.Now().After(st.gather.page.until)
 }
 
-// NeedsIDs reports whether Item uses the id of a line.
+// NeedsIDs reports whether the list is paged, so that callers of Item must pass an id for each line.
 func (st *Stream) NeedsIDs() bool { return st.gather != nil }
 
 // EndPage ends a page before it is full, even if it is empty. The next page continues after the records
@@ -117,14 +118,14 @@ func (st *Stream) Open() []byte {
 	return st.buffer
 }
 
-// Line writes b, which extends the buffer from Open, and adds a newline. If Line returns an error, stop
-// and pass the error to Finish.
+// Line writes one line and adds a newline. b is the buffer from Open with the line appended. If Line returns an
+// error, stop and pass the error to Finish.
 func (st *Stream) Line(b []byte) error {
 	return st.Item(b[len(st.buffer):], append(b, '\n'))
 }
 
-// Item is Put for a line of a list that can be read in pages. id identifies the line in
-// the list, even if the rest of the line changes.
+// Item writes one line of a list, or drops it if it is outside the requested page. b is the buffer from Open with
+// the line and its newline appended. id identifies the line in the list, even if the rest of the line changes.
 func (st *Stream) Item(id, b []byte) error {
 	if st.gather != nil {
 		show, err := st.gather.acceptLine(id, len(st.buffer))
@@ -142,7 +143,7 @@ func (st *Stream) Item(id, b []byte) error {
 	return st.Put(b)
 }
 
-// Put is Line without the newline and without paging.
+// Put writes the bytes that were appended to the buffer from Open. Unlike Line, it adds no newline and ignores paging.
 func (st *Stream) Put(b []byte) error {
 	st.query.countLine()
 	st.buffer = b

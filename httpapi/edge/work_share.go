@@ -10,24 +10,24 @@ import (
 )
 
 const (
-	// workPause is the minimum delay before the node retries a write that apply refused because its account
-	// has used its share of work.
+	// workPause is the minimum delay before the node retries a write that the state machine refused because the account
+	// has exceeded its rate limit, the "share of work".
 	workPause = 20 * time.Millisecond
-	// workCalm is the time for which an account's writes still run one at a time after its wait has ended.
-	// If apply refuses none of them in that time, the account is within its share.
+	// workCalm is the time for which a throttled account's writes still run one at a time after its wait has ended. If
+	// none of them is refused in that time, the account is no longer throttled.
 	workCalm = time.Second
 
-	// heavyBody is the size from which the bodies of an account's writes take turns.
+	// heavyBody is the body size, in bytes, from which a write counts against its account's limit on concurrent large writes.
 	heavyBody = 16 << 10
-	// heavyTurns is the number of turns per account at a node. A heavy write needs one turn per turnBytes of
-	// its body, and at most all turns. A write of a slowed account needs all turns.
+	// heavyTurns is the capacity of each account's semaphore for writes at a node, in units called turns. A large write
+	// needs one turn per turnBytes of its body, and at most all turns. A write of a throttled account needs all turns.
 	heavyTurns, turnBytes = 64, 64 << 10
 )
 
-// proposeInShare proposes a command of the request's account. Apply refuses the commands of an account that has used
-// its share of the work. Such a write, and all later ones of the account, then wait here and go one at a time, so a
-// client that sends too fast is slowed down and does not fill the log. They wait for as long as their clients do,
-// unless writes of another account wait too: see shareDeadline.
+// proposeInShare proposes a command of the request's account, and retries it while the state machine refuses it for
+// exceeding the account's rate limit (its share of work). That write and the account's later ones then wait here and
+// run one at a time, so a client that sends too fast is slowed down and does not fill the log. They wait for as long
+// as their clients do, or until shareDeadline if another account's writes wait too.
 func (req *Request) proposeInShare(t command.Type, payload []byte) (command.Result, error) {
 	defer req.endTurn()
 	n, account := req.Node, req.Issuer()
@@ -47,7 +47,8 @@ func (req *Request) proposeInShare(t command.Type, payload []byte) (command.Resu
 	}
 }
 
-// checkBytes refuses a command that apply would refuse for its size, before it enters the log.
+// checkBytes refuses a command that is too large for its account. The state machine would refuse it too, but only
+// after it had entered the log.
 func (n *Node) checkBytes(account string, size int) error {
 	if share.CheckBytes(size, share.UsualWork, false) == nil {
 		return nil
@@ -64,7 +65,7 @@ func (n *Node) checkBytes(account string, size int) error {
 	return share.CheckBytes(size, most, true)
 }
 
-// awaitShare waits until a slowed account may write again, and its earlier writes have ended.
+// awaitShare waits until a throttled account may write again, and its earlier writes have ended.
 func (req *Request) awaitShare() error {
 	n, account := req.Node, req.Issuer()
 	if !n.isSlowed(account) {
@@ -87,8 +88,8 @@ func (req *Request) awaitShare() error {
 	return nil
 }
 
-// nextWriteAt returns when an account may write again, according to its last refusal or pause. It
-// returns the zero time if there was neither.
+// nextWriteAt returns the time from which an account may write again, after a refusal by its rate limit or a pause
+// for slow commands. It returns the zero time if there was neither.
 func (n *Node) nextWriteAt(account string) time.Time {
 	stored, _ := n.nextWrites.Load(account)
 	paid, _ := stored.(time.Time)
@@ -103,8 +104,8 @@ func (n *Node) isSlowed(account string) bool {
 	return !paid.IsZero() && time.Since(paid) < workCalm
 }
 
-// shareDeadline returns the time from which a waiting write is refused if another account holds or awaits turns: half
-// of Limits.Write after its first wait began. The refusal frees the memory of the body for that account.
+// shareDeadline returns the time at which a throttled write stops waiting if other accounts' writes compete with it:
+// half of Limits.Write after its first wait began. Refusing the write frees its body's memory for those accounts.
 func (req *Request) shareDeadline() time.Time {
 	if req.body.deadline.IsZero() {
 		req.body.deadline = time.Now().Add(req.Limits().Write / 2)
@@ -112,7 +113,7 @@ func (req *Request) shareDeadline() time.Time {
 	return req.body.deadline
 }
 
-// shareExceededError returns the 429 error for a write that stops waiting for its account's share.
+// shareExceededError returns the 429 error for a write that has waited too long for its account's rate limit.
 func (req *Request) shareExceededError() error {
 	v, err := req.Node.reader.View()
 	if err != nil {
@@ -126,8 +127,9 @@ func (req *Request) shareExceededError() error {
 	return TooOften(limitWork, max(0, time.Until(req.Node.nextWriteAt(req.Issuer()))), "%s", share.TooMuchWork(req.Issuer(), rate).Message)
 }
 
-// awaitTurn bounds the heavy writes of an account that a node decodes and commits at once. Otherwise many of them would
-// fill the processors and the log before apply has charged the first. An account without a share needs no turn.
+// awaitTurn limits the large writes of an account that a node decodes and commits at once. Otherwise many of them
+// would fill the processors and the log before the first had counted against the account's rate limit. Accounts
+// without such a limit do not wait.
 func (req *Request) awaitTurn(size int) error {
 	if size < heavyBody || !req.body.pending {
 		return nil
@@ -144,8 +146,8 @@ func (req *Request) awaitTurn(size int) error {
 	return req.takeTurns(min((size+turnBytes-1)/turnBytes, heavyTurns))
 }
 
-// takeTurns waits until the write has so many turns of its account. A waiting write holds a connection, so it counts
-// against the limit on the account's waiting requests.
+// takeTurns waits until the write holds the given number of units of its account's write semaphore. A waiting write
+// holds a connection, so it counts against the limit on the account's waiting requests.
 func (req *Request) takeTurns(turns int) (err error) {
 	n, account := req.Node, req.Issuer()
 	if req.body.turns >= turns {

@@ -21,7 +21,7 @@ const (
 	ByPlace Order = iota
 	// ByDistance sorts by the distances that operators have set between sites.
 	ByDistance
-	// AtRandom shuffles.
+	// AtRandom shuffles the PFNs.
 	AtRandom
 )
 
@@ -114,8 +114,8 @@ func (p *Places) distanceFunc(ctx context.Context, client Client) func(*query.Li
 	}
 }
 
-// locateRSE returns an RSE's own coordinates, or else the location of its host. It subtracts the time of the
-// lookup from patience.
+// locateRSE returns an RSE's own coordinates, or else the location of its host. patience is the remaining time
+// budget for DNS lookups, which locateRSE reduces by the time that it takes.
 func (p *Places) locateRSE(ctx context.Context, at hostAt, patience *time.Duration) (coordinates, bool) {
 	if at.rse.Latitude != nil && at.rse.Longitude != nil {
 		return coordinates{*at.rse.Latitude, *at.rse.Longitude}, true

@@ -11,8 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// reportChanged handles POST /replicas/changed. The response says whether the file was modified after it
-// arrived.
+// reportChanged handles POST /replicas/changed. The response says whether the replica was marked as changed, which
+// happens if its file was modified after it was registered or copied.
 func reportChanged(req *edge.Request) {
 	needed := command.FieldFeatures("dapple.command.DeclareDamaged.modified")
 	body := req.Fields()

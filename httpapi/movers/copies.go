@@ -24,7 +24,7 @@ func copyRoutes() []edge.Route {
 	}
 }
 
-// rsePFNs is an RSE with the PFNs of a file at it.
+// rsePFNs names an RSE, and lists the PFNs of one file there.
 type rsePFNs struct {
 	RSE  string   `json:"rse"`
 	PFNs []string `json:"pfns"`
@@ -38,7 +38,8 @@ type copyResponse struct {
 	Attempts uint32 `json:"attempts"`
 	// Sources are the replicas to copy from, nearest first.
 	Sources []rsePFNs `json:"sources"`
-	// Unvouched is set if the destination already has a replica that no trusted account has vouched for.
+	// Unvouched is set if the destination already has a replica that only an untrusted account has registered, and that
+	// no mover has verified.
 	Unvouched bool `json:"unvouched,omitempty"`
 }
 

@@ -22,19 +22,20 @@ func deletionRoutes() []edge.Route {
 // deletionResponse describes a leased deletion in the response to a mover.
 type deletionResponse struct {
 	jobResponse
-	// Lost is set if the replica was declared bad and may be the last copy: a reaper should make sure that it is damaged.
+	// Lost is set if the replica was declared bad and may be the last copy. The mover should confirm the damage before
+	// deleting it.
 	Lost bool `json:"lost"`
-	// Others are the replicas that stay. Unproven is set if this one was UNAVAILABLE, so its stored file
-	// may belong to another replica.
+	// Others are the file's replicas that are not being deleted. Unproven is set if the replica to delete was
+	// UNAVAILABLE, so that the file at its path may belong to another replica.
 	Others   []rsePFNs `json:"others"`
 	Unproven bool      `json:"unproven"`
-	// Trash is the RSE's trash mode, as trashMode returns it.
+	// Trash says whether the RSE has a trash: "on", "off", or "unsupported" below feature level 10.
 	Trash string `json:"trash"`
 	// Purge is set if the mover may delete the file directly, without using the trash. Path is the file's
 	// path below the RSE's prefix.
 	Purge bool   `json:"purge"`
 	Path  string `json:"path"`
-	// UnchangedSince is the log time after which nothing should have modified the file, in microseconds.
+	// UnchangedSince is the time, in microseconds since 1970, after which nothing should have modified the file.
 	UnchangedSince int64 `json:"unchanged_since"`
 	// NeverArrivedSince is the time at which the replica was requested, if it has never been available.
 	NeverArrivedSince int64             `json:"never_arrived_since,omitempty"`
@@ -42,7 +43,8 @@ type deletionResponse struct {
 	Survivor          *survivorResponse `json:"survivor,omitempty"`
 }
 
-// survivorResponse is the replica that the catalogue holds until the deletion is reported.
+// survivorResponse describes another replica of the file, on which a deletion relies. The catalogue protects that
+// replica until the mover has reported the deletion.
 type survivorResponse struct {
 	rsePFNs
 	Proven         bool  `json:"proven"`

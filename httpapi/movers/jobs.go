@@ -91,8 +91,8 @@ func leaseSeconds(body *rucio.Fields) uint32 {
 	return uint32(body.OptionalUint("seconds", 24*60*60, defaultSeconds))
 }
 
-// proposeLease proposes a lease command, waits until this node has applied it, and responds with the jobs as show
-// formats them.
+// proposeLease proposes a lease command, and waits until this node has applied it. It then responds with the leased
+// jobs, which the callback show converts to their JSON form.
 func proposeLease(req *edge.Request, t command.Type, message proto.Message, show func(v state.View, jobs []*command.Job) (any, error)) {
 	result, ok := req.Propose(t, message)
 	if !ok {
@@ -134,7 +134,8 @@ func writeLeased(req *edge.Request, leased *command.Leased, jobs any) {
 	req.WriteJSON(200, answer)
 }
 
-// jobsWithFolders are jobs with the prefixes of all file protocols, among which a mover looks for symbolic links.
+// jobsWithFolders holds leased jobs together with the root folders of all file:// protocols. The mover checks these
+// folders for symbolic links.
 type jobsWithFolders struct {
 	jobs    any
 	folders []string

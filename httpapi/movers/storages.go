@@ -18,7 +18,7 @@ type storageResponse struct {
 	Stored uint64   `json:"stored"`
 }
 
-// markedStorageResponse describes a storage whose marker a mover should check.
+// markedStorageResponse describes a storage whose marker file a mover should check, to detect an unmounted disk.
 type markedStorageResponse struct {
 	RSE       string   `json:"rse"`
 	PFNs      []string `json:"pfns"`

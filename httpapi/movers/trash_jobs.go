@@ -37,8 +37,8 @@ func trashMode(element *rse.RSE, level uint64) string {
 	return "on"
 }
 
-// proposeTrash proposes a command that leases trash entries, and responds with them as show formats them.
-// Below kv.Level10 it proposes nothing and passes no entries to show, so that movers keep working during
+// proposeTrash proposes a command that leases trash entries, and responds with the JSON form that the callback show
+// gives them. Below kv.Level10 it proposes nothing and passes no entries to show, so that movers keep working during
 // an upgrade.
 func proposeTrash(req *edge.Request, body *rucio.Fields, t command.Type, c proto.Message, show func(state.View, *command.TrashJobs) (any, error)) {
 	level, err := req.FeatureLevel()
@@ -76,8 +76,8 @@ func proposeTrash(req *edge.Request, body *rucio.Fields, t command.Type, c proto
 	req.WriteJSON(http.StatusOK, answer)
 }
 
-// addedAnswer is the response to POST /trash/add: where the mover must move the file. If the trash is not
-// on, it has the facts that the mover needs to decide on a repair.
+// addedAnswer is the response to POST /trash/add: the path in the trash to which the mover must move the file. If
+// the RSE has no trash, it instead has the facts by which the mover decides whether a repair may replace the file.
 type addedAnswer struct {
 	Trash          string `json:"trash"`
 	ID             uint64 `json:"id,omitempty"`
@@ -86,7 +86,7 @@ type addedAnswer struct {
 	TrashPath      string `json:"trash_path,omitempty"`
 	DeclaredBad    bool   `json:"declared_bad,omitempty"`
 	UnchangedSince int64  `json:"unchanged_since,omitempty"`
-	// MayStay is set if the catalogue accepts the report that the file is unmoved.
+	// MayStay is set if the mover may leave a file that cannot be moved in place, and report that to the catalogue.
 	MayStay bool `json:"may_stay,omitempty"`
 }
 
@@ -155,7 +155,7 @@ func withoutTrash(v kv.View, c *command.AddTrash) (any, error) {
 	return a, nil
 }
 
-// trashJobAnswer is an entry with a task for a mover.
+// trashJobAnswer is a trash entry that is leased to a mover, for example to restore or purge its file.
 type trashJobAnswer struct {
 	trashAnswer
 	Lease uint64   `json:"lease"`
@@ -208,7 +208,7 @@ type trashReportItem struct {
 	Unmoved bool    `json:"unmoved"`
 }
 
-// markerItem says whether the storage of an RSE has a marker.
+// markerItem is a mover's report that it found, or did not find, the marker file that identifies an RSE's storage.
 type markerItem struct {
 	RSE     string `json:"rse"`
 	ID      string `json:"id"`

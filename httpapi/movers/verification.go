@@ -112,8 +112,8 @@ type unvouchedLine struct {
 	Version  uint64 `json:"version"`
 }
 
-// listUnvouched handles GET /verification/unvouched. It responds with the replicas that no trusted account
-// has vouched for.
+// listUnvouched handles GET /verification/unvouched. It responds with the replicas that only untrusted accounts have
+// registered, and that no mover has verified.
 func listUnvouched(req *edge.Request) {
 	element := req.Query("rse")
 	req.ReadLines(func(v state.View, line func(any) error) error {

@@ -19,7 +19,8 @@ type BackupSource interface {
 // Backup is a backup in progress: a fixed view of the state that can be written out. The caller must close
 // it.
 type Backup interface {
-	// Name is the file name to suggest, Index the log index of the last entry that is in it.
+	// Name returns the file name to suggest for the backup. Index returns the index of the last log entry that the
+	// backup reflects.
 	Name() string
 	Index() uint64
 	// Write writes the whole backup.

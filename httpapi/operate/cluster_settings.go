@@ -45,7 +45,7 @@ func getSetting(req *edge.Request) {
 	})
 }
 
-// setSetting gives a setting the "value" of the body.
+// setSetting sets a cluster setting to the field "value" of the request body.
 func setSetting(req *edge.Request) {
 	body := req.Fields()
 	value := body.RequiredString("value")

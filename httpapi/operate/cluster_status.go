@@ -16,7 +16,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/indexes"
 )
 
-// newStatus returns a status as the API shows it.
+// newStatus converts the cluster's status into the API's response type.
 func newStatus(s cluster.Status) client.ClusterStatus {
 	count := s.Voters()
 	status := client.ClusterStatus{

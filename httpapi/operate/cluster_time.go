@@ -21,7 +21,8 @@ func (o *Operator) timeRoutes() []edge.Route {
 	return []edge.Route{edge.Put("/cluster/time", o.confirmTime)}
 }
 
-// confirmTime tells a single voter that its clock is right after a jump.
+// confirmTime handles an operator's confirmation that the clock of a one-voter cluster is right after a jump, so
+// that writes resume.
 func (o *Operator) confirmTime(req *edge.Request) {
 	body := req.Fields()
 	text := body.RequiredString("time")

@@ -18,8 +18,8 @@ func (o *Operator) joinTokenRoutes() []edge.Route {
 // joinTokenLifetime is the lifetime of a join token in seconds if the request gives none.
 const joinTokenLifetime = 3600
 
-// addJoinToken makes a token that lets one new member join. A client that sends the digest of a
-// token of its own can repeat the request; otherwise the token is made here.
+// addJoinToken registers a token that lets one new member join. If the client sends the digest of a token that it
+// generated, the request is safe to repeat. Otherwise the node generates the token and returns it.
 func (o *Operator) addJoinToken(req *edge.Request) {
 	body := req.Fields()
 	lifetime := body.OptionalUint("lifetime", uint64(account.MaxJoinTokenLifetime.Seconds()), joinTokenLifetime)
@@ -42,7 +42,7 @@ func (o *Operator) addJoinToken(req *edge.Request) {
 	}
 }
 
-// givenDigest reads the digest of the client's own token, nil for none.
+// givenDigest decodes the digest of a join token that the client generated. It returns nil if text is empty.
 func givenDigest(req *edge.Request, text string) ([]byte, error) {
 	if text == "" {
 		if key, err := req.IdempotencyKey(); err != nil || key != "" {

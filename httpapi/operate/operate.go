@@ -40,14 +40,14 @@ type Cluster interface {
 	JoinFlags() []string
 }
 
-// Operator handles the requests of operators.
+// Operator serves the routes with which people operate the cluster.
 type Operator struct {
 	Config
 	node, version string
 	metrics       http.Handler
 }
 
-// New returns the operator of a node. It fails if the configuration is incomplete.
+// New returns the Operator of a node. It fails if the configuration is incomplete.
 func New(cfg Config, node *edge.Node, name, version string) (*Operator, error) {
 	if cfg.Cluster == nil || cfg.StateDigest == nil || cfg.Backups == nil {
 		return nil, errors.New("incomplete configuration")

@@ -19,9 +19,8 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
-// configRoutes are for clients of Rucio's configuration, a table of sections with options. Its section
-// policy has settings of the cluster under Rucio's names. All other options are stored but do not affect
-// apply.
+// configRoutes returns the routes of /config, Rucio's table of sections with options. The section "policy" exposes
+// cluster settings under Rucio's names. All other options are stored, but do not affect the state machine.
 func configRoutes() []edge.Route {
 	return []edge.Route{
 		edge.Get("/config", showConfig),
@@ -36,7 +35,7 @@ func configRoutes() []edge.Route {
 
 const sectionPolicy = "policy"
 
-// policySettings are the settings behind the options of the section policy, with the values that clients see by default.
+// policySettings maps each option of the /config section "policy" to its cluster setting and its default value.
 var policySettings = map[string]struct{ setting, byDefault string }{
 	"permission":                {account.SettingPolicy, "generic"},
 	"schema":                    {names.SettingSchema, ""},
@@ -163,7 +162,8 @@ func changeConfig(req *edge.Request, options []*command.Setting, answer func()) 
 	}
 }
 
-// policySetting returns the setting behind an option of the section policy, with its new value. "" is the default.
+// policySetting converts an option of the /config section "policy" into a change of its cluster setting. An empty
+// value restores the default.
 func policySetting(option, value string) (*command.Setting, error) {
 	known, found := policySettings[option]
 	if !found {
@@ -177,7 +177,8 @@ func policySetting(option, value string) (*command.Setting, error) {
 	return &command.Setting{Name: known.setting, Value: text}, catalogue.ValidateSetting(known.setting, text)
 }
 
-// optionValue returns a value as it is kept. As in Rucio, a text that reads as a number or as a boolean becomes one.
+// optionValue returns an option's value in its stored form. As in Rucio, a string that parses as a number or a
+// boolean becomes one.
 func optionValue(value []byte) string {
 	var text string
 	if json.Unmarshal(value, &text) == nil && !bytes.Equal(value, []byte("null")) {

@@ -13,7 +13,7 @@ const (
 	maxLargest     = 1000
 )
 
-// readPart reads the query parameters that select a part of the datasets.
+// readPart reads the query parameters that select one page of a report over datasets: its scope, start and size.
 func readPart(req *edge.Request) (report.Part, error) {
 	size, err := req.QueryCount("part", report.MaxPart)
 	if err == nil && (size < 1 || size > report.MaxPart) {
@@ -22,7 +22,7 @@ func readPart(req *edge.Request) (report.Part, error) {
 	return report.Part{Scope: req.Query("scope"), From: req.Query("from"), Size: size}, err
 }
 
-// partResponse is one part of a report.
+// partResponse is one page, called a part, of a report over datasets.
 type partResponse[T any] struct {
 	Rows []T `json:"rows"`
 	// Read is the number of datasets that were read for this part.
@@ -49,7 +49,7 @@ type datasetResponse struct {
 	Accessed any    `json:"accessed_at"`
 }
 
-// reportDatasets responds with the largest datasets of a part.
+// reportDatasets responds with the largest datasets among those that the requested page of the report covers.
 func reportDatasets(req *edge.Request) {
 	p, err := readPart(req)
 	n := 0
@@ -83,7 +83,7 @@ type groupResponse struct {
 	Bytes    uint64  `json:"bytes"`
 }
 
-// reportSpace sums up the datasets of a part by a key of the metadata.
+// reportSpace responds with the total size per value of a metadata key, for the datasets that the requested page covers.
 func reportSpace(req *edge.Request) {
 	p, err := readPart(req)
 	key := req.Query("by")

@@ -59,7 +59,7 @@ type usageLine struct {
 	RSE     string `json:"rse"`
 	Files   uint64 `json:"files"`
 	Bytes   uint64 `json:"bytes"`
-	// Limit is nil if no limit is set, and -1 if it is unlimited.
+	// Limit is the account's quota at the RSE in bytes: nil if it has none, and -1 if it is unlimited.
 	Limit *int64 `json:"bytes_limit"`
 }
 
@@ -131,7 +131,7 @@ type growthLine struct {
 	Week  string `json:"week"`
 	Files uint64 `json:"files"`
 	Bytes uint64 `json:"bytes"`
-	// GrownBytes is nil if the week before is not known.
+	// GrownBytes is the change since the previous week, or nil if that week is unknown.
 	GrownBytes *int64 `json:"grown_bytes"`
 	Complete   bool   `json:"complete"`
 }
@@ -162,8 +162,8 @@ func reportGrowth(req *edge.Request) {
 	})
 }
 
-// selectedHistories returns the histories that the request selects by account and RSE expression. Without either, deleted RSEs
-// count too.
+// selectedHistories returns the usage histories that the request selects by account and RSE expression. If it names
+// neither, those of deleted RSEs are included.
 func selectedHistories(req *edge.Request, v state.View) (iter.Seq2[[]rse.Sample, error], error) {
 	name := req.Query("account")
 	if name == "" && req.Query("rse_expression") == "" {
@@ -182,7 +182,7 @@ func selectedHistories(req *edge.Request, v state.View) (iter.Seq2[[]rse.Sample,
 
 type movedLine struct {
 	Week string `json:"week"`
-	// Source is nil if the mover did not name it. A site is the RSE's attribute "site", or nil.
+	// Source is the RSE that was copied from, or nil if the mover did not name it. A site is the RSE's attribute "site", or nil.
 	Source          *string `json:"source"`
 	SourceSite      *string `json:"source_site"`
 	Destination     *string `json:"destination"`
@@ -229,7 +229,7 @@ func reportMoved(req *edge.Request) {
 	})
 }
 
-// rseAndSite returns the name and the site of an RSE, deleted ones included. Number 0 is none.
+// rseAndSite returns the name and the site of an RSE, even a deleted one. It returns nil for both if id is 0.
 func rseAndSite(v state.View, id uint32) (name, site *string, err error) {
 	if id == 0 {
 		return nil, nil, nil

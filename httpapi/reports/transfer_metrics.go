@@ -16,9 +16,10 @@ import (
 )
 
 const (
-	// shownLinks is the number of links that have metrics. The links that copied most are chosen.
+	// shownLinks is the number of links (pairs of source and destination RSE) that get metrics. The busiest are chosen.
 	shownLinks = 20
-	// linkPause is the minimum time for which link metrics are cached. Reading the traffic takes at most 1/linkShare of the time.
+	// linkPause is the minimum time for which link metrics are cached. They are cached for at least linkShare times as
+	// long as computing them took.
 	linkPause = time.Minute
 	linkShare = 100
 )

@@ -34,7 +34,7 @@ type transfersLine struct {
 	Waiting uint64 `json:"waiting"`
 	Running uint64 `json:"running"`
 	Failed  uint64 `json:"failed"`
-	// WaitingSince is nil if no copy waits for a mover.
+	// WaitingSince is the time since which the oldest copy has waited for a mover, or nil if none waits.
 	WaitingSince *string `json:"waiting_since"`
 	lastDay
 }
@@ -84,7 +84,7 @@ func reportTransfers(req *edge.Request) {
 			if err != nil {
 				return err
 			}
-			// The name is the page's cursor, because the counters change between pages.
+			// Identify the line by the RSE's name for paging, because its counters may change between pages.
 			if err := st.Item([]byte(element.Name), append(rucio.AppendSpaced(st.Open(), b), '\n')); err != nil {
 				return err
 			}

@@ -49,7 +49,7 @@ func exportData(req *edge.Request) {
 	st.Finish(err)
 }
 
-// exporter writes a document piece by piece: an experiment may have a million distances.
+// exporter streams an export document piece by piece, because a large installation may have a million distances.
 type exporter struct {
 	view   state.View
 	stream *edge.Stream
@@ -61,7 +61,7 @@ func (e *exporter) writeText(text string) error {
 	return e.stream.Put(append(e.stream.Open(), text...))
 }
 
-// writeObject writes the text before, a key, and an object whose members fill writes.
+// writeObject writes the text in before, and then "key": {...}. The callback fill writes the object's members.
 func (e *exporter) writeObject(before, key string, fill func() error) error {
 	if err := e.writeText(before + `"` + key + `": {`); err != nil {
 		return err
@@ -130,7 +130,7 @@ func newExportedRSE(r *rse.RSE, limits []rse.Limit) map[string]any {
 	return item
 }
 
-// exportedDistance is a distance in an export. Its keys have the names of the RSEs.
+// exportedDistance is the distance between two RSEs in an export. The keys of the enclosing objects name the RSEs.
 type exportedDistance struct {
 	SourceID      string `json:"src_rse_id"`
 	DestinationID string `json:"dest_rse_id"`

@@ -17,10 +17,10 @@ import (
 )
 
 const (
-	// distancesPerItem is the number of distances that a document may have for each item of Limits.Items.
+	// distancesPerItem times Limits.Items is the maximum number of distances in an import document.
 	distancesPerItem = 32
-	// maxImportedKeys bounds the keys of a document. An export has 7 for each distance, so one of 64 MB, which is the
-	// default of Limits.Body, has fewer.
+	// maxImportedKeys is the maximum number of JSON keys in an import document. An export has 7 keys per distance, so
+	// one of the default maximum body size, 64 MB, stays below it.
 	maxImportedKeys = 4 * rucio.MaxKeys
 )
 
@@ -115,8 +115,8 @@ func (r *importReader) readRSE(name string, item rucio.Object) (err error) {
 	return nil
 }
 
-// subObject returns the object under an RSE's key, without nulls. It adds the RSE's own fields in beside, which
-// Rucio exports outside that object.
+// subObject returns the object under key in an imported RSE, without its null fields. It copies in the RSE's
+// top-level fields that beside names, because Rucio exports them outside that object.
 func subObject(item rucio.Object, key string, beside ...string) (rucio.Object, error) {
 	given, err := item.OptionalObject(key)
 	part := rucio.Object{}

@@ -114,7 +114,7 @@ func listProtocols(req *edge.Request) {
 	})
 }
 
-// getProtocols ignores the scheme in the path, as Rucio does.
+// getProtocols responds with an RSE and all its protocols. It ignores the scheme in the URL path, as Rucio does.
 func getProtocols(req *edge.Request) {
 	req.ReadJSON(func(v state.View) (any, error) {
 		r, err := rse.Get(v, req.Param("rse"))
@@ -155,7 +155,7 @@ func deleteProtocols(req *edge.Request) {
 	req.ProposeEmpty(command.TypeDeleteProtocols, drop)
 }
 
-// protocolAddress reads host name and port from the path, nil where it has none.
+// protocolAddress reads a protocol's host name and port from the URL path. Each is nil if the path lacks it.
 func protocolAddress(req *edge.Request) (hostname *string, port *int32, err error) {
 	if text, found := req.Params.Get("hostname"); found {
 		hostname = &text
@@ -236,8 +236,8 @@ func setExtendedAttributes(body rucio.Object, p *command.ProtocolSettings) error
 	return nil
 }
 
-// setPriorities reads the priorities by domain and operation. Those of third-party copies are stored under WAN,
-// whichever domain names them.
+// setPriorities reads a protocol's priorities by domain and operation into p. Priorities of third-party copies are
+// always stored under WAN, even if the body lists them under LAN.
 func setPriorities(p *command.ProtocolSettings, domains rucio.Object) error {
 	p.Lan, p.Wan = &command.ProtocolPriorities{}, &command.ProtocolPriorities{}
 	for domain := range domains {

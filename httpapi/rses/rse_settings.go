@@ -14,7 +14,7 @@ import (
 
 var (
 	availabilities = [...]string{"availability_read", "availability_write", "availability_delete"}
-	// mutableSettings are the keys that a change of an RSE may have.
+	// mutableSettings are the keys that a request to update an RSE may contain.
 	mutableSettings = [...]string{
 		"name", "availability", "availability_read", "availability_write", "availability_delete", "latitude", "longitude",
 		"time_zone", "rse_type", "volatile", "deterministic", "region_code", "country_name", "city", "staging_area",
@@ -150,7 +150,7 @@ func newPathAlgorithm(req *edge.Request, body rucio.Object) (*string, error) {
 	return &name, nil
 }
 
-// unquotedNumber returns the number in a text of digits, and any other value unchanged.
+// unquotedNumber removes the quotes from a JSON string of digits. It returns any other value unchanged.
 func unquotedNumber(value []byte) []byte {
 	if digits := bytes.Trim(value, `"`); len(digits) > 0 && len(bytes.Trim(digits, "0123456789")) == 0 {
 		return digits
@@ -158,7 +158,7 @@ func unquotedNumber(value []byte) []byte {
 	return value
 }
 
-// quotedNumber returns a whole number as a text, and any other value unchanged.
+// quotedNumber turns a JSON integer into a JSON string. It returns any other value unchanged.
 func quotedNumber(value []byte) []byte {
 	if len(bytes.Trim(value, "0123456789")) == 0 {
 		return []byte(`"` + string(value) + `"`)

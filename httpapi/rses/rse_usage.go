@@ -34,7 +34,7 @@ type usageResponse struct {
 	Total   uint64  `json:"total"`
 	Files   *uint64 `json:"files"`
 	Updated string  `json:"updated_at"`
-	// Accounts is set only for per_account=true.
+	// Accounts breaks the usage down by account. It is set only if the request has per_account=true.
 	Accounts []rules.AccountShare `json:"account_usages,omitzero"`
 }
 

@@ -42,7 +42,7 @@ type rseResponse struct {
 	StagingArea        bool               `json:"staging_area"`
 	VerifyChecksum     any                `json:"verify_checksum"`
 	Volatile           bool               `json:"volatile"`
-	// Availability is omitted in the response of the protocols route.
+	// Availability is a bit mask of read (4), write (2) and delete (1). The response of the protocols route omits it.
 	Availability *int   `json:"availability,omitempty"`
 	MissingSpace *int64 `json:"missing_space,omitempty"`
 }
@@ -128,7 +128,7 @@ func missingSpace(v state.View, r *rse.RSE) (*int64, error) {
 	return nil, err
 }
 
-// newRSEItem is one line of the list of all RSEs.
+// newRSEItem returns an RSE's line in the list of all RSEs.
 func newRSEItem(r *rse.RSE) map[string]any {
 	return map[string]any{
 		"id": r.UUIDString(), "rse": r.Name, "vo": "def", "rse_type": r.Type, "deterministic": r.Deterministic,

@@ -8,9 +8,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// MaxKeys is the maximum total number of keys in all objects of a body. Each costs a microsecond and a
-// hundred bytes, even if it is not read. A bulk request of 10,000 files, each with 32 keys of
-// metadata, has 400,000.
+// MaxKeys is the maximum total number of keys in all JSON objects of a body. Each key costs a microsecond and a
+// hundred bytes, even if it is not read. A bulk request of 10,000 files with 32 metadata keys each has 400,000 keys.
 const MaxKeys = 500_000
 
 // CheckBody returns an error if a JSON body has more than maxKeys keys, is not valid UTF-8 or escapes half

@@ -61,7 +61,7 @@ func scanChildren(raw []byte, limit int, strict bool) (children []*command.Child
 	return s.children, ok
 }
 
-// childScanner gathers the items of a list as children.
+// childScanner decodes a JSON list of DIDs to attach into command.Child values.
 type childScanner struct {
 	fastItemScanner
 	strict   bool

@@ -86,7 +86,7 @@ func (f *Fields) OptionalTime(key string) int64 {
 	return micros
 }
 
-// Strings returns a list of at most limit strings, nil if the key is missing. It refuses null.
+// Strings returns the list of at most limit strings under a key, or nil if the key is missing. It refuses null.
 func (f *Fields) Strings(key string, limit int) []string {
 	raw, found := f.Object[key]
 	if !found {
@@ -98,8 +98,8 @@ func (f *Fields) Strings(key string, limit int) []string {
 }
 
 // CheckGuess refuses a body that has its items under a wrong key, such as "pfn" for "pfns", because the request
-// would succeed and do nothing. items is the number of items under the key right. known are the route's other
-// keys that hold lists or objects. Other unknown keys are ignored, as in Rucio.
+// would succeed and do nothing. right is the correct key, and items the number of items found under it. known are
+// the route's other keys that hold lists or objects. Other unknown keys are ignored, as in Rucio.
 func (f *Fields) CheckGuess(items int, right string, known ...string) {
 	if items > 0 {
 		return

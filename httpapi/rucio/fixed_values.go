@@ -7,8 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// didTypes and stateLetters are what clients write for the types of DIDs and the states of
-// replicas.
+// didTypes and stateLetters are the values that clients send for the types of DIDs and the states of replicas.
 var (
 	didTypes     = []string{"DATASET", "CONTAINER", "FILE", "F"}
 	stateLetters = []string{"A", "U", "C", "B", "D", "T"}

@@ -46,8 +46,8 @@ func plainBytes(s string) int {
 	for ; i+8 <= len(s); i += 8 {
 		x := uint64(s[i]) | uint64(s[i+1])<<8 | uint64(s[i+2])<<16 | uint64(s[i+3])<<24 |
 			uint64(s[i+4])<<32 | uint64(s[i+5])<<40 | uint64(s[i+6])<<48 | uint64(s[i+7])<<56
-		// The four terms set the high bit of a byte that is non-ASCII, a control character, a quote or a backslash. A
-		// borrow may set further high bits, but only above a byte that matched.
+		// The four terms set the high bit of a byte that is non-ASCII, a control character, a quote or a backslash. A borrow
+		// in a subtraction may set further high bits, but only above a byte that matched.
 		if (x|(x-ones*' ')|(x^(ones*'"')-ones)|(x^(ones*'\\')-ones))&highs != 0 {
 			return i
 		}

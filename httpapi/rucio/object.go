@@ -10,9 +10,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Object is a JSON object whose values are still to be decoded. Its methods return refusals that
-// name the key: KeyError for a missing one, InvalidObject for a value of the wrong type. A key with
-// null counts as missing where the value is optional.
+// Object is a JSON object whose values are not decoded yet. The errors of its methods name the key, and have the
+// class KeyError for a missing key or InvalidObject for a value of the wrong type. An optional key with the value
+// null counts as missing.
 type Object map[string]json.RawMessage
 
 // Has reports whether the key is present and not null.

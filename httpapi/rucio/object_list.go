@@ -64,7 +64,7 @@ func OptionalItems(fields Object, key string, limit int) ([]Object, error) {
 	return objects, nil
 }
 
-// RequiredItems decodes the list under a required key. See DecodeItems.
+// RequiredItems decodes the list of at most limit items under a required key, as DecodeItems does.
 func RequiredItems[T any](o Object, key string, limit int) ([]T, error) {
 	raw, err := o.Required(key)
 	if err != nil {
@@ -73,18 +73,18 @@ func RequiredItems[T any](o Object, key string, limit int) ([]T, error) {
 	return DecodeItems[T](raw, key, limit)
 }
 
-// LongListError refuses a list beyond --max-items. Its message names only the limit of that list, which is lower if other
-// lists of the request have used a part of the setting. The response adds the setting and its value.
+// LongListError reports a list that exceeds --max-items. Its message names only the limit that was left for this
+// list, which is lower if the request has other lists. The HTTP response adds the setting's name and value.
 type LongListError struct{ refusal error }
 
 // Error implements error.
 func (e *LongListError) Error() string { return e.refusal.Error() }
 
-// Unwrap returns the refusal, which has the code.
+// Unwrap returns the underlying error, which carries the error code.
 func (e *LongListError) Unwrap() error { return e.refusal }
 
-// FixedLimit turns a LongListError into a refusal that names no setting, for a list whose limit is a constant.
-// It returns other errors unchanged.
+// FixedLimit unwraps a LongListError, so that the response does not mention --max-items. Use it for a list whose
+// limit is a constant. It returns other errors unchanged.
 func FixedLimit(err error) error {
 	if long := (*LongListError)(nil); errors.As(err, &long) {
 		return long.refusal

@@ -60,8 +60,8 @@ func ReadDeleteReplicas(fields Object, limit int) (command.Type, proto.Message, 
 	return PathScopes(nil).ReadDeleteReplicas(fields, limit)
 }
 
-// ReadDeleteReplicas builds the command that deletes at most limit replicas at an RSE. Unlike the package's
-// function, it accepts names without a letter or digit in path scopes.
+// ReadDeleteReplicas builds the command that deletes at most limit replicas at an RSE. Unlike the function of the
+// same name, it accepts names without a letter or digit in scopes whose names are paths.
 func (p PathScopes) ReadDeleteReplicas(fields Object, limit int) (command.Type, proto.Message, error) {
 	rse, raw, err := filesAtRSE(fields)
 	if err != nil {
@@ -88,7 +88,7 @@ func filesAtRSE(fields Object) (rse string, files json.RawMessage, err error) {
 	return rse, files, err
 }
 
-// ReadNewFiles returns the files of a registration, at most limit.
+// ReadNewFiles decodes the list of at most limit files in a request that registers replicas.
 func ReadNewFiles(raw json.RawMessage, limit int) ([]*command.NewFile, error) {
 	var (
 		files   []*command.NewFile
@@ -166,8 +166,8 @@ func ReadLooseDIDs(body Object, limit int) ([]did.FullName, error) {
 	return PathScopes(nil).ReadLooseDIDs(body, limit)
 }
 
-// ReadLooseDIDs returns at most limit DIDs from the list "dids", or nil if the key is missing. Unlike the
-// package's function, it accepts names without a letter or digit in path scopes.
+// ReadLooseDIDs returns at most limit DIDs from the list "dids", or nil if the key is missing. Unlike the function
+// of the same name, it accepts names without a letter or digit in scopes whose names are paths.
 func (p PathScopes) ReadLooseDIDs(body Object, limit int) ([]did.FullName, error) {
 	raw, found := body["dids"]
 	if !found {
@@ -228,14 +228,14 @@ type itemScanner struct {
 	jsonScanner
 	// key is the body's field that holds the list. what is the name of the list's schema in Rucio's error messages.
 	key, what string
-	// loose reads DIDs that are only looked up: any scope and name with a letter, digit or
-	// underscore will do.
+	// loose relaxes the syntax check for DIDs that are only looked up: a scope or name needs only one letter, digit or
+	// underscore.
 	loose bool
-	// pathScopes may be nil.
+	// pathScopes identifies the scopes whose names are paths, which need no letter or digit. It may be nil.
 	pathScopes PathScopes
 	// conditional is set if an item may name the version that its replica must have.
 	conditional bool
-	// scope is the last one read: most items have the same.
+	// scope is the previous item's scope. It is reused, because most items of a list have the same one.
 	scope string
 }
 

@@ -12,7 +12,7 @@ import (
 // ReplicaEncoder writes files with their replicas as lines of JSON. It avoids encoding/json, because a list may
 // have millions of files.
 type ReplicaEncoder struct {
-	// rses holds the fields that are the same for all PFNs of an RSE.
+	// rses caches, for each RSE, the encoded JSON fields that are the same for all its PFNs.
 	rses map[*rse.RSE][]byte
 	// pfns has the position of each quoted PFN in the line, because each is written twice. The span is empty for a
 	// PFN that was omitted.
@@ -22,9 +22,10 @@ type ReplicaEncoder struct {
 	parents bool
 	// versions is set if the versions of replicas were asked for.
 	versions bool
-	// times is set if the times of their last changes were asked for.
+	// times is set if the time of each replica's last change was asked for.
 	times bool
-	// Upgraded is the result of kv.Level11Time. Set it if times were asked for.
+	// Upgraded is the time at which the cluster reached feature level 11, from kv.Level11Time. The encoder needs it for
+	// the field edits_count_from, so set it if times were asked for.
 	Upgraded int64
 }
 

@@ -9,15 +9,15 @@ import (
 // TimeLayout is the format of times in the API, always in UTC.
 const TimeLayout = "Mon, 02 Jan 2006 15:04:05 UTC"
 
-// appendTime appends a log time, microseconds since 1970, as the API writes it, without quotes.
+// appendTime appends a time, given in microseconds since 1970, in TimeLayout and without quotes.
 func appendTime(b []byte, micros int64) []byte {
 	return time.UnixMicro(micros).UTC().AppendFormat(b, TimeLayout)
 }
 
-// FormatTime returns a log time as the API writes it.
+// FormatTime formats a time, given in microseconds since 1970, in TimeLayout.
 func FormatTime(micros int64) string { return string(appendTime(nil, micros)) }
 
-// AppendJSONTime appends a log time as a JSON string, or null if it is 0.
+// AppendJSONTime appends a time, given in microseconds since 1970, as a JSON string, or null if it is 0.
 func AppendJSONTime(b []byte, micros int64) []byte {
 	if micros == 0 {
 		return append(b, "null"...)

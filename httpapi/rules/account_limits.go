@@ -34,7 +34,8 @@ func limitRoutes() []edge.Route {
 	}
 }
 
-// setLimit sets a local or a global limit: the path has an RSE or an expression.
+// setLimit sets an account's quota at one RSE (a local limit) or across an RSE expression (a global limit), as the
+// path selects.
 func setLimit(req *edge.Request) {
 	body := req.Fields()
 	body.Require("bytes")
@@ -116,7 +117,7 @@ func oneLimit(key string, bytes int64, found bool) map[string]any {
 	return map[string]any{key: limitAsJSON(bytes)}
 }
 
-// globalLimit is a global limit with the RSEs that it counts.
+// globalLimit is a quota across an RSE expression, with the RSEs that the expression matches.
 type globalLimit struct {
 	RSEs   []string `json:"resolved_rses"`
 	RSEIDs []string `json:"resolved_rse_ids"`

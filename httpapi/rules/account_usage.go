@@ -44,7 +44,8 @@ type usage struct {
 	Files     uint64 `json:"files"`
 	Limit     any    `json:"bytes_limit"`
 	Remaining any    `json:"bytes_remaining"`
-	// Unlocked counts against the limit too, but is not part of Bytes or Remaining.
+	// Unlocked is the size of the account's registered replicas that no rule locks. It counts against the quota too, but
+	// is not part of Bytes or Remaining.
 	Unlocked uint64 `json:"bytes_unlocked,omitempty"`
 }
 
@@ -82,8 +83,8 @@ func newGlobalUsage(v state.View, holder uint32, expression string, selected []*
 	return globalUsage{expression, u}, err
 }
 
-// usageHolder returns the number of the account that a request is about, if the issuer may see its
-// usage.
+// usageHolder returns the internal number of the account that a request is about. It fails unless the caller may see
+// that account's usage.
 func usageHolder(req *edge.Request, v state.View) (uint32, error) {
 	name := req.Param("account")
 	if err := account.Authorize(v, req.Issuer(), account.ActionReadAccountUsage, name); err != nil {
@@ -228,12 +229,12 @@ type holderUsage struct {
 	Account string `json:"account"`
 	Files   uint64 `json:"used_files"`
 	Bytes   uint64 `json:"used_bytes"`
-	// Quota is nil if no limit is set, and -1 if it is unlimited, as in Rucio.
+	// Quota is the account's limit at the RSE in bytes: nil if it has none, and -1 if it is unlimited, as in Rucio.
 	Quota *int64 `json:"quota_bytes"`
 }
 
-// listHolders lists the accounts that have locks or a limit at an RSE. Rucio labels these lines as a single
-// JSON value, so that its own client cannot read more than one.
+// listHolders lists the accounts that have locks or a quota at an RSE. Rucio sends these lines with the content type
+// of a single JSON value, so its own client cannot read more than one line.
 func listHolders(req *edge.Request) {
 	req.PageByItem() // several tables are merged
 	req.ReadLines(func(v state.View, line func(any) error) error {

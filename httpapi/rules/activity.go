@@ -8,8 +8,8 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// activities are the activities that the name schema "generic" allows. Communities with other schemas have
-// their own, which only their clients know.
+// activities are the transfer activities that a rule may have under the name schema "generic". Other schemas have
+// their own activities, which only their clients know.
 var activities = [...]string{
 	"Data Brokering", "Data Consolidation", "Data Rebalancing", "Debug", "Express", "Functional Test", "Group Subscriptions",
 	"Production Input", "Production Output", "Analysis Input", "Analysis Output", "Staging", "T0 Export", "T0 Tape",

@@ -7,7 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
 
-// ForDID returns the commands for the rules in the description of a new DID, at most limit.
+// ForDID returns the commands that add the rules listed in the request body of a new DID. It allows at most limit rules.
 func ForDID(body rucio.Object, scope, name string, limit int) ([]*command.AddRules, error) {
 	if !body.Has("rules") {
 		return nil, nil

@@ -56,14 +56,14 @@ func listLocks(req *edge.Request) {
 	})
 }
 
-// neighbour is a rule that locks files of another rule, at one RSE.
+// neighbour is a rule that locks some of the same files as another rule, with the number of those files at one RSE.
 type neighbour struct {
 	Rule  string `json:"rule_id"`
 	RSE   string `json:"rse"`
 	Files uint64 `json:"files"`
 }
 
-// listNeighbours serves GET /rules/<id>/neighbours.
+// listNeighbours serves GET /rules/<id>/neighbours with the rules that lock any of the rule's files, by RSE.
 func listNeighbours(req *edge.Request) {
 	id, err := ruleID(req)
 	if err != nil {
@@ -250,7 +250,7 @@ func writeLocksUnder(v state.View, st *edge.Stream, names *rule.Names, named *ty
 	return nil
 }
 
-// writeDatasetLocks writes a line for each RSE of some locks, or only for one RSE if it is not 0.
+// writeDatasetLocks writes one line per dataset lock and RSE. If only is not 0, it writes the lines of that RSE alone.
 func writeDatasetLocks(v state.View, st *edge.Stream, names *rule.Names, locks iter.Seq2[rule.DatasetLock, error], only uint32) error {
 	for l, err := range locks {
 		if err != nil {

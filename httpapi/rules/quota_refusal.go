@@ -84,8 +84,8 @@ func requestedRules(v state.View, c proto.Message) (wanted []*command.RuleOption
 	return wanted, nil
 }
 
-// requestedByExisting is like requestedRules, for a command on an existing rule. An empty holder or expression
-// defaults to the rule's.
+// requestedByExisting returns the account and RSE expression that a command on the existing rule id asks for. An
+// empty holder or expression defaults to the rule's own.
 func requestedByExisting(v state.View, id []byte, holder, expression string) ([]*command.RuleOptions, error) {
 	r, err := rule.Get(v, hex.EncodeToString(id))
 	if err != nil {

@@ -36,7 +36,7 @@ func showRequestMetrics(req *edge.Request) {
 	st.Finish(writeLinks(req, v, st))
 }
 
-// writeLinks writes the object of the format "panda".
+// writeLinks writes the metrics of all links as one JSON object with a key per link, which is Rucio's format "panda".
 func writeLinks(req *edge.Request, v state.View, st *edge.Stream) error {
 	if err := st.Put(append(st.Open(), '{')); err != nil {
 		return err
@@ -57,10 +57,10 @@ func writeLinks(req *edge.Request, v state.View, st *edge.Stream) error {
 	return st.Put(append(st.Open(), '}'))
 }
 
-// linkMetrics holds the metrics of a link, or of all links between two groups of RSEs.
+// linkMetrics holds the metrics of a link from one RSE to another, or of all links between two groups of RSEs.
 type linkMetrics struct {
 	source, destination string
-	// distance is the shortest one, nil if none is known.
+	// distance is the shortest distance of the links, or nil if none is known.
 	distance       *uint32
 	hour, sixHours []transfer.ActivityLoad
 }
@@ -173,7 +173,7 @@ func (r *linkReader) wants(link transfer.Link) bool {
 	return (r.source == 0 || r.source == link.Source) && (r.destination == 0 || r.destination == link.Destination)
 }
 
-// filterActivity keeps only the loads of the requested activity, if there is one.
+// filterActivity keeps only the transfer counts of the requested activity. If the request names none, it keeps all.
 func (r *linkReader) filterActivity(loads []transfer.ActivityLoad) []transfer.ActivityLoad {
 	if r.activity == "" {
 		return loads

@@ -114,8 +114,7 @@ func resolveSite(v kv.View, site string) ([]*rse.RSE, error) {
 	return at, err
 }
 
-// listRequests serves GET /requests/list. As in Rucio, a request has a source only once a mover has
-// it.
+// listRequests serves GET /requests/list. As in Rucio, a transfer request has a source RSE only while a mover works on it.
 func listRequests(req *edge.Request) {
 	q, err := readRequestQuery(req)
 	if err != nil {

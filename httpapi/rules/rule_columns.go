@@ -57,7 +57,7 @@ var columns = [...]column{
 // notifications maps the letter of a rule's notification setting to its name.
 var notifications = map[byte]string{'Y': "YES", 'N': "NO", 'C': "CLOSE", 'P': "PROGRESS"}
 
-// textForms are the hints for the text columns that allow only certain values.
+// textForms lists the allowed values of the rule fields that have a fixed set, for the error about an invalid filter.
 var textForms = map[string]string{
 	"id": idForm, "child_rule_id": idForm, "did_type": "expected FILE, DATASET or CONTAINER",
 	"state":    "expected OK, REPLICATING, STUCK, SUSPENDED, WAITING_APPROVAL or INJECT",
@@ -110,7 +110,7 @@ func parseGrouping(text string) (string, bool) {
 	return quoted(grouping.String()), ok
 }
 
-// parseNotification reads a letter of notifications, or a name.
+// parseNotification parses a rule's notification setting, given by its letter or its name.
 func parseNotification(text string) (string, bool) {
 	for letter, name := range notifications {
 		if text == name || text == string(letter) {
@@ -120,7 +120,7 @@ func parseNotification(text string) (string, bool) {
 	return "", false
 }
 
-// parseDIDType reads the first letter of a type, or its name.
+// parseDIDType parses a DID type, given by its first letter or its name.
 func parseDIDType(text string) (string, bool) {
 	for _, t := range [...]command.DIDType{command.TypeFile, command.TypeDataset, command.TypeContainer} {
 		if name := t.String(); text == name || text == name[:1] {

@@ -10,7 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
-// refuseRuleHistory refuses GET /rules/<id>/history, as Rucio does, which reads the id as a scope without a name.
+// refuseRuleHistory responds to GET /rules/<id>/history with an error. Rucio fails too, because it reads the id as a
+// scope that lacks a name.
 func refuseRuleHistory(req *edge.Request) {
 	req.Fail(command.Errorf(command.CodeInvalidValue, "Cannot parse scope and name: ask for /rules/<scope>/<name>/history"))
 }
@@ -115,8 +116,9 @@ func writeAnalysis(v state.View, st *edge.Stream, id string, reasons int, until 
 // analysisTime is the default time limit of an analysis's search for stuck locks. A user waits for the response.
 const analysisTime, maxAnalysisTime = 500 * time.Millisecond, 10 * time.Second
 
-// writeStuck writes an item for each stuck lock that it finds before the deadline until, and reports whether the list is
-// incomplete. If reasons is above 0, it writes at most that many items, each with a reason. Rucio has no reasons.
+// writeStuck writes an item for each stuck lock that it finds before the deadline until, and reports whether the
+// list is incomplete. If reasons is above 0, it writes at most that many items, and adds to each the reason why the
+// lock is stuck. Rucio reports no reasons.
 func writeStuck(v state.View, st *edge.Stream, r *rule.Rule, reasons int, until time.Time) (partial bool, err error) {
 	names, n, most := rule.NewNames(v), uint64(0), r.Stuck
 	if reasons > 0 {

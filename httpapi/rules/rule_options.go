@@ -16,7 +16,7 @@ const (
 	// The longest comment and metadata of a rule, in characters.
 	maxComment = 250
 	maxMeta    = 3999
-	// maxSeconds is the maximum distance of a time from now, in seconds: Rucio's years end with 9999.
+	// maxSeconds bounds a rule's durations, in seconds, because Rucio's dates end with the year 9999.
 	maxSeconds = 250e9
 )
 
@@ -49,7 +49,8 @@ func newRules(body rucio.Object, limit int) (*command.AddRules, error) {
 	return add, err
 }
 
-// refuseNull returns CodeMissingKey if one of the keys is present with the value null. Rucio refuses that only for booleans.
+// refuseNull returns CodeMissingKey if one of the keys is present with the value null. Rucio refuses null only for
+// boolean options.
 func refuseNull(body rucio.Object, keys ...string) error {
 	for _, key := range keys {
 		if _, given := body[key]; given && !body.Has(key) {

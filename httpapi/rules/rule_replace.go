@@ -12,7 +12,8 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
 
-// reduceRule serves POST /rules/<id>/reduce with the id of the rule that has fewer copies.
+// reduceRule serves POST /rules/<id>/reduce. It replaces the rule with one that has fewer copies, and responds with
+// the new id.
 func reduceRule(req *edge.Request) {
 	proposeReplacement(req, func(id []byte, body rucio.Object) (command.Type, proto.Message, error) {
 		raw, err := body.Required("copies")
@@ -28,7 +29,7 @@ func reduceRule(req *edge.Request) {
 	})
 }
 
-// moveRule serves POST /rules/<id>/move with the id of the rule at other RSEs.
+// moveRule serves POST /rules/<id>/move. It replaces the rule with one at other RSEs, and responds with the new id.
 func moveRule(req *edge.Request) {
 	proposeReplacement(req, func(id []byte, body rucio.Object) (command.Type, proto.Message, error) {
 		move := &command.MoveRule{Id: id, NewId: newIDs(1)}

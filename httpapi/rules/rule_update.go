@@ -32,7 +32,7 @@ func updateRule(req *edge.Request) {
 	req.ProposeEmpty(command.TypeUpdateRule, update)
 }
 
-// optionsOf returns the object "options", which must be there.
+// optionsOf returns the required object "options" of a request body.
 func optionsOf(body rucio.Object) (rucio.Object, error) {
 	raw, err := body.Required("options")
 	if err != nil {

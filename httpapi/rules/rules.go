@@ -156,8 +156,8 @@ func listFiltered(req *edge.Request, query url.Values) {
 	})
 }
 
-// listRulesOfDID serves GET /dids/<scope>/<name>/rules with the rules of the DID itself, or with those
-// that ended when it was last deleted.
+// listRulesOfDID serves GET /dids/<scope>/<name>/rules with the rules of the DID itself. With the parameter ended,
+// it instead lists the rules that were removed when the DID was last deleted.
 func listRulesOfDID(req *edge.Request) {
 	scope, name := req.DID()
 	ended, err := req.QueryBool("ended")

@@ -25,7 +25,7 @@ func (s *stuckReason) appendTo(b []byte) []byte {
 	return rucio.AppendJSONString(append(b, `, "help": `...), s.help)
 }
 
-// reasonOf finds out why a stuck lock is stuck now.
+// reasonOf returns the current reason why the copy for a stuck lock cannot be made, with advice.
 func reasonOf(v state.View, names *rule.Names, r *rule.Rule, l rule.Lock) (s stuckReason, err error) {
 	file, err := did.MustLoad(v, l.File)
 	if err != nil {
@@ -50,7 +50,7 @@ func reasonOf(v state.View, names *rule.Names, r *rule.Rule, l rule.Lock) (s stu
 	return s, s.findSource(v, scope+":"+l.File.Name, file, r, l.RSE)
 }
 
-// shownSources is the maximum number of replicas that a reason names.
+// shownSources is the maximum number of unusable source replicas that the explanation of a stuck copy names.
 const shownSources = 5
 
 // findSource sets the reason and help from the state of the replicas that could be sources.

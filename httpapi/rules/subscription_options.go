@@ -90,8 +90,8 @@ func readState(options rucio.Object, o *command.SubscriptionOptions) error {
 	return nil
 }
 
-// checkNewSubscription checks the required options of a new subscription, and deletes the state and an empty
-// lifetime or priority.
+// checkNewSubscription checks that a new subscription has all required options. It also removes the key state from
+// options, and the keys lifetime and priority if they are empty.
 func checkNewSubscription(options rucio.Object) error {
 	if err := options.Require("filter", "replication_rules", "comments", "lifetime", "retroactive"); err != nil {
 		return err
@@ -192,7 +192,8 @@ func readSubscriptionRules(req *edge.Request, raw json.RawMessage, o *command.Su
 // maxSubscriptionRules is the maximum number of rules that a subscription may make for one collection.
 const maxSubscriptionRules = 100
 
-// readSubscriptionRule reads one of a subscription's rules. The activity is required. The copies "*" mean one at each RSE.
+// readSubscriptionRule reads one of a subscription's rules. The activity is required. A copies value of "*" means
+// one copy at each RSE.
 func readSubscriptionRule(req *edge.Request, item rucio.Object) (*command.RuleOptions, error) {
 	if item.Has("algorithm") || item.Has("chained_idx") {
 		return nil, command.Errorf(command.CodeInvalidObject,

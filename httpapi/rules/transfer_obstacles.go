@@ -19,7 +19,7 @@ type obstacles struct {
 	movers *transfer.Obstacles // nil until it is needed
 }
 
-// ofRequest returns why no mover makes a copy, or "" if a mover has it or can make it.
+// ofRequest returns why no mover can make a requested copy, or "" if a mover is making it or could make it.
 func (o *obstacles) ofRequest(r *transfer.Request) (reason string, err error) {
 	if leased, err := r.HasMover(o.v); err != nil || leased {
 		return "", err

@@ -15,8 +15,8 @@ import (
 type ginRoute struct {
 	row  *edge.Route
 	keys []string // the names of the path's variables, in order
-	// literals are the fixed segments of all paths with the same first segment. If a variable has such a value,
-	// several routes may match, and the resolver decides.
+	// literals are the fixed segments of all routes that begin with the same segment as this one. If a path variable
+	// equals one of them, several routes may match, so the resolver decides instead of gin.
 	literals map[string]bool
 }
 

@@ -12,9 +12,9 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// resolver finds the route of a request that gin's tree cannot decide: the tree cannot hold a name
-// with slashes beside routes that continue after the name. The resolver also explains why a path has
-// no route. It is built once and only read afterwards.
+// resolver finds the route of a request that gin's router cannot match: gin does not allow a variable with slashes,
+// such as a DID name, to be followed by more segments. The resolver also explains why a path has no route. It is
+// built once and only read afterwards.
 type resolver struct {
 	// templates holds the path templates by their first segment, in the order in which they are tried. First come
 	// those without a *name variable, earlier literals first. Then come those with one, the longest first.

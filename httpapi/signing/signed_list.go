@@ -30,8 +30,8 @@ type listedStore struct {
 	key     storeKey
 }
 
-// List returns a signer for one list, whose signatures last for at most that many seconds. With 0 seconds or
-// without keys, it signs nothing.
+// List returns a signer for one list of replicas. seconds is the maximum lifetime of its signatures. With 0 seconds
+// or without keys, it signs nothing.
 func (s Signer) List(req *edge.Request, v kv.View, seconds int64) List {
 	return List{signer: s, req: req, v: v, seconds: int(min(max(seconds, 0), maxSeconds))}
 }

@@ -18,9 +18,9 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// Signer signs URLs with the keys of a file.
+// Signer signs URLs of object stores with the access keys in a file.
 type Signer struct {
-	// Keys is the path of the file, or "" for none. It is read for each request, so that keys can be replaced.
+	// Keys is the path of the key file, or "" for none. The file is read for each request, so that keys can be replaced.
 	Keys string
 }
 
@@ -36,7 +36,7 @@ const (
 	maxSeconds = 3600
 )
 
-// methods are the HTTP methods of the operations.
+// methods maps each operation that can be signed to its HTTP method.
 var methods = map[string]string{"read": http.MethodGet, "write": http.MethodPut, "delete": http.MethodDelete}
 
 // signRequest is a request for a signed URL.
@@ -105,7 +105,7 @@ func (s Signer) sign(v kv.View, issuer string, w *signRequest) (string, error) {
 	return key.sign(w.service, methods[w.operation], object, w.seconds)
 }
 
-// authorizeSigning returns an RSE if an account may have URLs signed there.
+// authorizeSigning returns the named RSE, and an error unless the account issuer may request signed URLs there.
 func authorizeSigning(v kv.View, issuer, name string) (*rse.RSE, error) {
 	element, err := rse.Get(v, name)
 	if err != nil {

@@ -32,7 +32,7 @@ type storeKey struct {
 	TempURLKey string `json:"tempurl_key"`
 }
 
-// keyOf returns the key of an RSE, which the file names by id or by name.
+// keyOf returns the credentials of an RSE from the key file, which lists RSEs by id or by name.
 func (s Signer) keyOf(element *rse.RSE) (key storeKey, err error) {
 	if s.Keys == "" {
 		return key, command.Errorf(command.CodeUnsupportedOperation, "this node has no keys of stores: start it with --store-keys")

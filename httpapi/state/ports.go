@@ -16,9 +16,9 @@ type Proposer interface {
 	// code says whether the command surely did nothing or its outcome is unknown. The context's
 	// deadline bounds the call.
 	Propose(ctx context.Context, t command.Type, issuer string, payload []byte) (command.Result, error)
-	// Admit returns nil if a command of an account would be accepted now, or else the error that
-	// Propose would return. Call it before the body of a request is read. requests and bytes count
-	// the bodies that were admitted and are no commands yet.
+	// Admit returns nil if a command of an account would be accepted now, or else the error that Propose would return.
+	// Call it before the body of a request is read. requests and bytes count the admitted request bodies that have not
+	// been proposed yet.
 	Admit(account string, requests, bytes int) error
 }
 
@@ -28,13 +28,13 @@ type View interface {
 	kv.View
 	// Index is the log index of the last entry in the view.
 	Index() uint64
-	// Generation is Reader.Generation as of the view, or 0 if it is not known.
+	// Generation returns the value that Reader.Generation had when the view was opened, or 0 if it is not known.
 	Generation() uint64
 	// Close releases the view.
 	Close()
 }
 
-// ErrStopped is in the chain of an error of View if the state has failed or is closed. Another node can
+// ErrStopped is wrapped by the error of Reader.View if the node's store has failed or is closed. Another node can
 // serve the request.
 var ErrStopped = errors.New("the state of this node has stopped")
 
@@ -54,12 +54,11 @@ type Reader interface {
 // Freshness reports how far this node's state can be behind the cluster's. Errors have a command.Error in
 // their chain.
 type Freshness interface {
-	// ReadIndex returns an index that is at least that of any state shown by any node before the
-	// call. A state that has applied it is linearizable. The context's deadline bounds the call.
+	// ReadIndex returns a log index that is at least as high as that of any state that any node has served before the
+	// call. A read is linearizable once this node has applied that index. The context's deadline bounds the call.
 	ReadIndex(ctx context.Context) (uint64, error)
-	// HeardWithin returns nil if this node has heard from a leader within limit, or leads and was
-	// confirmed by a majority of the voters within limit. The state may be shown once it has applied
-	// index.
+	// HeardWithin returns no error if this node has heard from a leader within limit, or is the leader and was confirmed
+	// by a majority of the voters within limit. The node may serve the read once it has applied the returned index.
 	HeardWithin(ctx context.Context, limit time.Duration) (index uint64, err error)
 	// LeaderContact returns the time since this node last heard from a leader. On the leader, it returns
 	// the time since a majority of the voters confirmed it. It returns false if there was no contact yet.
@@ -68,7 +67,7 @@ type Freshness interface {
 
 // Clock is the time of the cluster. A Freshness may implement it. Otherwise the node uses its own clock.
 type Clock interface {
-	// CheckTime returns the time of the cluster, and an error with a command.Error in its chain if this node's
-	// own clock is wrong. held is no longer used. CheckTime does not block.
+	// CheckTime returns the time of the cluster, and an error with a command.Error in its chain if this node's own clock
+	// is wrong. Callers ignore the result held. CheckTime does not block.
 	CheckTime() (now time.Time, held time.Duration, err error)
 }

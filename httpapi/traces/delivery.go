@@ -10,7 +10,8 @@ import (
 )
 
 const (
-	// accessesPerCommand is the maximum number of accesses in one command. A larger command delays all others for longer.
+	// accessesPerCommand is the maximum number of reported reads that one command records. A larger command delays all
+	// others for longer.
 	accessesPerCommand = 500
 	// flushTimeout is the time limit for writing the accesses of a batch to the log. finalFlushTimeout is the limit
 	// while the node stops.

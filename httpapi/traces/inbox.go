@@ -23,7 +23,7 @@ const (
 	sourceTraces = maxTraces / 4
 	maxAccesses  = 10_000
 	maxLineBytes = 32 << 20
-	// maxText is the maximum length in bytes of a scope, name or RSE in an access. Longer ones are ignored.
+	// maxText is the maximum length in bytes of a scope, name or RSE in a trace. A read with a longer one is not recorded.
 	maxText = 512
 )
 

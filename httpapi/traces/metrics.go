@@ -6,7 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// The kinds of dropped data, as the metric names them.
+// The kinds of dropped trace data, as metric labels.
 const (
 	dropTraces   = "traces"   // more than the node or one source may send
 	dropLines    = "lines"    // of the file with traces

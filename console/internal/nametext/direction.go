@@ -8,12 +8,13 @@ import (
 	"unicode"
 )
 
-// inputOrControl matches a value that a form or a script uses, or else a character that changes the direction of text.
-// Templates escape quotes and angle brackets, so no name can pass for such a value.
+// inputOrControl matches either a value that a form or script uses, which must stay unchanged, or a Unicode
+// character that changes the direction of text. Templates escape quotes and angle brackets, so no name can pass for
+// such a value.
 var inputOrControl = regexp.MustCompile(`<textarea[^>]*>[^<]*| (?:value|data-[a-z-]+)="[^"]*"|[\x{061c}\x{200e}\x{200f}\x{202a}-\x{202e}\x{2066}-\x{2069}]`)
 
-// EscapeDirection replaces the characters of a page that change the direction of text with escapes, as the command
-// line does. With them, one name could look like another.
+// EscapeDirection replaces the Unicode characters that change the direction of text in an HTML page with escapes
+// such as \u202e, as the command line does. Such characters could make one name look like another.
 func EscapeDirection(page []byte) []byte {
 	if !bytes.ContainsFunc(page, func(r rune) bool { return r > unicode.MaxASCII && unicode.Is(unicode.Bidi_Control, r) }) {
 		return page

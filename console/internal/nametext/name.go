@@ -1,4 +1,4 @@
-// Package nametext writes long names as HTML that styles can cut in the middle or break.
+// Package nametext formats long names as HTML, so that CSS can shorten them in the middle or wrap them.
 package nametext
 
 import (
@@ -10,8 +10,8 @@ import (
 // nameEnd is the number of characters at the end of a long name that always stay visible.
 const nameEnd = 20
 
-// Shown writes the name of a DID so that styles can cut it in the middle. The scope appears once, even
-// if the name begins with it. The search text is highlighted.
+// Shown returns the name of a DID as HTML that CSS can shorten in the middle. The scope appears once, even if the
+// name begins with it. The text searched, if given, is highlighted.
 func Shown(scope, name string, searched ...string) template.HTML {
 	prefix, rest := scope+":", name
 	if scope == "" {
@@ -35,7 +35,7 @@ func Shown(scope, name string, searched ...string) template.HTML {
 	return "<span><span><i>" + escape(prefix) + "</i>" + write(first) + "</span>" + second + "</span>" + write(end)
 }
 
-// Mark marks a word wherever it stands in a text; "" marks nothing.
+// Mark returns text as HTML with every occurrence of word highlighted. An empty word highlights nothing.
 func Mark(text, word string) template.HTML {
 	if word == "" {
 		return escape(text)
@@ -50,7 +50,7 @@ func Mark(text, word string) template.HTML {
 	return template.HTML(b.String())
 }
 
-// Tail writes the end of a long name, by which people tell them apart.
+// Tail shortens a long name to an ellipsis and its last characters, in which similar names usually differ.
 func Tail(name string) string {
 	text := []rune(name)
 	if len(text) <= nameEnd+1 {
@@ -59,7 +59,7 @@ func Tail(name string) string {
 	return "…" + string(text[len(text)-nameEnd:])
 }
 
-// Cut writes a long text so that styles can cut it in the middle.
+// Cut returns a long text as HTML that CSS can shorten in the middle, while its end stays visible.
 func Cut(text string) template.HTML {
 	runes := []rune(text)
 	if len(runes) <= nameEnd {
@@ -68,7 +68,7 @@ func Cut(text string) template.HTML {
 	return "<span>" + escape(string(runes[:len(runes)-nameEnd])) + "</span>" + escape(string(runes[len(runes)-nameEnd:]))
 }
 
-// Breakable lets a long name break after its separators.
+// Breakable returns a name as HTML that the browser may wrap after each separator character.
 func Breakable(name string) template.HTML {
 	return template.HTML(wordBreaks.Replace(string(escape(name))))
 }

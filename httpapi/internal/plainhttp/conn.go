@@ -16,17 +16,18 @@ import (
 )
 
 const (
-	// smallBuffer is the size of an idle connection's read buffer, and maxPlain the maximum size of a plain request.
+	// smallBuffer is the size of an idle connection's read buffer. maxPlain is the maximum size of a request that this
+	// package serves itself, instead of handing it to net/http.
 	smallBuffer, maxPlain = 4 << 10, 16 << 10
 	// minRequestBytes is the number of bytes that must arrive after a response before net/http treats them
 	// as a request.
 	minRequestBytes = 4
-	// bodyReadTimeout is the maximum time that a plain request waits for more of its body, and bodyTimeout
-	// the limit for the entire body. A slower request goes to net/http.
+	// bodyReadTimeout is the maximum time that this package waits for more of a body, and bodyTimeout the limit for the
+	// entire body. A slower request goes to net/http.
 	bodyReadTimeout, bodyTimeout = 20 * time.Millisecond, 200 * time.Millisecond
 )
 
-// conn is a connection whose requests have all been plain so far.
+// conn is a connection that this package serves itself, because none of its requests has needed net/http so far.
 type conn struct {
 	net.Conn
 	unwrapped   net.Conn // Conn without its limit wrappers, which supports vectored writes
@@ -86,8 +87,8 @@ func unwrapConn(on net.Conn) net.Conn {
 	}
 }
 
-// serveRequests serves plain requests until the connection ends. At the first request that is not
-// plain, it hands the connection over to net/http.
+// serveRequests serves requests until the connection ends. At the first request that this package cannot serve, it
+// hands the connection over to net/http.
 func (c *conn) serveRequests() {
 	c.listener.trackConn(c)
 	defer c.finishConn()

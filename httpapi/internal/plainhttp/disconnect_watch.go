@@ -76,7 +76,8 @@ func (w *disconnectWatch) awaitDisconnect(c *conn) {
 	}
 }
 
-// keepSpare moves a byte that the watch has read into the buffer, which the finished request no longer needs.
+// keepSpare puts a byte of the next request, which the disconnect watch has read, back into the connection's buffer.
+// The finished request no longer needs that buffer.
 func (w *disconnectWatch) keepSpare(c *conn) {
 	if w.spared {
 		unread := copy(c.buffer, c.buffer[c.from:c.to])

@@ -7,8 +7,8 @@ import (
 	"sync"
 )
 
-// Listener accepts connections for an http.Server, and serves their plain requests with the server's
-// handler. Accept returns only connections whose requests are not plain. After Close, which
+// Listener accepts connections for an http.Server, and itself serves their plain requests (short HTTP/1.1 requests)
+// with the server's handler. Accept returns only the connections that net/http must serve. After Close, which
 // http.Server.Shutdown calls, call Drain to wait for the requests in progress.
 type Listener struct {
 	net.Listener
@@ -30,7 +30,7 @@ type accepted struct {
 	err  error
 }
 
-// Listen returns a Listener that wraps on. Pass it to server.Serve.
+// Listen returns a Listener that accepts connections from the listener on. Pass the result to server.Serve.
 func Listen(server *http.Server, on net.Listener) *Listener {
 	return &Listener{Listener: on, server: server, handed: make(chan accepted), ended: make(chan struct{}), open: map[*conn]struct{}{}}
 }

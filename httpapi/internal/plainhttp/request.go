@@ -123,7 +123,7 @@ func refuseIf(refused bool) error {
 	return nil
 }
 
-// splitLine returns the method and the target of a request line. The method is "" if the request is not plain.
+// splitLine returns the method and the target of a request line. The method is "" if net/http must serve the request.
 func splitLine(line []byte) (method string, target []byte) {
 	name, target, _ := bytes.Cut(line, []byte(" "))
 	target, version := bytes.CutSuffix(target, []byte(" HTTP/1.1"))
@@ -166,8 +166,8 @@ func (h *heads) findHead(text []byte) *head {
 
 var readers = sync.Pool{New: func() any { return bufio.NewReader(nil) }}
 
-// parseHead parses and caches the header in text. line is the length of the request line. It returns
-// nil if requests with this header are not plain.
+// parseHead parses and caches the header in text. line is the length of the request line. It returns nil if net/http
+// must serve requests with this header.
 func (h *heads) parseHead(text []byte, line int) *head {
 	if hasBareNewline(text) {
 		return nil
@@ -189,8 +189,7 @@ func (h *heads) parseHead(text []byte, line int) *head {
 	return known
 }
 
-// isPlain reports whether requests with this header are plain, and would pass the checks of
-// http.Server.
+// isPlain reports whether this package can serve requests with this header itself, and http.Server would accept them.
 func isPlain(r *http.Request) bool {
 	if r.Close || len(r.TransferEncoding) > 0 || len(r.Trailer) > 0 || r.ContentLength > maxPlain || r.Host == "" || !httpguts.ValidHostHeader(r.Host) {
 		return false
@@ -216,7 +215,7 @@ func isPlain(r *http.Request) bool {
 	return true
 }
 
-// body is the body of a plain request, which is completely in the buffer.
+// body is a request body that is completely in the connection's buffer.
 type body struct{ bytes.Reader }
 
 // Close implements io.Closer.

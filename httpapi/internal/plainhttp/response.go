@@ -17,14 +17,14 @@ const (
 	maxCoalesced = 8 << 10
 )
 
-// response is the http.ResponseWriter of a plain request. It writes what net/http would.
+// response is the http.ResponseWriter for the requests that this package serves. It writes the same bytes as net/http would.
 type response struct {
 	conn   *conn
 	header http.Header
 	status int // 0 until the header is written
 	// length is the body length that the handler has declared, or -1.
 	length, written int64
-	// typed is set if the body's type need not be guessed.
+	// typed is set if the response needs no Content-Type to be detected from its body.
 	typed bool
 	// begun is set once the header is complete, and chunked if the body uses chunked encoding.
 	begun, chunked bool
@@ -220,7 +220,7 @@ func (w *response) FlushError() error {
 // Flush implements http.Flusher.
 func (w *response) Flush() { _ = w.FlushError() }
 
-// SetWriteDeadline is for http.ResponseController.
+// SetWriteDeadline sets the connection's write deadline. http.ResponseController calls it.
 func (w *response) SetWriteDeadline(at time.Time) error {
 	w.timed = true
 	w.conn.writeBy.setTime(at)

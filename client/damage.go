@@ -42,8 +42,8 @@ type VerifiedReplica struct {
 	MD5     string `json:"md5,omitempty"`
 	// IfVersion is the version that the replica had when it was read, or 0 for any version.
 	IfVersion uint64 `json:"if_version,omitempty"`
-	// Compared is set if the mover has compared the content with a replica that is vouched for, and
-	// found both equal.
+	// Compared is set if the mover has found the content equal to another replica that a trusted account or a mover has
+	// confirmed.
 	Compared bool `json:"compared,omitempty"`
 }
 
@@ -54,8 +54,8 @@ type NotVerified struct {
 	Reason string `json:"reason"`
 }
 
-// ReportVerified reports replicas that a mover of the RSE has read. Replicas that match the
-// catalogue become vouched for and verified, and their files get any checksum that they lack.
+// ReportVerified reports replicas that a mover of the RSE has read. Replicas that match the catalogue are marked as
+// verified, so that rules and deletions can rely on them, and their files get any checksum that they lack.
 // ReportVerified returns the replicas that were not accepted.
 func (c *Client) ReportVerified(ctx context.Context, rse string, files []VerifiedReplica) ([]NotVerified, error) {
 	var answer struct {
@@ -66,8 +66,9 @@ func (c *Client) ReportVerified(ctx context.Context, rse string, files []Verifie
 	return answer.Others, err
 }
 
-// UnvouchedReplica is a replica that was registered only by an account that cannot vouch for the
-// file. Rules and deletions do not rely on it until a mover has read it.
+// UnvouchedReplica is a replica that only an untrusted account has registered: one that neither owns the file or its
+// scope nor has a permission for it. Other accounts' rules and deletions do not rely on it until a mover has read
+// it.
 type UnvouchedReplica struct {
 	Scope string `json:"scope"`
 	Name  string `json:"name"`
@@ -78,7 +79,8 @@ type UnvouchedReplica struct {
 	Version  uint64 `json:"version"`
 }
 
-// UnvouchedReplicas lists the replicas at an RSE that are not vouched for, or those at all RSEs if rse is "".
+// UnvouchedReplicas lists the replicas that only untrusted accounts have registered and no mover has verified. It
+// covers one RSE, or all RSEs if rse is "".
 func (c *Client) UnvouchedReplicas(ctx context.Context, rse string) iter.Seq2[UnvouchedReplica, error] {
 	return lines[UnvouchedReplica](ctx, c, request{method: http.MethodGet, path: "/verification/unvouched", query: VerificationQuery{RSE: rse}.values()})
 }
@@ -123,7 +125,8 @@ type Verification struct {
 	RSE   string `json:"rse"`
 	Files int64  `json:"files"`
 	Bytes int64  `json:"bytes"`
-	// Unvouched, Verified, WithoutChecksum and Changed are numbers of these files.
+	// Unvouched counts the files that only an untrusted account has registered, Verified those that a mover has read or
+	// written in full, WithoutChecksum those that lack a checksum, and Changed those modified after their registration.
 	Unvouched       int64 `json:"unvouched"`
 	Verified        int64 `json:"verified"`
 	WithoutChecksum int64 `json:"without_checksum"`

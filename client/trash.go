@@ -31,15 +31,16 @@ type TrashEntry struct {
 	// DeletedAt and ExpiresAt are in the API's time format.
 	DeletedAt string `json:"deleted_at"`
 	ExpiresAt string `json:"expires_at"`
-	// DeletedBy is the account that set the tombstone or owned the rule. If there is none, it is
-	// the account of the mover.
+	// DeletedBy is the account that set the replica's tombstone or owned its last rule. If there is none, it is the
+	// mover's account.
 	DeletedBy string `json:"deleted_by"`
 	// Cause is one of rule_ended, detached, tombstone, no_space, cached, bad, repair and quarantine.
 	// Reason says the same in a sentence. RuleID is the last rule that locked the replica, if it is known.
 	Cause  string `json:"cause"`
 	Reason string `json:"reason"`
 	RuleID string `json:"rule_id"`
-	// Replica is set if a restore registers the file again. Otherwise it only moves the file back to Path.
+	// Replica is set if restoring the entry also registers the file as a replica again. Otherwise a restore only moves
+	// the file back to Path.
 	Replica bool `json:"replica"`
 	// State is one of the constants below. Error says why the last restore or purge failed.
 	State string `json:"state"`
@@ -57,7 +58,8 @@ const (
 // TrashQuery selects entries of the trash. Empty fields select everything, and Name needs Scope.
 type TrashQuery struct {
 	RSEExpression, Scope, Name string
-	// Prefix is the beginning of the names in Scope, and DeletedBy an account. Nodes before 0.4.0 ignore both.
+	// Prefix selects the names in Scope that begin with it, and DeletedBy the entries that one account deleted. Nodes
+	// before 0.4.0 ignore both.
 	Prefix, DeletedBy string
 }
 
@@ -77,10 +79,10 @@ func (c *Client) ListTrash(ctx context.Context, q TrashQuery) iter.Seq2[TrashEnt
 	return lines[TrashEntry](ctx, c, request{method: http.MethodGet, path: "/trash", query: q.values()})
 }
 
-// trashIDsPerQuery keeps a URL within the limits of common proxies.
+// trashIDsPerQuery is the maximum number of ids in one request, which keeps the URL within the limits of common proxies.
 const trashIDsPerQuery = 200
 
-// FindTrash returns, by their ids, those entries of a query that have one of some ids.
+// FindTrash returns the trash entries that match q and have one of the given ids, keyed by id.
 func (c *Client) FindTrash(ctx context.Context, q TrashQuery, ids []uint64) (map[uint64]TrashEntry, error) {
 	found := map[uint64]TrashEntry{}
 	for some := range slices.Chunk(ids, trashIDsPerQuery) {

@@ -35,7 +35,7 @@ func readTrashIDs(req *edge.Request) []uint64 {
 	return ids
 }
 
-// trashAnswer is an entry of the trash.
+// trashAnswer is the JSON form of a trash entry in a response.
 type trashAnswer struct {
 	ID        uint64   `json:"id"`
 	Scope     any      `json:"scope"`

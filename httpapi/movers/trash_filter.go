@@ -17,7 +17,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
-// trashFilter selects the entries that a request asks for, and that its account may see.
+// trashFilter selects the trash entries that a request asks for, and that its account may see.
 type trashFilter struct {
 	issuer *account.Account
 	rses   map[uint32]*rse.RSE
@@ -96,7 +96,8 @@ func (f *trashFilter) shows(v kv.View, e *trash.Entry) (bool, error) {
 	return e.IsOwnedBy(v, f.issuer)
 }
 
-// listCandidates returns the entries that the indexes select. It includes all entries for which shows is true.
+// listCandidates reads trash entries through the indexes that fit the filter. It returns every entry that the filter
+// accepts and possibly others, so the caller must still check each with shows.
 func (f *trashFilter) listCandidates(v kv.View) (iter.Seq2[*trash.Entry, error], error) {
 	if f.scope != "" {
 		s, err := account.GetScope(v, f.scope)
@@ -117,7 +118,7 @@ func (f *trashFilter) listCandidates(v kv.View) (iter.Seq2[*trash.Entry, error],
 	return trash.All(v, sets...), err
 }
 
-// narrowIDs returns sets that each contain the ids of all entries for which shows is true.
+// narrowIDs returns sets of entry ids to intersect. Each set contains every entry that the filter accepts.
 func (f *trashFilter) narrowIDs(v kv.View) (sets []idset.Set, err error) {
 	if f.ids != nil {
 		return []idset.Set{idset.Of(f.ids)}, nil

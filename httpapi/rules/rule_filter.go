@@ -13,8 +13,8 @@ import (
 // ruleFilter decides whether a rule is in a list.
 type ruleFilter func(r *rule.Listed) bool
 
-// readFilters turns query parameters into filters. where holds the conditions that rule.Select can look up. A
-// key is a field of a rule, or one such as created_before.
+// readFilters turns query parameters into filters on rules. The result where holds the conditions that rule.Select
+// can look up in an index. A parameter names a field of a rule, or a time bound such as created_before.
 func readFilters(query url.Values) (where rule.Where, filters []ruleFilter, err error) {
 	for key := range query {
 		value := query.Get(key)
@@ -72,7 +72,7 @@ func newFilter(key, value string) (ruleFilter, error) {
 	return func(r *rule.Listed) bool { return string(columns[i].append(nil, r)) == want }, nil
 }
 
-// keyRSE selects the rules that have copies at an RSE, or wait for them.
+// keyRSE is the query parameter that selects the rules that have copies at an RSE, or wait for copies there.
 const keyRSE = "rse"
 
 // timeForm is the hint in the error for an invalid time.

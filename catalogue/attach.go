@@ -19,7 +19,7 @@ type attacher struct {
 	ignoreDuplicate bool
 	// intoClosed also attaches to closed collections, if the issuer may reopen them.
 	intoClosed bool
-	// named holds the kinds of change that are already authorized for the parent DIDs in the request.
+	// named holds the kinds of change that the issuer is already authorized to make to the collections that the request names.
 	named    didEffect
 	rses     []*filesAtRSE // in the order of the request
 	atRSEs   map[string]*filesAtRSE

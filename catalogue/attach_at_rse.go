@@ -7,11 +7,12 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// filesAtRSE contains the files that a command registers at one RSE.
+// filesAtRSE contains the files that an attach command also registers as replicas at one RSE.
 type filesAtRSE struct {
 	rse   string
 	files []*command.NewFile
-	// sizeless says for each file whether its size is missing. sized is set while every file has had its size.
+	// sizeless[i] is set if the request gave no size for files[i]. sized is set if the request gave a size the first
+	// time that it named each file.
 	sizeless []bool
 	sized    bool
 	indexes  map[did.FullName]int // indexes in files

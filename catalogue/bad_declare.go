@@ -38,7 +38,7 @@ func (t *badTarget) unknownMessage() string {
 	return "(" + t.scope + ", '" + t.name + "') Unknown replica"
 }
 
-// findTargets returns the replicas that a request names, each once, and the PFNs that belong to no RSE.
+// findTargets returns the replicas that a request names, each once. strange lists the PFNs that belong to no RSE.
 func findTargets(v kv.View, pfns []string, replicas []*command.ReplicaAt) (targets []badTarget, strange []string, err error) {
 	if len(pfns) > 0 && len(replicas) > 0 {
 		return nil, nil, command.Errorf(command.CodeInvalidType, "The replicas must be specified either as a list of PFNs (strings) or list of dicts")
@@ -194,8 +194,8 @@ func declareBad(edits *ReplicaEdits, t *badTarget, declaration did.BadReplica, f
 	return "", nil
 }
 
-// reportSuspicious stores a client's report that a replica is suspicious. Since kv.Level11, the report is marked
-// ByStranger if the account may not vouch for the replica.
+// reportSuspicious stores a client's report that a replica is suspicious. Since kv.Level11, the report gets ByStranger, and so
+// has no effect on the replica, if the account is not trusted at the RSE and owns neither the file nor its scope.
 func (e *ReplicaEdits) reportSuspicious(r EditedReplica, declaration did.BadReplica) error {
 	asks, err := kv.Reached(e.v, kv.Level11)
 	if asks {
@@ -207,8 +207,8 @@ func (e *ReplicaEdits) reportSuspicious(r EditedReplica, declaration did.BadRepl
 	return err
 }
 
-// Declare stores a declaration about a replica. It does not change the state. Unless the declaration has
-// ByStranger set, the replica is no longer verified.
+// Declare stores a declaration that a replica is bad, suspicious or unavailable, without changing the replica's state.
+// It also clears the replica's verification time, unless an untrusted account made the declaration (ByStranger).
 func (e *ReplicaEdits) Declare(r EditedReplica, declaration did.BadReplica) {
 	if r.Replica.Verified != 0 && !declaration.ByStranger {
 		r.Replica.Verified = 0

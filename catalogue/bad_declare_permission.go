@@ -6,8 +6,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// checkMayLose does not let a site's mover declare a replica bad if the file has never arrived at any RSE,
-// since kv.Level11. The file would count as lost, which ends its upload at any RSE.
+// checkMayLose refuses to let a site's mover declare a replica bad if the file has not arrived at any RSE yet, since
+// kv.Level11. The file would count as lost, which would also abort its uploads to other sites.
 func (e *ReplicaEdits) checkMayLose(r EditedReplica) error {
 	if d := r.file.d; r.Replica.IsPresent() || d.HasGoodCopy() || d.Lost || d.BadSince != 0 {
 		return nil

@@ -13,12 +13,13 @@ type badEdits struct {
 	list  []badEdit
 }
 
-// badEdit is a new declaration, or moves all declarations about a replica from one state to another.
+// badEdit is a pending change to the declarations that a replica is bad. It either adds a declaration, or moves all of
+// the replica's declarations from one state to another.
 type badEdit struct {
 	key      did.BadKey
 	rse      *rse.RSE
 	declared did.BadReplica
-	// renews is set if the declaration exists. It keeps its creation time and size.
+	// renews is set if the edit updates an existing declaration, which keeps its creation time and size.
 	renews   bool
 	from, to command.BadState
 }
@@ -44,7 +45,7 @@ func (e *badEdits) move(rse *rse.RSE, ref kv.Ref, from, to command.BadState) {
 
 // write stores the changes in order. An error is a failure of the store.
 func (e *badEdits) write(tx changes.Tx, at kv.Stamp) error {
-	// Most RSEs have no declaration in that state, so one lookup often covers many replicas.
+	// looked caches whether the last RSE has any declaration in a state. Most have none, so one lookup covers many replicas.
 	var looked struct {
 		rse   uint32
 		state command.BadState

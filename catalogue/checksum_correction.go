@@ -31,7 +31,8 @@ func (c *didChanges) planChecksumCorrection(d *changedDID, set map[string]string
 	return rest, err
 }
 
-// extractChecksum removes a key from metadata. It returns the key's checksum, or "" if that is absent or the known one.
+// extractChecksum deletes a key from set, and returns its value as a lower-case checksum. It returns "" if the key is
+// absent or the checksum equals known, and refuses a value that is not a checksum.
 func extractChecksum(set map[string]string, key string, digits int, known string) (string, error) {
 	value, given := set[key]
 	delete(set, key)

@@ -70,7 +70,8 @@ func (c *didChanges) storedParents(ref kv.Ref, visit func(kv.Ref) (bool, error))
 	return did.ScanParentRefs(c.v, ref, d, visit)
 }
 
-// storedChildren visits the collections in a container. It stops at the first file: datasets are in no cycle.
+// storedChildren visits the stored children of a collection for the cycle search. It stops at the first file, because a
+// collection with files is a dataset, and a dataset cannot be part of a cycle.
 func (c *didChanges) storedChildren(ref kv.Ref, visit func(kv.Ref) (bool, error)) error {
 	return did.ScanChildRefs(c.v, ref, func(child kv.Ref, t command.DIDType) (bool, error) {
 		if t == command.TypeFile {

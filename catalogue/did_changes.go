@@ -369,7 +369,7 @@ func (d *changedDID) putRecord(tx changes.Tx) {
 	did.Put(tx, d.ref, d.did)
 }
 
-// writeMetadata stores the metadata changes of a DID, after its events.
+// writeMetadata stores the metadata changes of a DID. Call it after the DID's MetaEvents total has been updated.
 func (c *didChanges) writeMetadata(tx changes.Tx, d *changedDID) error {
 	meta := d.meta.Entries()
 	if len(meta) == 0 {

@@ -8,7 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// checkEvents refuses a dataset with more events than fit into 64 bits.
+// checkEvents refuses the command if a dataset's sum of the metadata value "events" would not fit into 64 bits.
 func (c *didChanges) checkEvents() error {
 	for _, d := range c.order {
 		if d.events.IsZero() {
@@ -34,7 +34,7 @@ func (c *didChanges) checkEvents() error {
 	return nil
 }
 
-// setEvents applies metadata that changes the number of events in a file, also to the file's datasets.
+// setEvents applies metadata changes to a file, and adds the change in its "events" value to the sums of its datasets.
 func (c *didChanges) setEvents(d *changedDID, set []did.MetadataEntry) error {
 	before, err := c.eventsOf(d)
 	if err != nil {
@@ -72,7 +72,8 @@ func (c *didChanges) storedEvents(d *changedDID) (int64, error) {
 	return did.EventsIn(stored)
 }
 
-// storedMetadata reads the metadata of a DID only once. Large metadata costs as much work as several records.
+// storedMetadata returns the metadata that a DID had before the command, and caches it. Large metadata is charged to
+// the work limit as several records.
 func (c *didChanges) storedMetadata(d *changedDID) ([]did.MetadataEntry, error) {
 	if d.read || d.isNew {
 		return d.stored, nil

@@ -13,22 +13,22 @@ type didEffect uint8
 const (
 	effectCreate didEffect = 1 << iota
 	effectMetadata
-	// effectAttach adds to the contents of a collection or archive, or gives a file the PFNs of an archive.
+	// effectAttach adds a DID to a collection or an archive. It also applies to a file that is put into an archive,
+	// because the file's replica lists then show the archive's PFNs.
 	effectAttach
 	effectDetach
 )
 
-// scopeEffect is an effect on the DIDs of one scope.
+// scopeEffect is a kind of change to the DIDs of one scope. It is the key under which a granted permission is cached.
 type scopeEffect struct {
 	scope  uint32
 	effect didEffect
 }
 
 // authorizeChanges refuses the command if the issuer lacks the permission for one of the collected changes, since kv.Level10.
-// It does not matter how the command came to a DID: by its name, as a child, or through a path or an archive.
+// It checks every changed DID, whether the command names it, or reaches it as a child or through a path or an archive.
 //
-// Changes that follow from others need no permission: the events and the archive flag of a dataset, and the list
-// of the collections that contain a DID.
+// Derived changes need no permission: a dataset's sum of events and its archive flag, and a DID's list of parents.
 func (c *didChanges) authorizeChanges() error {
 	for _, d := range c.order {
 		var err error
@@ -64,7 +64,8 @@ func (c *didChanges) authorizeChanges() error {
 	return nil
 }
 
-// authorizeEffect checks one effect. The permission to create a DID includes its first metadata and contents.
+// authorizeEffect returns CodeAccessDenied unless the issuer may make one kind of change to a DID. The permission to
+// create a DID includes its first metadata and contents.
 func (c *didChanges) authorizeEffect(d *changedDID, effect didEffect) error {
 	key := scopeEffect{d.ref.Scope, effect}
 	if d.allowed&effect != 0 || d.isNew && effect != effectCreate || c.allowed[key] {
@@ -98,9 +99,8 @@ func (c *didChanges) authorizeEffect(d *changedDID, effect didEffect) error {
 		c.at.Issuer, name, actions[0].Name(), name.Scope)
 }
 
-// isSharedRoot reports whether a container is the shared root directory under which each account adds its
-// own, as in Rucio. Root must own its scope, and it must have no rule and no parent, so that no rule locks
-// the new contents.
+// isSharedRoot reports whether a container is a top-level directory to which every account may attach its own collections, as
+// in Rucio. The account root must own its scope. It must have no rule and no parent, so that no rule locks the new contents.
 func (c *didChanges) isSharedRoot(d *changedDID, scope string) (bool, error) {
 	if ofRoot, err := account.OwnsScope(c.v, account.Root, scope); err != nil || !ofRoot || d.did.Type != command.TypeContainer {
 		return false, err
@@ -112,7 +112,7 @@ func (c *didChanges) isSharedRoot(d *changedDID, scope string) (bool, error) {
 	return !ruled, err
 }
 
-// actionsFor returns the actions that allow an effect. One of them is enough.
+// actionsFor returns the actions that allow a kind of change. The permission for any one of them is enough.
 func (c *didChanges) actionsFor(effect didEffect) []account.Action {
 	switch {
 	case effect == effectCreate:

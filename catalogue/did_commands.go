@@ -169,8 +169,7 @@ func attachDIDs(tx changes.Tx, at kv.Stamp, c *command.AttachDIDs, named didEffe
 	return plan.write(tx)
 }
 
-// DetachDIDs executes command.DetachDIDs: it removes DIDs from a collection, all or none. A monotonic one
-// must not shrink.
+// DetachDIDs executes command.DetachDIDs: it removes DIDs from a collection, all or none. It refuses a monotonic collection.
 func DetachDIDs(tx changes.Tx, at kv.Stamp, c *command.DetachDIDs) ([]byte, error) {
 	if err := account.Authorize(tx, at.Issuer, account.ActionDetach, c.Scope, c.Name); err != nil {
 		return nil, err
@@ -376,7 +375,7 @@ func (c *didChanges) setMetadata(d *changedDID, m *command.DIDMetadata, recursiv
 // behaviour of SetMetadata.
 const maxRecursive = 10_000
 
-// deleteMetadata removes a key that belongs to the client.
+// deleteMetadata removes a user-defined metadata key from a DID.
 func (c *didChanges) deleteMetadata(d *changedDID, key string) error {
 	if did.IsReserved(key) || did.IsFixedMetadata(key) {
 		return command.Errorf(command.CodeUnsupportedOperation, "the metadata key '%s' cannot be deleted", key)

@@ -57,13 +57,13 @@ type didWork struct {
 	at    kv.Stamp
 	left  int
 	ended uint32
-	// level9 is set since kv.Level9, where DIDs share the command's limit and a lost file keeps its
-	// record.
+	// level9 is set since kv.Level9. From that level on, the command's limit is divided among the pending DIDs, and a
+	// lost file keeps its record.
 	level9 bool
 	// looks is the remaining number of datasets that the command may examine without removing the expired
 	// file from them.
 	looks int
-	// orphans are constituents that must be removed with their archive.
+	// orphans are files that existed only inside a removed archive, and so must be removed too.
 	orphans []kv.Ref
 	// endsEmptied is set if a closed dataset expires when its last file is removed.
 	endsEmptied bool

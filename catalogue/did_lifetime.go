@@ -37,8 +37,8 @@ func resurrectWindow(v kv.View) (int64, error) {
 	return durationSetting(v, SettingResurrectWindow, DefaultResurrectWindow)
 }
 
-// restoreCutoff returns the time up to which expired DIDs cannot be restored any more. Time 0 marks
-// collections that have been partly forgotten.
+// restoreCutoff returns the log time at or before which removed collections can no longer be restored. It is at least
+// 0, because that time marks the collections whose saved data is partly deleted.
 func restoreCutoff(now, window int64) int64 { return max(now-window, 0) }
 
 // LifetimeWork says which commands the leader must propose: IndexLifetimes, ExpireDIDs, ForgetExpired and
@@ -93,14 +93,14 @@ func LifetimesDue(v kv.View, now int64) (work LifetimeWork, err error) {
 // systemLifetimes is the stored name of the system key with the progress of IndexLifetimes.
 const systemLifetimes = "lifetimes"
 
-// LifetimesIndexed returns the key of the last metadata record that IndexLifetimes has read, and whether
-// that was the last one.
+// LifetimesIndexed returns the progress of IndexLifetimes: the key of the last metadata record that it has read, and
+// whether it has read all of them.
 func LifetimesIndexed(v kv.View) (last []byte, done bool, err error) {
 	return kv.IndexProgress(v, systemLifetimes)
 }
 
-// IndexLifetimes executes command.IndexLifetimes: it reads more metadata records and adds the expiry times
-// that were set before there was an index. Then it does the same for paths, collections and metadata. Only the
+// IndexLifetimes executes command.IndexLifetimes: it backfills the index of expiry times from the next batch of
+// metadata records. Once that index is complete, it backfills the indexes of paths, collections and metadata. Only the
 // cluster itself proposes it.
 func IndexLifetimes(tx changes.Tx, at kv.Stamp, c *command.IndexLifetimes) ([]byte, error) {
 	if err := requireClusterIssuer(at, "reads lifetimes into their index"); err != nil {
@@ -141,8 +141,8 @@ func IndexLifetimes(tx changes.Tx, at kv.Stamp, c *command.IndexLifetimes) ([]by
 	return nil, continueIndexing(tx, c.Limit-read)
 }
 
-// IndexQueue returns the numbers of the first chunk of new entries that IndexLifetimes has yet to move into the metadata
-// index, and of the chunk after the last one.
+// IndexQueue returns the range [head, end) of the numbers of the queued chunks of entries that IndexLifetimes has yet
+// to move into the metadata index.
 func IndexQueue(v kv.View) (head, end uint64, err error) {
 	q, err := metaindex.GetQueue(v)
 	return q.Head, q.End, err

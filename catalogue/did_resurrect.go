@@ -11,10 +11,9 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
-// ResurrectDIDs executes command.ResurrectDIDs: it restores collections that expired within the resurrect
-// window, all or none, as far as their contents and the collections above still exist. A DID that has
-// expired but has not been removed only loses its lifetime. ExpireDIDs continues the work. The result is a
-// command.ExpiredDIDs.
+// ResurrectDIDs executes command.ResurrectDIDs: it restores collections that expired within the resurrect window, all or none.
+// Each is reattached to those of its former children and parents that still exist. A DID that has expired but has not been
+// removed only loses its lifetime. Later ExpireDIDs commands finish large restores. The result is a command.ExpiredDIDs.
 func ResurrectDIDs(tx changes.Tx, at kv.Stamp, c *command.ResurrectDIDs) ([]byte, error) {
 	if err := account.Authorize(tx, at.Issuer, account.ActionResurrect); err != nil {
 		return nil, err
@@ -276,8 +275,9 @@ func (w *didWork) saveAttachment(row did.KeptAttachment, key []byte, t command.D
 	return err
 }
 
-// saveAttachmentInTrash lets a file return to a restored dataset when the file is restored from the trash, since kv.Level11.
-// A file that still exists needs that too, because a mover may be about to report its deletion.
+// saveAttachmentInTrash adds a restored dataset to the trash entries of one of its former files, since kv.Level11.
+// Restoring the file from the trash then reattaches it. This applies to a file that still exists too, because a mover
+// may be about to report its deletion.
 func (w *didWork) saveAttachmentInTrash(dataset kv.Ref, row did.KeptAttachment) error {
 	if reached, err := kv.Reached(w.tx, kv.Level11); err != nil || !reached || row.Attachment.Child != command.TypeFile {
 		return err
@@ -305,7 +305,7 @@ func (w *didWork) restoreAttachment(parent kv.Ref, p *did.DID, child kv.Ref, d *
 	return true, nil
 }
 
-// ancestorSearch checks whether a collection is above others, and remembers those that it is not above.
+// ancestorSearch checks whether the collection of is an ancestor of other collections. none caches the negative results.
 type ancestorSearch struct {
 	of   kv.Ref
 	work did.WorkLimit
@@ -379,8 +379,8 @@ func ForgetExpired(tx changes.Tx, at kv.Stamp, c *command.ForgetExpired) ([]byte
 	})
 }
 
-// markPartlyForgotten gives the rest of a partly forgotten collection the earliest possible expiry time, so that
-// it can never be restored.
+// markPartlyForgotten sets the removal time of an expired collection to 0 after a part of its saved data has been
+// deleted, so that the incomplete collection can never be restored.
 func (w *didWork) markPartlyForgotten(ref kv.Ref, e *did.Ended) {
 	w.tx.Delete(did.EndedAtKey(e.At, ref))
 	e.At = 0

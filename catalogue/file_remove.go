@@ -18,7 +18,8 @@ import (
 type fileStep struct {
 	// Gone is set if the file's record is deleted. Otherwise the file only leaves its datasets.
 	Gone bool
-	// endsEmptied is didWork.endsEmptied of the command that began the removal.
+	// endsEmptied is set if a closed dataset expires when this file, its last one, is removed. The command that began
+	// the removal decides that.
 	endsEmptied bool
 	// after is the last dataset examined. The next step resumes after it, because the file stays in some
 	// datasets.
@@ -32,7 +33,7 @@ const (
 	fileStepFormatEnding = 2
 )
 
-// AppendFileStep appends the record of a step, which ParseFileStep reads.
+// AppendFileStep appends the record of the progress of a file's removal, which ParseFileStep reads.
 func AppendFileStep(b []byte, s fileStep) []byte {
 	format := byte(fileStepFormat)
 	if s.endsEmptied {
@@ -45,7 +46,7 @@ func AppendFileStep(b []byte, s fileStep) []byte {
 	return kv.AppendRef(b, s.after)
 }
 
-// ParseFileStep decodes the record of a step.
+// ParseFileStep decodes the record of the progress of a file's removal.
 func ParseFileStep(b []byte) (s fileStep, err error) {
 	r := kv.NewRecordReader(b, fileStepFormatEnding)
 	s.endsEmptied = len(b) > 0 && b[0] == fileStepFormatEnding
@@ -177,7 +178,7 @@ func (w *didWork) leaveDatasets(ref kv.Ref, d *did.DID, after kv.Ref, all bool) 
 	return after, true, nil
 }
 
-// metadataPerChange is the number of bytes of rewritten metadata that count as one more change.
+// metadataPerChange is the number of bytes of rewritten metadata that count as one change against a command's limit.
 const metadataPerChange = 2 << 10
 
 // expireIfEmptied ends the lifetime of a closed dataset that has no files left, as Rucio removes one. A
@@ -200,8 +201,8 @@ func (w *didWork) expireIfEmptied(ref kv.Ref) error {
 	return nil
 }
 
-// removeFiles removes a file without replicas, and the constituents that only it contained, as far as the
-// command may.
+// removeFiles removes a file without replicas and, if it is an archive, the files that existed only inside it. Later
+// commands do the work that exceeds this command's limit.
 func (w *didWork) removeFiles(ref kv.Ref, d *did.DID) error {
 	if err := w.removeFile(ref, d); err != nil {
 		return err
@@ -223,7 +224,8 @@ func (w *didWork) removeFiles(ref kv.Ref, d *did.DID) error {
 	return nil
 }
 
-// removeFile removes one file, or as much of it as the command may. A lost file only leaves its datasets.
+// removeFile detaches a file from its datasets and deletes its record. If the command's limit is reached first, it
+// stores the progress for a later command. A lost file only leaves its datasets.
 func (w *didWork) removeFile(ref kv.Ref, d *did.DID) error {
 	_, out, err := w.leaveDatasets(ref, d, kv.Ref{}, true)
 	if err == nil && out && d.Archive && !w.keepsRecord(d) {
@@ -309,7 +311,7 @@ func (w *didWork) expireFileFrom(ref kv.Ref, d *did.DID, after kv.Ref) error {
 	return w.clearFileMetadata(ref, d)
 }
 
-// clearFileMetadata deletes the lifetime of an expired file and its metadata under the clients' own keys.
+// clearFileMetadata deletes the lifetime and the user-defined metadata of an expired file.
 func (w *didWork) clearFileMetadata(ref kv.Ref, d *did.DID) error {
 	meta, err := did.LoadMetadata(w.tx, ref, d)
 	if err != nil {

@@ -15,10 +15,12 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Since kv.Level11, a file can get other content. An administrator withdraws it, so that its copies can go to the trash.
-// Then one registration or restore replaces the content. The file has its metadata and datasets at all times.
+// Since kv.Level11, the content of a file can be replaced. An administrator first withdraws the file: rules release it,
+// so that its copies can go to the trash. Then one registration or restore replaces the content. The file keeps its
+// metadata and datasets throughout.
 
-// takeAvailability withdraws or reinstates a file if an administrator sets the metadata key availability. It returns the other keys.
+// takeAvailability handles an administrator's change of the metadata key "availability". WITHDRAWN releases the file
+// from its rules, so that its content can be replaced, and AVAILABLE undoes that. It returns the other keys.
 func (c *didChanges) takeAvailability(d *changedDID, set map[string]string) (rest map[string]string, err error) {
 	if set["availability"] == "" || d.did.Type != command.TypeFile {
 		return set, nil
@@ -54,7 +56,8 @@ func (c *didChanges) takeAvailability(d *changedDID, set map[string]string) (res
 	return rest, err
 }
 
-// IsReplaceable reports whether a file is withdrawn, and has only unlocked originals left. These need no trash.
+// IsReplaceable reports whether a file's content may be replaced now. The file must be withdrawn, and its only replicas must be
+// unlocked ones in folders that were catalogued in place. Such replicas are dropped without moving a file to the trash.
 func IsReplaceable(v kv.View, d *did.DID) (bool, error) {
 	if !d.Withdrawn || d.Availability() != did.Withdrawn {
 		return false, nil
@@ -72,7 +75,8 @@ func IsReplaceable(v kv.View, d *did.DID) (bool, error) {
 	return true, nil
 }
 
-// planReplacement gives a replaceable file the content of a registration, if an administrator registers its original again.
+// planReplacement plans to give a withdrawn file the size and checksums in f. It does so only if IsReplaceable is true,
+// and an administrator registers the file again at an RSE that has it.
 func (c *planCheck) planReplacement(p *plannedFile, f *command.NewFile) error {
 	if _, there := p.d.Replica(c.plan.rse.ID); !p.d.Withdrawn || !there || c.attached != nil {
 		return nil
@@ -89,7 +93,8 @@ func (c *planCheck) planReplacement(p *plannedFile, f *command.NewFile) error {
 	return names.CheckChecksums(f)
 }
 
-// ReplaceContent deletes the replicas of a replaceable file, whose record was former. The caller stores d, which has the new content.
+// ReplaceContent removes the replicas of a withdrawn file's old content, which the record former lists. d is the record
+// with the new content, which the caller stores.
 func ReplaceContent(tx changes.Tx, at kv.Stamp, ref kv.Ref, former, d *did.DID) error {
 	var dropped droppedReplicas
 	for _, r := range slices.Clone(former.Replicas) {

@@ -78,8 +78,8 @@ func validateGenesis(c *command.Genesis) error {
 	return account.ValidateIdentity(c.RootIdentity)
 }
 
-// RaiseFeatures executes command.RaiseFeatures: the rules of a feature level apply from this entry on. An
-// error without a code means that this program does not know the level and must stop.
+// RaiseFeatures executes command.RaiseFeatures: commands follow the behaviour of the new feature level from this entry
+// on. An error without a code means that this program does not know the level and must stop.
 func RaiseFeatures(tx changes.Tx, at kv.Stamp, c *command.RaiseFeatures) ([]byte, error) {
 	if at.Issuer != "" {
 		return nil, command.Errorf(command.CodeAccessDenied, "the feature level is raised by the cluster itself, not by %s", at.Issuer)

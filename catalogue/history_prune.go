@@ -22,8 +22,8 @@ const SettingHistory = "history"
 // DefaultHistory is the default value of SettingHistory.
 const DefaultHistory = 90 * 24 * time.Hour
 
-// looksPerRecord is the number of records that a command examines for each record that it adds. With two, a
-// table has at most about twice as many records as are young enough to stay.
+// looksPerRecord is the number of history records that a command examines for expiry per record that it adds. With two,
+// at most about half of a table's records are overdue for deletion.
 const looksPerRecord = 2
 
 func checkHistory(_, value string) error {

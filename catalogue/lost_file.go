@@ -54,8 +54,8 @@ func FilesToLose(v kv.View, now int64, limit int) ([]kv.Ref, error) {
 	return did.FirstTimes(v, kv.TableBadSince, now-grace, limit)
 }
 
-// followCopies keeps track of whether a file has a good copy, after a command has changed its replicas.
-// declared is set if the command has made one of them BAD. The caller stores d.
+// followCopies updates a file's BadSince and Lost fields after a command has changed its replicas, since kv.Level9. declared is
+// set if the command has made a replica BAD. If the file has a good copy again, it emits FileFound. The caller stores d.
 func followCopies(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID, declared bool) error {
 	good := d.HasGoodCopy()
 	if good && !d.Lost && d.BadSince == 0 || !good && (!declared || d.Lost || d.BadSince != 0) {
@@ -74,8 +74,8 @@ func followCopies(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID, declared b
 	return nil
 }
 
-// checkLost refuses a registration that cannot recover a lost file, that may give it different content, or
-// that would have no effect because a bad replica exists at the RSE. Below kv.Level9 it refuses nothing.
+// checkLost refuses two kinds of registration, since kv.Level9: one at an RSE where the file's replica is bad or about
+// to be deleted, and one of a lost file without a checksum that proves the same content.
 func (c *planCheck) checkLost(p *plannedFile, f *command.NewFile) error {
 	i, there := p.d.Replica(c.plan.rse.ID)
 	there = there && p.claim == nil
@@ -107,9 +107,8 @@ func (c *planCheck) mayRegisterAgain(f *command.NewFile, r *did.Replica, lost bo
 	}
 }
 
-// checkBadCopy refuses to register a file at an RSE where its replica is bad or about to be deleted.
-// Registering must not make that replica good: the request may predate the declaration, or come from an
-// old listing.
+// checkBadCopy refuses to register a file at an RSE where its replica is bad or about to be deleted. Registering must
+// not make that replica good: the request may predate the declaration that it is bad, or come from an old listing.
 func (c *planCheck) checkBadCopy(p *plannedFile, r *did.Replica, lost bool) error {
 	bad := lost || r.State == command.StateBad
 	if !bad {

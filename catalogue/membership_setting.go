@@ -13,7 +13,7 @@ const (
 	SettingPromoteAfter = "promote-after"
 	// SettingRemoveDeadAfter names the setting for the time that a member must be absent before it is removed.
 	SettingRemoveDeadAfter = "remove-dead-after"
-	// SettingMinQuorum is the number of voters below which no dead one is removed.
+	// SettingMinQuorum names the setting for the minimum number of voters that must remain after a dead one is removed.
 	SettingMinQuorum = "min-quorum"
 )
 

@@ -11,8 +11,8 @@ import (
 // systemPaths is the stored name of the system key with the progress of indexPaths.
 const systemPaths = "plain-paths"
 
-// PathsIndexed returns the key of the last path that indexPaths has read, and whether that was the last one. Below
-// kv.Level9 there is nothing to do.
+// PathsIndexed returns the progress of backfilling the index of normalized paths: the key of the last path read, and
+// whether all paths have been read. Below kv.Level9, done is always true.
 func PathsIndexed(v kv.View) (last []byte, done bool, err error) {
 	if reached, err := kv.Reached(v, kv.Level9); err != nil || !reached {
 		return nil, true, err
@@ -20,8 +20,8 @@ func PathsIndexed(v kv.View) (last []byte, done bool, err error) {
 	return kv.IndexProgress(v, systemPaths)
 }
 
-// indexPaths reads more paths of replicas, and adds to kv.TablePlainPath those that were written before there was that
-// index. It returns how many it has read.
+// indexPaths backfills the index of normalized paths (kv.TablePlainPath) from up to limit more replica paths. It
+// returns how many paths it has read.
 func indexPaths(tx kv.Writer, limit uint32) (read uint32, err error) {
 	last, done, err := PathsIndexed(tx)
 	if err != nil || done {

@@ -66,7 +66,8 @@ func planReplicas(v kv.View, at kv.Stamp, name string, files []*command.NewFile,
 	return plan, plan.applyLimits(at, needsRoom)
 }
 
-// checkBlocked refuses an operation for which an RSE is not available, unless the issuer may ignore that.
+// checkBlocked handles an operation for which the RSE is closed. It returns CodeRSEBlocked with the message format
+// refusal, unless ignore is set and the issuer may skip the availability check.
 func checkBlocked(v kv.View, at kv.Stamp, rse *rse.RSE, ignore bool, refusal string) error {
 	if ignore {
 		err := account.AuthorizeOn(v, at.Issuer, account.ActionSkipAvailability, rse, rse.Name)

@@ -29,7 +29,8 @@ func DeleteReplicas(tx changes.Tx, at kv.Stamp, c *command.DeleteReplicas) ([]by
 	return nil, deleteReplicas(tx, at, element, files, false)
 }
 
-// DeleteReaped is DeleteReplicas for the mover that has the leases of the replicas.
+// DeleteReaped removes replicas from the catalogue after a mover has deleted their files. Unlike in DeleteReplicas, a
+// mover of the RSE needs no further permission.
 func DeleteReaped(tx changes.Tx, at kv.Stamp, c *command.DeleteReplicas) error {
 	element, err := rse.GetShared(tx, c.Rse)
 	if err != nil {
@@ -122,8 +123,8 @@ func checkDeletion(v kv.View, at kv.Stamp, rse *rse.RSE, names []*command.Replic
 // handles, in addition to two for each named file. ExpireDIDs handles the rest.
 const removalWork = 1000
 
-// deleteReplicas deletes replicas that have been checked. An error is a failure of the store.
-// If the files are in the trash, their datasets stay, so that a restore can put them back.
+// deleteReplicas removes replicas that checkDeletion has accepted. An error is a failure of the store. If inTrash is
+// set, a closed dataset that becomes empty does not expire, so that a restore can put its files back.
 func deleteReplicas(tx changes.Tx, at kv.Stamp, element *rse.RSE, files []doomedFile, inTrash bool) error {
 	var dropped droppedReplicas
 	w, err := newDIDWork(tx, at, removalWork+2*len(files))

@@ -101,8 +101,8 @@ func (e *ReplicaEdits) Touch(r EditedReplica) {
 	e.markForWrite(r)
 }
 
-// ClearChanged removes the mark did.Replica.Changed. The replica keeps its version, so that the mover that
-// has read it can still declare it damaged.
+// ClearChanged removes the mark that the replica's file was modified after it arrived. The replica keeps its version,
+// so that the mover that has read it can still declare it damaged.
 func (e *ReplicaEdits) ClearChanged(r EditedReplica) {
 	if r.Replica.Changed {
 		r.Replica.Changed = false
@@ -124,8 +124,8 @@ func (r EditedReplica) mayBecome(state command.ReplicaState) bool {
 		r.Replica.State == command.StateAvailable || r.Replica.State == command.StateTemporarilyUnavailable
 }
 
-// SetState changes the state of a replica. One that is being deleted also becomes obsolete, and one that is
-// available has recovered from being bad.
+// SetState changes the state of a replica. BEING_DELETED also sets its tombstone to did.Obsolete, and AVAILABLE marks
+// its BAD declarations as recovered.
 func (e *ReplicaEdits) SetState(r EditedReplica, state command.ReplicaState) {
 	e.counters.Move(r.rse.ID, r.Replica.State, state, r.file.d.Bytes)
 	if state != r.Replica.State {

@@ -50,9 +50,9 @@ type fileNamed interface {
 	GetName() string
 }
 
-// checkVersions compares the versions of replicas at an RSE with the given ones. permitted returns the RSE
-// if the issuer may do to the replicas what the command does. It is called first, because the response
-// reveals versions.
+// checkVersions returns CodeVersionMismatch, with a list of the differences, unless each named replica has the given
+// version. Version 0 matches everything. permitted checks the issuer's permission for the command, and returns the RSE.
+// It runs before the comparison, because the refusal reveals versions.
 func checkVersions[F fileNamed](v kv.View, permitted func() (*rse.RSE, error), names []F, versions []uint64) error {
 	if len(versions) != len(names) {
 		return command.Errorf(command.CodeInvalidValue, "%d versions are named for %d replicas", len(versions), len(names))

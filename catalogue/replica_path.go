@@ -19,9 +19,9 @@ type pathCheck struct {
 	// taken maps the paths that the command has used so far to their files. Since kv.Level9, the paths are
 	// normalized.
 	taken map[string]kv.Ref
-	// overlaps are the RSEs whose paths the issuer may not use.
+	// overlaps are the other RSEs on the same storage at which the issuer is not trusted. It may not register their paths.
 	overlaps custody.Overlaps
-	// scopeSchema is the schema of lastScope: most commands have one scope.
+	// scopeSchema caches the name schema of lastScope, because most commands use only one scope.
 	lastScope   string
 	scopeSchema *names.Schema
 }
@@ -38,8 +38,8 @@ func (c *pathCheck) schemaIn(v kv.View, scope string) (*names.Schema, error) {
 	return c.scopeSchema, nil
 }
 
-// storedPath returns the path that is stored with the replica. At a deterministic RSE there is none, and a PFN
-// must only be the expected one.
+// storedPath validates the PFN of a new replica, and returns the path to store with it. At a deterministic RSE no path
+// is stored, and a given PFN must equal the computed one.
 func (c *pathCheck) storedPath(v kv.View, f *command.NewFile) (string, error) {
 	if c.rse.Deterministic {
 		if err := c.rse.CheckTemplatePath(f.Scope, f.Name); err != nil {
@@ -150,8 +150,8 @@ func (c *planCheck) needPFN(f *command.NewFile) error {
 	return nil
 }
 
-// path returns the path that a file asks for. If another file has it, path also returns that conflict,
-// which does not matter if the replica exists and keeps its own path. Below kv.Level8 it is an error.
+// path returns and reserves the path that a registration gives for a file. If another file has the path, conflict holds the
+// refusal. The caller ignores that conflict if the replica exists and keeps its own path. Below kv.Level8, err holds it too.
 func (c *planCheck) path(n namedFile) (path string, conflict, err error) {
 	path, err = c.paths.storedPath(c.v, n.file)
 	if err != nil || path == "" {
@@ -171,8 +171,8 @@ func (c *planCheck) path(n namedFile) (path string, conflict, err error) {
 	return path, conflict, err
 }
 
-// keepPath handles an existing replica for which the client names another path or none: it keeps its path.
-// Below kv.Level8 that is refused.
+// keepPath lets an existing replica keep its path has, although the client registers it with the path named, or with
+// none. Below kv.Level8, it refuses the registration instead.
 func (c *planCheck) keepPath(p *plannedFile, f *command.NewFile, has, named string) error {
 	keeps, err := kv.Reached(c.v, kv.Level8)
 	if err != nil {

@@ -17,15 +17,13 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// replicaPlan is the result of checking files that are registered at one RSE. Only the same command may
-// write before write.
+// replicaPlan holds the validated files that a command registers at one RSE. Its write method must run in the same command.
 type replicaPlan struct {
 	rse     *rse.RSE
 	account uint32
-	// needsRoom is set if only its free quota at the RSE permits the account to register the files.
+	// needsRoom is set if the account may register the files only because they fit into its free quota at the RSE.
 	needsRoom bool
-	// witness decides which files the issuing account may vouch for. bytes is the total size of the new
-	// replicas.
+	// witness decides for which files the catalogue trusts the issuing account. bytes is the total size of the new replicas.
 	witness custody.Witness
 	bytes   uint64
 	// files are in the order of their keys.
@@ -39,15 +37,15 @@ type plannedFile struct {
 	meta  []did.MetadataEntry
 	// isNew is set if the file becomes a DID, isKept if its replica already exists.
 	isNew, isKept bool
-	// vouches is set if the account may vouch for the file.
+	// vouches is set if the account is trusted at the RSE, or owns the file or its scope.
 	vouches bool
 	// pathKept is set if an existing replica keeps a path other than the given one.
 	pathKept bool
 	// item is the index of the file in the command.
 	item int
-	// claim is the unvouched replica that the new one replaces, or nil. adopts is set if the registration
-	// vouches for an adopted replica. lends is set if a stranger's rule may no longer make the replica
-	// deletable (did.Replica.Borrowed).
+	// claim is an untrusted account's replica that this registration replaces, or nil. adopts is set if the registration
+	// confirms a replica that was verified only by a forgeable checksum (did.Replica.Adopted). lends is set if the rule of the
+	// untrusted account that first registered the replica loses the right to make it deletable (did.Replica.Borrowed).
 	claim         *did.Replica
 	adopts, lends bool
 	// filled holds the missing checksums that the registration adds to an existing file.
@@ -166,7 +164,8 @@ type planCheck struct {
 	records  []did.DID
 	replicas []did.Replica
 	key      []byte
-	// reports is set if single files may be refused. Otherwise, skipped is the refusal of the first file that is left out.
+	// reports is set if the command reports refused files one by one instead of failing. Otherwise, skipped is the
+	// refusal of the first file that was skipped because its replica is bad.
 	reports bool
 	skipped error
 }
@@ -340,7 +339,7 @@ func (c *planCheck) insert(p *plannedFile, f *command.NewFile, path string) erro
 	return nil
 }
 
-// checkSum refuses more bytes than the counters of an RSE can hold.
+// checkSum refuses a registration whose total size would overflow the byte counters of the RSE.
 func (c *planCheck) checkSum() error {
 	counters, err := rse.GetCounters(c.v, c.plan.rse.ID)
 	if err != nil {

@@ -23,7 +23,7 @@ type refusals struct {
 	pathKept []uint32
 }
 
-// take collects a refusal. It returns any error that fails the whole command.
+// take records err and returns nil if err is the refusal of one item. It returns err if that is another error, or if r is nil.
 func (r *refusals) take(item int, err error) error {
 	if err == nil || r == nil {
 		return err

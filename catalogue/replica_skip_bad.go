@@ -7,7 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// kv.Level9 refused a whole registration because of one bad replica. kv.Level10 accepts the other files, as kv.Level8 did.
+// At kv.Level9, one bad replica fails a whole registration. At all other levels, the other files are registered.
 
 // badCopyError refuses to register a file where its replica is bad.
 type badCopyError struct{ error }

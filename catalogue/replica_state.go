@@ -127,7 +127,8 @@ func changePath(edits *ReplicaEdits, paths *pathCheck, r EditedReplica, scope, p
 	if err := paths.schema.CheckPath(path); err != nil {
 		return err
 	}
-	// A replica keeps its path even if another file has had the same one since before kv.Level9.
+	// An unchanged path needs no check. Another file may have the same normalized path, if both were registered below
+	// kv.Level9.
 	keeps := paths.schema.ComparesPlainPaths() && path == r.Replica.Path
 	if paths.rse.Deterministic || keeps {
 		return nil
@@ -185,7 +186,8 @@ func SetTombstones(tx changes.Tx, at kv.Stamp, c *command.SetTombstones) ([]byte
 	return nil, edits.Write(tx)
 }
 
-// tombstoneTimes returns the tombstones that a command names, or nil. Only admins may name them, since kv.Level10.
+// tombstoneTimes returns the explicit tombstone times in a command, one per replica, or nil if it has none. Only admins
+// may give such times, since kv.Level10.
 func tombstoneTimes(v kv.View, at kv.Stamp, c *command.SetTombstones) ([]int64, error) {
 	if len(c.Times) == 0 {
 		return nil, nil

@@ -10,8 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Verify records that a mover has read or written a whole replica and found it intact, since kv.Level10.
-// The replica gets a new version only if it was claimed or not available.
+// Verify records that a mover has read or written a whole replica and found it intact, since kv.Level10. The replica
+// gets a new version only if it was not available, or if no trusted account had vouched for it.
 func (e *ReplicaEdits) Verify(r EditedReplica, reading *custody.Reading) {
 	if r.Replica.State != command.StateAvailable || r.Replica.Claimant != 0 {
 		e.SetState(r, command.StateAvailable)
@@ -21,16 +21,16 @@ func (e *ReplicaEdits) Verify(r EditedReplica, reading *custody.Reading) {
 	e.markForWrite(r)
 }
 
-// noteVouched emits a ReplicaVouched event if an unvouched replica of a locked file has become usable as a
-// source, so that rules can copy from it.
-func noteVouched(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID, was, is *did.Replica) {
-	if was.Claimant != 0 && is.IsSource() && d.IsLocked() {
+// noteVouched emits a ReplicaVouched event if an untrusted account's replica of a locked file has just been confirmed,
+// so that rules can now copy from it.
+func noteVouched(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID, before, after *did.Replica) {
+	if before.Claimant != 0 && after.IsSource() && d.IsLocked() {
 		tx.Note(at, changes.Change{Kind: changes.ReplicaVouched, Ref: ref})
 	}
 }
 
-// vouch handles the registration of a known file by an account that may vouch for it. The new replica
-// replaces an unvouched one at the RSE, unless that was declared bad or a mover is deleting it.
+// vouch plans the registration of a known file by a trusted account or the file's owner. If an untrusted account has
+// registered a replica at the RSE, the new replica replaces it, unless it was declared bad or a mover is deleting it.
 func (c *planCheck) vouch(p *plannedFile, f *command.NewFile) error {
 	i, there := p.d.Replica(c.plan.rse.ID)
 	if !there {
@@ -43,7 +43,7 @@ func (c *planCheck) vouch(p *plannedFile, f *command.NewFile) error {
 		return nil
 	}
 	bad, err := did.IsDeclaredBad(c.v, r.RSE, p.ref)
-	// If rules lock the unvouched replica, its replacement must be present or being copied.
+	// If rules lock the untrusted account's replica, its replacement must be present or being copied.
 	suits := len(r.Locks) == 0 || f.State == 0 || command.LockOf(command.ReplicaState(f.State)) != command.LockStuck
 	if err == nil && !bad && !r.IsLeased() && suits {
 		claim := *r
@@ -69,7 +69,7 @@ func (c *planCheck) fill(p *plannedFile, f *command.NewFile) error {
 	return nil
 }
 
-// writeKept stores the changes that registering an existing replica again makes: vouching, borrowing and
+// writeKept stores the effects of registering an existing replica again: the trust in it, its saved tombstone, and
 // added checksums.
 func (p *plannedFile) writeKept(tx changes.Tx, element uint32) {
 	i, _ := p.d.Replica(element)
@@ -85,8 +85,8 @@ func (p *plannedFile) writeKept(tx changes.Tx, element uint32) {
 	}
 }
 
-// replaceClaim removes the replaced, unvouched replica from the counters and the path index, and moves its
-// locks to the new replica r. The rules did not create r, so it is marked Borrowed.
+// replaceClaim removes an untrusted account's replica from the counters and the path index, and moves its locks to the
+// new replica r. The rules did not create r, so it is marked Borrowed: their end will not make it deletable.
 func (p *plannedFile) replaceClaim(tx changes.Tx, at kv.Stamp, r *did.Replica, counters *rse.CounterChanges) error {
 	if r.Locks = p.claim.Locks; len(r.Locks) > 0 {
 		r.Borrowed, r.Returns, r.Tombstone = true, r.Tombstone, 0

@@ -11,8 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Programs keep options of their own in Rucio's configuration and read them again. Dapple keeps them too, but
-// none changes what apply does. Values that affect apply are cluster settings. Lists read kv.OptionSiteCache.
+// Some programs store their own options in Rucio's configuration and read them back. Dapple stores such options, but
+// none affects apply: values that do are cluster settings. Replica lists read kv.OptionSiteCache.
 
 const (
 	// MaxOptions is the maximum number of options of `/config`, in total and in one command. When a client reads one
@@ -97,12 +97,12 @@ func setOptions(tx changes.Tx, at kv.Stamp, options []*command.Setting) ([]byte,
 	return nil, nil
 }
 
-// ErrTooManyOptions returns the refusal of more than MaxOptions.
+// ErrTooManyOptions returns the error for a command that would exceed MaxOptions.
 func ErrTooManyOptions() error {
 	return command.Errorf(command.CodeInvalidValue, "the configuration has room for %d options: remove some first", MaxOptions)
 }
 
-// matchingOptions returns the names of the option with a name, or of all options of a section.
+// matchingOptions returns the stored option with a name or, if the name ends with a slash, all options of that section.
 func matchingOptions(kept []kv.Setting, name string) (all []kv.Setting) {
 	for _, o := range kept {
 		if o.Name == name || strings.HasSuffix(name, "/") && strings.HasPrefix(o.Name, name) {

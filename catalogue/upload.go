@@ -51,8 +51,8 @@ type Upload struct {
 // IsOf reports whether the replica is still the one that was registered with the upload.
 func (u *Upload) IsOf(r *did.Replica) bool { return r.Created <= u.at-uploadTime }
 
-// NeedsLock reports whether the replica will be deleted at the end of unlockedLifetime unless it gets a
-// rule: only free quota permitted its registration, and rules have at most borrowed it.
+// NeedsLock reports whether the replica will be deleted at the end of unlockedLifetime unless the uploader gets a rule
+// for it. That is so if only free quota permitted its registration, and no rule has removed its tombstone for good.
 func (u *Upload) NeedsLock(r *did.Replica) bool {
 	end := u.at - uploadTime + unlockedLifetime
 	return len(r.Locks) == 0 && r.Tombstone == end || r.Borrowed && r.Returns == end
@@ -82,7 +82,7 @@ func DueUploads(v kv.View, now int64, limit int) (due []Upload, err error) {
 // Forget removes an upload from the index.
 func (u *Upload) Forget(tx kv.Writer) { tx.Delete(uploadKey(u.at, u.RSE, u.File)) }
 
-// applyLimits applies the limits on the new replicas of a plan. needsRoom is the result of
+// applyLimits enforces the quota and the lifetime of the plan's new replicas. needsRoom is the result of
 // AuthorizeNewReplicas. If it is set, that function has already checked the quota.
 func (p *replicaPlan) applyLimits(at kv.Stamp, needsRoom bool) error {
 	if !needsRoom {
@@ -245,9 +245,9 @@ func (n *newStates) completesUpload(d *did.DID, uploader uint32, f *command.Repl
 	}
 }
 
-// checkUploaded refuses to complete an upload of other data than the catalogue knows. If the last good copy of the file has
-// been declared bad since the upload began, a checksum must prove it, as for a new replica of such a file.
-// Below kv.Level9, members do not know the command's checksum fields.
+// checkUploaded refuses to complete an upload whose checksum differs from the catalogue's. If the file's last good copy
+// has been declared bad since the upload began, the upload must have a checksum to compare. Below kv.Level9 nothing is
+// checked, because older members do not know the command's checksum fields.
 func checkUploaded(v kv.View, r EditedReplica, f *command.ReplicaChange) error {
 	arrives := r.Replica.IsUpload() && command.ReplicaState(f.State) == command.StateAvailable
 	if !arrives && f.Adler32 == "" && f.Md5 == "" {

@@ -23,23 +23,23 @@ const (
 // BadStates contains the letters of all states in ascending order.
 const BadStates = "BDLRST"
 
-// The beginnings of the reasons with which Dapple's own tools declare a replica bad. In a folder that was catalogued
-// in place, a mover replaces a file only after a declaration with another reason. The texts are stored, so they
-// must not change.
+// The prefixes of the reasons with which Dapple's own tools declare a replica bad. In a folder that was catalogued in
+// place, a mover overwrites a file only after a person's declaration, whose reason has none of these prefixes. The
+// texts are stored, so they must not change.
 const (
-	// ReasonReadTwice is for a mover that has found the file damaged.
+	// ReasonReadTwice begins the reason of a mover that has read the file twice and found it damaged.
 	ReasonReadTwice = "read twice by a mover: "
-	// ReasonReported is for the leader, after reports by clients.
+	// ReasonReported begins the leader's reason after clients have reported the replica as suspicious often enough.
 	ReasonReported = "reported "
-	// ReasonMissing is for a storage check, which has found no file.
+	// ReasonMissing begins the reason of a storage check that has found no file.
 	ReasonMissing = "missing from the storage"
-	// ReasonVerify is for dapple verify, which has found the file damaged, missing or unreadable.
+	// ReasonVerify begins the reason of dapple verify, which has found the file damaged, missing or unreadable.
 	ReasonVerify = "found by dapple verify: "
-	// ReasonReadOnce is for a mover that has found the file damaged, and has no proof yet.
+	// ReasonReadOnce begins the reason of a mover that has found the file damaged, but has not proven the damage yet.
 	ReasonReadOnce = "read by a mover: "
-	// ReasonOnlyCopy is for a damaged replica that is kept, because no other copy can be read.
+	// ReasonOnlyCopy begins the reason for a damaged replica that is kept because no other copy can be read.
 	ReasonOnlyCopy = "the only copy is damaged: "
-	// ReasonNotFound is for a mover that has found no file.
+	// ReasonNotFound begins the reason of a mover that has found no file.
 	ReasonNotFound = "a mover does not find the file"
 )
 

@@ -22,8 +22,8 @@ const (
 	CodeQueueFull Code = 5
 	// CodeTooLarge means that the command is larger than a log entry may be; nothing was done.
 	CodeTooLarge Code = 6
-	// CodeSessionUnknown means that the state machine does not know the session: it was closed by a later incarnation of
-	// the same node. Nothing was done by this copy of the command.
+	// CodeSessionUnknown means that the state machine does not know the proposer's session, because the same node has restarted
+	// and opened a new one. This proposal had no effect, but an earlier proposal of the same command may have had one.
 	CodeSessionUnknown Code = 7
 	// CodeStaleSequence means that the proposer had already acknowledged this command's result, so the
 	// duplicate was not executed.
@@ -45,7 +45,8 @@ const (
 	// CodeDiskLow means that disks of the cluster are nearly full and the command needs space. Nothing was
 	// done. A member of an earlier version responds to it with 500.
 	CodeDiskLow Code = 16
-	// CodeReplaced means that the peer's cluster was recovered from a member of the caller's, and has taken its place.
+	// CodeReplaced means that the caller's cluster is obsolete: the peer belongs to a cluster that was recovered from
+	// one of its members, and has replaced it.
 	CodeReplaced Code = 17
 )
 
@@ -130,7 +131,7 @@ const (
 // The change feed.
 const (
 	CodeChangesGone Code = 220 // the requested position has been trimmed from the feed
-	// 221 had another meaning in the first releases.
+	// Do not use 221: it had another meaning in the first releases.
 )
 
 // Rules, locks and limits.

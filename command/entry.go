@@ -9,8 +9,8 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// SessionID names a session: 16 random bytes of one node incarnation. The zero value is no session: such a command is
-// executed however often it arrives, which is right for TermStart, RegisterSession, Genesis and Digest alone.
+// SessionID names a session: 16 random bytes that a node chooses at each start. The zero value is no session, so the command is
+// executed each time that it arrives. Only TermStart, RegisterSession, Genesis and Digest may be sent without a session.
 type SessionID [16]byte
 
 // Command is one numbered command with its envelope.
@@ -29,7 +29,7 @@ type Command struct {
 	Payload []byte
 }
 
-// Entry is one entry of the log: commands that were proposed together, in order, and the time they are to be stamped with.
+// Entry is one entry of the log: commands that were proposed together, in order, and their timestamp.
 type Entry struct {
 	// Time is the leader's clock in microseconds since 1970-01-01 UTC. The state machine raises it if it
 	// is not later than that of the previous entry.

@@ -47,7 +47,7 @@ func (r *FieldReader) Take(n uint64) []byte {
 	return v
 }
 
-// Bytes reads bytes that follow their length.
+// Bytes reads a length, and then that many bytes.
 func (r *FieldReader) Bytes() []byte { return r.Take(r.Uvarint()) }
 
 // Count reads the length of a list whose items take at least size bytes each. A longer list than

@@ -30,7 +30,8 @@ func (t Type) Frees() bool {
 	return false
 }
 
-// Frees is Type.Frees for the command that c is or carries. Metadata that only ends or moves a lifetime frees space too.
+// Frees reports whether the leader appends c although disks are nearly full (see Type.Frees). For TypeOnce, the wrapped
+// command decides. A SetMetadata command that only sets lifetimes is accepted too, because it can free space.
 func (c *Command) Frees() bool {
 	t, payload := c.Type, c.Payload
 	if t == TypeOnce {

@@ -3,13 +3,14 @@ package command
 import "google.golang.org/protobuf/proto"
 
 const (
-	// ruleItems is the number of items charged for a DID that gets a rule, which may lock many files.
+	// ruleItems is the weight of a DID that gets a rule in the limit on items per request. A rule may lock many files.
 	ruleItems = 10
-	// keysPerItem is the number of metadata keys that count as one item.
+	// keysPerItem is the number of metadata keys that count as one item in the limit on items per request.
 	keysPerItem = 32
-	// rseItems is the number of items charged for each RSE of an import: each is checked separately.
+	// rseItems is the weight of an imported RSE in the limit on items per request. Each RSE is validated separately.
 	rseItems = 4
-	// keysPerAttribute is the number of keys charged for each RSE attribute: each has an event.
+	// keysPerAttribute is the number of metadata keys that one imported RSE attribute counts as, because each attribute
+	// emits an event.
 	keysPerAttribute = 4
 )
 
@@ -22,7 +23,7 @@ func Items(c proto.Message) int {
 	return max(n.named, n.collections, n.rules*ruleItems, (n.keys+keysPerItem-1)/keysPerItem)
 }
 
-// itemCounts are the items of a command by kind.
+// itemCounts counts the items of a command by kind, for the limit on items per request.
 type itemCounts struct {
 	named       int // files, replicas, children, DIDs, PFNs, jobs; all that an import names
 	collections int // collections that are created or attached to

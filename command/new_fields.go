@@ -2,9 +2,8 @@ package command
 
 import "google.golang.org/protobuf/reflect/protoreflect"
 
-// newFields are the fields that commands got after their release, with the feature level from which on
-// every member knows them. An older member stops at a payload that has one, so the leader refuses it below
-// that level.
+// newFields maps each field that was added to a released command to the feature level from which every member knows it.
+// An older member would stop at a payload with such a field, so the leader refuses the command below that level.
 var newFields = map[protoreflect.FullName]uint64{
 	"dapple.command.AttachDIDs.into_closed": 9,
 	"dapple.command.UpdateRule.created_at":  9,
@@ -25,12 +24,13 @@ var newFields = map[protoreflect.FullName]uint64{
 	"dapple.command.ReportTrash.unmoved": 11,
 }
 
-// FieldFeatures returns the feature level from which on every member knows a field of a command, or 0 if it
-// is as old as the command.
+// FieldFeatures returns the feature level from which every member knows a field of a command, or 0 if the command
+// always had it.
 func FieldFeatures(field protoreflect.FullName) uint64 { return newFields[field] }
 
-// omittedFields are new fields that a command can do without, also in its messages. An older member ignores such a field when
-// it applies a command, but refuses the command while it leads. So nodes leave the field out below that level.
+// omittedFields maps optional new fields, including those of nested messages, to the feature level from which every
+// member knows them. An older member ignores such a field when it applies a command, but refuses the command if it is
+// the leader. So nodes omit the field below that level.
 var omittedFields = map[protoreflect.FullName]uint64{
 	"dapple.command.ReplicaChange.adler32": 9,
 	"dapple.command.ReplicaChange.md5":     9,
@@ -39,12 +39,12 @@ var omittedFields = map[protoreflect.FullName]uint64{
 	"dapple.command.AddIdentity.proved":    10,
 	"dapple.command.JobReport.adler32":     10,
 	"dapple.command.JobReport.md5":         10,
-	// An older cluster gives jobs to every mover.
+	// Without this field, the leader assumes that the mover can do every job.
 	"dapple.command.LeaseTransfers.mover": 9,
 	"dapple.command.LeaseDeletions.mover": 9,
 }
 
-// LeaveOutNewer removes the fields of omittedFields from a command that some member may not know at a feature level.
+// LeaveOutNewer clears the optional fields of a command that some members of a cluster at the given feature level may not know.
 func LeaveOutNewer(c protoreflect.Message, level uint64) {
 	c.Range(func(field protoreflect.FieldDescriptor, value protoreflect.Value) bool {
 		switch {

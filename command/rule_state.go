@@ -4,8 +4,8 @@ package command
 // catalogue stores them.
 type RuleState byte
 
-// The states of a rule. A suspended rule keeps its locks and does not follow its DID; one that
-// waits for approval or injection has no locks yet.
+// The states of a rule. A suspended rule keeps its locks, but does not lock files that are added to its DID. A rule
+// that waits for approval or for its delayed start has no locks yet.
 const (
 	RuleOK              RuleState = 'O'
 	RuleReplicating     RuleState = 'R'

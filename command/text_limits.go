@@ -11,12 +11,12 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 )
 
-// textLimits has the length of the longest text of every field in characters. A field is named alone, or with
-// its message where the same name stands for something else. One text may be stored for each of 10,000 items,
-// so a new field gets the lowest limit that serves it.
+// textLimits lists the maximum length, in characters, of every text field of the commands. A field is listed by its
+// name, or as Message.field if other messages use the name differently. A command may store one text for each of 10,000
+// items, so give a new field the lowest limit that is enough.
 //
-// The limits apply to clients and nodes alike. Since kv.Level9, apply checks them too, so they may
-// only be changed with a feature level.
+// The limits apply to clients and nodes alike. Since kv.Level9, apply checks them too, so they may only be changed with
+// a feature level.
 var textLimits = []struct {
 	longest int
 	fields  string
@@ -63,10 +63,10 @@ type textField struct {
 	message *Texts
 }
 
-// TextsOf returns the limits of a message of the commands.
+// TextsOf returns the checker of text lengths for one of this package's protobuf messages.
 func TextsOf(message protoreflect.MessageDescriptor) *Texts { return allTexts()[message.FullName()] }
 
-// allTexts has the limits of every message. It never changes.
+// allTexts returns the checkers of text lengths for all messages, by name. The map is built once and never changes.
 var allTexts = sync.OnceValue(func() map[protoreflect.FullName]*Texts {
 	all := map[protoreflect.FullName]*Texts{}
 	protoregistry.GlobalFiles.RangeFilesByPackage("dapple.command", func(f protoreflect.FileDescriptor) bool {

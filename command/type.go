@@ -10,13 +10,13 @@ const (
 	// TypeTermStart is the first command of a leader's term. It changes nothing but the log time: once it is applied, the
 	// leader's state holds everything that was committed in earlier terms.
 	TypeTermStart Type = 1
-	// TypeRegisterSession opens the session of a node incarnation and closes earlier ones of the same node name.
+	// TypeRegisterSession opens a session for a node that has started, and closes the earlier sessions of the same node name.
 	TypeRegisterSession Type = 2
 	// TypeGenesis makes the empty catalogue of a new cluster: its id, the account root and the first signing key.
 	TypeGenesis Type = 3
-	// TypeDigest makes every node digest its state as of this entry.
+	// TypeDigest makes every node compute a checksum of its state as of this entry.
 	TypeDigest Type = 4
-	// TypeOnce carries another command that takes effect once for all requests with the same key.
+	// TypeOnce wraps another command, which takes effect only once for all requests with the same idempotency key.
 	TypeOnce Type = 5
 	// TypeTrimChanges drops the oldest part of the change feed.
 	TypeTrimChanges Type = 7
@@ -43,7 +43,7 @@ const (
 	TypeUseJoinToken Type = 24
 	// TypeSetPassword changes the password of an identity.
 	TypeSetPassword Type = 25
-	// TypeRotateSigningKey and TypeDeleteSigningKey change the keys that sign tokens, as root asks for it.
+	// TypeRotateSigningKey and TypeDeleteSigningKey add and delete the keys that sign tokens, at root's request.
 	TypeRotateSigningKey Type = 26
 	TypeDeleteSigningKey Type = 27
 
@@ -94,7 +94,8 @@ const (
 	// TypeLoseFiles declares files lost whose last copy has been bad for the grace time. Only the leader
 	// proposes it.
 	TypeLoseFiles Type = 83
-	// TypeDeclareDamaged is DeclareBad for movers, who have read the file, and for the leader.
+	// TypeDeclareDamaged declares a replica bad automatically. A mover proposes it after reading a damaged file, and
+	// the leader after enough reports from clients.
 	TypeDeclareDamaged Type = 87
 	// TypeVerifyReplicas reports replicas that a mover has read and found intact.
 	TypeVerifyReplicas Type = 180
@@ -114,7 +115,7 @@ const (
 	TypeSetAccountLimit    Type = 120
 	TypeDeleteAccountLimit Type = 121
 
-	// Movers copy files, reapers delete them. Both hold leases on their jobs.
+	// The commands with which movers lease copies and deletions, renew the leases, and report the results.
 	TypeLeaseTransfers  Type = 130
 	TypeReportTransfers Type = 131
 	TypeLeaseDeletions  Type = 132
@@ -165,7 +166,7 @@ func typeName(t Type) (string, bool) {
 	return "", false
 }
 
-// Features returns the feature level from which on every member of a cluster knows the command. Below that level the
+// Features returns the feature level from which every member of a cluster knows the command. Below that level, the
 // command must not be proposed: an older member stops at a number that it does not know.
 func (t Type) Features() uint64 {
 	for _, row := range types {

@@ -70,7 +70,7 @@ type Account struct {
 
 const accountFormat = 1
 
-// AppendRecord appends the record of an account, which ParseRecord reads. The key has the name.
+// AppendRecord appends the record of an account, which ParseRecord reads. The name is stored in the key instead.
 func AppendRecord(b []byte, a *Account) []byte {
 	b = append(b, accountFormat)
 	b = binary.AppendUvarint(b, uint64(a.ID))
@@ -113,7 +113,7 @@ func Find(v kv.View, name string) (*Account, bool, error) {
 	return a, err == nil, err
 }
 
-// GetActive returns an account that may act. Any other is CodeAccountNotFound.
+// GetActive returns an account, or CodeAccountNotFound if it is missing, suspended or deleted.
 func GetActive(v kv.View, name string) (*Account, error) {
 	a, found, err := Find(v, name)
 	if err != nil {
@@ -144,7 +144,7 @@ func putAccount(tx changes.Tx, a *Account) {
 	tx.Put(kv.IDKey(kv.TableAccountID, a.ID), []byte(a.Name))
 }
 
-// Create stores a new account and notes its event.
+// Create stores a new account and adds its event to the change feed.
 func Create(tx changes.Tx, at kv.Stamp, a *Account) {
 	a.Revision = tx.Note(at, changes.Change{Kind: changes.AccountAdded, Ref: kv.Ref{Name: a.Name}, Type: a.Type.String()})
 	putAccount(tx, a)

@@ -97,7 +97,7 @@ func (a *Account) setStatus(text string, now int64) error {
 	return nil
 }
 
-// checkAccountChanges checks the given values and returns the name of the property that a refusal mentions.
+// checkAccountChanges validates the e-mail address, and returns the name of the changed property for an access error's message.
 func checkAccountChanges(c *command.UpdateAccount) (string, error) {
 	property := "properties"
 	if c.Email != nil {

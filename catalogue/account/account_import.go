@@ -8,8 +8,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Import creates the account in an import document, or updates the fields that the document sets. It may refuse
-// after it has written.
+// Import creates the account in an import document, or updates the fields that the document sets. It may return a
+// refusal after it has written, so the caller must then roll back.
 func Import(tx changes.Tx, at kv.Stamp, c *command.UpdateAccount) error {
 	a, found, err := Find(tx, c.Name)
 	if err != nil {

@@ -6,12 +6,12 @@ import "github.com/dapple-catalogue/dapple/catalogue/kv"
 type Action = *action
 
 type action struct {
-	// name identifies the action in settings and to users. It is Rucio's where Rucio has the action.
+	// name identifies the action in settings and to users. If Rucio has the action, this is Rucio's name for it.
 	name  string
 	about About
 	// permission applies unless a setting overrides it. To change it, use permissionSince with a new feature level.
 	permission *permission
-	// refusal is the format of the error message: %[1]s is the account, and the objects follow.
+	// refusal is the format of the access error's message: %[1]s is the account, and the names of the action's targets follow.
 	refusal string
 	// since is the feature level that introduced the action. Below it, only root may perform the action, and it has no setting.
 	since uint64
@@ -48,8 +48,8 @@ func fixedAction(permission *permission, refusal string) Action {
 	return &action{permission: permission, refusal: refusal}
 }
 
-// The actions. Authorize takes the objects that an action's refusal message names, or those in the comment
-// after the action. For an action on a rule, the object is the rule's account.
+// The actions. With each, pass Authorize the names that its error message formats, or else those in the comment at the
+// end of its line. For an action on a rule, pass the rule's account.
 var (
 	ActionAddAccount             = settableAction("add_account", 0, onlyRoot, "Account %[1]s can not add account. ")
 	ActionDeleteAccount          = settableAction("del_account", 0, onlyRoot, "Account %[1]s can not delete account. ")
@@ -119,7 +119,8 @@ var (
 var (
 	// ActionMove is the work of a mover at an RSE. Check it with MayMove or rse.AuthorizeMover, which also accept ActionOperate.
 	ActionMove = settableActionSince(kv.Level10, "move_files", AboutRSE, mustParse("listed:"+AttributeMoverAccounts), "Account %[1]s can not move files at %[2]s. ")
-	// ActionVouch lets an account vouch for replicas, as the owners of files, administrators and movers always may.
+	// ActionVouch makes an account trusted at an RSE: the catalogue believes it when it says that a replica is there.
+	// Administrators, the RSE's movers and the owner of the file need no such permission.
 	ActionVouch = settableActionSince(kv.Level10, "vouch_for_replicas", AboutRSE, admins, "Account %[1]s can not vouch for replicas at %[2]s. ")
 	// ActionBackUp reads the whole state, including the signing keys. Check it with AuthorizeBackup.
 	ActionBackUp = settableActionSince(kv.Level10, "back_up", 0, onlyRoot, "Account %[1]s can not back up the catalogue. ")

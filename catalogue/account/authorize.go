@@ -42,14 +42,15 @@ func AuthorizeOn(v kv.View, issuer string, action Action, object Object, objects
 	return err
 }
 
-// AuthorizeNew is like AuthorizeOn, for new files at an RSE. needsRoom is true if the issuer may register them
-// only because it has the quota for them.
+// AuthorizeNew is like AuthorizeOn, for new files at an RSE. needsRoom is true if the issuer may register the files
+// only because they fit into its free quota.
 func AuthorizeNew(v kv.View, issuer string, action Action, files Files, rse string) (needsRoom bool, err error) {
 	allowedBy, err := authorize(v, issuer, action, files, []string{rse})
 	return allowedBy != nil && allowedBy.quotaConditions() > 0, err
 }
 
-// authorize returns the alternative that allows an action, or the refusal. For root, both are nil.
+// authorize returns the alternative (the "or" branch) of the action's permission that allows the request, or
+// CodeAccessDenied. For root, both results are nil.
 func authorize(v kv.View, issuer string, action Action, object Object, objects []string) (*alternative, error) {
 	if issuer == Root {
 		return nil, nil
@@ -68,8 +69,8 @@ func authorize(v kv.View, issuer string, action Action, object Object, objects [
 	return nil, command.Errorf(command.CodeAccessDenied, action.refusal, args...)
 }
 
-// findAllowing returns the alternative of an action's permission that allows a request, or nil. For a mover's
-// work, it also tries ActionMove.
+// findAllowing returns the alternative (the "or" branch) of an action's permission that allows a request, or nil. For
+// an action that movers need, it also tries the permission of ActionMove.
 func findAllowing(q *accessRequest, action Action) (*alternative, error) {
 	if inactive, err := isInactive(q.v, q.account); err != nil || inactive {
 		return nil, err

@@ -58,8 +58,8 @@ func PutAnswer(tx changes.Tx, account string, key []byte, a Answer) error {
 	return nil
 }
 
-// ForgetAnswers removes a few expired answers. from is a log time before which no stored answer expires;
-// the result is the next such time. If from is later than now, it reads nothing.
+// ForgetAnswers deletes a few expired responses to requests with an idempotency key. from is a lower bound on the expiry times
+// of all stored responses, and the result is the new bound. If from is later than now, ForgetAnswers reads nothing.
 func ForgetAnswers(tx changes.Tx, from, now int64) (int64, error) {
 	if from > now {
 		return from, nil
@@ -87,7 +87,7 @@ func ForgetAnswers(tx changes.Tx, from, now int64) (int64, error) {
 	return from, nil
 }
 
-// nextExpiry returns when the first answer expires at from or later, or math.MaxInt64 if there is none.
+// nextExpiry returns the earliest expiry time of a stored response that is at least from, or math.MaxInt64 if there is none.
 func nextExpiry(v kv.View, from int64) (next int64, err error) {
 	next = math.MaxInt64
 	err = v.Scan(answerExpiryPrefix(from), kv.PrefixEnd([]byte{kv.TableAnswerExpiry}), func(key, _ []byte) (bool, error) {

@@ -64,7 +64,8 @@ type Identity struct {
 	Email   string
 	// PasswordHash is in PHC string format, or "" if the type has no password.
 	PasswordHash string
-	// selfChosen marks a user name that an ordinary account has added to itself, since kv.Level10.
+	// selfChosen is set, since kv.Level10, if an unprivileged account added this user name to itself, and so knows its
+	// password.
 	selfChosen bool
 }
 

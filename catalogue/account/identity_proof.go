@@ -5,9 +5,10 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// authorizeGrant refuses a grant that changes how another user logs in, since kv.Level10. An issuer that is not
-// entrusted with identities may grant only its own account. It must prove the identity if that exists already,
-// or if the grant is the default. present is nil for a new identity.
+// authorizeGrant refuses to let an identity act as an account if that could change how another user logs in, since
+// kv.Level10. An issuer that does not administer identities (see IsEntrusted) may add an identity only to its own
+// account. It must show the identity's password or certificate if the identity exists, or if the account becomes its
+// default. present is the stored identity, or nil for a new one.
 func authorizeGrant(v kv.View, issuer string, t IdentityType, present *Identity, c *command.AddIdentity) error {
 	proved := c.Proved
 	if t == IdentityUserpass {
@@ -31,9 +32,9 @@ func authorizeGrant(v kv.View, issuer string, t IdentityType, present *Identity,
 	}
 }
 
-// CheckImportedLogins checks the user names that an import document grants without a password. It records a
-// mistake if an account for which the document does not list the name may have chosen the name and its
-// password. That account could then log in to the imported account. It checks nothing below kv.Level10.
+// CheckImportedLogins checks the user names that an import document lists without a password. Such a name may already belong to
+// another account, which chose the password and could then log in to the imported account. CheckImportedLogins records that as
+// a mistake, unless the document lists the name for both accounts. It checks nothing below kv.Level10.
 func CheckImportedLogins(v kv.View, identities []*command.AddIdentity, mistakes *command.Mistakes) error {
 	if checks, err := kv.Reached(v, kv.Level10); err != nil || !checks {
 		return err
@@ -74,8 +75,8 @@ func CheckImportedLogins(v kv.View, identities []*command.AddIdentity, mistakes 
 	return nil
 }
 
-// isSelfChosenBy reports whether an identity that the issuer adds counts as self-chosen: the issuer is not
-// entrusted with identities. It is always false below kv.Level10.
+// isSelfChosenBy reports whether the issuer acts as an ordinary user, rather than as an administrator of identities,
+// when it adds an identity to the account granted. It is always false below kv.Level10.
 func isSelfChosenBy(v kv.View, issuer, granted string) (bool, error) {
 	if marks, err := kv.Reached(v, kv.Level10); err != nil || !marks {
 		return false, err
@@ -89,8 +90,9 @@ func errSelfChosen(name string) error {
 		"to this account: choose another user name, or give its password", name)
 }
 
-// mayBeSelfChosen reports whether the account holder may have chosen a user name itself. A name from before
-// kv.Level10 has no mark, so it counts if holder is an ordinary account that may add identities to itself.
+// mayBeSelfChosen reports whether the account named holder may have created one of its user names itself, password
+// included. Names from below kv.Level10 do not record their creator, so it also returns true if that account is
+// unprivileged and may add identities to itself.
 func mayBeSelfChosen(v kv.View, name, holder string) (bool, error) {
 	if i, found, err := findIdentity(v, IdentityUserpass, name); err != nil || found && i.selfChosen {
 		return err == nil, err
@@ -99,14 +101,15 @@ func mayBeSelfChosen(v kv.View, name, holder string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	// May would ignore a suspended account, which still knows the password.
+	// Evaluate the permission directly: the function May returns false for a suspended account, which still knows the password.
 	if allowedBy, err := p.findAlternative(&accessRequest{v: v, account: holder, objects: []string{holder}}); err != nil || allowedBy == nil {
 		return false, err
 	}
 	return isSelfChosenBy(v, holder, holder)
 }
 
-// checkNotSelfChosen refuses a user name that its holder may have chosen.
+// checkNotSelfChosen refuses to import a user name that the existing account holder may have created itself. That
+// account would know the password, and could log in to the imported account.
 func checkNotSelfChosen(v kv.View, name, holder string) error {
 	if chosen, err := mayBeSelfChosen(v, name, holder); err != nil || !chosen {
 		return err

@@ -27,7 +27,7 @@ const (
 	maxServerID        = 255
 )
 
-// JoinToken is the stored part of a token.
+// JoinToken is the stored record of a token that lets one node join the cluster. It does not contain the token itself.
 type JoinToken struct {
 	expires int64  // log time
 	server  string // the server that has used it, or ""

@@ -37,7 +37,8 @@ type condition struct {
 
 // conditionKind describes a keyword of the permission language, such as "owner" or "attribute".
 type conditionKind struct {
-	// asks holds kinds of object, or 0. The condition is valid only for an action on at least one of these kinds.
+	// asks is the set of object kinds that the condition examines, or 0 for none. The condition is valid only for an
+	// action on at least one of these kinds.
 	asks About
 	// hasArgument is set if the keyword is followed by a colon and an argument.
 	hasArgument bool
@@ -100,7 +101,8 @@ func parsePermission(text string) (*permission, error) {
 	return p, nil
 }
 
-// quotaConditions returns the number of "room" conditions. An alternative with one allows less, so it is tried last.
+// quotaConditions returns the number of "room" conditions, which require free quota. An alternative with such a
+// condition grants less than the others, so it is tried last.
 func (a alternative) quotaConditions() (n int) {
 	for _, c := range a.allOf {
 		if c.text == "room" {
@@ -141,7 +143,7 @@ func customPermission(text string, holds func(*accessRequest, condition) (bool, 
 	return &permission{text: text, anyOf: []alternative{{text, []condition{{conditionKind: &conditionKind{holds: holds}}}}}}
 }
 
-// permissionSince returns a permission that replaces before from a feature level on.
+// permissionSince returns a permission that has the text now from a feature level on, and equals before below that level.
 func permissionSince(level uint64, now string, before *permission) *permission {
 	p := mustParse(now)
 	p.since, p.before = level, before

@@ -9,10 +9,9 @@ import (
 // Name returns the name of the action in settings.
 func (a *action) Name() string { return a.name }
 
-// IsEntrusted reports whether an account is an admin, or may perform an action because an administrator gave it
-// an attribute or put it on a list. Conditions that any account can meet, such as "self", "owner" and "anyone",
-// do not count. A command must not let an account that is not entrusted act on other accounts through the
-// command's other fields.
+// IsEntrusted reports whether an account is an admin, or may perform an action because an administrator gave it an
+// attribute or put it on a list. Conditions that any account can meet, such as "self", "owner" and "anyone", do not
+// count. Commands call it before they let the issuer act for, or on, another account.
 func IsEntrusted(v kv.View, account string, action Action, object Object, objects ...string) (bool, error) {
 	if admin, err := IsAdmin(v, account); err != nil || admin {
 		return admin, err

@@ -12,7 +12,7 @@ import (
 const (
 	// SettingPermission is the prefix of the settings that hold permissions. The action's name follows it.
 	SettingPermission = "permission/"
-	// SettingPolicy is the setting that names one of the policies.
+	// SettingPolicy is the setting that selects a built-in set of permissions, such as "atlas".
 	SettingPolicy = SettingPermission + namedPolicy
 	namedPolicy   = "policy"
 )

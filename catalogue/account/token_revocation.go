@@ -85,8 +85,8 @@ func parseTime(name string, b []byte) (int64, error) {
 // expiredAtRevocation is the number of revocations that one command examines to delete expired ones.
 const expiredAtRevocation = 64
 
-// expiredTokens returns the keys of revocations whose tokens have expired. Since kv.Level8, it examines only a
-// few revocations after id. Ids are random, so every revocation is examined eventually.
+// expiredTokens returns the keys of revocations whose tokens have expired. Since kv.Level8, it examines only the few
+// revocations that sort after id. Ids are random, so every revocation is examined eventually.
 func expiredTokens(v kv.View, id string, now int64) ([][]byte, error) {
 	bounded, err := kv.Reached(v, kv.Level8)
 	if err != nil {

@@ -90,10 +90,10 @@ func KindNames() []string {
 type Change struct {
 	Kind Kind
 	RSE  string
-	// Old and New are the values before and after the event: state letters, OPEN and CLOSED for collections, or as
-	// the kind's comment says.
+	// Old and New are the values before and after the event: the letters of states, OPEN or CLOSED for a collection, or
+	// the values that the comment on the event's Kind names.
 	Old, New string
-	// DID is the type of the DID, or of the attached one.
+	// DID is the type of the DID that the event is about. For an attachment, it is the type of the child.
 	DID command.DIDType
 	// Bytes, Adler32 and MD5 are those of a new file.
 	Bytes        uint64
@@ -104,7 +104,7 @@ type Change struct {
 	Type string
 	// Key and Value are a metadata entry or an attribute. Value is JSON, or "" if the key has been removed.
 	Key, Value string
-	// Path and Tombstone are those of a replica. Path is also that of a quarantined file, or a PFN.
+	// Path and Tombstone describe a replica. Path may also be the path of a quarantined file, or a PFN.
 	Path      string
 	Tombstone int64
 
@@ -119,7 +119,7 @@ type Change struct {
 
 // Event is a Change as it is read back, with names instead of numbers.
 type Event struct {
-	// Revision is the event's own, Index that of the log entry, and Time the log time in microseconds.
+	// Revision is the event's position in the feed, Index the index of its log entry, and Time the log time in microseconds.
 	Revision, Index uint64
 	Time            int64
 	// Account is the account that made the change, or "" for the cluster itself.
@@ -134,7 +134,7 @@ func EdgeChange(kind Kind, parent, child kv.Ref, t command.DIDType) Change {
 	return Change{Kind: kind, Ref: parent, child: child, DID: t}
 }
 
-// BadChange returns the event of a declaration about a replica. A state of 0 is none.
+// BadChange returns the event for a declaration about a replica that moves from one state to another. 0 stands for no state.
 func BadChange(kind Kind, ref kv.Ref, rse string, from, to command.BadState) Change {
 	return Change{Kind: kind, Ref: ref, RSE: rse, Old: StateText(byte(from)), New: StateText(byte(to))}
 }
@@ -149,7 +149,7 @@ func StateText(letter byte) string {
 	return stateLetters[letter-'A' : letter-'A'+1]
 }
 
-// StateName returns the API's name of a state in Old or New. Other texts are returned as they are.
+// StateName converts the letter of a state, from Old or New, to the API's name. It returns any other text unchanged.
 func (e *Event) StateName(text string) string {
 	if len(text) != 1 {
 		return text

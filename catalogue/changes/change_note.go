@@ -11,11 +11,11 @@ type Log struct {
 	events []byte
 	names  changeNames
 	record []byte
-	// followed are the events that Followed returns next.
+	// followed holds the events that package rule has yet to fetch with Followed.
 	followed []Followed
-	// made are the collections that Made returns next.
+	// made holds the new collections that package subscription has yet to fetch with Made.
 	made []kv.Ref
-	// edits are the changes that Edits returns next.
+	// edits holds the metadata changes that package subscription has yet to fetch with Edits.
 	edits []Edit
 }
 
@@ -25,7 +25,7 @@ func (l *Log) Begin() {
 	l.names.reset()
 }
 
-// Count returns how many events the command has noted.
+// Count returns how many events the command has emitted.
 func (l *Log) Count() uint64 { return l.count }
 
 // Size returns how many bytes the events of the command take in the feed.
@@ -42,9 +42,8 @@ func (l *Log) Note(at kv.Stamp, c *Change) (revision uint64) {
 	return at.Revision + l.count - 1
 }
 
-// Record returns the key and value of the record with the command's events, or nil if there are
-// none. They are valid until Begin. index is that of the log entry, total the size of all earlier
-// records in bytes.
+// Record returns the key and value of the feed record with the command's events, or nil if there are none. Both are
+// valid until Begin. index is the index of the log entry, and total the size of all earlier records in bytes.
 func (l *Log) Record(at kv.Stamp, index, total uint64) (key, value []byte) {
 	if l.count == 0 {
 		return nil, nil

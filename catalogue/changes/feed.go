@@ -68,7 +68,7 @@ func changeAt(v kv.View, revision uint64) (c *Record, err error) {
 	return c, err
 }
 
-// After returns the events after a revision, in order. An event is valid until the next step. The caller must
+// After returns the events after a revision, in order. An event is valid until the next iteration. The caller must
 // ensure that since is at least Feed.Through.
 func After(v kv.View, since uint64) iter.Seq2[*Event, error] {
 	return kv.Rows(func(yield func(*Event) bool) error {
@@ -128,8 +128,8 @@ func (n *changeResolver) scopeName(id uint32) (string, error) {
 	return n.scopes.Name(n.v, id)
 }
 
-// FindTrim returns the revision up to which the feed should be trimmed, or 0. That covers the events older than
-// the log time before, and further ones until the feed has at most most bytes.
+// FindTrim returns the revision up to which the feed should be trimmed, or 0. It selects all events that are older than the log
+// time before, and then the oldest remaining ones until the feed's size in bytes does not exceed the parameter most.
 func FindTrim(v kv.View, before int64, most uint64) (through uint64, err error) {
 	f, err := GetFeed(v)
 	if err != nil {
@@ -158,8 +158,8 @@ func FindTrim(v kv.View, before int64, most uint64) (through uint64, err error) 
 	return low, nil
 }
 
-// Trim returns the feed as it is after a command has trimmed it, and whether there is anything to trim. The state
-// machine deletes the records. Only the cluster itself proposes the command, so it needs no permission.
+// Trim returns the description of the feed after a TrimChanges command. due is false if there is nothing to trim. The
+// state machine deletes the records. Only the cluster itself proposes the command, so it needs no permission.
 func Trim(f Feed, at kv.Stamp, c *command.TrimChanges) (trimmed Feed, due bool, err error) {
 	if c.Through >= at.Revision {
 		return f, false, command.Errorf(command.CodeInvalidValue, "changes that are yet to come cannot be trimmed")

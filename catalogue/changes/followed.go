@@ -8,17 +8,18 @@ import (
 // Followed is an event of the running command that package rule must react to.
 type Followed struct {
 	Kind Kind
-	// Ref is the DID that the event is about; Child is attached to it or detached.
+	// Ref is the DID that the event is about. Child is the DID that was attached to Ref or detached from it.
 	Ref, Child kv.Ref
-	// DID is the type of Child, or else of Ref.
+	// DID is the type of Child if the event has one, and otherwise the type of Ref.
 	DID command.DIDType
 	// RSE is the name of the replica's RSE. Old and New are the letters of its states.
 	RSE, Old, New string
-	// Purge is set if the replicas that only an ending DID's rules lock may be deleted at once.
+	// Purge is set if a DID expires, and the replicas that only its rules lock may then be deleted at once.
 	Purge bool
 }
 
-// DIDEnding is an event that only rules see: a DID with rules has expired. Change.Value is its metadata purge_replicas.
+// DIDEnding is an event that only rules see: a DID with rules has expired. Change.Value is the value of the DID's
+// metadata key purge_replicas.
 const DIDEnding Kind = 255
 
 // FileFound is an event that only rules see: a file that had no good copy, or was lost, has a good copy again.
@@ -37,7 +38,8 @@ type Edit struct {
 // RSEBack is an event that only rules see: an RSE can be read or written again.
 const RSEBack Kind = 252
 
-// ReplicaVouched is an event that only rules see: a claimed replica of a locked file was vouched for, and can now be a source.
+// ReplicaVouched is an event that only rules see: a trusted account has confirmed a replica that an untrusted one
+// registered. The file is locked, and its rules can now copy from that replica.
 const ReplicaVouched Kind = 251
 
 // collectFollowed keeps an event for Followed, Made or Edits if rules or subscriptions react to it. They ignore

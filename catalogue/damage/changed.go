@@ -23,8 +23,9 @@ const (
 	mostAhead = time.Hour
 )
 
-// declareChanged marks a replica as changed if its file was modified after it arrived. The replica stays
-// available, and no longer counts as a good or proven copy. Nothing replaces it until an account declares it bad.
+// declareChanged marks a replica as changed if its stored file was modified after it arrived, and otherwise clears that
+// mark. A changed replica stays available, but no longer counts as a good or verified copy. No mover overwrites it
+// until an account declares it bad.
 func declareChanged(tx changes.Tx, at kv.Stamp, c *command.DeclareDamaged, element *rse.RSE, account uint32) ([]byte, error) {
 	if c.Modified < 0 || c.Clock <= 0 {
 		return nil, command.Errorf(command.CodeInvalidObject, "the modification time of %s:%s and the clock of its storage must be after 1970", c.Scope, c.Name)
@@ -68,8 +69,9 @@ func declareChanged(tx changes.Tx, at kv.Stamp, c *command.DeclareDamaged, eleme
 	return encodeResult(command.BadStateSuspicious)
 }
 
-// isEdited reports whether a person may have edited the file of a replica. A replica that is marked as changed stays so,
-// unless the mark is a mistake from below kv.Level11: the paths are hashed, or the file is older than its RSE.
+// isEdited reports whether a person may have edited the stored file of a replica, judging by its modification time. For
+// a replica that is already marked as changed it returns true, unless the mark is a false one from below kv.Level11.
+// The mark is false if the RSE has hashed paths, or if the file is older than its RSE.
 func isEdited(v kv.View, now int64, c *command.DeclareDamaged, element *rse.RSE, r *did.Replica) (bool, error) {
 	if level11, err := kv.Reached(v, kv.Level11); err != nil || !level11 {
 		return r.Changed || modifiedAfter(c, now, r.WrittenAt()), err

@@ -74,5 +74,5 @@ func encodeResult(state command.BadState) ([]byte, error) {
 	return proto.MarshalOptions{Deterministic: true}.Marshal(&command.DeclaredDamaged{State: uint32(state)})
 }
 
-// otherLooks is the maximum number of replicas and declarations that a command reads to find another copy.
+// otherLooks is the maximum number of replicas and declarations that a command reads to find another good copy of a file.
 const otherLooks = 1000

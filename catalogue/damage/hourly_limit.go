@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// attributePerHour is the RSE attribute that limits the declarations per hour.
+	// attributePerHour is the RSE attribute that limits how many of its replicas are automatically declared bad per hour.
 	attributePerHour = "damaged_per_hour"
 	defaultPerHour   = 100
 )
@@ -49,7 +49,7 @@ func (h *declaredHour) storeHour(tx kv.Writer, element *rse.RSE) {
 	tx.Put(hourKey(element), binary.AppendUvarint(b, h.count))
 }
 
-// positiveAttribute returns the value of an RSE attribute if it is a positive integer, and otherwise usual.
+// positiveAttribute returns the value of an RSE attribute if it is a positive integer, and otherwise the default, usual.
 func positiveAttribute(element *rse.RSE, key string, usual uint64) uint64 {
 	text, _ := element.Attribute(key)
 	if n, err := strconv.ParseUint(text, 10, 32); err == nil && n > 0 {

@@ -96,7 +96,7 @@ func (s *Search) searchRSE(v kv.View, element *rse.RSE, now int64) (*command.Dec
 	return one.decideDeclaration(v, element, now)
 }
 
-// suspect is a replica with the reports about it.
+// suspect is a replica with the clients' reports that call it suspicious.
 type suspect struct {
 	did.Suspicion
 	ref kv.Ref
@@ -144,8 +144,8 @@ func (s *suspect) decideDeclaration(v kv.View, element *rse.RSE, now int64) (*co
 	}, nil
 }
 
-// countReports returns the number of reports about a replica that count: all reports of accounts that
-// may vouch for the replica, and one per other account. Below kv.Level10, every account may vouch.
+// countReports returns how many reports call a replica suspicious. It counts every report of an account that is trusted at the
+// RSE or owns the file or its scope, but only one report per other account. Below kv.Level10, it counts all reports.
 func countReports(v kv.View, element *rse.RSE, ref kv.Ref, file *did.DID, now int64) (uint64, error) {
 	var (
 		counted   did.Suspicion

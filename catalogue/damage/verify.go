@@ -12,9 +12,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Verify executes command.VerifyReplicas, which reports the replicas that a mover has read. Those that
-// match the catalogue become vouched for and verified, and their files get any missing checksums. The
-// result is a command.NotVerified that lists the others.
+// Verify executes command.VerifyReplicas, which reports the replicas that a mover has read. A replica that matches the
+// catalogue is marked as trusted and verified, and its file gets any missing checksums. The result is a
+// command.NotVerified that lists the other replicas.
 func Verify(tx changes.Tx, at kv.Stamp, c *command.VerifyReplicas) ([]byte, error) {
 	if err := rse.AuthorizeMover(tx, at.Issuer, "report verified replicas", c.Rse); err != nil {
 		return nil, err
@@ -51,7 +51,7 @@ func Verify(tx changes.Tx, at kv.Stamp, c *command.VerifyReplicas) ([]byte, erro
 	return payload, edits.Write(tx)
 }
 
-// verifyReplica records one reading, or returns the reason why it does not count.
+// verifyReplica marks a replica that a mover has read as verified, or returns why the mover's result does not verify it.
 func verifyReplica(edits *catalogue.ReplicaEdits, r catalogue.EditedReplica, f *command.ReadFile, reading *custody.Reading) (reason string) {
 	switch {
 	case f.GetVersion() != 0 && f.GetVersion() != r.Replica.Revision:

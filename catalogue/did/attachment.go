@@ -9,7 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Attachment is the record of a DID in a collection. Its key names both.
+// Attachment is the record of a DID's membership in a collection. Its key names the collection and the DID.
 type Attachment struct {
 	// Child is the type of the attached DID, so that a scan down a tree does not read the DIDs.
 	Child command.DIDType
@@ -37,7 +37,7 @@ func ParseAttachment(b []byte) (Attachment, error) {
 	return a, r.Done()
 }
 
-// detachFile removes a file from all its datasets. The totals of their last close stay as they were.
+// detachFile removes a file from all its datasets. It does not change the totals that they recorded when they were last closed.
 func detachFile(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID) error {
 	parents, err := ListParents(tx, ref, d)
 	if err != nil {
@@ -55,8 +55,8 @@ func detachFile(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID) error {
 	return nil
 }
 
-// Detach removes a DID from a collection. The totals of the collection's last close stay as they were.
-// events are those of the DID if it is a file. The caller stores d, the DID's record.
+// Detach removes the DID child from the collection parent. It does not change the totals that the collection recorded when it
+// was last closed. events is the child's value of MetaEvents if the child is a file. The caller stores d, the child's record.
 func Detach(tx changes.Tx, at kv.Stamp, parent, child kv.Ref, d *DID, events int64) error {
 	p, err := MustLoad(tx, parent)
 	if err != nil {
@@ -76,7 +76,8 @@ func Detach(tx changes.Tx, at kv.Stamp, parent, child kv.Ref, d *DID, events int
 	return nil
 }
 
-// PutAttachment writes the parent's side of an attachment and returns the revision of its event.
+// PutAttachment stores the link from a collection to its child, and returns the revision of the event. PutParent stores
+// the reverse link.
 func PutAttachment(tx changes.Tx, at kv.Stamp, parent, child kv.Ref, t command.DIDType) uint64 {
 	tx.Put(AttachmentKey(parent, child), AppendAttachment(nil, Attachment{Child: t, created: at.Time}))
 	return tx.Note(at, changes.EdgeChange(changes.AttachmentAdded, parent, child, t))

@@ -10,8 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// BadReplica is one declaration about a replica. Its key contains the RSE, the file and the
-// revision of the declaring command.
+// BadReplica is one declaration that a replica is bad, suspicious or temporarily unavailable. Its key contains the RSE,
+// the file and the revision of the declaring command.
 type BadReplica struct {
 	State command.BadState
 	// Account is the number of the account that made the declaration.
@@ -20,8 +20,8 @@ type BadReplica struct {
 	Bytes   uint64
 	// These are log times in microseconds. Expires is the end of an unavailability, or 0 for never.
 	Created, Updated, Expires int64
-	// ByStranger is set for a report of an account that may not vouch for the replica, since kv.Level11. Such a
-	// report does not change the verdict on the replica.
+	// ByStranger is set, since kv.Level11, if the reporting account is not trusted at the RSE and owns neither the file
+	// nor its scope. The replica still counts as a good copy after such a report.
 	ByStranger bool
 }
 
@@ -63,7 +63,8 @@ type BadKey struct {
 	Revision uint64
 }
 
-// ParseBadKey parses what follows the table byte in kv.TableBadReplica, or the state in kv.TableBadState.
+// ParseBadKey parses the end of a declaration's key: the part after the table byte in kv.TableBadReplica, or the part
+// after the state in kv.TableBadState.
 func ParseBadKey(b []byte) (k BadKey, err error) {
 	if k.RSE, b, err = kv.ParseID(b); err != nil {
 		return k, err

@@ -51,8 +51,8 @@ func ForgetCollection(tx kv.Writer, ref kv.Ref) error {
 // systemCollections is the stored name of the system key with the progress of IndexCollections.
 const systemCollections = "collections"
 
-// CollectionsIndexed returns the key of the last DID that IndexCollections has read, and whether that was the last one.
-// Below kv.Level9 there is nothing to do.
+// CollectionsIndexed returns the progress of IndexCollections: the key of the last DID that it has read, and whether it
+// has read all DIDs. Below kv.Level9, done is always true.
 func CollectionsIndexed(v kv.View) (last []byte, done bool, err error) {
 	if reached, err := kv.Reached(v, kv.Level9); err != nil || !reached {
 		return nil, true, err
@@ -69,8 +69,8 @@ func HasCollectionIndex(v kv.View) (bool, error) {
 	return kv.Reached(v, kv.Level9)
 }
 
-// IndexCollections reads more DIDs, and adds to kv.TableCollection the collections that were made before there was
-// that index. It returns how many DIDs it has read.
+// IndexCollections backfills kv.TableCollection: it reads up to limit more DIDs, and adds the collections among them to
+// the index. It returns how many DIDs it has read.
 func IndexCollections(tx kv.Writer, limit uint32) (read uint32, err error) {
 	last, done, err := CollectionsIndexed(tx)
 	if err != nil || done {

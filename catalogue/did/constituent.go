@@ -12,7 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Constituent is the record of a file in an archive. Its key names both.
+// Constituent is the record of a file's membership in an archive, such as a zip file. Its key names the archive and the file.
 type Constituent struct {
 	// Created is the log time in microseconds.
 	Created int64
@@ -92,8 +92,8 @@ func Constituents(v kv.View, scope, name string) iter.Seq2[Named, error] {
 	})
 }
 
-// releaseConstituents empties an archive that is being deleted. It returns, in order, the constituents that
-// are left without any archive and replica; others without an archive become ordinary files.
+// releaseConstituents empties an archive that is being deleted. It returns, in order, the contained files that are now in no
+// archive and have no replica. A contained file that is in no other archive but has a replica becomes an ordinary file.
 func releaseConstituents(tx changes.Tx, at kv.Stamp, archive kv.Ref) (orphans []kv.Ref, err error) {
 	files, err := FirstRefs(tx, ConstituentsPrefix(archive), math.MaxInt)
 	if err != nil {

@@ -30,8 +30,8 @@ func TotalsOf(v kv.View, ref kv.Ref, d *DID) (length, size uint64, err error) {
 	return sumDatasets(v, ref, d, func(d *DID) (length, size uint64) { return d.Length, d.Size })
 }
 
-// sumDatasets sums the length and size that the function of returns for each dataset under a DID. For a
-// file it returns 1 and the file's size.
+// sumDatasets calls the parameter of for each dataset under a DID, and sums the lengths and sizes. For a file, it
+// returns 1 and the file's size.
 func sumDatasets(v kv.View, ref kv.Ref, d *DID, of func(*DID) (length, size uint64)) (length, size uint64, err error) {
 	switch d.Type {
 	case command.TypeFile:

@@ -15,7 +15,7 @@ func Get(v kv.View, scope, name string) (*DID, error) {
 	return d, err
 }
 
-// Find returns a DID with its reference, or CodeDIDNotFound. A hidden DID is not found.
+// Find returns a DID with its reference, or CodeDIDNotFound. It does not find a collection that is being removed or restored.
 func Find(v kv.View, scope, name string) (kv.Ref, *DID, error) {
 	id, found, err := account.FindScopeID(v, scope)
 	if err != nil {
@@ -49,7 +49,7 @@ func AlreadyExists(scope, name string, d *DID) error {
 	return command.Errorf(command.CodeDIDExists, "Data Identifier already exists! %s:%s", scope, name)
 }
 
-// Load returns the record of a DID, or false if there is none. It also finds hidden DIDs.
+// Load returns the record of a DID, or false if there is none. It also finds collections that are being removed or restored.
 func Load(v kv.View, ref kv.Ref) (*DID, bool, error) {
 	d := &DID{}
 	found, err := LoadInto(v, ref, d)

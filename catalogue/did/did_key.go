@@ -34,7 +34,7 @@ func ParentKey(child, parent kv.Ref) []byte { return kv.AppendRef(ParentsPrefix(
 // EndKey returns the key that orders a DID by the time at which it expires, in microseconds.
 func EndKey(at int64, ref kv.Ref) []byte { return kv.AppendRef(kv.TimeKey(kv.TableEnd, at), ref) }
 
-// EndedKey returns the key of the Ended record of a collection.
+// EndedKey returns the key of the record that is kept for restoring an expired collection (type Ended).
 func EndedKey(ref kv.Ref) []byte { return kv.AppendRef([]byte{kv.TableEnded}, ref) }
 
 // EndedAtKey returns the key that orders an expired collection by when it was removed, in microseconds.
@@ -45,22 +45,22 @@ func EndedAtKey(at int64, ref kv.Ref) []byte {
 // EndingKey returns the key that marks a collection as being removed or restored.
 func EndingKey(ref kv.Ref) []byte { return kv.AppendRef([]byte{kv.TableEnding}, ref) }
 
-// EndedChildrenPrefix returns the prefix of the kept attachments to an expired collection.
+// EndedChildrenPrefix returns the key prefix of an expired collection's former children, which are saved for a restore.
 func EndedChildrenPrefix(ended kv.Ref) []byte {
 	return kv.AppendRef0([]byte{kv.TableEndedChild}, ended)
 }
 
-// EndedParentsPrefix returns the prefix of the kept attachments of an expired collection to others.
+// EndedParentsPrefix returns the key prefix of an expired collection's former parents, which are saved for a restore.
 func EndedParentsPrefix(ended kv.Ref) []byte {
 	return kv.AppendRef0([]byte{kv.TableEndedParent}, ended)
 }
 
-// EndedChildKey returns the key of a kept attachment of child to an expired collection.
+// EndedChildKey returns the key that saves child as a former child of an expired collection.
 func EndedChildKey(ended, child kv.Ref) []byte {
 	return kv.AppendRef(EndedChildrenPrefix(ended), child)
 }
 
-// EndedParentKey returns the key of a kept attachment of an expired collection to parent.
+// EndedParentKey returns the key that saves parent as a former parent of an expired collection.
 func EndedParentKey(ended, parent kv.Ref) []byte {
 	return kv.AppendRef(EndedParentsPrefix(ended), parent)
 }

@@ -20,8 +20,8 @@ func Missing(v kv.View, scope, name string) error {
 	return NotFound(scope, name)
 }
 
-// CheckMissing returns CodeInvalidObject if the name of a missing DID cannot exist. It accepts
-// everything below kv.Level8.
+// CheckMissing returns CodeInvalidObject if the scope or name of a DID that was not found is invalid in the name
+// schema. It accepts everything below kv.Level8.
 func CheckMissing(v kv.View, s *names.Schema, t command.DIDType, scope, name string) error {
 	if !s.Enforced() {
 		return nil

@@ -38,16 +38,15 @@ type DID struct {
 	ClosedAt                 int64
 	ClosedLength, ClosedSize uint64
 
-	// events is the value of MetaEvents if holdsEvents is set.
+	// events is the number of physics events in a dataset (the metadata key MetaEvents). It is valid if holdsEvents is set.
 	events int64
 
-	// Home is the reference of one of the collections that the DID is attached to, as kv.AppendRef
-	// writes it. The others are in the table of parents. Most files are in only one dataset, so that
-	// table is nearly empty, and compactions write that much less.
+	// Home is the reference of one of the collections that the DID is attached to, as kv.AppendRef writes it. Further parents
+	// are in kv.TableParent. Most files are in only one dataset, so that table stays nearly empty, which saves compaction work.
 	Home []byte
 	// HasMetadata is set if there is a metadata record.
 	HasMetadata bool
-	// holdsEvents is set if this record holds MetaEvents instead of the metadata record. See takeEvents.
+	// holdsEvents is set if the metadata value MetaEvents is stored in the field events, instead of in the metadata record.
 	holdsEvents bool
 	// Hidden is set for a collection that is being removed or restored. It is in no collection.
 	Hidden bool

@@ -30,12 +30,12 @@ type Named struct {
 // File is a file under a collection.
 type File struct {
 	Named
-	// Dataset is the dataset in which the file was found. It is zero for a file that was asked for itself.
+	// Dataset is the dataset in which the file was found. It is zero if the caller named the file itself.
 	Dataset FullName
 }
 
 // Files returns the file itself, or the files of all datasets under a DID. Each collection is visited once;
-// a file in several datasets comes once for each. A record is valid until the next step.
+// a file in several datasets comes once for each. A record is valid until the next iteration.
 func Files(v kv.View, scope, name string) iter.Seq2[File, error] {
 	return kv.Rows(func(yield func(File) bool) error {
 		ref, d, err := Find(v, scope, name)
@@ -65,7 +65,7 @@ func Files(v kv.View, scope, name string) iter.Seq2[File, error] {
 	})
 }
 
-// Children returns the direct children of a collection in order. A record is valid until the next step.
+// Children returns the direct children of a collection in order. A record is valid until the next iteration.
 func Children(v kv.View, scope, name string) iter.Seq2[Named, error] {
 	return kv.Rows(func(yield func(Named) bool) error {
 		ref, _, err := Find(v, scope, name)
@@ -104,8 +104,8 @@ func childrenOf(v kv.View, names kv.ScopeNames, ref kv.Ref, parent FullName) ite
 	})
 }
 
-// HoldsFew reports whether the collections under a DID can be visited within the work limit. It charges
-// the visits to work.
+// HoldsFew reports whether the remaining work limit is enough to visit all collections under a DID. It charges the
+// visits to work.
 func HoldsFew(v kv.View, ref kv.Ref, d *DID, work *WorkLimit) (bool, error) {
 	if d.Type != command.TypeContainer || !work.Limited {
 		return true, nil
@@ -174,8 +174,8 @@ func ChildRefs(v kv.View, parent kv.Ref) iter.Seq2[ChildRef, error] {
 	})
 }
 
-// ScanChildRefs visits the children that ChildRefs returns. Lists of replicas use it for speed, and apply
-// must see an error that the store returns when a scan ends early.
+// ScanChildRefs visits the direct children of a collection in ascending order. It is faster than ChildRefs. Apply must
+// use it, because the iterator would lose an error that the store returns after the loop has ended early.
 func ScanChildRefs(v kv.View, parent kv.Ref, visit func(child kv.Ref, t command.DIDType) (more bool, err error)) error {
 	prefix := ChildrenPrefix(parent)
 	return v.Scan(prefix, kv.PrefixEnd(prefix), func(key, value []byte) (bool, error) {

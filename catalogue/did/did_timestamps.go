@@ -19,8 +19,8 @@ const (
 
 func isOwnTime(key string) bool { return key == MetaCreated || key == MetaClosed || key == MetaUpdated }
 
-// convertOwnTime converts a time of the DID itself. It returns false for any other key, and if the issuer
-// must not set such times.
+// convertOwnTime converts the value of a metadata key that names one of the DID's own timestamps, such as its creation
+// time, to the stored form. It returns false for any other key, and if the issuer may not set such times.
 func convertOwnTime(v kv.View, at kv.Stamp, t command.DIDType, e *MetadataEntry) (bool, error) {
 	if !isOwnTime(e.Key) {
 		return false, nil
@@ -52,7 +52,7 @@ func MayImport(v kv.View, at kv.Stamp) (bool, error) {
 	return account.IsAdmin(v, at.Issuer)
 }
 
-// CheckClosedAt refuses validated metadata that say when a collection was closed, if it never was.
+// CheckClosedAt refuses metadata that sets the closing time of a collection that has never been closed.
 func CheckClosedAt(name string, d *DID, meta []MetadataEntry) error {
 	if _, set := FindMetadata(meta, MetaClosed); set && d.ClosedAt == 0 {
 		return command.Errorf(command.CodeUnsupportedOperation, "'%s' has never been closed: close it before you set %s", name, MetaClosed)
@@ -60,8 +60,8 @@ func CheckClosedAt(name string, d *DID, meta []MetadataEntry) error {
 	return nil
 }
 
-// CreatedIn returns when a new replica was created, according to the metadata that came with it: the log
-// time if they do not say so, or if the issuer must not set it.
+// CreatedIn returns the creation time that the metadata of a new replica gives. It returns the log time if the metadata
+// has none, or if the issuer may not set creation times.
 func CreatedIn(v kv.View, at kv.Stamp, meta map[string]string) (int64, error) {
 	value, given := meta[MetaCreated]
 	if !given {
@@ -75,7 +75,7 @@ func CreatedIn(v kv.View, at kv.Stamp, meta map[string]string) (int64, error) {
 	return strconv.ParseInt(e.Value, 10, 64)
 }
 
-// takeOwnTimes sets the times of the DID itself, and returns the other changes.
+// takeOwnTimes copies the changes that set the DID's own timestamps into d, and returns the other changes.
 func (d *DID) takeOwnTimes(changes []MetadataEntry) []MetadataEntry {
 	if !slices.ContainsFunc(changes, func(e MetadataEntry) bool { return isOwnTime(e.Key) }) {
 		return changes

@@ -10,13 +10,12 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// EditsCountFrom returns the log time after which a modification of a stored file counts as a person's
-// edit, since kv.Level11. It returns 0 at an RSE with hashed paths, where people edit no files. written is
-// Replica.WrittenAt.
+// EditsCountFrom returns the log time after which a modification of a stored file counts as a person's edit, since
+// kv.Level11. It returns 0 at an RSE with hashed paths, where people edit no files. written is Replica.WrittenAt, and
+// upgraded is kv.Level11Time.
 //
-// Below kv.Level11, an import stored the file's creation date in place of its arrival. Unlike a log time, such a date has
-// whole seconds, or is older than the RSE. In that case the function uses upgraded, the result of
-// kv.Level11Time, as the arrival time.
+// For a replica that was imported below kv.Level11, written is the file's creation date, which may precede its arrival.
+// Such a date has whole seconds or is older than the RSE. The result is then the later of written and upgraded.
 func EditsCountFrom(element *rse.RSE, written, upgraded int64) int64 {
 	switch {
 	case !element.SharesPaths():
@@ -31,8 +30,8 @@ func EditsCountFrom(element *rse.RSE, written, upgraded int64) int64 {
 // copied. A file with a later modification time has been changed.
 func (r *Replica) WrittenAt() int64 { return cmp.Or(r.Written, r.Updated) }
 
-// KeepWritten maintains Written and Changed when a replica is updated, since kv.Level10. was and updated
-// are the replica's previous state and update time.
+// KeepWritten preserves the file's arrival time in Written when a replica is updated, since kv.Level10. It also clears
+// Changed if the file is to be replaced. was and updated are the replica's previous state and update time.
 func (r *Replica) KeepWritten(was command.ReplicaState, updated int64) {
 	if r.State == command.StateBad || r.State == command.StateCopying { // the file is to be replaced
 		r.Changed = false

@@ -10,14 +10,14 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Phase is the phase of a collection that has expired. The numbers are stored.
+// Phase says how far the removal or the restore of an expired collection has got. The numbers are stored.
 type Phase byte
 
 const (
-	// PhaseRemoving means that its attachments are being moved to the tables of expired collections. It is
-	// hidden as soon as it is in no collection any more.
+	// PhaseRemoving means that the collection's attachments are being moved to the tables that save them for a restore.
+	// Queries stop showing the collection as soon as it has left all its parents.
 	PhaseRemoving Phase = 1
-	// PhaseEnded means that only the data for restoring it is left.
+	// PhaseEnded means that the collection is removed, and only the data for restoring it is left.
 	PhaseEnded Phase = 2
 	// PhaseRestoring means that the collection's contents, and then its attachments to its parents, are
 	// being restored.
@@ -27,8 +27,8 @@ const (
 // Ended is the record of a collection that has expired.
 type Ended struct {
 	Phase Phase
-	// Only for PhaseEnded: when the collection was removed, the DID without attachments, and its metadata
-	// without the lifetime.
+	// At, DID and Meta are set only in PhaseEnded. They hold the time of the removal, the collection's record without
+	// attachments, and its metadata without the lifetime.
 	At   int64
 	DID  *DID
 	Meta []MetadataEntry
@@ -124,8 +124,8 @@ func ComesBack(v kv.View, ref kv.Ref, t command.DIDType) (bool, error) {
 	return d != nil && d.Type == t, err
 }
 
-// LoadRestorable returns the record of a collection that has been removed or is hidden, and whose kept
-// attachments return with it. It returns nil if there is no such collection.
+// LoadRestorable returns the record of an expired collection whose saved attachments a restore would bring back: one
+// that is removed, or hidden during its removal or restore. It returns nil for any other DID.
 func LoadRestorable(v kv.View, ref kv.Ref) (*DID, error) {
 	e, found, err := LoadEnded(v, ref)
 	if err != nil || !found {

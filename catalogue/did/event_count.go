@@ -32,9 +32,9 @@ func EventsIn(meta []MetadataEntry) (int64, error) {
 // HoldsEvents reports whether StoredEvents and AddEvents need only the DID's record, and not its metadata record.
 func (d *DID) HoldsEvents() bool { return d.holdsEvents && d.HasMetadata }
 
-// takeEvents moves the events of a dataset that has other metadata into d, since kv.Level10. The cost of changing a
-// file then does not depend on the metadata of its datasets, which any account can create. It returns the entries for
-// the metadata record, and may modify meta.
+// takeEvents moves a dataset's MetaEvents value from meta into d if the dataset has other metadata, since kv.Level10.
+// Changing a file then never rewrites the metadata records of its datasets, which any account can make large. It
+// returns the entries for the metadata record, and may modify meta.
 func (d *DID) takeEvents(v kv.View, meta []MetadataEntry) ([]MetadataEntry, error) {
 	d.holdsEvents, d.events = false, 0
 	if d.Type != command.TypeDataset || len(meta) == 0 || len(meta) == 1 && meta[0].Key == MetaEvents {
@@ -51,7 +51,7 @@ func (d *DID) takeEvents(v kv.View, meta []MetadataEntry) ([]MetadataEntry, erro
 	return EditMetadata(meta, []MetadataEntry{{Key: MetaEvents}}), nil
 }
 
-// withEvents undoes takeEvents for the entries of a metadata record. It may modify meta.
+// withEvents adds the MetaEvents value that d holds, if any, to the entries of its metadata record. It may modify meta.
 func (d *DID) withEvents(meta []MetadataEntry) []MetadataEntry {
 	if d.events == 0 {
 		return meta

@@ -94,8 +94,8 @@ func ForgetEnd(tx changes.Tx, ref kv.Ref, d *DID) error {
 	return err
 }
 
-// FirstTimes returns up to limit DIDs from a table that is ordered by time, the earliest first, up to and
-// including a time in microseconds.
+// FirstTimes returns the earliest DIDs in a table that is ordered by time. It returns at most limit DIDs, and none
+// whose time is after until, in microseconds.
 func FirstTimes(v kv.View, table byte, until int64, limit int) (refs []kv.Ref, err error) {
 	if limit <= 0 || until < 0 {
 		return nil, nil

@@ -6,8 +6,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// HasGoodCopy reports whether a file has a replica that is good and vouched for, even if it is temporarily
-// unavailable.
+// HasGoodCopy reports whether a file has a replica that a trusted account has vouched for, and that is available or
+// only temporarily unavailable.
 func (d *DID) HasGoodCopy() bool {
 	return slices.ContainsFunc(d.Replicas, func(r Replica) bool { return r.IsPresent() && r.Claimant == 0 })
 }
@@ -26,10 +26,10 @@ func (d *DID) Availability() string {
 	return "AVAILABLE"
 }
 
-// IsBeyondRules reports whether no rule applies to a file.
+// IsBeyondRules reports whether rules ignore a file, because it is lost or its content is being replaced.
 func (d *DID) IsBeyondRules() bool { return d.Lost || d.Withdrawn }
 
-// SetBadSince stores since when a file has been without any good copy, or 0. The caller stores d.
+// SetBadSince records the log time at which a file lost its last good copy, or 0 if it has one again. The caller stores d.
 func SetBadSince(tx kv.Writer, ref kv.Ref, d *DID, at int64) {
 	if d.BadSince != 0 {
 		tx.Delete(BadSinceKey(d.BadSince, ref))
@@ -47,8 +47,8 @@ func BadSinceKey(at int64, ref kv.Ref) []byte {
 // maxExaminedArchives is the maximum number of archives of a file that are examined to find a good one.
 const maxExaminedArchives = 100
 
-// InGoodArchive reports whether a file can be read from an archive. It returns true without proof once it
-// has examined maxExaminedArchives archives.
+// InGoodArchive reports whether a file can be read from an archive that contains it. After examining
+// maxExaminedArchives archives, it stops and assumes true.
 func InGoodArchive(v kv.View, ref kv.Ref, d *DID) (bool, error) {
 	if !d.Constituent {
 		return false, nil

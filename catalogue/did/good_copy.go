@@ -22,7 +22,8 @@ const (
 	Unavailable Verdict = "unavailable"
 	// Changed is a replica whose file was modified after it arrived.
 	Changed Verdict = "changed"
-	// Closed is a replica at an RSE that is closed for reading, and Away one whose storage lacks its marker.
+	// Closed is a replica at an RSE that is closed for reading. Away is one whose storage seems unmounted or replaced,
+	// because a mover did not find the RSE's marker file there.
 	Closed Verdict = "closed"
 	Away   Verdict = "away"
 	// Suspect is a replica that was found damaged or missing, or was reported recently, and was not
@@ -30,33 +31,35 @@ const (
 	Suspect Verdict = "suspect"
 )
 
-// CopySearch finds out whether files have other copies to rely on: available, vouched for, at an RSE that can be read, and trusted.
+// CopySearch looks for good copies of files. A good copy is available, confirmed by a trusted account, at an RSE that
+// can be read, and not suspected of damage.
 type CopySearch struct {
 	View kv.View
 	// Now is the log time in microseconds. If it is 0, it is read from the View for the first copy that has reports.
 	Now int64
-	// Trusts decides from the reports about a copy whether the copy is still trusted. It is not called for
+	// Trusts decides whether a copy is still good despite the reports that call it suspicious. It is not called for
 	// copies without reports.
 	Trusts func(s *Suspicion) bool
 	// Looks is the number of replicas and declarations that may still be read. Once none are left, no copy is found.
 	Looks int
-	// Adopted makes the search accept adopted replicas (see Replica.Adopted), whose content may be forged.
+	// Adopted makes the search also accept files of untrusted accounts that were verified only by their adler32, which
+	// can be forged (see Replica.Adopted).
 	Adopted bool
 }
 
-// VerdictOn returns the verdict on a replica for a read. It examines any number of declarations, so that a
-// flood of untrusted reports cannot hide the others, and it accepts an adopted replica. Apply must use a
-// CopySearch, whose work is limited.
+// VerdictOn returns whether a replica is a good copy, or why not, for a query. It examines any number of declarations,
+// so that a flood of untrusted reports cannot hide the others. It does not hold Replica.Adopted against the replica.
+// Apply must use a CopySearch instead, whose work is limited.
 func VerdictOn(v kv.View, ref kv.Ref, r *Replica) (Verdict, error) {
 	return (&CopySearch{View: v, Trusts: Unsuspected, Looks: math.MaxInt, Adopted: true}).computeVerdict(ref, r)
 }
 
-// Unsuspected is a CopySearch.Trusts function. It reports whether no mover has found a copy damaged, and
-// no account that may vouch for it has reported it recently.
+// Unsuspected is a CopySearch.Trusts function. It reports whether no mover has found a copy damaged, and all recent
+// reports about the copy come from untrusted accounts.
 func Unsuspected(s *Suspicion) bool { return s.Reports == s.ByStrangers && !s.Damaged }
 
-// HasOther reports whether a file has a good copy at an RSE other than but. An adopted replica can rely on
-// another adopted one.
+// HasOther reports whether a file has a good copy at an RSE other than the one numbered but. If the replica at that RSE
+// is Adopted (verified only by a forgeable checksum), other such replicas count as good too.
 func (c *CopySearch) HasOther(ref kv.Ref, file *DID, but uint32) (bool, error) {
 	if i, found := file.Replica(but); found && file.Replicas[i].Adopted && !c.Adopted {
 		c.Adopted = true

@@ -7,9 +7,9 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// A lost file leaves its datasets, as in Rucio. Since kv.Level11, each of them remembers the file in kv.TableLostChild,
-// so that the dataset does not look complete. A withdrawn file has such entries too. ScanLostChildren skips those
-// that are outdated.
+// A lost file leaves its datasets, as in Rucio. Since kv.Level11, each of these datasets records the file in
+// kv.TableLostChild, so that the dataset does not look complete. A file whose content is being replaced (DID.Withdrawn)
+// has such entries too. ScanLostChildren skips outdated entries.
 
 func lostChildrenPrefix(dataset kv.Ref) []byte {
 	return kv.AppendRef0([]byte{kv.TableLostChild}, dataset)
@@ -27,8 +27,9 @@ func rememberLost(tx kv.Writer, at kv.Stamp, dataset, file kv.Ref, d *DID) error
 	return err
 }
 
-// Rejoin updates the datasets of a file that was withdrawn, was reinstated, or has other content. formerBytes is the size
-// that they have counted. The event of each attachment makes the rules above it settle the file.
+// Rejoin updates the size and the lost-file entries of a file's datasets, after the file was withdrawn, was reinstated,
+// or got new content. formerBytes is the file's previous size. Rejoin emits an attachment event for each dataset, so
+// that the rules above the dataset lock or release the file.
 func Rejoin(tx changes.Tx, at kv.Stamp, file kv.Ref, d *DID, formerBytes uint64) error {
 	datasets, err := ListParents(tx, file, d)
 	for _, dataset := range datasets {
@@ -47,8 +48,9 @@ func Rejoin(tx changes.Tx, at kv.Stamp, file kv.Ref, d *DID, formerBytes uint64)
 	return err
 }
 
-// ScanLostChildren visits the files that are withdrawn from a dataset, and those that have left it as lost and still are. It skips
-// a file if its name or that of the dataset has been used again since. The zero reference stands for all datasets.
+// ScanLostChildren visits the files that the dataset of lacks: those whose content is being replaced, and those that
+// left it as lost and are still lost. It skips a file if the name of the file or the dataset has been reused since. If
+// of is the zero reference, it visits such files of all datasets.
 func ScanLostChildren(v kv.View, of kv.Ref, visit func(file kv.Ref, d *DID) (more bool, err error)) error {
 	prefix := lostChildrenPrefix(of)
 	if of == (kv.Ref{}) {

@@ -172,7 +172,7 @@ func PutMetadata(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, changes []Metad
 	return PutMetadataBatched(tx, at, ref, d, changes, nil)
 }
 
-// PutMetadataBatched does the same as PutMetadata, but leaves new entries of the index to a batch.
+// PutMetadataBatched is like PutMetadata, but adds new entries for the metadata index to batch instead of writing them.
 func PutMetadataBatched(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, changes []MetadataEntry, batch *metaindex.Batch) error {
 	if len(changes) == 0 {
 		return nil
@@ -207,7 +207,7 @@ func EditMetadata(entries, changes []MetadataEntry) []MetadataEntry {
 	return entries
 }
 
-// PutMetadataOver does the same as PutMetadata for metadata that has been read. It may modify old.
+// PutMetadataOver is like PutMetadata, for a caller that has already read the DID's metadata into old. It may modify old.
 func PutMetadataOver(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, old, delta []MetadataEntry) error {
 	return putMetadata(tx, at, ref, d, old, delta, nil)
 }

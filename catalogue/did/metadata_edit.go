@@ -61,10 +61,9 @@ func MetadataBytes(entries []MetadataEntry) (size int) {
 }
 
 const (
-	// FreeMetadata is the size in bytes up to which reading the metadata costs nothing beyond the DID's own
-	// record.
+	// FreeMetadata is the number of bytes of a DID's metadata that a command may read without a charge to its work limit.
 	FreeMetadata = 4 << 10
-	// MetadataPerRecord is the number of bytes beyond FreeMetadata that cost as much as one more record.
+	// MetadataPerRecord is the number of bytes beyond FreeMetadata that are charged to the work limit as one record read.
 	MetadataPerRecord = 1 << 10
 )
 

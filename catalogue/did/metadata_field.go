@@ -61,8 +61,8 @@ type MetadataField struct {
 	filesOnly bool
 }
 
-// metadataFields are the keys that the API defines. They are part of the behaviour of SetMetadata: never
-// change a row. Since kv.Level8 the limits of integers do not apply.
+// metadataFields are the keys that the API defines. Never change a row: old log entries must replay with the same
+// result. Since kv.Level8, the limits of integers do not apply.
 var metadataFields = [...]MetadataField{
 	{key: "access_cnt", Kind: MetaInteger, limit: math.MaxInt32},
 	{key: MetaAccessedAt, Kind: MetaTime},
@@ -97,7 +97,8 @@ var metadataFields = [...]MetadataField{
 const (
 	// MetaExpiredAt is the key under which the end of a lifetime is stored, in microseconds.
 	MetaExpiredAt = "expired_at"
-	// MetaAccessedAt is the key of the last access. Reads that were reported are in the record of the DID.
+	// MetaAccessedAt is the key of a last access time that a client has set. Reads that clients report are stored in
+	// the DID's record instead.
 	MetaAccessedAt = "accessed_at"
 	// MetaIsNew is the key that makes subscriptions evaluate a collection, even if they have done so
 	// before.
@@ -236,7 +237,7 @@ func expiryAfter(at kv.Stamp, seconds string) (int64, bool) {
 	if err != nil || math.IsNaN(s) || math.Abs(s) > limit {
 		return 0, false
 	}
-	// Separate conversion keeps floating-point errors out of the stored value.
+	// Convert whole seconds and the fraction separately, to keep floating-point errors out of the stored value.
 	whole := math.Trunc(s)
 	return at.Time + int64(whole)*1e6 + int64(math.Round((s-whole)*1e6)), true
 }
@@ -254,7 +255,7 @@ func ParseTime(text string) (micros int64, ok bool) {
 	return 0, false
 }
 
-// maxIndexedKeys bounds the entries of the index that one DID adds to a command.
+// maxIndexedKeys is the maximum number of indexed metadata keys. It bounds the index entries that a command writes per DID.
 const maxIndexedKeys = 8
 
 // CheckIndexedKeys refuses an invalid value of the setting that lists the metadata keys with an index.

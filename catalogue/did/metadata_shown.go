@@ -111,7 +111,7 @@ func (f ShownField) Value(d *DID, meta []MetadataEntry) (text string, has bool) 
 	return stored, found
 }
 
-// recordedValue returns the value of a key that the record of a DID has.
+// recordedValue returns the value of a key that is stored in the DID's record instead of in its metadata.
 func recordedValue(d *DID, key string) (text string, has bool) {
 	switch key {
 	case "availability":
@@ -149,7 +149,8 @@ func recordedValue(d *DID, key string) (text string, has bool) {
 	}
 }
 
-// SearchTerm returns the term in the index for a value as a search writes it: a text without quotes, a number or a boolean.
+// SearchTerm returns the lookup key in the metadata index for a value in a search: a text without quotes, a number or a
+// boolean.
 func SearchTerm(key, text string, t command.DIDType) metaindex.Term {
 	if key == metaindex.GUID {
 		return metaindex.NewTerm(key, text, true)
@@ -157,7 +158,7 @@ func SearchTerm(key, text string, t command.DIDType) metaindex.Term {
 	return metaindex.NewTerm(key, normalizeValue(text), t == command.TypeFile)
 }
 
-// storedTerm returns the term of a stored value.
+// storedTerm returns the lookup key in the metadata index for a stored JSON value.
 func storedTerm(key, value string, t command.DIDType) metaindex.Term {
 	if strings.HasPrefix(value, `"`) {
 		value, _ = TextOf(value)
@@ -165,7 +166,7 @@ func storedTerm(key, value string, t command.DIDType) metaindex.Term {
 	return SearchTerm(key, value, t)
 }
 
-// TermsOf returns the terms in the index that the metadata record of a DID has for some keys.
+// TermsOf decodes the metadata record of a DID, and returns the lookup keys in the metadata index for its values of keys.
 func TermsOf(v kv.View, ref kv.Ref, record []byte, keys []string) (terms []metaindex.Term, err error) {
 	meta, err := ParseMetadata(record)
 	if err != nil {

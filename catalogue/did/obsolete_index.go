@@ -11,7 +11,7 @@ import (
 // because 0 means no tombstone.
 const Obsolete = 1
 
-// MustGo reports whether an obsolete replica is to be deleted even if its RSE has enough free space.
+// MustGo reports whether a replica is to be deleted even if its RSE has enough free space.
 func (r *Replica) MustGo() bool {
 	return r.Tombstone == Obsolete || r.State == command.StateBeingDeleted
 }
@@ -35,10 +35,10 @@ func obsoletePrefix(rse uint32, mustGo bool, tombstone int64) []byte {
 	return kv.AppendNumber(kv.AppendBool(kv.IDKey(kv.TableObsolete, rse), !mustGo), uint64(max(tombstone, 0)))
 }
 
-// IndexObsolete updates the index of deletable replicas when a replica changes from was to is. The zero
-// value stands for a replica that does not exist.
-func IndexObsolete(tx kv.Writer, ref kv.Ref, was, is *Replica) error {
-	from, to := ObsoleteKey(ref, was), ObsoleteKey(ref, is)
+// IndexObsolete updates the index of deletable replicas for a change of a replica. before is the zero value for a new
+// replica, and after is the zero value for a deleted one.
+func IndexObsolete(tx kv.Writer, ref kv.Ref, before, after *Replica) error {
+	from, to := ObsoleteKey(ref, before), ObsoleteKey(ref, after)
 	if string(from) == string(to) {
 		return nil
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// PutParent writes the child's side of an attachment to a collection that does not contain the child yet.
-// It reports whether it has changed d, which the caller stores.
+// PutParent stores the link from a child to a collection that does not contain it yet. The first parent is stored in d,
+// the child's record. PutParent reports whether it has changed d, which the caller then stores.
 func PutParent(tx changes.Tx, child kv.Ref, d *DID, parent kv.Ref) (changed bool) {
 	if len(d.Home) == 0 {
 		d.Home = kv.AppendRef(nil, parent)
@@ -32,7 +32,7 @@ func DeleteParent(tx changes.Tx, child kv.Ref, d *DID, parent kv.Ref) (changed b
 	return false
 }
 
-// LivesIn reports whether parent is the collection that DID.Home refers to.
+// LivesIn reports whether parent is the one collection that the DID's own record names (DID.Home).
 func (d *DID) LivesIn(parent kv.Ref) bool {
 	return len(d.Home) > 0 && bytes.Equal(d.Home, kv.AppendRef(nil, parent))
 }
@@ -113,8 +113,8 @@ type Ancestors struct {
 	several     map[kv.Ref]bool
 }
 
-// LookAhead finds out in one scan which of some files, in ascending order, are in several datasets. Nothing
-// may attach them elsewhere before the next call.
+// LookAhead finds out with one scan which of the files are in several datasets, and caches the result for LivesAlone.
+// The files must be in ascending order, and must not be attached to further datasets before the next call.
 func (l *Ancestors) LookAhead(files []ChildRef) error {
 	l.first, l.last, l.several = kv.Ref{}, kv.Ref{}, nil
 	if len(files) == 0 {
@@ -134,8 +134,7 @@ func (l *Ancestors) LookAhead(files []ChildRef) error {
 	return err
 }
 
-// LivesAlone reports whether the last LookAhead has found that a DID is in no collection other than its
-// DID.Home.
+// LivesAlone reports whether the last LookAhead found that a DID has no parent besides the one in its own record (DID.Home).
 func (l *Ancestors) LivesAlone(ref kv.Ref) bool {
 	return l.several != nil && !l.several[ref] && CompareRefs(l.first, ref) <= 0 && CompareRefs(ref, l.last) <= 0
 }

@@ -23,7 +23,7 @@ type PFNFinder struct {
 	schema *names.Schema
 	scopes ScopeIDs
 	d      DID
-	// steps is the cost of the search so far. It is limited for commands.
+	// steps counts the steps spent so far on splitting paths into scopes and names. A command may spend only a limited number.
 	steps int
 	level uint64
 }
@@ -166,8 +166,8 @@ func (f *PFNFinder) loadRSEs() error {
 	return nil
 }
 
-// resolveFile finds the file of a match. The PFN of a file whose name is a path has no query except a signature: run1?old must
-// not be taken for run1.
+// resolveFile finds the file at the path of a match. A "?" in the PFN may begin a query, or be part of the file's name.
+// In a scope whose names are paths, only a URL signature counts as a query, so that run1?old is not mistaken for run1.
 func (f *PFNFinder) resolveFile(m *PFNMatch) error {
 	if m.whole == "" {
 		return f.resolvePath(m)

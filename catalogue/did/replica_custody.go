@@ -11,17 +11,17 @@ import (
 // unavailable.
 func (r *Replica) IsPresent() bool { return command.LockOf(r.State) == command.LockOK }
 
-// IsSource reports whether copies may be made from the replica: it is available and vouched for.
+// IsSource reports whether copies may be made from the replica: it is available, and a trusted account has vouched for it.
 func (r *Replica) IsSource() bool { return r.State == command.StateAvailable && r.Claimant == 0 }
 
-// IsProven reports whether the replica is a valid source that a mover has verified, and is not merely
-// adopted.
+// IsProven reports whether copies may be made from the replica, and a mover has verified it. For the file of an
+// untrusted account, a matching adler32 alone is not enough (see Adopted).
 func (r *Replica) IsProven() bool { return r.IsSource() && r.Verified != 0 && !r.Adopted }
 
-// Vouch marks the replica as vouched for: it clears Claimant, Adopted and Offered.
+// Vouch marks the replica as confirmed by a trusted account: it clears Claimant, Adopted and Offered.
 func (r *Replica) Vouch() { r.Claimant, r.Adopted, r.Offered = 0, false, false }
 
-// ClaimedKey returns the entry of a replica in the index of those that are not vouched for.
+// ClaimedKey returns a replica's key in the index of replicas that no trusted account has vouched for.
 func ClaimedKey(rse uint32, file kv.Ref) []byte {
 	return kv.AppendRef(kv.IDKey(kv.TableClaimed, rse), file)
 }
@@ -29,8 +29,9 @@ func ClaimedKey(rse uint32, file kv.Ref) []byte {
 // IsLeased reports whether a mover has leased the deletion of the replica and has not reported yet.
 func (r *Replica) IsLeased() bool { return r.State == command.StateBeingDeleted && r.Leased }
 
-// BlocksRules reports whether the replica is being deleted, so that a new copy would be deleted too. An
-// unvouched replica blocks rules only once a mover has leased its deletion.
+// BlocksRules reports whether rules must not copy the file to this RSE, because the replica is being deleted and a new
+// copy would be deleted too. A replica that no trusted account has vouched for blocks rules only once a mover has
+// leased its deletion.
 func (r *Replica) BlocksRules() bool {
 	return r.State == command.StateBeingDeleted && (r.Claimant == 0 || r.Leased)
 }

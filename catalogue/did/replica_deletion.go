@@ -23,9 +23,8 @@ func (r *Replica) deletionFlags() (flags byte) {
 	return flags
 }
 
-// HasReaper reports whether a mover may delete the file of the replica at any moment. Until the lease
-// ends, the replica must not change: it keeps rules and uploads from making a new copy, which the mover
-// would delete.
+// HasReaper reports whether a mover holds an unexpired lease to delete the replica's file. Until the lease ends, the
+// replica must not change: its state keeps rules and uploads from making a new copy, which the mover would delete.
 func (r *Replica) HasReaper(now int64) bool {
 	return r.deletionFlags()&replicaLeased != 0 && r.Tombstone > now
 }
@@ -124,7 +123,8 @@ func ReadRelease(r *kv.RecordReader) Release {
 	return release
 }
 
-// HeldUntil returns until when the deletion of another replica relies on the replica at an RSE, or 0 if none does.
+// HeldUntil returns the log time until which the file's replica at an RSE must stay, because a mover is deleting
+// another replica and relies on this one as the remaining copy. It returns 0 if no deletion relies on the replica.
 func (d *DID) HeldUntil(element uint32, now int64) (until int64) {
 	for i := range d.Replicas {
 		if r := &d.Replicas[i]; r.Survivor == element && r.HasReaper(now) {
@@ -134,7 +134,8 @@ func (d *DID) HeldUntil(element uint32, now int64) (until int64) {
 	return until
 }
 
-// checkNotHeld returns CodeReplicaLocked if the deletion of another replica relies on the replica at an RSE.
+// checkNotHeld returns CodeReplicaLocked if a running deletion of another replica relies on the replica at an RSE as
+// the file's remaining copy.
 func (d *DID) checkNotHeld(element uint32, now int64, name FullName, rse string) error {
 	until := d.HeldUntil(element, now)
 	if until == 0 {

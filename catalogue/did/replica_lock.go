@@ -10,8 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// appendLocks appends the first rule number and the distance of each from the one before: two to four bytes
-// for a lock.
+// appendLocks encodes ascending rule numbers as the first number and the differences between neighbours: two to four
+// bytes per lock.
 func appendLocks(b []byte, locks []uint64) []byte {
 	b = binary.AppendUvarint(b, uint64(len(locks)))
 	last := uint64(0)

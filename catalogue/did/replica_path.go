@@ -10,9 +10,9 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 )
 
-// At a non-deterministic RSE, clients choose the paths. kv.TableRSEPath has them as clients wrote them. Storage may
-// take several paths for the same file, such as /a//b and /%61/b for /a/b. So since kv.Level9, kv.TablePlainPath has
-// the plain form (names.PlainPath) of each path that is written in another one.
+// At a non-deterministic RSE, clients choose the paths, and kv.TableRSEPath stores them as the clients wrote them. A
+// storage may resolve several paths to one file, such as /a//b and /%61/b to /a/b. So since kv.Level9,
+// kv.TablePlainPath also stores the normalized form (names.PlainPath) of each path that is not normalized.
 
 // PutPath adds the path of a replica at a non-deterministic RSE to the indexes.
 func PutPath(tx kv.Writer, element uint32, path string, file kv.Ref) error {
@@ -109,8 +109,9 @@ func hasPathName(v kv.View, file kv.Ref) (bool, error) {
 	return account.HasPathNames(v, scope)
 }
 
-// isAtOtherPath reports whether the replica of other is not at the path of file, though the paths have the same plain form.
-// If both have paths as names, /a%20b and /a b are two files. A file with scope 0 is any file.
+// isAtOtherPath reports whether file, at path, and the replica of other are different stored files, although their
+// paths are equal after normalization. That happens if both are in scopes whose names are paths, where /a%20b and /a b
+// are two files. If file.Scope is 0, only the scope of other is checked.
 func isAtOtherPath(v kv.View, element *rse.RSE, file kv.Ref, path string, other kv.Ref) (bool, error) {
 	if schema, err := names.SchemaOf(v); err != nil || !schema.KnowsPathScopes() {
 		return false, err
@@ -132,7 +133,7 @@ func isAtOtherPath(v kv.View, element *rse.RSE, file kv.Ref, path string, other 
 }
 
 // OtherAtPath returns a file other than the given one that an RSE keeps at a path, or false if there is none. The path
-// begins with a slash. At a deterministic RSE it is the one that its algorithm makes.
+// begins with a slash. At a deterministic RSE, pass the path that the RSE's path algorithm computes.
 func OtherAtPath(v kv.View, element *rse.RSE, file kv.Ref, path string) (other kv.Ref, found bool, err error) {
 	var failed error
 	visit := func(at kv.Ref) (more bool) {

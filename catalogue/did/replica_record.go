@@ -29,20 +29,22 @@ type Replica struct {
 	// Uploader is the number of the account that registered the replica as COPYING, since kv.Level9. It is
 	// stored until the file has arrived.
 	Uploader uint32
-	// Leased is set from the lease of the replica's deletion until a mover reports, since kv.Level9. The
-	// tombstone is the end of the lease. It is stored only in the state BEING_DELETED.
+	// Leased is set from the time that a mover leases the replica's deletion until it reports, since kv.Level9.
+	// Tombstone then holds the end of the lease. Leased is stored only in the state BEING_DELETED.
 	Leased bool
-	// Unproven is set if the replica was UNAVAILABLE when its deletion was first leased, since kv.Level9: no copy has shown
-	// that it is a file of its own. It is stored only in the state BEING_DELETED.
+	// Unproven is set if the replica was UNAVAILABLE when its deletion was first leased, since kv.Level9. The file at
+	// its path may then belong to another replica, because no copy is known to have arrived there. Unproven is stored
+	// only in the state BEING_DELETED.
 	Unproven bool
-	// Survivor is the number of the RSE whose replica this deletion relies on, or 0, since kv.Level10. It is stored
-	// only while Leased is.
+	// Survivor is the number of the RSE whose copy of the file must remain while this replica is deleted, or 0, since
+	// kv.Level10. It is stored only while Leased is set.
 	Survivor uint32
 	// Release records the account or rule that made the replica deletable, since kv.Level10. It is stored
 	// only with a tombstone.
 	Release Release
-	// Claimant is the number of the account that registered the replica if no account that may vouch for it has done so,
-	// since kv.Level10. It is 0 for a replica that is vouched for.
+	// Claimant is the number of the untrusted account that registered the replica, since kv.Level10. Such a replica is
+	// called claimed or unvouched, and is no source for copies. Claimant is 0 once a mover, another trusted account or
+	// the owner of the file or its scope has vouched for the replica.
 	Claimant uint32
 	// Verified is the log time at which a mover last wrote or read the whole file and found it intact,
 	// since kv.Level10. It is 0 if no mover has, or if the verification has been revoked since, for
@@ -53,20 +55,20 @@ type Replica struct {
 	Written int64
 	// Changed is set if a mover has found that the file was modified after it arrived, since kv.Level10.
 	Changed bool
-	// Adopted is set if a mover has vouched for an untrusted account's file, or for a copy of one, by its
-	// adler32 alone, which can be forged. Such a replica is the last choice as a source, and no deletion
-	// of a sound replica relies on it.
+	// Adopted is set if the replica is an untrusted account's file, or a copy of one, that a mover has verified only by
+	// its adler32, which can be forged. Such a replica is the last choice as a source, and does not count as the
+	// remaining copy when a fully trusted replica is deleted.
 	Adopted bool
-	// Offered is set if the claimant registered the replica as available, but it is treated as absent
-	// while rules of other accounts wait for a mover to verify or replace it.
+	// Offered is set if the untrusted account in Claimant registered the replica as available, but the replica is
+	// treated as absent because rules of other accounts wait for a mover to verify or replace it.
 	Offered bool
-	// Borrowed is set while the replica is locked by a rule that may not make it deletable. When the last
-	// lock is removed, the replica's tombstone is set to Returns, which may be 0.
+	// Borrowed is set while the replica is locked by a rule whose end must not make it deletable, such as a rule on
+	// another account's file. When the last lock is removed, the replica's tombstone is set to Returns, which may be 0.
 	Borrowed bool
 	Returns  int64
-	// Registrant is the number of the ordinary account that registered the replica. While no rule locks the replica, it
-	// counts against that account's quota. It becomes 0 when a rule that may give the replica up locks it,
-	// or, if that rule belongs to the claimant, releases it.
+	// Registrant is the number of the unprivileged account that registered the replica. While no rule locks the replica, it
+	// counts against that account's quota. Registrant becomes 0 when a rule with the right to make the replica deletable locks
+	// it. If that rule belongs to Claimant, Registrant becomes 0 only when the rule releases the replica.
 	Registrant uint32
 }
 

@@ -12,8 +12,8 @@ import (
 // can be read.
 const OnlyCopy = command.ReasonOnlyCopy
 
-// ReportReason returns the reason of a client's report without OnlyCopy at its beginning: a client's
-// report does not prove damage.
+// ReportReason removes the prefix OnlyCopy from the reason in a client's report. That prefix marks proven damage, which
+// a client must not be able to claim.
 func ReportReason(text string) string {
 	for strings.HasPrefix(text, OnlyCopy) {
 		text = text[len(OnlyCopy):]
@@ -21,7 +21,7 @@ func ReportReason(text string) string {
 	return text
 }
 
-// reportLifetime is the period for which a report stays relevant.
+// reportLifetime is the period for which a report that a replica is suspicious counts.
 const reportLifetime = 5 * 24 * time.Hour
 
 // Suspicion summarizes the reports about a replica since it was last declared bad. The zero value stands for
@@ -33,13 +33,14 @@ type Suspicion struct {
 	Last    string
 	// Damaged is set if a mover has read the file and found it damaged. That does not expire, as reports do.
 	Damaged bool
-	// ByStrangers counts the Reports from accounts that may not vouch for the replica.
+	// ByStrangers counts the Reports from accounts that are not trusted at the RSE and own neither the file nor its scope.
 	ByStrangers uint64
-	// found is set if one of the declarations is a finding. Since kv.Level11, SuspicionOf then sets Damaged.
+	// found is set if a mover or dapple verify has reported the file as damaged or missing. Since kv.Level11,
+	// SuspicionOf then sets Damaged.
 	found bool
 }
 
-// Count adds the next declaration about the replica.
+// Count adds a declaration to the summary. Call it oldest first: a declaration in any state but SUSPICIOUS resets the summary.
 func (s *Suspicion) Count(d *BadReplica, now int64) {
 	s.Damaged = d.State == command.BadStateSuspicious && (s.Damaged || d.ProvesDamage())
 	s.found = d.State == command.BadStateSuspicious && (s.found || d.IsFinding())

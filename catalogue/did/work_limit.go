@@ -36,7 +36,8 @@ func (w *WorkLimit) Exceeded() bool { return w.Limited && w.Left < 0 }
 // Allow raises the limit by two records for each item that the command names.
 func (w *WorkLimit) Allow(items int) { w.Left += 2 * items }
 
-// SpendOn does the same as Spend and returns CodeTooManyItems if the limit is exceeded. what names the records.
+// SpendOn is like Spend, but returns CodeTooManyItems if the limit is exceeded. The parameter what names the records in
+// the error message.
 func (w *WorkLimit) SpendOn(n int, what string) error {
 	if w.Spend(n) {
 		return nil

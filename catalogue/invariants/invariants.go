@@ -218,7 +218,7 @@ func (c *invariants) checkAccountID(key, value []byte) {
 	require(err == nil && a.ID == id, "account %q does not have this number: %v", value, err)
 }
 
-// checkAnswer checks that the stored result of an idempotency key is in the index of expiries.
+// checkAnswer checks that the stored response to a request with an idempotency key is in the index of expiry times.
 func (c *invariants) checkAnswer(key, value []byte) {
 	a := mustParse(value, account.ParseAnswer, account.AppendAnswer)
 	place := append([]byte{kv.TableAnswer}, key...)

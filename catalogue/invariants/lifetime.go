@@ -74,26 +74,27 @@ func (c *invariants) checkEndingMark(key, value []byte) {
 	requireCanonical(value, nil)
 }
 
-// checkFileStep checks that a DID that is removed in steps is a file.
+// checkFileStep checks that the stored progress of a file's removal refers to a file.
 func (c *invariants) checkFileStep(key, value []byte) {
 	mustParse(value, catalogue.ParseFileStep, catalogue.AppendFileStep)
 	d := mustGet(did.MustLoad(c.v, mustGet(kv.ParseRef(key))))
 	require(d.Type == command.TypeFile, "a %s cannot be removed in steps like a file", d.Type)
 }
 
-// checkEndedChild checks a kept attachment on the side of the expired parent.
+// checkEndedChild checks the record that saves a former child of an expired collection for a restore.
 func (c *invariants) checkEndedChild(key, value []byte) {
 	ended, a := c.checkKeptAttachment(key, value)
 	require(a.Child != command.TypeFile || ended != command.TypeContainer, "a file in a container")
 }
 
-// checkEndedParent checks a kept attachment on the side of the expired child.
+// checkEndedParent checks the record that saves a former parent of an expired collection for a restore.
 func (c *invariants) checkEndedParent(key, value []byte) {
 	_, a := c.checkKeptAttachment(key, value)
 	require(a.Child != command.TypeFile, "of a file")
 }
 
-// checkKeptAttachment checks a kept attachment, and returns the type of the expired collection and the attachment.
+// checkKeptAttachment checks an attachment that is saved for restoring an expired collection. It returns the type of
+// that collection, and the attachment.
 func (c *invariants) checkKeptAttachment(key, value []byte) (command.DIDType, did.Attachment) {
 	ended, _ := parseRefPair(key)
 	a := mustParse(value, did.ParseAttachment, did.AppendAttachment)

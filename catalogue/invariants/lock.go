@@ -27,8 +27,8 @@ func (c *invariants) locksOf(number uint64) *lockTally {
 	return c.locks[number]
 }
 
-// checkFileLocks counts the locks on a file, and checks that locked replicas have no tombstone. If all
-// locks are settled, they must match the rules on the file and its ancestors.
+// checkFileLocks counts the locks on a file, and checks that locked replicas have no tombstone. If no work on locks is
+// pending, the locks must also match the rules on the file and its ancestors.
 func (c *invariants) checkFileLocks(ref kv.Ref, d *did.DID) {
 	if !c.hasRules {
 		require(!d.IsLocked(), "a replica is locked, and there are no rules")
@@ -117,7 +117,7 @@ func (c *invariants) appendAncestors(ref kv.Ref, d *did.DID, all []kv.Ref) []kv.
 	return all
 }
 
-// checkDatasetLocks checks that the locks on a dataset match its rules, if all locks are settled.
+// checkDatasetLocks checks that the locks on a dataset match its rules, unless work on locks is pending.
 func (c *invariants) checkDatasetLocks(ref kv.Ref, d *did.DID) {
 	if !c.hasRules || !c.settled {
 		return
@@ -173,8 +173,8 @@ func (c *invariants) reportMissingUsage() {
 	}
 }
 
-// findRules determines which checks of locks apply. While an expired collection loses its files, they
-// may still have the locks that they had through it.
+// findRules records whether rules exist, and whether locks must already match them. They need not while work on locks
+// is queued, or while an expired collection is being removed or restored: its files may still have their former locks.
 func (c *invariants) findRules() error {
 	for _, err := range rule.All(c.v) {
 		if err != nil {

@@ -102,8 +102,8 @@ func (c *invariants) checkQuarantined(key, value []byte) {
 	requireCanonical(value, did.AppendQuarantined(nil, &q))
 }
 
-// checkAwaitedCopy checks a file that waits for a good copy: it has none, is not lost, and is in the
-// index by time.
+// checkAwaitedCopy checks a file whose last good copy was declared bad: it has no good copy, is not lost yet, and is in
+// the index of such files.
 func (c *invariants) checkAwaitedCopy(ref kv.Ref, d *did.DID) {
 	if d.BadSince == 0 {
 		return
@@ -121,7 +121,8 @@ func (c *invariants) checkBadSince(key, value []byte) {
 	requireCanonical(value, nil)
 }
 
-// checkLostChild checks only the form of an entry, because the entry may outlive its dataset and its file.
+// checkLostChild checks the record of a lost file that has left a dataset. It checks only the encoding, because the
+// record may outlive both.
 func (c *invariants) checkLostChild(key, value []byte) {
 	_, file := mustGet2(kv.ParseRef0(key))
 	require(len(value) == 8, "the lost file %q has no time", mustGet(kv.ParseRef(file)).Name)

@@ -12,8 +12,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 )
 
-// checkCustody checks the fields that record who vouched for a replica and whether a rule borrowed it,
-// and counts its claims.
+// checkCustody checks that a replica's fields on trust, verification and saved tombstones are consistent. It also adds
+// the replica to the recount of rse.Claims.
 func (c *invariants) checkCustody(ref kv.Ref, d *did.DID, r *did.Replica) {
 	if r.Claimant == 0 && r.Registrant == 0 && r.Verified == 0 && !r.Adopted && !r.Offered && !r.Borrowed {
 		return
@@ -42,7 +42,7 @@ func (c *invariants) checkCustody(ref kv.Ref, d *did.DID, r *did.Replica) {
 	}
 }
 
-// checkClaimed checks that an entry in the index of claimed replicas refers to a claimed replica.
+// checkClaimed checks that an entry in the index of replicas from untrusted accounts refers to a replica with a Claimant.
 func (c *invariants) checkClaimed(key, value []byte) {
 	at, rest := mustGet2(kv.ParseID(key))
 	d := mustGet(did.MustLoad(c.v, mustGet(kv.ParseRef(rest))))
@@ -51,7 +51,7 @@ func (c *invariants) checkClaimed(key, value []byte) {
 	requireCanonical(value, nil)
 }
 
-// checkAccountClaims compares the claims of an account at an RSE with the recount.
+// checkAccountClaims compares an account's totals of unlocked and unverified bytes at an RSE with the recount.
 func (c *invariants) checkAccountClaims(key, value []byte) {
 	stored := mustGet(rse.ParseClaims(append([]byte{kv.TableClaims}, key...), value))
 	at := [2]uint32{stored.Account, stored.RSE}

@@ -89,7 +89,8 @@ func (c *invariants) checkRuleID(key, value []byte) {
 	require(string(key) == string(r.ID[:]), "rule %d has the id %x", number, r.ID)
 }
 
-// checkDIDRule checks that the index of rules by DID refers to a rule of that DID, which is marked.
+// checkDIDRule checks that an entry in the index of rules by DID refers to a rule of that DID, and that the DID's flags
+// Ruled and Kept agree with the rule.
 func (c *invariants) checkDIDRule(key, value []byte) {
 	ref, rest := mustGet2(kv.ParseRef0(key))
 	number, _ := mustGet2(kv.ParseNumber(rest))
@@ -111,13 +112,13 @@ func (c *invariants) checkRuledFlag(ref kv.Ref, d *did.DID) {
 	require(!d.Ruled || len(c.rulesOn(ref)) > 0, "the DID is marked as having rules and has none")
 }
 
-// checkRuleEnd checks that the index of ends refers to a rule that ends at that time.
+// checkRuleEnd checks that an entry in the index of rules by expiry time refers to a rule that expires at that time.
 func (c *invariants) checkRuleEnd(key, value []byte) {
 	r, at := c.ruleTime(key, value)
 	require(willExpire(r) && r.Expires == at, "nothing happens to rule %d at that time", r.Number)
 }
 
-// checkRuleWake checks that the index of rules that wake refers to one that does at that time.
+// checkRuleWake checks that an entry in kv.TableRuleWake refers to a rule that is due to start or be retried at that time.
 func (c *invariants) checkRuleWake(key, value []byte) {
 	r, at := c.ruleTime(key, value)
 	require(r.Wake == at, "nothing happens to rule %d at that time", r.Number)
@@ -138,8 +139,8 @@ func (c *invariants) checkRuleHistory(key, value []byte) {
 	requireCanonical(value, rule.AppendPast(nil, past.Rule))
 }
 
-// checkTurn records which unsettled entries have turns. A turn may be left over from a rule that moved
-// to another account.
+// checkTurn records that a DID's pending lock work is scheduled in kv.TableTurn, for checkUnsettled. It does not check
+// the entry's account, because the rule may have moved to another one.
 func (c *invariants) checkTurn(key, value []byte) {
 	_, rest := mustGet2(kv.ParseID(key))
 	_, rest = mustGet2(kv.ParseNumber(rest))
@@ -147,8 +148,7 @@ func (c *invariants) checkTurn(key, value []byte) {
 	requireCanonical(value, nil)
 }
 
-// checkUnsettled checks an entry about locks that may not agree with the rules, and counts the rules that
-// wait for it.
+// checkUnsettled checks that a DID's pending lock work is scheduled, and counts the entry for each rule that waits for it.
 func (c *invariants) checkUnsettled(key, value []byte) {
 	u := mustGet(rule.ParseUnsettled(append([]byte{kv.TableUnsettled}, key...), value))
 	for _, number := range u.Rules {

@@ -122,7 +122,7 @@ func (c *invariants) checkMover(key, value []byte) {
 	require(bytes.Equal(transfer.MoverKey(m)[1:], key), "the key is that of another mover")
 }
 
-// reportMissingTransferCounts reports RSEs that wait for copies and have no counts.
+// reportMissingTransferCounts reports waiting and running copies for which no counter record is stored.
 func (c *invariants) reportMissingTransferCounts() {
 	for at := range c.transfers {
 		c.found = append(c.found, newViolation("copies wait and have no counts: key %q", at))

@@ -9,7 +9,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
-// checkTrashEntry checks that an entry is at an RSE that exists, is indexed and counted, and has a snapshot if it was a replica.
+// checkTrashEntry checks that a trash entry is at an existing RSE, and is indexed and counted. If the trashed file was
+// a replica, the entry must have a snapshot of the file's records.
 func (c *invariants) checkTrashEntry(key, value []byte) {
 	id, _ := mustGet2(kv.ParseNumber(key))
 	e := mustGet(trash.ParseEntry(id, value))

@@ -38,8 +38,8 @@ func checkChecksums(reports []*command.JobReport) error {
 	return nil
 }
 
-// failIfContradicted returns the report of a done copy, or that of a failure if the file has another
-// checksum: the file may have received its first checksum while the copy was running.
+// failIfContradicted turns the report of a completed copy into a failure if its checksum differs from the catalogue's,
+// and otherwise returns the report unchanged. The file may have received its first checksum while the copy was running.
 func failIfContradicted(v kv.View, file kv.Ref, report *command.JobReport) (*command.JobReport, error) {
 	sums := checksumsOf(report)
 	if command.JobOutcome(report.Outcome) != command.JobDone || sums == (custody.Checksums{}) {

@@ -34,7 +34,8 @@ type copyCounter struct {
 	traffic transfer.TrafficChanges
 }
 
-// countCopy counts the copy of a request as done. source is the name of an RSE, or of none if the mover did not say it.
+// countCopy adds a completed copy to the traffic statistics, once per request. source names the RSE that the mover
+// copied from. An empty or unknown name counts as an unknown source.
 func (c *copyCounter) countCopy(r *transfer.Request, source string) error {
 	if counts, err := kv.Reached(c.tx, kv.Level9); err != nil || !counts {
 		return err

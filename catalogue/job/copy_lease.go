@@ -62,8 +62,8 @@ type copyLease struct {
 	looks  int // remaining budget of copies to examine
 	names  kv.ScopeNames
 	leased *command.Leased
-	// level10 is set since kv.Level10, where RSE restrictions also apply to movers that declare no
-	// abilities.
+	// level10 is set since kv.Level10. From that level on, an RSE's restricted_read and restricted_write attributes
+	// also apply to movers that do not declare their schemes, hosts or folders.
 	level10 bool
 	// neighbours finds the movers with local access to a copy. It is nil until first needed.
 	neighbours *transfer.Neighbours
@@ -168,7 +168,7 @@ func (j *jobFinder) loadRule(number uint64) (*rule.Rule, error) {
 	return r, nil
 }
 
-// findRequest returns the request of a job and its RSE, or nil if there is none any more or it is unwanted.
+// findRequest returns the transfer request of a job, and its RSE. It returns nil if the request is gone or was canceled.
 func (j *jobFinder) findRequest(job *command.Job) (*transfer.Request, *rse.RSE, error) {
 	r, element, err := j.findAnyRequest(job)
 	if r != nil && r.IsUnwanted() {
@@ -177,7 +177,7 @@ func (j *jobFinder) findRequest(job *command.Job) (*transfer.Request, *rse.RSE, 
 	return r, element, err
 }
 
-// findAnyRequest returns the request of a job and its RSE, even if it is unwanted, or nil if there is none any more.
+// findAnyRequest is like findRequest, but also returns a request that was canceled while a mover held its lease.
 func (j *jobFinder) findAnyRequest(job *command.Job) (*transfer.Request, *rse.RSE, error) {
 	element, err := rse.GetShared(j.v, job.GetRse())
 	if command.CodeOf(err) == command.CodeRSENotFound {

@@ -13,8 +13,8 @@ const (
 	replicasPerLook = 16
 	// rulesPerLook is the number of rules that can be read in the time of one lookup.
 	rulesPerLook = 2
-	// headStart is the time, in microseconds, that a copy waits for a mover that has its source or
-	// destination in a folder. Then any mover may make it.
+	// headStart is the time, in microseconds, for which a copy is reserved for movers that have its source or
+	// destination in a local folder. After that, any mover may make the copy.
 	headStart int64 = 30 * 1_000_000
 )
 

@@ -21,13 +21,12 @@ const (
 	firstRetryDelay int64 = 60 * 1_000_000
 )
 
-// ReportCopies executes command.ReportTransfers. A copy that is done makes its replica AVAILABLE. A failed
-// copy is retried later, or makes its replica UNAVAILABLE after maxAttempts. A report counts only from the
-// mover that had the last lease, also after its end: another mover may be writing the same copy, or a
-// reaper may have deleted what an earlier one wrote. A repeated report has no effect.
+// ReportCopies executes command.ReportTransfers. A completed copy makes its replica AVAILABLE. A failed copy is retried
+// later, or makes its replica UNAVAILABLE after maxAttempts. Only the report for the latest lease counts, even if that
+// lease has expired. An earlier report is ignored, because another mover may be writing the same copy, or may have
+// deleted the file since. A repeated report has no effect.
 //
-// Package rule follows the states of the replicas: it ends the requests, and takes the reason of a
-// failure from them.
+// Package rule reacts to the replicas' new states: it ends the requests, and copies their errors to the rules.
 func ReportCopies(tx changes.Tx, at kv.Stamp, c *command.ReportTransfers) ([]byte, error) {
 	verifies, err := checkCopyReports(tx, at, c.Reports)
 	if err != nil {
@@ -90,8 +89,8 @@ func ReportCopies(tx changes.Tx, at kv.Stamp, c *command.ReportTransfers) ([]byt
 	return nil, copied.write(at)
 }
 
-// copyOutcome returns the outcome of a report. If the RSE has changed its address since the lease, the job counts as
-// returned, so that the next mover looks for the file at the new address.
+// copyOutcome returns the outcome of a report. If the RSE has changed its address since the lease, the outcome is
+// JobReturned, so that the next mover looks for the file at the new address.
 func copyOutcome(v kv.View, element *rse.RSE, lease uint64, report *command.JobReport) (command.JobOutcome, error) {
 	if relocated, err := rse.IsRelocatedSince(v, element, lease); err != nil || relocated {
 		return command.JobReturned, err
@@ -99,7 +98,8 @@ func copyOutcome(v kv.View, element *rse.RSE, lease uint64, report *command.JobR
 	return command.JobOutcome(report.Outcome), nil
 }
 
-// checkCopyReports refuses invalid reports. It returns whether a done copy verifies its replica, as it does since kv.Level10.
+// checkCopyReports refuses invalid reports. verifies is set if a completed copy marks its replica as verified, as it
+// does since kv.Level10.
 func checkCopyReports(tx changes.Tx, at kv.Stamp, reports []*command.JobReport) (verifies bool, err error) {
 	if err := authorizeReports(tx, at, "report transfers", reports); err != nil {
 		return false, err

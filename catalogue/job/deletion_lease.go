@@ -16,16 +16,14 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// A replica may be deleted from its tombstone on. A lease makes it BEING_DELETED, so that no rule and no
-// reader chooses it, and moves the tombstone to the end of the lease: then it may be leased again. The
-// version that the replica gets with that is the number of the lease. While it lasts, clients cannot
-// change the replica (did.Replica.HasReaper).
+// A replica may be deleted once its tombstone has passed. Leasing the deletion sets the replica to BEING_DELETED, so that no
+// rule or reader chooses it. It also moves the tombstone to the end of the lease, after which the deletion may be leased again.
+// The replica's new version is the lease's number. During the lease, clients cannot change the replica (did.Replica.HasReaper).
 
-// LeaseDeletions executes command.LeaseDeletions: it gives a reaper the replicas that have been obsolete
-// for longest. They may be leased again when the lease ends, unless the reaper has reported them. A file
-// stays if a rule is about to lock it, or if a mover may still write it. Since kv.Level9, cached replicas
-// are evicted too if their RSE has too little free space, and a replica whose stored file belongs to
-// another replica at the RSE as well is only forgotten. The result is a command.Leased.
+// LeaseDeletions executes command.LeaseDeletions: it gives a mover the replicas that have been obsolete for longest. They may
+// be leased again when the lease ends, unless the mover has reported them. A file stays if a rule is about to lock it, or if a
+// mover may still write it. Since kv.Level9, unlocked replicas are evicted too if their RSE has too little free space. If two
+// replicas at an RSE share one stored file, the first is removed only from the catalogue. The result is a command.Leased.
 func LeaseDeletions(tx changes.Tx, at kv.Stamp, c *command.LeaseDeletions) ([]byte, error) {
 	elements, _, err := moverRSEs(tx, at, "lease deletions", c.RseExpression)
 	if err != nil {
@@ -92,16 +90,18 @@ type deletionLease struct {
 	copies   did.CopySearch
 	leased   *command.Leased
 	replicas []catalogue.EditedReplica // the replicas of the leased jobs
-	// level9 is set since kv.Level9. Before, a file could lose its last good copy while another one was out of reach or damaged.
+	// level9 is set since kv.Level9. From that level on, a file keeps its last good copy if its other copies are
+	// unreachable or damaged.
 	level9 bool
-	// level10 is set since kv.Level10, where deletions hold a survivor. eviction is the cause recorded for
-	// evicted replicas, which could otherwise stay.
+	// level10 is set since kv.Level10, where each deletion reserves another copy of the file that must remain. eviction
+	// is the cause recorded for replicas that are deleted only to empty the cache.
 	level10, level11 bool
 	eviction         command.DeletionCause
 	pending          *rule.PendingLocks
 	unmet            unmetRules
 	places           []storedCursor
-	// shared are replicas whose stored file belongs to others, too.
+	// shared holds the replicas that are removed only from the catalogue, because their stored file also belongs to
+	// another replica.
 	shared goneReplicas
 	// freed is the number of bytes that the jobs free, by RSE.
 	freed map[uint32]uint64
@@ -117,7 +117,7 @@ const (
 	// otherLooks is the maximum number of other replicas of the same files, and declarations about them, that
 	// a command examines.
 	otherLooks = 10 * deletionLooks
-	// archiveLooks is the cost of searching for a good archive of a file.
+	// archiveLooks is the number of record reads charged to the budget for one search for a good archive that contains a file.
 	archiveLooks = 40
 )
 
@@ -151,8 +151,8 @@ func (l *deletionLease) leaseAtRSE(element *rse.RSE, mustGo bool) error {
 	return err
 }
 
-// leaseAfter leases replicas after an entry of the index, and returns the last one that it has looked
-// at.
+// leaseAfter leases the deletion of the replicas that follow the key after in the index of deletable replicas. It
+// returns the last key that it has examined.
 func (l *deletionLease) leaseAfter(element *rse.RSE, mustGo bool, after []byte) (last []byte, err error) {
 	entries, err := did.FirstObsolete(l.v, element.ID, mustGo, l.now, after, l.looks)
 	if err != nil {
@@ -247,9 +247,8 @@ func (l *deletionLease) isShared(element *rse.RSE, file kv.Ref, r catalogue.Edit
 	return true, err
 }
 
-// mustStay reports whether a replica cannot be deleted yet: it is being copied or temporarily unavailable,
-// or the file would lose its last good copy while others are kept. Those may turn out damaged, and their
-// RSEs may not come back.
+// mustStay reports whether a replica cannot be deleted yet: it is being copied or temporarily unavailable, or it is the last
+// good copy of a file whose other replicas are to be kept. Those other replicas may turn out damaged, or stay unreachable.
 func (l *deletionLease) mustStay(file kv.Ref, r catalogue.EditedReplica) (bool, error) {
 	switch state := r.Replica.State; {
 	case state == command.StateCopying || state == command.StateTemporarilyUnavailable:
@@ -275,10 +274,10 @@ func (l *deletionLease) mustStay(file kv.Ref, r catalogue.EditedReplica) (bool, 
 	}
 }
 
-// needsCopy reports whether the file has other replicas that are kept and may depend on this one. An
-// available replica is a source for them, and one in any other state may hold the only data if they prove
-// unreadable. Deletable replicas do not count, so that an unreachable RSE does not keep an unwanted file
-// on another disk.
+// needsCopy reports whether the file must keep a good copy when r is deleted, because another of its replicas is to be
+// kept. If r is available, the other replica may need it as a source. Otherwise, r may hold the only intact data if the
+// other replica proves unreadable. Deletable replicas do not count, so that an unreachable RSE does not keep an
+// unwanted file on another disk.
 func needsCopy(r catalogue.EditedReplica) bool {
 	all := r.File().Replicas
 	for i := range all {

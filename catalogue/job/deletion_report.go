@@ -14,10 +14,10 @@ import (
 // deletionRetryDelay is the delay before a failed deletion is retried, in microseconds.
 const deletionRetryDelay int64 = 10 * 60 * 1_000_000
 
-// ReportDeletions executes command.ReportDeletions. A replica that is gone is deleted, as
-// catalogue.DeleteReplicas does it. One that could not be deleted may be leased again later. A report
-// counts only from the reaper that had the last lease, also after its end: no new copy may be made while
-// another reaper may be about to delete the file. A repeated report therefore has no effect.
+// ReportDeletions executes command.ReportDeletions. A replica whose file was deleted is removed from the catalogue, as
+// by catalogue.DeleteReplicas. A failed deletion may be leased again later. Only the report for the latest lease
+// counts, even if that lease has expired: no new copy may be made while another mover may be about to delete the file.
+// A repeated report therefore has no effect.
 func ReportDeletions(tx changes.Tx, at kv.Stamp, c *command.ReportDeletions) ([]byte, error) {
 	if err := authorizeReports(tx, at, "report deletions", c.Reports); err != nil {
 		return nil, err
@@ -58,9 +58,9 @@ func ReportDeletions(tx changes.Tx, at kv.Stamp, c *command.ReportDeletions) ([]
 	return nil, gone.deleteAll(tx, at)
 }
 
-// failDeletion lets a replica wait for the next attempt. If rules lock the file and its survivor is no longer good, the
-// replica becomes available again, as their source. It stays obsolete, and is deleted once another copy is
-// good. Only deletions since kv.Level10 have a survivor.
+// failDeletion schedules the retry of a failed deletion. If rules lock the file and it has no other good copy any more,
+// the replica becomes available again as their source. It stays obsolete, and is deleted once another copy is good.
+// That applies only to deletions that reserved a remaining copy (Survivor), as they do since kv.Level10.
 func failDeletion(edits *catalogue.ReplicaEdits, copies *did.CopySearch, job *command.Job, r catalogue.EditedReplica) error {
 	if r.Replica.Survivor != 0 && !r.Replica.Unproven && r.Replica.Claimant == 0 && r.File().IsLocked() && copies.Looks > 0 {
 		scope, _, err := new(did.ScopeIDs).Find(copies.View, job.Scope)
@@ -82,7 +82,7 @@ func failDeletion(edits *catalogue.ReplicaEdits, copies *did.CopySearch, job *co
 	return nil
 }
 
-// goneReplicas collects replicas that are gone, each once, by RSE.
+// goneReplicas collects the replicas to remove from the catalogue, each once, by RSE.
 type goneReplicas struct {
 	byRSE []*command.DeleteReplicas
 	known map[jobKey]bool

@@ -11,9 +11,10 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// A stuck rule may have no lock on a file: its account lacks quota, or the path is taken, or the replica at its RSE is being
-// deleted. Since kv.Level10, the file keeps its last copy for such a rule too. Only the rules of accounts that may give the file
-// up count, because no quota limits how much a rule without locks could keep. They must be on the file, or on a collection of its scope.
+// A stuck rule may have no lock on a file: its account lacks quota, the path is taken, or the replica at its RSE is
+// being deleted. Since kv.Level10, the file keeps its last copy for such a rule too. No quota limits how much a rule
+// without locks could keep. So a rule counts only if it has the right to make the replica deletable, and is on the file
+// or on a collection in the file's scope.
 
 // maxCollectionsAbove is the maximum number of collections above a file for which their rules are still considered.
 const maxCollectionsAbove = 1000
@@ -28,7 +29,8 @@ type unmetRules struct {
 	looked int
 }
 
-// needReplica reports whether a stuck rule may lack a lock on the file of a replica, and needs the replica as a source.
+// needReplica reports whether the replica must stay as a source for a stuck rule. Such a rule is on the file or above
+// it, and has failed to lock some of its files, possibly this one.
 func (u *unmetRules) needReplica(v kv.View, file kv.Ref, r catalogue.EditedReplica) (bool, error) {
 	if r.Replica.State != command.StateAvailable || r.Replica.Claimant != 0 || r.File().IsBeyondRules() {
 		return false, nil
@@ -59,7 +61,7 @@ func (u *unmetRules) needReplica(v kv.View, file kv.Ref, r catalogue.EditedRepli
 	return false, nil
 }
 
-// rulesOn returns the rules of a DID that lack locks, one for each account.
+// rulesOn returns the stuck rules on a DID that have failed to lock some of their files, at most one per account.
 func (u *unmetRules) rulesOn(v kv.View, ref kv.Ref) ([]*rule.Rule, error) {
 	rules, known := u.known[ref]
 	if known {

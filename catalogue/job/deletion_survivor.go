@@ -10,12 +10,12 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Since kv.Level10, a deletion names the replica that survives it. While the lease lasts, no other
-// deletion and no client may delete that replica (did.DID.HeldUntil). So two deletions never rely on each
-// other's copy.
+// Since kv.Level10, a leased deletion names its survivor: another good replica of the file, which must remain. During
+// the lease, no other deletion and no client may delete the survivor (did.DID.HeldUntil). So two deletions never rely
+// on each other's copy.
 
-// survivorOf returns the RSE of the best copy that survives the deletion of a replica, or 0. If all
-// replicas of the file are deletable, only a verified copy that need not be deleted at once qualifies.
+// survivorOf returns the RSE of the best good copy that can remain when r is deleted, or 0. If all replicas of the file
+// are deletable, only a verified copy that need not be deleted at once qualifies.
 func (l *deletionLease) survivorOf(file kv.Ref, r catalogue.EditedReplica) (survivor uint32, err error) {
 	needed, best := l.isKept(r), -1
 	for i := range r.File().Replicas {
@@ -54,21 +54,23 @@ func rankOf(qualities ...bool) (rank int) {
 	return rank
 }
 
-// isKept reports whether the file must remain after this replica is deleted: the deletion needs a
-// survivor, or another source has a tombstone in the future.
+// isKept reports whether the file must still have a good copy after r is deleted. It must if another replica or a rule depends
+// on one, or if a trusted, available replica is not due for deletion yet because its tombstone is in the future.
 func (l *deletionLease) isKept(r catalogue.EditedReplica) bool {
 	return needsSurvivor(r) || slices.ContainsFunc(r.File().Replicas, func(other did.Replica) bool {
 		return other.IsSource() && other.Tombstone > l.now
 	})
 }
 
-// needsSurvivor extends needsCopy, since kv.Level10: a replica whose deletion has failed may still be the
-// only source for a rule.
+// needsSurvivor reports whether r may be deleted only if another good copy remains, since kv.Level10. That is so if
+// needsCopy is true. It is also so when the deletion of a locked file's replica is retried, because r may have become
+// the rules' only source.
 func needsSurvivor(r catalogue.EditedReplica) bool {
 	return needsCopy(r) || r.Replica.State == command.StateBeingDeleted && !r.Replica.Unproven && r.Replica.Claimant == 0 && r.File().IsLocked()
 }
 
-// chooseSurvivor chooses the survivor of a deletion, and reports whether the replica must stay for now.
+// chooseSurvivor returns the RSE of the good copy that must remain while r is deleted, or 0. stays is set if r cannot
+// be deleted yet: another deletion relies on it, or the file needs a good copy and no other one was found.
 func (l *deletionLease) chooseSurvivor(file kv.Ref, r catalogue.EditedReplica) (survivor uint32, stays bool, err error) {
 	if !l.level10 {
 		return 0, false, nil
@@ -106,7 +108,8 @@ func (l *deletionLease) recordCause(r *did.Replica) {
 	}
 }
 
-// UnchangedSince returns the log time after which nothing should have modified the file of a replica.
+// UnchangedSince returns the log time at which a replica's file arrived or was last verified. A later modification time
+// means that the file has changed. For a replica that is already marked as changed, it returns 1.
 func UnchangedSince(r *did.Replica) int64 {
 	if r.Changed {
 		return 1

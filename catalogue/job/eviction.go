@@ -27,9 +27,9 @@ func isGreedy(element *rse.RSE) bool {
 	return value == "true"
 }
 
-// leaseCached leases the deletion of cached replicas at an RSE. A greedy reaper gets all of them. Since
-// kv.Level9, other reapers get all at a greedy RSE, and elsewhere as many as are needed to reach the
-// minimum free space.
+// leaseCached leases the deletion of an RSE's cached replicas: unlocked ones that stay until space is needed. If the
+// mover runs with --greedy, it gets all of them. Since kv.Level9, other movers get all of them at an RSE with
+// attributeGreedy, and elsewhere as many as are needed to reach the minimum free space.
 func (l *deletionLease) leaseCached(element *rse.RSE, greedy bool) error {
 	l.eviction = command.DeletedFromCache
 	if greedy {
@@ -69,9 +69,9 @@ func compareLastUse(a, b cachedReplica) int {
 	return cmp.Or(cmp.Compare(a.used, b.used), did.CompareRefs(a.file, b.file))
 }
 
-// evictUnread leases the deletion of unverified replicas that unprivileged accounts registered at an RSE,
-// until the command frees missing bytes. Since kv.Level11 they are evicted first. They may not exist, so
-// no other replica is evicted for the space that they claim.
+// evictUnread leases the deletion of unverified replicas that unprivileged accounts registered at an RSE, until the
+// bytes that the command frees there reach the parameter missing. Since kv.Level11, these replicas are evicted first.
+// They may not exist, so no other replica is evicted for the space that they appear to use.
 func (l *deletionLease) evictUnread(element *rse.RSE, missing uint64) error {
 	if !l.level11 || missing <= l.freed[element.ID] {
 		return nil
@@ -105,8 +105,8 @@ func (l *deletionLease) evictUnread(element *rse.RSE, missing uint64) error {
 	return nil
 }
 
-// evictLeastRecentlyRead leases the deletion of the least recently read replicas at an RSE, until they add up to missing
-// bytes.
+// evictLeastRecentlyRead leases the deletion of the least recently read replicas at an RSE, until their total size
+// reaches the parameter missing.
 func (l *deletionLease) evictLeastRecentlyRead(element *rse.RSE, missing uint64) error {
 	place := scanCursor{key: kv.SystemKey(fmt.Sprintf("reaper/%d/room", element.ID))}
 	if err := place.load(l.v, l.now); err != nil {
@@ -158,7 +158,8 @@ func (l *deletionLease) evictLeastRecentlyRead(element *rse.RSE, missing uint64)
 	return nil
 }
 
-// loadCached returns the replica of an entry, or the zero value if this command has leased it already.
+// loadCached returns the replica for an entry in the index of deletable replicas, or the zero value if this command has
+// already leased it.
 func (l *deletionLease) loadCached(element *rse.RSE, entry did.ObsoleteEntry) (cachedReplica, error) {
 	r, found, err := l.edits.FindRef(element, entry.File)
 	if err != nil || !found || string(did.ObsoleteKey(entry.File, r.Replica)) != string(entry.Key) {

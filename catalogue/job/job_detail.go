@@ -58,19 +58,21 @@ func Copies(v kv.View, jobs []*command.Job, abilities *command.Mover) ([]Copy, e
 	return all, nil
 }
 
-// Deletion is a leased replica with the details that a reaper needs to delete it.
+// Deletion is a leased replica with the details that a mover needs to delete it.
 type Deletion struct {
 	Job  *command.Job
 	File *did.DID
 	// PFNs lists the URLs at which the replica can be deleted, the preferred one first.
 	PFNs []string
-	// Others lists the locations of the file's remaining replicas. Two RSEs may have one storage by mistake.
+	// Others lists the locations of the file's remaining replicas. The mover compares them with PFNs, because two RSEs
+	// may point to the same storage by mistake.
 	Others []transfer.Source
-	// Unproven is the replica's did.Replica.Unproven flag.
+	// Unproven is set if the replica was UNAVAILABLE when its deletion was first leased, so the file at its path may
+	// belong to another replica.
 	Unproven bool
 }
 
-// maxOthers is the maximum number of other replicas of a file that are sent to a reaper.
+// maxOthers is the maximum number of a file's other replicas that are sent to the mover with a deletion.
 const maxOthers = 32
 
 // GuardedDeletion is a Deletion with the facts that a mover needs to verify that deleting the file is
@@ -79,15 +81,15 @@ type GuardedDeletion struct {
 	Deletion
 	Element *rse.RSE
 	Replica *did.Replica
-	// SharedWith names a replica of another file that has the same stored path, or is "". Others has its RSE too.
+	// SharedWith names a replica of another file that has the same stored path, or is "". That replica is in Others too.
 	SharedWith string
 	// NeverArrived is set if the replica has never been available, as far as the catalogue knows.
 	NeverArrived bool
-	// Survivor is the replica that the catalogue holds for this deletion, or nil.
+	// Survivor is another copy of the file that the catalogue protects from deletion during this lease, or nil.
 	Survivor *Survivor
 	// Path is the path of the file below the prefix of the RSE.
 	Path string
-	// Purge is set if the mover may purge the file where it lies, instead of moving it to the trash.
+	// Purge is set if the mover may delete the file permanently at once, instead of moving it to the trash.
 	Purge bool
 }
 
@@ -99,7 +101,7 @@ type Survivor struct {
 	Proven bool
 }
 
-// Deletions returns the replicas that a reaper has leased, with the PFNs that it can use. Replicas removed
+// Deletions returns the replicas whose deletion a mover has leased, with the PFNs that it can use. Replicas removed
 // since the lease are omitted.
 func Deletions(v kv.View, jobs []*command.Job, abilities *command.Mover) ([]Deletion, error) {
 	guarded, err := GuardedDeletions(v, jobs, abilities)
@@ -110,7 +112,8 @@ func Deletions(v kv.View, jobs []*command.Job, abilities *command.Mover) ([]Dele
 	return all, err
 }
 
-// GuardedDeletions is Deletions with the survivors, and with the replicas that have the same files.
+// GuardedDeletions is like Deletions. For each replica, it also returns the copy that must remain, and any replica of
+// another file that has the same stored path.
 func GuardedDeletions(v kv.View, jobs []*command.Job, abilities *command.Mover) ([]GuardedDeletion, error) {
 	mover, err := transfer.NewMover(abilities, "")
 	if err != nil {
@@ -155,7 +158,7 @@ func GuardedDeletions(v kv.View, jobs []*command.Job, abilities *command.Mover) 
 	return all, nil
 }
 
-// leasedDeletion returns the replica of a job. It is nil if the replica is gone, or has another lease.
+// leasedDeletion looks up the replica of a deletion job. d.Replica is nil if the replica is gone, or has been leased again.
 func leasedDeletion(v kv.View, scopes *did.ScopeIDs, job *command.Job) (ref kv.Ref, d GuardedDeletion, err error) {
 	d.Job = job
 	if d.Element, err = rse.GetShared(v, job.Rse); command.CodeOf(err) == command.CodeRSENotFound {
@@ -182,8 +185,8 @@ func leasedDeletion(v kv.View, scopes *did.ScopeIDs, job *command.Job) (ref kv.R
 	return ref, d, err
 }
 
-// MayBeLastCopy reports whether a mover must verify the file before deleting it: it was declared bad,
-// which may be a mistake, and no other copy is held.
+// MayBeLastCopy reports whether a mover must verify the file before deleting it: the replica was declared bad, possibly
+// by mistake, and no other good copy is reserved to remain.
 func (d *GuardedDeletion) MayBeLastCopy() bool {
 	checked := d.File.Adler32 != "" || d.File.MD5 != ""
 	return d.File.Lost || checked && d.Unproven && d.Survivor == nil && d.Replica.Claimant == 0 && d.Replica.Written != 0
@@ -209,8 +212,9 @@ func (d *GuardedDeletion) findSurvivor(v kv.View) error {
 	return nil
 }
 
-// decidePurge sets Purge. A cluster below kv.Level10 has no trash. Below kv.Level11, no marker shows whether the disk of
-// another copy is still there, so the eviction of a wanted file uses the trash too.
+// decidePurge sets Purge if the file may be deleted permanently without passing through the trash. It always may below
+// kv.Level10, which has no trash. Below kv.Level11, the catalogue cannot tell whether the disk of another copy is still
+// mounted, so an evicted copy of a file that is to be kept goes to the trash too.
 func (d *GuardedDeletion) decidePurge(v kv.View, ref kv.Ref, now int64) error {
 	level, err := kv.FeatureLevel(v)
 	if d.Purge = level < kv.Level10; err != nil || d.Purge {

@@ -38,7 +38,8 @@ func jobRSEs(v kv.View, at kv.Stamp, expression string) ([]*rse.RSE, error) {
 	return rotateRSEs(at, selected), nil
 }
 
-// moverRSEs is jobRSEs for the RSEs at which the issuer may act as the mover. It also returns an expression that selects them.
+// moverRSEs returns the RSEs of an expression at which the issuer may act as the mover, in an order that rotates with
+// each command. It also returns an expression that selects only these RSEs.
 func moverRSEs(v kv.View, at kv.Stamp, what, expression string) ([]*rse.RSE, string, error) {
 	own, limited, err := rse.OfMover(v, at.Issuer, what, expression)
 	if err != nil {
@@ -68,7 +69,7 @@ func authorizeJobs(v kv.View, at kv.Stamp, what string, jobs []*command.Job) err
 	return rse.AuthorizeMover(v, at.Issuer, what, names...)
 }
 
-// authorizeReports is authorizeJobs for the jobs of reports.
+// authorizeReports refuses an issuer that is not the mover at the RSEs of all reported jobs.
 func authorizeReports(v kv.View, at kv.Stamp, what string, reports []*command.JobReport) error {
 	jobs := make([]*command.Job, len(reports))
 	for i, report := range reports {

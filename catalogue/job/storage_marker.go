@@ -11,15 +11,15 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// sightingInterval is the age of the last sighting of a marker at which movers report a new one, in microseconds.
+// sightingInterval is the time, in microseconds, after which movers should report again that they see an RSE's marker file.
 const sightingInterval = 10 * 60 * 1_000_000
 
-// MarkedStorage is the storage of an RSE, with the state of its marker.
+// MarkedStorage describes the storage of an RSE and its marker: a file whose presence shows that the right disk is mounted.
 type MarkedStorage struct {
 	RSE string
 	// PFNs are the URLs of the RSE's prefix, those for writing first.
 	PFNs []string
-	// Marker is "" if the RSE has none yet.
+	// Marker is the id that the marker file must have, or "" if the RSE has no marker yet.
 	Marker string
 	Away   bool
 	// MayReport is set if the account is a mover of the RSE, and the RSE has a marker or may get one. Due
@@ -29,8 +29,8 @@ type MarkedStorage struct {
 	HasFiles bool
 }
 
-// MarkedStorages returns the storages of all RSEs. An RSE may get a marker if it is a disk that is open for writing,
-// and no other RSE has its prefix. Below kv.Level11, no RSE has a marker or may get one.
+// MarkedStorages returns the storages of all RSEs, with the state of their marker files. An RSE may get a marker if it is a
+// disk that is open for writing, and no other RSE has its prefix. Below kv.Level11, no RSE has a marker or may get one.
 func MarkedStorages(v kv.View, issuer string) (all []MarkedStorage, err error) {
 	level11, err := kv.Reached(v, kv.Level11)
 	if err != nil {

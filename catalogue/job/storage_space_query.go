@@ -55,7 +55,8 @@ func dueStoragesAmong(v kv.View, elements []*rse.RSE) ([]Storage, error) {
 	return due, nil
 }
 
-// DueStoragesOf is DueStorages for an account. The mover of some RSEs gets only their storages, since it cannot report about others.
+// DueStoragesOf is like DueStorages, but returns only the storages of RSEs at which the account is the mover. The
+// account cannot report about the others.
 func DueStoragesOf(v kv.View, account, expression string) ([]Storage, error) {
 	own, limited, err := rse.OfMover(v, account, "report free space", expression)
 	if err == nil && limited {

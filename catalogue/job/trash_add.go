@@ -94,7 +94,8 @@ func describeQuarantined(v kv.View, e *trash.Entry, element *rse.RSE, path strin
 	return err
 }
 
-// describeReplica fills in the entry for the file of a job. It returns the snapshot if the job is a deletion.
+// describeReplica fills in the trash entry e for the file of a job, and refuses a mover without the job's lease. For a
+// deletion, it returns a snapshot of the file's records, which a restore needs.
 func describeReplica(v kv.View, e *trash.Entry, element *rse.RSE, c *command.AddTrash) (*trash.Snapshot, error) {
 	ref, d, err := did.Find(v, c.Job.Scope, c.Job.Name)
 	if err != nil {
@@ -136,8 +137,8 @@ func describeReplica(v kv.View, e *trash.Entry, element *rse.RSE, c *command.Add
 	return trash.TakeSnapshot(v, ref, d, i)
 }
 
-// trashParent returns the folder that has the trash for a file: "" for the RSE's prefix. A mover that has only a
-// folder below that prefix gets a trash in that folder.
+// trashParent returns the folder in which the trash folder for a file lies, or "" for the RSE's prefix. A mover that
+// can access only a folder below that prefix uses a trash inside that folder.
 func trashParent(e *trash.Entry, element *rse.RSE, mover *transfer.Mover) string {
 	rest, folder := strings.TrimLeft(e.Path, "/"), ""
 	for i := range element.Protocols {

@@ -13,11 +13,11 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
-// Since kv.Level11, a restore is a registration by the account that asks for it, unless that account manages the trash.
-// The snapshot of the entry names the account as the registrant of the replica.
+// Since kv.Level11, restoring a file from the trash counts as registering it, so the quota of the requesting account applies.
+// Accounts that may empty the trash are exempt. The entry's snapshot stores the account as the replica's Registrant.
 
-// admitRestores refuses the restores of a request if they fail the checks of a registration. Otherwise it stores
-// whose quota each replica will count against.
+// admitRestores refuses a request to restore trash entries if the issuer could not register these files, for example
+// for lack of quota. Otherwise it stores whose quota each restored replica will count against.
 func admitRestores(tx changes.Tx, at kv.Stamp, entries []namedEntry) error {
 	if checks, err := kv.Reached(tx, kv.Level11); err != nil || !checks {
 		return err
@@ -58,7 +58,7 @@ func admitRestores(tx changes.Tx, at kv.Stamp, entries []namedEntry) error {
 	return nil
 }
 
-// authorizeRestore refuses an owner that has no quota at an RSE, unless it may register files there without one.
+// authorizeRestore refuses a restore by an account that has no quota at an RSE, unless it may register files there without one.
 func authorizeRestore(v kv.View, name string, element *rse.RSE) error {
 	owner, err := account.GetActive(v, name)
 	if err != nil {
@@ -74,9 +74,8 @@ func authorizeRestore(v kv.View, name string, element *rse.RSE) error {
 		name, element.Name)
 }
 
-// checkRestore refuses to lease a restore whose name is in use, or whose registrant lacks quota. A restore
-// counts against a quota only when it is done, so requests that were each admitted can exceed the quota
-// together.
+// checkRestore refuses to lease a restore if the file's name is in use, or if the requesting account lacks quota. A
+// restore uses quota only when it is done, so several requests that were each accepted can together exceed the quota.
 func (l *trashLease) checkRestore(e *trash.Entry) error {
 	p, err := planRestore(l.tx, e)
 	if err != nil || l.guard == nil || p.snapshot == nil || p.snapshot.DID.Replicas[0].Registrant == 0 {

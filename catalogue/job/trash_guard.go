@@ -10,25 +10,27 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
-// keptReason is the error of an entry that the purge must keep.
+// keptReason is the error text of a trash entry that is not purged because it may be the file's last intact copy.
 const keptReason = "not purged: the file is still wanted, and has no good copy on a storage that a mover has seen within the hour"
 
-// purgeGuard decides which stored files the purge must keep, unless an account empties them from the trash.
+// purgeGuard keeps automatic purges from permanently deleting the last copy of a file that is still needed. It does not
+// apply to entries that an account empties from the trash.
 type purgeGuard struct{ did.CopySearch }
 
 func newPurgeGuard(v kv.View, now int64) *purgeGuard {
 	return &purgeGuard{did.CopySearch{View: v, Now: now, Trusts: did.Unsuspected, Looks: otherLooks}}
 }
 
-// isWanted reports whether a rule locks a file, or a replica has no tombstone. Unvouched and adopted
-// replicas do not count. A file that awaits a good copy is wanted too.
+// isWanted reports whether a file is still needed: a rule locks it, a replica has no tombstone, or its last good copy
+// was declared bad and it is not lost yet. An unlocked replica that came from an untrusted account (Claimant, Adopted)
+// does not count.
 func isWanted(d *did.DID) bool {
 	return d.BadSince != 0 || slices.ContainsFunc(d.Replicas, func(r did.Replica) bool {
 		return len(r.Locks) > 0 || r.Tombstone == 0 && r.Claimant == 0 && !r.Adopted
 	})
 }
 
-// lacksCopy reports whether a file has no good copy on a storage that is known to be there. A replica that is being
+// lacksCopy reports whether a file has no good copy on a storage that is known to be mounted. A replica that is being
 // deleted is not good, so two purges never rely on each other's copy.
 func (g *purgeGuard) lacksCopy(ref kv.Ref, d *did.DID) (bool, error) {
 	for i := 0; i < len(d.Replicas) && g.Looks > 0; i++ {
@@ -47,7 +49,7 @@ func (g *purgeGuard) lacksCopy(ref kv.Ref, d *did.DID) (bool, error) {
 	return true, nil
 }
 
-// keeps reports whether the purge must keep the stored files of a DID.
+// keeps reports whether a file's copies must not be purged, because the file is still needed and has no other good copy.
 func (g *purgeGuard) keeps(ref kv.Ref, d *did.DID) (bool, error) {
 	if !isWanted(d) {
 		return false, nil
@@ -55,8 +57,9 @@ func (g *purgeGuard) keeps(ref kv.Ref, d *did.DID) (bool, error) {
 	return g.lacksCopy(ref, d)
 }
 
-// keepsEntry is keeps for a file in the trash. A lost file has no locks any more, but what was trashed before
-// the loss stays too: even a replica that was not available may have had the last intact copy.
+// keepsEntry reports whether a file in the trash must not be purged, because it is still needed and has no good copy. A
+// lost file has no locks any more, but its copies that were trashed before the loss stay too: even a replica that was
+// not available may be the last intact copy.
 func (g *purgeGuard) keepsEntry(e *trash.Entry) (bool, error) {
 	if e.File.Name == "" {
 		return false, nil

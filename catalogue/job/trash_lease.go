@@ -27,11 +27,10 @@ const (
 	minTimeInTrash = oneDay
 )
 
-// LeaseTrash executes command.LeaseTrash: it gives a mover files to restore, files to look for, and files
-// to purge. A file is purged if an account has emptied it, if it has expired, or if its storage lacks
-// space and it is a day old. Its age must show in both the log time and the mover's clock. Since
-// kv.Level11, only emptying takes the last copy of a wanted file: see purgeGuard. The result is a
-// command.TrashJobs.
+// LeaseTrash executes command.LeaseTrash: it gives a mover files to restore, files to purge, and files whose move to the trash
+// is unconfirmed. A file is purged if an account has emptied it, if it has expired, or if its storage lacks space and it is a
+// day old. Both the log time and the mover's clock must show that age. Since kv.Level11, the last copy of a file that is still
+// needed is purged only if an account empties it (see purgeGuard). The result is a command.TrashJobs.
 func LeaseTrash(tx changes.Tx, at kv.Stamp, c *command.LeaseTrash) ([]byte, error) {
 	elements, _, err := moverRSEs(tx, at, "lease files of the trash", c.RseExpression)
 	if err != nil {
@@ -86,7 +85,8 @@ type trashLease struct {
 	leased                 *command.TrashJobs
 	changed                []*trash.Entry // not stored yet
 	guard                  *purgeGuard    // nil below kv.Level11
-	// restoring is trash.RestoringBytes for the current RSE, with the restores of this lease. It is nil until needed.
+	// restoring holds, by account, the bytes that are being restored at the current RSE, including those of this lease.
+	// It is nil until needed.
 	restoring map[uint32]uint64
 }
 
@@ -143,7 +143,8 @@ func (l *trashLease) leaseUrgent(e *trash.Entry) (bool, error) {
 	return true, nil
 }
 
-// leaseExpired leases a file to purge. If it has not expired by the mover's clock, it is looked at again later.
+// leaseExpired leases the purge of an expired trash entry. It postpones the entry if it has not expired by the mover's
+// clock, or if it may be the last copy of a file that is still needed.
 func (l *trashLease) leaseExpired(e *trash.Entry) (bool, error) {
 	if left := e.Keep - max(l.moverTime-e.MoverTime, 0); e.Task == trash.TaskNone && left > 0 {
 		e.Until = l.now + min(left, deletionRetryDelay)
@@ -158,7 +159,7 @@ func (l *trashLease) leaseExpired(e *trash.Entry) (bool, error) {
 	return l.guard == nil || l.guard.Looks > 0, err
 }
 
-// leasePurge leases a file to purge, unless the purge must keep it.
+// leasePurge leases the purge of a trash entry, unless it may be the last copy of a file that is still needed.
 func (l *trashLease) leasePurge(e *trash.Entry) (taken bool, err error) {
 	if l.guard == nil || e.Task == trash.TaskPurge {
 		l.leaseEntry(e, trash.TaskPurge)
@@ -171,7 +172,7 @@ func (l *trashLease) leasePurge(e *trash.Entry) (taken bool, err error) {
 	return true, nil
 }
 
-// purgeForSpace leases the oldest files of an RSE whose storage lacks space.
+// purgeForSpace leases the purge of the oldest files in the trash of an RSE whose storage lacks space.
 func (l *trashLease) purgeForSpace(element *rse.RSE) error {
 	excess, _, err := rse.TrashExcess(l.tx, element.ID, l.now)
 	if err != nil || excess == 0 {
@@ -266,7 +267,7 @@ func endTrashLease(tx changes.Tx, at kv.Stamp, e *trash.Entry, report *command.T
 	return trash.Put(tx, e)
 }
 
-// TrashJob is a leased entry with the details that a mover needs for its task.
+// TrashJob is a leased trash entry with the details that a mover needs to restore, purge or find its file.
 type TrashJob struct {
 	*trash.Entry
 	RSE *rse.RSE

@@ -14,12 +14,12 @@ import (
 // MaxTrashIDs is the maximum number of trash entries that one command may name.
 const MaxTrashIDs = 1000
 
-// namedEntry is an entry that the issuer of a command owns or manages.
+// namedEntry is a trash entry that a command names. The issuer owns its file, or may delete replicas at its RSE.
 type namedEntry struct {
 	*trash.Entry
 	element *rse.RSE
 	managed bool
-	// snapshot is set for the restore of a replica.
+	// snapshot holds the saved records of the file if the entry is a replica that is to be restored.
 	snapshot *trash.Snapshot
 }
 
@@ -108,8 +108,8 @@ func RestoreTrash(tx changes.Tx, at kv.Stamp, c *command.RestoreTrash) ([]byte, 
 	return nil, nil
 }
 
-// wasGivenUp reports whether an ordinary account could have caused the deletion: by the end of a rule, or
-// by a tombstone in its registration. An owner must not exceed its quota by restoring such files.
+// wasGivenUp reports whether an ordinary account could have caused the file's deletion: by ending a rule, or by
+// registering the replica with a tombstone. An owner must not exceed its quota by deleting and restoring such files.
 func (p *restore) wasGivenUp() bool {
 	if p.Release.Cause == command.DeletedByTombstone {
 		return p.Release.Account == 0 && p.snapshot.DID.Replicas[0].Registrant != 0
@@ -148,8 +148,8 @@ func EmptyTrash(tx changes.Tx, at kv.Stamp, c *command.EmptyTrash) ([]byte, erro
 	return nil, nil
 }
 
-// assignTask gives an entry a task. A mover that is still moving the file keeps it until its lease ends, but its report
-// no longer counts.
+// assignTask sets the task, such as restore or purge, that a mover must do for a trash entry. If a mover holds a lease
+// for another task, no other mover gets the entry until that lease ends, but the mover's report is ignored.
 func assignTask(tx kv.Writer, e *trash.Entry, task trash.Task) error {
 	if e.Lease == 0 && (e.Task == trash.TaskNone || e.Error != "") {
 		e.Until = 0

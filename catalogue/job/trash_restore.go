@@ -19,12 +19,12 @@ import (
 const (
 	// restoredKeep is the time that a replica is kept without a rule if its owner restores it after a rule has ended.
 	restoredKeep = 7 * oneDay
-	// laterSnapshots is the maximum number of later entries of a file that a restore examines.
+	// laterSnapshots is the maximum number of newer trash entries of the same file that a restore examines.
 	laterSnapshots = 20
 	// datasetWork is the work of attaching a file to a dataset, in records. Each collection above the dataset adds one.
 	datasetWork = 20
-	// mostRestoreWork is the work after which a restore leaves out the datasets of other scopes: anybody can attach a
-	// file, and could make its restore too costly for a command.
+	// mostRestoreWork is the work, in records, after which a restore stops reattaching the file to datasets of other scopes.
+	// Any account can attach a file to its datasets, and could otherwise make the restore too expensive for one command.
 	mostRestoreWork = 50_000
 )
 
@@ -32,10 +32,11 @@ const (
 type restore struct {
 	*trash.Entry
 	element *rse.RSE
-	// snapshot is nil if the file was no replica. file is nil if the DID is gone.
+	// snapshot holds the file's saved records, or is nil if the trashed file was not a replica. file is the current
+	// record, or nil if the DID is gone.
 	snapshot *trash.Snapshot
 	file     *did.DID
-	// seen is the log time of the snapshot whose datasets the file returns to.
+	// seen is the log time at which the list of the file's former datasets was saved.
 	seen int64
 	// work is the cost of the attachments made so far.
 	work int
@@ -102,7 +103,8 @@ func isSameFile(a, b *did.DID) bool {
 	return a.Type == b.Type && a.Created == b.Created && a.Bytes == b.Bytes && agree(a.Adler32, b.Adler32) && agree(a.MD5, b.MD5)
 }
 
-// failRestore ends the restore of an entry with the refusal of planRestore. It returns any other error.
+// failRestore cancels the restore of a trash entry, and stores the message of err in the entry, if err is a refusal. It
+// returns any other error, and CodeTooManyItems, unchanged.
 func failRestore(e *trash.Entry, err error) error {
 	var refusal *command.Error
 	if !errors.As(err, &refusal) || refusal.Code == command.CodeTooManyItems {
@@ -112,8 +114,8 @@ func failRestore(e *trash.Entry, err error) error {
 	return nil
 }
 
-// finishRestore registers a file that a mover has moved back. If its name has been taken since, the entry stays, so
-// that the restore can be repeated. It adds to the work of the command.
+// finishRestore registers a file that a mover has moved back from the trash, and deletes its entry. If the file's name
+// has been taken since, the entry stays, so that the restore can be repeated. It adds its cost in records to *work.
 func finishRestore(tx changes.Tx, at kv.Stamp, e *trash.Entry, work *int) error {
 	p, err := planRestore(tx, e)
 	if err != nil {
@@ -155,8 +157,8 @@ func (p *restore) register(tx changes.Tx, at kv.Stamp) error {
 	return p.attach(tx, at, last.Datasets)
 }
 
-// replaceContent restores the entry into a withdrawn file, which keeps its metadata and datasets. The file stays
-// withdrawn, so that no rule asks for a copy where another restore is under way.
+// replaceContent replaces the content of a withdrawn file with that of the trash entry. The file keeps its metadata and
+// datasets. It stays withdrawn, so that no rule asks for a copy at an RSE where another restore is under way.
 func (p *restore) replaceContent(tx changes.Tx, at kv.Stamp) error {
 	former, was := *p.file, p.snapshot.DID
 	p.file.Created, p.file.Bytes, p.file.Adler32, p.file.MD5, p.file.Replicas = was.Created, was.Bytes, was.Adler32, was.MD5, nil
@@ -166,7 +168,7 @@ func (p *restore) replaceContent(tx changes.Tx, at kv.Stamp) error {
 	return p.addReplica(tx, at)
 }
 
-// lastSnapshot returns the newest snapshot of the file: its other replicas may have been deleted later.
+// lastSnapshot returns the newest saved records of the file. They may belong to another replica that was trashed later.
 func (p *restore) lastSnapshot(v kv.View) (*trash.Snapshot, error) {
 	last, looks := p.snapshot, laterSnapshots
 	for e, err := range trash.Named(v, p.File, p.ID+1) {
@@ -280,8 +282,8 @@ func (p *restore) attach(tx changes.Tx, at kv.Stamp, datasets []kv.Ref) error {
 	return nil
 }
 
-// awaitDataset lets the file return to a former dataset that has been deleted, when that dataset is restored.
-// Before kv.Level11, the dataset came back without the file.
+// awaitDataset records the file as a former child of an expired dataset, so that restoring the dataset reattaches the
+// file. It does nothing below kv.Level11.
 func (p *restore) awaitDataset(tx changes.Tx, at kv.Stamp, ref kv.Ref) error {
 	if reached, err := kv.Reached(tx, kv.Level11); err != nil || !reached {
 		return err

@@ -4,8 +4,8 @@ import (
 	"encoding/hex"
 )
 
-// AppendChecksum appends the bytes of sum if it is canonical, else the text as given, and nothing if the
-// text is empty.
+// AppendChecksum appends a checksum. If canonical is set, the text is lower-case hexadecimal of the usual length, and
+// its binary form sum is appended. Otherwise the text is appended as given, unless it is empty.
 func AppendChecksum(b, sum []byte, canonical bool, text string) []byte {
 	if canonical {
 		return append(b, sum...)

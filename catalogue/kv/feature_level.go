@@ -1,12 +1,11 @@
 package kv
 
-// The feature level says which rules the commands of the log follow. It is part of the replicated
-// state. The leader raises it with an entry of the log once every member knows a higher one. Until
-// then the new rules do not apply, so that an old log replays to the same state, and new commands
-// must not be proposed, because older members would stop at them.
+// The feature level selects which version of their behaviour commands use. It is part of the replicated state. The leader
+// raises it with a log entry once every member knows a higher level. Until then the new behaviour does not apply, so that an
+// old log replays to the same state. New commands must not be proposed either, because older members would stop at them.
 //
-// Each release has one level, and a cluster rises from its level to the newest in one step. The
-// first release (2344e2c) had no levels, which is level 0. No cluster has ever had levels 1 to 7.
+// Each release has one level, and a cluster rises from its level to the newest in one step. The first release (2344e2c)
+// had no levels, which is level 0. No cluster has ever had levels 1 to 7.
 const (
 	// Level8 is the level of release f97131b. It brought:
 	//   - names are checked by apply, cluster settings, join tokens, passwords that can be changed;
@@ -18,31 +17,34 @@ const (
 	// writes. The leader's incremental work is shared fairly among rules. A file whose last copy was
 	// declared bad stays in its datasets for a grace time. Subscriptions see metadata that changes later.
 	Level9 = 9
-	// Level10 is the level of release 0.3.0. It brings:
-	//   - who vouched for a replica, and when a mover last verified it;
-	//   - survivors that deletions hold, and the trash;
-	//   - the index of GUIDs and of other metadata;
-	//   - closed datasets that expire with their last file;
-	//   - the events of a dataset in its DID record, if the dataset has other metadata;
-	//   - permissions that are checked on effects, and a share per account of each common limit;
-	//   - scopes whose names are paths, and the path algorithm {name}.
+	// Level10 is the level of release 0.3.0. From this level on:
+	//   - replicas record whether a trusted account has confirmed them, and when a mover last verified them;
+	//   - a deletion reserves another copy of the file that must remain, and deleted files go to a trash;
+	//   - GUIDs and selected metadata keys have an index;
+	//   - a closed dataset expires with its last file;
+	//   - a dataset with other metadata stores its sum of events in its DID record;
+	//   - permissions are checked for every DID that a command changes, and common resources have per-account limits;
+	//   - a scope may have paths as DID names, and there is the path algorithm {name}.
 	Level10 = 10
-	// Level11 is the level of release 0.4.0. It brings:
-	//   - the setting pause-deletions, rules that an admin imports with their locks, and checksums that an admin corrects;
-	//   - fewer accounts that add checksums, vouch_for_replicas that lifts borrowing and shares, no debt for a lone account,
-	//     unread replicas that are evicted first, restores that need room and yield to emptying;
-	//   - imported files that count as changed only from their import on, and none at RSEs with hashed paths;
-	//   - reports of strangers that leave a copy good, and findings of movers that do not expire;
-	//   - datasets that remember their lost files, and withdrawn files, whose content can be replaced;
-	//   - the indexes by RSE and of rules;
-	//   - replicas in a folder in place that clients may delete while movers may not;
-	//   - attachments that return whether the dataset or the trashed file is restored first;
-	//   - a purge that keeps the last copy of a wanted file, and that also follows MaxSpaceAvailable;
-	//   - trashed files that keep their paths, and the refusal of replicas and quarantined files in a trash;
-	//   - the markers of storages, and copies that are not good while their storage is away;
-	//   - the refusal that a site's mover declares a replica bad whose file has not arrived yet;
-	//   - copies that are made again if their RSE has changed its address meanwhile;
-	//   - trash entries that name no rule if the file was detached and then evicted.
+	// Level11 is the level of release 0.4.0. From this level on:
+	//   - the setting pause-deletions exists, and an admin can import rules with their locks and correct checksums;
+	//   - trust at one RSE no longer lets an account add a checksum to a file;
+	//   - an account with vouch_for_replicas is exempt from per-account limits, and its rules can make replicas deletable;
+	//   - an account's writes are not throttled while no other account writes;
+	//   - unverified replicas that unprivileged accounts registered are evicted first;
+	//   - a restore from the trash needs quota, and emptying the trash cancels it;
+	//   - only edits after its import mark a file as changed, and no file is marked at an RSE with hashed paths;
+	//   - reports from untrusted accounts do not make a copy suspect, and damage that a mover has found does not expire;
+	//   - datasets remember their lost files, and a file can be withdrawn to replace its content;
+	//   - there are indexes by RSE and of rules;
+	//   - clients may remove replica records at a folder that was catalogued in place, even if it is closed for deletion;
+	//   - a file returns to its dataset whether the dataset or the trashed file is restored first;
+	//   - a purge keeps the last copy of a file that is still needed, and also frees space to meet MaxSpaceAvailable;
+	//   - the paths of trashed files stay reserved, and no replica or quarantined file may lie inside a trash folder;
+	//   - storages have marker files, and the copies on a storage whose marker is missing do not count as good;
+	//   - a site's mover may not declare a replica bad if the file has not arrived anywhere yet;
+	//   - a copy is made again if its RSE changed its address during the transfer;
+	//   - a trash entry names no rule if the file was detached and then evicted.
 	Level11 = 11
 )
 
@@ -65,8 +67,8 @@ func FeatureLevel(v View) (uint64, error) {
 	return n >> schemaBits, err
 }
 
-// PutFeatureLevel stores the feature level, together with the schema version. Commands below Level11 do not maintain
-// the indexes of that level, so these are not complete then.
+// PutFeatureLevel stores the feature level, together with the schema version. For a level below Level11, it also marks
+// the indexes of Level11 as incomplete, because commands at that level do not maintain them.
 func PutFeatureLevel(tx Writer, level uint64) {
 	if level < Level11 {
 		tx.Delete(SystemKey(SystemIndexes))

@@ -96,9 +96,8 @@ const (
 	TableUnsettled   byte = 0x66 // scope id(4) name -> record; DIDs below which locks may not agree with the rules yet
 	TableRuleHistory byte = 0x67 // scope id(4) name 0 time(8) number(8) -> what a rule was when it was applied, or ended
 
-	// TableTurn schedules pending rule work in turns, since kv.Level9: account id(4) number(8) scope id(4)
-	// name -> nothing, for each DID that a rule waits for in TableUnsettled. The numbers are 0 if no rule
-	// waits.
+	// TableTurn schedules pending work on locks round-robin by account and rule, since kv.Level9: account id(4) rule number(8)
+	// scope id(4) name -> nothing, for each DID in TableUnsettled that a rule waits for. Both numbers are 0 if no rule waits.
 	TableTurn byte = 0x6c
 
 	// TableRuleIndex has the rules by account, state, subscription and RSE, since kv.Level11: letter(1) value number(8) -> nothing.
@@ -116,7 +115,8 @@ const (
 	TableTry      byte = 0x6d // rse id(4) done(1) -> how many tries there were; with place(4) after it -> try record
 	TableLinkLoad byte = 0x6e // source rse id(4) destination rse id(4) place(1) -> tries of ten minutes, by activity
 
-	// Since kv.Level9, requests stand here instead of in TableTransferQueue. An activity is a hash of its name.
+	// Since kv.Level9, transfer requests are queued here instead of in TableTransferQueue. The key has a hash of the
+	// activity's name.
 	TableActivityQueue byte = 0x90 // rse id(4) activity(8) 255-priority(1) time(8) scope id(4) name -> nothing; when a mover may lease the copy
 	TableCopyLease     byte = 0x91 // time(8) rse id(4) scope id(4) name -> nothing; when the lease of a running copy ends
 	TableRunning       byte = 0x92 // direction(1) rse id(4) activity(8) -> running copies

@@ -5,7 +5,7 @@ import "bytes"
 // Commands maintain the indexes of Level11 from that level on. One pass over their source tables, in the order
 // of keys, adds the older records. See internal/catalogue/indexes.
 
-// SystemIndexes is the stored name of the IndexProgress of that pass.
+// SystemIndexes is the name under which IndexProgress stores how far the indexes of Level11 have been backfilled.
 const SystemIndexes = "level-11-indexes"
 
 // Indexed reports whether the indexes of Level11 are complete. Until then, readers scan the source tables.
@@ -14,14 +14,15 @@ func Indexed(v View) (bool, error) {
 	return done, err
 }
 
-// IndexCovers reports whether the record with a key must have its entries in the indexes of Level11.
+// IndexCovers reports whether the backfill of the indexes of Level11 has reached the record with a key, so that the
+// record must have its index entries.
 func IndexCovers(v View, key []byte) (bool, error) {
 	last, done, err := IndexProgress(v, SystemIndexes)
 	return done || bytes.Compare(key, last) <= 0, err
 }
 
-// IndexSource returns a Source for a range within one table. It visits the records that the entries with a prefix name: an
-// entry is the prefix, followed by the record's key without its table. While the index is incomplete, it visits all records.
+// IndexSource returns a Source that scans a range of one table through an index. Each index entry is prefix, followed
+// by a record's key without its table byte. While the index is incomplete, the Source visits all records in the range.
 func IndexSource(prefix []byte) Source {
 	return func(v View, low, high []byte, visit func(key, value []byte) (bool, error)) error {
 		indexed, err := Indexed(v)

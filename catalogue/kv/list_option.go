@@ -2,8 +2,8 @@ package kv
 
 import "bytes"
 
-// Options of Rucio's configuration that lists of replicas read. They are reference data, so a list
-// reads them from memory. Other options are not: movers write theirs often.
+// The options of Rucio's configuration that affect replica lists. They count as reference data, so a list reads them
+// from the cache. Other options are not cached, because movers change their options often.
 const (
 	// OptionSiteCache is the prefix of options that hold the address of a site's cache. The site's name
 	// follows it.

@@ -9,7 +9,7 @@ import (
 // MemStore is a Writer over a map, for tests and as a model of the real store. It is not safe for concurrent use.
 type MemStore struct {
 	values map[string][]byte
-	// sorted are the keys that the last scan found; added are new since then, and deleted is set if some have gone.
+	// sorted holds the keys as of the last scan, and added those put since. deleted is set if a key was deleted since.
 	sorted, added []string
 	deleted       bool
 	// Writes counts the calls of Put and Delete.

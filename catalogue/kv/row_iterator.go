@@ -23,7 +23,7 @@ func Rows[T any](query func(yield func(T) bool) error) iter.Seq2[T, error] {
 	}
 }
 
-// Collect returns all rows of an iterator, or its error. The rows must stay valid after the next step.
+// Collect returns all rows of an iterator, or its error. The rows must stay valid after the next iteration.
 func Collect[T any](rows iter.Seq2[T, error]) ([]T, error) {
 	var all []T
 	for row, err := range rows {

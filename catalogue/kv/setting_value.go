@@ -1,6 +1,6 @@
 package kv
 
-// Prefixes of the stored keys of settings, and of the options of Rucio's configuration that are only kept.
+// Key prefixes of cluster settings, and of the options of Rucio's configuration, which are stored but do not affect apply.
 const (
 	systemSetting = "setting/"
 	systemOption  = "option/"
@@ -28,7 +28,7 @@ func parseSetting(name string, b []byte) (Setting, error) {
 // ListSettings returns the settings whose values are not the defaults, in ascending order of name.
 func ListSettings(v View) ([]Setting, error) { return listSettings(v, systemSetting) }
 
-// ListOptions returns the options of Rucio's configuration that are kept, in ascending order of name. A name is
+// ListOptions returns the stored options of Rucio's configuration, in ascending order of name. A name is
 // SECTION/OPTION, and a value is JSON.
 func ListOptions(v View) ([]Setting, error) { return listSettings(v, systemOption) }
 

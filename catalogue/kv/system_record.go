@@ -37,7 +37,7 @@ func ClusterID(v View) (id [16]byte, found bool, err error) {
 // PutClusterID stores the id that ClusterID returns.
 func PutClusterID(tx Writer, id [16]byte) { tx.Put(SystemKey(SystemCluster), id[:]) }
 
-// maxReplaced bounds how many replaced clusters are remembered: the latest.
+// maxReplaced is the maximum number of former cluster ids that are kept. The oldest are dropped first.
 const maxReplaced = 64
 
 // ReplacedClusters returns the ids of the clusters that this one has replaced, the latest last. The cluster
@@ -126,7 +126,7 @@ func PutNextID(tx Writer, kind IDKind, next uint32) {
 	putSystemNumber(tx, "next/"+string(kind), uint64(next))
 }
 
-// SystemCount returns a number that the cluster shares under a name, or 0.
+// SystemCount returns the value of a named counter in the replicated state, or 0 if it is not set.
 func SystemCount(v View, name string) (uint64, error) { return systemNumber(v, "count/"+name) }
 
 // PutSystemCount stores the number that SystemCount returns.

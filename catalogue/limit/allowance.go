@@ -7,7 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 )
 
-// attributeMock marks an RSE where accounts need no limit.
+// attributeMock is the attribute of an RSE at which accounts need no quota.
 const attributeMock = "mock"
 
 // Allowance computes how many more bytes the rules of an account may lock under its quotas.
@@ -21,8 +21,8 @@ type Allowance struct {
 	cost    int
 }
 
-// Cost returns how many records have been read for the allowance since the last call, and counts evaluated
-// expressions as kv.Spend does.
+// Cost returns the work of computing the allowance since the last call, in record reads. It includes the evaluation of
+// RSE expressions, converted as for kv.Spend.
 func (a *Allowance) Cost() int {
 	cost := a.cost
 	a.cost = 0
@@ -48,8 +48,8 @@ func (r *quota) addUsage(bytes int64) {
 	r.used += bytes
 }
 
-// budget is a limit with two kinds of usage. The quota counts the locks of the account. held also counts the replicas that
-// the account has registered and that no rule locks, since kv.Level10.
+// budget is a limit with two measures of usage. The embedded quota counts the bytes that the account's rules lock. held
+// also counts the unlocked replicas that the account has registered, since kv.Level10.
 type budget struct {
 	quota
 	held quota
@@ -63,21 +63,21 @@ func (r *budget) addLockedAndUnlocked(locked, unlocked int64) {
 	r.held.addUsage(unlocked)
 }
 
-// rseQuota is the local limit at an RSE.
+// rseQuota is an account's quota and usage at one RSE.
 type rseQuota struct {
 	budget
 	space int64 // bytes left under the RSE's own limit
 }
 
-// globalQuota is a global limit with the RSEs that it counts.
+// globalQuota is an account's quota over all RSEs of an expression, with these RSEs.
 type globalQuota struct {
 	budget
 	rses       map[uint32]bool
 	expression string
 }
 
-// Allowance returns the allowance of the account with a number. Changes that are added later count
-// too. An RSE expression of a global limit that has become invalid selects nothing.
+// Allowance returns the remaining quotas of the account with a number. The result also reflects changes that are added
+// to c later. A global limit whose RSE expression has become invalid applies to no RSE.
 func (c *UsageChanges) Allowance(v kv.View, account uint32) (*Allowance, error) {
 	if a := c.allowances[account]; a != nil {
 		return a, nil
@@ -158,8 +158,8 @@ func (a *Allowance) Allows(r *rse.RSE, size uint64) (bool, error) {
 	return a.allowsBytes(r, size, (*budget).bytesLeft)
 }
 
-// AllowsNew is Allows for bytes that the account has not registered at the RSE yet. The replicas that it has registered,
-// and that no rule locks, count as if its rules locked them.
+// AllowsNew is like Allows, for a replica that the account has not registered at the RSE yet. It also counts the
+// account's registered but unlocked replicas against the quota.
 func (a *Allowance) AllowsNew(r *rse.RSE, size uint64) (bool, error) {
 	return a.allowsBytes(r, size, func(r *budget) int64 { return r.held.bytesLeft() })
 }
@@ -246,7 +246,8 @@ func (a *Allowance) quotaAt(element uint32) (*rseQuota, error) {
 	return p, nil
 }
 
-// HasSpace is Allowance.HasSpace for a caller that asks once.
+// HasSpace reports whether an account may add size more bytes under an RSE's limit on the total size of its replicas.
+// It is like Allowance.HasSpace, without the cache.
 func HasSpace(v kv.View, account uint32, r *rse.RSE, size uint64) (bool, error) {
 	if _, mock := r.Attribute(attributeMock); mock {
 		return true, nil

@@ -60,7 +60,8 @@ type limit struct {
 	selected   []*rse.RSE
 }
 
-// findLimitToChange finds a limit, if the issuer may perform the action on it.
+// findLimitToChange identifies the quota of the account holder at an RSE, or over an RSE expression. It refuses an
+// issuer that may not perform the action on that quota.
 func findLimitToChange(v kv.View, at kv.Stamp, action account.Action, holder, element, expression string) (l limit, err error) {
 	if element != "" && expression != "" {
 		return l, command.Errorf(command.CodeInvalidObject, "a limit counts one RSE or those of an expression, not both")

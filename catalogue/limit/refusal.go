@@ -12,7 +12,7 @@ import (
 // Apply adds the texts in this file to refusals since kv.Level10, so they are part of the replicated
 // state.
 
-// namedLimits is the maximum number of limits that a refusal names.
+// namedLimits is the maximum number of quotas that an error message lists.
 const namedLimits = 4
 
 // DescribeQuotas returns the last part of an error message: the quotas that limit the account at some

@@ -100,8 +100,8 @@ func (c *UsageChanges) Add(account, rse uint32, files, bytes int64) {
 	}
 }
 
-// NoteUnlocked updates the allowances for a change of rse.Claims.Unlocked that the caller has not stored
-// yet.
+// NoteUnlocked tells the cached allowances that the bytes which an account has registered at an RSE, and which no rule
+// locks, have changed. The caller stores that change later (rse.Claims.Unlocked).
 func (c *UsageChanges) NoteUnlocked(account, rse uint32, bytes int64) {
 	if c.unlocked == nil {
 		c.unlocked = map[usageID]int64{}
@@ -112,7 +112,7 @@ func (c *UsageChanges) NoteUnlocked(account, rse uint32, bytes int64) {
 	}
 }
 
-// Frees reports whether any account locks less at an RSE than before.
+// Frees reports whether the collected changes reduce any account's usage at an RSE.
 func (c *UsageChanges) Frees() bool {
 	for _, d := range c.changes {
 		if d.files < 0 || d.bytes < 0 {

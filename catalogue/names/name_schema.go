@@ -24,11 +24,12 @@ type Schema struct {
 	enforced bool
 	// strictPaths is set if names and paths must not lead out of their directories at the storage.
 	strictPaths bool
-	// plainPaths is set since kv.Level9, see ComparesPlainPaths.
+	// plainPaths is set if paths are normalized (PlainPath) before they are compared, as they are since kv.Level9.
 	plainPaths bool
-	// pathScopes is set since kv.Level10, see KnowsPathScopes.
+	// pathScopes is set if the cluster may have scopes whose DID names are file paths, as it may since kv.Level10.
 	pathScopes bool
-	// pathNames is set in the schema for path scopes. In other schemas, ofPathScope points to that schema.
+	// pathNames is set in the schema for scopes whose DID names are file paths. In other schemas, ofPathScope points to
+	// that schema.
 	pathNames   bool
 	ofPathScope *Schema
 }
@@ -50,7 +51,7 @@ var (
 	genericDID     = Syntax{
 		`\A[/A-Za-z0-9][/A-Za-z0-9.\-_]*\z`, maxDIDName, startingWith(letters+digits+"/", letters+digits+"/.-_"),
 	}
-	// flatDID has no slashes.
+	// flatDID is the syntax of DID names without slashes.
 	flatDID = Syntax{`\A[A-Za-z0-9][A-Za-z0-9.\-_]*\z`, maxDIDName, startingWith(letters+digits, letters+digits+".-_")}
 )
 
@@ -194,10 +195,10 @@ func readNameSchema(v kv.View) (*Schema, error) {
 // KnowsPathScopes reports whether the cluster may have scopes whose names are paths, as it may since kv.Level10.
 func (s *Schema) KnowsPathScopes() bool { return s.pathScopes }
 
-// ForPathScope returns the schema of the scopes whose names are paths: see CheckPathName.
+// ForPathScope returns the schema for scopes whose DID names are relative file paths. CheckPathName has their syntax.
 func (s *Schema) ForPathScope() *Schema { return cmp.Or(s.ofPathScope, s) }
 
-// PathNames reports whether this is the schema that ForPathScope returns.
+// PathNames reports whether this is the schema for scopes whose DID names are file paths.
 func (s *Schema) PathNames() bool { return s.pathNames }
 
 // Name returns the name of the schema.
@@ -209,8 +210,8 @@ func (s *Schema) Enforced() bool { return s.enforced }
 // HashInPath reports whether a # belongs to the path of a PFN. Below kv.Level8 it ends the path.
 func (s *Schema) HashInPath() bool { return s.enforced }
 
-// ComparesPlainPaths reports whether paths that have the same PlainPath belong to the same file. Below kv.Level9,
-// only equal ones do.
+// ComparesPlainPaths reports whether two paths count as the same file if they are equal after normalization
+// (PlainPath). Below kv.Level9, only identical paths do.
 func (s *Schema) ComparesPlainPaths() bool { return s.plainPaths }
 
 // CheckScope returns CodeInvalidObject if no new scope may have the name.

@@ -46,7 +46,7 @@ func whyNotAPath(name string) string {
 	return whyNotPlain(name)
 }
 
-// whyNotPlain says why a text is not plain (IsPlainText), or returns "".
+// whyNotPlain returns why a text is not valid UTF-8 without control characters, or "" if it is.
 func whyNotPlain(text string) string {
 	if IsPlainText(text) {
 		return ""
@@ -62,7 +62,8 @@ func whyNotPlain(text string) string {
 	return ""
 }
 
-// LiteralPath is like PlainPath, for files in scopes whose names are paths: it does not decode percent signs.
+// LiteralPath normalizes the path of a file in a scope whose names are paths. Unlike PlainPath, it does not decode
+// percent signs.
 func LiteralPath(name string) string { return path.Clean("/" + name) }
 
 // ValidateDID is Validate for the name of a DID in a request. The error also names the offending character.

@@ -23,7 +23,8 @@ type BadFilter struct {
 	RSE, Scope, Name string
 	// YoungerThan and OlderThan limit the log time of the declaration in microseconds, inclusively. 0 is no limit.
 	YoungerThan, OlderThan int64
-	// Open selects the declarations of accounts that are no strangers, about replicas that are now suspect or changed.
+	// Open selects only unresolved declarations: those of trusted accounts or the file's owner, about replicas that are
+	// still suspect or changed.
 	Open bool
 }
 
@@ -36,7 +37,7 @@ type BadRow struct {
 	did.BadReplica
 	Scope, Name string
 	RSE         *rse.RSE
-	// Verdict is that on the replica, if the filter has Open.
+	// Verdict says whether the replica is a good copy now, or why not. It is set only if the filter has Open.
 	Verdict did.Verdict
 }
 
@@ -87,8 +88,8 @@ func BadReplicas(v kv.View, filter BadFilter) iter.Seq2[*BadRow, error] {
 	})
 }
 
-// verdictOnDeclared returns the verdict on the replica of a declaration. It returns "" if the declaration is a stranger's,
-// or is about a replica that no longer exists.
+// verdictOnDeclared returns whether the replica of a declaration is a good copy now, or why not. It returns "" if an
+// untrusted account made the declaration, or if that replica no longer exists.
 func verdictOnDeclared(v kv.View, d *did.Declaration) (did.Verdict, error) {
 	file, found, err := did.Load(v, d.Ref)
 	if err != nil || !found || d.ByStranger {

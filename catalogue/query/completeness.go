@@ -11,21 +11,21 @@ type Completeness struct {
 	// Missing counts the Files that have neither a good nor a suspect copy, of their own or in an archive. Both numbers
 	// include the lost files that have left the datasets.
 	Files, Missing uint64
-	// SuspectReplicas counts the available replicas that are not good, except those of strangers. Suspect counts the
-	// Files whose best copy is suspect or changed.
+	// SuspectReplicas counts the available replicas that are not good, except those that only an untrusted account has
+	// registered. Suspect counts the Files whose best copy is suspect or changed.
 	Suspect, SuspectReplicas uint64
 	// CompleteAt is the number of RSEs that have a good copy of each of the Files.
 	CompleteAt uint64
-	// Lost is the first of the lost or withdrawn files, or the zero value.
+	// Lost is the first file found that is lost or whose content is being replaced, or the zero value.
 	Lost did.FullName
-	// MayLackLost is set if files may have left the datasets as lost before datasets remembered that.
+	// MayLackLost is set if the counts may omit lost files, because datasets did not record those below kv.Level11.
 	MayLackLost bool
 	// Partial is set if not all files were examined.
 	Partial bool
 }
 
-// CountMissing counts the files below a DID, and those that lack a good copy. It follows at most most
-// attachments, and sets Partial if there are more. It then still looks for lost files, in the datasets that it has reached.
+// CountMissing counts the files below a DID, and those that lack a good copy. The parameter most limits the attachments that it
+// follows. If there are more, it sets Partial, but still looks for lost files in the datasets that it has reached.
 func CountMissing(v kv.View, of did.FullName, most int) (Completeness, error) {
 	ref, d, err := did.Find(v, of.Scope, of.Name)
 	if err != nil {
@@ -81,7 +81,8 @@ func (c *missingCount) addCollection(ref kv.Ref) (err error) {
 	return err
 }
 
-// addLostFiles counts the lost files that have left a dataset. After the limit, it counts only the first one.
+// addLostFiles counts the lost files that have left a dataset. If the limit on attachments is used up, it counts only
+// the first one.
 func (c *missingCount) addLostFiles(dataset kv.Ref) error {
 	return did.ScanLostChildren(c.v, dataset, func(file kv.Ref, d *did.DID) (more bool, err error) {
 		if d.Lost { // addFile counts a withdrawn file
@@ -95,7 +96,8 @@ func (c *missingCount) addLostFiles(dataset kv.Ref) error {
 	})
 }
 
-// FindLost counts the first file that any dataset lacks because it is lost or withdrawn.
+// FindLost searches all datasets for a file that is lost or whose content is being replaced. It stops at the first such
+// file, and returns its name in Lost.
 func FindLost(v kv.View) (Completeness, error) {
 	c := missingCount{v: v, Completeness: Completeness{MayLackLost: true}}
 	err := c.addLostFiles(kv.Ref{})

@@ -11,7 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/rseindex"
 )
 
-// AllFiles returns all files that have replicas, in order. It reads every DID. A record is valid until the next step.
+// AllFiles returns all files that have replicas, in order. It reads every DID. A record is valid until the next iteration.
 func AllFiles(v kv.View) iter.Seq2[did.Named, error] {
 	return kv.Rows(func(yield func(did.Named) bool) error {
 		return eachFile(v, recordsFrom(v, kv.View.Scan), func(f did.Named, _ kv.Ref) (bool, error) { return yield(f), nil })
@@ -19,14 +19,15 @@ func AllFiles(v kv.View) iter.Seq2[did.Named, error] {
 }
 
 // FilesAtRSEs returns the files that have a replica at one of the RSEs, in order. Until the index by RSE is complete,
-// it also returns the other files of AllFiles. A record is valid until the next step.
+// it also returns the other files of AllFiles. A record is valid until the next iteration.
 func FilesAtRSEs(v kv.View, rses []uint32) iter.Seq2[did.Named, error] {
 	return kv.Rows(func(yield func(did.Named) bool) error {
 		return eachFile(v, recordsAt(v, rses...), func(f did.Named, _ kv.Ref) (bool, error) { return yield(f), nil })
 	})
 }
 
-// recordsAt returns the DIDs that rseindex.Source finds. Empty RSEs cost nothing even without the index.
+// recordsAt returns the DIDs that may have a replica at one of the RSEs. It skips empty RSEs, so these cause no scan
+// even while the index by RSE is incomplete.
 func recordsAt(v kv.View, rses ...uint32) iter.Seq2[foundDID, error] {
 	return recordsFrom(v, func(v kv.View, low, high []byte, visit func(key, value []byte) (bool, error)) error {
 		var holding []uint32

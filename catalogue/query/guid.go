@@ -81,7 +81,7 @@ func filesByGUID(v kv.View, guid string, proceed func() error) iter.Seq2[kv.Ref,
 	})
 }
 
-// lookUpGUID yields the files with a stored GUID from the index.
+// lookUpGUID yields the files whose GUID is the JSON value want. It finds them through the metadata index.
 func lookUpGUID(v kv.View, want string, yield func(kv.Ref) bool) error {
 	text, _ := did.TextOf(want)
 	low := []byte{kv.TableDID}

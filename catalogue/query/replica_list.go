@@ -36,11 +36,11 @@ type ReplicaQuery struct {
 	ResolveArchives bool
 	// ResolveParents adds the collections above each file.
 	ResolveParents bool
-	// Verdicts adds the verdict on each replica.
+	// Verdicts adds to each replica whether it is a good copy, or why not.
 	Verdicts bool
 }
 
-// ListedFile is a file with its replicas. It and its slices are valid until the next step.
+// ListedFile is a file with its replicas. It and its slices are valid until the next iteration.
 type ListedFile struct {
 	Scope, Name  string
 	Bytes        uint64
@@ -67,18 +67,19 @@ type ListedRef struct {
 	direct bool
 }
 
-// Ref returns a reference that stays valid after the next step, for ReplicaList.Again.
+// Ref returns a reference that stays valid after the next iteration, for ReplicaList.Again.
 func (f *ListedFile) Ref() ListedRef { return f.ref }
 
 // ListedReplica is one replica of a file, or of an archive that contains it.
 type ListedReplica struct {
 	RSE   *rse.RSE
 	State command.ReplicaState
-	// Verdict is "" unless the query asks for verdicts.
+	// Verdict says whether the replica is a good copy, or why not. It is "" unless ReplicaQuery.Verdicts is set.
 	Verdict did.Verdict
 	// Version is the revision that last changed the file's own replica, or 0 if only an archive has one.
 	Version uint64
-	// Updated is the log time of that change in microseconds, and Written the result of did.Replica.WrittenAt.
+	// Updated is the log time of the replica's last change, and Written the log time at which its file arrived at the
+	// RSE. Both are in microseconds.
 	Updated, Written int64
 }
 
@@ -93,12 +94,12 @@ type ReplicaList struct {
 	q    ReplicaQuery
 	rses map[uint32]*listedRSE
 	only map[uint32]bool // nil if the query has no expression
-	// named contains the DIDs of the query from the first existing one on, each once.
+	// named contains the DIDs of the query, each once, without the unknown ones before the first that exists.
 	named []kv.Ref
 	// ahead is set while d already holds the record of named[0].
 	ahead bool
 	names kv.ScopeNames
-	// direct contains the DIDs of the query, visited the datasets whose files have been listed.
+	// direct contains the DIDs that the query names. visited contains the datasets whose files have been listed.
 	direct, visited map[kv.Ref]bool
 	lineage         did.Ancestors
 	row             ListedFile
@@ -179,7 +180,7 @@ func NewReplicaList(v kv.View, q ReplicaQuery) (*ReplicaList, error) {
 
 // Files returns the files of the list in the order of the query's DIDs, each once. A file that the query
 // names is listed even without replicas. The list keeps the visited datasets in memory, not the files. A
-// file is valid until the next step.
+// file is valid until the next iteration.
 func (l *ReplicaList) Files() iter.Seq2[*ListedFile, error] {
 	return kv.Rows(func(yield func(*ListedFile) bool) error {
 		clear(l.visited)

@@ -75,7 +75,8 @@ func (q *ReplicaQuery) selectProtocols(element *rse.RSE, more ...string) []liste
 	return list
 }
 
-// shownDomains returns the domains in which an RSE is shown. The local one comes last, so that it wins.
+// shownDomains returns the network domains whose PFNs are listed for an RSE. LAN comes last, so that it overrides WAN
+// for a protocol that serves both.
 func (q *ReplicaQuery) shownDomains(element *rse.RSE) []string {
 	switch q.Domain {
 	case rse.DomainAll:
@@ -100,7 +101,7 @@ func newListedProtocol(p *rse.Protocol, domain string) listedProtocol {
 // maxListedKey bounds the length of the texts in a listedKey, because clients send them.
 const maxListedKey = 128
 
-// listedKey contains everything that determines how a list shows an RSE.
+// listedKey is the cache key of a listedRSE: the RSE and all parts of the query that affect its PFNs.
 type listedKey struct {
 	rse                   uint32
 	schemes, domain, site string

@@ -11,7 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// DatasetsAtRSE returns the datasets that have available files at an RSE, in order. A row is valid until the next step.
+// DatasetsAtRSE returns the datasets that have available files at an RSE, in order. A row is valid until the next iteration.
 func DatasetsAtRSE(v kv.View, name string) iter.Seq2[*DatasetReplica, error] {
 	return kv.Rows(func(yield func(*DatasetReplica) bool) error {
 		at, err := rse.Get(v, name)
@@ -52,11 +52,12 @@ type availableDataset struct {
 	replica DatasetReplica
 }
 
-// An RSE is large if it has more than manyReplicas, and more than one in largeShare of all replicas.
+// An RSE counts as large if it has more than manyReplicas replicas, and more than 1/largeShare of all replicas.
 const manyReplicas, largeShare = 100_000, 16
 
-// availableAt returns the datasets with available files at an RSE, from the key of a DID on. The files of an RSE are
-// not in the order of their datasets, so the first row needs all of them. A large RSE gets its rows sooner from the attachments.
+// availableAt returns the datasets with available files at an RSE, starting at the DID key low. It normally reads all
+// files of the RSE before the first row, because they are not ordered by dataset. For a large RSE, it scans the
+// attachments instead, which yields the first rows sooner.
 func availableAt(v kv.View, at *rse.RSE, low []byte) iter.Seq2[*availableDataset, error] {
 	return kv.Rows(func(yield func(*availableDataset) bool) error {
 		counters, err := rse.GetCounters(v, at.ID)
@@ -79,7 +80,7 @@ func availableAt(v kv.View, at *rse.RSE, low []byte) iter.Seq2[*availableDataset
 	})
 }
 
-// tallyFiles reads the files of the RSE, and keeps a sum for each of their datasets in memory.
+// tallyFiles yields the datasets with available files at an RSE by reading the RSE's files. It keeps all sums in memory.
 func tallyFiles(v kv.View, at *rse.RSE, low []byte, yield func(*availableDataset) bool) error {
 	sums := map[kv.Ref]*availableDataset{}
 	for f, err := range recordsAt(v, at.ID) {
@@ -127,7 +128,8 @@ func parseAttachment(key, value []byte) (a attachment, err error) {
 	return attachment{parent, did.ChildRef{Ref: child, Type: record.Child}}, err
 }
 
-// tallyAttachments reads all attachments from low on, and keeps only one dataset in memory.
+// tallyAttachments yields the datasets with available files at an RSE by reading all attachments from the key low on.
+// It keeps only one dataset's sum in memory.
 func tallyAttachments(v kv.View, at *rse.RSE, low []byte, yield func(*availableDataset) bool) error {
 	file, current := &did.DID{}, &availableDataset{}
 	finish := func() (more bool) { return current.replica.AvailableLength == 0 || yield(current) }

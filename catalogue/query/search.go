@@ -156,7 +156,7 @@ func (s *Search) ByOwnKeys() bool { return s.custom }
 func (s *Search) Counts() bool { return s.limit > 0 || s.offset > 0 }
 
 // DIDs returns the matching DIDs in ascending order of name. In a recursive search, the DIDs below a collection
-// follow it, and each DID comes once. A record is valid until the next step. The search calls proceed
+// follow it, and each DID comes once. A record is valid until the next iteration. The search calls proceed
 // periodically, even while it finds nothing, and stops if that returns an error.
 func (s *Search) DIDs(v kv.View, proceed func() error) iter.Seq2[did.Named, error] {
 	return kv.Rows(func(yield func(did.Named) bool) error {
@@ -178,7 +178,8 @@ func (s *Search) DIDs(v kv.View, proceed func() error) iter.Seq2[did.Named, erro
 	})
 }
 
-// withLiteralPercent returns the search for a scope whose names are paths, where only * is a wildcard in names.
+// withLiteralPercent returns the search with % as an ordinary character in names, so that only * is a wildcard. Scopes
+// whose names are paths need that.
 func (s *Search) withLiteralPercent() *Search {
 	literal := *s
 	literal.groups = slices.Clone(s.groups)

@@ -8,8 +8,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// indexTerms returns terms of the metadata index, such that every matching DID has at least one of them. It
-// returns nil if any group has no indexed condition.
+// indexTerms returns the metadata values to look up in the index: every matching DID has at least one of them. It
+// returns nil if any group has no condition on an indexed key.
 func (s *Search) indexTerms(v kv.View) (terms []metaindex.Term, err error) {
 	for i := range s.groups {
 		g := &s.groups[i]
@@ -26,7 +26,7 @@ func (s *Search) indexTerms(v kv.View) (terms []metaindex.Term, err error) {
 	return terms, nil
 }
 
-// sourceOf returns a scan over the DIDs that have any of the terms, or over all DIDs if terms is nil.
+// sourceOf returns a scan over the DIDs that the metadata index lists for any of the terms, or over all DIDs if terms is nil.
 func sourceOf(terms []metaindex.Term) kv.Source {
 	if terms == nil {
 		return kv.View.Scan

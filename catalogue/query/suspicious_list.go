@@ -16,7 +16,7 @@ type SuspiciousFilter struct {
 	Expression string
 	// YoungerThan is the log time in microseconds from which declarations count.
 	YoungerThan int64
-	// Attempts is the number of declarations that a replica must exceed.
+	// Attempts is a threshold: a replica is listed only if it has more declarations than this.
 	Attempts int
 }
 

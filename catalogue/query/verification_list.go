@@ -11,7 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Unvouched is a claimed replica: it was registered by an account that may not vouch for it (see did.Replica.Claimant).
+// Unvouched is a replica that an untrusted account has registered, and that no mover, trusted account or owner has confirmed.
 type Unvouched struct {
 	did.FullName
 	RSE, Claimant string
@@ -19,7 +19,8 @@ type Unvouched struct {
 	Version       uint64
 }
 
-// UnvouchedReplicas returns the replicas at an RSE that are not vouched for, or those at all RSEs if name is "".
+// UnvouchedReplicas returns the unconfirmed replicas that untrusted accounts have registered at an RSE, or at all RSEs
+// if name is "".
 func UnvouchedReplicas(v kv.View, name string) iter.Seq2[Unvouched, error] {
 	return kv.Rows(func(yield func(Unvouched) bool) error {
 		low := []byte{kv.TableClaimed}
@@ -65,11 +66,13 @@ func unvouchedAt(v kv.View, scopes kv.ScopeNames, key []byte) (u Unvouched, err 
 	return u, err
 }
 
-// Verification counts how many of the replicas that are present at an RSE have been vouched for and verified.
+// Verification counts the replicas that are present at an RSE, by whether a trusted account has confirmed them and a
+// mover has verified them.
 type Verification struct {
 	RSE          *rse.RSE
 	Files, Bytes uint64
-	// Unvouched, Verified, WithoutChecksum and Changed are numbers of these files.
+	// Unvouched, Verified, WithoutChecksum and Changed count the replicas that no trusted account has confirmed, that a
+	// mover has verified, whose file has no checksum, and whose file was modified after it arrived.
 	Unvouched, Verified, WithoutChecksum, Changed uint64
 	// Oldest and Latest are the log times of the first and last verification among the verified ones, or 0.
 	Oldest, Latest int64
@@ -138,8 +141,8 @@ func Verifications(v kv.View, element string, of did.FullName) ([]*Verification,
 	return rows, nil
 }
 
-// eachRecord visits the record of a file, or those of a dataset's files. Without a name, it visits at least the files
-// at the RSE only, or all records if only is 0.
+// eachRecord visits the record of the file named by of, or the records of that dataset's files. If of is empty, it
+// visits all records, and may skip those without a replica at the RSE numbered only, unless only is 0.
 func eachRecord(v kv.View, of did.FullName, only uint32, visit func(*did.DID)) error {
 	if of == (did.FullName{}) {
 		records := recordsFrom(v, kv.View.Scan)

@@ -32,8 +32,8 @@ type Command struct {
 	New func() proto.Message
 	// Run executes the command, and then applies rules and subscriptions to its changes.
 	Run func(tx changes.Tx, at kv.Stamp, message proto.Message) (answer []byte, err error)
-	// Undoable is set for a command that may be refused after it has written: what it does first
-	// decides whether the rest can be done.
+	// Undoable is set for a command that may be refused after it has written, because its later checks depend on its
+	// earlier writes. The state machine must be able to roll such a command back.
 	Undoable bool
 }
 
@@ -127,12 +127,12 @@ var All = []Command{
 	newCommand(command.TypeVerifyReplicas, damage.Verify),
 }
 
-// Commands are the commands up to feature level 9. The length of the array is part of its released type.
+// Commands are the commands up to feature level 9. It cannot grow, because the array's length is part of its released type.
 //
 // Deprecated: Use All.
 var Commands = [79]Command(slices.DeleteFunc(slices.Clone(All), func(c Command) bool { return c.Number.Features() > kv.Level9 }))
 
-// undoable returns a command that may be refused after it has written.
+// undoable returns c with Undoable set.
 func undoable(c Command) Command {
 	c.Undoable = true
 	return c

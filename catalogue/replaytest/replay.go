@@ -144,7 +144,7 @@ func (m *State) changeDID(t require.TestingT, did did.FullName, e *changes.Event
 	}
 }
 
-// has looks a key up. require.Contains would compare it with every key.
+// has reports whether m has the key. It replaces require.Contains, which would compare the key with every key of the map.
 func has[K comparable, V any](m map[K]V, key K) bool {
 	_, found := m[key]
 	return found
@@ -170,7 +170,7 @@ func Replay(t require.TestingT, v kv.View) *State {
 	return m
 }
 
-// Scan reads the same state from the catalogue itself.
+// Scan builds the State by reading the catalogue's records, for comparison with the result of Replay.
 func Scan(t require.TestingT, v kv.View) *State {
 	m := newState()
 	names := kv.ScopeNames{}

@@ -20,7 +20,8 @@ type Week struct {
 	Complete bool
 }
 
-// Growth sums up histories by week, the oldest week first. The last one is the present week.
+// Growth returns the total files and bytes of the histories at the end of each recent week, oldest first. The last is
+// the current week.
 func Growth(v kv.View, histories iter.Seq2[[]rse.Sample, error], weeks int) ([]Week, error) {
 	_, now, err := kv.Clock(v)
 	if err != nil {
@@ -39,8 +40,8 @@ func Growth(v kv.View, histories iter.Seq2[[]rse.Sample, error], weeks int) ([]W
 	return all, nil
 }
 
-// addHistory adds one history, whose samples are in order of time. A history that begins with an empty sample
-// is complete.
+// addHistory adds the samples of one history, which are in order of time, to the weekly totals. Unless the first sample
+// is empty, the weeks before it are marked as incomplete.
 func addHistory(weeks []Week, samples []rse.Sample) {
 	complete := len(samples) == 0 || samples[0].Tally == rse.Tally{}
 	var last rse.Tally

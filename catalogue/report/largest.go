@@ -20,7 +20,7 @@ type Dataset struct {
 	account uint32
 }
 
-// Largest returns the largest datasets of a part, the largest first.
+// Largest returns up to limit of the largest datasets in the range that p selects, the largest first.
 func Largest(v kv.View, p Part, limit int) ([]Dataset, Read, error) {
 	var largest []Dataset
 	trim := func() {

@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// MaxPart is the maximum number of collections that one part reads. Each takes about three reads of the store.
+// MaxPart is the maximum number of collections that one request of a report reads. Each takes about three reads of the store.
 const MaxPart = 20_000
 
 // Part selects the range of datasets that one request of a report reads.
@@ -23,7 +23,7 @@ type Part struct {
 	Size int
 }
 
-// Read records the progress of a part.
+// Read says how many datasets one request of a report has read, and where the next request continues.
 type Read struct {
 	// Datasets is the number of datasets that the part has read, excluding empty ones.
 	Datasets int

@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// maxGroups is the maximum number of distinct values in one part. A part ends early when it reaches that number.
+	// maxGroups is the maximum number of distinct metadata values in one response. A request stops reading at that number.
 	maxGroups = 1000
-	// maxValue is the number of leading bytes by which values are distinguished.
+	// maxValue is the length in bytes at which metadata values are cut off for grouping.
 	maxValue = 255
 )
 
@@ -26,7 +26,7 @@ type Group struct {
 	Files, Bytes uint64
 }
 
-// Space sums up the datasets of a part by a key of the metadata, by scope or by account, the largest first.
+// Space groups the datasets that p selects by a metadata key, by scope or by account. It returns the totals, the largest first.
 func Space(v kv.View, p Part, key string) ([]Group, Read, error) {
 	groups, none := map[string]*Group{}, &Group{}
 	values := valueReader{v: v, key: key, names: map[uint32]string{}}

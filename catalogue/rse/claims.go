@@ -15,15 +15,15 @@ import (
 type Claims struct {
 	// Unlocked are the bytes that the account has registered, and that no rule locks. They count against its quota.
 	Unlocked uint64
-	// Unread are the bytes of replicas that no mover has read, and that are unvouched or unlocked. They do
-	// not keep other accounts from writing to the RSE, and are evicted first. Stored is the part of them
-	// that is claimed to be present at the storage.
+	// Unread are the bytes of replicas that may not exist: no mover has read them, and they are unlocked or no trusted
+	// account has vouched for them. They do not keep other accounts from writing to the RSE, and are evicted first.
+	// Stored is the part of Unread whose state says that the file is at the storage.
 	Unread, Stored uint64
-	// Reported is the value of Stored when the storage last reported its space. Only the sum has it.
+	// Reported is the value of Stored when the storage last reported its space. It is set only in the sum over all accounts.
 	Reported uint64
 }
 
-// AccountClaims are the claims of an account at an RSE, both by number.
+// AccountClaims holds the Claims of one account at one RSE, with the numbers of both.
 type AccountClaims struct {
 	Account, RSE uint32
 	Claims
@@ -49,7 +49,8 @@ func ParseClaims(key, value []byte) (c AccountClaims, err error) {
 	return c, kv.RecordError(r.Done(), "claims of account", fmt.Sprint(c.Account))
 }
 
-// GetClaims returns the claims of an account at an RSE, or those of all accounts for the account 0.
+// GetClaims returns the unlocked and unverified bytes that an account has registered at an RSE. Account 0 selects the
+// sum over all accounts.
 func GetClaims(v kv.View, account, rse uint32) (Claims, error) {
 	if kept, err := kv.Reached(v, kv.Level10); err != nil || !kept {
 		return Claims{}, err
@@ -63,14 +64,15 @@ func GetClaims(v kv.View, account, rse uint32) (Claims, error) {
 	return c.Claims, err
 }
 
-// ClaimsOfAccount returns the claims of an account in ascending order of RSE number.
+// ClaimsOfAccount returns the unlocked and unverified bytes that an account has registered at each RSE, by ascending
+// RSE number.
 func ClaimsOfAccount(v kv.View, account uint32) iter.Seq2[AccountClaims, error] {
 	low := kv.IDKey(kv.TableClaims, account)
 	return kv.Records(v, low, kv.PrefixEnd(low), ParseClaims)
 }
 
-// UnreadOfOthers returns the unread bytes (see Claims.Unread) that accounts other than the given one have
-// registered at an RSE.
+// UnreadOfOthers returns the bytes that other accounts have registered at an RSE and that may not exist, because no
+// mover has read them (Claims.Unread).
 func UnreadOfOthers(v kv.View, account, rse uint32) (uint64, error) {
 	all, err := GetClaims(v, 0, rse)
 	if err != nil || all.Unread == 0 {
@@ -92,7 +94,7 @@ func putClaims(tx kv.Writer, account, rse uint32, c Claims) {
 	tx.Put(claimsKey(account, rse), b)
 }
 
-// AddClaims adds claims of an account at an RSE n times, which may be negative.
+// AddClaims adds n times claims to an account's totals of unlocked and unverified bytes at an RSE. n may be negative.
 func (c *CounterChanges) AddClaims(account, rse uint32, claims Claims, n int64) {
 	for _, holder := range [...]uint32{0, account} {
 		at, found := slices.BinarySearchFunc(c.claims, holder, func(x AccountClaims, holder uint32) int {
@@ -127,8 +129,8 @@ func (c *CounterChanges) writeClaims(tx kv.Writer) error {
 	return nil
 }
 
-// noteClaimsReported records that the storage has just reported its space. Its figures include the claimed
-// files that really exist.
+// noteClaimsReported sets Claims.Reported to Claims.Stored when the storage reports its space. The storage's figures
+// include those of the unverified files that really exist.
 func noteClaimsReported(tx kv.Writer, rse uint32) error {
 	claims, err := GetClaims(tx, 0, rse)
 	if err == nil && claims.Reported != claims.Stored {

@@ -7,8 +7,9 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// A history of counters begins with an empty sample when the RSE gets its first files, and ends with one when the RSE is
-// deleted. If the first sample is not empty, the RSE held files before its history began: with kv.Level9, or a year ago.
+// A history of counters begins with an empty sample when the RSE gets its first files, and ends with one when the RSE
+// is deleted. If the first sample is not empty, earlier data is missing: the RSE held files below kv.Level9, or more
+// than a year ago.
 
 func counterHistoryKey(rse uint32) []byte { return kv.IDKey(kv.TableRSEHistory, rse) }
 
@@ -26,7 +27,8 @@ func (c *Counters) addToHistory(tx changes.Tx, at kv.Stamp, rse uint32) error {
 	return appendSample(tx, counterHistoryKey(rse), Sample{c.Updated, c.Total()})
 }
 
-// endHistory ends the history of an RSE that is deleted, since kv.Level9. It has been empty since its last change.
+// endHistory appends a final, empty sample to the history of an RSE that is being deleted, since kv.Level9. The sample
+// has the time of the counters' last change, when the RSE became empty.
 func (c *Counters) endHistory(tx changes.Tx, rse uint32) error {
 	if kept, err := kv.Reached(tx, kv.Level9); err != nil || !kept || c.Updated == 0 {
 		return err

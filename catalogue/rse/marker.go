@@ -10,8 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// A file in the trash folder marks a storage as that of an RSE. Without that file, the storage is away: its disk may
-// be unmounted or replaced.
+// A marker is a file in an RSE's trash folder that identifies the storage. If a mover does not find the marker, the
+// storage counts as away: its disk may be unmounted or replaced.
 
 const (
 	// AttributeMarker is the attribute with the id that the marker file of an RSE must have.
@@ -19,7 +19,7 @@ const (
 	// AttributeAway is the attribute of an RSE whose marker was missing when a mover last looked.
 	AttributeAway = "storage_away"
 
-	// sightingLife is the time for which a purge relies on a storage after a mover has seen its marker, in microseconds.
+	// sightingLife is the time, in microseconds, for which a storage counts as mounted after a mover has seen its marker file.
 	sightingLife = 3600 * 1_000_000
 	// markerDigits is the length of a marker's id, which is hexadecimal.
 	markerDigits   = 32
@@ -34,7 +34,8 @@ func (r *RSE) Marker() string {
 	return id
 }
 
-// IsAway reports whether the marker of the RSE was missing when a mover last looked. Movers record that since kv.Level11.
+// IsAway reports whether the RSE's storage seems unmounted or replaced, because its marker file was missing when a
+// mover last looked. Movers record that since kv.Level11.
 func (r *RSE) IsAway() bool {
 	away, _ := r.Attribute(AttributeAway)
 	return away == "true" && r.Marker() != ""
@@ -42,7 +43,7 @@ func (r *RSE) IsAway() bool {
 
 func sightingKey(rse uint32) []byte { return kv.SystemKey(fmt.Sprintf("marker/%d", rse)) }
 
-// MarkerSeen returns the log time at which a mover last saw the marker of an RSE, or 0 for never.
+// MarkerSeen returns the log time at which a mover last saw the marker file on an RSE's storage, or 0 for never.
 func MarkerSeen(v kv.View, element *RSE) (int64, error) {
 	b, found, err := v.Get(sightingKey(element.ID))
 	if err != nil || !found {
@@ -56,8 +57,8 @@ func MarkerSeen(v kv.View, element *RSE) (int64, error) {
 	return seen, kv.RecordError(r.Done(), "marker of", element.Name)
 }
 
-// IsPresent reports whether a purge may rely on the storage of an RSE: it has no marker, or a mover has seen its marker
-// within the hour. Below kv.Level11, no mover reports markers.
+// IsPresent reports whether an RSE's storage counts as mounted, so that a purge elsewhere may rely on its copies. It does if
+// the RSE has no marker file, or a mover has seen that file within the hour. Below kv.Level11, no mover reports markers.
 func IsPresent(v kv.View, rse uint32, now int64) (bool, error) {
 	element, err := SharedByID(v, rse)
 	if err != nil || element.Marker() == "" {

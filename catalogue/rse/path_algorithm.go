@@ -11,7 +11,8 @@ import (
 const (
 	algorithmHash     = "hash"
 	algorithmIdentity = "identity"
-	// AlgorithmName makes the name the path, since kv.Level10. It is a template, which no setting can have as its name.
+	// AlgorithmName is the algorithm that uses a file's name as its path, since kv.Level10. Its name is its own
+	// template, so it cannot clash with an algorithm that a setting defines.
 	AlgorithmName = "{name}"
 	// algorithmDefault stands for the cluster's default.
 	algorithmDefault = "default"
@@ -38,10 +39,10 @@ func scopeDirectory(scope string) string {
 	return scope
 }
 
-// FilesAt calls visit with the files that this deterministic RSE may keep at a path, the most
-// likely first, until visit returns false. It returns the number of steps that it took, which
-// MaxMatchSteps bounds. An algorithm whose paths do not reveal scope and name is CodeInvalidPath.
-// With "identity" it considers more than one file only if splitsIdentity is set, as it is since kv.Level8.
+// FilesAt calls visit with the scopes and names that this deterministic RSE may map to a path, the most likely first,
+// until visit returns false. It returns the number of search steps, which the caller counts against MaxMatchSteps. It
+// returns CodeInvalidPath if the algorithm's paths do not reveal scope and name. With the algorithm "identity", it
+// tries more than one split only if splitsIdentity is set, as it is since kv.Level8.
 func (r *RSE) FilesAt(path string, splitsIdentity bool, visit func(scope, name string) bool) (steps int, err error) {
 	switch {
 	case r.template != nil && !r.template.isReversible():
@@ -103,9 +104,9 @@ func identityFilesAt(path string, visit func(scope, name string) bool) {
 	}
 }
 
-// scopeNameFromPath returns the scope and name of the file at a path of this deterministic RSE. With
-// "hash", the two directories prove which split is right. In a path that fits none, the first directory is
-// the scope and the last part the name.
+// scopeNameFromPath returns the scope and name of the file at a path of this deterministic RSE. With the algorithm
+// "hash", it picks the split whose digest matches the path's two hash directories. If no split matches, the first
+// directory is the scope and the last segment is the name.
 func (r *RSE) scopeNameFromPath(path string) (scope, name string, ok bool) {
 	parts := strings.Split(strings.TrimLeft(path, "/"), "/")
 	if len(parts) < 2 || parts[0] == "" || len(parts) == 2 && parts[1] == "" {

@@ -15,10 +15,10 @@ const matchSteps = 1 << 14
 // since kv.Level8.
 const MaxMatchSteps = 1 << 20
 
-// LookSteps is the cost, in steps, of checking whether a file exists.
+// LookSteps is the number of path-matching steps that are charged for checking whether a file exists.
 const LookSteps = 64
 
-// digestSteps is the cost of a digest, in steps.
+// digestSteps is the number of path-matching steps that are charged for computing a digest.
 const digestSteps = 16
 
 // isReversible reports whether the paths reveal scope and name.
@@ -65,7 +65,8 @@ type pathMatch struct {
 	digest      lastDigest
 	digestOf    [2]string // scope and name that the digest belongs to
 	steps       int
-	// loose is set for Candidates: parts and digests match any text of their length, and results are not verified.
+	// loose is set for Candidates. Slices of fields and digests then match any text of their length, and results are
+	// not verified.
 	loose bool
 }
 

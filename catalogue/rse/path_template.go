@@ -46,7 +46,8 @@ const (
 	maxTemplatePieces = 32
 	// maxTemplatePath bounds the length of the path of the longest scope and name, which becomes part of a PFN.
 	maxTemplatePath = 2048
-	// templateScope and templateName are the maximum lengths of scopes and names for that bound.
+	// templateScope and templateName are the lengths of scope and name that are assumed when a template is checked
+	// against maxTemplatePath.
 	templateScope, templateName = 64, 500
 	// templateEnd represents the open end of a slice.
 	templateEnd = 1 << 20

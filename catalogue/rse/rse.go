@@ -35,8 +35,8 @@ type RSE struct {
 	// Protocols are in order of host name, scheme and port.
 	Protocols []Protocol
 
-	// These come from cluster settings and determine the paths at this RSE. defaultAlgorithm is "" for
-	// hash, and template is nil for a built-in algorithm.
+	// defaultAlgorithm and template come from cluster settings, and determine the paths at this RSE. defaultAlgorithm
+	// is "" for hash, and template is nil for a built-in algorithm.
 	defaultAlgorithm string
 	template         *pathTemplate
 }

@@ -185,7 +185,7 @@ func storeRSE(tx changes.Tx, at kv.Stamp, r *RSE, what, key, value string) {
 	putRSE(tx, r)
 }
 
-// applySettings checks and sets the given properties. The location is stored as attributes too.
+// applySettings checks and sets the given properties. Those of the location, such as the city, are also stored as attributes.
 func (r *RSE) applySettings(s *command.RSESettings) error {
 	if s == nil {
 		return nil

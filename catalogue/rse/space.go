@@ -140,14 +140,15 @@ type Space struct {
 	Free  uint64
 	// Total is the size of the storage in bytes, or 0 if it is unknown.
 	Total uint64
-	// claimed is the number of bytes by which Free would rise if the unread replicas did not exist.
+	// claimed is the number of bytes by which Free would rise if the unverified replicas of unprivileged accounts did
+	// not exist.
 	claimed uint64
 	// measured is the time at which the storage was last queried, or 0 for never.
 	measured int64
 }
 
-// Missing returns the number of bytes that must be freed to reach MinFree, or 0 if the free space is
-// unknown. It leaves out the part that only unread replicas cause, because they may not exist.
+// Missing returns the number of bytes that must be freed to reach MinFree, or 0 if the free space is unknown. It
+// ignores the space used by unverified replicas of unprivileged accounts (Claims.Unread), because they may not exist.
 func (s *Space) Missing() uint64 {
 	if !s.Known {
 		return 0
@@ -155,8 +156,8 @@ func (s *Space) Missing() uint64 {
 	return saturatingSubtract(s.MinFree, s.Free+s.claimed)
 }
 
-// Lack returns the number of bytes by which Free is below MinFree, or -1 if the free space is unknown. It
-// reports whether the RSE has a minimum free space.
+// Lack returns the number of bytes by which Free is below MinFree, or -1 if the free space is unknown. keeps is false
+// if the RSE has no minimum free space.
 func (s *Space) Lack() (bytes int64, keeps bool) {
 	if s.MinFree > 0 && !s.Known {
 		return -1, true
@@ -164,8 +165,8 @@ func (s *Space) Lack() (bytes int64, keeps bool) {
 	return int64(saturatingSubtract(s.MinFree, s.Free)), s.MinFree > 0
 }
 
-// Deletable returns how many bytes deletions may free. It is 0 if the storage's total size is at most
-// MinFree, because no deletion could reach that.
+// Deletable returns how many bytes to evict to reach MinFree. It is 0 if the storage's total size is at most MinFree,
+// because no deletion could free that much.
 func (s *Space) Deletable() uint64 {
 	if s.Total > 0 && s.Total <= s.MinFree {
 		return 0
@@ -173,7 +174,8 @@ func (s *Space) Deletable() uint64 {
 	return s.Missing()
 }
 
-// DeletableUnread is Deletable for the deletion of unread replicas, which may make up for the whole Lack.
+// DeletableUnread is like Deletable, for evicting the unverified replicas of unprivileged accounts. It counts the space
+// that these replicas use, which Deletable ignores.
 func (s *Space) DeletableUnread() uint64 {
 	all := *s
 	all.claimed = 0
@@ -203,9 +205,9 @@ func SpaceOf(v kv.View, rse uint32, now int64) (s Space, err error) {
 	return measureSpace(v, rse, now, false)
 }
 
-// measureSpace is SpaceOf unless forPurge is set. Then unread bytes do not count against LimitTotal, so
-// that registering a nonexistent file cannot cause a purge of the trash. Below kv.Level11, the purge
-// ignores LimitTotal.
+// measureSpace implements SpaceOf. If forPurge is set, unverified replicas of unprivileged accounts do not count
+// against LimitTotal, so that registering a nonexistent file cannot cause a purge of the trash. Below kv.Level11,
+// forPurge ignores LimitTotal entirely.
 func measureSpace(v kv.View, rse uint32, now int64, forPurge bool) (s Space, err error) {
 	least, err := getLimit(v, rse, LimitMinFree)
 	if err != nil || least <= 0 {

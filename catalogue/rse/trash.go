@@ -30,7 +30,7 @@ func (r *RSE) TrashDays() float64 {
 	return defaultTrashDays
 }
 
-// checkTrashDays refuses a value that TrashDays would ignore, since kv.Level10.
+// checkTrashDays refuses an invalid value of the attribute AttributeTrashDays, since kv.Level10.
 func checkTrashDays(v kv.View, key, value string) error {
 	if _, valid := parseTrashDays(value); key != AttributeTrashDays || valid {
 		return nil
@@ -84,9 +84,10 @@ func checkNoTrash(v kv.View, r *RSE) error {
 	return command.Errorf(command.CodeRSENotEmpty, "RSE '%s' has %d files in its trash: restore them, or empty the trash and run a mover", r.Name, s.Files)
 }
 
-// TrashExcess returns how many bytes must leave the trash of an RSE, because it has less free space than LimitMinFree.
-// Files that movers are deleting count as gone. short is set until the trash has shrunk by that much.
-// Below kv.Level11, only a report of the storage counts, and not LimitTotal.
+// TrashExcess returns how many more bytes must be purged from the trash of an RSE to restore its minimum free space
+// (LimitMinFree). excess omits the files whose purge is already due or running. short reports whether the RSE is below
+// that minimum now, so it can be true while excess is 0. Below kv.Level11, only the storage's own report of its space
+// counts, and not LimitTotal.
 func TrashExcess(v kv.View, rse uint32, now int64) (excess uint64, short bool, err error) {
 	size, err := TrashSizeOf(v, rse)
 	if err != nil || size.Bytes == 0 {

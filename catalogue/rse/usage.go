@@ -14,7 +14,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// UsageSourceCatalogue is the source of the catalogue's own counters. Others must not report under this name.
+// UsageSourceCatalogue is the source name under which the catalogue's own counters are listed. Clients must not report
+// usage under this name.
 const UsageSourceCatalogue = "rucio"
 
 // maxUsageHistory is the maximum number of reports kept per source and RSE.
@@ -93,7 +94,7 @@ func usageReports(v kv.View, rse uint32) iter.Seq2[Usage, error] {
 }
 
 // UsageHistory returns the reports of a source about an RSE, or of all sources if source is "", ordered by
-// source and then from the newest to the oldest. A report is valid until the next step.
+// source and then from the newest to the oldest. A report is valid until the next iteration.
 func UsageHistory(v kv.View, rse uint32, source string) iter.Seq2[*Usage, error] {
 	return kv.Rows(func(yield func(*Usage) bool) error {
 		var reports []Usage // of one source

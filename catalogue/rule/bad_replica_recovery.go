@@ -78,8 +78,8 @@ func (f *lockedFile) replaceBadReplica(i int) error {
 	return f.requestCopy(r, i, element, activityRecovery, 0)
 }
 
-// allowAnySource clears the source expression of the rules that lock a replica, and returns the first of these
-// rules. It returns nil if they were all removed: their locks are released when the file is settled.
+// allowAnySource clears the source expression of the rules that lock a replica, and returns the first of these rules.
+// It returns nil if none of them exists any more; a later pass over the file releases their locks.
 func (b *ruleBook) allowAnySource(replica *did.Replica) (first *Rule, err error) {
 	for _, number := range replica.Locks {
 		r, err := b.rule(number)

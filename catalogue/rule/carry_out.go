@@ -6,8 +6,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// CarryOut executes command.CarryOutRules. It ends, injects and retries the rules that are due, and then
-// settles the DIDs that earlier commands have queued. Only the cluster itself may propose the command.
+// CarryOut executes command.CarryOutRules. It ends, starts and retries the rules that are due, and then updates the
+// locks of the DIDs that earlier commands have queued. Only the cluster itself may propose the command.
 func CarryOut(tx changes.Tx, at kv.Stamp, c *command.CarryOutRules) ([]byte, error) {
 	if at.Issuer != "" {
 		return nil, command.Errorf(command.CodeAccessDenied, "the cluster itself carries out rules, not %s", at.Issuer)
@@ -47,7 +47,7 @@ func CarryOut(tx changes.Tx, at kv.Stamp, c *command.CarryOutRules) ([]byte, err
 	return nil, s.finish()
 }
 
-// maxRulesPerCommand is the maximum number of rules that one command ends or wakes.
+// maxRulesPerCommand is the maximum number of due rules that one command ends, or starts and retries.
 const maxRulesPerCommand = 1000
 
 // dueRules returns the rules that are due in kv.TableRuleEnd or kv.TableRuleWake, the earliest first.
@@ -78,7 +78,7 @@ func ruleInTimeKey(key []byte) (uint64, error) {
 	return number, err
 }
 
-// wakeRule injects a rule whose start was delayed, or retries a stuck rule.
+// wakeRule starts a rule whose start was delayed, or retries a stuck rule.
 func (s *settler) wakeRule(r *Rule) error {
 	r.Wake = 0
 	switch r.State {

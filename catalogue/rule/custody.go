@@ -10,17 +10,17 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// This file applies package custody to locks. Since kv.Level10, a claimed replica satisfies only the rules of
-// its claimant. If another account's rule locks it, a copy is requested, and the mover first reads the
-// destination. A replica that existed before a rule locked it may be only borrowed: it regains its tombstone
-// with its last lock gone.
+// This file applies package custody to locks. Since kv.Level10, a replica that an untrusted account has registered
+// satisfies only that account's rules. If another account's rule locks it, a copy is requested, and the mover first
+// checks the file at the destination. A replica that existed before a rule locked it may be only borrowed: it gets its
+// previous tombstone back when its last lock is removed.
 
 func (f *lockedFile) custodyLock(r *Rule, replica *did.Replica) *custody.Lock {
 	return &custody.Lock{Account: r.Account, DID: r.DID, File: f.ref, Record: f.d, Replica: replica}
 }
 
-// countClaim adds a replica to the claim counters of its RSE. Call it with n = -1 before changing the replica,
-// and with n = 1 afterwards.
+// countClaim adds a replica to its RSE's totals of unlocked and unverified bytes (rse.Claims). Call it with n = -1
+// before changing the replica, and with n = 1 afterwards.
 func (f *lockedFile) countClaim(replica *did.Replica, n int64) {
 	custody.Count(&f.counters, replica, f.d.Bytes, n)
 	if holder, claims := custody.ClaimsOf(replica, f.d.Bytes); claims.Unlocked != 0 {
@@ -48,8 +48,9 @@ func (f *lockedFile) checkQuotaForLock(r *Rule, element *rse.RSE) error {
 	return command.Errorf(command.CodeInsufficientAccountLimit, "%s Replicas that the account has registered, and that no rule locks, count against it.", quotaError().Error())
 }
 
-// withQuotaForNewReplicas drops the candidates that hold no file of the group and where the account's unlocked replicas
-// leave too little quota for it. If too few would remain, it returns all, and checkQuotaForLock decides for each file.
+// withQuotaForNewReplicas drops each candidate RSE that holds none of the files, if the files exceed the account's
+// quota there once its unlocked replicas are counted. If too few candidates would remain, it returns all, and
+// checkQuotaForLock decides for each file.
 func (c *chooser) withQuotaForNewReplicas(candidates []candidate, u *fileGroup) ([]candidate, error) {
 	if c.allowance == nil {
 		return candidates, nil
@@ -66,7 +67,8 @@ func (c *chooser) withQuotaForNewReplicas(candidates []candidate, u *fileGroup) 
 	return roomy, err
 }
 
-// borrow prepares an existing replica for the lock of a rule.
+// borrow runs before a rule locks an existing replica. It saves the replica's tombstone if the rule's end must not make
+// the replica deletable, since kv.Level10.
 func (f *lockedFile) borrow(r *Rule, replica *did.Replica) error {
 	if !f.level10 {
 		return nil
@@ -82,8 +84,8 @@ func (f *lockedFile) borrow(r *Rule, replica *did.Replica) error {
 	return f.rights.Borrow(f.tx, f.custodyLock(r, replica), first)
 }
 
-// giveUpBorrowed runs before a rule releases a replica. If the replica is borrowed and the rule may give it up,
-// the replica gets a tombstone when its last lock is removed.
+// giveUpBorrowed runs before a rule releases a replica. If the replica has a saved tombstone (Borrowed) and this rule
+// has the right to make it deletable, the saved tombstone becomes the time of the replica's last access or creation.
 func (f *lockedFile) giveUpBorrowed(r *Rule, replica *did.Replica) error {
 	f.countClaim(replica, -1)
 	defer f.countClaim(replica, 1)
@@ -100,8 +102,9 @@ func (f *lockedFile) giveUpBorrowed(r *Rule, replica *did.Replica) error {
 	return err
 }
 
-// restoreBorrowed restores the state and tombstone of a borrowed replica after its last lock was removed. was is the
-// replica with that lock. It returns false if the replica was not borrowed, or has no data and was already deletable.
+// restoreBorrowed gives a replica the state and tombstone that it had before rules locked it, after its last lock was
+// removed. was is the replica with that lock. It returns false if no tombstone was saved (Borrowed), or if the replica
+// has no data and was already deletable.
 func (f *lockedFile) restoreBorrowed(i int, was *did.Replica, r *Rule, next command.ReplicaState) (given bool, err error) {
 	if !was.Borrowed {
 		return false, nil
@@ -134,7 +137,7 @@ func (f *lockedFile) restoreBorrowed(i int, was *did.Replica, r *Rule, next comm
 	return true, f.setReplicaState(i, next)
 }
 
-// nonClaimantRule returns a rule that locks a claimed replica and does not belong to the claimant, or nil.
+// nonClaimantRule returns a rule that locks an untrusted account's replica and belongs to another account, or nil.
 func (b *ruleBook) nonClaimantRule(replica *did.Replica) (*Rule, error) {
 	if replica.Claimant == 0 || !replica.IsPresent() {
 		return nil, nil
@@ -147,7 +150,8 @@ func (b *ruleBook) nonClaimantRule(replica *did.Replica) (*Rule, error) {
 	return nil, nil
 }
 
-// markUnverified sets a claimed replica to COPYING if a transfer is requested for it, and otherwise to UNAVAILABLE.
+// markUnverified makes replica i, which an untrusted account registered, count as absent. It sets the replica to
+// COPYING if a transfer is requested for it, and otherwise to UNAVAILABLE.
 func (f *lockedFile) markUnverified(i int) error {
 	replica := &f.d.Replicas[i]
 	_, requested, err := transfer.Load(f.tx, f.ref, replica.RSE)
@@ -164,8 +168,8 @@ func (f *lockedFile) markUnverified(i int) error {
 	return err
 }
 
-// requestVerification requests transfers for the claimed replicas of a file that rules of other accounts lock.
-// These rules keep waiting, although the claimant has just declared the replicas available.
+// requestVerification requests transfers for a file's replicas that an untrusted account has just made available, if
+// rules of other accounts lock them. These rules keep waiting until a mover has verified or replaced the replicas.
 func (s *settler) requestVerification(ref kv.Ref) error {
 	d, err := did.MustLoad(s.tx, ref)
 	if err != nil {
@@ -201,7 +205,8 @@ func (f *lockedFile) requestVerificationAt(i int) error {
 	return f.noteReplica(changes.ReplicaChanged, i, was)
 }
 
-// unlockAndKeep unlocks a claimed replica of a lost file without giving it a tombstone: a mover may still find it to be good.
+// unlockAndKeep unlocks an untrusted account's replica of a lost file without giving it a tombstone: a mover may still
+// find it to be good.
 func (f *lockedFile) unlockAndKeep(i int) error {
 	replica := &f.d.Replicas[i]
 	replica.Borrowed, replica.Returns = len(replica.Locks) > 0, 0
@@ -213,8 +218,8 @@ func (f *lockedFile) unlockAndKeep(i int) error {
 	return nil
 }
 
-// leaveClaimedPath gives a claimed replica the RSE's own path for the file, after copies to the claimant's path have
-// failed. The claimant may have chosen a path that cannot be written.
+// leaveClaimedPath moves a replica from the path that an untrusted account chose to the RSE's own path for the file,
+// after copies for another account's rule have failed. The chosen path may be one that cannot be written.
 func (f *lockedFile) leaveClaimedPath(r *Rule, i int, element *rse.RSE) error {
 	replica := &f.d.Replicas[i]
 	if element.Deterministic || replica.Claimant == 0 || replica.Claimant == r.Account || !f.hasGoodCopy() {

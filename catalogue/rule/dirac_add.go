@@ -16,7 +16,7 @@ import (
 const (
 	// anyRSEExpression is the RSE expression of the rule that each new dataset gets, as in Rucio.
 	anyRSEExpression = "ANY=true"
-	// datasetRuleActivity is the activity of that rule, as in Rucio.
+	// datasetRuleActivity is the activity of the rule that each new dataset gets, as in Rucio.
 	datasetRuleActivity = "default"
 	pathRulePriority    = 3
 	seedBytes           = 16
@@ -44,7 +44,7 @@ func AddFilesWithParents(tx changes.Tx, at kv.Stamp, c *command.AddFilesWithPare
 	if _, err := catalogue.AddDIDs(tx, at, &command.AddDIDs{Dids: p.missing, Bulk: true}); err != nil {
 		return nil, err
 	}
-	// The datasets are still empty, as they are in Rucio when it makes their rules.
+	// Add the rules before the attachments, because Rucio also creates them while the datasets are empty.
 	for _, r := range p.allRules() {
 		if _, err := Add(tx, at, r); err != nil {
 			return nil, err

@@ -9,8 +9,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// EndedWithDID returns the rules that a restored collection lost when it was last deleted, as far as the
-// history has them. A rule that is still releasing its replicas has locks.
+// EndedWithDID returns the rules that ended when a collection, since restored, was last deleted. It finds only those
+// that are still in the rule history or are still releasing their locks.
 func EndedWithDID(v kv.View, scope, name string) iter.Seq2[*Rule, error] {
 	return kv.Rows(func(yield func(*Rule) bool) error {
 		ref, d, err := did.Find(v, scope, name)
@@ -47,7 +47,7 @@ func EndedWithDID(v kv.View, scope, name string) iter.Seq2[*Rule, error] {
 	})
 }
 
-// isCutShort reports whether a rule has ended although it had not expired, and was neither denied nor split.
+// isCutShort reports whether a rule has ended before its expiry time, other than by being denied or split into dataset rules.
 func (r *Rule) isCutShort() bool {
 	return r.Ending && (r.Expires == 0 || r.Expires > r.Updated) && r.State != command.RuleWaitingApproval && !r.SplitContainer
 }

@@ -108,7 +108,8 @@ func (f *lockedFile) startCopy(r *Rule, i int) error {
 	if err != nil || requested {
 		return err
 	}
-	// A file whose only replica was bad has no request for a copy. Otherwise, a client is uploading it.
+	// The replica is COPYING without a request. Either it was the file's only copy and was declared bad, or a client is
+	// uploading it.
 	bad, err := did.IsDeclaredBad(f.tx, replica.RSE, f.ref)
 	if err != nil || !bad {
 		return err

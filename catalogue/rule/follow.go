@@ -11,7 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// clientFileBudget is the maximum number of files that a client's command settles itself. CarryOutRules does the rest.
+// clientFileBudget is the maximum number of files whose locks a client's command updates itself. CarryOutRules does the rest.
 const clientFileBudget = 1000
 
 // Follow updates rules and locks for the events of the running command. The state machine calls it after each
@@ -94,9 +94,9 @@ func (s *settler) followEvent(e *changes.Followed) error {
 	}
 }
 
-// followAttachment settles a DID that was attached or detached, if rules apply to the collection. A detached
-// DID may also have locks of rules that no longer reach the collection, because the collection is being
-// removed, or was itself detached and is not settled yet.
+// followAttachment updates the locks of a DID that was attached or detached, if rules apply to the collection. A
+// detached DID may also have locks of rules that no longer reach the collection, because the collection is being
+// removed, or was itself detached and its locks are not updated yet.
 func (s *settler) followAttachment(e *changes.Followed) error {
 	parent, found, err := did.Load(s.tx, e.Ref)
 	if err != nil {
@@ -137,8 +137,8 @@ func (s *settler) followAttachment(e *changes.Followed) error {
 	return s.queue.enqueue(e.Child, waiting...)
 }
 
-// anyUnsettled reports whether kv.TableUnsettled has entries. Since kv.Level10, it scans only once per command,
-// so it must be called before the command settles an entry.
+// anyUnsettled reports whether any DID is queued for an update of its locks. Since kv.Level10, it caches the result for
+// the command, so it must be called before the command removes an entry from the queue.
 func (q *settleQueue) anyUnsettled() (_ bool, err error) {
 	if !q.level10 || !q.scannedUnsettled {
 		q.foundUnsettled, err = AnyUnsettled(q.tx)
@@ -147,8 +147,9 @@ func (q *settleQueue) anyUnsettled() (_ bool, err error) {
 	return q.foundUnsettled || q.level10 && len(q.queued) > 0, err
 }
 
-// enqueueUnderMany queues the work for a child of a collection with many rules. An entry per child would list all these
-// rules. So an attachment queues the collection once, and a detachment queues the child without waiting rules.
+// enqueueUnderMany queues the lock update after an attachment to, or detachment from, a collection with many rules. A
+// queue entry per child would list all these rules. So an attachment queues the collection once, and a detachment
+// queues the child without a list of rules.
 func (q *settleQueue) enqueueUnderMany(e *changes.Followed, rules []*Rule) error {
 	switch {
 	case e.Kind == changes.AttachmentRemoved:

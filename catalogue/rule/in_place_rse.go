@@ -15,9 +15,9 @@ func (s *rseSelector) isInPlace(element *rse.RSE) bool {
 	return s.level10 && value == "true"
 }
 
-// reservedFor returns the scopes, each as SCOPE:*, for which an in-place RSE is reserved. It returns nil if the
-// RSE is not reserved or the rule names it. Paths in such a folder have no scope, so files of other scopes
-// would mix with its own.
+// reservedFor returns the scopes, each as SCOPE:*, whose files alone may be copied to an RSE that is a folder
+// catalogued in place. It returns nil if the RSE has no such restriction or the rule names it. Paths in such a folder
+// omit the scope, so files of other scopes would mix with its own.
 func (s *rseSelector) reservedFor(r *Rule, element *rse.RSE) []string {
 	scopes, found := element.Attribute("in_place_for")
 	if !found || !s.isInPlace(element) {
@@ -29,8 +29,8 @@ func (s *rseSelector) reservedFor(r *Rule, element *rse.RSE) []string {
 	return strings.Split(scopes, ",")
 }
 
-// withoutReserved drops the candidates that are reserved for other scopes than the group's, unless they already
-// hold the entire group. It returns CodeInsufficientTargetRSEs if fewer candidates than copies remain.
+// withoutReserved drops the candidate RSEs that accept only other scopes than that of the files, unless they already
+// hold all the files. It returns CodeInsufficientTargetRSEs if fewer candidates than copies remain.
 func (c *chooser) withoutReserved(candidates []candidate, u *fileGroup) ([]candidate, error) {
 	if !slices.ContainsFunc(candidates, func(one candidate) bool { return one.reserved != nil }) {
 		return candidates, nil

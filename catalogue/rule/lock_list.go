@@ -177,11 +177,12 @@ func (n *Names) Lock(l *DatasetLock) (*ListedLock, error) {
 	return listed, err
 }
 
-// StrangerLocks finds the files that only rules of strangers keep: their accounts may not give up the replicas. The zero
-// value is ready for one view.
+// StrangerLocks finds files that are locked only by rules without the right to make them deletable, such as rules of
+// accounts that do not own the files. The zero value is ready for use with one view.
 type StrangerLocks struct{ rights custody.Rights }
 
-// KeepAlone reports whether a file has a present replica, and only rules of strangers lock each of these replicas.
+// KeepAlone reports whether a file has replicas that are present, and each of them is locked, but only by rules without
+// the right to make it deletable.
 func (s *StrangerLocks) KeepAlone(v kv.View, ref kv.Ref, d *did.DID) (kept bool, err error) {
 	for i := range d.Replicas {
 		replica := &d.Replicas[i]

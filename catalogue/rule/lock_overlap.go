@@ -10,13 +10,14 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Neighbour identifies a rule and an RSE, by their numbers, where that rule locks files of another rule.
+// Neighbour is a pair of a rule number and an RSE number. That rule locks, at that RSE, some files of the rule passed
+// to Neighbours.
 type Neighbour struct {
 	Rule uint64
 	RSE  uint32
 }
 
-// maxNeighbours is the maximum number of neighbours that are summed in memory.
+// maxNeighbours is the maximum number of pairs of rule and RSE that Neighbours keeps in memory.
 const maxNeighbours = 100_000
 
 // Neighbours finds all locks on the files below a rule, including the rule's own. It returns the pairs of rule

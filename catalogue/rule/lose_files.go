@@ -35,8 +35,8 @@ func (f *lockedFile) awaitGoodCopy() error {
 	return nil
 }
 
-// awaitsRecheck reports whether replica i was declared bad and the file is in its grace time, so that the
-// replica may still turn out to be good.
+// awaitsRecheck reports whether replica i was declared bad, and the file is in the grace period before it is declared
+// lost. The replica may then still turn out to be good.
 func (f *lockedFile) awaitsRecheck(i int) (bool, error) {
 	if f.d.BadSince == 0 {
 		return false, nil

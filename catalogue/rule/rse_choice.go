@@ -27,7 +27,7 @@ type rseSelector struct {
 	crowded    map[uint32]bool                // whether an RSE is below its minimum free space, since kv.Level9
 }
 
-// datasetTargets caches the RSEs that a rule has chosen for one dataset, because a dataset's files are settled
+// datasetTargets caches the RSEs that a rule has chosen for one dataset, because a dataset's files are locked
 // consecutively. Removing a dataset lock clears the cache.
 type datasetTargets struct {
 	rule    *Rule
@@ -85,12 +85,13 @@ func (s *rseSelector) chooserOf(r *Rule) (*chooser, error) {
 }
 
 const (
-	// comparisonsPerFile is the number of characters of an expression that can be compared with an RSE in the
-	// time that it takes to settle a file.
+	// comparisonsPerFile is the number of characters of an expression that can be compared with an RSE in the time that
+	// it takes to update one file's locks.
 	comparisonsPerFile = 10_000
-	// maxEvaluationCost caps the budget, in files, that one expression may use up, so that its rule makes progress.
+	// maxEvaluationCost is the most that evaluating one RSE expression is charged to the command's budget of files, so
+	// that a rule with a long expression still makes progress.
 	maxEvaluationCost = 100
-	// recordsPerFile is the number of records that can be read in the time that it takes to settle a file.
+	// recordsPerFile is the number of records that can be read in the time that it takes to update one file's locks.
 	recordsPerFile = 50
 )
 
@@ -281,11 +282,13 @@ type fileGroup struct {
 	// present is the number of the group's bytes that each RSE holds. blocked marks the RSEs that are deleting one of its files.
 	present map[uint32]uint64
 	blocked map[uint32]bool
-	// claimed counts the bytes of claimed replicas by claimant and RSE. They are not included in present.
+	// claimed counts, by account and RSE, the bytes of unconfirmed replicas that untrusted accounts registered. present
+	// excludes them.
 	claimed map[[2]uint32]uint64
 }
 
-// withClaimsOf returns the group with an account's claimed replicas at the candidates counted as present.
+// withClaimsOf returns the group with the unconfirmed replicas that an account has registered at the candidate RSEs
+// counted as present. Such replicas satisfy that account's own rules.
 func (u *fileGroup) withClaimsOf(account uint32, candidates []candidate) *fileGroup {
 	if len(u.claimed) == 0 {
 		return u

@@ -35,7 +35,8 @@ func Add(tx changes.Tx, at kv.Stamp, c *command.AddRules) ([]byte, error) {
 	return c.Ids, nil
 }
 
-// addWithSharedCaches creates the rules of c. All rules of one command share the work limit sums and the cache selections.
+// addWithSharedCaches creates the rules of c. All calls for one command share sums, the work limit for computing the
+// sizes of collections, and selections, the cache of evaluated RSE expressions.
 func addWithSharedCaches(tx changes.Tx, at kv.Stamp, c *command.AddRules, sums *did.WorkLimit, selections map[string][]*rse.RSE) error {
 	s, err := newSettler(tx, at, clientFileBudget)
 	if err != nil {
@@ -62,7 +63,7 @@ func AddWithDIDs(tx changes.Tx, at kv.Stamp, c *command.AddDIDsWithRules) ([]byt
 	if _, err := catalogue.AddDIDs(tx, at, dids); err != nil {
 		return nil, err
 	}
-	// Attachments made so far affect only older rules.
+	// Process the attachments made so far first, so that they affect only rules that existed before this command.
 	if err := Follow(tx, at); err != nil {
 		return nil, err
 	}
@@ -133,8 +134,8 @@ func (s *settler) findAccount(name string) (*account.Account, error) {
 	return nil, cmp.Or(schema.CheckAccount(name), err)
 }
 
-// uncheckedModel validates options, and returns a template for new rules, without a DID or id, and its chooser.
-// Unlike checkedModel, it does not check permissions.
+// uncheckedModel validates options. It returns a template for new rules, without a DID or id, and the chooser of their
+// RSEs. Unlike checkedModel, it does not check permissions.
 func (s *settler) uncheckedModel(holder uint32, o *command.RuleOptions) (*Rule, *chooser, error) {
 	if o.Copies == 0 {
 		return nil, nil, command.Errorf(command.CodeInvalidValueForKey, "The number of copies for a replication rule should be greater than 0.")
@@ -216,7 +217,8 @@ func timeAfter(at kv.Stamp, seconds int64) int64 {
 	return max(at.Time+min(max(seconds, -maxLifetime), maxLifetime)*second, 1)
 }
 
-// impliesLocked reports whether an RSE makes a new rule locked: the RSE is a tape, and the rule has no lifetime.
+// impliesLocked reports whether a new rule gets the flag Locked because of an RSE: the RSE is a tape, and the rule has
+// no lifetime.
 func impliesLocked(element *rse.RSE, o *command.RuleOptions) bool {
 	return element.Type == rse.TypeTape && o.Lifetime == nil
 }

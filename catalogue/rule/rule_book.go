@@ -86,7 +86,8 @@ func (b *ruleBook) markEdited(r *Rule) {
 	b.edited[r.Number] = true
 }
 
-// trackRule adds a rule to the cache, and deletes its keys in the time indexes. writeRules stores the current keys.
+// trackRule adds a rule to the cache, and deletes its keys in the indexes of expiry and retry times. writeRules stores
+// the current keys.
 func (b *ruleBook) trackRule(r *Rule) {
 	deleteTimeKeys(b.tx, r)
 	b.rules[r.Number] = r
@@ -117,8 +118,8 @@ func (b *ruleBook) rulesOn(ref kv.Ref, t command.DIDType) ([]*Rule, error) {
 	return rules, err
 }
 
-// rulesFor returns the rules on a DID and on all collections above it, the nearest first, and the number of these
-// collections. Unless most is 0, it returns did.ErrCrowded as soon as it finds more than most collections or rules.
+// rulesFor returns the rules on a DID and on all collections above it, the nearest first, and the number of these collections.
+// It returns did.ErrCrowded as soon as the number of collections or rules exceeds the parameter most. 0 means no limit.
 func (b *ruleBook) rulesFor(ref kv.Ref, d *did.DID, most int) (rules []*Rule, collections int, err error) {
 	if d.Ruled {
 		own, err := b.rulesOn(ref, d.Type)

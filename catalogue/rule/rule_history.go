@@ -31,8 +31,8 @@ func (b *ruleBook) addHistory(r *Rule) {
 const (
 	// maxHistoryEntries is the maximum number of entries in the history of a DID. Each rule has about two.
 	maxHistoryEntries = 100
-	// maxPrunedPerEntry is the maximum number of entries removed per new entry. It shrinks longer histories
-	// from before kv.Level9.
+	// maxPrunedPerEntry is the maximum number of history entries removed per new entry. It exceeds 1, so that overlong
+	// histories from below kv.Level9 shrink.
 	maxPrunedPerEntry = 2
 )
 

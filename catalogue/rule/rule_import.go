@@ -12,11 +12,11 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Since kv.Level11, an admin can copy a rule from another catalogue with the RSEs that it has chosen there. The rule
-// is added as suspended, gets its locks in one or more updates, and resumes with the last one. Neither step looks at
-// what the expression selects, the quota or the availability of RSEs. For later files, the rule chooses like any other.
+// Since kv.Level11, an admin can copy a rule from another catalogue, together with the RSEs that the rule chose there. The rule
+// is added as suspended, gets its locks in one or more updates, and resumes with the last update. These steps ignore the rule's
+// expression, the quota and the availability of RSEs. For files added later, the rule chooses RSEs as usual.
 
-// authorizeImport refuses an issuer that may not bypass the choice of RSEs.
+// authorizeImport refuses an issuer that may not import a rule with given locks, which bypasses the choice of RSEs.
 func authorizeImport(v kv.View, at kv.Stamp) error {
 	reached, err := kv.Reached(v, kv.Level11)
 	if err != nil {
@@ -49,7 +49,8 @@ func (s *settler) importedModel(holder uint32, o *command.RuleOptions) (*Rule, e
 	return r, r.checkTexts()
 }
 
-// setLocks gives a rule the locks of an update, and then its state. A rule that resumes locks the files that still lack locks.
+// setLocks sets the locks that an admin lists in an update of an imported rule, and then the rule's state. If the rule
+// resumes, it is queued to lock the files that still lack locks.
 func (s *settler) setLocks(r *Rule, c *command.UpdateRule) error {
 	if err := authorizeImport(s.tx, s.at); err != nil {
 		return err
@@ -112,8 +113,8 @@ func (s *settler) setLocksOn(r *Rule, chosen *command.ChosenRSEs) error {
 	return nil
 }
 
-// setDatasetLock stores the RSEs for the files that a dataset gets later. If there are more RSEs than copies,
-// those that the expression selects today come first, and so get the new files.
+// setDatasetLock stores the RSEs to which a rule copies the files that are added to a dataset later. If there are more
+// RSEs than copies, those that the rule's expression currently selects come first, and so get the new files.
 func (s *settler) setDatasetLock(r *Rule, ref kv.Ref, elements []*rse.RSE) error {
 	if r.Grouping == command.GroupNone || len(elements) < int(r.Copies) {
 		return command.Errorf(command.CodeInvalidValue, "a lock on the dataset %s needs an RSE for each copy, and the grouping DATASET or ALL", ref.Name)
@@ -167,8 +168,8 @@ func (f *lockedFile) setFileLocks(r *Rule, elements []*rse.RSE, stuck []string) 
 	return nil
 }
 
-// setRequest requests the copy to a locked replica without data, also at an RSE that is closed. If stuck is set,
-// it cancels the copy instead, unless another rule locks the replica too.
+// setRequest requests the copy to a locked replica without data, even if its RSE is closed for writing. If stuck is
+// set, it cancels the copy instead, unless another rule locks the replica too.
 func (f *lockedFile) setRequest(r *Rule, element uint32, stuck bool) (err error) {
 	i, _ := f.d.Replica(element)
 	was := f.d.Replicas[i].State

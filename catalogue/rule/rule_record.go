@@ -30,21 +30,21 @@ type Rule struct {
 	Ending bool
 	// Applied is set once the rule has made its first complete pass over the files below its DID.
 	Applied bool
-	// Unmet is set if a rule is stuck for another reason than stuck locks: some files could not be locked, or an
+	// Unmet is set if a rule is stuck for a reason other than stuck locks: some files could not be locked, or an
 	// account has set the rule to STUCK. It stays set until the rule is retried.
 	Unmet bool
-	// Halted is set, since kv.Level9, for an Unmet rule that can lock no more files, because it lacks quota or
-	// RSEs. Such a rule gets no turns until it is retried.
+	// Halted is set, since kv.Level9, for an Unmet rule that can lock no more files, because it lacks quota or RSEs.
+	// The leader does no background work for such a rule until it is retried.
 	Halted bool
 	// Surplus is set, since kv.Level11, if an admin has given the rule more locks than copies on a file or dataset.
 	Surplus bool
 	// Lacks is the size in bytes of the smallest file or dataset for which a Halted rule lacked quota, or 0.
 	Lacks uint64
-	// Tasks holds the operations to apply to the rule's locks while its DID is settled.
+	// Tasks holds the operations, such as a retry, that are pending for all of the rule's locks.
 	Tasks Tasks
 
-	// Created, Updated, Expires, StuckAt and EOL are log times in microseconds. The last three are 0 for
-	// never. Wake is the time at which the rule is due to be injected or repaired, or 0.
+	// Created, Updated, Expires, StuckAt and EOL are log times in microseconds. The last three are 0 for never. Wake is
+	// the time at which a delayed rule starts or a stuck rule is retried, or 0.
 	Created, Updated, Expires, StuckAt, EOL, Wake int64
 	Copies, Priority                              uint32
 
@@ -84,7 +84,8 @@ type Held struct {
 
 const ruleFormat = 1
 
-// ruleLacks is the flag of a record that ends with Rule.Lacks, and ruleSurplus is Rule.Surplus. They follow those of flagFields.
+// ruleLacks is the flag of a record that ends with Rule.Lacks, and ruleSurplus the flag for Rule.Surplus. Their bits
+// follow those of flagFields.
 const ruleLacks, ruleSurplus = 1 << 9, 1 << 10
 
 func (r *Rule) flagFields() [9]*bool {

@@ -14,16 +14,18 @@ import (
 )
 
 const (
-	// crowdedLimit is the number of collections, or of rules, above a DID beyond which the DID counts as crowded.
+	// crowdedLimit is the number of collections, or of rules, above a DID beyond which a lock update handles only the
+	// rules that wait for it, instead of reading all rules above the DID.
 	crowdedLimit = 64
-	// crowdedLimitForAll replaces crowdedLimit when a DID is settled for all rules. It is many times an account's share.
+	// crowdedLimitForAll replaces crowdedLimit when a DID's locks must be checked against all rules, as after a
+	// detachment. It is many times the per-account limit on the rules and collections above a DID.
 	crowdedLimitForAll = 30_000
 )
 
-// rulesToSettle returns the rules for which a DID is settled. If all is true, the locks of every other rule
-// must be released. Since kv.Level10, a crowded DID is settled only for the waiting rules, so that one
-// account's rules do not pay for another's. If waiting is nil or has noRule, as after a detachment, all is
-// always true.
+// rulesToSettle returns the rules whose locks on a DID must be updated. If all is true, the locks of every other rule
+// must be released. waiting lists the rules that wait for this update. Since kv.Level10, a DID with very many rules or
+// collections above it is updated only for those rules, so that one account's rules do not slow another's. If waiting
+// is nil or contains noRule, as after a detachment, all is always true.
 func (s *settler) rulesToSettle(ref kv.Ref, d *did.DID, waiting []uint64) (rules []*Rule, all bool, err error) {
 	s.through = nil // the cache belongs to the previous DID
 	most := crowdedLimit
@@ -48,7 +50,8 @@ func (s *settler) rulesToSettle(ref kv.Ref, d *did.DID, waiting []uint64) (rules
 	return rules, all, err
 }
 
-// stillApplying returns those of a DID's waiting and locking rules that still apply to the DID. It reads no other rules.
+// stillApplying returns the rules in waiting, and those that lock the DID, if they are still on the DID or above it. It
+// reads no other rules.
 func (s *settler) stillApplying(ref kv.Ref, d *did.DID, waiting []uint64) (rules []*Rule, collections int, err error) {
 	numbers := append(lockNumbers(d), waiting...)
 	locks, err := DatasetLocks(s.tx, ref)
@@ -107,8 +110,8 @@ func ruleSet(rules []*Rule) func(number uint64) bool {
 	return func(number uint64) bool { return set[number] }
 }
 
-// checkShareAbove refuses a command that leaves an account with more than its share of rules or collections
-// above one of the DIDs. scopes are the scopes of the collections to which the command attached the DIDs.
+// checkShareAbove refuses a command that leaves the account holder with more rules or collections above one of the DIDs
+// than the per-account limits allow. scopes are the scopes of the collections to which the command attached the DIDs.
 func checkShareAbove(tx changes.Tx, at kv.Stamp, holder string, refs []kv.Ref, scopes ...uint32) error {
 	if len(refs) == 0 {
 		return nil
@@ -138,7 +141,7 @@ func checkShareAbove(tx changes.Tx, at kv.Stamp, holder string, refs []kv.Ref, s
 	return census.Check(refs, at.Time)
 }
 
-// checkShareOfAttached calls checkShareAbove for the DIDs that the issuer has attached.
+// checkShareOfAttached checks the per-account limits on the rules and collections above each DID that the issuer has attached.
 func checkShareOfAttached(tx changes.Tx, at kv.Stamp, followed []changes.Followed) error {
 	if at.Issuer == account.Root {
 		return nil
@@ -155,8 +158,8 @@ func checkShareOfAttached(tx changes.Tx, at kv.Stamp, followed []changes.Followe
 	return checkShareAbove(tx, at, at.Issuer, refs, slices.Compact(scopes)...)
 }
 
-// checkRulesOnDID refuses r if its DID already has too many rules, which own lists. Since kv.Level10, only
-// rules of the same account count.
+// checkRulesOnDID refuses the new rule r if its DID already has too many rules. own lists the DID's rules. Since
+// kv.Level10, only rules of the same account count.
 func (s *settler) checkRulesOnDID(r *Rule, own []*Rule) error {
 	if !s.level10 {
 		if len(own) >= maxRules {
@@ -181,7 +184,8 @@ func (s *settler) checkRulesOnDID(r *Rule, own []*Rule) error {
 	return share.RulesAbove.Refuse(most, fmt.Sprintf("%s has %d rules already that belong to %s", r.DID.Name, most, holder))
 }
 
-// checkRulesOnFile refuses a rule's first lock on the file if its account already has its share of rules that lock the file.
+// checkRulesOnFile refuses a rule's first lock on the file if its account has reached the per-account limit on rules
+// that lock one file.
 func (f *lockedFile) checkRulesOnFile(r *Rule) error {
 	locks := 0
 	for i := range f.d.Replicas {

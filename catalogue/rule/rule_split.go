@@ -8,8 +8,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// splitOntoDataset creates a rule on the dataset of an entry for each container rule above it that has
-// taskSplit. The new rules wait for the same entry. It returns the dataset's updated record.
+// splitOntoDataset gives the queued dataset u a rule of its own for each rule on a container above it that is being
+// split (taskSplit). The new rules wait for the same queue entry. It returns the dataset's updated record.
 func (s *settler) splitOntoDataset(u *Unsettled, d *did.DID) (*did.DID, error) {
 	rules, _, err := s.rulesToSettle(u.DID, d, u.Rules)
 	if err != nil {
@@ -51,8 +51,9 @@ func (s *settler) splitOntoDataset(u *Unsettled, d *did.DID) (*did.DID, error) {
 	return did.MustLoad(s.tx, u.DID)
 }
 
-// postponeSplit schedules a retry for a rule whose split was refused, because no rule protects the dataset yet.
-// If a client's command is creating the rule, it returns the refusal instead.
+// postponeSplit schedules a retry for a container rule after the creation of a dataset's own rule was refused. The
+// container rule must stay, because no other rule protects the dataset yet. If a client's command is creating the rule,
+// it returns the refusal instead.
 func (s *settler) postponeSplit(r *Rule, refusal error) error {
 	if command.CodeOf(refusal) == command.CodeInternal || s.strict && s.isNew(r) {
 		return refusal

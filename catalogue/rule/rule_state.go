@@ -41,7 +41,7 @@ func (b *ruleBook) setState(r *Rule, state command.RuleState) error {
 // repairPause returns how long the rule waits for its next retry after it has failed.
 func (r *Rule) repairPause() int64 { return min(repairPause<<min(r.Retries, 16), repairPauseMax) }
 
-// releaseParents lets the parents of a satisfied rule expire.
+// releaseParents lets the rules that waited for the satisfied rule r expire, such as the rule that r replaces.
 func (b *ruleBook) releaseParents(r *Rule) error {
 	parents := r.Parents
 	r.Parents = nil

@@ -11,8 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// AddFor creates a rule on a collection for a subscription. If it returns a refusal, no rule was created. If quota is
-// lacking, the rule becomes stuck. At most files files are locked at once, and CarryOut locks the rest.
+// AddFor creates a rule on a collection for a subscription. If it returns a refusal, no rule was created. If quota is lacking,
+// the rule becomes stuck. The parameter files limits how many files are locked at once, and CarryOut locks the rest.
 func AddFor(tx changes.Tx, at kv.Stamp, ref kv.Ref, id [16]byte, o *command.RuleOptions, files int) error {
 	s, err := newSettler(tx, at, files)
 	if err != nil {
@@ -32,7 +32,8 @@ func AddForCopies(tx changes.Tx, at kv.Stamp, ref kv.Ref, id [16]byte, o *comman
 	return s.finishAfterRefusal(s.addForCopies(ref, id, o))
 }
 
-// finishAfterRefusal calls finish even after a refusal, because the command continues. It returns the refusal.
+// finishAfterRefusal stores the settler's changes even after a refusal, because the command that triggered the
+// subscription continues. It returns the refusal.
 func (s *settler) finishAfterRefusal(refusal error) error {
 	if command.CodeOf(refusal) == command.CodeInternal {
 		return refusal
@@ -93,8 +94,9 @@ func (s *settler) addForCopies(ref kv.Ref, id [16]byte, o *command.RuleOptions) 
 	return refusal
 }
 
-// coveredRSEs returns a group that is present at the RSEs for which a subscription has rules on a collection.
-// Since kv.Level10, only rules of holder count, because any account can name a subscription in its own rules.
+// coveredRSEs returns a fileGroup whose present field marks the RSEs for which a subscription already has rules on a
+// collection. Since kv.Level10, only rules of the account holder count, because any account can name a subscription in
+// its own rules.
 func (s *rseSelector) coveredRSEs(ref kv.Ref, d *did.DID, holder uint32, subscription string) (*fileGroup, error) {
 	onlyHolder, err := kv.Reached(s.tx, kv.Level10)
 	if err != nil {
@@ -120,8 +122,8 @@ func (s *rseSelector) coveredRSEs(ref kv.Ref, d *did.DID, holder uint32, subscri
 	return u, nil
 }
 
-// missingCopies returns how many RSEs AddForCopies chooses, including the covered ones. It returns 0 if the
-// covered RSEs are enough, and fewer than o.Copies if too few RSEs are writable.
+// missingCopies returns how many RSEs AddForCopies must choose, including those in covered, for which the subscription
+// already has rules. It returns 0 if these are enough, and fewer than o.Copies if too few RSEs are writable.
 func (s *rseSelector) missingCopies(o *command.RuleOptions, covered *fileGroup) (uint32, error) {
 	selected, err := rse.ResolveExpression(s.tx, o.RseExpression)
 	if err != nil {

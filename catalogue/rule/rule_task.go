@@ -7,8 +7,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Tasks is a set of operations to apply to every lock of a rule. They run while the rule's DID is settled,
-// because the DID may have more files than one command may handle.
+// Tasks is a set of operations to apply to every lock of a rule. They run in the queued pass over the files below the
+// rule's DID, because the DID may have more files than one command may handle.
 type Tasks byte
 
 const (

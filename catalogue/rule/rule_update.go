@@ -147,8 +147,8 @@ func (b *ruleBook) changeAccount(r *Rule, holder uint32) {
 	r.Account = holder
 }
 
-// setChild keeps r from ending until the rule found is satisfied. It does nothing if found is already
-// satisfied. If found is nil, it detaches the current child and clears r's expiry time.
+// setChild keeps r from ending until the rule in the parameter found is satisfied. It does nothing if that rule is
+// already satisfied. If found is nil, r stops waiting for its current child rule, and its expiry time is cleared.
 func (b *ruleBook) setChild(r, found *Rule) error {
 	if found != nil && found.State == command.RuleOK {
 		return nil

@@ -12,12 +12,12 @@ import (
 
 // Unsettled is an entry of kv.TableUnsettled: a DID below which locks may not agree with the rules.
 type Unsettled struct {
-	// DID is in the key.
+	// DID is the queued DID. It is stored in the key.
 	DID kv.Ref
 	// After is the last child that was handled, or the zero reference.
 	After kv.Ref
-	// Rules are the numbers of the rules that wait for the entry (Rule.Unsettled), with noRule if
-	// it must be settled even without them.
+	// Rules are the numbers of the rules that wait for the entry (Rule.Unsettled). It contains noRule if the DID's
+	// locks must be updated even after these rules are gone.
 	Rules []uint64
 }
 
@@ -50,7 +50,7 @@ func ParseUnsettled(key, value []byte) (*Unsettled, error) {
 	return u, kv.RecordError(r.Done(), "unsettled DID", fmt.Sprintf("%d:%s", ref.Scope, ref.Name))
 }
 
-// loadUnsettled returns the entry about a DID, or false if there is none.
+// loadUnsettled returns a DID's entry in the queue of lock updates, or false if there is none.
 func loadUnsettled(v kv.View, ref kv.Ref) (*Unsettled, bool, error) {
 	key := unsettledKey(ref)
 	b, found, err := v.Get(key)
@@ -61,7 +61,7 @@ func loadUnsettled(v kv.View, ref kv.Ref) (*Unsettled, bool, error) {
 	return u, err == nil, err
 }
 
-// AnyUnsettled reports whether any DID is queued in kv.TableUnsettled for the leader to settle.
+// AnyUnsettled reports whether any DID is queued in kv.TableUnsettled for the leader to update its locks.
 func AnyUnsettled(v kv.View) (bool, error) {
 	low, found := []byte{kv.TableUnsettled}, false
 	err := v.Scan(low, kv.PrefixEnd(low), func(_, _ []byte) (bool, error) {
@@ -71,8 +71,8 @@ func AnyUnsettled(v kv.View) (bool, error) {
 	return found, err
 }
 
-// settleQueue maintains the queue of DIDs to settle: the entries in kv.TableUnsettled, and the turns in
-// kv.TableTurn that order them. It changes no locks.
+// settleQueue maintains the queue of DIDs whose locks must be updated: the entries in kv.TableUnsettled, and the keys
+// in kv.TableTurn that schedule them by account and rule. It changes no locks.
 type settleQueue struct {
 	*commandState
 	// queued are the entries that the command itself has put into kv.TableUnsettled.
@@ -116,8 +116,8 @@ func (q *settleQueue) enqueue(ref kv.Ref, rules ...uint64) error {
 	return nil
 }
 
-// settleQueued settles the entries that this command has queued, until the budget is spent. It leaves other
-// entries alone, so that a client's command does not pay for other clients.
+// settleQueued updates the locks of the DIDs that this command has queued, until the budget is spent. It leaves other
+// entries alone, so that a client's command does not do other clients' work.
 func (s *settler) settleQueued() error {
 	for s.budget > 0 && len(s.queue.queued) > 0 {
 		ref := s.queue.queued[len(s.queue.queued)-1]
@@ -136,8 +136,8 @@ func (s *settler) settleQueued() error {
 	return nil
 }
 
-// settleBacklog settles entries that any command has queued, until none is left or the budget is spent. Below
-// kv.Level9, it takes them in the order of their DIDs. Since then, it calls settleInTurns with only.
+// settleBacklog updates the locks of the DIDs that any command has queued, until none is left or the budget is spent. Below
+// kv.Level9, it takes the DIDs in key order. Since then, it calls settleInTurns, which explains the parameter only.
 func (s *settler) settleBacklog(only int) error {
 	if s.level9 {
 		return s.settleInTurns(only)
@@ -159,8 +159,8 @@ func (s *settler) settleBacklog(only int) error {
 	return nil
 }
 
-// settleEntry works on one entry of kv.TableUnsettled. It settles a file, or as many children of a collection
-// as the budget allows. Children that are collections are queued.
+// settleEntry works on one entry of kv.TableUnsettled. It updates the locks of a file, or of as many children of a
+// collection as the budget allows. Children that are collections are queued.
 func (s *settler) settleEntry(u *Unsettled) error {
 	d, found, err := did.Load(s.tx, u.DID)
 	switch {
@@ -224,8 +224,8 @@ func (s *settler) settleEntry(u *Unsettled) error {
 	return s.queue.completeEntry(u)
 }
 
-// settleWaitingFile settles a file that has an entry of its own. If rules of collections wait for the entry,
-// the file may have left these collections, so it is settled for all rules.
+// settleWaitingFile updates the locks of a file that has a queue entry of its own. If rules of collections wait for the
+// entry, the file may have left these collections, so its locks are checked against all rules.
 func (s *settler) settleWaitingFile(u *Unsettled) error {
 	waiting := u.Rules
 	if s.level10 {
@@ -240,11 +240,12 @@ func (s *settler) settleWaitingFile(u *Unsettled) error {
 	return s.settleFile(u.DID, kv.Ref{}, waiting)
 }
 
-// maxBudgetAdvance is the number of a dataset's files that a command may settle even if the survey has spent its budget.
+// maxBudgetAdvance is the number of a dataset's files that a command may lock even if choosing the dataset's RSEs has
+// used up its budget.
 const maxBudgetAdvance = 100
 
-// budgetAdvance returns the extra budget for a dataset's files after choosing its RSEs, given the budget before that
-// choice. Without the advance, each command could spend its budget on the same survey and never reach a file.
+// budgetAdvance returns the extra budget for a dataset's files after choosing its RSEs. before is the budget before that
+// choice. Without the extra budget, each command could spend all of its own on the same choice, and never lock a file.
 func (s *settler) budgetAdvance(before int) (files int) {
 	if !s.level9 {
 		return 0
@@ -252,8 +253,8 @@ func (s *settler) budgetAdvance(before int) (files int) {
 	return max(min(before, maxBudgetAdvance)-s.budget, 0)
 }
 
-// childBatchSize is the number of children that settle reads before it handles them: settling a child writes,
-// and a scan must not continue across writes.
+// childBatchSize is the number of a collection's children that are read before their locks are updated. An update
+// writes, and a scan must not continue across writes.
 const childBatchSize = 1000
 
 func (s *settler) nextChildren(u *Unsettled) (children []did.ChildRef, err error) {

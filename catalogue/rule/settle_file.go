@@ -11,9 +11,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// settleFile makes the locks of a file agree with the rules: it releases the locks of rules that no longer
-// apply, and adds missing locks. dataset is the dataset through which the file was found, or the zero
-// reference. rulesToSettle explains waiting.
+// settleFile makes the locks of a file agree with the rules: it releases the locks of rules that no longer apply, and
+// adds missing locks. dataset is the dataset through which the file was found, or the zero reference. waiting lists the
+// rules that wait for this update, or is nil to check all rules.
 func (s *settler) settleFile(ref, dataset kv.Ref, waiting []uint64) error {
 	s.budget--
 	d := &s.file
@@ -100,9 +100,9 @@ func (f *lockedFile) releaseUnwanted(rules []*Rule, all bool) error {
 	return nil
 }
 
-// releaseLock removes a rule's lock from replica i. After its last lock, the replica gets a tombstone: obsolete
-// if the rule purges replicas or the copy never arrived, and otherwise the time of its last access or creation.
-// A borrowed replica regains its former tombstone. r may be nil.
+// releaseLock removes a rule's lock from replica i. After its last lock, the replica gets a tombstone: obsolete if the
+// rule purges replicas or the copy never arrived, and otherwise the time of its last access or creation. If a tombstone
+// was saved when the replica was locked (Borrowed), it gets that one instead. r may be nil.
 func (f *lockedFile) releaseLock(i int, number uint64, r *Rule) error {
 	replica := &f.d.Replicas[i]
 	if err := f.giveUpBorrowed(r, replica); err != nil {
@@ -404,7 +404,7 @@ func (f *lockedFile) addReplica(i int, element *rse.RSE) error {
 	return nil
 }
 
-// setReplicaState changes the state of a replica and of all locks on it. The caller notes the event.
+// setReplicaState changes the state of a replica and of all locks on it. The caller emits the event.
 func (f *lockedFile) setReplicaState(i int, state command.ReplicaState) error {
 	replica := &f.d.Replicas[i]
 	if replica.State == command.StateCopying {

@@ -28,20 +28,21 @@ type settler struct {
 	*commandState
 	selector rseSelector
 	queue    settleQueue
-	// immobile are the rules that have no RSE to move a stuck lock to.
+	// immobile caches the rules that allow no other RSE to which a stuck lock could move.
 	immobile    map[uint64]bool
 	lastTargets datasetTargets
 	rights      custody.Rights
-	// rulesAboveLimit is the value of share.RulesAbove.
+	// rulesAboveLimit is the per-account limit on the rules on and above one DID (share.RulesAbove).
 	rulesAboveLimit int
 	// awaitingApproval counts each account's rules that wait for approval. It is nil until the command adds such a rule.
 	awaitingApproval map[uint32]int
 	// retryCause records the change made by this command that may let stuck rules succeed.
 	retryCause retryCause
-	// unverified are the files with a claimed replica that this command made available while other accounts' rules lock it.
+	// unverified are the files with an untrusted account's replica that this command made available while other
+	// accounts' rules lock it.
 	unverified []kv.Ref
 	file       did.DID // reused for each file record
-	// through caches the result of did.Ancestors.Through for the file that is being settled. It is nil until needed.
+	// through maps each ancestor of the current file to the dataset through which it is reached. It is nil until needed.
 	through map[kv.Ref]kv.Ref
 }
 

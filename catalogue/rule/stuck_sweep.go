@@ -15,7 +15,8 @@ import (
 
 // sweep is the stored progress of a scan of the stuck rules, with the request for the next scan.
 type sweep struct {
-	// Asked is the cause for a retry that has arisen since the sweep began. Running is the cause of the current sweep.
+	// Running is the change that caused the current scan. Asked is a change since that scan began, which calls for
+	// another scan.
 	Asked, Running retryCause
 	// Began is the start of the sweep, and Next the time at which it continues or the next one starts. Both
 	// are log times in microseconds.
@@ -36,23 +37,24 @@ const (
 )
 
 const (
-	// maxSweptPerCommand is the maximum number of rules that one command examines. If the command has retried a
-	// rule, the sweep continues after stepPause microseconds, so that the retried rules get their turns first.
+	// maxSweptPerCommand is the maximum number of stuck rules that one command examines. If the command has retried a
+	// rule, the scan continues after stepPause microseconds, so that the leader first works on the retried rules.
 	maxSweptPerCommand       = 1000
 	stepPause          int64 = 1_000_000
-	// sweptPerFile is the number of rules that can be examined in the time that it takes to settle a file,
-	// excluding the cost of finding the RSEs where a rule may lock.
+	// sweptPerFile is the number of stuck rules that can be examined in the time that it takes to update one file's
+	// locks, excluding the cost of finding the RSEs where a rule may lock.
 	sweptPerFile = 8
-	// A sweep may spend 1/sweepBudgetDivisor of a command's budget. The rest is for the rules' turns.
+	// The scan of stuck rules may spend 1/sweepBudgetDivisor of a command's budget. The rest is for updating locks.
 	sweepBudgetDivisor = 2
-	// The pause between two sweeps is sweepRest times the duration of the last sweep, but at least sweepPause
-	// microseconds and at most repairPause.
+	// The pause between two scans of the stuck rules is sweepRest times the duration of the last scan, but at least
+	// sweepPause microseconds and at most repairPause.
 	sweepPause, sweepRest int64 = 10 * 1_000_000, 10
-	// After a failure, a rule waits at least 1/earlyRetryDivisor of its pause, even if a sweep finds it.
+	// After a failure, a stuck rule waits at least 1/earlyRetryDivisor of its retry delay, even if it could make
+	// progress sooner.
 	earlyRetryDivisor = 60
 )
 
-// systemSweep is the system key that stores the sweep.
+// systemSweep is the system key that stores the progress of the scan of stuck rules.
 const systemSweep = "stuck-sweep"
 
 func loadSweep(v kv.View) (w sweep, err error) {
@@ -72,7 +74,7 @@ func putSweep(tx kv.Writer, w *sweep) {
 	tx.Put(kv.SystemKey(systemSweep), kv.AppendString(b, string(w.After)))
 }
 
-// isDue reports whether a sweep must start or continue.
+// isDue reports whether a scan of the stuck rules must start or continue.
 func (w *sweep) isDue(now int64) bool {
 	return max(w.Asked, w.Running) != noRetryCause && w.Next <= now
 }
@@ -89,7 +91,7 @@ func retryCauseIn(e *changes.Followed) retryCause {
 	}
 }
 
-// requestSweep schedules a sweep, unless no rule is waiting for a retry.
+// requestSweep schedules a scan of the stuck rules, unless no rule is waiting for a retry.
 func requestSweep(tx changes.Tx, what retryCause) error {
 	if what == noRetryCause {
 		return nil
@@ -106,7 +108,8 @@ func requestSweep(tx changes.Tx, what retryCause) error {
 	return nil
 }
 
-// sweepStuck continues the sweep, or starts the next one if it is due. turn is the field Turn of command.CarryOutRules.
+// sweepStuck continues the scan that retries stuck rules early, or starts the next scan if it is due. turn is the field
+// Turn of command.CarryOutRules, which is not 0 after a refused command (see sweepRules).
 func (s *settler) sweepStuck(turn int) error {
 	w, err := loadSweep(s.tx)
 	if err != nil || !w.isDue(s.at.Time) {

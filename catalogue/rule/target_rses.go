@@ -162,8 +162,8 @@ func (s *rseSelector) allRSEsExist(rses []uint32) (bool, error) {
 	return true, nil
 }
 
-// chooseOrMarkUnmet chooses a rule's RSEs for a group of files. If the choice is refused, it calls markUnmet
-// and returns no RSEs.
+// chooseOrMarkUnmet chooses a rule's RSEs for a group of files. If the choice is refused, it makes the rule stuck (see
+// markUnmet) and returns no RSEs.
 func (s *settler) chooseOrMarkUnmet(r *Rule, u *fileGroup) ([]uint32, error) {
 	c, err := s.selector.chooserOf(r)
 	if err != nil { // this refusal holds for all files of the rule
@@ -196,7 +196,7 @@ func (s *settler) markUnmet(r *Rule, refusal error, size uint64) error {
 	return nil
 }
 
-// haltRule gives a stuck rule no more turns until it is retried, since kv.Level9.
+// haltRule stops the background work for a stuck rule until it is retried, since kv.Level9.
 func (s *settler) haltRule(r *Rule) { r.Halted = r.Halted || s.level9 }
 
 func newFileGroup(ref kv.Ref) *fileGroup {
@@ -241,7 +241,8 @@ const (
 	// Since kv.Level9, a command samples up to maxSurveyedFiles files in its first maxFullSurveys collections, and
 	// shortSurveyFiles files in each further collection.
 	maxFullSurveys, shortSurveyFiles = 50, 50
-	// surveyedPerFile is the number of files that can be surveyed in the time that it takes to settle one.
+	// surveyedPerFile is the number of files that can be read to find their RSEs in the time that it takes to update
+	// one file's locks.
 	surveyedPerFile = 4
 )
 
@@ -265,7 +266,8 @@ func (s *rseSelector) surveyCollection(ref kv.Ref, d *did.DID) (*fileGroup, erro
 	return u, err
 }
 
-// surveyUncached reads up to most files, and as many datasets as the work limit allows, but at least one.
+// surveyUncached samples the files of a collection to find the RSEs that hold them. The parameter most limits the files
+// that it reads. datasets limits the datasets, but it reads at least one.
 func (s *rseSelector) surveyUncached(ref kv.Ref, d *did.DID, most int, datasets *did.WorkLimit) (*fileGroup, error) {
 	u, files := newFileGroup(ref), 0
 	var file did.DID

@@ -8,15 +8,16 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// turnsPerStep is the number of turns among which a CarryOutRules command divides its budget. Unused budget
-// goes to further turns. With more turns, a command reads more records to settle the same number of files.
+// A turn is the share of a command's budget that goes to one rule. turnsPerStep is the number of turns into which a
+// CarryOutRules command divides its budget. Unused budget goes to further turns. With more turns, a command reads more
+// records for the same number of files.
 const turnsPerStep = 4
 
-// noRule stands in for a rule in entries of kv.TableUnsettled that no rule waits for, or that must
-// be settled even if their rules are gone, because they remove locks.
+// noRule stands in for a rule number in entries of kv.TableUnsettled that no rule waits for. It also marks entries that
+// remove locks, and so must be processed even if their rules are gone.
 const noRule = 0
 
-// turn identifies the rule, and its account, whose entries in kv.TableUnsettled are settled next.
+// turn identifies the rule, and its account, whose queued lock updates the round robin processes next.
 type turn struct {
 	account uint32
 	rule    uint64
@@ -63,11 +64,12 @@ func (q *settleQueue) addWaitingRule(u *Unsettled, number uint64) error {
 	return err
 }
 
-// maxSkippedTurns bounds the number of turns that a command skips to reach the turn that it names.
+// maxSkippedTurns bounds the number of rules in the round robin that a command skips to reach the one that its field
+// Turn selects.
 const maxSkippedTurns = 1000
 
-// settleInTurns settles queued entries, one rule per turn, until none is left or the budget is spent. If only
-// is not 0, it takes just one turn: the next for 1, the one after that for 2, and so on.
+// settleInTurns processes the queued lock updates round-robin, one rule per turn, until none is left or the budget is
+// spent. If the parameter only is not 0, it takes just one turn: the next for 1, the one after that for 2, and so on.
 func (s *settler) settleInTurns(only int) error {
 	if err := s.queue.backfillTurns(s.budget); err != nil {
 		return err
@@ -138,7 +140,7 @@ func nextKeyWrapping(v kv.View, prefix, from []byte) (first []byte, err error) {
 	return nil, nil
 }
 
-// takeTurn settles the entries that a rule waits for, until none is left or the budget is spent.
+// takeTurn processes the queued lock updates that one rule waits for, until none is left or the budget is spent.
 func (s *settler) takeTurn(t turn) error {
 	prefix := t.prefix()
 	var from []byte
@@ -177,8 +179,8 @@ func (s *settler) takeTurn(t turn) error {
 	return nil
 }
 
-// allHalted reports whether all of an entry's rules are halted. The entry can then be dropped, because a retry
-// starts again at the rule's DID.
+// allHalted reports whether all rules that wait for a queue entry can lock no more files (Rule.Halted). The entry can
+// then be dropped, because a retry starts again at the rule's DID.
 func (q *settleQueue) allHalted(rules []uint64) (bool, error) {
 	for _, number := range rules {
 		r, err := q.rule(number)

@@ -47,9 +47,9 @@ func CarryOut(tx changes.Tx, at kv.Stamp, c *command.CarryOutRules) ([]byte, err
 	return nil, m.compareEdited()
 }
 
-// compareWaiting removes new collections from the queue and compares them. Since kv.Level10, it leaves the keys
-// alone that exceed the budget. Deleting and rewriting them would slow later scans, because the store keeps
-// each version of a key until compaction.
+// compareWaiting removes new collections from the queue, and compares them with the subscriptions. Since kv.Level10,
+// those that exceed the budget are not removed. Deleting and requeuing them would slow later scans, because the store
+// keeps each version of a key until compaction.
 func (m *matching) compareWaiting(waiting []kv.Ref) error {
 	if !m.level10 {
 		for _, ref := range waiting {

@@ -10,7 +10,8 @@ import (
 // one editStep cause a single comparison. Both are in microseconds and affect the replicated state: never change them.
 const editPause, editStep = 2 * second, 2 * second
 
-// maxEarlier is the maximum length in bytes of a stored earlier value. A longer value is treated as unset.
+// maxEarlier is the maximum length in bytes of a previous metadata value that is stored with an edit. A longer value is
+// treated as unset.
 const maxEarlier = 256
 
 // editedCollection is an entry of kv.TableEdited: a collection whose metadata has changed.

@@ -17,7 +17,7 @@ type Filter struct {
 	accounts, types   []string
 	// meta has the patterns for each metadata key. The key's value must match one of them.
 	meta map[string][]pattern
-	// split asks for a rule for each copy instead of one for all.
+	// split is set if the subscription creates one rule per copy, instead of one rule for all copies.
 	split bool
 	// smallest and largest bound the average size of the files in bytes, or are 0.
 	smallest, largest float64

@@ -10,15 +10,17 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/share"
 )
 
-// Since kv.Level10, a comparison has a price: in the worst case, each instruction of a pattern looks at each byte of
-// the text. The price depends only on the filter and the collection, so it is the same on every node.
+// Since kv.Level10, comparing a collection with a filter is charged to the command's work limit, in units of one record
+// read. The charge, called the price, assumes the worst case: each instruction of a regular expression examines each
+// byte of the text. It depends only on the filter and the collection, so it is the same on every node.
 const (
-	// stepsPerRecord is the number of such comparison steps that take as long as reading a record.
+	// stepsPerRecord is the number of regular expression steps (one instruction on one byte) that take as long as
+	// reading a record.
 	stepsPerRecord = 100
-	// maxComparison is the maximum price of one comparison, in records. A comparison cannot be split across
-	// commands, so a more expensive one is skipped.
+	// maxComparison is the maximum cost of comparing one collection with one filter, in record reads. A comparison
+	// cannot be split across commands, so a more expensive one is skipped.
 	maxComparison = 100_000
-	// recordsPerWork is the number of records that count as one unit of workPerCommand.
+	// recordsPerWork is the comparison cost, in record reads, that counts as one unit of the budget workPerCommand.
 	recordsPerWork = pausePrice / workPerCommand
 )
 
@@ -77,7 +79,7 @@ func checkPatternSize(v kv.View, text string) error {
 	return nil
 }
 
-// checkSubscriptionCount refuses a new subscription if the account already has its share of subscriptions.
+// checkSubscriptionCount refuses a new subscription if the account has reached the per-account limit on subscriptions.
 func checkSubscriptionCount(v kv.View, owner uint32, name string) error {
 	if limited, err := share.Applies(v, name); err != nil || !limited {
 		return err
@@ -97,12 +99,14 @@ func checkSubscriptionCount(v kv.View, owner uint32, name string) error {
 	return err
 }
 
-// namesPrice returns the price of matchesNames, in records.
+// namesPrice returns the worst-case cost of matching a collection's name and scope with the filter's patterns. The unit
+// is the time of one record read.
 func (f *Filter) namesPrice(c *collection) int {
 	return (sizeOf(f.pattern, f.excluded)*(1+len(c.name)) + sizeOf(f.scopes...)*(1+len(c.scope))) / stepsPerRecord
 }
 
-// metadataPrice returns the price of matchesMetadata, in records.
+// metadataPrice returns the worst-case cost of matching a collection's metadata with the filter's patterns. The unit is
+// the time of one record read.
 func (f *Filter) metadataPrice(c *collection) int {
 	const shortText, decoding = 32, 2 // the assumed length of a built-in field; the steps to decode a byte of JSON
 	steps := 0
@@ -116,8 +120,8 @@ func (f *Filter) metadataPrice(c *collection) int {
 	return steps / stepsPerRecord
 }
 
-// matchAndCharge reports whether a filter selects a collection. Since kv.Level10, it charges the command for
-// the comparison, and returns errCostly if the price exceeds maxComparison.
+// matchAndCharge reports whether a filter selects a collection. Since kv.Level10, it charges the comparison to the
+// command's work limit, and returns errCostly if the cost exceeds maxComparison.
 func (m *matching) matchAndCharge(f *Filter, c *collection) (bool, error) {
 	if !m.level10 {
 		return f.matches(c), nil

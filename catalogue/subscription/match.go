@@ -43,7 +43,7 @@ type matching struct {
 	names  kv.ScopeNames
 	// budget is the command's remaining work budget; see workPerCommand.
 	budget int
-	// compared is the price of the comparisons of the current collection.
+	// compared is the cost so far of comparing the current collection with the filters, in record reads.
 	compared int
 	// queued is set if the collections come from a queue, so that an earlier command may have begun to compare them.
 	queued bool
@@ -221,7 +221,8 @@ func (m *matching) noteFailure(s matcher, ref kv.Ref, failure error) {
 // maxProblem is the maximum length of Subscription.Problem in bytes.
 const maxProblem = 512
 
-// storeProblem stores why a subscription could not create a rule on a collection. An empty problem clears Broken.
+// storeProblem stores why a subscription could not create a rule on a collection. If problem is "", it clears the
+// subscription's flag Broken.
 func (m *matching) storeProblem(s *Subscription, ref kv.Ref, problem string) error {
 	if problem == "" && !s.Broken {
 		return nil
@@ -243,8 +244,8 @@ func (m *matching) storeProblem(s *Subscription, ref kv.Ref, problem string) err
 // since all other commands wait for them. The API limits replication_rules to the same number.
 const maxSplit = 100
 
-// addRule creates a rule or, with split_rule, one rule per copy. It refuses more copies than room. It returns
-// how many rules it attempted.
+// addRule creates a rule or, with split_rule, one rule per copy. room is the number of rules that may still be created
+// for the collection, and a split into more is refused. It returns how many rules it attempted.
 func (m *matcher) addRule(tx changes.Tx, at kv.Stamp, ref kv.Ref, id [16]byte, o *command.RuleOptions, room int) (tried int, err error) {
 	if !m.filter.split {
 		return 1, rule.AddFor(tx, at, ref, id, o, filesPerRule)

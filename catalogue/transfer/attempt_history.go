@@ -37,12 +37,12 @@ const tryFormat = 1
 // these attempts' keys.
 func triesKey(rse uint32, done bool) []byte { return kv.AppendBool(kv.IDKey(kv.TableTry, rse), done) }
 
-// tryKey returns the key of the try with a number.
+// tryKey returns the key of the slot for an attempt's number, in an RSE's ring buffer of successful (done) or failed attempts.
 func tryKey(rse uint32, done bool, number uint64) []byte {
 	return kv.AppendID(triesKey(rse, done), uint32(number%keptTries))
 }
 
-// KeepTry stores a try, and counts it for the metrics of its link.
+// KeepTry stores a finished copy attempt, and adds it to the statistics of its source and destination.
 func KeepTry(tx changes.Tx, t *Try) error {
 	totals, err := totalsOf(tx, t.RSE, t.Done)
 	if err != nil {
@@ -116,7 +116,7 @@ func Tries(v kv.View, rse uint32, done bool) iter.Seq2[*Try, error] {
 	})
 }
 
-// LastTry returns the last try to copy a file to an RSE, or nil if none is kept.
+// LastTry returns the last attempt to copy a file to an RSE, or nil if none is stored.
 func LastTry(v kv.View, file kv.Ref, rse uint32) (last *Try, err error) {
 	for _, done := range [...]bool{false, true} {
 		for t, err := range Tries(v, rse, done) {
@@ -134,7 +134,7 @@ func LastTry(v kv.View, file kv.Ref, rse uint32) (last *Try, err error) {
 	return last, nil
 }
 
-// AppendTry appends the record of a try, which ParseTry reads.
+// AppendTry appends the record of a copy attempt, which ParseTry reads.
 func AppendTry(b []byte, t *Try) []byte {
 	b = binary.AppendUvarint(append(b, tryFormat), uint64(t.File.Scope))
 	b = kv.AppendString(kv.AppendString(b, t.File.Name), t.Activity)
@@ -145,7 +145,7 @@ func AppendTry(b []byte, t *Try) []byte {
 	return kv.AppendString(b, t.Error)
 }
 
-// ParseTry decodes a try from its key and its value.
+// ParseTry decodes a copy attempt from its key and its value.
 func ParseTry(key, value []byte) (*Try, error) {
 	rse, rest, err := kv.ParseID(key[1:])
 	if err != nil || len(rest) != 5 {

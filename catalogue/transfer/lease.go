@@ -18,8 +18,8 @@ const (
 	leaseAheadSeconds = 60
 	// maxBacklogSeconds is the longest time for which leased bytes count against a speed limit.
 	maxBacklogSeconds = 30 * 24 * 60 * 60
-	// maxMovedPerCommand is the maximum number of requests that a command moves because they were queued before
-	// kv.Level9 or their lease has expired.
+	// maxMovedPerCommand is the maximum number of requests that a command moves into the queues of their activities,
+	// either from the queue used below kv.Level9 or because their lease has expired.
 	maxMovedPerCommand = 2000
 	// maxQueuesPerCommand is the maximum number of queues that a command reads. Each command starts at a different RSE.
 	maxQueuesPerCommand = 5000
@@ -40,13 +40,14 @@ type Leases struct {
 	draws  uint64
 	queues int // the number of queues that the command may still read
 	old    int // the number of old requests that it may still move
-	// full caches which counters are at their limits, and links the limits of each link. Many copies depend on the same ones.
+	// full caches which counters of running copies are at their limits. links caches the limits of each pair of source
+	// and destination. Many copies need the same ones.
 	full  map[counterKey]bool
 	links map[Link]bounds
 	// sources are the source RSEs whose limits the command has already looked up.
 	sources map[uint32]bool
-	// Compared counts the sources that were compared with the limits, plus extra for long expressions. The caller
-	// subtracts it from the command's work budget.
+	// Compared counts the source RSEs that were checked against the transfer limits, plus a surcharge for long
+	// expressions. The caller subtracts it from the command's work budget.
 	Compared int
 }
 
@@ -119,7 +120,8 @@ type endpoint struct {
 	bounds
 }
 
-// closeFullQueues closes the queues whose limit was reached by leasing a copy of an activity.
+// closeFullQueues runs after a copy of an activity was leased. It closes the queues of the RSE whose transfer limit is
+// now reached, so that the command leases no more from them.
 func (w *Waiting) closeFullQueues(activity activityID) error {
 	for _, p := range countersOf(counterKey{direction: ToRSE, rse: w.element}, activity) {
 		free, err := w.leases.hasCapacityAt(w.limits.bounds, p)

@@ -98,7 +98,7 @@ type bound struct {
 	speed  uint64
 }
 
-// bounds holds the limits of one RSE or link. Its keys have only a direction and an activity.
+// bounds holds the transfer limits of one RSE or link. In its keys, only the direction and the activity are set.
 type bounds map[counterKey]bound
 
 // rseLimits are the limits that apply at an RSE.

@@ -25,8 +25,8 @@ const (
 	keptPeriods = 37
 	// hourPeriods is the number of periods before the current one that count as the last hour.
 	hourPeriods = 6
-	// maxActivities is the maximum number of activities that a link counts separately in one period. The rest
-	// counts as "".
+	// maxActivities is the maximum number of activities that a link counts separately in one period. Further activities
+	// are counted together under the name "".
 	maxActivities = 32
 )
 
@@ -111,7 +111,7 @@ type LinkLoad struct {
 	Hour, SixHours []ActivityLoad
 }
 
-// LinkLoads returns the links with tries in the last six hours, in ascending order.
+// LinkLoads returns the statistics of each pair of RSEs with copy attempts in the last six hours, in ascending order.
 func LinkLoads(v kv.View) iter.Seq2[*LinkLoad, error] {
 	return kv.Rows(func(yield func(*LinkLoad) bool) error {
 		_, clock, err := kv.Clock(v)

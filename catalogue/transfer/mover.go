@@ -131,7 +131,7 @@ type coverage byte
 
 const (
 	reachNone coverage = iota
-	// reachPart: the mover has folders below the prefix of a protocol.
+	// reachPart means that the mover can use some files, because its folders lie below the prefix of a protocol.
 	reachPart
 	reachAll
 )
@@ -141,7 +141,7 @@ type reachKey struct {
 	operation string
 }
 
-// reachOf returns how many of an RSE's files the mover can use through the protocols that offer an operation.
+// reachOf returns whether the mover can use none, some or all of an RSE's files through the protocols that offer an operation.
 func (m *Mover) reachOf(element *rse.RSE, operation string) coverage {
 	if !m.Says {
 		return reachAll

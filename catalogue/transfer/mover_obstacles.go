@@ -15,7 +15,8 @@ import (
 // Obstacles explains why no mover makes a waiting copy.
 type Obstacles struct {
 	now int64
-	// known is false if there may be movers without a record.
+	// known is set if all active movers have a record, so that the lack of a suitable record proves that no mover can
+	// make a copy.
 	known        bool
 	all, working []*Mover
 }

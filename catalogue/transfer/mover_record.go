@@ -14,10 +14,9 @@ import (
 // copies no mover can make. Movers with equal abilities share one record, which changes at most once per minute.
 
 const (
-	// maxMovers is the maximum number of mover records kept. A new mover takes the place of one that has not
-	// asked for recently.
+	// maxMovers is the maximum number of mover records kept. A new mover replaces one that has not asked for copies recently.
 	maxMovers = 100
-	// askedStep is the maximum lag of the time stored in a record, in microseconds.
+	// askedStep is the minimum interval, in microseconds, between updates of the time at which a mover last asked for copies.
 	askedStep int64 = 60 * 1_000_000
 	// activeWindow is how long a mover counts as active after it has asked for copies, in microseconds. A mover
 	// does not ask while all its workers are busy.

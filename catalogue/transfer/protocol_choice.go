@@ -11,8 +11,8 @@ import (
 // Operations names the operations whose priorities select the protocols of a copy.
 type Operations struct{ Read, Write string }
 
-// CopyOperations returns the operations of a copy. Since kv.Level10, they are those of third-party
-// copies.
+// CopyOperations returns the protocol operations whose priorities choose the PFNs for reading the source and writing the
+// destination of a copy: third_party_copy_read and third_party_copy_write since kv.Level10, and read and write below it.
 func CopyOperations(v kv.View) (Operations, error) {
 	reached, err := kv.Reached(v, kv.Level10)
 	if !reached {

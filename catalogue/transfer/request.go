@@ -11,10 +11,11 @@ import (
 
 // Request asks for a copy of a file at an RSE.
 type Request struct {
-	// File and RSE, the number of the destination, are in the key.
+	// File is the file to copy, and RSE the number of the destination. Both are stored in the key.
 	File kv.Ref
 	RSE  uint32
-	// Rule is the number of the rule that first wanted the copy. Others may want it too. It is 0 if the request is unwanted.
+	// Rule is the number of the rule that first wanted the copy. Other rules may want it too. Rule is 0 if the request
+	// was canceled while a mover held its lease.
 	Rule     uint64
 	Activity string
 	// SourceExpression selects the RSEs where the copy may come from, "" for any.
@@ -128,7 +129,7 @@ func (r *Request) isBeingWritten(now int64) bool { return r.Running && r.Ready >
 // IsUnwanted reports whether no rule wants the copy any more, while a mover may still write it: see Cancel.
 func (r *Request) IsUnwanted() bool { return r.Rule == 0 }
 
-// Load returns the request for a copy of a file at an RSE, or false if there is none or it is unwanted.
+// Load returns the request for a copy of a file at an RSE, or false if there is none or it was canceled.
 func Load(v kv.View, file kv.Ref, rse uint32) (*Request, bool, error) {
 	r, found, err := LoadAny(v, file, rse)
 	if err != nil || !found || r.IsUnwanted() {
@@ -137,7 +138,7 @@ func Load(v kv.View, file kv.Ref, rse uint32) (*Request, bool, error) {
 	return r, true, nil
 }
 
-// LoadAny returns the request for a copy of a file at an RSE, even if it is unwanted, or false if there is none.
+// LoadAny is like Load, but also returns a request that was canceled while a mover held its lease.
 func LoadAny(v kv.View, file kv.Ref, rse uint32) (*Request, bool, error) {
 	key := Key(file, rse)
 	b, found, err := v.Get(key)
@@ -148,7 +149,7 @@ func LoadAny(v kv.View, file kv.Ref, rse uint32) (*Request, bool, error) {
 	return r, err == nil, err
 }
 
-// MustLoad returns a request that another record names, even if it is unwanted. A missing one means that the store is damaged.
+// MustLoad returns a request that another record names, even if it was canceled. A missing one means that the store is damaged.
 func MustLoad(v kv.View, file kv.Ref, rse uint32) (*Request, error) {
 	r, found, err := LoadAny(v, file, rse)
 	if err == nil && !found {

@@ -8,8 +8,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// Queue stores a request for a copy, unless one exists for the same file and RSE. It replaces an unwanted
-// request, and then waits until the old request's mover can no longer write the file.
+// Queue stores a request for a copy, unless one exists for the same file and RSE. It replaces a canceled request. The
+// new request then becomes ready only when the old request's mover can no longer write the file.
 func Queue(tx changes.Tx, at kv.Stamp, r *Request) error {
 	old, found, err := LoadAny(tx, r.File, r.RSE)
 	if err != nil || found && !old.IsUnwanted() {
@@ -39,9 +39,9 @@ func Reprioritize(tx changes.Tx, file kv.Ref, rse uint32, activity string, prior
 	return Edit(tx, file, rse, func(r *Request) { r.Activity, r.Priority = activity, priority })
 }
 
-// Restart resets the request for a copy of a file at an RSE, because there is a source for it now:
-// movers may lease it at once. A leased request stays with its mover, and one that may use any
-// source still may. It returns false if there is no request.
+// Restart clears the failures of the request for a copy of a file at an RSE, because the file now has a source. Movers
+// may lease the request at once, unless one already holds it. sourceExpression replaces the request's own, unless the
+// request allows any source. Restart returns false if there is no request.
 func Restart(tx changes.Tx, file kv.Ref, rse uint32, sourceExpression string) (found bool, err error) {
 	err = Edit(tx, file, rse, func(r *Request) {
 		found = true
@@ -56,7 +56,8 @@ func Restart(tx changes.Tx, file kv.Ref, rse uint32, sourceExpression string) (f
 	return found, err
 }
 
-// End deletes the request for a copy of a file at an RSE, if there is one: the copy has arrived, or no mover writes it.
+// End deletes the request for a copy of a file at an RSE, if there is one. Call it only if the copy has arrived or no
+// mover is writing it. Otherwise, call Cancel.
 func End(tx changes.Tx, file kv.Ref, rse uint32) error {
 	r, found, err := LoadAny(tx, file, rse)
 	if err != nil || !found {
@@ -91,30 +92,30 @@ func IsBeingWritten(v kv.View, now int64, file kv.Ref, rse uint32) (bool, error)
 	return found && r.isBeingWritten(now), err
 }
 
-// replace stores the request is instead of was, and updates the queue and the counters. was is nil for a new
-// request, and is is nil for a deleted one.
-func replace(tx changes.Tx, was, is *Request) error {
-	if was != nil {
-		tx.Delete(was.QueueKey())
+// replace stores the request after in place of before, and updates the queue and the counters. before is nil for a new
+// request, and after is nil for a deleted one.
+func replace(tx changes.Tx, before, after *Request) error {
+	if before != nil {
+		tx.Delete(before.QueueKey())
 	}
-	if is == nil {
-		tx.Delete(Key(was.File, was.RSE))
-		return updateCounts(tx, was, nil)
+	if after == nil {
+		tx.Delete(Key(before.File, before.RSE))
+		return updateCounts(tx, before, nil)
 	}
-	if is.Lease == 0 {
-		is.Running, is.Source = false, 0
+	if after.Lease == 0 {
+		after.Running, after.Source = false, 0
 	}
-	if !is.Running {
-		is.Bytes = 0
+	if !after.Running {
+		after.Bytes = 0
 	}
 	sorted, err := kv.Reached(tx, kv.Level9)
 	if err != nil {
 		return err
 	}
-	is.sorted = sorted
-	tx.Put(Key(is.File, is.RSE), AppendRecord(nil, is))
-	tx.Put(is.QueueKey(), nil)
-	return updateCounts(tx, was, is)
+	after.sorted = sorted
+	tx.Put(Key(after.File, after.RSE), AppendRecord(nil, after))
+	tx.Put(after.QueueKey(), nil)
+	return updateCounts(tx, before, after)
 }
 
 // QueueKey returns a request's key in the queue of its activity at its RSE. The queue is ordered by priority,
@@ -140,8 +141,8 @@ func urgency(priority uint32) byte { return 255 - byte(min(priority, 255)) }
 
 // Counts says how many copies of an activity an RSE waits for.
 type Counts struct {
-	// Waiting have not been tried yet, Leased are with a mover, and Failed are to be tried again. A
-	// request whose lease has ended counts as leased until a mover asks for more.
+	// Waiting counts the copies that have not been tried, Leased those that a mover holds, and Failed those that await
+	// a retry. An expired lease counts as leased until any mover asks for more copies.
 	Waiting, Leased, Failed uint64
 }
 
@@ -172,7 +173,8 @@ func (c *Counts) Of(r *Request) *uint64 {
 	}
 }
 
-// CountsKey returns the key of the counts that a request is part of: those of its activity, or before kv.Level9 of its RSE.
+// CountsKey returns the key of the Counts record that includes the request. There is one per RSE and activity, or one
+// per RSE for requests from below kv.Level9.
 func (r *Request) CountsKey() []byte {
 	if !r.sorted {
 		return kv.IDKey(kv.TableTransferCount, r.RSE)
@@ -180,21 +182,22 @@ func (r *Request) CountsKey() []byte {
 	return activityKey(kv.TableTransferCount, r.RSE, activityIDOf(r.Activity))
 }
 
-// updateCounts updates the counters after the request is has replaced was. Either may be nil.
-func updateCounts(tx changes.Tx, was, is *Request) error {
-	if err := countRunning(tx, was, is); err != nil {
+// updateCounts updates the counters of waiting and running copies for a changed request. before is nil for a new
+// request, and after is nil for a deleted one.
+func updateCounts(tx changes.Tx, before, after *Request) error {
+	if err := countRunning(tx, before, after); err != nil {
 		return err
 	}
-	if was != nil && is != nil && bytes.Equal(was.CountsKey(), is.CountsKey()) {
-		return changeCounts(tx, was.CountsKey(), func(c *Counts) { *c.Of(was)--; *c.Of(is)++ })
+	if before != nil && after != nil && bytes.Equal(before.CountsKey(), after.CountsKey()) {
+		return changeCounts(tx, before.CountsKey(), func(c *Counts) { *c.Of(before)--; *c.Of(after)++ })
 	}
-	if was != nil {
-		if err := changeCounts(tx, was.CountsKey(), func(c *Counts) { *c.Of(was)-- }); err != nil {
+	if before != nil {
+		if err := changeCounts(tx, before.CountsKey(), func(c *Counts) { *c.Of(before)-- }); err != nil {
 			return err
 		}
 	}
-	if is != nil {
-		return changeCounts(tx, is.CountsKey(), func(c *Counts) { *c.Of(is)++ })
+	if after != nil {
+		return changeCounts(tx, after.CountsKey(), func(c *Counts) { *c.Of(after)++ })
 	}
 	return nil
 }

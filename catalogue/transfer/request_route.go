@@ -93,8 +93,8 @@ type Neighbours struct {
 	owners map[uint32][]*Mover // by RSE
 }
 
-// neighbourTime is for how long a mover that asked is expected to ask again, in microseconds. One without work
-// asks every few seconds.
+// neighbourTime is the time, in microseconds, for which a mover that has asked for copies is expected to ask again. An
+// idle mover asks every few seconds.
 const neighbourTime = 2 * askedStep
 
 // NewNeighbours returns the Neighbours among the movers that have folders and have asked for copies within neighbourTime.
@@ -106,7 +106,7 @@ func NewNeighbours(v kv.View, now int64) (*Neighbours, error) {
 	}, err
 }
 
-// CanMake reports whether a mover that is near a copy can make it.
+// CanMake reports whether a mover that has the copy's source or destination in a local folder can make the copy.
 func (n *Neighbours) CanMake(c *Route) bool {
 	may := func(m *Mover) bool { return m.selects(m.Expression, c.to.element) && m.CanMake(c) }
 	return slices.ContainsFunc(n.ownersOf(c.to.element), may) ||

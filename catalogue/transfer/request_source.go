@@ -53,8 +53,8 @@ type origin struct {
 	element  *rse.RSE
 	replica  *did.Replica
 	distance uint32
-	// penalty ranks a source: 1 if the file must be staged from tape (since kv.Level10), 2 if the file was found
-	// changed, and otherwise 0. From a changed file, a mover only checks whether it is correct again.
+	// penalty ranks a source: 1 if the file must be staged from tape (since kv.Level10), 2 if the file was modified after it
+	// arrived, and otherwise 0. A mover reads a modified file only to check whether it matches the catalogue again.
 	penalty int
 }
 
@@ -111,7 +111,8 @@ func (r *Request) origins(v kv.View, file *did.DID, read string) (all []origin, 
 	return all, nil
 }
 
-// adoptedRank returns 1 for an adopted replica, whose content may be forged, and 0 for others.
+// adoptedRank returns 1 for an untrusted account's file that was verified only by its forgeable adler32, and 0 for
+// other sources.
 func (o *origin) adoptedRank() int {
 	if o.replica.Adopted {
 		return 1

@@ -152,25 +152,25 @@ func (r *Request) RunningKeys() (keys [][]byte) {
 	return keys
 }
 
-// countRunning updates the counters of running copies after the request is has replaced was. Either may be nil.
-// If the request waits again, its bytes leave the backlog.
-func countRunning(tx changes.Tx, was, is *Request) error {
-	if was != nil && is != nil && was.sorted == is.sorted && was.Running == is.Running && was.Source == is.Source && was.Activity == is.Activity {
+// countRunning updates the counters of running copies for a changed request. before is nil for a new request, and after
+// is nil for a deleted one. If the request returns to the queue, its bytes stop counting against the speed limit.
+func countRunning(tx changes.Tx, before, after *Request) error {
+	if before != nil && after != nil && before.sorted == after.sorted && before.Running == after.Running && before.Source == after.Source && before.Activity == after.Activity {
 		return nil
 	}
-	if was != nil {
+	if before != nil {
 		back := uint64(0)
-		if is != nil && !is.Running {
-			back = was.Bytes
+		if after != nil && !after.Running {
+			back = before.Bytes
 		}
-		for _, p := range was.counterKeys() {
+		for _, p := range before.counterKeys() {
 			if err := p.updateRunning(tx, func(r *Running) { r.Copies, r.Bytes = r.Copies-1, r.Bytes-min(r.Bytes, back) }); err != nil {
 				return err
 			}
 		}
 	}
-	if is != nil {
-		for _, p := range is.counterKeys() {
+	if after != nil {
+		for _, p := range after.counterKeys() {
 			if err := p.updateRunning(tx, func(r *Running) { r.Copies++ }); err != nil {
 				return err
 			}

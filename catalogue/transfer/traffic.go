@@ -168,8 +168,8 @@ func AllTraffic(v kv.View) iter.Seq2[*Traffic, error] {
 	return kv.Records(v, low, kv.PrefixEnd(low), ParseTraffic)
 }
 
-// TrafficChanges collects what a command reports, so that each record is read and written once. The zero value
-// is ready to use.
+// TrafficChanges collects the copies and failures that a command reports, so that each record is read and written once.
+// The zero value is ready to use.
 type TrafficChanges struct{ tries []linkTries }
 
 // linkTries holds the copies and failures that one command reports for a link.
@@ -191,7 +191,7 @@ func (c *TrafficChanges) Fail(link Link, cause command.FailureCause) {
 	c.tries = append(c.tries, one)
 }
 
-// Write adds the collected tries to the present week and hour.
+// Write adds the collected copies and failures to the totals of the current week and hour.
 func (c *TrafficChanges) Write(tx changes.Tx, at kv.Stamp) error {
 	slices.SortStableFunc(c.tries, func(a, b linkTries) int {
 		return cmp.Or(cmp.Compare(a.Source, b.Source), cmp.Compare(a.Destination, b.Destination))

@@ -26,7 +26,7 @@ type Waiting struct {
 	element uint32
 	limits  *rseLimits
 	queues  []*queue
-	// shared is set if any of the activities has a share.
+	// shared is set if a setting gives any of the activities a weight (SettingActivityShare).
 	shared bool
 	// shut is set if copies may be waiting, but a limit or the command's work budget has excluded all queues.
 	shut bool
@@ -91,7 +91,8 @@ func (w *Waiting) addQueue(activity activityID, prefix, place []byte) error {
 	return q.readBatch(w.leases.tx, w.leases.at.Time)
 }
 
-// migrateOldQueue moves what was queued before kv.Level9 into the queues of the activities, the most urgent first.
+// migrateOldQueue moves the requests that were queued below kv.Level9 into the queues of their activities, the most
+// urgent first.
 func (l *Leases) migrateOldQueue(element uint32) error {
 	if _, found, err := l.tx.Get(kv.IDKey(kv.TableTransferCount, element)); err != nil || !found {
 		return err
@@ -207,7 +208,8 @@ func (w *Waiting) Ended() bool {
 // hasReadyCopy reports whether the queue has a copy that may run.
 func (q *queue) hasReadyCopy() bool { return !q.closed && len(q.ready) > 0 }
 
-// drawQueue picks a queue with ready copies, with a probability in proportion to its share. total is the sum of their shares.
+// drawQueue picks a queue with ready copies, with a probability in proportion to its activity's weight. total is the
+// sum of the weights.
 func (w *Waiting) drawQueue(total uint64) *queue {
 	w.leases.draws++
 	ticket := spreadBelow(w.leases.at.Revision+w.leases.draws, total)

@@ -12,9 +12,9 @@ import (
 // ErrStore is the error of a read that fails on purpose.
 var ErrStore = errors.New("the store failed")
 
-// Faults runs a command or a query on copies of a store. In each run another read fails, and only
-// that one. The run must return ErrStore: a lost error would leave the state half changed, or turn
-// into a wrong answer. The last run has no failure, and its error is returned.
+// Faults runs a command or a query repeatedly, on copies of a store. Run n makes the n-th read fail, and must return
+// ErrStore: an ignored error would leave the state half changed, or cause a wrong answer. The last run has no failure,
+// and Faults returns its error.
 func Faults(t *testing.T, tx *Tx, run func(tx changes.Tx) error) error {
 	t.Helper()
 	for failing := 1; ; failing++ {

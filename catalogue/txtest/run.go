@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Levels are the feature levels that clusters have, see kv.Level8.
+// Levels are the feature levels of the released versions, for tests that run at each of them.
 var Levels = []uint64{0, kv.Level8, kv.Level9, kv.Level10}
 
 // Root is the stamp of a command that root issues.

@@ -8,11 +8,11 @@ import (
 // Tx is an in-memory changes.Tx whose change feed is stored as the state machine stores it. Use
 // New; the zero value is not ready. Tx is not safe for concurrent use.
 type Tx struct {
-	// MemStore.Writes also counts the events of Note, because a refused command must not have noted
-	// any.
+	// MemStore holds the records. Its counter Writes also counts each event that a command emits, so that a test can
+	// check that a refused command has changed neither the store nor the change feed.
 	*kv.MemStore
-	// changes holds the events of the command with the stamp running. They are stored when the feed
-	// is read or the next command notes an event.
+	// changes buffers the events of the current command, whose stamp is in the field running. They are stored when the
+	// feed is read, or when the next command emits an event.
 	changes changes.Log
 	running kv.Stamp
 	before  uint64 // size of the feed before that command
@@ -68,7 +68,7 @@ func (t *Tx) Made() []kv.Ref { return t.changes.Made() }
 // Edits implements changes.Tx.
 func (t *Tx) Edits() []changes.Edit { return t.changes.Edits() }
 
-// Revision returns the revision of the last noted event.
+// Revision returns the revision of the last emitted event.
 func (t *Tx) Revision() uint64 { return t.running.Revision + max(t.changes.Count(), 1) - 1 }
 
 // Trim deletes the events up to a revision, as the state machine does after changes.Trim.

@@ -12,8 +12,8 @@ import (
 
 const terabyte = 1_000_000_000_000
 
-// exceededTerabytes returns the value of a limit in terabytes if bytes exceeds it, and otherwise 0. No
-// limit is below one terabyte, so most registrations read no setting.
+// exceededTerabytes returns the value of the per-account limit l, in terabytes, if bytes exceeds it, and otherwise 0.
+// No limit is below one terabyte, so most registrations read no setting.
 func (w *Witness) exceededTerabytes(l share.Limit, bytes uint64) (int, error) {
 	if bytes <= terabyte {
 		return 0, nil
@@ -25,7 +25,7 @@ func (w *Witness) exceededTerabytes(l share.Limit, bytes uint64) (int, error) {
 	return most, nil
 }
 
-// CheckFile refuses a new replica that is too large for an account that is not trusted.
+// CheckFile refuses a new replica that exceeds the limit share.FileTerabytes, unless the account is trusted at the RSE.
 func (w *Witness) CheckFile(f *command.NewFile, bytes uint64) error {
 	if w.Trusted {
 		return nil
@@ -37,8 +37,9 @@ func (w *Witness) CheckFile(f *command.NewFile, bytes uint64) error {
 	return share.FileTerabytes.Refuse(most, fmt.Sprintf("file %s:%s has too many terabytes for the account %s", f.Scope, f.Name, w.name))
 }
 
-// CheckTombstone refuses a stranger's new replica with a tombstone, unless the account may set tombstones. The
-// tombstone would stay after a mover has vouched for the replica, when the owner of the file may rely on it.
+// CheckTombstone refuses a new replica with a tombstone, unless the account may vouch for the replica (vouches) or may
+// set tombstones. An untrusted account's tombstone would still delete the replica after a mover has verified it, when
+// the owner of the file may rely on it.
 func (w *Witness) CheckTombstone(f *command.NewFile, vouches bool) error {
 	if f.Tombstone == 0 || vouches {
 		return nil
@@ -50,8 +51,9 @@ func (w *Witness) CheckTombstone(f *command.NewFile, vouches bool) error {
 		w.name, f.Scope, f.Name)
 }
 
-// CheckRoom refuses new replicas with a total size of bytes if they exceed the account's quota or the
-// space of the RSE. It applies at an RSE that is open to the account.
+// CheckRoom refuses new replicas with a total size of bytes if they exceed the account's quota, or the RSE's limit on
+// its total size. If the account has no quota at the RSE, the limit share.UnlockedTerabytes applies instead. Accounts
+// that are trusted at the RSE are not checked.
 func (w *Witness) CheckRoom(element *rse.RSE, bytes uint64) error {
 	if w.Trusted || bytes == 0 {
 		return nil
@@ -74,7 +76,8 @@ func (w *Witness) CheckRoom(element *rse.RSE, bytes uint64) error {
 		return err
 	}
 	if !limited {
-		// The bound keeps claims from filling the counters of the RSE. Those counters also keep the sum from overflowing.
+		// Without this limit, an account could register nonexistent files until the RSE's byte counters are full. The
+		// sum cannot overflow, because those counters bound its terms.
 		most, err := w.exceededTerabytes(share.UnlockedTerabytes, max(held.Unlocked, held.Unread)+bytes)
 		if most == 0 {
 			return err

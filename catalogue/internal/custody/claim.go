@@ -9,9 +9,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// ClaimsOf returns the unprivileged account that registered a replica of the given size, and the bytes
-// that the replica adds to that account's rse.Claims. The account is 0 if the replica counts towards no
-// claims.
+// ClaimsOf returns the unprivileged account that registered a replica of the given size, and the bytes that the replica adds to
+// that account's totals of unlocked and unverified data. The account is 0 if the replica adds to no such totals.
 func ClaimsOf(r *did.Replica, bytes uint64) (account uint32, c rse.Claims) {
 	if r.Registrant != 0 && len(r.Locks) == 0 {
 		c.Unlocked = bytes
@@ -25,13 +24,14 @@ func ClaimsOf(r *did.Replica, bytes uint64) (account uint32, c rse.Claims) {
 	return cmp.Or(r.Registrant, r.Claimant), c
 }
 
-// IsUnread reports whether an ordinary account registered a replica that no mover has read, and that is
-// unvouched or unlocked.
+// IsUnread reports whether a replica may not exist, because an unprivileged account registered it and no mover has read
+// it. A replica that the file's owner or a trusted account has vouched for counts only while no rule locks it.
 func IsUnread(r *did.Replica) bool {
 	return r.Claimant != 0 || r.Registrant != 0 && len(r.Locks) == 0 && r.Verified == 0
 }
 
-// Count adds a replica to the claims at its RSE if n is 1, and takes it off if n is -1.
+// Count adds a replica's bytes to the RSE's totals of unlocked and unverified data (rse.Claims) if n is 1, and
+// subtracts them if n is -1.
 func Count(counters *rse.CounterChanges, r *did.Replica, bytes uint64, n int64) {
 	if r.Claimant != 0 || r.Registrant != 0 {
 		account, claims := ClaimsOf(r, bytes)
@@ -39,15 +39,15 @@ func Count(counters *rse.CounterChanges, r *did.Replica, bytes uint64, n int64) 
 	}
 }
 
-// Track updates the claims and the index of claimed replicas for a replica that a command has changed. The zero value
-// stands for a replica that is new or gone.
-func Track(tx kv.Writer, counters *rse.CounterChanges, file kv.Ref, bytes uint64, was, is *did.Replica) {
-	Count(counters, was, bytes, -1)
-	Count(counters, is, bytes, 1)
+// Track updates, for a changed replica, the totals of unlocked and unverified data (rse.Claims) and the index of replicas that
+// no trusted account has vouched for. before is the zero value for a new replica, and after for a deleted one.
+func Track(tx kv.Writer, counters *rse.CounterChanges, file kv.Ref, bytes uint64, before, after *did.Replica) {
+	Count(counters, before, bytes, -1)
+	Count(counters, after, bytes, 1)
 	switch {
-	case was.Claimant == 0 && is.Claimant != 0:
-		tx.Put(did.ClaimedKey(is.RSE, file), nil)
-	case was.Claimant != 0 && is.Claimant == 0:
-		tx.Delete(did.ClaimedKey(was.RSE, file))
+	case before.Claimant == 0 && after.Claimant != 0:
+		tx.Put(did.ClaimedKey(after.RSE, file), nil)
+	case before.Claimant != 0 && after.Claimant == 0:
+		tx.Delete(did.ClaimedKey(before.RSE, file))
 	}
 }

@@ -7,8 +7,9 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 )
 
-// A rule that locks an existing replica only borrows it, unless the rule may give it up. The replica then keeps the
-// tombstone that it would have without such rules, and gets it back with its last lock.
+// A rule that locks an existing replica only borrows it, unless the rule has the right to make the replica deletable
+// (Rights.MayGiveUp). A borrowed replica remembers its previous tombstone, or that it had none, and returns to that
+// state when its last lock is removed.
 
 // Lock is the lock of a rule on a replica of a file.
 type Lock struct {
@@ -20,7 +21,8 @@ type Lock struct {
 	Replica *did.Replica
 }
 
-// Rights finds out which rules may give up replicas. The zero value is ready for one command.
+// Rights decides which rules may make a replica deletable by releasing it, and caches its lookups for one command. The
+// zero value is ready to use.
 type Rights struct {
 	deleters map[deleter]bool
 	owners   map[kv.Ref]uint32 // of the DIDs of rules, 0 for one that is gone
@@ -28,8 +30,9 @@ type Rights struct {
 
 type deleter struct{ account, scope, rse uint32 }
 
-// MayGiveUp reports whether the end of a lock may make its replica deletable. The account of the rule must have that
-// right. So must the owner of the rule's collection, who can attach any file to it and detach it again.
+// MayGiveUp reports whether the end of a lock may make its replica deletable. The account of the rule must have the
+// right to delete the replica. So must the owner of the rule's collection, who could otherwise delete any file by
+// attaching and detaching it.
 func (r *Rights) MayGiveUp(v kv.View, l *Lock) (bool, error) {
 	if l.Replica.Claimant == l.Account {
 		return true, nil
@@ -96,14 +99,16 @@ func (r *Rights) mayDelete(v kv.View, id uint32, l *Lock) (bool, error) {
 	return may, err
 }
 
-// IsStrangers reports whether a stranger has registered a replica, and its rule may give the replica up although a mover
-// has vouched for it since. That ends when an account that may vouch registers the replica too.
+// IsStrangers reports whether an untrusted account registered a replica and can still make it deletable by ending its
+// rule, although a mover has verified the replica since. The account loses that right when a trusted account or the
+// file's owner registers the replica too.
 func IsStrangers(r *did.Replica) bool {
 	return r.Claimant == 0 && r.Registrant != 0 && len(r.Locks) > 0 && !r.Borrowed
 }
 
-// Borrow prepares an existing replica for a new lock. first is the account of a rule that locks the replica already,
-// or 0. Below kv.Level10, the caller does not call it.
+// Borrow runs before a rule locks an existing replica. If the rule's end must not delete the replica, Borrow sets
+// Borrowed and saves the tombstone that the replica gets after its last lock. first is the account of a rule that
+// already locks the replica, or 0. Call Borrow only from kv.Level10 on.
 func (r *Rights) Borrow(v kv.View, l *Lock, first uint32) error {
 	may, err := r.MayGiveUp(v, l)
 	if err != nil {

@@ -13,8 +13,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// overlap is another RSE whose files are in a folder of ours, or that has our folder in its own. The path inner+p at
-// our RSE is the path outer+p at the other. At most one of the two is not "".
+// overlap describes another RSE whose folder contains this RSE's folder on the same storage, or lies within it. The
+// path inner+p at this RSE is the path outer+p at the other. At most one of inner and outer is not "".
 type overlap struct {
 	other        *rse.RSE
 	inner, outer string
@@ -23,7 +23,8 @@ type overlap struct {
 // Overlaps are the RSEs that share storage with one RSE, and at which an account is not trusted.
 type Overlaps []overlap
 
-// OverlapsOf returns the overlaps of an RSE for an account. Below kv.Level10 there are none.
+// OverlapsOf returns the RSEs that share storage with element, and at which the named account is not trusted. It
+// returns none below kv.Level10.
 func OverlapsOf(v kv.View, name string, element *rse.RSE) (Overlaps, error) {
 	if name == account.Root {
 		return nil, nil
@@ -80,17 +81,18 @@ func overlapsWith(element, other *rse.RSE) (all Overlaps) {
 	return all
 }
 
-// sameServer ignores the scheme: davs and https at one port are one server.
+// sameServer reports whether two protocols address the same server. It ignores the scheme: davs and https at one port
+// are one server.
 func sameServer(a, b *rse.Protocol) bool {
 	local := strings.EqualFold(a.Scheme, "file")
 	return local == strings.EqualFold(b.Scheme, "file") && (local || a.Port == b.Port) &&
 		strings.EqualFold(cmp.Or(a.Host(), "localhost"), cmp.Or(b.Host(), "localhost"))
 }
 
-// folderOf returns the plain prefix of a protocol without a slash at its end.
+// folderOf returns the normalized prefix of a protocol, without a trailing slash.
 func folderOf(p *rse.Protocol) string { return strings.TrimSuffix(names.PlainPath(p.Prefix), "/") }
 
-// cutFolder returns the rest of a path that is a folder or lies below it.
+// cutFolder removes folder from the beginning of path. below is false if the path is neither the folder nor inside it.
 func cutFolder(path, folder string) (rest string, below bool) {
 	rest, below = strings.CutPrefix(path, folder)
 	if !below || rest != "" && rest[0] != '/' {
@@ -117,7 +119,7 @@ func (all Overlaps) Check(v kv.View, element *rse.RSE, file kv.Ref, scope, path 
 		if !below {
 			continue
 		}
-		// Deterministic RSEs with one prefix give each file the same path, which movers know.
+		// Skip deterministic RSEs with the same prefix: they store each file at the same path, and movers detect that case.
 		if o.inner != "" || o.outer == "" && !element.Deterministic {
 			return command.Errorf(command.CodeInvalidPath, "Path %.512s of %s:%s at %s lies below a protocol of %s: choose another path, "+
 				"or ask an administrator to register it", path, scope, file.Name, element.Name, o.other.Name)
@@ -136,8 +138,8 @@ func (all Overlaps) Check(v kv.View, element *rse.RSE, file kv.Ref, scope, path 
 // read a record.
 const overlapsPerRecord = 4
 
-// hasReplicaAt reports whether the other RSE has a replica at a path, or may have one. If made is set, an algorithm has made the
-// path, and only other files count.
+// hasReplicaAt reports whether the other RSE has a replica at a path, or may have one. made is set if a path algorithm
+// computed the path. A replica of file itself then does not count.
 func (o *overlap) hasReplicaAt(v kv.View, path string, file kv.Ref, made bool) (taken bool, err error) {
 	if !made {
 		file = kv.Ref{}

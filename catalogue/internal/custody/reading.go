@@ -15,10 +15,10 @@ import (
 
 const available = command.StateAvailable
 
-// Checksums are those of a file. An unknown one is "".
+// Checksums holds the checksums of a file. An unknown one is "".
 type Checksums struct{ Adler32, MD5 string }
 
-// Contradict reports whether the catalogue knows the file with another checksum.
+// Contradict reports whether one of the checksums differs from the one that the catalogue has for the file.
 func (c Checksums) Contradict(d *did.DID) bool {
 	differs := func(known, given string) bool { return known != "" && given != "" && !strings.EqualFold(known, given) }
 	return differs(d.Adler32, c.Adler32) || differs(d.MD5, c.MD5)
@@ -63,23 +63,25 @@ func (c Checksums) Correct(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID) e
 	return rse.AdjustCounters(tx, at, &counters)
 }
 
-// Reading holds the result of a mover's reading or writing a whole replica. Its checksums do not contradict
-// the catalogue.
+// Reading is the evidence about a replica that a mover gained by reading or writing the whole file. Its checksums do
+// not contradict the catalogue.
 type Reading struct {
 	Checksums
-	// Compared is set if the content is that of a replica that is neither claimed nor adopted.
+	// Compared is set if the content is known to equal that of a fully trusted replica, by a comparison or by copying it.
 	Compared bool
-	// Secondhand is set if the content was copied from a replica that is adopted or changed.
+	// Secondhand is set if the content was copied from a replica that may be wrong: it came from an untrusted account,
+	// or was modified after it arrived.
 	Secondhand bool
-	// Foreign is set if the mover may give the file no checksum. NoteOrigin sets it.
+	// Foreign is set if these checksums must not be added to the file, because they are not known to come from its
+	// original replica. NoteOrigin sets it.
 	Foreign bool
 }
 
-// NoteOrigin sets Foreign unless the checksums come from the oldest replica of the file that is vouched for. After a
-// wrong checksum from one site, movers would replace the sound replicas at all other sites.
+// NoteOrigin sets Foreign, which keeps the checksums from being added to the file, unless they come from the file's oldest
+// trusted replica. After a wrong checksum from one site, movers would replace the intact replicas at all other sites.
 //
-// mover must be the mover at that replica's RSE, unless it is "". Since kv.Level11, it must also have read that replica:
-// readAt is the number of the RSE at which it has read the file, or 0.
+// The account mover must be the mover at that replica's RSE, unless it is "". Since kv.Level11, it must also have read
+// that replica: readAt is the number of the RSE at which it read the file, or 0.
 func (r *Reading) NoteOrigin(v kv.View, mover string, readAt uint32, d *did.DID) error {
 	if r.Missing(d) == (Checksums{}) {
 		return nil
@@ -106,17 +108,17 @@ func (r *Reading) NoteOrigin(v kv.View, mover string, readAt uint32, d *did.DID)
 	return err
 }
 
-// Shows reports whether the reading proves more about a replica than its size. A size is enough only for
-// the first checksum of a replica that is vouched for.
+// Shows reports whether the reading verifies a replica's content: by a checksum that the catalogue has, or by equality
+// with a trusted replica. If the file has no checksum yet, a reading of its trusted original replica is enough.
 func (r *Reading) Shows(d *did.DID, replica *did.Replica) bool {
 	matches := d.Adler32 != "" && r.Adler32 != "" || d.MD5 != "" && r.MD5 != ""
 	first := d.Adler32 == "" && d.MD5 == "" && replica.Claimant == 0 && !replica.Adopted && !replica.Changed && !r.Foreign
 	return matches || first || r.Compared
 }
 
-// Apply makes a replica vouched for and verified, and returns the checksums that the reading has added to
-// the file. Anybody can make other content with a given adler32. So a stranger's file is only adopted,
-// unless an md5 or a comparison proves it.
+// Apply marks a replica as trusted and verified, and returns the checksums that the reading has added to the file. An
+// adler32 is easy to forge. So the file of an untrusted account is marked Adopted and adds no checksums, unless an md5
+// or a trusted replica confirms its content.
 func (r *Reading) Apply(d *did.DID, replica *did.Replica, now int64) (filled Checksums) {
 	proven := r.Compared || d.MD5 != "" && r.MD5 != ""
 	adopted := !proven && (replica.Claimant != 0 || replica.Adopted || r.Secondhand)

@@ -11,12 +11,12 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
-// entriesPerPath is the maximum number of trash entries that a new replica is compared with.
+// entriesPerPath is the maximum number of trash entries whose paths are compared with that of a new replica.
 const entriesPerPath = 20
 
-// CheckPath refuses a new path of a replica that is in a trash, or to which the file of another account may return from
-// there: the replica would keep that file from being restored until it is purged. At a deterministic RSE, path is "".
-// vouches is the result of Vouches.
+// CheckPath refuses the path of a new replica if it lies inside a trash folder. It also refuses the original path of
+// another account's trashed file, because the replica would block that file's restore. At a deterministic RSE, path is
+// "". vouches is the result of Vouches.
 func (w *Witness) CheckPath(element *rse.RSE, scope, name, path string, vouches bool) error {
 	exempt := w.Trusted || vouches && !element.SharesPaths()
 	if exempt && !trash.Holds(name) && !trash.Holds(path) {

@@ -40,10 +40,10 @@ type Witness struct {
 	// ID is the number of the account. Trusted is the result of IsTrusted.
 	ID      uint32
 	Trusted bool
-	// scope is the last scope that was asked about, and ownsScope the result.
+	// scope and ownsScope cache whether the account owns the scope that was checked last.
 	scope     uint32
 	ownsScope bool
-	// hasTrash is valid once sawTrash is set.
+	// hasTrash caches whether the RSE's trash has files. It is valid once sawTrash is set.
 	sawTrash, hasTrash bool
 }
 
@@ -53,7 +53,8 @@ func NewWitness(v kv.View, a *account.Account, element *rse.RSE) (Witness, error
 	return Witness{v: v, name: a.Name, ID: a.ID, Trusted: trusted}, err
 }
 
-// WitnessNamed is NewWitness for the issuer of a command. It reads the account only if that is not trusted.
+// WitnessNamed is like NewWitness, but takes the account's name. For a trusted account, it does not read the record,
+// and ID stays 0.
 func WitnessNamed(v kv.View, name string, element *rse.RSE) (Witness, error) {
 	if trusted, err := IsTrusted(v, name, element); err != nil || trusted {
 		return Witness{v: v, Trusted: trusted}, err
@@ -65,7 +66,7 @@ func WitnessNamed(v kv.View, name string, element *rse.RSE) (Witness, error) {
 	return Witness{v: v, name: name, ID: a.ID}, nil
 }
 
-// WitnessNumbered is NewWitness for the account with a number.
+// WitnessNumbered is like NewWitness, but takes the account's number.
 func WitnessNumbered(v kv.View, id uint32, element *rse.RSE) (Witness, error) {
 	name, err := kv.AccountName(v, id)
 	if err != nil {
@@ -74,7 +75,8 @@ func WitnessNumbered(v kv.View, id uint32, element *rse.RSE) (Witness, error) {
 	return NewWitness(v, &account.Account{Name: name, ID: id}, element)
 }
 
-// Vouches reports whether the account may vouch for a replica of a file: it is trusted, or owns the file or its scope.
+// Vouches reports whether the catalogue believes the account about a replica of a file: the account is trusted at the
+// RSE, or owns the file or its scope.
 func (w *Witness) Vouches(file kv.Ref, d *did.DID) (bool, error) {
 	if w.Trusted {
 		return true, nil
@@ -82,8 +84,8 @@ func (w *Witness) Vouches(file kv.Ref, d *did.DID) (bool, error) {
 	return w.ownsFileOrScope(file, d)
 }
 
-// MayAddChecksum reports whether an account that may vouch for a replica may also give the file a checksum. A checksum
-// decides about the replicas at all RSEs, so trust at one RSE is not enough since kv.Level11.
+// MayAddChecksum reports whether an account for which Vouches is true may also give the file a missing checksum. Movers
+// check the replicas at all RSEs against that checksum, so since kv.Level11, trust at one RSE is not enough.
 func (w *Witness) MayAddChecksum(file kv.Ref, d *did.DID) (bool, error) {
 	if level, err := kv.FeatureLevel(w.v); err != nil || level < kv.Level11 {
 		return level == kv.Level10, err
@@ -109,7 +111,7 @@ func (w *Witness) ownsFileOrScope(file kv.Ref, d *did.DID) (bool, error) {
 	return w.ownsScope, nil
 }
 
-// MayVouch is Witness.Vouches for the account with a number.
+// MayVouch reports whether the account with a number is trusted at an RSE, or owns the file or its scope.
 func MayVouch(v kv.View, id uint32, element *rse.RSE, file kv.Ref, d *did.DID) (bool, error) {
 	w, err := WitnessNumbered(v, id, element)
 	if err != nil {
@@ -118,8 +120,9 @@ func MayVouch(v kv.View, id uint32, element *rse.RSE, file kv.Ref, d *did.DID) (
 	return w.Vouches(file, d)
 }
 
-// Says records that the account has set the state or path of a replica. was is the replica before. An account that may
-// not vouch makes the replica its claim, unless the data was known to be at that path.
+// Says updates the trust in a replica r after the account has set its state or path. was is the replica before that
+// change. An account for which Vouches is true confirms the replica by making it available. Any other account becomes
+// the replica's Claimant if it changes the path, or declares an absent replica present.
 func (w *Witness) Says(file kv.Ref, d *did.DID, was, r *did.Replica) error {
 	vouches, err := w.Vouches(file, d)
 	switch {

@@ -11,7 +11,7 @@ import (
 // Neighbours visits the stored parents or children of a DID, until visit returns false.
 type Neighbours func(ref kv.Ref, visit func(kv.Ref) (bool, error)) error
 
-// Above returns everything above a DID. scan visits the stored parents, added contains the new ones.
+// Above returns all ancestors of a DID. scan visits the stored parents, and added contains those that the command adds.
 func Above(ref kv.Ref, added map[kv.Ref][]kv.Ref, scan Neighbours) (map[kv.Ref]bool, error) {
 	all := map[kv.Ref]bool{}
 	for work := []kv.Ref{ref}; len(work) > 0; {
@@ -56,7 +56,8 @@ type cycleStep struct {
 	next []kv.Ref
 }
 
-// From returns the collections of a cycle, or nil. It returns false if it had to stop before it could tell.
+// From searches from the collection start, and returns the collections of a cycle, or nil. told is false if the search
+// reached its work limit without a result.
 func (s *CycleSearch) From(start kv.Ref) (cycle map[kv.Ref]bool, told bool, err error) {
 	told, err = s.enterCollection(start)
 	for err == nil && told && len(s.path) > 0 {
@@ -95,7 +96,7 @@ func (s *CycleSearch) enterCollection(ref kv.Ref) (told bool, err error) {
 	return told, err
 }
 
-// cycleAt returns the collections on the path from ref on.
+// cycleAt returns the collections on the current search path from ref to its end, which form the cycle.
 func (s *CycleSearch) cycleAt(ref kv.Ref) map[kv.Ref]bool {
 	cycle := map[kv.Ref]bool{}
 	for i := len(s.path) - 1; i >= 0; i-- {

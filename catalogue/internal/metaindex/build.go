@@ -7,8 +7,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// Prefixes of the stored names of system keys, which end with a metadata key: how far the index of that key is built,
-// and how far its entries are deleted after it has left Setting.
+// Prefixes of system keys, each followed by a metadata key. They store the progress of building the index of that key,
+// and the progress of deleting its entries after the key was removed from Setting.
 const (
 	systemBuilt    = "indexed/"
 	systemClearing = "unindexed/"
@@ -28,7 +28,7 @@ func ChangeKeys(tx kv.Writer, old, value string) {
 	}
 }
 
-// Has reports whether Scan finds all DIDs by their values of a key.
+// Has reports whether the index of a metadata key is complete, so that Scan finds every DID with a given value.
 func Has(v kv.View, key string) (bool, error) {
 	keys, err := Keys(v)
 	if err != nil || !slices.Contains(keys, key) {
@@ -38,13 +38,14 @@ func Has(v kv.View, key string) (bool, error) {
 	return done, err
 }
 
-// clearingKeys returns the keys whose entries are being deleted.
+// clearingKeys returns the metadata keys that are no longer indexed, and whose index entries are still being deleted.
 func clearingKeys(v kv.View) ([]string, error) {
 	prefix := kv.SystemKey(systemClearing)
 	return kv.List(v, prefix, func(key, _ []byte) (string, error) { return string(key[len(prefix):]), nil })
 }
 
-// Built reports whether Step has nothing to do, apart from the queue.
+// Built reports whether the index of every configured metadata key is complete, and the entries of all former keys are
+// deleted. Entries of recent bulk registrations may still wait in the Queue.
 func Built(v kv.View) (bool, error) {
 	keys, err := Keys(v)
 	if err != nil {
@@ -59,8 +60,9 @@ func Built(v kv.View) (bool, error) {
 	return len(clearing) == 0, err
 }
 
-// Step does about as much work on the index as reading limit records: it deletes the entries of former keys,
-// then builds the indexes of new keys, and then drains the queue. So a key that returns is built after it is cleared.
+// Step does background work on the index, about as much as reading limit records. It deletes the entries of keys that
+// are no longer indexed, builds the indexes of new keys, and moves queued entries into the index. This order ensures
+// that a key which is removed and added again is cleared before it is rebuilt.
 func Step(tx kv.Writer, limit uint32, termsOf TermsOf) error {
 	keys, err := Keys(tx)
 	if err != nil || len(keys) == 0 {
@@ -103,8 +105,8 @@ func (w *work) putEntry(t Term, ref kv.Ref) {
 	w.left -= readsPerEntry
 }
 
-// resumeScan visits the keys with a prefix from the position stored under name, until the budget is used
-// up. It stores the progress, and reports whether it has just reached the end.
+// resumeScan visits the keys with a prefix from the position stored under name, until the budget is used up. It stores
+// the progress, and reports whether this call has reached the last key.
 func (w *work) resumeScan(name string, prefix []byte, visit func(key, value []byte) error) (ended bool, err error) {
 	last, done, err := kv.IndexProgress(w.tx, name)
 	if err != nil || done || w.left <= 0 {

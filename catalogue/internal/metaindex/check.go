@@ -17,7 +17,7 @@ type Check struct {
 	queued         map[queuedEntry]bool
 }
 
-// NewCheck reads the queue.
+// NewCheck returns a Check for a view. It loads all entries that are queued for the index into memory.
 func NewCheck(v kv.View, termsOf TermsOf) (c *Check, err error) {
 	c = &Check{v: v, termsOf: termsOf, queued: map[queuedEntry]bool{}}
 	if c.keys, err = Keys(v); err != nil {
@@ -41,7 +41,8 @@ func NewCheck(v kv.View, termsOf TermsOf) (c *Check, err error) {
 	return c, nil
 }
 
-// Metadata checks that the values of a DID are in the index or the queue, as far as the index is built.
+// Metadata checks that each indexed metadata value of a DID has an entry in the index, or in the queue of pending
+// entries. It skips a value if the backfill of its key has not reached the DID.
 func (c *Check) Metadata(ref kv.Ref, record []byte) error {
 	terms, err := c.termsOf(c.v, ref, record, c.keys)
 	if err != nil {
@@ -66,7 +67,8 @@ func (c *Check) Metadata(ref kv.Ref, record []byte) error {
 	return nil
 }
 
-// Entry checks that the DID of a key of kv.TableMetadataIndex has that value, unless the entry is about to be deleted.
+// Entry checks one key of kv.TableMetadataIndex: the DID that it names must have the indexed value. It skips the
+// entries of metadata keys whose index is being deleted.
 func (c *Check) Entry(entry []byte) error {
 	key, ref, err := parseEntry(entry)
 	if err != nil || len(c.keys) == 0 || slices.Contains(c.clearing, key) {

@@ -13,9 +13,10 @@ import (
 // records: the digests, which every reader searches, and the DIDs in the same order.
 
 const (
-	// minQueued is the number of entries from which a command uses the queue.
+	// minQueued is the number of new index entries from which a command queues them, instead of writing them to the index.
 	minQueued = 32
-	// chunkEntries and maxChunks bound what a reader searches to 24 MiB. If the queue is full, commands write to the index.
+	// chunkEntries is the number of entries per chunk of the queue, and maxChunks the maximum number of chunks. They
+	// limit the digests that a lookup searches to 24 MiB. If the queue is full, commands write directly to the index.
 	chunkEntries, maxChunks = 1024, 4096
 
 	chunkDigests, chunkRefs byte = 0, 1
@@ -25,7 +26,7 @@ const (
 	systemQueue = "index-queue"
 )
 
-// Queue says which chunks wait for the index: those with the numbers from Head up to End, exclusive.
+// Queue is the range [Head, End) of the numbers of the chunks of entries that have yet to be moved into the metadata index.
 type Queue struct{ Head, End uint64 }
 
 // GetQueue returns the bounds of the queue.
@@ -47,20 +48,20 @@ func chunkKey(part byte, number uint64) []byte {
 	return kv.AppendNumber([]byte{kv.TableIndexQueue, part}, number)
 }
 
-// queuedEntry is an entry on its way into the index. A chunk keeps only the digest of the term.
+// queuedEntry is an index entry that waits in the queue. Of its Term, only the digest is stored.
 type queuedEntry struct {
 	term Term
 	ref  kv.Ref
 }
 
-// Batch collects the new entries of a command. The zero value is empty.
+// Batch collects the entries that a command adds to the metadata index. The zero value is empty.
 type Batch struct {
 	keys    []string
 	read    bool // keys
 	entries []queuedEntry
 }
 
-// Keys does the same as the function Keys, but a batch reads them only once. b may be nil.
+// Keys returns the indexed metadata keys, like the function Keys, and caches them in the batch. b may be nil.
 func (b *Batch) Keys(v kv.View) (keys []string, err error) {
 	if b == nil {
 		return Keys(v)
@@ -72,7 +73,7 @@ func (b *Batch) Keys(v kv.View) (keys []string, err error) {
 	return b.keys, err
 }
 
-// Add adds an entry. It writes it at once if b is nil, or if the DID is no file.
+// Add collects an index entry for Write. It writes the entry at once if b is nil, or if the DID is not a file.
 func (b *Batch) Add(tx kv.Writer, t Term, ref kv.Ref) {
 	if b == nil || !t.files {
 		tx.Put(t.Entry(ref), nil)
@@ -102,7 +103,7 @@ func (b *Batch) Write(tx kv.Writer) error {
 	return kv.Spend(tx, len(b.entries)-len(rest)) // the queue is not a way around the share of an account
 }
 
-// putChunk stores a chunk. A name omits the prefix that it shares with the previous one.
+// putChunk stores a chunk of queued entries. Each file name is stored without the prefix that it shares with the previous name.
 func putChunk(tx kv.Writer, number uint64, entries []queuedEntry) {
 	digests, refs := make([]byte, 0, termSize*len(entries)), append(make([]byte, 0, 32*len(entries)), chunkFormat)
 	previous := ""
@@ -146,7 +147,8 @@ func getChunk(v kv.View, number uint64) ([]queuedEntry, error) {
 	return entries, kv.RecordError(r.Done(), "chunk", systemQueue)
 }
 
-// scanQueue visits the files that are queued with one of the terms, in no order. Their metadata may have changed since.
+// scanQueue visits, in no order, the files whose queued index entries match one of the terms. Their metadata may have
+// changed since they were queued.
 func scanQueue(v kv.View, terms []Term, visit func(kv.Ref) (more bool)) error {
 	terms = slices.DeleteFunc(slices.Clone(terms), func(t Term) bool { return !t.files })
 	q, err := GetQueue(v)
@@ -171,7 +173,7 @@ func scanQueue(v kv.View, terms []Term, visit func(kv.Ref) (more bool)) error {
 	})
 }
 
-// drainQueue moves entries from the queue into the index, except those that their files no longer have.
+// drainQueue moves entries from the queue into the index. It drops an entry if the file no longer has that metadata value.
 func (w *work) drainQueue() error {
 	q, err := GetQueue(w.tx)
 	if err != nil || q.Head == q.End {

@@ -8,14 +8,15 @@ import (
 )
 
 const (
-	// entriesAtOnce is the number of entries of a term that a scan reads ahead.
+	// entriesAtOnce is the number of index entries per searched value that a scan reads ahead.
 	entriesAtOnce = 128
-	// maxFromQueue bounds the queued files that a scan sorts in memory. With more, it reads all DIDs.
+	// maxFromQueue is the maximum number of queued files that a scan sorts in memory. If more match, the scan reads all
+	// DIDs instead.
 	maxFromQueue = 1 << 16
 )
 
-// Scan is a scan of [low, high) in kv.TableDID that may skip the DIDs that have none of the terms. Has must be
-// true of their keys.
+// Scan visits the DID records with keys in [low, high), in order. It uses the index to skip DIDs that have none of the
+// metadata values in terms, but may visit such DIDs too. The index of each term's key must be complete (see Has).
 func Scan(v kv.View, terms []Term, low, high []byte, visit func(key, value []byte) (bool, error)) error {
 	fromQueue := &postings{}
 	err := scanQueue(v, terms, func(ref kv.Ref) bool {
@@ -54,7 +55,8 @@ func Scan(v kv.View, terms []Term, low, high []byte, visit func(key, value []byt
 	}
 }
 
-// postings are keys of DIDs in ascending order: those that have been read, and then those of the entries in [low, high).
+// postings is an ascending list of the keys of DIDs that match a search. keys holds those already read, and [low, high)
+// is the range of index entries still to read.
 type postings struct {
 	keys      [][]byte
 	low, high []byte // low is nil at the end

@@ -10,7 +10,7 @@ import (
 const (
 	// Setting is the cluster setting that lists the metadata keys with an index, separated by commas.
 	Setting = "indexed-metadata"
-	// GUID is the key that always has an index.
+	// GUID is the metadata key that is indexed even if Setting does not list it.
 	GUID = "guid"
 )
 
@@ -25,7 +25,7 @@ func SplitKeys(setting string) (keys []string) {
 	return keys
 }
 
-// Keys returns the keys whose entries commands keep up to date.
+// Keys returns the metadata keys that are indexed: GUID, and those in Setting. It returns none below kv.Level10.
 func Keys(v kv.View) ([]string, error) {
 	if reached, err := kv.Reached(v, kv.Level10); err != nil || !reached {
 		return nil, err
@@ -34,18 +34,19 @@ func Keys(v kv.View) ([]string, error) {
 	return append([]string{GUID}, SplitKeys(setting)...), err
 }
 
-// termSize is the length of a digest. Among a billion entries, one lookup in 280,000 finds one of another value.
+// termSize is the length in bytes of a value's digest. Among a billion entries, one lookup in 280,000 hits a hash collision.
 const termSize = 6
 
-// Term stands for a value of a key, either of files or of collections. Files inherit values from their datasets, and a
-// search for the datasets must not read them.
+// Term is a lookup key in the index: a metadata key and the digest of one value. Files and collections have different terms for
+// the same value. Files inherit values from their datasets, so a search for datasets would otherwise read all those files.
 type Term struct {
 	key    string
 	digest [termSize]byte
 	files  bool
 }
 
-// NewTerm returns the term of a value, which must be the same text for all values that a search takes as equal.
+// NewTerm returns the index's lookup key for a value of a metadata key. The value must be normalized: 5 and 5.0, for
+// example, must be the same text. files selects the entries of files instead of those of collections.
 func NewTerm(key, value string, files bool) Term {
 	t := Term{key: key, files: files}
 	var room [96]byte
@@ -54,10 +55,10 @@ func NewTerm(key, value string, files bool) Term {
 	return t
 }
 
-// TermsOf returns the terms that the metadata record of a DID has for some keys.
+// TermsOf decodes the metadata record of a DID, and returns the index's lookup keys for the DID's values of keys.
 type TermsOf func(v kv.View, ref kv.Ref, record []byte, keys []string) ([]Term, error)
 
-// loadTerms returns the terms of a DID that may have no metadata, and the size of its record.
+// loadTerms reads the metadata record of a DID, if it has one, and returns its terms for keys and the record's size in bytes.
 func (of TermsOf) loadTerms(v kv.View, ref kv.Ref, keys []string) (terms []Term, size int, err error) {
 	record, found, err := v.Get(kv.AppendRef(kv.TableKey(kv.TableMetadata, 4+len(ref.Name)), ref))
 	if err != nil || !found {
@@ -67,12 +68,12 @@ func (of TermsOf) loadTerms(v kv.View, ref kv.Ref, keys []string) (terms []Term,
 	return terms, len(record), err
 }
 
-// prefix returns what the keys of the term's entries start with.
+// prefix returns the key prefix of the index entries of all DIDs with this metadata value.
 func (t Term) prefix() []byte {
 	return append(kv.TextKey0(kv.TableMetadataIndex, t.key), t.digest[:]...)
 }
 
-// Entry returns the key of the entry that says that a DID has the term.
+// Entry returns the key of the index entry that records that a DID has this metadata value.
 func (t Term) Entry(ref kv.Ref) []byte { return kv.AppendRef(t.prefix(), ref) }
 
 // parseEntry decodes a key of kv.TableMetadataIndex.

@@ -75,7 +75,8 @@ type foundDID struct {
 	*did.DID
 }
 
-// recordsIn returns the DIDs that a source finds in [low, high), except for hidden ones. A record is valid until the next iteration.
+// recordsIn returns the DIDs that a source finds in [low, high), except for hidden ones.
+// A record is valid until the next iteration.
 func recordsIn(v kv.View, source kv.Source, low, high []byte) iter.Seq2[foundDID, error] {
 	return kv.Rows(func(yield func(foundDID) bool) error {
 		d := &did.DID{}

@@ -3,9 +3,42 @@ package rse
 import (
 	"crypto/md5" //nolint:gosec // spreads files over directories, protects nothing
 	"encoding/hex"
+	"strings"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
+
+// The built-in path algorithms. Cluster settings add others, see path_setting.go.
+const (
+	algorithmHash     = "hash"
+	algorithmIdentity = "identity"
+	// AlgorithmName is the algorithm that uses a file's name as its path, since kv.Level10. Its name is its own
+	// template, so it cannot clash with an algorithm that a setting defines.
+	AlgorithmName = "{name}"
+	// algorithmDefault stands for the cluster's default.
+	algorithmDefault = "default"
+)
+
+// PathAlgorithm returns the name of the algorithm that makes the paths at a deterministic RSE: the
+// attribute lfn2pfn_algorithm, or else the cluster's default.
+func (r *RSE) PathAlgorithm() string {
+	name, found := r.Attribute(AttributePathAlgorithm)
+	switch {
+	case found && name != "" && name != algorithmDefault:
+		return name
+	case r.defaultAlgorithm != "":
+		return r.defaultAlgorithm
+	default:
+		return algorithmHash
+	}
+}
+
+func scopeDirectory(scope string) string {
+	if strings.HasPrefix(scope, "user") || strings.HasPrefix(scope, "group") {
+		return strings.ReplaceAll(scope, ".", "/")
+	}
+	return scope
+}
 
 // Path returns the path at which a deterministic RSE keeps a file, without a leading slash.
 //

@@ -92,7 +92,7 @@ func IsBeingWritten(v kv.View, now int64, file kv.Ref, rse uint32) (bool, error)
 	return found && r.isBeingWritten(now), err
 }
 
-// replace stores the request after in place of before, and updates the queue and the counters. before is nil for a new
+// replace stores a new, changed or deleted request, and updates the queue and the counters. before is nil for a new
 // request, and after is nil for a deleted one.
 func replace(tx changes.Tx, before, after *Request) error {
 	if before != nil {

@@ -155,7 +155,8 @@ func (r *Request) RunningKeys() (keys [][]byte) {
 // countRunning updates the counters of running copies for a changed request. before is nil for a new request, and after
 // is nil for a deleted one. If the request returns to the queue, its bytes stop counting against the speed limit.
 func countRunning(tx changes.Tx, before, after *Request) error {
-	if before != nil && after != nil && before.sorted == after.sorted && before.Running == after.Running && before.Source == after.Source && before.Activity == after.Activity {
+	if before != nil && after != nil && before.sorted == after.sorted && before.Running == after.Running &&
+		before.Source == after.Source && before.Activity == after.Activity {
 		return nil
 	}
 	if before != nil {

@@ -7,38 +7,6 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// The built-in path algorithms. Cluster settings add others, see path_setting.go.
-const (
-	algorithmHash     = "hash"
-	algorithmIdentity = "identity"
-	// AlgorithmName is the algorithm that uses a file's name as its path, since kv.Level10. Its name is its own
-	// template, so it cannot clash with an algorithm that a setting defines.
-	AlgorithmName = "{name}"
-	// algorithmDefault stands for the cluster's default.
-	algorithmDefault = "default"
-)
-
-// PathAlgorithm returns the name of the algorithm that makes the paths at a deterministic RSE: the
-// attribute lfn2pfn_algorithm, or else the cluster's default.
-func (r *RSE) PathAlgorithm() string {
-	name, found := r.Attribute(AttributePathAlgorithm)
-	switch {
-	case found && name != "" && name != algorithmDefault:
-		return name
-	case r.defaultAlgorithm != "":
-		return r.defaultAlgorithm
-	default:
-		return algorithmHash
-	}
-}
-
-func scopeDirectory(scope string) string {
-	if strings.HasPrefix(scope, "user") || strings.HasPrefix(scope, "group") {
-		return strings.ReplaceAll(scope, ".", "/")
-	}
-	return scope
-}
-
 // FilesAt calls visit with the scopes and names that this deterministic RSE may map to a path, the most likely first,
 // until visit returns false. It returns the number of search steps, which the caller counts against MaxMatchSteps. It
 // returns CodeInvalidPath if the algorithm's paths do not reveal scope and name. With the algorithm "identity", it

@@ -47,7 +47,7 @@ func (c *invariants) trashIndexCheck(table byte) func(key, value []byte) {
 	}
 }
 
-// requireAmong checks that an entry of an index is one of those that its record should have.
+// requireAmong requires that an index entry has no value, and that its key is among keys, which its record should have.
 func requireAmong(keys [][]byte, table byte, key, value []byte) {
 	whole := append([]byte{table}, key...)
 	require(slices.ContainsFunc(keys, func(k []byte) bool { return bytes.Equal(k, whole) }), "the entry belongs elsewhere")

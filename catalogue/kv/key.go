@@ -100,7 +100,8 @@ const (
 	// scope id(4) name -> nothing, for each DID in TableUnsettled that a rule waits for. Both numbers are 0 if no rule waits.
 	TableTurn byte = 0x6c
 
-	// TableRuleIndex has the rules by account, state, subscription and RSE, since kv.Level11: letter(1) value number(8) -> nothing.
+	// TableRuleIndex indexes rules by account, state, subscription and RSE, since kv.Level11:
+	// letter of the field(1) value of the field, rule number(8) -> nothing.
 	TableRuleIndex byte = 0xc8
 
 	TableWaitingRule byte = 0xb6 // account id(4) number(8) -> nothing; rules that wait for approval, since kv.Level10

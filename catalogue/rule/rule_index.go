@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/idset"
 )
 
-// These functions return the prefixes of kv.TableRuleIndex. Their letters are stored.
+// The next four functions return key prefixes in kv.TableRuleIndex. The letters are stored, so they must not change.
 
 func accountPrefix(id uint32) []byte { return kv.AppendID([]byte{kv.TableRuleIndex, 'a'}, id) }
 
@@ -52,7 +52,8 @@ func IndexRecord(tx kv.Writer, key, value []byte) error {
 	return err
 }
 
-// replaceIndexKeys writes the difference between two results of Rule.IndexKeys.
+// replaceIndexKeys deletes the index keys that are only in old, and adds those that are only in keys. Both lists
+// must be sorted.
 func replaceIndexKeys(tx kv.Writer, old, keys [][]byte) {
 	for _, key := range old {
 		if _, stays := slices.BinarySearchFunc(keys, key, bytes.Compare); !stays {
@@ -66,7 +67,8 @@ func replaceIndexKeys(tx kv.Writer, old, keys [][]byte) {
 	}
 }
 
-// indexedSets returns a set of rules for each condition that has an index. element is the number of the RSE, or 0.
+// indexedSets returns the numbers of the matching rules for each indexed condition of w, or nil while the index is
+// incomplete. element is the number of the RSE in w, or 0.
 func (w Where) indexedSets(v kv.View, element uint32) (sets []idset.Set, err error) {
 	if complete, err := kv.Indexed(v); err != nil || !complete {
 		return nil, err

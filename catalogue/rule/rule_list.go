@@ -82,7 +82,7 @@ type Where struct {
 	ID, Scope, Name string
 	// RSE selects the rules that have locks at this RSE, or have chosen it for the future files of a dataset.
 	RSE string
-	// Account is the name of the owner, and Subscription the id of a subscription.
+	// Account selects rules by the name of their owner, and Subscription by the id of the subscription that made them.
 	Account, Subscription string
 	State                 command.RuleState
 }
@@ -117,7 +117,8 @@ func Select(v kv.View, w Where) iter.Seq2[*Rule, error] {
 	})
 }
 
-// matchesRule checks the conditions that candidateRules may not have applied. element is the number of the RSE, or 0.
+// matchesRule reports whether a rule is not ending, and has the state, subscription, account and RSE that w asks for.
+// element is the number of that RSE, or 0.
 func (w Where) matchesRule(names *Names, r *Rule, element uint32) (bool, error) {
 	if r.Ending || w.State != 0 && r.State != w.State || w.Subscription != "" && r.Subscription != w.Subscription {
 		return false, nil

@@ -72,8 +72,8 @@ func (w *worker) refreshFolders(ctx context.Context) []string {
 	return there
 }
 
-// UsablePFNs returns a function that leaves out the PFNs of an RSE that the mover may not use. For jobs, the catalogue
-// does it if it knows what the mover can do: see describeAbilities.
+// UsablePFNs returns a function that filters the PFNs of an RSE down to those that the mover may use. The
+// catalogue filters the PFNs of jobs in the same way if the mover has announced its schemes, hosts and folders.
 func (c *Config) UsablePFNs(ctx context.Context) (func(rse string, pfns []string) []string, error) {
 	var own map[string]bool
 	if c.FolderRSEs != "" {
@@ -127,8 +127,8 @@ func keepUsableCopy(usable func(rse string, pfns []string) []string, job *client
 	return keepUsablePFNs(usable, job.RSE, &job.PFNs) && readable
 }
 
-// mayUseServer reports whether the server of a PFN is one of Hosts. The catalogue decides the same in transfer.Mover.mayUse, and
-// wants addresses of IPv6 in brackets.
+// mayUseServer reports whether Config.Hosts allows the server of a PFN. It must agree with the catalogue's check
+// in transfer.Mover.mayUse, which expects IPv6 addresses in brackets.
 func (c *Config) mayUseServer(pfn string) bool {
 	return len(c.Hosts) == 0 || storage.AtHosts(pfn, c.Hosts)
 }

@@ -15,9 +15,10 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// Rot keeps the modification time of a file, and an edit moves it. So a file that was modified after it was
-// registered or copied is changed, not damaged: it holds a person's work, and nothing may replace it. People edit no
-// files at an RSE with hashed paths, so an overwritten file is damaged there.
+// Bit rot leaves the modification time of a file unchanged, and an edit updates it. So a file that was modified
+// after it was registered or copied counts as changed, not as damaged: it holds a person's work, and nothing may
+// replace it. The exception is an RSE with hashed paths. People do not edit files there, so an overwritten file
+// counts as damaged.
 
 // errChanged is the error for a file that was modified after its registration.
 var errChanged = errors.New("the file was changed after its registration, and is left alone")
@@ -39,11 +40,12 @@ func (scr *scrubber) checkUnchanged(ctx context.Context, f *storedFile, replica 
 	return err
 }
 
-// errNotRecorded is the error for a report that the catalogue does not accept, because the cluster lacks the route
-// or the account is no mover of the RSE.
+// errNotRecorded is the error for a report that the catalogue does not accept, because the cluster lacks the API
+// route or the account is not a mover of the RSE.
 var errNotRecorded = errors.New("the catalogue does not accept this report from this mover")
 
-// reportModified lets the catalogue decide whether a file is changed: it knows exactly when the file arrived.
+// reportModified sends a file's modification time to the catalogue, and returns whether the catalogue counts the
+// file as edited. The catalogue decides, because it knows exactly when the file arrived.
 func (scr *scrubber) reportModified(ctx context.Context, f *storedFile, info storage.Info, how string) (changed bool, err error) {
 	err = scr.level10.sendIfSupported(func() (err error) {
 		changed, err = scr.cfg.Client.ReportChanged(ctx, client.ModifiedReplica{
@@ -55,8 +57,8 @@ func (scr *scrubber) reportModified(ctx context.Context, f *storedFile, info sto
 	return changed, err
 }
 
-// seemsChanged decides without a report to the catalogue. Release 0.3.0 tells only the last update of the replica, in
-// whole seconds.
+// seemsChanged reports whether a file was modified after its registration, without recording anything in the
+// catalogue. A node of release 0.3.0 provides only the time of the replica's last update, in whole seconds.
 func (scr *scrubber) seemsChanged(ctx context.Context, f *storedFile, info storage.Info) (bool, error) {
 	var file struct {
 		Updated map[string]string `json:"updated_at"`
@@ -76,14 +78,15 @@ func (scr *scrubber) seemsChanged(ctx context.Context, f *storedFile, info stora
 	return err == nil && !info.Modified.Before(updated.Add(time.Second)), err
 }
 
-// levelRoutes remembers that the catalogue lacks the routes of a feature level: a cluster that is being upgraded takes
-// seconds to refuse each request.
+// levelRoutes remembers that the cluster lacks the API routes of a feature level. That avoids repeated requests,
+// each of which a cluster in mid-upgrade takes seconds to refuse.
 type levelRoutes struct{ missingUntil atomic.Int64 }
 
-// upgradeLook is the time after which the mover tries a route again that the cluster has lacked.
+// upgradeLook is the time after which the mover retries an API route that the cluster did not support.
 const upgradeLook = 10 * time.Minute
 
-// sendIfSupported sends a request, and returns errNotRecorded if the route is missing or the account may not use it.
+// sendIfSupported calls request, unless the cluster has recently lacked the API route. It returns errNotRecorded
+// if the route is missing or the account may not use it.
 func (n *levelRoutes) sendIfSupported(request func() error) error {
 	if time.Now().UnixNano() < n.missingUntil.Load() {
 		return errNotRecorded

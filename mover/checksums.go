@@ -17,14 +17,15 @@ import (
 
 func hasChecksum(job *client.DeletionJob) bool { return job.Adler32 != "" || job.MD5 != "" }
 
-// comparedSums returns the checksum that compareFile compares.
+// comparedSums returns the one checksum of a job that compareFile verifies, in lower case: the Adler-32, or else
+// the MD5.
 func comparedSums(job *client.DeletionJob) checksum.Sums {
 	checked := sumsOf(job).ToCheck(false)
 	return checksum.Sums{Adler32: strings.ToLower(checked.Adler32), MD5: strings.ToLower(checked.MD5)}
 }
 
-// readWhole reads a file to its end, and passes its content to the writers. The error is storage.ErrDamaged if the file
-// is not what the catalogue says.
+// readWhole reads a file to its end, and passes its content to the writers. It returns storage.ErrDamaged if the
+// size or the checksum differs from the catalogue.
 func (w *worker) readWhole(ctx context.Context, replica storage.Replica, job *client.DeletionJob, to ...io.Writer) error {
 	ctx, cancel := context.WithTimeout(ctx, longestReading)
 	defer cancel()
@@ -40,8 +41,9 @@ func (w *worker) readWhole(ctx context.Context, replica storage.Replica, job *cl
 	}, replica)
 }
 
-// readChecksums is readWhole that returns both checksums, and compares both. An MD5 takes several times as long
-// as an Adler-32, so this is only for files that have no checksum, for those that may be forged, and before a deletion.
+// readChecksums reads a whole file, compares it with the catalogue, and returns its Adler-32 and MD5. An MD5 takes
+// several times as long as an Adler-32, so use readChecksums only for files that have no checksum or may be
+// forged, and before a deletion.
 func (w *worker) readChecksums(ctx context.Context, replica storage.Replica, job *client.DeletionJob) (checksum.Sums, error) {
 	hasher := checksum.NewHasher()
 	if err := w.readWhole(ctx, replica, job, hasher); err != nil {
@@ -57,9 +59,9 @@ func (w *worker) readChecksums(ctx context.Context, replica storage.Replica, job
 // errDisputed is the error for a file without a checksum whose replicas differ, so that nothing says which one is right.
 var errDisputed = errors.New("the file gets no checksum, because its replicas differ: register it again with the right checksum")
 
-// readFirstChecksums reads a replica of a file without a checksum. The error is errChanged if the file was modified
-// after its registration, and errDisputed if another replica has other content. The first checksum decides
-// which replicas count as damaged, so it must not come from one that has rotted.
+// readFirstChecksums computes the checksums of a file for which the catalogue has none. It returns errChanged if
+// the file was modified after its registration, and errDisputed if another replica has other content. The first
+// checksum decides which replicas count as damaged, so it must not come from a corrupt replica.
 func (scr *scrubber) readFirstChecksums(ctx context.Context, f *storedFile, replica storage.Replica) (checksum.Sums, error) {
 	sums, err := scr.readUnchanged(ctx, f, replica)
 	if err != nil {
@@ -77,8 +79,8 @@ func (scr *scrubber) readFirstChecksums(ctx context.Context, f *storedFile, repl
 	return sums, ctx.Err()
 }
 
-// readUnchanged returns the checksums of a replica. If the file has no checksum, only its modification time can
-// show a change, and the error is errChanged then.
+// readUnchanged reads a replica and returns its checksums. If the catalogue has no checksum to compare, it checks
+// the modification time instead, and returns errChanged if the file was modified after its registration.
 func (scr *scrubber) readUnchanged(ctx context.Context, f *storedFile, replica storage.Replica) (checksum.Sums, error) {
 	sums, err := scr.readChecksums(ctx, replica, &f.DeletionJob)
 	if err != nil || hasChecksum(&f.DeletionJob) {
@@ -102,7 +104,8 @@ func (scr *scrubber) readOtherCopy(ctx context.Context, f *storedFile) (sums che
 	return sums, err == nil
 }
 
-// listVouchedCopies returns the other replicas of a file that are available and vouched for, and within reach.
+// listVouchedCopies returns the other available replicas of a file that this mover can reach. It omits those that
+// an untrusted account has registered and no mover has read.
 func (scr *scrubber) listVouchedCopies(ctx context.Context, f *storedFile) (all []storedFile, err error) {
 	usable, err := scr.cfg.UsablePFNs(ctx)
 	if err != nil {

@@ -14,10 +14,12 @@ import (
 // errCorrupt is the error for a source whose content is not what the catalogue says.
 var errCorrupt = errors.New("the source is damaged")
 
-// comparedPiece is the number of bytes that compareFile reads at a time. A mover may do so at all RSEs at once.
+// comparedPiece is the number of bytes that compareFile reads at a time. It is small, because a mover may read
+// files at all RSEs at once.
 const comparedPiece = 64 << 10
 
-// compareFile reads a file to its end, and returns storage.ErrDamaged if it does not have what the catalogue says.
+// compareFile reads a file to its end, and returns storage.ErrDamaged if its size or checksum differs from the
+// catalogue.
 func compareFile(r io.Reader, job *client.DeletionJob, progress func() error) error {
 	r = io.LimitReader(r, int64(job.Bytes)+1) // so that a file that is too long looks the same each time
 	checked := checksum.NewReader(watchdog.Observe(r, func(int) error { return progress() }), sumsOf(job).ToCheck(false), corruptError)
@@ -28,7 +30,8 @@ func compareFile(r io.Reader, job *client.DeletionJob, progress func() error) er
 	return err
 }
 
-// differenceError says only how a file differs from the catalogue, without calling it damaged or a source.
+// differenceError wraps an error about a file that differs from the catalogue. Its message keeps only the
+// difference, and drops prefixes such as "the source is damaged".
 type differenceError struct{ cause error }
 
 func (e differenceError) Error() string { return describeDifference(e.cause) }

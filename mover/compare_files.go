@@ -30,8 +30,9 @@ func checkDescription(info storage.Info, want *client.DeletionJob) error {
 	return nil
 }
 
-// modifiedSince reports whether a file may have been modified after a log time in microseconds. It allows for a storage
-// whose clock is behind. A log time in the future proves nothing, and 0 stands for a node that does not tell it.
+// modifiedSince reports whether a file may have been modified after the log time since, in microseconds. It allows
+// for a storage whose clock is behind. It returns true if since is over an hour in the future, and false if since
+// is 0, which means that the node has not sent a time.
 func modifiedSince(info storage.Info, since int64) bool {
 	if since == 0 || info.Modified.IsZero() {
 		return false
@@ -55,7 +56,7 @@ func endOfSecond(modified time.Time) time.Time {
 // errOtherContent is the error for a file with bytes that another copy lacks.
 var errOtherContent = errors.New("it is another file")
 
-// checkContained returns nil if the content of part equals that of whole, or its beginning. Deleting part then
+// checkContained returns nil if the content of part equals that of whole, or is a prefix of it. Deleting part then
 // loses no content.
 func (w *worker) checkContained(ctx context.Context, part, whole storage.Replica) error {
 	ctx, moved, stop := w.cancelWhenStalled(ctx)

@@ -6,7 +6,8 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// completeWebAccess returns Web, completed by HTTP and Token.
+// completeWebAccess returns Config.Web, with the older fields Config.HTTP and Config.Token filled in where Web
+// lacks them.
 func (c *Config) completeWebAccess() storage.WebAccess {
 	web, token := c.Web, c.Token
 	web.HTTP = cmp.Or(web.HTTP, c.HTTP)

@@ -12,14 +12,15 @@ import (
 // copier makes the copies that rules need. It is safe for concurrent use.
 type copier struct {
 	*worker
-	// deleter takes away a file that has the name of a copy, and scrubber examines the sources that fail.
+	// deleter removes a file that occupies the destination of a copy. scrubber examines the sources that fail.
 	deleter  *deleter
 	scrubber *scrubber
 	// silentCopies are the storages that have not responded to a copy.
 	silentCopies silences
 	// copied, direct and bytes are the counters of Progress.
 	copied, direct, bytes atomic.Int64
-	// unsynced has the files whose names are not yet on their disks, and failures the numbers of failed attempts, by job.
+	// Both maps are keyed by job. unsynced has the copied files whose folders are not synced yet, and failures has
+	// the number of failed attempts.
 	unsynced, failures sync.Map
 }
 

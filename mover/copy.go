@@ -20,11 +20,14 @@ import (
 type copyJob struct {
 	client.CopyJob
 	leased time.Time
-	// learned are checksums that the mover has computed for this copy: see inspectDestination.
+	// learned are the checksums that inspectDestination has computed, from a source or from a file at the
+	// destination.
 	learned checksum.Sums
-	// md5OfSource is set if MD5 is not that of the catalogue. The source may be forged, so it proves no other file wrong.
+	// md5OfSource is set if MD5 was computed from a source, and not taken from the catalogue. The source may be
+	// forged, so a mismatch with this MD5 does not prove that another file is damaged.
 	md5OfSource bool
-	// atSource is set while the copy waits for its source: see sourceReader.
+	// atSource is set while the copy waits for its source. It shows whether the source or the destination has
+	// stalled.
 	atSource atomic.Bool
 }
 
@@ -101,7 +104,7 @@ func (c *copier) makeCopy(ctx context.Context, job *copyJob) (source string, err
 		if errors.Is(err, errCorrupt) || errors.Is(err, storage.ErrMissing) {
 			c.scrubber.queueSuspect(source.RSE, &job.Job)
 		}
-		// After ErrDeleting, the storage might delete the copy from the next source.
+		// Do not try the next source after ErrDeleting: the pending deletion could remove the new copy.
 		if err == nil || ctx.Err() != nil || errors.Is(err, errLeaseLost) || errors.Is(err, storage.ErrDeleting) {
 			return source.RSE, err
 		}
@@ -113,7 +116,7 @@ func (c *copier) makeCopy(ctx context.Context, job *copyJob) (source string, err
 	return "", errors.Join(failures...)
 }
 
-// checkDestination refuses a copy that would not be a replica of its own.
+// checkDestination returns an error if the destination is in the trash, or is the same file as a source.
 func (c *copier) checkDestination(job *copyJob, to storage.Replica) error {
 	if slices.ContainsFunc(job.PFNs, inTrash) { // nothing would ever delete it
 		return fmt.Errorf("its path at %s has the folder %s, which is reserved for the trash: give the file another name", job.RSE, storage.TrashFolder)

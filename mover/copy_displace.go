@@ -10,8 +10,9 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// newDisplacer returns the storage.Content.Displace of a copy, which moves a file out of the way. That function
-// calls moved at intervals, because its steps have their own time limits.
+// newDisplacer returns the function for storage.Content.Displace, which moves an existing file out of the way of a
+// copy. While it runs, the function calls moved at intervals to keep the copy from timing out, because its steps
+// have their own time limits.
 func (c *copier) newDisplacer(job *copyJob, from storage.Replica, moved func() error) func(context.Context) error {
 	return func(ctx context.Context) error {
 		file, pfn, err := c.findFile(job.PFNs)
@@ -37,7 +38,8 @@ func (c *copier) newDisplacer(job *copyJob, from storage.Replica, moved func() e
 	}
 }
 
-// displaceFile moves the file that has the name of a copy to the trash, or purges it if that is due already.
+// displaceFile moves the file that occupies the destination of a copy to the trash. If the catalogue gives the
+// file no trash entry, displaceFile purges it.
 func (c *copier) displaceFile(ctx context.Context, job *copyJob, file storage.Stored, from storage.Replica, pfn string) error {
 	info, err := c.describeOwnFile(ctx, file)
 	if errors.Is(err, storage.ErrMissing) {
@@ -62,8 +64,9 @@ func (c *copier) displaceFile(ctx context.Context, job *copyJob, file storage.St
 	return c.deleter.purgeFile(ctx, file)
 }
 
-// recordDisplaced checks that a copy may displace a file, and returns the file's entry in the trash, if it gets one.
-// Only the storage knows which names are one file. So the file must be a registered replica, or a leftover of this copy.
+// recordDisplaced checks that a copy may displace a file, and returns the file's trash entry, if it gets one. The
+// file must be the registered replica that is being repaired, or a leftover of this copy. Any other file may
+// belong to another replica, because only the storage knows which names lead to the same file.
 func (c *copier) recordDisplaced(ctx context.Context, job *copyJob, file storage.Stored, from storage.Replica, pfn string, info storage.Info) (none trashEntry, _ error) {
 	if inTrash(pfn) {
 		return none, errors.New("it is in the trash")

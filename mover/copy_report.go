@@ -7,8 +7,8 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// reportCopies writes the names of new copies to their disks, and then reports the jobs. So the copies of one report
-// share the sync of their folder. If a disk hangs, the copies are given back instead.
+// reportCopies syncs the folders of new copies, and then reports the jobs, so that the copies of one report share
+// a sync. If a disk hangs, it returns their jobs to the catalogue instead of reporting them as done.
 func (c *copier) reportCopies(ctx context.Context, reports []client.JobReport) error {
 	var (
 		files []storage.Replica
@@ -28,8 +28,8 @@ func (c *copier) reportCopies(ctx context.Context, reports []client.JobReport) e
 	return c.cfg.Client.ReportCopies(ctx, reports)
 }
 
-// countFailures keeps the number of failed jobs of a run with Config.Once to the copies that are still missing.
-// err is the result of an attempt.
+// countFailures tracks the failed attempts of a copy in a run with Config.Once. If a later attempt succeeds, it
+// subtracts them from Progress.Failed. err is the result of an attempt.
 func (c *copier) countFailures(ctx context.Context, job client.Job, err error) {
 	if job.Lease = 0; !c.cfg.Once || ctx.Err() != nil {
 		return

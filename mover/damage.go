@@ -14,8 +14,9 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// A file that looks damaged is declared bad only if that is proven: the storage has sent the same wrong content twice,
-// does not send something for every name, and sends another file of the RSE as the catalogue knows it.
+// A file that looks damaged is declared bad only if three checks prove the damage. The storage sends the same
+// wrong content twice, it does not send content for every name that is requested, and it sends another file of the
+// RSE intact.
 
 const (
 	// waitingProofs is the maximum number of files that may wait to be proven damaged. Files that do not fit
@@ -62,8 +63,9 @@ func (scr *scrubber) proveSuspects(ctx context.Context) {
 // errUnproven is the error for a file that looks damaged, although the storage may be the cause.
 var errUnproven = errors.New("not declared bad")
 
-// examineFile reads a file, and adds it to the batch if it is right. It returns what is wrong with the file, and acts
-// on that: a changed file is marked, a damaged one is declared bad if that is proven, and any other is put in doubt.
+// examineFile reads a file, and adds it to the batch if it matches the catalogue. Otherwise it returns what is
+// wrong, and tells the catalogue: an edited file is marked as changed, a file with proven damage is declared bad,
+// and any other wrong or missing file is declared suspicious.
 func (scr *scrubber) examineFile(ctx context.Context, f *storedFile, batch *verifiedBatch) error {
 	if at, known := scr.damagedAt.Load(f.key()); known && time.Since(at.(time.Time)) < knownDamaged {
 		return errDeclared

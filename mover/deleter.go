@@ -16,18 +16,20 @@ type deleter struct {
 	*worker
 	// scrubber proves that the last copy of a file is damaged.
 	scrubber *scrubber
-	// lastCopies has a *lastCopy by the key of its job: see checkLastCopy.
+	// lastCopies caches the results of checkLastCopy: a *lastCopy for each deletionJob.key.
 	lastCopies sync.Map
 	// silentDeletions are the storages that have not responded to a deletion. silentPairs are the pairs of RSEs that
 	// have not responded to a probe for shared storage.
 	silentDeletions, silentPairs silences
-	// apartPairs has the time at which a probe has shown that two RSEs are two storages, by their names.
+	// apartPairs has, for each pair of RSE names, the time at which a probe showed that the two do not share a
+	// storage.
 	apartPairs sync.Map
 	// resolving has the time since which the symbolic links of a prefix are being resolved, by that prefix.
 	resolving sync.Map
 	// halfMoved has the time at which a storage copied a file to the trash but kept the original, by its PFN.
 	halfMoved sync.Map
-	// unconfirmed has the trashReport of each file that is in the trash, by the client.Job that is not reported yet.
+	// unconfirmed has a trashReport for each file that was moved to the trash, keyed by client.Job, until the job
+	// is reported.
 	unconfirmed sync.Map
 	// extraLease is the time.Duration by which leases are extended for large files: see adjustLease.
 	extraLease atomic.Int64
@@ -43,20 +45,21 @@ type deletionJob struct {
 	client.DeletionJob
 	// Lost is set if the catalogue has given up the file because its last copies were declared bad.
 	Lost bool `json:"lost"`
-	// Others are the other replicas of the file. If Unproven is set, this one was UNAVAILABLE: its copy may have failed
-	// because it is one of those.
+	// Others are the other replicas of the file. Unproven is set if the replica to delete was UNAVAILABLE. Its
+	// transfer may then have failed because its path leads to the same stored file as one of Others.
 	Others   []client.Source `json:"others"`
 	Unproven bool            `json:"unproven"`
 
-	// Trash is trashOn or trashOff. Nodes of release 0.2.0 send none of the fields from here on.
+	// Trash is trashOn or trashOff. Nodes of release 0.2.0 send neither this field nor the following ones.
 	Trash string `json:"trash"`
-	// Purge says whether the file may be purged where it lies. Path is the file's path below the prefix of the RSE.
-	// Nodes of release 0.3.0 send neither.
+	// Purge says whether the file may be destroyed at once, without going to the trash. Path is the file's path
+	// below the prefix of the RSE. Nodes of release 0.3.0 send neither.
 	Purge *bool  `json:"purge"`
 	Path  string `json:"path"`
-	// Survivor is the replica that the catalogue holds until the deletion is reported.
+	// Survivor is another replica of the file, which the catalogue protects from deletion until this job is
+	// reported.
 	Survivor *client.Source `json:"survivor"`
-	// SharedWith names a replica of another DID that has the same file.
+	// SharedWith names a replica of another DID that is stored in the same file.
 	SharedWith string `json:"shared_with"`
 	// UnchangedSince is the log time after which nothing should have modified the file. NeverArrivedSince is
 	// the time at which the replica was requested, if it has never been available. Both are in microseconds.
@@ -65,8 +68,8 @@ type deletionJob struct {
 	links             *links
 }
 
-// errUnderWay is the error for a deletion that was given up before it had ended. It is not reported, so that the catalogue lets no new copy
-// come until the lease ends.
+// errUnderWay is the error for a deletion that the mover abandoned while the storage may still carry it out. The
+// job is not reported, so the catalogue allows no new copy at that path until the lease ends.
 var errUnderWay = errors.New("the storage may still delete the file")
 
 func (j *deletionJob) key() string { return j.RSE + " " + j.Scope + ":" + j.Name }
@@ -87,8 +90,8 @@ func (del *deleter) leaseDeletions(ctx context.Context, limit int, except []stri
 	if err != nil {
 		return nil, false, err
 	}
-	// After that, another mover may delete the file, and a new copy may arrive. The wall clock also runs while the host
-	// sleeps.
+	// When the lease ends, another mover may delete the file, and a new copy may arrive. So the end is measured by
+	// the wall clock, which also runs while the host sleeps.
 	length := del.fixedLease()
 	end := time.Now().Round(0).Add(length)
 	request := del.newLeaseRequest(ctx, limit, except)
@@ -122,7 +125,8 @@ func (del *deleter) leaseDeletions(ctx context.Context, limit int, except []stri
 	return tasks, leased.More && del.cfg.Once, err // else it would ask each second for as long as many replicas must stay
 }
 
-// reportDeletions first confirms all trash entries of the deletions in one request, which is one write on the nodes.
+// reportDeletions confirms the trash entries of the deletions, and then reports the jobs. It confirms all entries
+// in one request, because each request is a write on all nodes.
 func (del *deleter) reportDeletions(ctx context.Context, reports []client.JobReport) error {
 	var entries []trashReport
 	for i := range reports {

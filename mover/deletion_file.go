@@ -12,13 +12,14 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// deletion is the file of a deletion job.
+// deletion is a deletion job together with its stored file.
 type deletion struct {
 	*deletionJob
 	file storage.Stored
 	pfn  string
 	info storage.Info
-	// doubt says why the file may be more than this replica, so that it must not be purged where it lies.
+	// doubt, if set, says why the stored file may hold a person's work or belong to another replica. Such a file
+	// must go to the trash, and must not be purged directly.
 	doubt error
 }
 
@@ -29,7 +30,8 @@ func (d *deletion) mayDiffer() bool { return d.Unproven || d.Lost }
 type fate int
 
 const (
-	// spared is a file that is not this replica's alone. It stays, and the job is done.
+	// spared means that the stored file stays, because it does not belong to this replica alone. The job still
+	// counts as done.
 	spared fate = iota
 	trashed
 	purged
@@ -69,7 +71,8 @@ func (del *deleter) warnSpared(d *deletion, reason error) {
 	del.cfg.Logger.Warn("the replica is deleted from the catalogue, and the stored file stays", "file", d.Scope+":"+d.Name, "rse", d.RSE, "reason", reason)
 }
 
-// chooseFate checks that the stored file is the replica's own. After an error, the file must not be touched.
+// chooseFate decides whether a deletion spares, trashes or purges the stored file. If it returns an error, the
+// file must not be touched.
 func (del *deleter) chooseFate(ctx context.Context, d *deletion) (fate, error) {
 	if shared, err := del.isShared(ctx, d); shared || err != nil {
 		return spared, err
@@ -172,8 +175,8 @@ func (del *deleter) checkLeftover(ctx context.Context, d *deletion) error {
 	return del.checkRightOrPart(ctx, d, checkDescription(d.info, &d.DeletionJob))
 }
 
-// checkRightOrPart reads the file of a deletion, and returns nil if it has the registered content or its
-// beginning. If there is neither a checksum nor another copy to compare with, it returns the error unknown.
+// checkRightOrPart reads the file of a deletion, and returns nil if it has the registered content or a prefix of
+// it. If there is neither a checksum nor another copy to compare with, it returns its parameter unknown.
 func (del *deleter) checkRightOrPart(ctx context.Context, d *deletion, unknown error) error {
 	var other storage.Stored
 	if d.Survivor != nil {
@@ -191,7 +194,7 @@ func (del *deleter) checkRightOrPart(ctx context.Context, d *deletion, unknown e
 	return del.checkNotModified(ctx, d.file, d.info)
 }
 
-// isBrokenLink reports whether a look at a file has failed because it is a symbolic link to nothing.
+// isBrokenLink reports whether the error failure, from a stat of a PFN, is caused by a dangling symbolic link.
 func isBrokenLink(pfn string, failure error) bool {
 	var answered *fs.PathError // so the disk does not hang
 	name := marker.LocalPath(pfn)

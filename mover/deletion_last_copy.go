@@ -35,9 +35,9 @@ var (
 	errReading = errors.New("not deleted yet: this is the last copy of a file that was declared bad, and it is still being read to see whether that is true")
 )
 
-// checkLastCopy reads the last copy of a file that was declared bad. It returns no error only if the copy is damaged or
-// missing: the declaration may have been a mistake, and nothing could bring the file back. A whole copy becomes
-// available again.
+// checkLastCopy reads the last copy of a file that was declared bad, and returns nil only if the copy is really
+// damaged or missing. The declaration may have been a mistake, and nothing could bring the file back. If the copy
+// is intact, checkLastCopy makes it available again.
 func (del *deleter) checkLastCopy(ctx context.Context, job *deletionJob) (missing bool, err error) {
 	known, _ := del.lastCopies.LoadOrStore(job.key(), &lastCopy{})
 	last := known.(*lastCopy)
@@ -60,7 +60,7 @@ func (del *deleter) checkLastCopy(ctx context.Context, job *deletionJob) (missin
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, del.cfg.Stall, errStalled)
 	defer cancel()
-	// The catalogue changes no replica that a mover has.
+	// End the job first: the catalogue refuses to change the state of a replica that a mover has leased.
 	if err := del.cfg.Client.ReportDeletions(ctx, []client.JobReport{{Job: job.Job, Outcome: client.JobFailed, Reason: errIntact.Error()}}); err != nil {
 		return false, errors.Join(errIntact, err)
 	}

@@ -7,7 +7,8 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// Findings counts the results of a mover's checks of stored files: by its scrub, and of sources that failed.
+// Findings counts the results of a mover's checks of stored files. A mover checks files during a scrub, and after
+// they have failed as the source of a copy.
 type Findings struct {
 	// Read is the number of files that the mover has examined, and Bytes the number of bytes that it has read
 	// to check files.
@@ -23,7 +24,8 @@ type Findings struct {
 	// them that now have one.
 	WithoutChecksum int64 `json:"without_checksum"`
 	Checksummed     int64 `json:"checksummed"`
-	// Vouched is the number of unvouched replicas that the mover has read and found correct.
+	// Vouched is the number of replicas that an untrusted account had registered, and that the mover has read and
+	// found correct.
 	Vouched int64 `json:"vouched"`
 	// Unreached counts the times that a scrub skipped an RSE whose files the mover cannot reach. Unfinished
 	// counts the scrubs that an error ended early.

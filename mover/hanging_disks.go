@@ -14,8 +14,8 @@ const (
 	// endingPause is the time that work may continue after its context has ended, before the mover checks
 	// whether its disk hangs.
 	endingPause = time.Second
-	// stopTime is the maximum time that work on files may take to end after the mover was stopped. It is
-	// shorter than reportTimeout, so that the catalogue still hears of it.
+	// stopTime is the maximum time that work on files may take to end after the mover was stopped. It is shorter
+	// than reportTimeout, so that there is still time to report the jobs to the catalogue.
 	stopTime = 12 * time.Second
 	// mostHanging is the number of hanging jobs at which the mover stops starting jobs in folders. Each keeps
 	// a thread, and a process with 10,000 threads crashes.
@@ -24,9 +24,9 @@ const (
 
 var errHanging = fmt.Errorf("%w: its disk does not answer", errStalled)
 
-// awaitWork does work on files, and returns its error. It returns errHanging if the context has ended
-// and the disk of a file does not respond. The folder may answer while a disk mounted below it does
-// not, so work in a folder has the time Config.Stall to end.
+// awaitWork runs work, which accesses files, and returns its error. It abandons the work and returns errHanging if
+// the context has ended and the disk of a file does not respond. It also abandons work in a local folder
+// Config.Stall after the context has ended, because a folder may respond while a disk mounted below it hangs.
 func (w *worker) awaitWork(ctx context.Context, work func() error, files ...storage.Replica) error {
 	local := storage.InFolder(files...)
 	if local && w.hanging.Load() >= mostHanging {

@@ -10,8 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// A folder that was catalogued in place belongs to a person, who may put an older file in the place of a registered
-// one. Nothing tells that from rot, so only a person gives up a file there.
+// A folder that was catalogued in place belongs to a person, who may replace a registered file with an older one.
+// A mover cannot distinguish that from bit rot, so only a person may declare a file bad there.
 
 // isInPlace reports whether an RSE is a person's folder that was catalogued in place.
 func (w *worker) isInPlace(ctx context.Context, rse string) (bool, error) {

@@ -25,8 +25,9 @@ func (del *deleter) fixedLease() time.Duration {
 	return del.cfg.Lease + time.Duration(del.extraLease.Load())
 }
 
-// adjustLease takes the result of a job whose lease cannot be renewed, and returns it. If the job has outlasted
-// its lease, later leases are long enough to move a file of its size by copying, until such a job succeeds.
+// adjustLease adapts the length of later leases to the result err of a job whose lease cannot be renewed, and
+// returns err. If the job has failed after its lease ended, later leases become long enough to move a file of that
+// size by copying. They return to their normal length once such a job succeeds.
 func (del *deleter) adjustLease(size uint64, end time.Time, err error) error {
 	seconds := min(movePasses*(size/slowestMove), uint64(max(longestLease-del.cfg.Lease, 0)/time.Second))
 	need, extra := int64(seconds)*int64(time.Second), del.extraLease.Load()
@@ -38,8 +39,9 @@ func (del *deleter) adjustLease(size uint64, end time.Time, err error) error {
 	return err
 }
 
-// askForJobs leases jobs of a kind, "transfers" or "deletions". A lease may be granted although its answer is lost, and no
-// mover would get its jobs until it ends. So the same request is repeated, while most of that lease would be left.
+// askForJobs leases jobs of a kind, "transfers" or "deletions". If a lease is granted but the response is lost, no
+// mover gets its jobs until the lease ends. So askForJobs retries with the same idempotency key, for up to a third
+// of the lease's duration.
 func (w *worker) askForJobs(ctx context.Context, kind string, lease client.Lease, into any) error {
 	repeating, cancel := context.WithTimeout(ctx, w.cfg.Lease/3)
 	defer cancel()

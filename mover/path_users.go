@@ -25,11 +25,11 @@ type pathUser struct {
 
 func (u pathUser) String() string { return u.Scope + ":" + u.Name + " at " + u.RSE }
 
-// errOldNode is the error for a route of the trash that the node's release lacks.
+// errOldNode is the error for a trash API route that the node's release lacks.
 var errOldNode = errors.New("the node lacks a route of the trash")
 
-// callTrashRoute sends a POST to a route that exists since release 0.3.0. The error is errOldNode if the node
-// lacks it.
+// callTrashRoute sends a POST to an API route that exists since release 0.3.0. It returns errOldNode if the node
+// lacks the route.
 func callTrashRoute(ctx context.Context, api *client.Client, route string, body, into any) error {
 	err := api.Call(ctx, http.MethodPost, strings.Split(route, "/"), body, into)
 	if answer, ok := errors.AsType[*client.Error](err); ok && answer.Status == http.StatusNotFound && isMissingRoute(answer) {
@@ -50,7 +50,8 @@ func (del *deleter) lookUpPaths(ctx context.Context, rse string, pfns []string) 
 	return answer.Replicas, answer.Folders, err
 }
 
-// findPathUsers returns the replicas at any RSE that have the file of a PFN, also through symbolic links and second mounts.
+// findPathUsers returns the replicas at any RSE whose PFNs lead to the same stored file as pfn, including through
+// symbolic links and second mounts.
 func (del *deleter) findPathUsers(ctx context.Context, rse, pfn string) ([]pathUser, error) {
 	users, folders, err := del.lookUpPaths(ctx, rse, []string{pfn})
 	if err != nil || marker.LocalPath(pfn) == "" {
@@ -60,7 +61,8 @@ func (del *deleter) findPathUsers(ctx context.Context, rse, pfn string) ([]pathU
 	return append(users, linked...), err
 }
 
-// findLinkedUsers returns the replicas that have the file of a PFN under another path, because of links or mounts.
+// findLinkedUsers returns the replicas whose paths differ from pfn, but lead to the same stored file through links
+// or mounts.
 func (del *deleter) findLinkedUsers(ctx context.Context, l *links, pfn string) ([]pathUser, error) {
 	aliases := l.findAliases(marker.LocalPath(pfn))
 	if len(aliases) == 0 {
@@ -70,8 +72,8 @@ func (del *deleter) findLinkedUsers(ctx context.Context, l *links, pfn string) (
 	return users, err
 }
 
-// findOtherUser returns a replica among users that is not the one of a job. Two sites may keep the same DID at the same
-// path of their own hosts: Config.FolderRSEs tells them apart.
+// findOtherUser returns a replica among users that is not the job's own replica, or nil. It ignores the same DID
+// at an RSE outside Config.FolderRSEs, because two sites may use the same local path on different hosts.
 func (del *deleter) findOtherUser(ctx context.Context, users []pathUser, job client.Job) (*pathUser, error) {
 	for _, user := range users {
 		if user.Scope != job.Scope || user.Name != job.Name {
@@ -91,11 +93,12 @@ func (del *deleter) findOtherUser(ctx context.Context, users []pathUser, job cli
 	return nil, nil
 }
 
-// inTrash reports whether a PFN is in a trash. Only an entry of the trash may take such a file away.
+// inTrash reports whether a PFN is in a trash folder. Only the job of a trash entry may move or delete such a
+// file.
 func inTrash(pfn string) bool { return strings.Contains(pfn+"/", "/"+storage.TrashFolder+"/") }
 
-// isRegistered asks a node of an earlier release whether a PFN is that of a replica at any RSE. Such a node ends a PFN
-// at a ?, so run1?old counts as a replica if run1 is one.
+// isRegistered asks a node of an earlier release whether one of the PFNs belongs to a replica at any RSE. Such a
+// node cuts a PFN at the first "?", so it takes run1?old for a replica if run1 is one.
 func (del *deleter) isRegistered(ctx context.Context, pfns []string) (bool, error) {
 	rses, err := client.Collect(del.cfg.Client.ListRSEs(ctx, ""))
 	if err != nil {
@@ -116,8 +119,8 @@ func (del *deleter) isRegistered(ctx context.Context, pfns []string) (bool, erro
 	return false, nil
 }
 
-// listSpellings returns PFNs as they are, without repeated slashes, and with one or two of their slashes doubled: a name
-// may begin with a slash.
+// listSpellings returns each PFN unchanged, without repeated slashes, and with any one or two of its slashes
+// doubled. A replica's PFN has a doubled slash if the file's name begins with a slash.
 func listSpellings(pfns []string) []string {
 	all := slices.Clone(pfns)
 	for _, pfn := range pfns {

@@ -21,7 +21,8 @@ const (
 	quarantineInterval = 10 * time.Minute
 )
 
-// emptyQuarantines deletes quarantined files until the context ends, or once.
+// emptyQuarantines deletes quarantined files at intervals until the context ends. With Config.Once, it makes one
+// pass.
 func (del *deleter) emptyQuarantines(ctx context.Context) error {
 	return del.repeatWork(ctx, func() time.Duration { return quarantineInterval }, "quarantined files are not deleted", del.emptyEachQuarantine)
 }
@@ -62,7 +63,8 @@ func (del *deleter) emptyEachQuarantine(ctx context.Context) error {
 	return denied
 }
 
-// emptyQuarantine deletes the files at an RSE that were quarantined up to a time, by the PFNs that usable leaves.
+// emptyQuarantine deletes the files at an RSE that were quarantined no later than until. usable filters each
+// file's PFNs down to those that the mover may use.
 func (del *deleter) emptyQuarantine(ctx context.Context, rse string, until time.Time, usable func(pfns []string) []string) error {
 	files, err := client.Collect(del.cfg.Client.ListQuarantined(ctx, rse, until))
 	if err != nil {
@@ -81,7 +83,8 @@ func (del *deleter) emptyQuarantine(ctx context.Context, rse string, until time.
 	return nil
 }
 
-// deleteQuarantined deletes files at an RSE, and releases them. One that has become a replica is only released.
+// deleteQuarantined deletes quarantined files at an RSE, and removes them from the catalogue's quarantine list. A
+// file that has become a replica is only removed from the list.
 func (del *deleter) deleteQuarantined(ctx context.Context, rse string, files []client.QuarantinedFile, usable func(pfns []string) []string) error {
 	var (
 		mu   sync.Mutex
@@ -173,7 +176,7 @@ func (del *deleter) trashDarkFile(ctx context.Context, dark *client.QuarantinedF
 	if err != nil {
 		return false, err
 	}
-	// Nothing keeps a client from registering the file before that move. Then the file goes back.
+	// A client may have registered the file just before the move. In that case, move the file back.
 	ctx, cancel := extendContext(ctx, lastLease)
 	defer cancel()
 	used, _, err := del.isDarkFileUsed(ctx, dark, pfn)

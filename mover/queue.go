@@ -65,7 +65,8 @@ func (w *worker) newQueue(
 	}
 }
 
-// run leases more jobs when all that it has are under way.
+// run leases, runs and reports jobs until the context ends or, with Config.Once, none is left. It leases more jobs
+// once it has started all leased ones.
 func (q *queue) run(ctx context.Context) error {
 	var helpers sync.WaitGroup
 	helpers.Go(func() { q.sendReports(ctx, q.reports) })
@@ -146,7 +147,7 @@ func extendContext(ctx context.Context, by time.Duration) (context.Context, cont
 	return longer, func() { stop(); cancel() }
 }
 
-// filterLeaseError returns the error of a lease if the mover has to end because of it.
+// filterLeaseError returns the error of a lease request if the mover must stop because of it, and otherwise nil.
 func (q *queue) filterLeaseError(ctx context.Context, err error, excludesRSEs bool) error {
 	switch {
 	case err == nil, ctx.Err() != nil:
@@ -172,7 +173,8 @@ func (q *queue) nextPause(searches int, more, crowded bool) time.Duration {
 	return q.cfg.Idle
 }
 
-// startTasks begins jobs, each when a slot is free, and returns those at crowded RSEs. If the context has ended, it gives all back.
+// startTasks starts each job as soon as a slot is free. It returns the jobs that it has postponed, because too
+// many jobs are stalled at their RSE. If the context has ended, it returns all jobs to the catalogue.
 func (q *queue) startTasks(ctx context.Context, tasks []task) (later []task) {
 	for _, t := range tasks {
 		q.slots <- struct{}{}
@@ -195,10 +197,11 @@ func (q *queue) startTasks(ctx context.Context, tasks []task) (later []task) {
 }
 
 const (
-	// jobsAhead is the number of jobs leased at once per worker. Even if the storage hangs, they end before
-	// their lease.
+	// jobsAhead is the number of jobs that are leased at once per unit of Config.Parallel. It is small enough that
+	// all of them time out before their lease ends, even if the storage hangs.
 	jobsAhead = 4
-	// mostAhead replaces jobsAhead while jobs take almost no time.
+	// mostAhead is the maximum to which the number of jobs per worker grows from jobsAhead while jobs finish
+	// quickly.
 	mostAhead = 16
 )
 
@@ -211,7 +214,8 @@ func (q *queue) nextJobsAhead(ahead int, took time.Duration) int {
 	return min(2*ahead, mostAhead)
 }
 
-// hasQuickJobs is false for copies, which other movers may want too, unless they go into a command's own folders.
+// hasQuickJobs reports whether the queue may lease and report its jobs in larger batches. It returns false for
+// copies, which other movers may want too, unless Config.OnlyToFolders is set.
 func (q *queue) hasQuickJobs() bool { return q.renew == nil || q.cfg.OnlyToFolders }
 
 // isRefusal reports whether the catalogue has responded with a status 4xx, so that a retry would not help.
@@ -239,7 +243,7 @@ func (q *queue) holdsJobs() bool {
 	return len(q.held) > 0
 }
 
-// isRunning reports whether jobs have begun whose end the catalogue does not know.
+// isRunning reports whether the mover has jobs whose results it has not reported to the catalogue yet.
 func (q *queue) isRunning() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -259,8 +263,9 @@ func (q *queue) noteReported(reports []client.JobReport) {
 	}
 }
 
-// runTask does a job and returns the report. A job that ends because the mover stops or its lease is lost is given back.
-// It returns false if the storage may still be at work: then the job keeps its lease.
+// runTask runs a job and returns its report. If the mover stops or the lease is lost, the report returns the job
+// to the catalogue. ended is false if the storage may still carry out the request. The job must then not be
+// reported, so that it keeps its lease.
 func (q *queue) runTask(ctx context.Context, t task) (report client.JobReport, ended bool) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -344,8 +349,8 @@ const (
 	reportTimeout = 15 * time.Second
 )
 
-// sendReports sends reports in batches: those that arrive during a request wait for the next one. It retries while the
-// mover runs, because the copies are there.
+// sendReports sends reports in batches: those that arrive during a request wait for the next one. It retries a
+// failed request while the mover runs, because the work is done and must not be lost.
 func (q *queue) sendReports(ctx context.Context, reports <-chan client.JobReport) {
 	last, cancel := extendContext(ctx, reportTimeout)
 	defer cancel()

@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// slotTime is the time without progress after which another job starts alongside a job. A storage that does
-// not answer would keep all others waiting. It is enough for a piece of storage.Copy on a slow network.
+// slotTime is the time without progress after which a job gives up its slot, so that another job can start.
+// Otherwise a storage that does not respond would block the jobs of all others. The time is long enough for one
+// chunk of storage.Copy on a slow network.
 const slotTime = 30 * time.Second
 
 // slot is one of the Config.Parallel permits to run a job. The mutex of the queue protects its fields.
@@ -30,14 +31,14 @@ func (q *queue) takeSlot(ctx context.Context, rse string) (context.Context, *slo
 	return context.WithValue(ctx, slotKey{}, s), s
 }
 
-// noteProgress restarts the timer after which the job of a context would lend its slot.
+// noteProgress restarts the timer after which the job of a context would give up its slot to another job.
 func noteProgress(ctx context.Context) {
 	if s, found := ctx.Value(slotKey{}).(*slot); found {
 		s.lending.Reset(s.queue.slotTime)
 	}
 }
 
-// lendSlot lets another job run while this one waits.
+// lendSlot releases the slot of a stalled job, so that another job can start. The stalled job keeps running.
 func (s *slot) lendSlot() {
 	s.queue.mu.Lock()
 	defer s.queue.mu.Unlock()
@@ -52,7 +53,7 @@ func (s *slot) lendSlot() {
 	<-s.queue.slots
 }
 
-// freeSlot ends the use of the slot.
+// freeSlot releases the slot when its job has ended.
 func (s *slot) freeSlot() {
 	s.lending.Stop()
 	s.queue.mu.Lock()
@@ -65,7 +66,8 @@ func (s *slot) freeSlot() {
 	}
 }
 
-// crowdedRSEs returns the RSEs where Config.Parallel jobs have lent their slots. No others begin there.
+// crowdedRSEs returns the RSEs at which Config.Parallel jobs are stalled and have given up their slots. No further
+// jobs start at these RSEs.
 func (q *queue) crowdedRSEs() []string {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -13,7 +13,8 @@ import (
 const (
 	// slowestMove is the assumed minimum speed of a storage that cannot rename, in bytes per second.
 	slowestMove = 5 << 20
-	// movePasses is how often a file is read or written if its storage cannot rename.
+	// movePasses is the number of times that a file's content is read or written in a move, if its storage cannot
+	// rename.
 	movePasses = 4
 )
 

@@ -21,9 +21,10 @@ type Config struct {
 	Client *client.Client
 	// Copy makes copies, and Delete deletes obsolete replicas.
 	Copy, Delete bool
-	// Restore moves files back from the trash. Copy, Delete and Quarantined include that.
+	// Restore moves files back from the trash. Each of Copy, Delete and Quarantined implies Restore.
 	Restore bool
-	// KeepTrash lets a mover that deletes replicas purge no entry of the trash, so that a person can still restore each.
+	// KeepTrash prevents a mover that deletes replicas from purging the trash, so that a person can still restore
+	// every file.
 	KeepTrash bool
 	// RSEExpression selects the RSEs that the mover writes to and deletes from, "" for all.
 	RSEExpression string
@@ -31,10 +32,11 @@ type Config struct {
 	Quarantined time.Duration
 	// Scrub is the time in which the mover reads each file at its RSEs in full, to find damaged ones; 0 for never.
 	Scrub time.Duration
-	// OtherWork is set if the caller has work of its own, so that the mover may have none.
+	// OtherWork allows a configuration without any job for the mover, for a caller that has work of its own.
 	OtherWork bool
-	// OtherWorkDone, if set, is called with Once when the mover has nothing left to do. It waits for that work, and
-	// reports whether the work has declared replicas bad. The mover then repairs them before it ends.
+	// OtherWorkDone, if set, is called in a run with Once when the mover has nothing left to do. It must wait for
+	// the caller's own work, and report whether that work has declared replicas bad. If so, the mover repairs them
+	// before it ends.
 	OtherWorkDone func() bool
 	// Greedy also deletes replicas that may stay as a cache while there is space.
 	Greedy bool
@@ -42,7 +44,7 @@ type Config struct {
 	Parallel int
 	// Lease is the duration of a job's lease. The default is 10 minutes. The lease is renewed while a copy runs.
 	Lease time.Duration
-	// Idle is the pause after which a mover without jobs asks again: 10 s.
+	// Idle is the pause after which a mover without jobs asks for jobs again. The default is 10 s.
 	Idle time.Duration
 	// Stall is the time limit for a copy without progress, and for a deletion. The default is 2 minutes.
 	Stall time.Duration
@@ -50,8 +52,8 @@ type Config struct {
 	Once bool
 	// NoThirdParty copies all files through this mover, and never directly between storages.
 	NoThirdParty bool
-	// Folders are those that file:// may use. It can reach nothing else on this host. One that is missing is left out
-	// until it is there.
+	// Folders are the only local folders that the mover may access through file:// PFNs. The mover skips a missing
+	// folder until it appears.
 	Folders []string
 	// FolderRSEs selects the RSEs whose files are in Folders, "" for all. It tells sites apart that use the same paths.
 	FolderRSEs string
@@ -60,20 +62,23 @@ type Config struct {
 	// CheckMD5 compares a known MD5 during each copy, besides the Adler-32, which a small edit can keep. It takes several
 	// times as much processor time.
 	CheckMD5 bool
-	// Resumable is for a command that a person runs again after a kill: see storage.Content.Resumable.
+	// Resumable makes each copy use a temporary name that a later run can find and clean up. It is for commands
+	// that a person runs again after a kill. See storage.Content.Resumable.
 	Resumable bool
-	// Hosts are the servers of storage that the mover may use, or domains such as .example.org; all if it is empty.
+	// Hosts are the storage servers that the mover may use, or domains such as .example.org. If it is empty, all
+	// servers are allowed.
 	Hosts []string
 	// Web configures HTTP access to storage. Its client should have no timeout, because of Stall.
 	Web storage.WebAccess
-	// HTTP and Token, a bearer token for all storage, are the spellings of 0.1.0. They apply if Web lacks them.
+	// HTTP and Token, a bearer token for all storage, are kept for callers of release 0.1.0. Each applies only if
+	// Web lacks the corresponding field.
 	HTTP  *http.Client
 	Token string
-	// Logger takes failures as warnings, and what was done at level debug; nil is slog.Default().
+	// Logger receives failures as warnings, and finished jobs at level debug. The default is slog.Default().
 	Logger *slog.Logger
 }
 
-// ErrConfig is a configuration that cannot work.
+// ErrConfig is wrapped by the errors that New returns for an invalid configuration.
 var ErrConfig = errors.New("mover")
 
 // Progress counts the work that a mover has done so far.
@@ -81,7 +86,7 @@ type Progress struct {
 	Copied, Deleted, Failed int64
 	// Direct is the number of copies that went directly from one storage to the other.
 	Direct int64
-	// Bytes were read from sources, also for copies that still run or have failed.
+	// Bytes is the number of bytes read from sources, including for copies that still run or have failed.
 	Bytes int64
 	// Damaged is the number of replicas declared bad because their files were read and found damaged.
 	Damaged int64
@@ -90,7 +95,8 @@ type Progress struct {
 	Hanging int64
 }
 
-// Mover is made by New. Run may be called once.
+// Mover copies, deletes and verifies stored files for a catalogue. Create it with New. Run may be called only
+// once.
 type Mover struct {
 	*worker
 	copier   *copier
@@ -137,13 +143,14 @@ type TrashProgress struct {
 	Abandoned int64 `json:"abandoned"`
 }
 
-// TrashProgress may be called while Run runs.
+// TrashProgress returns the mover's trash operations so far. It may be called while Run runs.
 func (m *Mover) TrashProgress() TrashProgress {
 	return TrashProgress{m.deleter.trashed.Load(), m.deleter.restored.Load(), m.deleter.purged.Load(), m.deleter.abandoned.Load()}
 }
 
-// Run works until the context ends, or with Once until nothing is left to do. It gives back unfinished jobs, and
-// returns an error if the catalogue refuses to lease any, or with Once if a folder is missing or away.
+// Run works until the context ends or, with Once, until nothing is left to do. It returns unfinished jobs to the
+// catalogue. It fails if the catalogue refuses to lease jobs. With Once, it also fails if a folder is missing or a
+// storage lacks its marker file.
 func (m *Mover) Run(ctx context.Context) error {
 	defer m.replicas.Close()
 	ctx, stop := context.WithCancel(ctx)
@@ -197,8 +204,8 @@ func (m *Mover) runAllWork(outer context.Context, stop func()) error {
 	return group.Wait()
 }
 
-// repairOnce ends a run with Config.Once. It makes the copies that became necessary or possible during the run,
-// because replicas were declared bad or vouched for.
+// repairOnce ends a run with Config.Once. It makes the copies that became necessary during the run because
+// replicas were declared bad, or possible because the mover has verified replicas of untrusted accounts.
 func (m *Mover) repairOnce(ctx context.Context) error {
 	declared := m.cfg.OtherWorkDone != nil && m.cfg.OtherWorkDone()
 	if !m.cfg.Copy || ctx.Err() != nil || !declared && m.scrubber.declared.Load() == 0 && m.found.vouched.Load() == 0 {

@@ -19,7 +19,7 @@ import (
 // stored file. It is safe for concurrent use.
 type scrubber struct {
 	*worker
-	// name tells this mover from others that scrub the same RSEs.
+	// name is a random id that distinguishes this mover from others that scrub the same RSEs.
 	name string
 	// suspects are the sources of copies that have sent wrong content, or none.
 	suspects chan client.Job
@@ -36,8 +36,8 @@ type scrubber struct {
 	declared atomic.Int64
 }
 
-// A scrub reads the files of an RSE in the order of their names, and begins again at the end. So it reads the files
-// first that it has not read for the longest time, and its only state is a cursor.
+// A scrub reads the files of an RSE in the order of their names, and starts over after the last one. So it always
+// reads the least recently read file next, and its only state is a cursor.
 
 const (
 	// scrubInterval is the interval at which the mover reads files to find damaged ones.
@@ -50,8 +50,8 @@ const (
 	// longestBreak is the maximum backlog of a scrub that a mover works off after downtime. If files are due less
 	// often, their interval is the maximum.
 	longestBreak = 24 * time.Hour
-	// scrubClaim is the time for which other movers do not scrub an RSE after one mover has begun there. It is longer
-	// than most turns take.
+	// scrubClaim is the time for which a mover reserves the scrub of an RSE, so that other movers skip it. It is
+	// longer than most calls of scrubRSE take.
 	scrubClaim = time.Hour
 	// scrubSection is the section of the configuration that has a scrubCursor for each RSE. Cursors are not
 	// attributes, because a change of an RSE makes every node read all RSEs again.
@@ -84,13 +84,13 @@ func (scr *scrubber) scrubRepeatedly(ctx context.Context) error {
 	return err
 }
 
-// scrubs are the RSEs at which files are being read.
+// scrubs tracks the RSEs that this mover is scrubbing now, and their goroutines.
 type scrubs struct {
 	rses sync.Map
 	work sync.WaitGroup
 }
 
-// scrubEachRSE starts a turn of the scrub at each RSE whose last turn has ended. The turns run concurrently, so
+// scrubEachRSE starts scrubRSE for each RSE at which the previous call has ended. The calls run concurrently, so
 // that a slow storage does not delay the others.
 func (scr *scrubber) scrubEachRSE(ctx context.Context, reading *scrubs) error {
 	scr.refreshFolders(ctx) // opens those that have come back
@@ -124,8 +124,8 @@ func (scr *scrubber) scrubEachRSE(ctx context.Context, reading *scrubs) error {
 // errElsewhere is the error for an RSE that this mover cannot reach.
 var errElsewhere = errors.New("not within reach of this mover")
 
-// scrubRSE reads as many files at an RSE as are due, unless another mover does so. It ends earlier if that takes too long, or at
-// the last file.
+// scrubRSE reads the files at an RSE that are due, unless another mover is scrubbing the RSE. It stops early after
+// the RSE's last file or, without Config.Once, after scrubInterval.
 func (scr *scrubber) scrubRSE(ctx context.Context, rse string) error {
 	began := time.Now()
 	place := scrubCursor{Read: began.Add(-scrubInterval)}
@@ -160,8 +160,8 @@ func (scr *scrubber) scrubRSE(ctx context.Context, rse string) error {
 	return errors.Join(err, scr.cfg.Client.SetOption(ctx, scrubSection, rse, place))
 }
 
-// scrubDue reads the files that have become due since a cursor, and advances the cursor. each is the time per
-// file. Before the first file, it claims the RSE.
+// scrubDue reads the files that have become due since the cursor place, and advances the cursor. One file becomes
+// due per interval each. Before the first file, scrubDue reserves the RSE for this mover.
 func (scr *scrubber) scrubDue(ctx context.Context, run *scrubRun, place *scrubCursor, began time.Time, each time.Duration) error {
 	rse := run.verified.rse
 	for ctx.Err() == nil && (scr.cfg.Once || time.Since(began) < scrubInterval) {
@@ -231,7 +231,7 @@ func (scr *scrubber) scrubPage(ctx context.Context, rse, after string, size int)
 	return files, next, err
 }
 
-// scrubRun is one turn of a scrub at an RSE.
+// scrubRun holds the state of one call of scrubRSE.
 type scrubRun struct {
 	verified verifiedBatch
 	claims   map[client.DIDName]bool

@@ -20,7 +20,7 @@ const (
 	apartFor = time.Hour
 )
 
-// isShared reports whether the file of a replica is that of another one, which stays.
+// isShared reports whether the stored file to delete also belongs to another replica, and so must stay.
 func (del *deleter) isShared(ctx context.Context, d *deletion) (bool, error) {
 	with, err := del.findSharer(ctx, d)
 	if err != nil {
@@ -43,8 +43,9 @@ func (del *deleter) isShared(ctx context.Context, d *deletion) (bool, error) {
 	return with != "", nil
 }
 
-// findSharer names another DID's replica that has the file of a deletion, or any replica that has it through a
-// link or a mount. It returns "" if there is none.
+// findSharer returns a description of another replica that is stored in the file to delete, or "" if there is
+// none. That is a replica of another DID at the same path, or any replica that reaches the file through a link or
+// a mount.
 func (del *deleter) findSharer(ctx context.Context, d *deletion) (string, error) {
 	switch {
 	case inTrash(d.pfn):
@@ -61,8 +62,9 @@ func (del *deleter) findSharer(ctx context.Context, d *deletion) (string, error)
 	return other.String(), nil
 }
 
-// compareWith returns storage.ErrShared if a replica is the same file as another one. Markers cannot tell: of two RSEs
-// with one storage, at most one has a marker. A pair of RSEs that does not respond is left alone for a while.
+// compareWith returns storage.ErrShared if the replica to delete and the replica other are the same stored file.
+// Marker files cannot show this: if two RSEs share a storage, at most one of them has a marker. A pair of RSEs
+// that does not respond is not probed again for a while.
 func (del *deleter) compareWith(ctx context.Context, d *deletion, other client.Source) error {
 	files, pair := del.findFiles(other.PFNs), d.RSE+" "+other.RSE
 	local := storage.InFolder(d.file) && storage.InFolder(files...)
@@ -105,7 +107,8 @@ func (del *deleter) checkLinked(ctx context.Context, d *deletion, other client.S
 	}, append([]storage.Replica{d.file}, files...)...)
 }
 
-// probeShared returns storage.ErrShared if a file is one of the others by any address.
+// probeShared returns storage.ErrShared if file and one of others are the same stored file, even under different
+// addresses.
 func (w *worker) probeShared(ctx context.Context, file storage.Replica, others []storage.Replica) error {
 	if len(others) == 0 {
 		return nil

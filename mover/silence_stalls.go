@@ -12,10 +12,11 @@ import (
 )
 
 const (
-	// manyStalls is the number of different files that must stall in a row at a storage that still responds,
-	// before it counts as silent.
+	// manyStalls is the number of different files that must stall in a row before the mover avoids a storage that
+	// still responds to other requests.
 	manyStalls = 3
-	// responseTimeout is the maximum time that a storage may take to show that only one file has stalled.
+	// responseTimeout is the time limit of the request that tests whether a storage still responds after one file
+	// has stalled.
 	responseTimeout = 15 * time.Second
 )
 
@@ -25,7 +26,8 @@ type stalledFiles struct {
 	names map[string][]string
 }
 
-// noteStall remembers whether a job has stalled, and reports whether manyStalls files have.
+// noteStall records whether a job has stalled, and reports whether manyStalls different files have now stalled in
+// a row at its RSE.
 func (s *stalledFiles) noteStall(job *client.Job, stalled bool) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -43,8 +45,8 @@ func (s *stalledFiles) noteStall(job *client.Job, stalled bool) bool {
 	return len(s.names[job.RSE]) == manyStalls
 }
 
-// noteFileResult is silences.noteResult for work on one file. If a single file stalls and its storage still
-// responds, the mover does not avoid the RSE.
+// noteFileResult records the result of work on one file in s, so that the mover avoids an RSE that times out. If
+// only a single file stalls and its storage still responds, the mover does not avoid the RSE.
 func (w *worker) noteFileResult(ctx context.Context, s *silences, job *client.Job, file storage.Replica, err error) {
 	stalled := errors.Is(err, errStalled)
 	if many := s.stalled.noteStall(job, stalled); stalled && !many {

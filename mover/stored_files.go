@@ -70,7 +70,7 @@ func (w *worker) listPage(ctx context.Context, rse, after string, size int) (fil
 }
 
 // listPageNames returns the names of the available files in one page of an RSE's replicas. It reads linearizably,
-// because a node that is behind might know none.
+// because a lagging node might list no files.
 func (w *worker) listPageNames(ctx context.Context, rse, after string, size int) (names []client.DIDName, next string, err error) {
 	list, err := w.cfg.Client.Reading(client.Reads{Level: client.Linearizable}).DumpReplicaPage(ctx, rse, after, size)
 	if err != nil {

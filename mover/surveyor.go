@@ -22,7 +22,8 @@ import (
 const (
 	// surveyInterval is the interval at which the mover looks for the markers of its storages.
 	surveyInterval = time.Minute
-	// witnesses is the number of replicas that the mover looks for before it gives a storage a marker.
+	// witnesses is the number of an RSE's replicas that the mover looks for on a storage, to confirm that it is
+	// the right storage before writing a marker file there.
 	witnesses = 10
 	// recentSighting is the time for which deletions rely on a marker that was seen on a server. One more request for
 	// each file would slow down evictions.
@@ -35,13 +36,13 @@ type surveyor struct {
 
 	mu    sync.Mutex
 	known map[string]*knownStorage
-	// away has the cause for each storage that is away.
+	// away has, by RSE, the error for each storage that lacks its marker file, as an unmounted disk does.
 	away map[string]error
 	// unmarkable are the storages that have not accepted a marker lately.
 	unmarkable silences
 }
 
-// knownStorage is a storage whose first PFN is the root that the mover uses.
+// knownStorage is a storage that the mover can reach. PFNs[0] is the root through which the mover accesses it.
 type knownStorage struct {
 	client.MarkedStorage
 	// seen is the time at which the mover last saw the marker, in nanoseconds since the epoch.
@@ -57,7 +58,8 @@ func (sv *surveyor) findStorage(rse string) *knownStorage {
 	return sv.known[rse]
 }
 
-// noteAway remembers why a storage is away, or nil if it is not. It reports whether that is a change.
+// noteAway records the error for a storage that lacks its marker file, or clears it if away is nil. It reports
+// whether the state has changed.
 func (sv *surveyor) noteAway(rse string, away error) bool {
 	sv.mu.Lock()
 	defer sv.mu.Unlock()
@@ -68,14 +70,14 @@ func (sv *surveyor) noteAway(rse string, away error) bool {
 	return changed
 }
 
-// awayRSEs returns the RSEs at which the mover takes no jobs, up to mostExcluded.
+// awayRSEs returns up to mostExcluded RSEs whose storage lacks its marker file. The mover takes no jobs there.
 func (sv *surveyor) awayRSEs() []string {
 	sv.mu.Lock()
 	defer sv.mu.Unlock()
 	return slices.Sorted(maps.Keys(sv.away))[:min(len(sv.away), mostExcluded)]
 }
 
-// watchMarkers surveys the storages until the context ends.
+// watchMarkers checks the marker files of the storages every surveyInterval, until the context ends.
 func (sv *surveyor) watchMarkers(ctx context.Context) {
 	for sleep(ctx, surveyInterval) {
 		if err := sv.surveyStorages(ctx); err != nil && ctx.Err() == nil {
@@ -84,7 +86,8 @@ func (sv *surveyor) watchMarkers(ctx context.Context) {
 	}
 }
 
-// learnMarkers makes the first survey. The mover takes no job before it knows the markers.
+// learnMarkers checks the marker files of the storages for the first time, and retries until the catalogue
+// responds. The mover takes no job before that.
 func (sv *surveyor) learnMarkers(ctx context.Context) error {
 	for {
 		err := sv.surveyStorages(ctx)
@@ -123,8 +126,8 @@ func (sv *surveyor) loadStorages(ctx context.Context) (map[string]*knownStorage,
 	return known, nil
 }
 
-// surveyStorages checks the markers of the mover's storages, and gives a marker to those of its own that have none.
-// It also looks for the markers of other RSEs if its purges need that.
+// surveyStorages checks the marker files of the mover's RSEs, and writes a marker for those that have none. A
+// mover that deletes also checks the markers of other RSEs when the catalogue needs that for purges.
 func (sv *surveyor) surveyStorages(ctx context.Context) error {
 	known, err := sv.loadStorages(ctx)
 	if err != nil || len(known) == 0 {
@@ -268,8 +271,9 @@ func (sv *surveyor) chooseMarkerID(ctx context.Context, s *knownStorage) (string
 	return element.ID, err
 }
 
-// findWitnesses returns an error unless a storage has most of its RSE's first files itself. Behind a redirector, a
-// marker would lie on one of several servers, and the loss of that server would stop the work at all others.
+// findWitnesses returns an error unless a storage has most of its RSE's first files, and is not a redirector.
+// Behind a redirector, the marker would be on only one of several servers, and the loss of that server would stop
+// the work at all others.
 func (sv *surveyor) findWitnesses(ctx context.Context, s *knownStorage) error {
 	files, _, err := sv.listPage(ctx, s.RSE, "", witnesses)
 	if err != nil {
@@ -296,7 +300,7 @@ func (sv *surveyor) findWitnesses(ctx context.Context, s *knownStorage) error {
 	return fmt.Errorf("the storage has only %d of the RSE's first %d files", found, len(files))
 }
 
-// awayError returns an error if one of the RSEs at which the mover should have worked is away.
+// awayError returns an error if the storage of one of the mover's RSEs lacks its marker file.
 func (sv *surveyor) awayError(ctx context.Context) error {
 	away := sv.awayRSEs()
 	if len(away) == 0 {

@@ -11,7 +11,8 @@ import (
 
 // links resolves symbolic links on this host, and remembers folders. It serves one batch of jobs.
 type links struct {
-	// roots are the prefixes of RSEs, each with its folder, which is nil if it is missing.
+	// roots are the prefixes of the RSEs, each with the file info of its folder, which is nil if the folder is
+	// missing.
 	roots []prefixFolder
 	// folders has the real path of each folder, and paths the result of pathsOf.
 	folders, paths sync.Map
@@ -60,7 +61,7 @@ func (l *links) resolveFolder(name string) string {
 	return resolved
 }
 
-// resolveParent returns the real path of a name, which may be a link itself.
+// resolveParent resolves the symbolic links in the folders of a path, but not in its last component.
 func (l *links) resolveParent(name string) string {
 	if name == "/" {
 		return name

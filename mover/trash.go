@@ -20,7 +20,8 @@ const (
 	trashOff = "off"
 )
 
-// trashRequest names a file that is to go to the trash: by its job, or by its path in quarantine.
+// trashRequest asks the catalogue for a trash entry. It identifies the file by its job, or a quarantined file by
+// its path.
 type trashRequest struct {
 	client.Job
 	Repair bool   `json:"repair,omitempty"`
@@ -43,7 +44,8 @@ type trashEntry struct {
 	TrashPath      string `json:"trash_path"`
 	DeclaredBad    bool   `json:"declared_bad"`
 	UnchangedSince int64  `json:"unchanged_since"`
-	// MayStay is set if the catalogue accepts the report that the file is unmoved.
+	// MayStay is set if the catalogue allows the file to stay at its path, should the storage be unable to move
+	// it.
 	MayStay bool `json:"may_stay"`
 }
 
@@ -52,7 +54,7 @@ func (e *trashEntry) newReport(there bool) trashReport {
 	return trashReport{ID: e.ID, Lease: e.Lease, Outcome: client.JobDone, Missing: !there}
 }
 
-// trashReport says what became of the job of an entry.
+// trashReport tells the catalogue the outcome of the job for a trash entry.
 type trashReport struct {
 	ID      uint64 `json:"id"`
 	Lease   uint64 `json:"lease"`
@@ -64,8 +66,9 @@ type trashReport struct {
 	Unmoved bool `json:"unmoved,omitempty"`
 }
 
-// addTrash asks the catalogue for an entry before a file is moved to the trash, so that a crash leaves no unknown
-// file. One 404 may come from a proxy, so the node counts as old only if it has lacked another new route too.
+// addTrash asks the catalogue for a trash entry before a file is moved to the trash, so that a crash leaves no
+// unknown file. It returns an empty entry if the node's release has no trash. A single 404 may come from a proxy,
+// so addTrash concludes that only if r.oldNode is set too.
 func (del *deleter) addTrash(ctx context.Context, r trashRequest, info storage.Info) (entry trashEntry, err error) {
 	r.Bytes, r.MoverTime, r.Seconds, r.Mover = info.Size, time.Now().UnixMicro(), int(del.fixedLease().Seconds()), del.describeAbilities(ctx)
 	err = callTrashRoute(ctx, del.cfg.Client.WithKey(uuid.NewString()), "trash/add", r, &entry)
@@ -82,7 +85,8 @@ func (del *deleter) addTrash(ctx context.Context, r trashRequest, info storage.I
 // attempt fills the trash.
 const halfMovedPause = 24 * time.Hour
 
-// trashFile moves the file at a PFN to the place of its entry, and calls confirm if the file has arrived there.
+// trashFile moves the file at a PFN to the trash path of its entry, and calls confirm if the file has arrived
+// there.
 func (del *deleter) trashFile(ctx context.Context, entry trashEntry, file storage.Stored, pfn string, info storage.Info, confirm func()) error {
 	_, err := del.moveToTrash(ctx, entry, file, pfn, info)
 	switch {
@@ -101,7 +105,8 @@ func (del *deleter) trashFile(ctx context.Context, entry trashEntry, file storag
 	return nil
 }
 
-// errUnmoved is the error for a file whose entry stays although its storage cannot move it. Otherwise a full disk could not be freed.
+// errUnmoved is the error for a file that its storage cannot move to the trash. The file keeps its trash entry and
+// is purged at its original path later. Otherwise a full disk could not be freed.
 var errUnmoved = errors.New("the storage cannot move the file to the trash")
 
 // moveToTrash moves a file to the path of its entry, and returns the moved file. If the file has surely not

@@ -26,14 +26,15 @@ const (
 type trashJob struct {
 	client.TrashEntry
 	Lease uint64 `json:"lease"`
-	// PFNs are those of the file's own place, in the order of TrashPFNs.
+	// PFNs are the PFNs of the file's original path, in the order of TrashPFNs.
 	PFNs []string `json:"pfns"`
 	// missing is set if the file of a new entry has never reached the trash.
 	missing bool
 }
 
-// trashWork does the jobs of the trash. In its queue, the lease of a client.Job is a serial number: one lease has
-// several entries, and an entry may be leased again before its last job has ended.
+// trashWork runs the jobs of the trash. In its queue, client.Job.Lease holds a serial number instead of the
+// catalogue's lease number, which would not be unique: one lease has several entries, and an entry may be leased
+// again before its last job has ended.
 type trashWork struct {
 	*deleter
 	jobs   sync.Map // by serial number
@@ -92,7 +93,8 @@ func (w *trashWork) leaseJobs(ctx context.Context, limit int, except []string) (
 	return tasks, false, err
 }
 
-// logAlarms logs the alarms of the mover's own RSEs, each once in a while. If it cannot tell which these are, it logs all.
+// logAlarms logs the catalogue's alarms about lack of space at the mover's RSEs, at most once per RSE and
+// alarmInterval. If it cannot resolve which RSEs are the mover's, it logs all alarms.
 func (w *trashWork) logAlarms(ctx context.Context, alarms []client.TrashUsage) {
 	alarms = slices.DeleteFunc(alarms, func(usage client.TrashUsage) bool { return time.Since(w.alarms[usage.RSE]) <= alarmInterval })
 	if len(alarms) == 0 {
@@ -206,7 +208,8 @@ func (w *trashWork) moveBack(ctx context.Context, f *trashedFile) error {
 	return err
 }
 
-// purgeEntry destroys the file of an entry, unless it has become a replica or a person's file.
+// purgeEntry destroys the file of a trash entry, unless the file has been registered or written to since its
+// deletion.
 func (w *trashWork) purgeEntry(ctx context.Context, f *trashedFile) error {
 	if !f.isUnmoved() && !inTrash(f.pfn) {
 		return fmt.Errorf("not purged: %s is not in a trash", f.pfn)

@@ -40,7 +40,8 @@ func (b *verifiedBatch) isDue() bool {
 	return len(b.files) >= verifiedAtOnce || len(b.files) > 0 && time.Since(b.since) >= verifiedDelay
 }
 
-// reportVerified tells the catalogue of a batch, and empties it. It returns how many files count as verified now.
+// reportVerified reports a batch of verified replicas to the catalogue, and empties the batch. It returns how many
+// of them the catalogue has accepted.
 func (scr *scrubber) reportVerified(ctx context.Context, b *verifiedBatch) (verified int, err error) {
 	files := b.files
 	if b.files = nil; len(files) == 0 {

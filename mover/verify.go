@@ -29,15 +29,16 @@ const (
 	Changed    Result = "changed"
 	Missing    Result = "missing"
 	Unreadable Result = "unreadable"
-	// Away is a copy on a storage that lacks its marker.
+	// Away means that the copy's storage lacks its marker file, as an unmounted disk does.
 	Away Result = "away"
 )
 
 // Verification says what Verify reads, and takes its results.
 type Verification struct {
-	// Files are listed with their versions. Verify reads the copy at each key of their RSEs.
+	// Files are the files to verify, listed with the versions of their replicas. Verify reads the copy at each RSE
+	// in a file's map RSEs.
 	Files iter.Seq2[client.Replicas, error]
-	// Records reports whether the catalogue is to learn the results at an RSE.
+	// Records reports whether the results at an RSE are to be recorded in the catalogue.
 	Records func(rse string) bool
 	// Found gets the result of each copy, and the cause unless it is Right. Several goroutines call it.
 	Found func(file client.DIDName, rse string, result Result, cause error)
@@ -116,7 +117,8 @@ func (v *verifier) verifyAll(ctx context.Context, copies <-chan storedFile) erro
 	return errors.Join(v.reportBatches(ctx, true), ctx.Err())
 }
 
-// reportBatches reports the batches that are due, or all.
+// reportBatches reports to the catalogue the batches of verified replicas that are due, or all batches if all is
+// set.
 func (v *verifier) reportBatches(ctx context.Context, all bool) error {
 	for _, batch := range v.batches {
 		if all || batch.isDue() {
@@ -182,7 +184,8 @@ func (v *verifier) readCopy(ctx context.Context, f *storedFile, replica storage.
 	return v.readChecksums(ctx, replica, &f.DeletionJob)
 }
 
-// explainMismatch tells an edit from damage, and lets the catalogue doubt the copy, so that no deletion relies on it.
+// explainMismatch returns the Result for a copy that is missing or differs from the catalogue, and distinguishes
+// an edit from damage. It reports a damaged or missing copy as suspicious, so that no deletion relies on it.
 func (v *verifier) explainMismatch(ctx context.Context, f *storedFile, replica storage.Replica, wrong error) (Result, error) {
 	if s := v.markers.findStorage(f.RSE); s != nil && s.Marker != "" {
 		if _, err := v.markers.checkMarker(ctx, s, ""); err != nil { // the disk may have gone during the run
@@ -203,8 +206,8 @@ func (v *verifier) explainMismatch(ctx context.Context, f *storedFile, replica s
 	return result, errors.New(how)
 }
 
-// reportFinding makes a replica suspect, unless the catalogue has the same finding already. It ignores a failure,
-// because the user gets the finding in any case.
+// reportFinding declares a replica suspicious, unless the catalogue has the same finding already. It ignores a
+// failure, because the user gets the finding in any case.
 func (v *verifier) reportFinding(ctx context.Context, f *storedFile, how string) {
 	if !v.Records(f.RSE) {
 		return

@@ -39,13 +39,14 @@ func (scr *scrubber) listOpenReports(ctx context.Context) (open []client.Declara
 	return slices.DeleteFunc(open, func(d client.Declaration) bool { return d.Verdict == "" }), err // an older node lists all reports
 }
 
-// isSuspicion reports whether a report comes from no reading of the whole file.
+// isSuspicion reports whether a declaration is only a suspicion, such as a failed download, and not the result of
+// checking the stored file.
 func isSuspicion(d client.Declaration) bool {
 	isFinding := d.Reason != nil && (command.IsFindingReason(*d.Reason) || strings.HasPrefix(*d.Reason, command.ReasonOnlyCopy))
 	return !isFinding && d.Verdict != client.VerdictChanged
 }
 
-// watchFindings declares the findings of Verify bad until the context ends, or only once with Config.Once.
+// watchFindings calls declareFindings at intervals until the context ends, or once with Config.Once.
 func (scr *scrubber) watchFindings(ctx context.Context) {
 	for {
 		if err := scr.declareFindings(ctx); err != nil && ctx.Err() == nil {
@@ -57,7 +58,8 @@ func (scr *scrubber) watchFindings(ctx context.Context) {
 	}
 }
 
-// declareFindings declares the findings of Verify bad, except in catalogued folders.
+// declareFindings rechecks the copies that Verify has found damaged or missing, and declares the confirmed ones
+// bad. It skips folders that were catalogued in place.
 func (scr *scrubber) declareFindings(ctx context.Context) error {
 	open, err := scr.listOpenReports(ctx)
 	found := map[string][]client.DIDName{}
@@ -109,8 +111,9 @@ func (scr *scrubber) declareAt(ctx context.Context, rse string, names []client.D
 	return errors.Join(err, v.reportBatches(ctx, true))
 }
 
-// checkWorking returns an error if a file may look damaged or missing only because its whole storage fails. It accepts
-// the marker as proof, or without a marker an intact file, or the folder of a missing file.
+// checkWorking returns an error if a file may look damaged or missing only because its whole storage fails. A
+// storage counts as working if it has a marker file. Without a marker, it must return another file intact, or have
+// the folder of the missing file.
 func (scr *scrubber) checkWorking(ctx context.Context, f *storedFile, result Result) error {
 	if s := scr.markers.findStorage(f.RSE); s != nil && s.Marker != "" {
 		return nil // verify has checked the marker after the reading

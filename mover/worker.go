@@ -21,9 +21,9 @@ type worker struct {
 	found   findings
 	// failed counts the jobs that have failed, and hanging those that wait for a disk after they were given up.
 	failed, hanging atomic.Int64
-	// hangs is storage.Hangs.
+	// hangs reports whether the disk of one of the files hangs. It is storage.Hangs, except in tests.
 	hangs func(files ...storage.Replica) bool
-	// overdue is closed some time after the mover was stopped: see limitStopTime.
+	// overdue is closed stopTime after the mover was stopped. awaitWork then abandons all work that still runs.
 	overdue chan struct{}
 }
 
@@ -60,8 +60,9 @@ func (w *worker) describeFile(ctx context.Context, file storage.Replica) (storag
 	return info, nil
 }
 
-// describeOwnFile is describeFile for a file that is to be changed. The error is storage.ErrShared if the disk
-// ignores case, and takes the name for that of another file.
+// describeOwnFile returns the size, the modification time and the checksums of a file that the mover is about to
+// change. It returns storage.ErrShared if the file system ignores case, and the name matches a file that is
+// spelled differently.
 func (w *worker) describeOwnFile(ctx context.Context, file storage.Replica) (storage.Info, error) {
 	info, err := w.describeFile(ctx, file)
 	if err != nil || !storage.InFolder(file) {

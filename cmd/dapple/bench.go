@@ -26,7 +26,7 @@ type benchCmd struct {
 	JSON     bool          `name:"json" help:"Print the report as JSON."`
 }
 
-// Run measures and prints the report. Requests that failed are a failure of the command.
+// Run runs the benchmark and prints its report. It returns an error if any request failed.
 func (b *benchCmd) Run(ctx context.Context, s *cli.Streams) error {
 	login, err := b.Login.buildConfig(s)
 	if err != nil {

@@ -289,8 +289,7 @@ func (k *checkCmd) writeLists(
 	return summary, errors.Join(lost.Close(), dark.Close())
 }
 
-// actOnFindings declares the lost files bad and quarantines the dark files, as far as the flags ask
-// for it.
+// actOnFindings declares the lost files bad and quarantines the dark files, if the flags ask for these actions.
 func (k *checkCmd) actOnFindings(ctx context.Context, s *cli.Streams, c *client.Client, exists storage.Exists, result *checkResult) error {
 	var lost, dark error
 	if k.DeclareLost {
@@ -302,7 +301,7 @@ func (k *checkCmd) actOnFindings(ctx context.Context, s *cli.Streams, c *client.
 	return errors.Join(lost, dark)
 }
 
-// adviceLimit is the advice printed when a limit is exceeded.
+// adviceLimit begins the advice that is printed if a check finds more lost or dark files than a flag allows.
 const adviceLimit = "make sure that the listing is complete and of this RSE before you raise"
 
 func (k *checkCmd) declareLost(ctx context.Context, s *cli.Streams, c *client.Client, exists storage.Exists, result *checkResult) error {
@@ -313,8 +312,8 @@ func (k *checkCmd) declareLost(ctx context.Context, s *cli.Streams, c *client.Cl
 	if err != nil {
 		return err
 	}
-	// This prefix tells movers that the file went missing and no user discarded it, in case it reappears
-	// in a folder catalogued in place.
+	// The prefix command.ReasonMissing tells movers that the file went missing, and that no user has discarded it.
+	// That matters if the file reappears in a folder that was catalogued in place.
 	reason := k.Reason
 	if attributes["in_place"] == true && !strings.HasPrefix(reason, command.ReasonMissing) {
 		reason = command.ReasonMissing + ": " + reason
@@ -354,7 +353,7 @@ func readDumpFile(name string, do func(from io.Reader) error) error {
 	return do(from)
 }
 
-// unconfirmedLosses collects unlisted files whose loss the storage did not confirm.
+// unconfirmedLosses collects the files that a listing lacks, but that the storage has not confirmed as lost.
 type unconfirmedLosses struct {
 	warn    func(format string, args ...any)
 	unknown int

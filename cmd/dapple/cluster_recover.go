@@ -14,8 +14,8 @@ import (
 	"github.com/dapple-catalogue/dapple/node"
 )
 
-// clusterRecoverCmd recovers a cluster from one node if a majority of the nodes is lost permanently, or
-// the log of a single server is damaged.
+// clusterRecoverCmd recovers a cluster from one node's data. It is for a cluster that has permanently lost a
+// majority of its nodes, and for a one-node cluster whose Raft log is damaged.
 type clusterRecoverCmd struct {
 	cli.Result `embed:""`
 	DataDir    string `required:"" help:"Data folder of the node that is left. The node must be stopped."`

@@ -33,8 +33,8 @@ func (d *devCmd) chooseAddresses() error {
 	return nil
 }
 
-// listenAnywhere listens for all nodes before the first of them starts: a port that was only chosen
-// could be taken before the node listens.
+// listenAnywhere opens listeners on free ports for all nodes, before the first node starts. If it only chose the
+// port numbers, another process could take a port before its node listens.
 func (d *devCmd) listenAnywhere() error {
 	for i := range d.Nodes {
 		clients, err := net.Listen("tcp", "127.0.0.1:0")

@@ -30,7 +30,8 @@ func addMetadata(ctx context.Context, api *client.Client, from io.Reader, to io.
 	out := bufio.NewWriter(to)
 	var batch [][]byte
 	seen := map[client.DIDName]bool{}
-	// A node serves few long reads at a time, so the dump must end before the first request for metadata.
+	// A node serves only a few long reads at a time, so spool the whole dump before the first request for
+	// metadata.
 	for line, err := range spool.All(linesOf(from)) {
 		if err != nil {
 			return err

@@ -22,10 +22,10 @@ const rootPasswordVariable = "DAPPLE_ROOT_PASSWORD"
 // token has no flag.
 const joinTokenVariable = "DAPPLE_JOIN_TOKEN"
 
-// Kubernetes gives every container the addresses of the services of its namespace:
-// DAPPLE_SERVICE_HOST, DAPPLE_SERVICE_PORT, DAPPLE_SERVICE_PORT_<NAME>, DAPPLE_PORT and
-// DAPPLE_PORT_<NUMBER>_<PROTOCOL> with three more for a service named dapple, and the same with
-// DAPPLE_<REST> for a service named dapple-<rest>.
+// These patterns match the variables that Kubernetes sets in every container for each service of its namespace. A
+// service named dapple gets DAPPLE_SERVICE_HOST, DAPPLE_SERVICE_PORT, DAPPLE_SERVICE_PORT_<NAME>, DAPPLE_PORT, and
+// DAPPLE_PORT_<NUMBER>_<PROTOCOL> with three suffixed variants. A service named dapple-<rest> gets the same
+// variables with the prefix DAPPLE_<REST>.
 var (
 	serviceVariable = regexp.MustCompile(`^DAPPLE(_[A-Z0-9_]+)?_(SERVICE_HOST|SERVICE_PORT(_[A-Z0-9_]+)?|PORT_[0-9]+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?)$`)
 	servicePort     = regexp.MustCompile(`^DAPPLE(_[A-Z0-9_]+)?_PORT=(tcp|udp|sctp)://`)

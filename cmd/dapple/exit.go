@@ -104,7 +104,8 @@ const adviceRejoin = `If the other nodes of the cluster are ready, move DATA_DIR
 With a cluster key or certificates, it may need a join token (dapple join-token); its log says so.
 If no majority of nodes is ready, empty no folder: a copy on another node may be damaged too.`
 
-// These replace adviceRejoin if the node is the only voter, or if the folder no longer says whether it is.
+// These texts replace adviceRejoin if the node is the only voter, or if its data folder no longer shows the
+// voters.
 const (
 	adviceRecover = `Do not empty DATA_DIR: it has the only copy of the catalogue.
 Run 'dapple cluster recover --data-dir DATA_DIR'. It changes nothing, and says how many writes a recovery would lose.
@@ -117,8 +118,8 @@ const adviceDiverged = `The cluster went on without entries that this node has, 
 Nothing was changed in DATA_DIR: it may have the only copy of these entries. Keep it, and do not start it with the other nodes again.
 If the other nodes are ready, move DATA_DIR aside and start this node again: it rejoins with an empty folder, if need be with a join token. Then register again what is missing there.`
 
-// exitRows lists the causes for which a node refuses to start or stops. The first row whose cause
-// is in the error's chain applies, so put a cause before those that it may come with.
+// exitRows lists the causes for which a node refuses to start or stops. The first row whose cause is in the
+// error's chain applies. If one error can wrap several causes, list the cause that should win first.
 var exitRows = [...]exitRow{
 	{halt.ErrDiskFull, exitDiskFull, `Nothing is damaged. Make room on the file system of DATA_DIR and start the node again.
 Do not empty the folder: it may have the only copy of the data.`},
@@ -156,8 +157,7 @@ func (row exitRow) adviceFor(dataDir string) string {
 	return first + adviceRecover
 }
 
-// withExitCode returns an error of a node with the exit code and the advice of its cause, if it has
-// one.
+// withExitCode adds to a node's error the exit code and the advice that exitRows has for its cause, if any.
 func withExitCode(err error, dataDir string) error {
 	for _, row := range exitRows {
 		if errors.Is(err, row.cause) {

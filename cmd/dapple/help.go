@@ -77,7 +77,7 @@ func examplesOf(command *kong.Node) (lines []string) {
 // maxExamples is the maximum number of examples in the help of a command group.
 const maxExamples = 5
 
-// hideLogin hides the flags of nodes and logins, and returns their names.
+// hideLogin hides a command's flags that select the nodes and the login, and returns the names of these flags.
 func hideLogin(command *kong.Node) (names []string) {
 	for _, flag := range command.Flags {
 		if flag.Group != nil && flag.Group.Key == loginGroup {

@@ -42,7 +42,7 @@ type importCmd struct {
 // shownRefusals is the maximum number of refusals printed; the rest are only counted.
 const shownRefusals = 100
 
-// Run imports and prints a summary. Items that were refused are a failure of the command.
+// Run imports the input and prints a summary. It returns an error if any item was refused.
 func (i *importCmd) Run(ctx context.Context, s *cli.Streams) error {
 	dataset, err := parseDatasetFlag(i.Dataset)
 	if err != nil {

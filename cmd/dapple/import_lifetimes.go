@@ -12,7 +12,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/text/units"
 )
 
-// confirmLifetimes returns a function that prints which files will be deleted and when, and asks on a terminal.
+// confirmLifetimes returns a function that prints which files the imported lifetimes will delete and when. On a
+// terminal, the function asks the user to confirm.
 func (i *importCmd) confirmLifetimes(s *cli.Streams, warn func(string)) func(context.Context, []importer.Expiry) error {
 	var (
 		asking  sync.Mutex

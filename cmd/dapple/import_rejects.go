@@ -8,8 +8,8 @@ import (
 	"github.com/dapple-catalogue/dapple/importer"
 )
 
-// rejectsFile is the file of --rejects. Each item is written at once, so that a resumed import
-// never lacks one.
+// rejectsFile is the file of --rejects, which lists the refused items. Writes are not buffered, so the file lacks
+// no item when an interrupted import resumes.
 type rejectsFile struct {
 	file *os.File // nil for none
 	err  error    // the error of a failed write

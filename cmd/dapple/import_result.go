@@ -16,13 +16,13 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 )
 
-// shownFiles is the number of files that --dry-run shows; it reads them all.
+// shownFiles is the number of files that --dry-run prints. The dry run still parses the whole input.
 const shownFiles = 10
 
 // importResult is the result of an import or of a dry run, as JSON.
 type importResult struct {
 	DryRun bool `json:"dry_run"`
-	// Offline is set for a dry run that has not compared the catalogue.
+	// Offline is set if a dry run has only parsed the input, and has not compared it with the catalogue.
 	Offline         bool    `json:"offline,omitempty"`
 	Lines           int64   `json:"lines"`
 	Files           int64   `json:"files"`
@@ -66,8 +66,8 @@ func (r *importResult) addRefusal(one importer.Refusal) {
 	}
 }
 
-// runDry does a dry run and compares the input with the catalogue. If offline is an error, such as
-// a missing login, or the cluster is unreachable, it only parses the input.
+// runDry does a dry run, which compares the input with the catalogue. It only parses the input if the cluster is
+// unreachable, or if offline is not nil. offline says why there is no client, such as a missing login.
 func (r *importResult) runDry(ctx context.Context, cfg importer.Config, sources []importer.Source, offline error) (importer.Summary, error) {
 	keep := func(f importer.File) {
 		if len(r.shown) < shownFiles {

@@ -164,7 +164,8 @@ func replaceAliases(parser *kong.Kong, args []string) []string {
 	return args
 }
 
-// selectsByOwner reports whether a command has --owner, and was given --account. People mix them up.
+// selectsByOwner reports whether the user gave --account to a command that also has --owner. Users confuse the two
+// flags.
 func selectsByOwner(parsed *kong.Context) bool {
 	owner, account := false, false
 	for _, flag := range parsed.Flags() {
@@ -196,9 +197,8 @@ func commandOf(err error) string {
 	return "dapple"
 }
 
-// newParser returns the parser of the command line. Each flag has an environment variable and a key
-// of the configuration file; the help shows only the first variable of a flag, further ones are
-// spellings of earlier versions.
+// newParser returns the parser of the command line. Each flag has an environment variable and a key in the
+// configuration file. The help shows only a flag's first variable; the others are names from earlier versions.
 func newParser(c *commandLine, options ...kong.Option) (*kong.Kong, error) {
 	return kong.New(c, append([]kong.Option{
 		kong.Name("dapple"),

@@ -22,8 +22,8 @@ import (
 	"github.com/dapple-catalogue/dapple/storagecheck"
 )
 
-// filesPerSlot is the number of descriptors per unit of --parallel: two for a copy, one each for a
-// deletion and a quarantined file, and as many again for stalled jobs that have given up their slot.
+// filesPerSlot is the number of file descriptors that a mover needs per unit of --parallel. A copy needs two, and
+// a deletion and a quarantined file one each. The sum is doubled, because new jobs start alongside stalled ones.
 const filesPerSlot = 8
 
 // moverCmd copies and deletes files for a catalogue.

@@ -111,9 +111,8 @@ func (t *taskQueue) runTask(ctx context.Context, name string, do func()) {
 	<-turn.Done()
 }
 
-// wait waits for all tasks and reports whether they finished. It gives up when the grace period end has
-// passed after ctx is done or longest has elapsed, because a context cannot interrupt a system call on a
-// hung disk.
+// wait waits for all tasks, and reports whether they finished. Once ctx is done or the time longest has elapsed,
+// it waits only for the grace period end, because a context cannot interrupt a system call on a hung disk.
 func (t *taskQueue) wait(ctx context.Context, longest, end time.Duration) bool {
 	ended := make(chan struct{})
 	go func() {

@@ -39,7 +39,8 @@ type notifyCmd struct {
 	SMTPAccess targetAccess `embed:"" prefix:"smtp-" set:"secret=the password of --smtp-user at the mail server"`
 }
 
-// targetAccess holds the credentials and certificates for a target. Each target sets ${secret}.
+// targetAccess holds the flags with the credentials and certificates of a notification target. Each target sets
+// the variable ${secret} in their help text.
 type targetAccess struct {
 	User         string `help:"User name to log in with."`
 	PasswordFile string `help:"File with ${secret}." placeholder:"FILE"`

@@ -17,8 +17,8 @@ import (
 	"github.com/dapple-catalogue/dapple/node"
 )
 
-// serveCmd is one node. Its settings are declared in node.Config: every flag is also an environment
-// variable (DAPPLE_NODE_ID for --node-id) and a key of the configuration file.
+// serveCmd runs one node. node.Config declares its settings. Every flag is also an environment variable
+// (DAPPLE_NODE_ID for --node-id) and a key in the configuration file.
 type serveCmd struct {
 	File        configFile `name:"config" help:"YAML file with settings, named like these flags." placeholder:"FILE" env:"DAPPLE_CONFIG"`
 	node.Config `embed:""`

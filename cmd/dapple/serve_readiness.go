@@ -14,7 +14,8 @@ import (
 const (
 	// readinessInterval is the pause between two checks of a starting node.
 	readinessInterval = 250 * time.Millisecond
-	// readinessTimeout bounds one check, so that a node that is catching up reports that too.
+	// readinessTimeout limits one readiness check, so that systemd gets a status even while the node is catching
+	// up.
 	readinessTimeout = 2 * time.Second
 )
 

@@ -20,7 +20,7 @@ type skipEntryCmd struct {
 	Digest     string `help:"Skip the entry if it has this digest. Without this flag, the command only shows the entry and its digest."`
 }
 
-// Run shows the entry, and skips it if its digest is given.
+// Run prints the log entry. If the operator has passed the entry's digest, Run also marks the entry to be skipped.
 func (c *skipEntryCmd) Run(s *cli.Streams) error {
 	s = c.Text(s)
 	e, err := node.ReadEntry(c.DataDir, c.Index)

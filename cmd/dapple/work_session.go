@@ -7,8 +7,8 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// workSession is the Session of long-running commands. For compatibility with earlier releases, it accepts
-// --target, and a login by user name defaults to the account root.
+// workSession holds the login flags (cli.Session) of long-running commands. For compatibility with earlier
+// releases, it accepts --target, and a login by user name defaults to the account root.
 type workSession struct {
 	cli.Session `embed:""`
 	Target      []string `help:"Same as --url." placeholder:"URL"`

@@ -64,8 +64,8 @@ type Load struct {
 	// Rate is the number of requests that all clients together start per second. If it is 0, each client
 	// sends its next request when it has the previous response.
 	Rate float64
-	// Lateness is the maximum delay before a fixed-rate request starts. Later requests are never sent, so
-	// that latency reflects the server and not a local queue. 0 is no bound.
+	// Lateness is the maximum delay with which a fixed-rate request may start. A request that would start later is
+	// dropped, so that latency reflects the server and not a local queue. 0 means no limit.
 	Lateness time.Duration
 	// Progress, if set, is called periodically with the completed fraction of a stage, from 0 to 1.
 	Progress func(stage string, part float64)

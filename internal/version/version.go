@@ -28,7 +28,7 @@ func String() string {
 	return number(recorded(settings), stamped, strings.TrimSpace(archived))
 }
 
-// recorded returns the commit that Go has recorded.
+// recorded returns the commit that the Go toolchain has recorded in the binary.
 func recorded(settings []debug.BuildSetting) string {
 	var revision, dirty string
 	for _, s := range settings {
@@ -45,7 +45,7 @@ func recorded(settings []debug.BuildSetting) string {
 	return revision + dirty
 }
 
-// number returns Number with the first of the commits that is known.
+// number returns Number, followed by the first of the commits that is known.
 func number(commits ...string) string {
 	for _, commit := range commits {
 		revision, dirty, changed := strings.Cut(commit, ".")

@@ -20,16 +20,16 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// longestLease is the longest lease of a mover, in microseconds. A mover may still be at work, so its lease
-// is only shortened to that.
+// longestLease is the maximum duration of a mover's lease, in microseconds. A rewind shortens leases only to this
+// duration, because their movers may still be working.
 const longestLease = int64(24 * time.Hour / time.Microsecond)
 
-// sweepKey has the progress of the search through stuck rules. Records deletes it, so that the next event
-// starts a new search.
+// sweepKey is the key that stores the progress of the periodic search through stuck rules. Records deletes the
+// key, so that the next event starts a new search.
 var sweepKey = kv.SystemKey("stuck-sweep")
 
-// Records reads the records in from, and writes those with times after now to tx, corrected. now is in
-// microseconds. It calls next after each record, and stops at its error.
+// Records reads all records in from. It corrects those that have times after now, and writes them to tx. now is in
+// microseconds. Records calls next after each record, and stops if next returns an error.
 func Records(from kv.View, tx kv.Writer, now int64, next func() error) error {
 	r := rewinder{tx, now}
 	tx.Delete(sweepKey)
@@ -95,7 +95,7 @@ func capTimes(most int64, times ...*int64) (changed bool) {
 	return changed
 }
 
-// capTimeAt limits the time that a record has at an offset.
+// capTimeAt lowers the varint time at an offset of a record to most, if it is later.
 func (r rewinder) capTimeAt(key, value []byte, offset int, most int64) error {
 	t, n := binary.Varint(value[min(offset, len(value)):])
 	if n <= 0 {
@@ -231,7 +231,8 @@ func (r rewinder) rewindRunningCopies(key, value []byte) error {
 	return err
 }
 
-// rewindSamples corrects a history, which must stay in the order of time when new samples follow.
+// rewindSamples corrects the times in an RSE's history of samples, which must stay in time order when new samples
+// are appended.
 func (r rewinder) rewindSamples(key, value []byte) error {
 	all, err := rse.ParseSamples(value)
 	changed := false
@@ -244,7 +245,8 @@ func (r rewinder) rewindSamples(key, value []byte) error {
 	return err
 }
 
-// rewindTraffic drops the hours and weeks of a link that lie in the future. New copies would be counted there.
+// rewindTraffic drops the hourly and weekly traffic counters of a link between RSEs that lie in the future.
+// Otherwise new copies would be added to those counters.
 func (r rewinder) rewindTraffic(key, value []byte) error {
 	t, err := transfer.ParseTraffic(key, value)
 	if err != nil {

@@ -5,7 +5,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
-// rewindTrashEntry corrects when a file went to the trash. That purges no file early: the mover's clock must agree.
+// rewindTrashEntry corrects the time at which a file went to the trash. The file is not purged earlier as a
+// result, because a purge also requires that the mover's clock shows the entry as expired.
 func (r rewinder) rewindTrashEntry(key, value []byte) error {
 	id, _, err := kv.ParseNumber(key[1:])
 	if err != nil {

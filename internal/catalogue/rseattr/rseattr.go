@@ -101,7 +101,8 @@ var attributes = map[string]string{
 	"supported_checksums":         "movers compute Adler-32 and MD5 themselves",
 }
 
-// protocolAttributes is the same as attributes for the extended attributes of a protocol.
+// protocolAttributes has the extended attributes of a protocol that Rucio reads. The value says why an attribute
+// has no effect in Dapple, and is "" if it has one.
 var protocolAttributes = map[string]string{
 	"space_token": "movers send no space token",
 	"tfc":         "PFNs do not follow its rules; set the protocol's prefix and lfn2pfn_algorithm",
@@ -111,8 +112,8 @@ var protocolAttributes = map[string]string{
 	"web_service_path": "",
 }
 
-// options is the same as attributes for Rucio's configuration. A key is SECTION/OPTION, or SECTION/*
-// for the other options of a section.
+// options has the options of Rucio's configuration. A key is SECTION/OPTION, or SECTION/* for the other options of
+// a section. The value says why an option has no effect in Dapple, and is "" if it has one.
 var options = map[string]string{
 	"clientcachemap/*": noCacheMap,
 	"conveyor/*":       "movers make the copies, and have flags of their own",
@@ -151,13 +152,15 @@ func NoEffect(key string) (why string, ignored bool) {
 	return why, why != ""
 }
 
-// ProtocolNoEffect is NoEffect for a key in the extended attributes of a protocol.
+// ProtocolNoEffect reports whether an extended attribute of a protocol has an effect in Rucio but none in Dapple,
+// and says why.
 func ProtocolNoEffect(key string) (why string, ignored bool) {
 	why = protocolAttributes[key]
 	return why, why != ""
 }
 
-// OptionNoEffect is NoEffect for an option of Rucio's configuration.
+// OptionNoEffect reports whether an option of Rucio's configuration has an effect in Rucio but none in Dapple, and
+// says why.
 func OptionNoEffect(section, option string) (why string, ignored bool) {
 	why, known := options[section+"/"+option]
 	if !known {
@@ -172,7 +175,7 @@ func OptionNoEffect(section, option string) (why string, ignored bool) {
 // Notes returns a sentence for each of the attributes that has no effect, in the order of the keys.
 func Notes[V any](all map[string]V) []string { return describeIgnored(all, "attribute", NoEffect) }
 
-// ProtocolNotes is Notes for the extended attributes of a protocol.
+// ProtocolNotes returns a sentence for each of a protocol's extended attributes that has no effect in Dapple.
 func ProtocolNotes[V any](all map[string]V) []string {
 	return describeIgnored(all, "extended attribute", ProtocolNoEffect)
 }

@@ -13,7 +13,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// minRun is the number of new entries for which it pays to read and write a run.
+// minRun is the minimum number of new entries that are packed into a run, a record of many entries. For fewer,
+// single keys are cheaper than reading and rewriting the run.
 const minRun = 16
 
 // rseBytes is the length of the RSE's number at the start of an entry.
@@ -49,7 +50,8 @@ func (b *Batch) Write(tx kv.Writer) error {
 	return addEntries(tx, b.added)
 }
 
-// addEntries adds sorted entries. It searches for a run at most once for minRun entries, so random names stay cheap.
+// addEntries adds sorted entries to the index. It looks up a run at most once per minRun entries, so that
+// scattered names stay cheap.
 func addEntries(tx kv.Writer, entries []string) error {
 	for len(entries) > 0 {
 		var r run

@@ -9,11 +9,13 @@ import (
 
 const (
 	runFormat = 1
-	// runBytes is the size at which a run ends. It bounds what the removal of one replica writes.
+	// runBytes is the size at which a run, a record of packed index entries, is split. It bounds the bytes that
+	// the removal of one replica rewrites.
 	runBytes = 512
 )
 
-// run is a record of kv.TableRSERun. end is its key without the table. The zero value has no entries.
+// run is a record of kv.TableRSERun, which packs adjacent index entries. end is its key without the table byte.
+// The zero value has no entries.
 type run struct {
 	end    string
 	record []byte
@@ -36,8 +38,9 @@ func putRuns(tx kv.Writer, entries []string, end string) {
 	}
 }
 
-// appendEntry appends how many bytes an entry shares with the start and the end of the previous one, and then
-// its other bytes. It packs them if they are hexadecimal digits, as in the names that contain a hash.
+// appendEntry appends the encoding of an entry to b: the lengths of the prefix and the suffix that it shares with
+// the previous entry, and then its remaining bytes. It packs those bytes if they are hexadecimal digits, as in
+// names that contain a hash.
 func appendEntry(b []byte, previous, entry string) []byte {
 	most, head, tail := min(len(previous), len(entry)), 0, 0
 	for head < most && entry[head] == previous[head] {

@@ -39,7 +39,7 @@ func Source(rses []uint32) kv.Source {
 // refs is a sorted list of references, as kv.AppendRef writes them.
 type refs = iter.Seq2[string, error]
 
-// listTable lists the files of an RSE in one of the two tables, from a reference on.
+// listTable lists the files of an RSE in kv.TableRSEFile or kv.TableRSERun, starting at the reference from.
 func listTable(v kv.View, table byte, rse uint32, from []byte) refs {
 	return kv.Rows(func(yield func(string) bool) error {
 		prefix := kv.IDKey(table, rse)
@@ -84,7 +84,7 @@ func mergeLists(lists []refs) refs {
 	})
 }
 
-// Entries returns the entries in a record of one of the two tables.
+// Entries returns the index entries in a record of kv.TableRSEFile or kv.TableRSERun.
 func Entries(key, value []byte) ([]string, error) {
 	if key[0] == kv.TableRSEFile {
 		return []string{string(key[1:])}, nil

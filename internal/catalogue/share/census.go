@@ -15,24 +15,25 @@ const (
 	// maxRead is the maximum number of collections and rules of other accounts that one census reads. maxSteps limits
 	// its visits to collections that it has already read. A census that reaches one of these is incomplete.
 	maxRead, maxSteps = 100_000, 2_000_000
-	// maxFiles is the maximum number of files that a census visits below the given DIDs. Of collections, it
-	// visits half a share.
+	// maxFiles is the maximum number of files that a census visits below the given DIDs. For collections, the
+	// maximum is half of the limit CollectionsAbove.
 	maxFiles = 2000
 	day      = 24 * 3600 * second
-	// stepsPerRecord is the number of steps that take as long as reading a record.
+	// stepsPerRecord is the number of in-memory steps through the DID graph that take as long as reading one
+	// record.
 	stepsPerRecord = 16
 )
 
-// Census checks that one account stays within RulesAbove and CollectionsAbove. It counts only the rules
-// and collections of that account, so others cannot use up its share. Use one Census per command, after
-// all of the command's changes.
+// Census checks that one account stays within the limits RulesAbove and CollectionsAbove. It counts only the rules
+// and collections of that account, so other accounts cannot use up its allowance. Use one Census per command,
+// after all of the command's changes.
 type Census struct {
 	tx                         changes.Tx
 	holder                     *account.Account
 	rulesOn                    RuleCounter
 	mostRules, mostCollections int
-	// usedScopes are those to which the command attaches, ownedScopes caches ownsScope, and workScopes are those in
-	// which the census has met a collection of the account.
+	// usedScopes are the scopes of the collections to which the command attaches DIDs. ownedScopes caches
+	// ownsScope. workScopes are the scopes in which the census has found a collection of the account.
 	usedScopes, ownedScopes, workScopes map[uint32]bool
 
 	ahead         did.Ancestors // knows which of the named DIDs have only one parent
@@ -45,8 +46,8 @@ type Census struct {
 	below         map[command.DIDType]int // how many more children of containers and of datasets it may visit
 }
 
-// RuleCounter returns how many rules an account has on a DID itself, and how many other rules it has read. It stops
-// after mostOthers of these.
+// RuleCounter returns how many rules an account has directly on a DID, and how many rules of other accounts it has
+// read. It stops after mostOthers rules of other accounts.
 type RuleCounter func(ref kv.Ref, account uint32, mostOthers int) (own, others int, err error)
 
 // node is a DID with its parents.
@@ -61,7 +62,7 @@ type node struct {
 	round   int // the last round of countAbove that reached this node
 }
 
-// NewCensus returns a census for an account, or nil if shares do not limit that account.
+// NewCensus returns a Census for an account, or nil if the account is exempt from the limits: see Applies.
 func NewCensus(v changes.Tx, name string, rulesOn RuleCounter) (*Census, error) {
 	if limited, err := Applies(v, name); err != nil || !limited {
 		return nil, err
@@ -83,8 +84,8 @@ func NewCensus(v changes.Tx, name string, rulesOn RuleCounter) (*Census, error) 
 // UseScope notes, before Check, that the command has attached something to a collection of a scope.
 func (c *Census) UseScope(scope uint32) { c.usedScopes[scope] = true }
 
-// Check returns CodeTooManyItems if the account has more than its share above one of the DIDs, or above a
-// DID below them. now is the time of the log.
+// Check returns CodeTooManyItems if the account has too many rules or collections above one of the DIDs in refs,
+// or above one of their descendants. now is the log time.
 func (c *Census) Check(refs []kv.Ref, now int64) error {
 	if err := c.lookAhead(refs); err != nil {
 		return err
@@ -119,7 +120,8 @@ func (c *Census) Check(refs []kv.Ref, now int64) error {
 	return c.allowUnchecked(CollectionsAbove, c.mostCollections, all.collections, now)
 }
 
-// lookAhead saves a scan for the parents of each DID of a bulk request.
+// lookAhead finds out in one scan which DIDs of a bulk request have several parents. That avoids a separate scan
+// for the parents of each DID.
 func (c *Census) lookAhead(refs []kv.Ref) error {
 	if len(refs) < 2 {
 		return nil
@@ -131,9 +133,9 @@ func (c *Census) lookAhead(refs []kv.Ref) error {
 	return c.ahead.LookAhead(children)
 }
 
-// checkDescendants checks the DIDs, unless pass says that they are within the share, and all DIDs below them. It
-// reports whether it has reached every collection. Files need no complete check, because locking a file is
-// limited too.
+// checkDescendants checks the account's limits for all descendants of refs. It checks refs too, unless pass says
+// that they are known to be within the limits. It reports whether it has reached every collection. It need not
+// reach every file, because a separate limit applies when a rule locks a file.
 func (c *Census) checkDescendants(refs []kv.Ref, pass bool) (complete bool, err error) {
 	complete = true
 	for i, named := 0, len(refs); i < len(refs); i++ {
@@ -171,9 +173,9 @@ func (c *Census) checkDescendants(refs []kv.Ref, pass bool) (complete bool, err 
 	return complete, nil
 }
 
-// allowUnchecked charges n rules or collections that the account may have put above collections that the
-// census did not reach. It refuses more than one share of these per day. The stored value is the log time
-// at which the earlier charges have expired.
+// allowUnchecked rate-limits the rules or collections that the account may have put above collections that the
+// census did not reach. It charges n of them, and returns an error if the account exceeds most per day. The stored
+// value is the log time at which all earlier charges have expired.
 func (c *Census) allowUnchecked(l Limit, most, n int, now int64) error {
 	if n == 0 {
 		return nil
@@ -197,7 +199,7 @@ func (c *Census) allowUnchecked(l Limit, most, n int, now int64) error {
 // tally counts an account's rules and collections on and above some DIDs.
 type tally struct{ rules, collections int }
 
-// checkTally returns the refusal for a tally that is beyond a share, or nil.
+// checkTally returns an error if a tally exceeds the limit on rules or on collections.
 func (c *Census) checkTally(t tally, ref kv.Ref) error {
 	switch {
 	case t.rules > c.mostRules:
@@ -209,8 +211,8 @@ func (c *Census) checkTally(t tally, ref kv.Ref) error {
 	}
 }
 
-// countAbove counts the account's rules and collections on and above the given DIDs, each once. It stops as
-// soon as a share is exceeded.
+// countAbove counts the account's rules and collections on and above the given DIDs, each once. It stops as soon
+// as a count exceeds its limit.
 func (c *Census) countAbove(from ...*node) (t tally, err error) {
 	c.round++
 	c.reached = c.reached[:0]
@@ -244,8 +246,9 @@ func (c *Census) countAbove(from ...*node) (t tally, err error) {
 	return t, kv.Spend(c.tx, (c.steps-before)/stepsPerRecord)
 }
 
-// ownAttachments returns how often the collections of the last count are attached to those of the account. Each command
-// that climbs from a DID reads all of these, so two of them count like a collection.
+// ownAttachments counts the attachments from the collections that countAbove last reached to parents of the
+// account. Every command that walks up from a DID reads all of these attachments, so two of them count as one
+// collection.
 func (c *Census) ownAttachments() (n int) {
 	for _, child := range c.reached {
 		for _, parent := range child.parents {
@@ -257,7 +260,7 @@ func (c *Census) ownAttachments() (n int) {
 	return n
 }
 
-// TooManyRules returns the refusal of RulesAbove.
+// TooManyRules returns the error for an account that would exceed the limit RulesAbove at a DID.
 func TooManyRules(holder string, ref kv.Ref, most int) error {
 	return RulesAbove.Refuse(most, fmt.Sprintf("account %s would have too many rules on and above %s", holder, ref.Name))
 }
@@ -295,8 +298,9 @@ func (c *Census) loadNode(n *node) error {
 	return c.loadParents(n, d)
 }
 
-// countsForAccount reports whether a DID counts for the account. The DIDs of others in its scope count too, because it can fill
-// them. They count only if the command uses that scope, because an account can get a scope without its consent.
+// countsForAccount reports whether a DID counts towards the account's limit. Besides its own DIDs, those of other
+// accounts in its scopes count, because it can attach to them. They count only if the command uses that scope,
+// because an account can be given a scope without its consent.
 func (c *Census) countsForAccount(ref kv.Ref, d *did.DID) (bool, error) {
 	if d.Account == c.holder.ID {
 		return true, nil

@@ -6,10 +6,10 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// Any account can put collections and rules above another account's DIDs. A census skips most of these
-// foreign records, which would otherwise slow down the owner's writes and leave the census incomplete. As
-// a result, it misses the account's own rules and collections above a skipped collection. These stay
-// within the share for each such collection.
+// Any account can put collections and rules above another account's DIDs. A census skips most of these foreign
+// records, which would otherwise slow down the owner's writes and leave the census incomplete. As a result, it
+// misses the account's own rules and collections above a skipped collection. Those are still limited separately
+// for each such collection.
 const (
 	// maxForeign is how many rules of other accounts, and collections in their scopes, one census reads.
 	maxForeign = 1000
@@ -28,8 +28,9 @@ func (c *Census) loadRules(n *node) error {
 	return err
 }
 
-// loadParents finds the parents of a DID. They are stored in the order of their scopes, so it can skip a whole scope.
-// Most DIDs have few parents in one scope, so it passes over the first ones without a seek.
+// loadParents finds the parents of a DID. Parents are stored in the order of their scopes, so it can seek past a
+// whole scope that the census skips. Most DIDs have few parents per scope, so it seeks only after seekCost of
+// them.
 func (c *Census) loadParents(n *node, d *did.DID) error {
 	if len(d.Home) > 0 {
 		home, err := kv.ParseRef(d.Home)

@@ -2,22 +2,24 @@ package share
 
 import "github.com/dapple-catalogue/dapple/catalogue/kv"
 
-// Lone names the account that has a debt and has issued the last command of any account, since kv.Level11. It is
-// empty if there is none. That account has delayed no other, so it need not pay. Lone is a copy of a stored record.
+// Lone names the account that has exceeded its Work rate while no other account has issued a command since. It is
+// empty if there is none, and below kv.Level11. Such an account has delayed no other account, so it is not
+// throttled. Lone is an in-memory copy of a stored record.
 type Lone string
 
 var loneKey = kv.SystemKey("lone-writer")
 
-// LoadLone reads the lone account of a state.
+// LoadLone reads the stored value of Lone.
 func LoadLone(v kv.View) (Lone, error) {
 	name, _, err := v.Get(loneKey)
 	return Lone(name), err
 }
 
-// Is reports whether an issuer is the lone account.
+// Is reports whether l names the account issuer.
 func (l *Lone) Is(issuer string) bool { return issuer != "" && issuer == string(*l) }
 
-// NoteCommand records a command. owes is set if the command was admitted, and has left its issuer with a debt.
+// NoteCommand updates l and its stored record after a command of the account issuer. owes is set if the command
+// was admitted, and has left the account above its Work rate.
 func (l *Lone) NoteCommand(tx kv.Writer, issuer string, owes bool) {
 	switch {
 	case issuer == "" || l.Is(issuer):

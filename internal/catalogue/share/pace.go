@@ -6,17 +6,17 @@ import (
 )
 
 const (
-	// A command is slow if it takes slowApply. It causes a pause only if it also has heavyWork, because on a busy machine a
-	// small command can take as long.
+	// A command is slow if applying it takes at least slowApply. It pauses its account only if it also reads or
+	// writes at least heavyWork records, because on a busy machine a small command can take as long.
 	slowApply, heavyWork = 50 * time.Millisecond, 10_000
 	maxPause             = time.Second
-	// recheck is the pause of an account whose slow command is still running.
+	// recheck is the time after which an account may try again while its slow command is still being applied.
 	recheck = 10 * time.Millisecond
 )
 
-// Pace measures how long this node takes to apply the commands of each account. Debts count records, so on a slow or busy
-// node an account within its share could still occupy apply all the time. Pace is not part of the replicated state.
-// It is safe for concurrent use.
+// Pace measures how long this node takes to apply the commands of each account, and pauses accounts after slow
+// commands. The Work limit counts only records, so on a slow or busy node an account within that limit could still
+// occupy the state machine all the time. Pace is not part of the replicated state. It is safe for concurrent use.
 type Pace struct {
 	mu      sync.Mutex
 	running string // the issuer of the running command
@@ -25,7 +25,7 @@ type Pace struct {
 	until   map[string]time.Time
 }
 
-// Begin notes the start of a command of an account that has a share.
+// Begin records that the node starts to apply a command of an account to which the limits apply.
 func (p *Pace) Begin(account string, now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -13,10 +13,11 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// SettingPrefix is the prefix of the names of the settings.
+// SettingPrefix is the prefix of the names of the cluster settings that hold the per-account limits.
 const SettingPrefix = "share/"
 
-// Limit is one share. Its default is part of the effect of commands, and must not change.
+// Limit is one per-account limit, which a cluster setting can override. Its default affects the result of
+// replicated commands, and so must never change.
 type Limit struct {
 	name            string
 	standard, least int
@@ -51,7 +52,7 @@ const maxValue = 1_000_000_000
 // Setting returns the name of the cluster setting.
 func (l Limit) Setting() string { return SettingPrefix + l.name }
 
-// In returns the value of the limit in a state.
+// In returns the value of the limit in v: the cluster setting, or else the default.
 func (l Limit) In(v kv.View) (int, error) {
 	text, err := kv.GetSetting(v, l.Setting())
 	if err != nil || text == "" {
@@ -65,7 +66,8 @@ func (l Limit) Refuse(most int, cause string) error {
 	return command.Errorf(command.CodeTooManyItems, "%s: the limit is %d (cluster setting %s)", cause, most, l.Setting())
 }
 
-// Check refuses an unknown name after SettingPrefix, and a value that the limit cannot have.
+// Check validates the cluster setting SettingPrefix+name. It returns an error if no limit has that name, or if the
+// value is out of range.
 func Check(name, value string) error {
 	var known []string
 	for _, l := range [...]Limit{CollectionsAbove, FileTerabytes, PatternSize, RulesAbove, Subscriptions, UnlockedTerabytes, WaitingRules, Work} {

@@ -13,12 +13,13 @@ import (
 
 const (
 	second = 1_000_000 // microseconds
-	// freeWork is the work up to which a command does not count, so that small writes store nothing here.
+	// freeWork is the number of records that a command may read and write without being charged, so that small
+	// writes store no debt record.
 	freeWork = 100
-	// credit is the amount of work by which an account may run ahead of its share. Other accounts wait for
-	// that much of its work, and for one more command.
+	// credit is the time, in microseconds, by which an account may run ahead of its Work rate. Other accounts wait
+	// for at most that much of its work, and for one more command.
 	credit = second / 10
-	// maxDebt bounds how long an account waits after one command.
+	// maxDebt is the longest time that an account must wait after one command, in microseconds.
 	maxDebt = 30 * second
 
 	systemDebt = "debt/"
@@ -29,7 +30,7 @@ const (
 // is an in-memory copy of stored records, so that admitting a command reads nothing.
 type Debts map[string]int64
 
-// LoadDebts reads the debts of a state.
+// LoadDebts reads the stored Debts of all accounts.
 func LoadDebts(v kv.View) (Debts, error) {
 	debts, low := Debts{}, kv.SystemKey(systemDebt)
 	err := v.Scan(low, kv.PrefixEnd(low), func(key, value []byte) (bool, error) {
@@ -40,7 +41,7 @@ func LoadDebts(v kv.View) (Debts, error) {
 	return debts, err
 }
 
-// owedTime returns for how many microseconds an account has used its share in advance.
+// owedTime returns by how many microseconds the command's issuer is ahead of its Work rate.
 func (d Debts) owedTime(at kv.Stamp) int64 {
 	owed := d[at.Issuer] - at.Time
 	if owed < 0 || owed > maxDebt { // owed > maxDebt only after log time was set back
@@ -49,7 +50,8 @@ func (d Debts) owedTime(at kv.Stamp) int64 {
 	return owed
 }
 
-// Admit returns CodeOverloaded if the issuer has used more than its share. The command may be sent again.
+// Admit returns CodeOverloaded if the command's issuer has exceeded its Work rate. The client may retry the
+// command later.
 func (d Debts) Admit(v kv.View, at kv.Stamp) error {
 	if d.owedTime(at) <= credit {
 		return nil
@@ -63,13 +65,13 @@ func (d Debts) Admit(v kv.View, at kv.Stamp) error {
 	return refusal
 }
 
-// TooMuchWork returns the refusal of an account that has used its share, where Work is the given rate.
+// TooMuchWork returns the error for an account that has exceeded the limit Work, whose value is rate.
 func TooMuchWork(name string, rate int) *command.Error {
 	return command.Errorf(command.CodeOverloaded, "the writes of account %s cause too much work: the limit is %d records per second (cluster setting %s); try again later",
 		name, rate, Work.Setting())
 }
 
-// Forgive clears the debt of an account.
+// Forgive deletes an account's entry, so that its past commands no longer count against its Work rate.
 func (d Debts) Forgive(tx kv.Writer, name string) {
 	if _, owes := d[name]; owes {
 		delete(d, name)
@@ -77,13 +79,15 @@ func (d Debts) Forgive(tx kv.Writer, name string) {
 	}
 }
 
-// Wait returns how long an account must wait after a refusal by Admit, whose details are given. It is 0 if they do not say.
+// Wait returns how long an account must wait after an error from Admit. details are the Details of that error.
+// Wait returns 0 if they contain no time.
 func Wait(details []byte) time.Duration {
 	micros, _ := binary.Varint(details)
 	return time.Duration(min(max(micros, 0), maxDebt)) * time.Microsecond
 }
 
-// Charge counts the work of a command, which may have been refused. The cluster itself and admins have no limit.
+// Charge adds the records that a command has read and written to its issuer's debt, even if the command was
+// refused. The cluster's own commands and those of admins are not charged.
 func (d Debts) Charge(tx kv.Writer, at kv.Stamp, work int) error {
 	if work <= freeWork || at.Issuer == "" || at.Issuer == account.Root {
 		return nil
@@ -105,7 +109,8 @@ func (d Debts) Charge(tx kv.Writer, at kv.Stamp, work int) error {
 // the most items needs less.
 const UsualWork = 300_000
 
-// MostWork returns how many records one command of an account may read and write, or 0 if no share limits that.
+// MostWork returns how many records one command of an account may read and write, or 0 if the account is exempt
+// from the limit.
 func MostWork(v kv.View, name string) (int, error) {
 	if name == "" || name == account.Root {
 		return 0, nil
@@ -120,8 +125,9 @@ func MostWork(v kv.View, name string) (int, error) {
 // bytesPerWork is the number of bytes that a command may contain, and may write, for each record of MostWork.
 const bytesPerWork = 30
 
-// CheckBytes refuses a command that contains or writes too many bytes. most is the result of MostWork for its issuer.
-// explains is false where the message is part of the state below kv.Level11.
+// CheckBytes returns an error if a command contains or writes too many bytes. most is the result of MostWork for
+// its issuer. If explains is set, the message also says how the limit is derived. Below kv.Level11, the state
+// machine must pass false, because the message is part of the replicated state.
 func CheckBytes(size, most int, explains bool) error {
 	if most == 0 || (size-1)/bytesPerWork < most {
 		return nil
@@ -133,8 +139,8 @@ func CheckBytes(size, most int, explains bool) error {
 	return command.Errorf(command.CodeTooManyItems, "%v, which is %d bytes for each of the %d records that one write may cost", refusal, bytesPerWork, most)
 }
 
-// Applies reports whether shares limit an account. They limit no admin, and no account below kv.Level10. Since
-// kv.Level11, they also spare an account that has been given account.ActionVouch.
+// Applies reports whether the per-account limits apply to an account. They never apply to admins, and to no
+// account below kv.Level10. Since kv.Level11, an account that has been granted account.ActionVouch is exempt too.
 func Applies(v kv.View, name string) (bool, error) {
 	level, err := kv.FeatureLevel(v)
 	if err != nil || level < kv.Level10 || name == "" {
@@ -150,8 +156,8 @@ func Applies(v kv.View, name string) (bool, error) {
 // noAccount is a name that no account can have.
 const noAccount = "?"
 
-// isVoucher reports whether an account may vouch everywhere, or at an RSE where not every account may. Otherwise one RSE
-// that trusts all accounts would end the shares of the whole cluster.
+// isVoucher reports whether an account has the permission account.ActionVouch globally, or at an RSE that does not
+// grant it to all accounts. Otherwise one RSE that trusts all accounts would exempt them all from the limits.
 func isVoucher(v kv.View, name string) (bool, error) {
 	if may, err := account.May(v, name, account.ActionVouch, nil, ""); err != nil || may {
 		return may, err

@@ -75,7 +75,7 @@ func Find(v kv.View, questions []Question) error {
 	return f.scanOpaque()
 }
 
-// PFNs returns the PFNs of a path by all protocols of an RSE.
+// PFNs returns the PFN of a path for each protocol of an RSE.
 func PFNs(element *rse.RSE, path string) []string {
 	all := make([]string, len(element.Protocols))
 	for i := range element.Protocols {
@@ -84,8 +84,8 @@ func PFNs(element *rse.RSE, path string) []string {
 	return all
 }
 
-// Questions returns a question for each PFN. If a PFN belongs to the named RSE, its question has the PFNs of that
-// file by all protocols of the RSE. The name may be "".
+// Questions returns a Question for each PFN. If a PFN belongs to the RSE name, its Question also has the PFNs of
+// the same path under all protocols of that RSE. name may be "".
 func Questions(v kv.View, name string, pfns []string) ([]Question, error) {
 	element := &rse.RSE{}
 	if name != "" {
@@ -110,7 +110,8 @@ func Questions(v kv.View, name string, pfns []string) ([]Question, error) {
 	return all, nil
 }
 
-// WithSpellings adds to the PFNs of a file those of the replicas whose names spell its path with repeated slashes.
+// WithSpellings returns the PFNs of a file together with their other spellings. These are the PFNs of replicas
+// whose names lead to the same path, but contain repeated slashes.
 func WithSpellings(v kv.View, pfns []string) ([]string, error) {
 	q := []Question{{PFNs: pfns}}
 	err := Find(v, q)

@@ -18,8 +18,8 @@ var defaultPorts = map[string]string{
 	"http": "80", "dav": "80", "s3": "80", "https": "443", "davs": "443", "s3s": "443", "root": "1094", "roots": "1094",
 }
 
-// locationOf returns the location of a PFN. The scheme only selects the default port, because one port has one server.
-// As for movers, all that follows the address is the path.
+// locationOf returns the location of a PFN. The scheme only selects the default port, because a port belongs to
+// one server whatever the scheme. Everything after the host and port is the path, as it is for movers.
 func locationOf(pfn string) location {
 	scheme, rest, _ := strings.Cut(pfn, "://")
 	address, name, _ := strings.Cut(rest, "/")

@@ -31,7 +31,8 @@ func TakeSnapshot(v kv.View, ref kv.Ref, d *did.DID, i int) (s *Snapshot, err er
 	if s.Datasets, err = did.FirstParents(v, ref, d, kv.Ref{}, MaxDatasets); err != nil || len(s.Datasets) < MaxDatasets {
 		return s, err
 	}
-	// Anybody can attach a file. Such datasets must not crowd out those of the file's own scope.
+	// Any account can attach a file to its own datasets. Those must not crowd out the datasets in the file's own
+	// scope.
 	own, err := did.FirstParents(v, ref, d, kv.Ref{Scope: ref.Scope}, MaxDatasets)
 	isOwn := func(dataset kv.Ref) bool { return dataset.Scope == ref.Scope }
 	own = slices.DeleteFunc(own, func(dataset kv.Ref) bool { return !isOwn(dataset) })
@@ -91,9 +92,9 @@ func LoadSnapshot(v kv.View, id uint64) (*Snapshot, error) {
 // maxEntriesPerFile is the maximum number of entries that AddDataset examines.
 const maxEntriesPerFile = 100
 
-// AddDataset lets a file that is in the trash return to a dataset that is being restored. attached is the
-// log time at which the dataset got the file, which distinguishes it from other files that had the same
-// name. AddDataset returns the number of bytes of snapshots that it has read.
+// AddDataset adds a dataset that is being restored to the snapshots of a trashed file, so that restoring the file
+// attaches it again. attached is the log time at which the file was attached, which distinguishes it from other
+// files that had the same name. AddDataset returns the number of bytes of snapshots that it has read.
 func AddDataset(tx kv.Writer, file, dataset kv.Ref, attached int64) (read int, err error) {
 	var ids []uint64
 	looks := maxEntriesPerFile

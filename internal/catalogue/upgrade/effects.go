@@ -1,5 +1,5 @@
-// Package upgrade lists the stored settings that start to delete or declare something when the
-// feature level rises, or that stop having their effect.
+// Package upgrade lists the stored settings whose effect changes when the feature level rises: those that start to
+// delete data or declare replicas bad, and those that stop working.
 package upgrade
 
 import (
@@ -33,8 +33,9 @@ type Plan struct {
 	Effects []Effect `json:"effects"`
 }
 
-// Looks is the maximum number of records that one count reads. The counts of RSEs share it. A higher value
-// gives exact figures for larger catalogues, and delays the rise of the level for longer.
+// Looks is the maximum number of records that are read to count the files that an effect concerns. The counts for
+// all RSEs share this budget. A higher value gives exact figures for larger catalogues, and delays the rise of the
+// feature level for longer.
 const Looks = 200_000
 
 // survey holds the inputs of the functions that find effects.
@@ -60,8 +61,8 @@ var finders = []struct {
 	{kv.Level11, (*survey).checkLogTime},
 }
 
-// List returns the effects of a rise to a level, at a time in microseconds. Every setting is listed,
-// but each count reads about looks records at most.
+// List returns the effects of raising the feature level to the level to. now is in microseconds. Every setting is
+// listed, but each count of affected files stops after about looks records.
 func List(v kv.View, to uint64, now int64, looks int) (Plan, error) {
 	from, err := kv.FeatureLevel(v)
 	if err != nil {
@@ -84,8 +85,8 @@ func List(v kv.View, to uint64, now int64, looks int) (Plan, error) {
 	return plan, nil
 }
 
-// checkLogTime reports a log time that is over a minute ahead of the clock, as the alarm log_time_ahead does.
-// Earlier releases accept writes then.
+// checkLogTime returns an effect if the log time is over a minute ahead of the clock, the condition of the alarm
+// log_time_ahead. An upgraded leader then refuses writes, which earlier releases accept.
 func (s *survey) checkLogTime() ([]Effect, error) {
 	_, written, err := kv.Clock(s.v)
 	if err != nil || written-s.now <= time.Minute.Microseconds() {

@@ -14,7 +14,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// countExpiredDIDs counts the DIDs whose lifetime has passed. The first release only stored lifetimes.
+// countExpiredDIDs counts the DIDs whose lifetime has passed. The first release stores lifetimes but never deletes
+// expired DIDs.
 func (s *survey) countExpiredDIDs() ([]Effect, error) {
 	e := Effect{Setting: "lifetime", Action: "the leader removes DIDs whose lifetime has passed; the files in a removed collection stay"}
 	err := s.scanRecords(&e, []byte{kv.TableMetadata}, s.looks, func(key, value []byte) error {
@@ -111,8 +112,9 @@ func (s *survey) listWidenedSubscriptions() (found []Effect, err error) {
 	return found, nil
 }
 
-// countStrangerLocks counts the files that are kept only by rules of accounts that may not delete them. Unlike
-// newer locks, these locks do not borrow the replicas.
+// countStrangerLocks counts the files that are kept only by rules of accounts that may not delete them. These
+// files still lose their last copy when the rules end, which does not happen with locks that are created after the
+// upgrade.
 func (s *survey) countStrangerLocks() ([]Effect, error) {
 	e := Effect{Setting: "rules of other accounts", Action: "these files still lose their last copy when the rules end, " +
 		"although the accounts may not delete them; add a rule of the owner"}

@@ -26,7 +26,8 @@ type rseEffect struct {
 // listRSESettings lists the settings of RSEs, also those that affect no file yet.
 func (s *survey) listRSESettings() ([]Effect, error) { return s.effectsAtRSEs(s.settingsOf) }
 
-// listWeakenedSettings lists the settings of RSEs that have acted since kv.Level9, and achieve less with the trash.
+// listWeakenedSettings lists the settings of RSEs that delete replicas since kv.Level9, but will free space later
+// than before, because deleted files will go to the trash.
 func (s *survey) listWeakenedSettings() ([]Effect, error) {
 	if acted, err := kv.Reached(s.v, kv.Level9); err != nil || !acted {
 		return nil, err

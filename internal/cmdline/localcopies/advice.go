@@ -40,7 +40,7 @@ func folderFlags(folders []string) (flags string) {
 	return flags
 }
 
-// explainHalt says why a rule is suspended, stuck or not approved.
+// explainHalt returns an *Unfinished that says why a rule is suspended, stuck or not approved.
 func (w *waiter) explainHalt(ctx context.Context, r *client.Rule) error {
 	switch r.State {
 	case "WAITING_APPROVAL":
@@ -119,14 +119,15 @@ func (w *waiter) tellFailure(ctx context.Context, rule, rse string) {
 	}
 }
 
-// explainLost says that a file has no good copy from which to make the others.
+// explainLost returns an *Unfinished that says that a file has no good copy from which to make the others.
 func (w *waiter) explainLost(file client.DIDName) error {
 	return &Unfinished{fmt.Sprintf("%s, and %s has no good copy. Use dapple put to upload your original "+
 		"to an RSE that has no bad copy of the file, and then run:",
 		w.describeMissing(), filetree.Printable(file.Scope+":"+file.Name)), w.formatWaitCommand()}
 }
 
-// explainWaiting says why no mover makes the copies, and which command would.
+// explainWaiting returns an *Unfinished that says why no mover makes the missing copies, and which command would
+// make them.
 func (w *waiter) explainWaiting(ctx context.Context) error {
 	files, err := w.findWaitingFiles(ctx)
 	if err != nil {

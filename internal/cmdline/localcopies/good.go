@@ -10,8 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 )
 
-// checkGood returns an error unless each copy that the rules lock is good, and their datasets lack no file. The state OK
-// of a rule says only that the catalogue has its copies.
+// checkGood returns an error if a copy that the rules lock is not good (see client.Verdict), or if their datasets
+// have lost a file. The rule state OK says only that the catalogue lists all copies.
 func (w *waiter) checkGood(ctx context.Context) error {
 	for _, r := range w.rules {
 		did := client.DIDName{Scope: r.Scope, Name: r.Name}

@@ -27,9 +27,10 @@ type host struct {
 	named, usable []string
 	// away has the cause for each RSE whose folder is named but not usable.
 	away map[string]error
-	// own are the RSEs of the rules to which this command copies, and denied those where its account may not.
+	// own are the RSEs of the rules to which this command itself copies. denied are those where the catalogue has
+	// denied that to its account.
 	own, denied []string
-	// failed are the first files whose copies have failed in the last round.
+	// failed are the first files whose copies have failed in the last call of makeOwnCopies.
 	failed []client.DIDName
 }
 

@@ -25,26 +25,28 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// Config says how to wait. Client and Err are required.
+// Config configures Wait and Restore. Client and Err are required.
 type Config struct {
 	Client *client.Client
-	// Folders may be used besides those that the user has named before.
+	// Folders are local folders in which the command may read and write copies, in addition to those that the user
+	// has named before with dapple add or dapple rse add.
 	Folders []string
-	// Web and Hosts are for sources on servers, as in mover.Config.
+	// Web and Hosts configure access to sources on storage servers, as in mover.Config.
 	Web   storage.WebAccess
 	Hosts []string
-	// Err gets the progress, and each copy that fails.
+	// Err receives the progress line, and a message for each failed copy.
 	Err io.Writer
-	// OnlyOwn ends the wait when only copies are left that a mover must make.
+	// OnlyOwn makes Wait return once it has made the copies in local folders, instead of waiting for a separate
+	// mover to make the others.
 	OnlyOwn bool
-	// Patience is the maximum time without progress before the wait ends. 0 means 30 s, in which an idle
-	// mover asks three times.
+	// Patience is the maximum time without progress before the wait ends. 0 means 30 s, in which an idle mover
+	// polls for jobs three times.
 	Patience time.Duration
 }
 
-// Unfinished is a rule that will not get its copies unless a person acts.
+// Unfinished is the error for a rule that will not get its copies unless a person acts.
 type Unfinished struct {
-	// Reason says what is missing, and Command how to go on.
+	// Reason says what is missing, and Command is the command to run next.
 	Reason, Command string
 }
 
@@ -61,7 +63,8 @@ func RulesOf(ctx context.Context, api *client.Client, did client.DIDName) (ids [
 	return ids, nil
 }
 
-// SameRule returns the id of the existing rule that a refused one would repeat, or else the refusal.
+// SameRule returns the id of an existing rule on the DID that equals the rule wanted, which the catalogue has
+// refused to add. If there is none, it returns the error refusal.
 func SameRule(ctx context.Context, api *client.Client, did client.DIDName, wanted client.NewRule, refusal error) ([]string, error) {
 	me, err := api.Whoami(ctx)
 	if err != nil {
@@ -78,8 +81,9 @@ func SameRule(ctx context.Context, api *client.Client, did client.DIDName, wante
 	return nil, refusal
 }
 
-// Wait returns when all rules are OK and, without Config.OnlyOwn, all their copies are good. It returns an *Unfinished
-// if that needs a person. It returns the rules as it saw them last.
+// Wait waits until the rules with the given ids are OK. Unless Config.OnlyOwn is set, it then checks that all
+// their copies are good. It returns an *Unfinished if a person must act first. It also returns the last state of
+// the rules that it has read.
 func Wait(ctx context.Context, cfg Config, ids []string) ([]client.Rule, error) {
 	cfg.Patience = cmp.Or(cfg.Patience, 30*time.Second)
 	w := &waiter{Config: cfg, ids: ids, told: map[[2]string]bool{}}
@@ -118,7 +122,7 @@ type waiter struct {
 	// in progress.
 	rules, open []client.Rule
 	moved       time.Time
-	// told has the rules and RSEs for which tellFailure has run.
+	// told holds the pairs of rule and RSE for which tellFailure has run.
 	told map[[2]string]bool
 }
 
@@ -193,7 +197,7 @@ func (w *waiter) checkWorthWaiting(ctx context.Context, failure string) error {
 	return nil
 }
 
-// canGoOn reports whether a rule may get more copies without a person.
+// canGoOn reports whether a rule may still get more copies without a person's help.
 func canGoOn(r client.Rule) bool {
 	return r.State == "REPLICATING" || r.State == "INJECT" || r.State == "STUCK" && r.LocksReplicating > 0
 }
@@ -219,7 +223,7 @@ func (w *waiter) describeActivity(ctx context.Context) (note string, err error) 
 	return note, nil
 }
 
-// hasNoMover reports whether the nodes know why no mover takes the copies of an open rule.
+// hasNoMover reports whether the catalogue gives a reason why no mover takes the copies of an unfinished rule.
 func (w *waiter) hasNoMover(ctx context.Context) bool {
 	return slices.ContainsFunc(w.open, func(r client.Rule) bool {
 		obstacles, _ := w.Client.RuleObstacles(ctx, r.ID) // without them, Patience ends the wait

@@ -62,8 +62,9 @@ func ServerProtocol(p client.Protocol) client.Protocol {
 	return p
 }
 
-// Add adds an RSE with browsable paths, and names its folder if it has one. It accepts an RSE that exists with
-// this name and location. It refuses a location that overlaps with that of another RSE.
+// Add adds an RSE whose paths are readable names. If the RSE is a local folder, Add also adds it to the user's
+// named folders. Add accepts an RSE that exists with this name and location. It refuses a location that overlaps
+// with that of another RSE.
 func Add(ctx context.Context, api *client.Client, name string, p client.Protocol, say func(string)) error {
 	all, err := All(ctx, api)
 	if err != nil {
@@ -143,7 +144,8 @@ func CheckMayCreate(ctx context.Context, api *client.Client, name string, p clie
 	return nil
 }
 
-// AddInPlace adds the RSE of a folder whose files stay where they are. Deletions are off there.
+// AddInPlace adds an RSE for a folder whose existing files stay where they are. Movers may not delete files at
+// that RSE.
 func AddInPlace(ctx context.Context, api *client.Client, name string, p client.Protocol, say func(string)) (Place, error) {
 	if err := createRSE(ctx, api, name, p, true, say); err != nil {
 		return Place{}, err

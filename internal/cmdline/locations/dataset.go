@@ -10,7 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// EnsureDataset creates a dataset and its scope if they are missing, and says so. A new scope accepts any path as a name.
+// EnsureDataset creates a dataset and its scope if they are missing, and calls say with a message for each. A new
+// scope accepts any path as a file name.
 func EnsureDataset(ctx context.Context, api *client.Client, dataset client.DIDName, say func(string)) error {
 	name := dataset.Scope + ":" + dataset.Name
 	found, err := api.GetDID(ctx, dataset)

@@ -11,8 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 )
 
-// CheckNoneLost returns an error if a lost file has left a dataset, or the datasets of a container. For a collection
-// that may not know its lost files, every lost file of its scope counts.
+// CheckNoneLost returns an error if a dataset, or a dataset of a container, is incomplete because a file was lost.
+// If the catalogue may not have recorded the collection's lost files, any lost file in its scope is an error.
 func CheckNoneLost(ctx context.Context, api *client.Client, collection client.DIDName, warn func(string)) error {
 	counts, err := api.Completeness(ctx, collection)
 	switch {
@@ -24,7 +24,8 @@ func CheckNoneLost(ctx context.Context, api *client.Client, collection client.DI
 	return err
 }
 
-// ExplainLost returns the error for a collection that lacks a lost or withdrawn file, given as SCOPE:NAME. hint ends the advice.
+// ExplainLost returns the error for a collection that is incomplete, because a file is lost or its content is
+// being replaced. file is SCOPE:NAME. hint is appended to the message.
 func ExplainLost(ctx context.Context, api *client.Client, collection client.DIDName, file, hint string) error {
 	scope, name, _ := strings.Cut(file, ":")
 	cause := "is lost, and has left its datasets; list the lost files with dapple did list " + Quote(scope) +

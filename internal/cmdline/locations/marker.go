@@ -103,8 +103,9 @@ func hasAvailableFiles(ctx context.Context, api *client.Client, rse string) bool
 	return false
 }
 
-// CheckNotAway returns an error if an RSE has a marker that its storage lacks. If this host reaches neither the RSE's
-// folder nor its server, the catalogue's record counts.
+// CheckNotAway returns an error if the storage of an RSE lacks the RSE's marker file, as an unmounted disk does.
+// If this host can reach neither the RSE's folder nor its server, CheckNotAway relies on the state that the
+// catalogue has recorded.
 func CheckNotAway(ctx context.Context, api *client.Client, rse string, servers Servers) error {
 	owners, err := markerOwners(ctx, api)
 	for _, s := range owners {
@@ -121,8 +122,8 @@ func CheckNotAway(ctx context.Context, api *client.Client, rse string, servers S
 	return err
 }
 
-// checkPresent checks the folder of an RSE with a marker if the user has named it, or if it exists.
-// Otherwise it returns an error if the RSE is recorded as away.
+// checkPresent returns an error if the folder of an RSE lacks the RSE's marker file. If the folder does not exist
+// and the user has not named it, checkPresent relies on the state that the catalogue has recorded.
 func checkPresent(ctx context.Context, api *client.Client, s *client.MarkedStorage) error {
 	named, err := Named(api)
 	if err != nil {
@@ -215,8 +216,8 @@ func Recognize(ctx context.Context, api *client.Client, all []Place, name, folde
 	return was, nil
 }
 
-// Follow records that the folder of the RSE has moved, with its marker. It refuses a folder that lacks files of the RSE,
-// because that may be a stale clone of a disk that is not mounted.
+// Follow updates the RSE's path after its folder has moved, together with the marker file, to folder. It refuses a
+// folder that lacks files of the RSE, because that may be a stale clone of a disk that is not mounted.
 func (p *Place) Follow(ctx context.Context, api *client.Client, folder string, say func(string)) error {
 	err := useFolder(p.Name, folder, func(s *marker.Storage) error {
 		missing, all, err := findMissing(ctx, api, s)

@@ -20,7 +20,8 @@ type Place struct {
 	// Folder is the prefix of its first file protocol, or "" if it has none.
 	Folder string
 	real   string
-	// hangs is the error if a call on the folder's disk has timed out.
+	// hangs holds the timeout error if the folder's disk did not respond while the path was resolved, and is nil
+	// otherwise.
 	hangs error
 }
 

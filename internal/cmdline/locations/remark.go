@@ -20,19 +20,20 @@ import (
 // replicasAtOnce is the number of replicas that one request lists or declares bad.
 const replicasAtOnce = 1000
 
-// Marking is a request to declare a storage to be that of an RSE.
+// Marking holds the arguments of dapple rse mark, which writes a new marker file to declare a storage to be that
+// of an RSE.
 type Marking struct {
 	RSE string
 	// Folder is the RSE's new folder, or "" if the RSE keeps its location.
 	Folder string
 	// DeclareLost allows a storage that lacks files, whose replicas are then declared bad.
 	DeclareLost bool
-	// Servers reaches an RSE that has no folder.
+	// Servers gives access to the storage of an RSE that has no local folder.
 	Servers Servers
 }
 
-// Mark gives the storage a new marker. The files that are there stay. If some are missing, Mark changes nothing
-// unless DeclareLost is set.
+// Mark writes a new marker file to the storage, and records it in the catalogue. It changes no stored file. If
+// files of the RSE are missing, Mark changes nothing unless DeclareLost is set.
 func (m Marking) Mark(ctx context.Context, api *client.Client, say func(string)) error {
 	p, err := get(ctx, api, m.RSE)
 	if err != nil {
@@ -70,7 +71,7 @@ func (m Marking) replaceMarker(ctx context.Context, api *client.Client, s *marke
 	if len(missing) > 0 && !m.DeclareLost {
 		return refuse(conflict(), "%s: if this is the right disk, add --declare-lost, and rules copy them again", describeMissing(s, missing, all))
 	}
-	// The replicas come first, so that no purge relies on them when the storage is back.
+	// Declare the replicas bad first, so that no purge relies on them once the storage counts as present.
 	for batch := range slices.Chunk(missing, replicasAtOnce) {
 		refused, err := api.DeclareBadAt(ctx, name, batch, command.ReasonMissing+", or of another size")
 		if err == nil && len(refused) > 0 {
@@ -126,7 +127,8 @@ func describeMissing(s *marker.Storage, missing []client.DIDName, all int) strin
 		s.Location(), len(missing), all, s.RSE, filetree.Printable(missing[0].Scope+":"+missing[0].Name))
 }
 
-// findMissing returns the available replicas of an RSE that have no file of their size on its storage, and the number of all.
+// findMissing returns the available replicas of an RSE whose file is missing or has another size, and the number
+// of all available replicas.
 func findMissing(ctx context.Context, api *client.Client, s *marker.Storage) (missing []client.DIDName, all int, err error) {
 	for after := ""; ; {
 		page, err := api.Reading(client.Reads{Level: client.Linearizable}).DumpReplicaPage(ctx, s.RSE, after, replicasAtOnce)

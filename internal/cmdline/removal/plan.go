@@ -1,5 +1,6 @@
-// Package removal takes files out of the catalogue, and their stored copies to the trash. Files in a folder that was
-// catalogued in place are originals: they only lose their records.
+// Package removal removes files from the catalogue, and moves their stored copies to the trash. A file in a folder
+// that was catalogued in place is an original: its replica is deleted from the catalogue, and the file stays on
+// the disk.
 //
 // plan.go finds what a removal would touch, and refuses it before anything is changed. removal.go carries it out.
 package removal
@@ -18,10 +19,11 @@ import (
 // Batch is the maximum number of files in one request.
 const Batch = 500
 
-// neededLevel is the feature level from which a protected original can lose its record, and the trash keeps last copies.
+// neededLevel is the lowest feature level that a removal needs. From this level on, a replica can be deleted from
+// the catalogue at an RSE that forbids deletions, and the trash keeps the last copy of a file.
 const neededLevel = 11
 
-// Host is what a command can reach from this host.
+// Host holds a command's access to the catalogue and to storage servers.
 type Host struct {
 	API *client.Client
 	locations.Servers
@@ -29,7 +31,7 @@ type Host struct {
 	Err io.Writer
 }
 
-// Plan is the removal of some files.
+// Plan lists what the removal of some files involves: their replicas, datasets and rules.
 type Plan struct {
 	Host
 	// Files are listed with all their replicas, in any state.
@@ -41,10 +43,11 @@ type Plan struct {
 	HasTrash map[string]bool
 
 	places map[string]*locations.Place
-	// copies has the files by RSE, except at the RSEs of originals. members has them by dataset.
+	// copies and originals list the files by RSE: originals for folders that were catalogued in place, and copies
+	// for all other RSEs. members lists the files by dataset.
 	copies, originals map[string][]client.DIDName
 	members           map[client.DIDName][]client.DIDName
-	// rules are those on the files themselves, and closed is one of the datasets that is closed, or "".
+	// rules are the rules directly on the files. closed names one of their datasets that is closed, or is "".
 	rules  []client.Rule
 	closed string
 }
@@ -60,7 +63,8 @@ func Refusal(format string, args ...any) error {
 	return refuse(&client.Error{Status: http.StatusConflict}, fmt.Sprintf(format, args...))
 }
 
-// refuse wraps an error once, so that the command line prints only its message.
+// refuse returns kind with a message that gives the cause. It wraps kind, so that the command line prints only
+// that message.
 func refuse(kind *client.Error, cause string) error {
 	kind.Message = "nothing was changed, because " + cause
 	return fmt.Errorf("%w", kind)
@@ -187,7 +191,8 @@ func (p *Plan) check(ctx context.Context) error {
 	return nil
 }
 
-// PrepareReplacement returns the plan for Withdraw or Replace. It also refuses what would keep the old copies out of the trash.
+// PrepareReplacement returns the plan for Withdraw or Replace. Besides the checks of Prepare, it returns an error
+// if the old copies could not be moved to the trash now.
 func (h Host) PrepareReplacement(ctx context.Context, files []client.DIDName) (*Plan, error) {
 	p, err := h.Prepare(ctx, files)
 	if err != nil {

@@ -19,7 +19,7 @@ import (
 const (
 	// patience is the maximum time to wait for rules to release a file, or for another mover to finish a deletion.
 	patience = 2 * time.Minute
-	// pause is the interval at which the wait asks again.
+	// pause is the polling interval while waiting for locks to be released or for deletions to finish.
 	pause = 200 * time.Millisecond
 )
 
@@ -48,20 +48,22 @@ func (p *Plan) Remove(ctx context.Context) (left []string, err error) {
 	return left, err
 }
 
-// Withdraw carries out a plan of PrepareReplacement, up to the point at which a registration or a restore replaces the
-// content of the files. They keep their metadata and datasets, so that a second run can finish after a failure.
+// Withdraw carries out a plan of PrepareReplacement: it marks the files as withdrawn, and moves their copies to
+// the trash. The caller then registers or restores the new content. The files keep their metadata and datasets, so
+// that a second run can finish after a failure.
 func (p *Plan) Withdraw(ctx context.Context) error {
 	if err := p.setAvailability(ctx, "WITHDRAWN"); err != nil {
 		return err
 	}
-	// An original without a tombstone would keep the last good copy.
+	// Give the originals a tombstone too. Otherwise the catalogue would keep the last good copy of each file.
 	if err := errors.Join(p.markObsolete(ctx, p.originals), p.markObsolete(ctx, p.copies)); err != nil {
 		return err
 	}
 	return p.trashAll(ctx)
 }
 
-// Replace is Withdraw for files whose former content the function restore brings back. It refuses to destroy the present content.
+// Replace withdraws the files, and calls restore to bring their former content back from the trash. It returns an
+// error, and changes nothing, if no trash would keep the present content.
 func (p *Plan) Replace(ctx context.Context, restore func(context.Context) error) error {
 	for _, f := range p.Files {
 		copies := slices.DeleteFunc(slices.Collect(maps.Keys(f.States)), func(rse string) bool { return p.IsInPlace(rse) || f.States[rse] != "AVAILABLE" })
@@ -75,7 +77,8 @@ func (p *Plan) Replace(ctx context.Context, restore func(context.Context) error)
 	if err := restore(ctx); err != nil {
 		return err
 	}
-	// A file without an original has left the catalogue, and is back only in the datasets that its former content had.
+	// Attach the files again. A file without a replica in an in-place folder has left the catalogue, and the
+	// restore has put it back only into the datasets of its former content.
 	err := inBatches(p.members, func(dataset client.DIDName, files []client.DIDName) error { return p.attach(ctx, dataset, files) })
 	return errors.Join(err, p.setAvailability(ctx, "AVAILABLE"))
 }
@@ -91,7 +94,7 @@ func (p *Plan) setAvailability(ctx context.Context, value string) (err error) {
 	return err
 }
 
-// attach leaves out files that do not exist, and names them in its error.
+// attach attaches files to a dataset. If some files do not exist, it attaches the others and returns an error.
 func (p *Plan) attach(ctx context.Context, dataset client.DIDName, files []client.DIDName) error {
 	err := p.API.AttachMany(ctx, []client.Attachment{{Scope: dataset.Scope, Name: dataset.Name, Children: files}}, true)
 	if half := len(files) / 2; errors.Is(err, client.ErrNotFound) && half > 0 {
@@ -103,7 +106,8 @@ func (p *Plan) attach(ctx context.Context, dataset client.DIDName, files []clien
 	return nil
 }
 
-// inBatches calls do for all files, also after a failure.
+// inBatches calls do for the files of each key, up to Batch at a time. It continues after an error, and returns
+// all errors.
 func inBatches[K comparable](all map[K][]client.DIDName, do func(K, []client.DIDName) error) (err error) {
 	for key, files := range all {
 		for some := range slices.Chunk(files, Batch) {
@@ -185,7 +189,7 @@ func (p *Plan) findCopies(ctx context.Context) ([]string, error) {
 	return slices.Sorted(maps.Keys(found)), err
 }
 
-// trashAll returns when all copies of the files have left the catalogue.
+// trashAll moves all copies of the files to the trash, and waits until the catalogue no longer lists them.
 func (p *Plan) trashAll(ctx context.Context) error {
 	for left, began := slices.Sorted(maps.Keys(p.copies)), time.Now(); ; time.Sleep(pause) {
 		failed, err := p.runMover(ctx, left)

@@ -50,8 +50,8 @@ func (a *Sum) Write(p []byte) (int, error) {
 // addBlock adds a block. Its byte i counts adlerBlock-i times in sums: 16 times for each row that
 // follows, and then by its place in its own row.
 func (a *Sum) addBlock(block *[adlerBlock]byte) {
-	// The lanes of left and right have the sums of two bytes in all rows, and those of odd only the
-	// second of the two. leftBefore and rightBefore add up what left and right were before each row.
+	// Each lane of left and right sums two adjacent bytes over all rows, and each lane of odd sums only the second
+	// byte of such pairs. leftBefore and rightBefore add up the values that left and right had before each row.
 	var left, right, odd, leftBefore, rightBefore uint64
 	for i := 0; i < adlerBlock; i += 16 {
 		one, two := binary.LittleEndian.Uint64(block[i:]), binary.LittleEndian.Uint64(block[i+8:])

@@ -22,8 +22,8 @@ type Sums struct {
 	Adler32, MD5 string
 }
 
-// ToCheck returns the sums that content must have. An MD5 takes several times as long as an Adler-32, so it
-// counts only if it is the only checksum, or if strict is set. Only an MD5 finds forgeries and all edits.
+// ToCheck returns the subset of s to compare with content. An MD5 takes several times as long as an Adler-32, so
+// it is included only if it is the only checksum, or if strict is set. Only an MD5 finds forgeries and all edits.
 func (s Sums) ToCheck(strict bool) Sums {
 	if s.Adler32 != "" && !strict {
 		s.MD5 = ""
@@ -133,9 +133,9 @@ func Check(r io.Reader, want Sums, damaged error) error {
 	return err
 }
 
-// NewReader returns a reader that fails with the error that wrong returns if the content differs
-// from want. It then withholds the last bytes, so that a server does not store the content as a
-// complete file.
+// NewReader returns a reader that compares the content of r with want. If they differ, the reader fails with the
+// error from the function wrong. It then withholds the last bytes, so that a server does not store the content as
+// a complete file.
 func NewReader(r io.Reader, want Sums, wrong func(*Mismatch) error) io.Reader {
 	return &reader{r, want, NewHasherFor(want), wrong}
 }

@@ -28,7 +28,8 @@ func isSystemFile(name string) bool {
 // other a path from the top folder. A pattern that ends with a slash matches only folders.
 type Patterns []string
 
-// Check returns an error for a pattern that is malformed, or that would not match what it seems to.
+// Check returns an error for a pattern that is malformed, or that would not match the paths that the user probably
+// means.
 func (p Patterns) Check() error {
 	for _, pattern := range p {
 		_, err := path.Match(pattern, "")

@@ -29,10 +29,11 @@ type Entry struct {
 	Err error
 }
 
-// trashFolder is storage.TrashFolder.
+// trashFolder is the name of Dapple's trash folder. It must equal storage.TrashFolder.
 const trashFolder = ".dapple-trash"
 
-// namesAtOnce bounds the memory for a folder with very many files.
+// namesAtOnce is the number of names that are read from a folder at a time. It bounds the memory for a very large
+// folder.
 const namesAtOnce = 1024
 
 // Walk lists a folder and all below it, in no order. It follows no symbolic links below the folder, and omits

@@ -22,11 +22,13 @@ import (
 )
 
 const (
-	// Path is the path of the marker below the prefix of an RSE. Every release skips the trash folder.
+	// Path is the path of the marker file below the prefix of an RSE. It is in the trash folder, because all
+	// releases ignore the files there.
 	Path = storage.TrashFolder + "/marker"
 	// Attribute is the attribute of an RSE that has the id of its marker.
 	Attribute = "storage_marker"
-	// AwayAttribute is the attribute of an RSE that is recorded as away.
+	// AwayAttribute is the attribute that an RSE has while the catalogue records that its storage lacks the
+	// marker.
 	AwayAttribute = "storage_away"
 
 	idBytes = 16
@@ -35,8 +37,8 @@ const (
 var (
 	// ErrAway is the error for a storage without the marker of its RSE.
 	ErrAway = errors.New("the storage is away")
-	// ErrEmpty is the error for a storage that cannot be checked by a marker, and shows none of the
-	// files that it should have.
+	// ErrEmpty is the error for a storage that has no readable marker and looks like an empty mount point,
+	// although it should have files.
 	ErrEmpty = errors.New("the disk may not be mounted")
 )
 
@@ -147,7 +149,8 @@ func RandomID() string {
 	return hex.EncodeToString(random)
 }
 
-// writeMarker writes a marker, and reads it back. displace is storage.Content.Displace.
+// writeMarker writes a marker with the given id, and returns the id that it reads back. If a marker exists, the
+// write calls displace to remove it or to refuse, as storage.Content.Displace describes.
 func (s *Storage) writeMarker(ctx context.Context, id string, displace func(context.Context) error) (string, error) {
 	file, err := s.Files.Find([]string{s.Root + Path})
 	if err != nil {

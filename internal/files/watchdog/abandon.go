@@ -51,10 +51,9 @@ type call struct {
 	began time.Time
 }
 
-// Guard runs work, which may use several disks at once, and returns its error. If a call that the
-// work has marked with Busy takes longer than limit, Guard cancels the work's context and returns
-// the error that hung returns. The work may then still be running. Once ctx has ended, the limit is
-// at most EndingTime.
+// Guard runs work, which may use several disks at once, and returns its error. If a call that the work has marked
+// with Busy takes longer than limit, Guard cancels the work's context and returns the error from the function
+// hung. The work may then still be running. Once ctx has ended, the limit is at most EndingTime.
 func Guard(ctx context.Context, limit time.Duration, work func(context.Context) error, hung func(path string, limit time.Duration) error) error {
 	g := &guard{calls: map[*call]bool{}}
 	working, cancel := context.WithCancel(context.WithValue(ctx, guardKey{}, g))

@@ -6,15 +6,16 @@ package openfiles
 const unlimited = 1 << 30
 
 const (
-	// ownFiles covers Raft's log, the small files, log files, backups, listeners, profiles, and
-	// requests to name servers and identity providers.
+	// ownFiles is the number of descriptors reserved for Raft's log, the node's small state files, log files,
+	// backups, listeners, profiles, and requests to name servers and identity providers.
 	ownFiles = 64
 	// adminFiles covers the connections of the admin port.
 	adminFiles = 64
-	// clusterFiles covers the cluster port: 256 connections that have not proven membership yet, and
-	// as many to and from members.
+	// clusterFiles is the number of descriptors reserved for the cluster port: 256 connections that have not
+	// proven membership yet, and as many to and from members.
 	clusterFiles = 512
-	// minStoreFiles and maxStoreFiles are Pebble's minimum and its default.
+	// minStoreFiles and maxStoreFiles bound the open files of one store. They are Pebble's minimum and its
+	// default.
 	minStoreFiles, maxStoreFiles = 74, 1000
 )
 

@@ -44,7 +44,7 @@ func withoutEqual(want, got []any) (restWant, restGot []any) {
 			restWant = append(restWant, item)
 		}
 	}
-	// The items that remain in count were not expected.
+	// The items of got that are still in count have no equal in want.
 	for _, item := range got {
 		if key := Canonical(item); count[key] > 0 {
 			count[key]--

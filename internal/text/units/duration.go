@@ -143,9 +143,8 @@ func goDuration(d time.Duration) string {
 // durationSettings are the settings of a cluster whose values are durations.
 var durationSettings = []string{"history", "lost-grace", "promote-after", "remove-dead-after", "resurrect-window"}
 
-// ClusterSetting returns the value of a cluster setting in the form that nodes of every release accept.
-// They have no unit for days, so 7d becomes 168h. Values of other settings than durations are
-// unchanged.
+// ClusterSetting returns the value of a cluster setting in the form that nodes of every release accept. Nodes may
+// have no unit for days, so 7d becomes 168h. The value of a setting that is not a duration is returned unchanged.
 func ClusterSetting(name, value string) (string, error) {
 	if _, err := time.ParseDuration(value); err == nil || !slices.Contains(durationSettings, name) {
 		return value, nil

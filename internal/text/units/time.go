@@ -24,7 +24,7 @@ var (
 	unixTime = regexp.MustCompile(`^(1[0-9]{9})(\.[0-9]+)?$`)
 )
 
-// namedMonths are the layouts of other unambiguous dates.
+// namedMonths are the layouts of further unambiguous dates, most of which name the month.
 var namedMonths = []string{"2 Jan 2006", "2 January 2006", "2-Jan-2006", "Jan 2, 2006", "January 2, 2006", "Jan 2 2006", "20060102"}
 
 // ParseTime reads a date, or a date with a time of the day, such as 2024-03-04, 2024-03-04 06:00 or

@@ -16,19 +16,21 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 )
 
-// acceptance is the work of --accept. It comes before the ordinary run, which adds the new files and reports the
-// differences that are left.
+// acceptance holds the state of --accept, which updates the catalogue to match the changed and missing files of
+// the folder. It runs before the ordinary pass, which adds the new files and reports the remaining differences.
 type acceptance struct {
 	*run
 	host removal.Host
-	// named is set if the user has named the files, and so has agreed to the loss of last copies.
+	// named is set if the user has listed the files to accept, and so has agreed to lose their last copies.
 	named bool
-	// replaced are changed files. freed are missing files that have another good copy, and dropped those that have none.
+	// replaced are the changed files to register again. freed are the missing files that have a good copy
+	// elsewhere: the catalogue forgets only their replica in this folder. dropped are the missing files without
+	// such a copy: they are removed from the catalogue.
 	replaced       []readFile
 	freed, dropped []client.DIDName
 	// undoable has the quoted names of the replaced files whose old content stays in a trash.
 	undoable []string
-	// wantsHere says for each rule that was examined whether it may lock files in the folder.
+	// wantsHere caches, by rule id, whether a rule may lock files at the folder's RSE.
 	wantsHere map[string]bool
 }
 
@@ -36,7 +38,8 @@ func (a *acceptance) say(format string, args ...any) {
 	fmt.Fprintln(a.host.Err, filetree.Printable(fmt.Sprintf(format, args...)))
 }
 
-// accept shows what it would do about the changed and missing files, asks, and does it.
+// accept runs --accept. It finds the changed and missing files, prints a plan for them, asks the user, and carries
+// out the plan.
 func (c *Command) accept(ctx context.Context, s *cli.Streams, r *run) error {
 	web, err := c.Storage.OpenForUser(cli.TLSConfig, cli.ReadSecret)
 	if err != nil {
@@ -82,7 +85,8 @@ func (c *Command) confirm(ctx context.Context, s *cli.Streams) error {
 	return nil
 }
 
-// carryOut changes nothing unless the catalogue would allow all steps, and the user confirms them.
+// carryOut replaces, forgets and removes the files as planned. It changes nothing unless the catalogue would allow
+// all steps and the function confirm returns nil.
 func (a *acceptance) carryOut(ctx context.Context, confirm func() error) error {
 	names := make([]client.DIDName, len(a.replaced))
 	for i, f := range a.replaced {
@@ -117,7 +121,7 @@ func (a *acceptance) carryOut(ctx context.Context, confirm func() error) error {
 	return err
 }
 
-// namesInAdvice is the maximum number of files that the advice for an undo names.
+// namesInAdvice is the maximum number of files to name in the printed command that undoes a replacement.
 const namesInAdvice = 20
 
 // registerAgain registers the new content of the replaced files.

@@ -43,7 +43,7 @@ type Command struct {
 	Paths       []string           `arg:"" optional:"" name:"path" help:"With --accept, the only files to accept, even if they have no other good copy. The paths are relative to the folder."`
 }
 
-// mostParallel keeps the open files below the usual limit.
+// mostParallel is the maximum of --parallel. It keeps the number of open files below the usual limit.
 const mostParallel = 256
 
 func usageError(format string, args ...any) error {
@@ -83,7 +83,7 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 	})
 }
 
-// check refuses wrong arguments before anything is created.
+// check validates the arguments before anything is created. It returns a new run and the protocol of the folder.
 func (c *Command) check() (*run, client.Protocol, error) {
 	var none client.Protocol
 	scope, name, _ := strings.Cut(c.Dataset, ":")
@@ -129,7 +129,7 @@ func (r *run) status() string {
 		humanize.Comma(r.unchanged.Load()), humanize.Bytes(uint64(r.bytesRead.Load())))
 }
 
-// adviseWait says how to get the copies that the dataset's rules want of the new files.
+// adviseWait prints the dapple rule wait command if a rule of the dataset still needs copies.
 func (r *run) adviseWait(ctx context.Context, s *cli.Streams) {
 	for rule, err := range r.api.RulesOf(ctx, r.dataset) {
 		if err == nil && rule.State != "OK" {
@@ -139,13 +139,13 @@ func (r *run) adviseWait(ctx context.Context, s *cli.Streams) {
 	}
 }
 
-// The results of findings.
+// The values of findings.Finding.Result that dapple add reports.
 const (
 	changed  = "changed"
 	missing  = "missing"
 	skipped  = "skipped"
 	notAdded = "not_added"
-	// Only a dry run lists these.
+	// Only a dry run reports new and excluded files.
 	newFile  = "new"
 	excluded = "excluded"
 )
@@ -154,7 +154,8 @@ const (
 type summary struct {
 	Dataset string `json:"dataset"`
 	RSE     string `json:"rse"`
-	// Added files have the size Bytes. Read is the number of files that were read for their checksums.
+	// Added is the number of added files, and Bytes their total size. Read is the number of files that were read
+	// to compute checksums.
 	Added     int64 `json:"added"`
 	Bytes     int64 `json:"bytes"`
 	Read      int64 `json:"read"`

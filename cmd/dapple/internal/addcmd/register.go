@@ -15,7 +15,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 )
 
-// readFile is a file with its content on the disk.
+// readFile is a file together with the size, checksums and modification time that it has on the disk.
 type readFile struct {
 	file
 	content filetree.File
@@ -84,8 +84,8 @@ func (r *run) checkOpen(ctx context.Context) error {
 	return err
 }
 
-// stillUnchanged leaves out files that were edited since they were read. Movers would take an edit from before
-// the registration for damage, and repair it.
+// stillUnchanged returns the batch without the files that were edited since they were read. Movers would mistake
+// an edit from before the registration for damage, and overwrite it in a repair.
 func (r *run) stillUnchanged(ctx context.Context, batch []readFile) []readFile {
 	return slices.DeleteFunc(batch, func(f readFile) bool {
 		edited := !f.content.Unchanged(ctx, r.local(f.Path))
@@ -96,7 +96,7 @@ func (r *run) stillUnchanged(ctx context.Context, batch []readFile) []readFile {
 	})
 }
 
-// register registers files, and attaches those that are accepted.
+// register adds the files' replicas to the catalogue, and attaches the accepted files to the dataset.
 func (r *run) register(ctx context.Context, batch []readFile) error {
 	if len(batch) == 0 {
 		return nil
@@ -159,8 +159,9 @@ func (r *run) attach(ctx context.Context, batch []readFile, results []client.Add
 	return nil
 }
 
-// keep adds a rule for each file that is new to the dataset, and whose replica movers may delete now or when an
-// older rule is removed. It returns the files that it cannot protect, with the causes.
+// keep protects the files that are new to the dataset from deletion. It adds a rule for each file whose replica
+// movers may delete, either now or once an older rule is removed. It returns the files that it cannot protect,
+// with the causes.
 func (r *run) keep(ctx context.Context, batch []readFile, results []client.Added) (map[client.DIDName]error, error) {
 	if !r.place.Deletable {
 		return nil, nil

@@ -23,8 +23,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 )
 
-// run is one run of the command. One goroutine lists, several read files, and one registers them. The catalogue
-// alone says what is done, so a run that was killed needs no repair.
+// run holds the state of one run of dapple add. One goroutine lists files, several read them, and one registers
+// them. Only the catalogue records the progress, so a killed run needs no cleanup.
 type run struct {
 	api        *client.Client
 	dataset    client.DIDName
@@ -37,26 +37,26 @@ type run struct {
 	target
 	report *findings.Report
 	stamps *stamps
-	// differences is set while the run only looks for the files that --accept is about.
+	// differences collects the changed and missing files during the first pass of --accept. It is nil otherwise.
 	differences *differences
 	counts
 }
 
 type counts struct {
 	added, unchanged, excluded, read, bytesAdded, bytesRead atomic.Int64
-	// unprefixed counts the known files whose names lack the prefix.
+	// unprefixed counts the already catalogued files whose names lack the prefix of --prefix.
 	unprefixed atomic.Int64
 }
 
 // file is a file of the folder or of the catalogue. Its fields are exported for package spool.
 type file struct {
-	// Path is its path at the RSE.
+	// Path is the file's path below the prefix of the RSE.
 	Path string
-	// DID is empty unless the catalogue has a replica at that path. Sums are those of the catalogue then.
+	// DID is empty unless the catalogue has a replica at Path. If it has one, Sums are the catalogue's values.
 	DID client.DIDName
 	filetree.Sums
 	Available, InDataset bool
-	// Awaited is set for a copy that has not arrived.
+	// Awaited is set if the replica is still COPYING or UNAVAILABLE.
 	Awaited bool
 }
 
@@ -142,7 +142,8 @@ func (r *run) list(ctx context.Context, visit func(file) error) error {
 	return r.lookUp(ctx, paths, visit)
 }
 
-// leave keeps the walk out of other RSEs: a stored file must not be the replica at two of them.
+// leave returns the reason to skip a subfolder that is another RSE, or "" for any other subfolder. One stored file
+// must not be a replica at two RSEs.
 func (r *run) leave(path string) (why string) {
 	folder := r.local(r.below + path)
 	p, found := r.nested[folder]
@@ -174,7 +175,8 @@ func (r *run) replicas(ctx context.Context, dids []client.DIDName) iter.Seq2[fil
 	}
 }
 
-// lookUp visits files that are not in the dataset. Those of another dataset, or of a run that was killed, keep their DIDs.
+// lookUp calls visit for each of the paths, which are not in the dataset yet. A file that is already registered,
+// by a killed run or for another dataset, keeps its DID.
 func (r *run) lookUp(ctx context.Context, paths []string, visit func(file) error) error {
 	known, err := r.known(ctx, paths)
 	if err != nil {
@@ -262,7 +264,8 @@ func (r *run) examine(ctx context.Context, f *file) (one readFile, wanted bool) 
 	return readFile{*f, content}, same
 }
 
-// readNew reads a file that the catalogue does not have, if it is finished. A dry run only opens it.
+// readNew computes the checksums of a file that the catalogue lacks. It returns false if the file is unreadable or
+// may still be written to. A dry run only opens the file.
 func (r *run) readNew(ctx context.Context, path string) (content filetree.File, ok bool) {
 	local := r.local(path)
 	info, err := filetree.Await(ctx, local, func() (fs.FileInfo, error) { return os.Lstat(local) })
@@ -290,7 +293,8 @@ func (r *run) readNew(ctx context.Context, path string) (content filetree.File, 
 	return content, err == nil
 }
 
-// compare reports whether a file is as the catalogue knows it. It reads the file unless it has a stamp.
+// compare reports whether a file on the disk has the size and checksums that the catalogue has for it. It skips
+// reading the file if the cache r.stamps shows that the file is unchanged.
 func (r *run) compare(ctx context.Context, f *file) (content filetree.File, same bool) {
 	local := r.local(f.Path)
 	info, err := filetree.Await(ctx, local, func() (fs.FileInfo, error) { return os.Lstat(local) })
@@ -322,7 +326,8 @@ func (r *run) compare(ctx context.Context, f *file) (content filetree.File, same
 	return content, same
 }
 
-// differs reports a file whose content is not what the catalogue has for its path.
+// differs reports a file whose content differs from the catalogue's record for its path. how describes the
+// difference.
 func (r *run) differs(f *file, how string) {
 	if r.differences != nil {
 		r.differences.add(f, changed)

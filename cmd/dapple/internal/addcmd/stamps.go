@@ -15,7 +15,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 )
 
-// key stands for a text, so that a million of them take 16 MB.
+// key is a truncated SHA-256 of a text. A million keys take only 16 MB.
 type key [16]byte
 
 func keyOf(text string) key {
@@ -23,7 +23,7 @@ func keyOf(text string) key {
 	return key(sum[:len(key{})])
 }
 
-// keys is a set once it is sorted.
+// keys is a set of keys. Call sort before has.
 type keys []key
 
 func compareKeys(a, b key) int { return bytes.Compare(a[:], b[:]) }
@@ -35,10 +35,12 @@ func (k keys) has(one key) bool {
 	return found
 }
 
-// stamps remember that the file at a path had an MD5 when it had a size and a modification time. The catalogue
-// has no modification times, and its clock may differ from that of the disk.
+// stamps is a cache that saves reading unchanged files again. Each stamp is a hash of a file's path, size,
+// modification time and MD5. The catalogue cannot replace this cache: it has no modification times, and its clock
+// may differ from that of the disk.
 //
-// They are a file of keys in the user's cache folder. If it is lost, damaged or cannot be written, files are only read again.
+// The stamps are stored in a file in the user's cache folder. If that file is lost, damaged or not writable, the
+// only effect is that files are read again.
 type stamps struct {
 	known keys
 

@@ -20,16 +20,17 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/files/marker"
 )
 
-// target is the RSE of a folder.
+// target describes the RSE that has the folder to add.
 type target struct {
 	place locations.Place
-	// root is the RSE's folder on this host, and below the given folder's path in it: "", or ending in a slash.
+	// root is the RSE's folder on this host. below is the path from root to the folder to add: either "", or a
+	// path that ends in a slash.
 	root, below string
-	// address begins the PFNs of its files.
+	// address is the prefix of the PFNs of the RSE's files.
 	address string
 	// nested has the other RSEs within the given folder, by their folders.
 	nested map[string]locations.Place
-	// hadFiles is unset if the catalogue had no replica there, so that no file can be known.
+	// hadFiles is set if the catalogue had replicas at the RSE before this run. Otherwise no file needs a lookup.
 	hadFiles bool
 	// lacksDataset is set if a dry run has left the dataset uncreated.
 	lacksDataset bool
@@ -94,7 +95,8 @@ func (r *run) prepareDryRun(ctx context.Context, name string, say func(string)) 
 	return r.setAddress()
 }
 
-// findRSE locates the folder among all RSEs, which it returns. If the folder has moved, its RSE follows it first.
+// findRSE finds the RSE that has the folder, if any, and returns all RSEs. If the folder is that of an RSE and has
+// moved, findRSE first updates the RSE's path.
 func (r *run) findRSE(ctx context.Context, name string, say func(string)) ([]locations.Place, error) {
 	all, err := locations.All(ctx, r.api)
 	if err != nil {
@@ -121,7 +123,7 @@ func (r *run) findRSE(ctx context.Context, name string, say func(string)) ([]loc
 	return all, err
 }
 
-// checkNested refuses a new RSE around one that is meant for copies.
+// checkNested returns an error if the folder contains a deterministic RSE, which is meant to hold copies.
 func (r *run) checkNested() error {
 	for _, folder := range slices.Sorted(maps.Keys(r.nested)) {
 		if p := r.nested[folder]; p.Deterministic {
@@ -179,7 +181,8 @@ var noNameCharacters = regexp.MustCompile(`[^A-Z0-9]+`)
 // longestName is the maximum length of the part of an RSE's name that comes from the folder's name.
 const longestName = 40
 
-// newName returns the wanted name, or else the first free one that is like the folder's.
+// newName returns the name for a new RSE: wanted if it is set, and otherwise the first unused name that is derived
+// from the folder's name.
 func (r *run) newName(ctx context.Context, all []locations.Place, wanted string) (string, error) {
 	letters := strings.Map(withoutAccent, norm.NFD.String(strings.ToUpper(path.Base(r.folder))))
 	base := noNameCharacters.ReplaceAllString(letters, "_")

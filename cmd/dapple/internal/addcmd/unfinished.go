@@ -11,7 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/text/units"
 )
 
-// nextRun ends the reason for a file that is not finished. A registered file cannot grow, so a part of one must not be registered.
+// nextRun ends the message about a file that may still be written to. Such a file is not registered, because a
+// registered file cannot grow.
 const nextRun = ", so it is left for the next run"
 
 // unfinished recognises new files that another program may still write.
@@ -26,7 +27,8 @@ func findUnfinished(folder string, minAge time.Duration) unfinished {
 	return unfinished{minAge: minAge, began: time.Now(), open: openForWriting(folder)}
 }
 
-// why says why a file is not finished, or returns "". A time in the future is from a wrong clock, and shows no write.
+// why returns the reason why a file may still be written to, or "" if it is finished. A modification time in the
+// future comes from a wrong clock, and does not count as a write.
 func (u *unfinished) why(local string, info fs.FileInfo) string {
 	switch modified := info.ModTime(); {
 	case u.open[local]:

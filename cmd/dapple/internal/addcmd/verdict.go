@@ -34,7 +34,7 @@ type difference struct {
 	wrongAt string
 }
 
-// differences collects them from several goroutines. A nil value collects nothing.
+// differences collects changed and missing files from several goroutines. A nil *differences collects nothing.
 type differences struct {
 	mu  sync.Mutex
 	all map[client.DIDName]*difference
@@ -66,7 +66,8 @@ func (d *differences) keepOnly(below string, paths []string) error {
 	return nil
 }
 
-// judgeAll reads all copies of the files, and decides about each file.
+// judgeAll reads all copies of the changed and missing files. It then decides for each file whether to replace it,
+// forget its replica, remove it from the catalogue, or leave it alone.
 func (a *acceptance) judgeAll(ctx context.Context, all map[client.DIDName]*difference, stall time.Duration) error {
 	names := slices.SortedFunc(maps.Keys(all), func(x, y client.DIDName) int { return strings.Compare(all[x].Path, all[y].Path) })
 	known, err := a.host.Locate(ctx, names)
@@ -92,7 +93,8 @@ func (a *acceptance) judgeAll(ctx context.Context, all map[client.DIDName]*diffe
 	return nil
 }
 
-// readCopies returns an error if one of the copies is away or cannot be read.
+// readCopies reads the available copies of the files, and records in all which copies match the catalogue. It
+// returns an error if a copy cannot be read.
 func (a *acceptance) readCopies(ctx context.Context, known *removal.Plan, all map[client.DIDName]*difference, stall time.Duration) error {
 	var (
 		mu     sync.Mutex
@@ -190,7 +192,8 @@ func (a *acceptance) judgeMissing(ctx context.Context, f *difference, held map[s
 	return nil
 }
 
-// adviseMove reports whether a rule wants a file in the folder, and prints once for each such rule how to end that.
+// adviseMove reports whether a rule requires the file to be in the folder. Once per such rule, it prints the
+// command that moves the rule to other RSEs.
 func (a *acceptance) adviseMove(ctx context.Context, did client.DIDName) (wanted bool, _ error) {
 	for rule, err := range a.api.RulesKeeping(ctx, did) {
 		if err != nil {

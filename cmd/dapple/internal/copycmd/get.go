@@ -34,18 +34,19 @@ type download struct {
 	report   *report
 	storages *storages
 	target   *os.Root
-	// busy marks a call that waits for the disk of the target.
+	// busy marks the start of a call on the target folder's disk, so that a watchdog notices if the call hangs.
 	busy func() (done func())
-	// named reaches the folders that the user has named, and anywhere all folders of this host.
+	// named can open files only in the folders that the user has named. anywhere can open any file of this host.
 	named, anywhere *storage.Replicas
 	usable          pfnFilter
-	// lost is set if lost files have left the datasets.
+	// lost is the error to return at the end if a requested dataset is incomplete because a file was lost.
 	lost error
-	// absent has the RSEs that lack a file on this host.
+	// absent has a key for each RSE at which a file was missing on this host. It limits the warnings to one per
+	// RSE.
 	absent sync.Map
 }
 
-// Run downloads all files that it can, and fails if there are others.
+// Run downloads as many files as it can, and returns an error if any file failed.
 func (c *Get) Run(ctx context.Context, s *cli.Streams) error {
 	dids, folder, err := c.parse()
 	if err != nil {
@@ -143,7 +144,8 @@ func (d *download) fetchAll(ctx context.Context, list *fileList) error {
 	return group.Wait()
 }
 
-// enqueue asks for the replicas of files by name, because the list of a dataset leaves out files without any.
+// enqueue looks up the replicas of a batch of files, and sends them to queue. It asks by file name, because the
+// replica list of a dataset omits files that have no replica.
 func (d *download) enqueue(ctx context.Context, batch []client.DIDName, queue chan<- *client.Replicas) error {
 	found, err := replicasOf(ctx, d.api, client.ReplicaQuery{DIDs: batch, RSEs: d.RSEs, Schemes: append(storage.Schemes[:], "file"), Verdicts: true})
 	if err != nil {
@@ -164,7 +166,7 @@ func (d *download) enqueue(ctx context.Context, batch []client.DIDName, queue ch
 	return nil
 }
 
-// replicasOf returns those of the files that exist.
+// replicasOf returns the replicas of the files that a query names, by file. It omits files that do not exist.
 func replicasOf(ctx context.Context, api *client.Client, q client.ReplicaQuery) (map[client.DIDName]*client.Replicas, error) {
 	q.OnlyOwn = true
 	found := make(map[client.DIDName]*client.Replicas, len(q.DIDs))

@@ -17,15 +17,16 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// fileList has the names of the files to download in a temporary file. Memory would not hold millions, and
-// a node ends a list that is read as slowly as files arrive.
+// fileList stores the names of the files to download in a temporary file. Millions of names would not fit in
+// memory, and a node aborts a list that the client reads only as fast as it downloads.
 type fileList struct {
 	file *os.File
 	// collections are the datasets and containers that the user has named.
 	collections []client.DIDName
 }
 
-// listFiles lists the files below DIDs, each once. It reports those that cannot have a path in the target.
+// listFiles lists the files below the DIDs, each once. A file that cannot get a path in the target folder is
+// reported as failed.
 func (d *download) listFiles(ctx context.Context, dids []client.DIDName) (*fileList, error) {
 	list := &fileList{}
 	for _, did := range dids {
@@ -73,7 +74,7 @@ func (d *download) writeList(ctx context.Context, dids []client.DIDName, list *f
 	return buffer.Flush()
 }
 
-// batches calls a function for all files in turn.
+// batches calls each with all file names of the list, up to batchFiles at a time.
 func (l *fileList) batches(each func([]client.DIDName) error) error {
 	if _, err := l.file.Seek(0, io.SeekStart); err != nil {
 		return err
@@ -129,7 +130,8 @@ type pathOwners struct {
 
 const isFolder = 0
 
-// claim returns an error if a file cannot have its path, and true if the file has claimed it before.
+// claim reserves the target path of a file. It returns true if the same file was seen before, and an error if the
+// path is invalid or belongs to another file.
 func (p pathOwners) claim(name client.DIDName) (again bool, err error) {
 	did := maphash.Comparable(p.seed, name)
 	if _, again = p.owners[did]; again {

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// keptPart is the size from which an unfinished download stays for the next run.
+	// keptPart is the minimum size of an unfinished download that is kept, so that the next run can resume it.
 	keptPart = 1 << 20
 	// partMode is the mode of a download, before the umask and the mode of its source reduce it.
 	partMode = 0o644
@@ -25,22 +25,23 @@ const (
 	lockPause = 50 * time.Millisecond
 )
 
-// part is a file in the target until it is complete and checked. Its name follows from that of the file, so
-// the next run finds it. It is locked, so two runs never write it at the same time.
+// part is the temporary file that holds a download until it is complete and verified. Its name is derived from the
+// final name, so the next run can resume it. It is locked, so two runs never write it at the same time.
 type part struct {
 	folder      *storage.Root
 	name, final string
 	file        *os.File
 	size        int64 // when it was opened or last measured
 	busy        func() (done func())
-	// resumed is set once an attempt has continued earlier bytes. It stays set, so that no later attempt accepts
-	// content whose MD5 was wrong.
+	// resumed is set once an attempt has appended to earlier bytes, which makes the download check the MD5. It
+	// stays set, so that no later attempt accepts content whose MD5 was wrong.
 	resumed bool
 	// modified is the modification time of the source, or the zero time if that is no file of this host.
 	modified time.Time
 }
 
-// lockPart returns the part of a file, or nil if needed says that there is nothing to download.
+// lockPart opens and locks the temporary file of a download, waiting while another process holds the lock. It
+// returns nil if the function needed reports that there is nothing to download.
 func (d *download) lockPart(ctx context.Context, folder *storage.Root, final string, needed func() (bool, error)) (*part, error) {
 	sum := sha256.Sum256([]byte(final))
 	p := &part{folder: folder, name: fmt.Sprintf(".dapple-%x.part", sum[:16]), final: final, busy: d.busy}
@@ -65,7 +66,7 @@ func (d *download) lockPart(ctx context.Context, folder *storage.Root, final str
 	}
 }
 
-// lock opens the part, and reports whether this process has it.
+// lock opens or creates the temporary file, and reports whether this process got the lock on it.
 func (p *part) lock() (locked bool, err error) {
 	defer p.busy()()
 	p.file, err = p.folder.OpenFile(p.name, os.O_RDWR|os.O_CREATE|os.O_EXCL|syscall.O_NONBLOCK, partMode) // O_NONBLOCK saves package os four calls
@@ -91,7 +92,7 @@ func (p *part) lock() (locked bool, err error) {
 	return false, p.file.Close()
 }
 
-// removeStale deletes a part that a killed run has left beside a finished file.
+// removeStale deletes the temporary file if a killed run has left it beside the finished file.
 func (p *part) removeStale() {
 	defer p.busy()()
 	if _, err := p.folder.Lstat(p.name); err != nil {
@@ -102,8 +103,9 @@ func (p *part) removeStale() {
 	}
 }
 
-// takeAttributes notes the modification time of a source in a folder, and makes the part as private as that source. A server
-// tells only the time of the upload. A file system without modes or times, such as that of a USB stick, fails no download.
+// takeAttributes records the modification time of a local source, and restricts the temporary file's mode to that
+// of the source. It ignores a source on a server, which reports only the time of the upload. It also ignores
+// errors, because some file systems, such as those of USB sticks, have no modes or times.
 func (p *part) takeAttributes(source io.Reader) {
 	p.modified = time.Time{}
 	file, isLocal := source.(*os.File)
@@ -123,7 +125,8 @@ func (p *part) takeAttributes(source io.Reader) {
 	}
 }
 
-// writerAt cuts the part at an offset, and returns a writer that continues there and counts its bytes.
+// writerAt truncates the temporary file to offset, and returns a writer that continues there. The writer adds the
+// bytes that it writes to count.
 func (p *part) writerAt(offset int64, count *atomic.Int64) (io.Writer, error) {
 	defer p.busy()()
 	if p.size > offset {
@@ -150,7 +153,7 @@ func (w partWriter) Write(b []byte) (int, error) {
 	return n, nil
 }
 
-// measure updates the size after a failed attempt. It drops content that is damaged.
+// measure updates p.size after a failed attempt. If damaged is set, it truncates the temporary file instead.
 func (p *part) measure(damaged bool) error {
 	defer p.busy()()
 	if damaged {
@@ -164,7 +167,8 @@ func (p *part) measure(damaged bool) error {
 	return err
 }
 
-// leave closes the part. It deletes it unless the next run can resume a large one.
+// leave closes the temporary file. It also deletes the file, unless resumable is set and the file has at least
+// keptPart bytes.
 func (p *part) leave(resumable bool) {
 	defer p.busy()()
 	if !resumable || p.size < keptPart {
@@ -173,15 +177,16 @@ func (p *part) leave(resumable bool) {
 	_ = p.file.Close()
 }
 
-// isTaken reports whether something has the final name of the part.
+// isTaken reports whether the download's final name exists already.
 func (p *part) isTaken() bool {
 	defer p.busy()()
 	_, err := p.folder.Lstat(p.final)
 	return err == nil
 }
 
-// publish gives the part its name while it is still locked. Only a file that may replace another one is
-// synced: after a power failure, the next run finds any other damage by its checksum.
+// publish renames the temporary file to its final name while it is still locked, and closes it. It syncs the file
+// only if it replaces another one. A new file needs no sync: if a power failure damages it, the next run notices
+// the wrong checksum.
 func (p *part) publish(overwrite bool) error {
 	if overwrite && p.isTaken() {
 		// A healthy disk may need minutes for a large file, so this does not count as a stall.

@@ -20,7 +20,7 @@ import (
 const (
 	// batchFiles is the maximum number of files in one request to the catalogue.
 	batchFiles = 500
-	// maxParallel keeps the open files of all transfers below the usual limit of 1,024.
+	// maxParallel is the maximum of --parallel. It keeps the number of open files below the usual limit of 1,024.
 	maxParallel = 128
 	// leastDiskTime is the minimum time that a disk gets to respond, however short --stall is.
 	leastDiskTime = 5 * time.Second
@@ -35,7 +35,7 @@ type options struct {
 	JSON     bool               `name:"json" help:"Print the summary as JSON."`
 }
 
-// check returns the access to storage, or an error if the flags are wrong.
+// check validates the flags, and returns the credentials and TLS settings for storage servers.
 func (o *options) check() (web storage.WebAccess, err error) {
 	switch {
 	case o.Parallel < 1 || o.Parallel > maxParallel:
@@ -51,7 +51,8 @@ func (o *options) check() (web storage.WebAccess, err error) {
 	return web, nil
 }
 
-// guard returns the error of work, or names a disk of this host that does not answer.
+// guard runs work and returns its error. If a local disk hangs, guard stops waiting and returns an error that
+// names the path.
 func (o *options) guard(ctx context.Context, work func(context.Context) error) error {
 	return filetree.Guard(ctx, max(o.Stall, leastDiskTime), work)
 }
@@ -68,7 +69,7 @@ func (o *options) openReplicas(api *client.Client, web storage.WebAccess) (*stor
 // pfnFilter returns those PFNs of an RSE that may be used.
 type pfnFilter func(rse string, pfns []string) []string
 
-// usablePFNs leaves out the same PFNs as a mover does, such as those outside --storage-hosts.
+// usablePFNs returns a filter that drops the same PFNs as a mover would, such as those outside --storage-hosts.
 func (o *options) usablePFNs(ctx context.Context, api *client.Client) (pfnFilter, error) {
 	return (&mover.Config{Client: api, Hosts: o.Storage.Hosts}).UsablePFNs(ctx)
 }
@@ -85,7 +86,7 @@ func didText(did client.DIDName) string { return did.Scope + ":" + did.Name }
 
 func isLocal(pfn string) bool { return strings.HasPrefix(pfn, "file://") }
 
-// isOwnName reports whether a part of a path is reserved for Dapple's temporary files or its trash.
+// isOwnName reports whether a path component is reserved for Dapple's temporary files or its trash.
 func isOwnName(part string) bool {
 	return part == storage.TrashFolder || strings.HasPrefix(part, ".dapple-") && strings.HasSuffix(part, ".part")
 }

@@ -43,11 +43,11 @@ type upload struct {
 	writer   string
 	inputs   []input
 	to       *destination
-	// passedOver says why named folders were not chosen.
+	// passedOver has an error for each RSE that was not chosen because its storage failed the check of its marker.
 	passedOver []error
-	// kept is set if a rule of the dataset keeps the files at the destination.
+	// kept is set if a rule of the dataset protects the files at the destination from deletion.
 	kept bool
-	// ruled are the RSEs that the lasting rules of the dataset may use.
+	// ruled are the RSEs that the dataset's active, non-expiring rules may use.
 	ruled []string
 
 	batch []*localFile
@@ -63,7 +63,7 @@ type input struct {
 	size   int64
 }
 
-// Run uploads all files that it can, and fails if there are others.
+// Run uploads as many files as it can, and returns an error if any file failed.
 func (c *Put) Run(ctx context.Context, s *cli.Streams) error {
 	u := &upload{Put: c, storages: newStorages(c.Options.Stall), names: map[string]bool{}}
 	if err := u.parse(); err != nil {

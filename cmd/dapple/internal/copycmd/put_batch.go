@@ -18,7 +18,7 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// localFile is a file on its way into the dataset. A step that fails for the file alone sets err.
+// localFile holds the state of one file during an upload. A step that fails only for this file sets err.
 type localFile struct {
 	filetree.Sums
 	path string
@@ -33,12 +33,13 @@ type localFile struct {
 	foundAt string
 	// vanished is set if the destination has an available replica, but its storage lacks the file.
 	vanished bool
-	// available is set once the catalogue has an available replica. resumed is set if the destination had
-	// an unfinished one, and stored if its storage has the content.
+	// available is set once the catalogue has an available replica. resumed is set if the destination had an
+	// unfinished replica. stored is set if the destination's storage has the content already.
 	available, resumed, stored bool
-	// mayBeCut is set if a shorter file at its place may be the beginning of an earlier upload.
+	// mayBeCut is set if a shorter file at the destination path may be left over from an interrupted upload.
 	mayBeCut bool
-	// copied is set if this run has written the file, and unwritten if it has failed to and left nothing.
+	// copied is set if this run has written the file. unwritten is set if the write failed and left nothing in the
+	// storage.
 	copied, unwritten bool
 	err               error
 }
@@ -96,7 +97,8 @@ func (u *upload) flush(ctx context.Context) error {
 	return nil
 }
 
-// inParallel returns a step that works on each file alone.
+// inParallel returns an upload step that calls work concurrently for the files of a batch, and stores each error
+// in its file.
 func (u *upload) inParallel(work func(context.Context, *localFile) error) func(context.Context, []*localFile) error {
 	return func(ctx context.Context, batch []*localFile) error {
 		var group errgroup.Group
@@ -113,8 +115,8 @@ func (u *upload) inParallel(work func(context.Context, *localFile) error) func(c
 	}
 }
 
-// eachHalf sends a request that the catalogue accepts for all files or none. After a refusal it asks for
-// each half, so that only the refused files fail.
+// eachHalf calls request, which the catalogue accepts either for all files or for none. After a refusal, it
+// retries each half of the batch recursively, so that only the refused files fail.
 func eachHalf(batch []*localFile, request func([]*localFile) error) error {
 	if len(batch) == 0 {
 		return nil
@@ -215,7 +217,7 @@ func (u *upload) register(ctx context.Context, batch []*localFile) error {
 	return nil
 }
 
-// removeParts deletes what a killed run has left in the storage.
+// removeParts deletes the temporary files that a killed run has left in the storage.
 func (u *upload) removeParts(ctx context.Context, batch []*localFile) error {
 	var resumed []storage.Replica
 	for _, f := range batch {
@@ -245,8 +247,8 @@ func (u *upload) makeAvailable(ctx context.Context, batch []*localFile) error {
 	})
 }
 
-// withdraw frees the names of files that this run has registered, and that surely left nothing in the storage.
-// Most accounts may not do that: their unfinished uploads end after a day.
+// withdraw deletes the replicas that this run has registered but certainly not written, which frees their names.
+// It ignores errors: most accounts may not delete replicas, and their unfinished uploads expire after a day.
 func (u *upload) withdraw(ctx context.Context, batch []*localFile) {
 	failed := where(batch, func(f *localFile) bool { return f.unwritten && !f.resumed && !f.vanished })
 	if len(failed) == 0 {

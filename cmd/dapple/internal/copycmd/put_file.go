@@ -19,8 +19,8 @@ func (f *localFile) inTheWay() error {
 	return conflictError("the storage has another file at " + f.pfn + ": choose other names with --prefix, or another RSE with --rse")
 }
 
-// inspect looks at the place of a file before it is registered. A replica must never point at a stranger's
-// file, which a mover would replace or delete.
+// inspect checks the destination path of a file before the file is registered, and returns an error if other
+// content is there. A replica must never point at an unrelated file, which a mover would replace or delete.
 func (u *upload) inspect(ctx context.Context, f *localFile) error {
 	replica, err := u.replicas.Find(u.usable(u.to.RSE.RSE, []string{f.pfn}))
 	if err != nil {
@@ -35,8 +35,8 @@ func (u *upload) inspect(ctx context.Context, f *localFile) error {
 	return err
 }
 
-// compareStored returns nil if the storage has the file, and storage.ErrMissing if its place is free. Some
-// servers keep the beginning of a killed upload under the final name: compareStored deletes that.
+// compareStored returns nil if the storage has the file, and storage.ErrMissing if the path is free. Some servers
+// keep the first bytes of an interrupted upload under the final name. compareStored deletes such a partial file.
 func (f *localFile) compareStored(ctx context.Context, w *watchdog.Watchdog) error {
 	info, err := f.at.Stat(ctx)
 	if err != nil {
@@ -131,8 +131,8 @@ func (u *upload) write(ctx context.Context, f *localFile) error {
 	return err
 }
 
-// openChecked opens a local file. The reader withholds the last bytes if the content is not the registered
-// one, because a server may take them for the end of a good file.
+// openChecked opens a local file for upload. If the content differs from the registered checksums, the reader
+// fails and withholds the last bytes, so that a server cannot store the content as a complete file.
 func (u *upload) openChecked(ctx context.Context, f *localFile, w *watchdog.Watchdog) (io.ReadCloser, error) {
 	file, err := f.open(ctx)
 	if err != nil {

@@ -12,9 +12,9 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// confirm asks the storage about the files that the catalogue has as available, because people delete their
-// original once put reports it as stored. It uploads the files that the destination has lost, whose replicas
-// need no change.
+// confirm checks that the storage really has the files that the catalogue lists as available, because users delete
+// their originals once put reports them as stored. It uploads again the files that the destination has lost. Their
+// replicas need no change.
 func (u *upload) confirm(ctx context.Context, batch []*localFile) error {
 	known := where(batch, func(f *localFile) bool { return f.err == nil && f.available })
 	if err := u.inParallel(u.findCopy)(ctx, known); err != nil {
@@ -31,8 +31,9 @@ func (u *upload) confirm(ctx context.Context, batch []*localFile) error {
 	return u.inParallel(u.write)(ctx, vanished)
 }
 
-// findCopy looks for a file at the destination or, if it has no available replica there, in the named folders.
-// It trusts the catalogue about all other storage.
+// findCopy looks for a stored copy that makes the upload of a file unnecessary, and sets f.foundAt. It checks the
+// destination or, if that has no available replica, the user's named folders. For all other storage it trusts the
+// catalogue.
 func (u *upload) findCopy(ctx context.Context, f *localFile) error {
 	if here := u.to.RSE.RSE; f.known.States[here] == "AVAILABLE" {
 		f.foundAt = here
@@ -75,8 +76,9 @@ func (u *upload) isSafeAt(ctx context.Context, f *localFile, rse string) bool {
 	return err == nil && missing == ""
 }
 
-// recheck examines the known files once they are attached. A mover may have begun to delete a replica before a rule
-// locked it, and the dataset's rule may be stuck or may have chosen another RSE.
+// recheck verifies that the files that needed no upload are still available and protected, now that they are
+// attached to the dataset. A mover may have begun to delete a replica before a rule locked it, and the dataset's
+// rule may be stuck or may have chosen another RSE.
 func (u *upload) recheck(ctx context.Context, batch []*localFile) error {
 	if len(batch) == 0 {
 		return nil

@@ -20,7 +20,8 @@ import (
 const (
 	// maxReasons is the maximum number of RSEs that an error explains if none can be used.
 	maxReasons = 5
-	// maxQuery is the maximum total size of the names in one URL, in bytes. Proxies refuse about 8 kB.
+	// maxQuery is the maximum total size of the names in one URL, in bytes. Proxies refuse URLs of about 8 kB or
+	// more.
 	maxQuery = 5000
 )
 
@@ -31,13 +32,14 @@ type destination struct {
 	protocol   client.Protocol
 }
 
-// keepsCutUploads reports whether a killed upload can leave its beginning under the final name. Only WebDAV servers do
-// that. In a person's folder, such a file may as well be that person's own.
+// keepsCutUploads reports whether an interrupted upload can leave a partial file under the final name. Only WebDAV
+// servers do that. It returns false for a folder that was catalogued in place, where a shorter file may belong to
+// the folder's owner.
 func (d *destination) keepsCutUploads() bool {
 	return d.protocol.Scheme != "file" && !strings.HasPrefix(d.protocol.Scheme, "s3") && d.attributes[locations.InPlace] != true
 }
 
-// candidate is an RSE with what speaks for it.
+// candidate is a possible destination of an upload, with the properties by which candidates are ranked.
 type candidate struct {
 	name                                      string
 	hasQuota, hasRoom, inRule, inPlace, short bool
@@ -85,7 +87,7 @@ func (u *upload) chooseRSE(ctx context.Context) (*destination, error) {
 	return nil, fmt.Errorf("no RSE can take the upload:\n  %s", strings.Join(reasons, "\n  "))
 }
 
-// candidates returns the RSEs that take files, the best first.
+// candidates returns the disk RSEs that are open for reading and writing, the best destination first.
 func (u *upload) candidates(ctx context.Context) ([]*candidate, error) {
 	var all []*candidate
 	byName := map[string]*candidate{}
@@ -160,7 +162,7 @@ func (u *upload) resolve(ctx context.Context, expression string) (rses []string,
 	return rses, nil
 }
 
-// examine returns an RSE as a destination, or why this host cannot write there.
+// examine returns an RSE as a destination. If this host cannot write there, it returns the reason in unusable.
 func (u *upload) examine(ctx context.Context, rse string) (to *destination, unusable string, err error) {
 	to = &destination{}
 	if to.RSEDetails, err = u.api.GetRSE(ctx, rse); err != nil {
@@ -236,8 +238,8 @@ func pfnAt(p *client.Protocol, name string) string {
 	return p.Scheme + "://" + address + path.Join("/", p.Prefix, name)
 }
 
-// locate sets the PFN of each file. A non-deterministic RSE gives a new file no path, unless it has an
-// algorithm: the path is SCOPE/NAME then.
+// locate sets the destination PFN of each file. It asks the catalogue, except for a new file at a
+// non-deterministic RSE without a path algorithm. Such a file gets the path SCOPE/NAME.
 func (u *upload) locate(ctx context.Context, batch []*localFile) error {
 	var asked []*localFile
 	for _, f := range batch {

@@ -13,7 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// ruledRSEs returns the RSEs that the dataset's rules without an end may use.
+// ruledRSEs returns the RSEs that the dataset's active, non-expiring rules may use.
 func (u *upload) ruledRSEs(ctx context.Context) (rses []string, err error) {
 	var expressions []string
 	for rule, err := range u.api.RulesOf(ctx, u.dataset) {
@@ -38,8 +38,8 @@ func (u *upload) keepingRule() client.NewRule {
 	return client.NewRule{Copies: 1, RSEExpression: u.to.RSE.RSE, Account: u.account, Comment: "Keeps what dapple put has uploaded"}
 }
 
-// keepDataset makes sure that a rule of the dataset keeps the uploads, unless that rule would copy other
-// files of the dataset to the RSE. keepFiles has to keep the uploads then.
+// keepDataset protects the uploads from deletion with a rule on the dataset, which it adds if necessary. It adds
+// no rule that would copy other files of the dataset to the RSE. In that case, keepFiles protects each file.
 func (u *upload) keepDataset(ctx context.Context) error {
 	dataset, err := u.api.CountDID(ctx, u.dataset)
 	if err != nil {
@@ -76,7 +76,7 @@ func isRefusal(err error) bool {
 	return errors.Is(err, client.ErrConflict) || errors.Is(err, client.ErrDenied) || errors.Is(err, client.ErrInvalid) || errors.Is(err, client.ErrNotFound)
 }
 
-// keepFiles gives each file a rule, unless a rule of the dataset keeps it.
+// keepFiles adds a rule for each file to protect it from deletion, unless a rule of the dataset does so already.
 func (u *upload) keepFiles(ctx context.Context, batch []*localFile) error {
 	if u.kept {
 		return nil

@@ -9,11 +9,13 @@ import (
 	"runtime"
 )
 
-// mostWriters bounds the search for a file that no other run has locked.
+// mostWriters is the maximum number of id files that takeWriter tries to lock.
 const mostWriters = 64
 
-// takeWriter returns a storage.Content.Writer, or "" if there is none. It is the content of the first of some files in
-// the cache that no other run has locked, so the run after a kill gets the same one.
+// takeWriter returns an id for storage.Content.Writer, which determines the temporary names of uploads, or "" if
+// it cannot get one. The id is stored in the first unlocked file N.writer in the user's cache folder, which stays
+// locked until release is called. So concurrent runs get different ids, and a run after a kill reuses the killed
+// run's id.
 func takeWriter() (writer string, release func()) {
 	folder, err := os.UserCacheDir()
 	if folder = filepath.Join(folder, "dapple"); err != nil || runtime.GOOS == "windows" || os.MkdirAll(folder, 0o700) != nil {

@@ -19,7 +19,7 @@ import (
 // maxNamed is the maximum number of failures, and also of notes, that a command prints. It counts all failures.
 const maxNamed = 100
 
-// conflictError is a file whose name has other content.
+// conflictError is the error for a file whose name or path is already in use for other content.
 type conflictError string
 
 func (e conflictError) Error() string { return string(e) }
@@ -32,11 +32,11 @@ type summary struct {
 	Copied  int64  `json:"copied"`
 	Bytes   uint64 `json:"bytes"`
 	Present int64  `json:"present"`
-	// Skipped counts what put has left out because it is no regular file.
+	// Skipped counts the entries that put has left out because they are not regular files.
 	Skipped int64 `json:"skipped"`
 	// Excluded counts the files and folders that put has left out because they are not data.
 	Excluded int64 `json:"excluded,omitempty"`
-	// Unverified counts the files of get for which the catalogue has no checksum.
+	// Unverified counts the files that get could check only by size, because the catalogue has no checksum.
 	Unverified int64     `json:"unverified"`
 	Failed     int64     `json:"failed"`
 	Failures   []failure `json:"failures"`
@@ -86,7 +86,7 @@ func (r *report) count(change func(*summary)) {
 	change(&r.sum)
 }
 
-// done counts a file that has arrived, now or earlier.
+// done counts a file as transferred if copied is set, and otherwise as already present.
 func (r *report) done(copied bool, bytes uint64) {
 	r.count(func(s *summary) {
 		if copied {
@@ -97,12 +97,12 @@ func (r *report) done(copied bool, bytes uint64) {
 	})
 }
 
-// say prints a message. Others have written parts of it, so its control characters are escaped.
+// say prints a message. It escapes control characters, because the text may contain untrusted names.
 func (r *report) say(text string) {
 	r.line.Println(r.streams.Err, filetree.Printable(strings.ReplaceAll(text, "\n", "; ")))
 }
 
-// note prints a message about one of many files.
+// note prints a message about one file. It drops all messages after the first maxNamed.
 func (r *report) note(format string, args ...any) {
 	r.mu.Lock()
 	r.notes++
@@ -167,7 +167,7 @@ func (r *report) conclude(asJSON bool, where string, err error) error {
 	return errors.New(text)
 }
 
-// files writes a number of files.
+// files formats a number of files, such as "1 file".
 func files(n int64) string {
 	if n == 1 {
 		return "1 file"

@@ -17,8 +17,8 @@ const maxSilences = 3
 
 var errStalled = errors.New("the storage is silent or too slow")
 
-// storages limits the wait for each transfer, and remembers which RSEs do not answer. Otherwise each of
-// many files would wait for a silent one. It is safe for concurrent use.
+// storages limits the wait for each transfer, and remembers which RSEs do not respond. Otherwise every file would
+// wait for an unresponsive RSE again. It is safe for concurrent use.
 type storages struct {
 	stall time.Duration
 
@@ -41,7 +41,7 @@ func (s *storages) health(rse string) health {
 	return s.rses[rse]
 }
 
-// givenUp returns an error if an RSE is no longer asked.
+// givenUp returns an error if maxSilences consecutive transfers at an RSE got no response.
 func (s *storages) givenUp(rse string) error {
 	if h := s.health(rse); h.silences >= maxSilences {
 		return fmt.Errorf("given up, because %d transfers in a row got no answer: %w", maxSilences, h.cause)
@@ -49,7 +49,8 @@ func (s *storages) givenUp(rse string) error {
 	return nil
 }
 
-// note records the result of a transfer. A silence does not count if another transfer had an answer meanwhile.
+// note records the result of a transfer. before is the RSE's health at its start. A transfer without a response
+// does not count against the RSE if another transfer got one meanwhile.
 func (s *storages) note(rse string, before health, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -64,7 +65,8 @@ func (s *storages) note(rse string, before health, err error) {
 	s.rses[rse] = h
 }
 
-// use does work on a file of an RSE. In a folder, work may still be running after an error.
+// use runs work, which accesses a file at an RSE, and cancels it if it stalls. For a file on a local disk, work
+// may still be running after use has returned an error.
 func (s *storages) use(ctx context.Context, rse string, file storage.Replica, work func(context.Context, *watchdog.Watchdog) error) error {
 	if err := s.givenUp(rse); err != nil {
 		return err

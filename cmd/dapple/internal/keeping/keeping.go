@@ -16,17 +16,19 @@ import (
 // Replica holds the fields that decide whether a replica is safe.
 type Replica struct {
 	RSE, State string
-	// Returns is the tombstone that a borrowed replica gets back when its last rule is removed.
+	// Returns is the tombstone that the replica gets back when its last rule is removed. It applies only if
+	// Borrowed is set, which means that removing the rules restores the replica's earlier tombstone.
 	Tombstone, Returns     string
 	Locked, Borrowed, Good bool
 }
 
-// Stays reports whether the replica needs no rule: it has no tombstone, and gets none when a rule is removed.
+// Stays reports whether the replica is safe from deletion without a new rule: it has no tombstone, and gets none
+// when its current rules are removed.
 func (r Replica) Stays() bool {
 	return r.State != "" && r.Tombstone == "" && (!r.Locked || r.Borrowed && r.Returns == "")
 }
 
-// Replicas returns the replicas of files by RSE. Older nodes report none.
+// Replicas returns the replicas of files, by file and RSE. Nodes of older releases report no replicas.
 func Replicas(ctx context.Context, api *client.Client, files []client.DIDName) (map[client.DIDName]map[string]Replica, error) {
 	type line struct {
 		Scope, Name string
@@ -46,7 +48,8 @@ func Replicas(ctx context.Context, api *client.Client, files []client.DIDName) (
 	return all, nil
 }
 
-// Expiring returns an error for each file that has a lifetime, after which it leaves its datasets and their rules.
+// Expiring returns an error for each of the files that has a lifetime. When a file expires, it leaves its
+// datasets, so their rules no longer protect it.
 func Expiring(ctx context.Context, api *client.Client, files []client.DIDName) (map[client.DIDName]error, error) {
 	all := map[client.DIDName]error{}
 	for meta, err := range api.MetadataOfMany(ctx, files, client.FixedMetadata) {
@@ -94,7 +97,8 @@ func MissingRule(ctx context.Context, api *client.Client, file client.DIDName, a
 	return rse, nil
 }
 
-// Keep adds a rule, whose expression must be one RSE, unless its account has a lasting one for the file there.
+// Keep protects a file's replica from deletion by adding rule. rule.RSEExpression must be the name of a single
+// RSE. Keep does nothing if the rule's account already has an active, non-expiring rule for the file at that RSE.
 func Keep(ctx context.Context, api *client.Client, file client.DIDName, rule client.NewRule) (err error) {
 	rse := rule.RSEExpression
 	if rule.RSEExpression, err = MissingRule(ctx, api, file, rule.Account, rse); err != nil || rule.RSEExpression == "" {

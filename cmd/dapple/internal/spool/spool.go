@@ -1,5 +1,5 @@
-// Package spool keeps a long list in a temporary file. A node ends a response that is read too slowly, so a command
-// that works long on each item first reads the whole list.
+// Package spool buffers a long list in a temporary file. A node aborts a response that is read too slowly, so a
+// command that spends much time on each item reads the whole list first.
 package spool
 
 import (

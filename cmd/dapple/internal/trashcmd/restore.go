@@ -63,9 +63,8 @@ func restoreNow(ctx context.Context, r *localcopies.Restore, entries []client.Tr
 	return r.Wait(ctx)
 }
 
-// replaceFiles restores entries in the place of the files that have taken their names. It replaces
-// only a file whose MD5 differs from that of an entry, so that an entry without a known content
-// displaces nothing.
+// replaceFiles restores trash entries whose names now belong to other content, and replaces that content. It
+// replaces a file only if its MD5 differs from the entry's, so an entry without an MD5 replaces nothing.
 func (c *restoreCmd) replaceFiles(ctx context.Context, s *cli.Streams, r *localcopies.Restore, entries []client.TrashEntry) error {
 	web, err := c.Storage.OpenForUser(cli.TLSConfig, cli.ReadSecret)
 	if err != nil {

@@ -1,6 +1,7 @@
 //go:build !windows
 
-// Package upgradecmd is the command that lists what an upgrade will start to delete or declare.
+// Package upgradecmd has the command that lists which data the cluster will start to delete or declare bad after
+// an upgrade.
 package upgradecmd
 
 import (
@@ -24,7 +25,7 @@ type Command struct {
 	Folder      string `arg:"" optional:"" name:"data-dir" help:"The data folder of a stopped node. Without it, the command asks a node that already runs this version."`
 }
 
-// Run lists the effects, and changes nothing.
+// Run prints the effects that the upgrade will have on stored data. It changes nothing.
 func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 	read := c.askNodes
 	if c.Folder != "" {
@@ -67,8 +68,7 @@ func formatCount(e *upgrade.Effect, n uint64, text string) string {
 	return text
 }
 
-// askNodes requests the plan from one node after the other, because only upgraded nodes have the
-// route.
+// askNodes requests the upgrade plan from each node in turn, because only upgraded nodes have that API route.
 func (c *Command) askNodes(ctx context.Context, s *cli.Streams) (plan upgrade.Plan, err error) {
 	cfg, err := c.ClientConfig(s, c.Account)
 	if err != nil {

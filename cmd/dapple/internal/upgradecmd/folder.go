@@ -20,8 +20,9 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/upgrade"
 )
 
-// planOfFolder lists the effects for a stopped node, and leaves its folder as the old version needs it.
-// After a crash the latest writes are only in the log, so it applies them to a scratch copy of the state.
+// planOfFolder lists the effects of an upgrade from the data folder of a stopped node. The old version can still
+// use the folder afterwards. After a crash, the latest writes are only in the Raft log, so planOfFolder applies
+// them to a scratch copy of the state.
 func planOfFolder(ctx context.Context, dir string) (plan upgrade.Plan, err error) {
 	if _, err := os.Stat(filepath.Join(dir, raftlog.FileName)); err != nil {
 		return plan, fmt.Errorf("%s is no data folder of a node: %w", dir, err)
@@ -55,7 +56,8 @@ func planOfFolder(ctx context.Context, dir string) (plan upgrade.Plan, err error
 	return upgrade.List(v, kv.NewestFeatureLevel, time.Now().UnixMicro(), upgrade.Looks)
 }
 
-// linkState copies a state folder. It only links the tables, which are large and never change.
+// linkState copies a state folder. It links the store's table files instead of copying them, because they are
+// large and never change.
 func linkState(state, to string) error {
 	state, err := filepath.Abs(state)
 	if err != nil {

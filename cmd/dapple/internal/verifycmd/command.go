@@ -37,7 +37,7 @@ type Command struct {
 // limit.
 const maxParallel = 256
 
-// Run reads the copies, and prints those that are not right.
+// Run reads all copies, and prints those that are damaged, changed, missing or unreadable.
 func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 	scope, name, _ := strings.Cut(c.DID, ":")
 	web, err := c.Storage.OpenForUser(cli.TLSConfig, cli.ReadSecret)
@@ -88,7 +88,8 @@ func (r *run) verifyCopies(ctx context.Context, s *cli.Streams, reader *mover.Mo
 	return result.checkAllRight(r.expression)
 }
 
-// summary is the result of a run. Files counts files, WithoutChecksum too, and the other numbers count copies.
+// summary is the result of a run. Files and WithoutChecksum count files, Bytes counts the bytes read, and the
+// other fields count copies.
 type summary struct {
 	Files           int64 `json:"files"`
 	Read            int64 `json:"read"`
@@ -125,7 +126,8 @@ func (s *summary) String() string {
 	return text
 }
 
-// checkAllRight returns the error with which the command ends, the worst finding first. expression is that of --rses.
+// checkAllRight returns the command's error for the worst kind of finding, or nil if there is none. expression is
+// the value of --rses.
 func (s *summary) checkAllRight(expression string) error {
 	switch {
 	case s.Damaged+s.Changed+s.Missing > 0:

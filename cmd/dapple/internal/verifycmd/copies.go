@@ -36,22 +36,23 @@ type run struct {
 	// isFile is set if the DID is a file.
 	isFile bool
 
-	// away has the cause for each RSE whose folder is not mounted, unnamed the folders that the user has not named, and
-	// closed the RSEs that are closed for reading. All are by RSE.
+	// These maps are keyed by RSE. away has the error for a folder that is not mounted. unnamed has the path of a
+	// folder that the user has not named. closed is true for an RSE that is closed for reading.
 	away    map[string]error
 	unnamed map[string]string
 	closed  map[string]bool
 	// skipped counts the copies whose storage is away, and reportedAway has a key for each of their RSEs.
 	skipped      atomic.Int64
 	reportedAway sync.Map
-	// claims has a key for each listed copy that only a stranger has registered, as a copyAt.
-	// ignoredClaims counts those that were not found right.
+	// claims has a copyAt key for each unvouched copy: one that an untrusted account has registered, and no mover
+	// has read. ignoredClaims counts the findings about such copies, which are not printed.
 	claims        sync.Map
 	ignoredClaims atomic.Int64
 
 	listed, withoutChecksum int64
 	right, read             atomic.Int64
-	// unrecorded is a folder in which a copy was read without a record, because the user has not named it.
+	// unrecorded holds the path of one folder whose results were not recorded in the catalogue, because the user
+	// has not named it.
 	unrecorded atomic.Value
 }
 
@@ -101,8 +102,8 @@ func (r *run) surveyFolders(ctx context.Context, more []string) (folders []strin
 // recordsAt reports whether the results at an RSE are recorded in the catalogue.
 func (r *run) recordsAt(rse string) bool { return r.unnamed[rse] == "" }
 
-// addFinding prints what is wrong with a copy. It prints a storage that is away only once. A stranger's copy is only
-// counted, and does not change the exit code.
+// addFinding prints what is wrong with a copy. It prints an unmounted storage only once. A finding about an
+// unvouched copy (see run.claims) is only counted, and does not change the exit code.
 func (r *run) addFinding(file client.DIDName, rse string, result mover.Result, reason string) {
 	if _, claimed := r.claims.Load(copyAt{file, rse}); claimed {
 		r.ignoredClaims.Add(1)

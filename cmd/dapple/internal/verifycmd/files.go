@@ -85,7 +85,8 @@ func (r *run) reportUnlisted(ctx context.Context, isNew func(scope, name string)
 
 const noCopy = "the catalogue has no copy of it"
 
-// separateClaims records the copies of a file that strangers have only registered, and returns the states of the others.
+// separateClaims adds to r.claims the copies of a file that an untrusted account has registered and no mover has
+// read. It returns the states of the other copies.
 func (r *run) separateClaims(did client.DIDName, file *client.Replicas) (states []string) {
 	for rse, state := range file.States {
 		if file.Verdicts[rse] == client.VerdictUnvouched {

@@ -121,7 +121,7 @@ var (
 	levelBytesDesc = prometheus.NewDesc("dapple_pebble_level_bytes", "Size of a level's tables.", []string{"level"}, nil)
 )
 
-// pebbleMetrics is never written after it is declared.
+// pebbleMetrics lists the metrics of the store. It is read-only.
 var pebbleMetrics = [...]pebbleMetric{
 	newPebbleMetric(prometheus.GaugeValue, "disk_bytes", "Disk space used by the store.",
 		func(p *pebble.Metrics) float64 { return float64(p.DiskSpaceUsage()) }),

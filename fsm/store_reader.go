@@ -16,10 +16,11 @@ type dbReader struct {
 	stop       *atomic.Bool // if true, a Scan ends with ErrClosed; may be nil
 	closer     interface{ Close() error }
 	sequential sequentialReader
-	// again keeps the iterator of a Scan for the next one, until done is called. idle is that iterator, or nil.
+	// If again is set, Scan keeps its iterator in idle for the next Scan, until done is called.
 	again bool
 	idle  *pebble.Iterator
-	// unflushed lets apply's reader skip the memtables for most keys. It is nil for other readers.
+	// unflushed is a filter of the keys in the memtables, which lets most reads skip them. It is nil except in the
+	// reader that applies commands.
 	unflushed *unflushedFilter
 	gaps      gaps.Set // known empty ranges of the live store; only apply uses them
 	// gets and scans count the searches in the store.
@@ -98,8 +99,8 @@ func (r *dbReader) Scan(low, high []byte, visit func(key, value []byte) (bool, e
 	return nil
 }
 
-// emptyRange is the range in which a scan of apply has found no key so far. It becomes a known gap if
-// it has many deleted keys.
+// emptyRange is the key range in which a command's scan has found no live key so far. If it has many deleted keys,
+// it is recorded as a gap, which later scans skip.
 type emptyRange struct {
 	gaps    *gaps.Set
 	low     []byte
@@ -116,7 +117,8 @@ func (e *emptyRange) endAt(key []byte) {
 	e.low, e.steps, e.skipped = append(append(e.low[:0], key...), 0), 0, false
 }
 
-// scanRange visits a range with one iterator. empty is nil unless the reader is apply's.
+// scanRange visits a key range with one iterator. empty tracks ranges without live keys, and is nil except in the
+// reader that applies commands.
 func (r *dbReader) scanRange(low, high []byte, visit func(key, value []byte) (bool, error), empty *emptyRange) error {
 	iter, err := r.takeIterator(low, high)
 	if err != nil {
@@ -183,8 +185,9 @@ func stepsOf(iter *pebble.Iterator) int {
 	return iter.Stats().ForwardStepCount[pebble.InternalIterCall]
 }
 
-// commandReader reads the live store for commands, under the overlay. It takes reference data and RSE counters from
-// memory. Only commits change the store, so the current generation of reference data always matches.
+// commandReader reads the live store for commands, beneath the overlay that holds their uncommitted writes. It
+// takes reference data and RSE counters from memory. Only commits change the store, so the cached reference data
+// always matches it.
 type commandReader struct {
 	*dbReader
 	reference *referenceData

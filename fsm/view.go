@@ -35,7 +35,8 @@ func (m *Machine) View() (*View, error) {
 // Index returns the log index of the last entry whose effect the view shows.
 func (v *View) Index() uint64 { return v.index }
 
-// Generation returns the number of the generation of reference data in the view, or 0 if it is not known.
+// Generation returns a number that identifies the version of the view's reference data, such as accounts and RSEs.
+// It returns 0 if the version is not known.
 func (v *View) Generation() uint64 {
 	if v.reference == nil {
 		return 0

@@ -44,9 +44,10 @@ func (c *copier) inspectDestination(ctx context.Context, job *copyJob, to storag
 	return "", false, c.checkReplaceable(ctx, job, to, info, wrong)
 }
 
-// readDestination returns nil if the file at the destination is right, and a copy of its own. Anybody who can write
-// there may have forged content with the right Adler-32, so only an MD5 proves it. Without any source, an unvouched
-// replica may do without one: the catalogue then does not rely on it to delete another copy.
+// readDestination returns nil if the existing file at the destination has the right content, and is not the file
+// of a source. It requires an MD5, because anyone who can write there may have forged the Adler-32. The exception
+// is a job without sources whose replica an untrusted account has registered: the catalogue then does not rely on
+// that replica to delete another copy.
 func (c *copier) readDestination(ctx context.Context, job *copyJob, to storage.Replica) error {
 	if job.MD5 == "" && (job.Adler32 == "" || !job.Unvouched || len(job.Sources) > 0) {
 		return errors.New("no MD5 proves it")
@@ -90,8 +91,9 @@ func (c *copier) checkReplaceable(ctx context.Context, job *copyJob, to storage.
 	return err
 }
 
-// learnChecksums gives the job of a file without a checksum those of a source, and returns the RSE of that source.
-// It leaves out the sources that were changed. If the sources differ, the file is copied without a checksum.
+// learnChecksums computes the checksums of a file for which the catalogue has none, stores them in the job, and
+// returns the RSE of the source that it has read. It drops the sources that were edited or cannot be read. If the
+// sources differ, the file is copied without a checksum.
 func (c *copier) learnChecksums(ctx context.Context, job *copyJob) (source string, err error) {
 	var failures []error
 	for _, one := range slices.Clone(job.Sources) {
@@ -122,7 +124,8 @@ func (c *copier) learnChecksums(ctx context.Context, job *copyJob) (source strin
 	return "", errors.Join(failures...)
 }
 
-// learnMD5 gives a job the MD5 of the first source that is right, and returns its RSE, or "" if there is none.
+// learnMD5 computes the MD5 of the first source that matches the catalogue, and stores it in the job. It returns
+// the RSE of that source, or "" if there is none.
 func (c *copier) learnMD5(ctx context.Context, job *copyJob) string {
 	for _, one := range job.Sources {
 		f := &storedFile{DeletionJob: job.DeletionJob}
@@ -135,7 +138,7 @@ func (c *copier) learnMD5(ctx context.Context, job *copyJob) string {
 	return ""
 }
 
-// addChecksums adds the checksums that a done copy is known to have to its report.
+// addChecksums adds the verified checksums of a finished copy to its report.
 func (job *copyJob) addChecksums(report *client.JobReport) {
 	sums := job.learned
 	if sums == (checksum.Sums{}) {

@@ -14,17 +14,17 @@ import (
 // take its declarations for a person's, and replace files in a folder that was catalogued in place.
 func TestEveryDeclaringToolIsKnown(t *testing.T) {
 	known := map[string]string{
-		"catalogue/damage/search.go":             "TestSuspiciousReplicasAreDeclared checks its reason",
-		"mover/damage.go":                        "TestDamageIsMended checks its reason",
-		"mover/verify_repair.go":                 "it gives command.ReasonReadTwice, and TestNoAllClearWhileAFindingStays has a catalogued folder",
-		"storagecheck/declare_and_quarantine.go": "only dapple check calls it",
-		"cmd/dapple/check.go":                    "TestDumpAndCheck checks its reason",
-		"internal/cmdline/locations/remark.go":   "it gives command.ReasonMissing, as dapple check does",
-		"client/replicas.go":                     "its caller gives the reason",
-		"console/form/bad_declare.go":            "a person gives the reason",
-		"console/form/replica_rule_actions.go":   "a person gives the reason",
-		"migration/declarations.go":              "it repeats the declarations of Rucio, which has no folders in place",
-		"migration/lost_files.go":                "it repeats the losses that Rucio knows",
+		"catalogue/damage/search.go":                   "TestSuspiciousReplicasAreDeclared checks its reason",
+		"mover/damage.go":                              "TestDamageIsMended checks its reason",
+		"mover/verify_repair.go":                       "it gives command.ReasonReadTwice, and TestNoAllClearWhileAFindingStays has a catalogued folder",
+		"storagecheck/declare_and_quarantine.go":       "only dapple check calls it",
+		"cmd/dapple/check.go":                          "TestDumpAndCheck checks its reason",
+		"internal/cmdline/locations/replace_marker.go": "it gives command.ReasonMissing, as dapple check does",
+		"client/replicas.go":                           "its caller gives the reason",
+		"console/form/bad_declare.go":                  "a person gives the reason",
+		"console/form/replica_rule_actions.go":         "a person gives the reason",
+		"migration/declarations.go":                    "it repeats the declarations of Rucio, which has no folders in place",
+		"migration/lost_files.go":                      "it repeats the losses that Rucio knows",
 	}
 	declares := regexp.MustCompile(`\.Declare(Bad|BadAt|Damaged|Lost)\(|"/replicas/bad(/dids|/pfns)?"|&command\.Declare(Bad|BadPFNs|Damaged)\{`)
 	tree := os.DirFS("..")

@@ -62,7 +62,7 @@ func TestOnlyThePurgeDestroysFiles(t *testing.T) {
 		"mover.transferFile: Write", "mover.transferFile: Write", // both get the Content of mover.writeFile
 		"mover.writeFile: Content with Displace",
 		"internal/files/marker.writeMarker: Write", "internal/files/marker.writeMarker: Content that overwrites", // only at the path of the marker
-		"cmd/dapple/internal/copycmd.write: Write", "cmd/dapple/internal/copycmd.write: Content that replaces nothing",
+		"cmd/dapple/internal/copycmd.writeFile: Write", "cmd/dapple/internal/copycmd.writeFile: Content that replaces nothing",
 		// put deletes only the rest of its own broken upload, after it has found the same bytes at the start of the local file.
 		"cmd/dapple/internal/copycmd.compareStored: Delete",
 	}, found)

@@ -12,40 +12,45 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// A replica that only a stranger has registered counts as a copy once a mover has read it. If its file is missing
-// or wrong, it only stays unvouched: a stranger's word must not make a mover declare, repair or delete anything.
+// An unvouched replica, also called a claim, is one that an untrusted account has registered and no mover has read
+// yet. It counts as a copy only after a mover has read it. If its file is missing or wrong, it just stays
+// unvouched: an untrusted account must not be able to make a mover declare, repair or delete anything.
 
 const (
-	// claimsPerRound is the maximum number of unvouched replicas of an RSE that are read before those of the next RSE.
+	// claimsPerRound is the maximum number of unverified replicas from untrusted accounts that the mover reads at
+	// one RSE before it moves on to the next RSE.
 	claimsPerRound = 100
-	// claimRest is the mover's pause after a round, as a multiple of the round's duration. So unvouched
-	// files, which any account can add, keep one reader busy for a quarter of the time at most.
+	// claimRest is the mover's pause after a round of reading unverified replicas, as a multiple of the round's
+	// duration. Any account can add such replicas, and the pause limits their reads to a quarter of the time.
 	claimRest = 3
 	// longestClaimPause is the maximum delay before a missing or wrong replica is read again. The pause
 	// doubles with each attempt.
 	longestClaimPause = 6 * time.Hour
 	// comparedCopies is the maximum number of other replicas that are read for comparison with a replica.
 	comparedCopies = 3
-	// rememberedClaims is the maximum number of unvouched replicas that the mover remembers.
+	// rememberedClaims is the maximum number of unverified replicas from untrusted accounts that the mover keeps
+	// in memory.
 	rememberedClaims = 100_000
 )
 
-// claimPause is the time for which the mover does not read an unvouched replica, or any such replica at an RSE.
+// claimPause is the backoff before the mover reads an unverified replica again, or any such replica at one RSE.
 type claimPause struct {
 	until  time.Time
 	length time.Duration
 }
 
-// claimReader reads unvouched replicas, one at a time.
+// claimReader verifies unvouched replicas, one at a time. These are replicas that an untrusted account has
+// registered and no mover has read.
 type claimReader struct {
 	*scrubber
-	// paused has the replicas that have failed. Under the name of an RSE alone, it has the pause of the whole RSE.
+	// paused has the backoff of each replica that has failed. A key with only an RSE pauses all replicas at that RSE.
 	paused map[client.UnvouchedReplica]claimPause
-	// cursors has the position in the list of each RSE whose pass has begun.
+	// cursors has, by RSE, the position at which the listing of its unvouched replicas continues.
 	cursors map[string]string
 }
 
-// readClaims reads the unvouched replicas at the mover's RSEs until the context ends or, with Once, each one once.
+// readClaims verifies the replicas that untrusted accounts have registered at the mover's RSEs, until the context
+// ends. With Config.Once, it tries each replica once.
 func (scr *scrubber) readClaims(ctx context.Context) {
 	r := claimReader{scr, map[client.UnvouchedReplica]claimPause{}, map[string]string{}}
 	for said := ""; ctx.Err() == nil; {
@@ -95,7 +100,7 @@ func (r *claimReader) readRound(ctx context.Context) (more bool, err error) {
 	if some, _, err := r.listClaimPage(ctx, "", "", 1); err != nil || len(some) == 0 {
 		return false, err
 	}
-	// A replica that is still in the list would have been paused again by now.
+	// Forget old pauses. A replica that is still unvouched would have been read and paused again by now.
 	maps.DeleteFunc(r.paused, func(_ client.UnvouchedReplica, pause claimPause) bool {
 		return !r.cfg.Once && time.Since(pause.until) > longestClaimPause
 	})
@@ -158,13 +163,15 @@ func (r *claimReader) readPage(ctx context.Context, rse string) error {
 	return r.sendReports(ctx, &reports, due)
 }
 
-// claimReports collects the unvouched replicas that were right and, by RSE, the copies that they were compared with.
+// claimReports collects the replicas of untrusted accounts that were read and found correct. It also collects, by RSE,
+// the witnesses: the trusted copies that these replicas were compared with.
 type claimReports struct {
 	claims    verifiedBatch
 	witnesses map[string]*verifiedBatch
 }
 
-// sendReports reports the witnesses first, because they can give a file the MD5 that its unvouched replica must match.
+// sendReports reports the verified replicas to the catalogue. The trusted copies that were read for comparison come
+// first, because they can give a file the MD5 that its unvouched replica must match.
 func (r *claimReader) sendReports(ctx context.Context, reports *claimReports, due map[client.DIDName]client.UnvouchedReplica) error {
 	for _, rse := range slices.Sorted(maps.Keys(reports.witnesses)) {
 		if err := r.sendVerified(ctx, reports.witnesses[rse]); err != nil {
@@ -182,8 +189,8 @@ func (r *claimReader) sendReports(ctx context.Context, reports *claimReports, du
 	return err
 }
 
-// readClaim reads an unvouched replica, and adds it to the reports if it is right. Other content with a given Adler-32
-// is easy to make, so a file without an MD5 is compared with a vouched copy, if one is within reach.
+// readClaim reads a replica that an untrusted account has registered, and adds it to the reports if it is correct. An
+// Adler-32 is easy to forge, so a file without an MD5 is also compared with a trusted copy, if the mover can reach one.
 func (scr *scrubber) readClaim(ctx context.Context, f *storedFile, reports *claimReports) error {
 	replica, err := scr.replicas.Find(f.PFNs)
 	if err != nil {
@@ -216,7 +223,8 @@ func (scr *scrubber) readClaim(ctx context.Context, f *storedFile, reports *clai
 			reports.claims.addFile(f, sums, true)
 			return nil
 		}
-		// The other replica may have come from a stranger too. Only the catalogue knows whether it can give the file an MD5.
+		// An untrusted account may have registered the other replica too. Report it as verified, and let the
+		// catalogue decide whether the file gets its MD5.
 		at := others[i].RSE
 		if reports.witnesses[at] == nil {
 			reports.witnesses[at] = &verifiedBatch{rse: at}
@@ -230,7 +238,8 @@ func (scr *scrubber) readClaim(ctx context.Context, f *storedFile, reports *clai
 	return nil
 }
 
-// findClaimedRSEs returns the RSEs at which the replica of a file is unvouched.
+// findClaimedRSEs returns the RSEs at which an untrusted account has registered a replica of the file that no
+// mover has read.
 func (scr *scrubber) findClaimedRSEs(ctx context.Context, file client.DIDName) (map[string]bool, error) {
 	claimed := map[string]bool{}
 	err := scr.level10.sendIfSupported(func() error {
@@ -246,7 +255,8 @@ func (scr *scrubber) findClaimedRSEs(ctx context.Context, file client.DIDName) (
 	return claimed, err
 }
 
-// listClaims returns the unvouched replicas at an RSE, up to rememberedClaims.
+// listClaims returns up to rememberedClaims replicas at an RSE that an untrusted account has registered and no
+// mover has read.
 func (scr *scrubber) listClaims(ctx context.Context, rse string) (map[client.DIDName]bool, error) {
 	claims := map[client.DIDName]bool{}
 	err := scr.level10.sendIfSupported(func() error {

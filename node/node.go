@@ -40,7 +40,8 @@ type Node struct {
 	cluster *cluster.Node
 	server  *server.Server
 	metrics *prometheus.Registry
-	// catalogueMetrics are read from the catalogue, which costs much more.
+	// catalogueMetrics has the metrics that are read from the catalogue, which cost much more to collect than the
+	// others.
 	catalogueMetrics *prometheus.Registry
 	debug            *http.Server // nil if there is no debug address
 	logs             logs
@@ -319,9 +320,9 @@ func (n *Node) Leave(ctx context.Context) {
 	}
 }
 
-// Close stops the node within ctx. Where the node leads it hands the leadership over first:
-// requests in flight may take as long as their clients like, and writes elsewhere must not
-// wait for them.
+// Close stops the node, and waits no longer than ctx allows. If the node is the leader, it transfers leadership
+// first: its requests in flight may take as long as their clients like, and writes at other nodes must not wait
+// for them.
 func (n *Node) Close(ctx context.Context) error {
 	var errs []error
 	if n.cluster != nil {

@@ -10,8 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// Set returns its smallest number that is at least from, or end if it has none. A Set serves one scan of one view, so
-// from never decreases.
+// Set is a set of record numbers, as a function that returns its smallest number that is at least from, or the constant
+// end if there is none. A Set serves one scan of one view, so from never decreases between calls.
 type Set func(v kv.View, from uint64) (uint64, error)
 
 const (
@@ -110,8 +110,8 @@ func Records[T any](v kv.View, prefix []byte, sets []Set, parse func(key, value 
 	})
 }
 
-// nextInAll returns the smallest number from a number on that is in all sets, or end. Each set skips to the candidate
-// of the previous one, so the smallest set bounds the work.
+// nextInAll returns the smallest number that is at least from and is in all sets, or the constant end. Each set skips
+// to the candidate of the previous one, so the smallest set bounds the work.
 func nextInAll(v kv.View, sets []Set, from uint64) (uint64, error) {
 	for i, agreed := 0, 0; agreed < len(sets) && from != end; i, agreed = i+1, agreed+1 {
 		next, err := sets[i%len(sets)](v, from)

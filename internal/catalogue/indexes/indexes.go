@@ -1,4 +1,4 @@
-// Package indexes adds the records that are older than kv.Level11 to the indexes of that level.
+// Package indexes backfills the indexes of kv.Level11 from the records that were written before that level.
 //
 // The leader does this in bounded steps. The packages that own the records maintain and read the indexes.
 package indexes
@@ -24,7 +24,7 @@ type source struct {
 	add   func(tx kv.Writer, key, value []byte) error
 }
 
-// listSources returns the sources in ascending order.
+// listSources returns the tables to index, in the order of their keys.
 func listSources(files *fileEntries) []source {
 	return []source{
 		{kv.TableDID, files.add},
@@ -34,10 +34,11 @@ func listSources(files *fileEntries) []source {
 	}
 }
 
-// bytesPerRecord is the size of a record that counts as one more, because a file with many replicas has many entries.
+// Build counts a record once more against its limit for each bytesPerRecord bytes, because a file with many
+// replicas has many index entries.
 const bytesPerRecord = 64
 
-// countIndexed is the stored name of the number of replicas that the pass has read.
+// countIndexed names the stored counter of the replicas that Build has indexed.
 const countIndexed = "indexed-replicas"
 
 // Due reports whether Build has records to add.
@@ -99,7 +100,8 @@ func Build(tx changes.Tx, at kv.Stamp, c *command.IndexLifetimes) ([]byte, error
 	return nil, files.write(tx)
 }
 
-// fileEntries collects the entries of the files that one command reads, so that neighbours are stored together.
+// fileEntries collects the index entries of the files that one command reads, so that adjacent entries are stored
+// together.
 type fileEntries struct {
 	batch    rseindex.Batch
 	replicas uint64

@@ -44,8 +44,8 @@ type Entry struct {
 	Bytes        uint64
 	Adler32, MD5 string
 	Release      did.Release
-	// Deleted is the log time of the entry, MoverTime the mover's clock at that time, and Keep how long
-	// the file stays. All are in microseconds.
+	// Deleted is the log time at which the entry was added, MoverTime the mover's clock at that time, and Keep how
+	// long the file stays in the trash. All are in microseconds.
 	Deleted, MoverTime, Keep int64
 	Task                     Task
 	// Lease is the number of the last lease if its mover has not reported, else 0. No mover gets the entry
@@ -100,9 +100,9 @@ func (e *Entry) IsPurging() bool { return e.Task == TaskPurge || e.Task == TaskE
 // Expires returns the log time from which the file may be purged.
 func (e *Entry) Expires() int64 { return e.Deleted + e.Keep }
 
-// PathIn returns the path of the entry's file in the trash below a folder, which is "" or ends with a
-// slash. The file keeps its path, so that a person can move it back without the catalogue. The time keeps
-// names apart if a cluster was restored from a backup, and uses its revisions again.
+// PathIn returns the path of the entry's file in the trash below a folder, which is "" or ends with a slash. The
+// result ends with the file's original path, so that a person can move the file back without the catalogue. It
+// also contains the deletion time, because a cluster that was restored from a backup reuses entry IDs.
 func (e *Entry) PathIn(folder string) string {
 	deleted := time.UnixMicro(e.Deleted).UTC().Format("20060102T150405Z")
 	rest := path.Clean("/" + strings.TrimPrefix(strings.TrimLeft(e.Path, "/"), folder))
@@ -144,7 +144,8 @@ func pathPrefix(element uint32, path string) []byte {
 	return append(append(kv.IDKey(kv.TableTrashPath, element), names.PlainPath(path)...), 0)
 }
 
-// IndexKeys returns the keys that lead to the entry. Each ends with its ID.
+// IndexKeys returns the entry's keys in the indexes by age, name, path and due time. Each key ends with the
+// entry's ID.
 func (e *Entry) IndexKeys() [4][]byte {
 	due := e.Until
 	if e.Task == TaskNone {
@@ -198,7 +199,8 @@ func Put(tx kv.Writer, e *Entry) error {
 	return e.changeAccountKeys(tx, func(key []byte) { tx.Put(key, nil) })
 }
 
-// Replace stores an entry and its indexes, but does not count it. was is nil for a new entry.
+// Replace stores the entry e and its index keys, but does not update the size of the trash. The parameter was is
+// the stored version of the entry, or nil for a new entry.
 func Replace(tx kv.Writer, was, e *Entry) {
 	var old [4][]byte
 	if was != nil {

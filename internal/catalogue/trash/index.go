@@ -8,7 +8,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/idset"
 )
 
-// These functions return the prefixes of kv.TableTrashAccount. Their letters are stored.
+// These functions return the key prefixes of kv.TableTrashAccount, the index of trash entries by account. The letters
+// in the prefixes are stored, and must not change.
 
 func ownerPrefix(id uint32) []byte { return kv.AppendID([]byte{kv.TableTrashAccount, 'o'}, id) }
 
@@ -43,7 +44,8 @@ func (e *Entry) changeAccountKeys(v kv.View, change func(key []byte)) error {
 	return err
 }
 
-// DeletedBy returns the ids of the entries that an account has deleted. It needs kv.Indexed.
+// DeletedBy returns the ids of the entries that an account has deleted. The result is complete only once kv.Indexed
+// reports that the indexes are built.
 func DeletedBy(id uint32) idset.Set { return idset.Ordered(deleterPrefix(id)) }
 
 // AtAny returns the ids of the entries at some RSEs.
@@ -55,7 +57,8 @@ func AtAny(elements iter.Seq[uint32]) idset.Set {
 	return idset.Union(sets...)
 }
 
-// OwnedBy returns the ids of the entries for which Entry.IsOwnedBy is true. It needs kv.Indexed.
+// OwnedBy returns the ids of the entries for which Entry.IsOwnedBy is true. The result is complete only once
+// kv.Indexed reports that the indexes are built.
 func OwnedBy(v kv.View, owner *account.Account) (idset.Set, error) {
 	sets := []idset.Set{idset.Ordered(ownerPrefix(owner.ID))}
 	scopes, err := account.Scopes(v, owner.Name)

@@ -39,7 +39,7 @@ func All(v kv.View, sets ...idset.Set) iter.Seq2[*Entry, error] {
 	return idset.Records(v, []byte{kv.TableTrash}, sets, entryLoader(v))
 }
 
-// At is like All for the entries at an RSE.
+// At returns the entries at an RSE whose ids are in all sets, the oldest first.
 func At(v kv.View, element uint32, sets ...idset.Set) iter.Seq2[*Entry, error] {
 	return idset.Records(v, kv.IDKey(kv.TableTrashAge, element), sets, entryLoader(v))
 }
@@ -50,7 +50,8 @@ func WithPrefix(v kv.View, start kv.Ref) iter.Seq2[*Entry, error] {
 	return indexed(v, prefix, kv.PrefixEnd(prefix))
 }
 
-// Named returns the entries of a file from an ID on, the oldest first. Without a name, it returns all of the scope.
+// Named returns the entries of a file whose ID is at least from, the oldest first. If file has no name, Named
+// returns the entries of its whole scope.
 func Named(v kv.View, file kv.Ref, from uint64) iter.Seq2[*Entry, error] {
 	if file.Name == "" {
 		return WithPrefix(v, file)
@@ -70,7 +71,8 @@ func Due(v kv.View, element uint32, purge bool, now int64) iter.Seq2[*Entry, err
 	return indexed(v, duePrefix(element, purge), kv.AppendNumber(duePrefix(element, purge), uint64(now+1)))
 }
 
-// RestoringBytes returns the sizes of the replicas that movers are restoring at an RSE at a log time, by their registrant.
+// RestoringBytes returns the total size of the replicas that movers are restoring at an RSE at a log time, keyed
+// by the account that registered each replica.
 func RestoringBytes(v kv.View, element uint32, now int64) (map[uint32]uint64, error) {
 	bytes, prefix := map[uint32]uint64{}, duePrefix(element, false)
 	for e, err := range indexed(v, kv.AppendNumber(duePrefix(element, false), uint64(now+1)), kv.PrefixEnd(prefix)) {

@@ -92,15 +92,15 @@ func (w *waiter) findWaitingFiles(ctx context.Context) (map[string]client.DIDNam
 	return files, nil
 }
 
-// searchedCopies is the maximum number of waiting copies that tellFailure examines to find a failed one. Each costs a request.
+// searchedCopies is the maximum number of waiting copies that printFailure examines to find a failed one. Each costs a request.
 const searchedCopies = 200
 
-// tellFailure prints why one of a rule's copies to an RSE has failed. It does so once per rule and RSE.
-func (w *waiter) tellFailure(ctx context.Context, rule, rse string) {
-	if w.told[[2]string{rule, rse}] {
+// printFailure prints why one of a rule's copies to an RSE has failed. It does so once per rule and RSE.
+func (w *waiter) printFailure(ctx context.Context, rule, rse string) {
+	if w.printedFailures[[2]string{rule, rse}] {
 		return
 	}
-	w.told[[2]string{rule, rse}] = true
+	w.printedFailures[[2]string{rule, rse}] = true
 	left := searchedCopies
 	for lock, err := range w.Client.LocksOf(ctx, rule) {
 		if err != nil || left == 0 { // the wait goes on without the cause

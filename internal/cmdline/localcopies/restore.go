@@ -52,8 +52,8 @@ func FileOf(e *client.TrashEntry) string {
 	return e.Scope + ":" + e.Name
 }
 
-// LatestEntries keeps one entry for each path at an RSE: the one that the user has chosen, or else the latest replica.
-// Content that a repair has replaced comes last.
+// LatestEntries keeps one trash entry for each path at an RSE: the one that the user has chosen, or else the
+// latest one that was a replica. Other entries, such as content that a repair has replaced, rank last.
 func LatestEntries(found []client.TrashEntry, isChosen func(*client.TrashEntry) bool) []client.TrashEntry {
 	type rsePath struct{ rse, path string }
 	rank := func(e *client.TrashEntry) int {
@@ -130,8 +130,8 @@ func (r *Restore) requestBatch(ctx context.Context, entries []client.TrashEntry)
 // stateRestored is the state of an accepted entry that has left the trash.
 const stateRestored = "RESTORED"
 
-// Wait returns when no accepted entry waits any more, and updates their states. It restores the files in the
-// folders that the user has named, and says for which RSEs it needs a mover.
+// Wait waits until each accepted restore has finished or failed, and updates the states in Accepted. It restores
+// the files in the user's named folders itself, and prints which other RSEs need a mover.
 func (r *Restore) Wait(ctx context.Context) error {
 	if len(r.Accepted) == 0 {
 		return nil
@@ -171,7 +171,7 @@ func (r *Restore) waitingRSEs() []string {
 	return slices.Sorted(maps.Keys(rses))
 }
 
-// updateStates reads the accepted entries that were still waiting.
+// updateStates asks the catalogue about each accepted restore that was still pending, and updates its state in Accepted.
 func (r *Restore) updateStates(ctx context.Context) error {
 	var waiting []uint64
 	for i := range r.Accepted {
@@ -197,8 +197,8 @@ func (r *Restore) updateStates(ctx context.Context) error {
 	return nil
 }
 
-// restoreOwn restores the files at those of some RSEs whose folders this command may use. The entries keep
-// the causes of failures, so the mover needs no log.
+// restoreOwn runs a mover to restore the files at those of the RSEs whose folders this command may use, and on
+// servers too if atServers is set. The trash entries record the causes of failures, so the mover needs no log.
 func (w *waiter) restoreOwn(ctx context.Context, rses []string, atServers bool) error {
 	own := slices.DeleteFunc(slices.Clone(rses), func(rse string) bool {
 		return w.places[rse] == nil || !slices.Contains(w.usable, w.places[rse].Folder) && (!atServers || w.places[rse].Folder != "")
@@ -207,7 +207,7 @@ func (w *waiter) restoreOwn(ctx context.Context, rses []string, atServers bool) 
 		return nil
 	}
 	m, err := mover.New(mover.Config{
-		Client: w.Client, Restore: true, Once: true, Lease: lease, RSEExpression: strings.Join(own, "|"),
+		Client: w.Client, Restore: true, Once: true, Lease: leaseDuration, RSEExpression: strings.Join(own, "|"),
 		Folders: w.usable, OnlyToFolders: true, Web: w.Web, Hosts: w.Hosts, Logger: slog.New(slog.DiscardHandler),
 	})
 	if err != nil {

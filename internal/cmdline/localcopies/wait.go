@@ -1,8 +1,8 @@
 // Package localcopies waits for rules. It makes their copies in the local folders that the user has named, and says
 // what is missing if the other copies do not come.
 //
-// Start with wait.go. own.go makes copies, advice.go explains why the others wait, and good.go checks the result.
-// restore.go waits for files that come back from the trash.
+// Start with wait.go. make_copies.go runs a mover for the local folders, advice.go explains why other copies wait,
+// and check_copies.go checks the result. restore.go waits for files that come back from the trash.
 package localcopies
 
 import (
@@ -86,7 +86,7 @@ func SameRule(ctx context.Context, api *client.Client, did client.DIDName, wante
 // the rules that it has read.
 func Wait(ctx context.Context, cfg Config, ids []string) ([]client.Rule, error) {
 	cfg.Patience = cmp.Or(cfg.Patience, 30*time.Second)
-	w := &waiter{Config: cfg, ids: ids, told: map[[2]string]bool{}}
+	w := &waiter{Config: cfg, ids: ids, printedFailures: map[[2]string]bool{}}
 	w.status.Store(&status{})
 	w.line = progress.Show(cfg.Err, func() string { return w.status.Load().String() })
 	defer w.line.Stop()
@@ -120,10 +120,10 @@ type waiter struct {
 
 	// open are the rules that are not OK. moved is the last time at which their counts changed or copies were
 	// in progress.
-	rules, open []client.Rule
-	moved       time.Time
-	// told holds the pairs of rule and RSE for which tellFailure has run.
-	told map[[2]string]bool
+	rules, open  []client.Rule
+	lastProgress time.Time
+	// printedFailures holds the pairs of rule and RSE for which printFailure has run.
+	printedFailures map[[2]string]bool
 }
 
 // waitForRules makes and repairs copies, and waits for those of movers, until all rules are OK.
@@ -160,8 +160,8 @@ func (w *waiter) readRules(ctx context.Context) error {
 		now.done, now.all, now.stuck = now.done+r.LocksOK, now.all+r.LocksOK+r.LocksReplicating+r.LocksStuck, now.stuck+r.LocksStuck
 	}
 	was := w.status.Load()
-	if w.moved.IsZero() || was.done != now.done || was.all != now.all {
-		w.moved = time.Now()
+	if w.lastProgress.IsZero() || was.done != now.done || was.all != now.all {
+		w.lastProgress = time.Now()
 	}
 	now.note = was.note
 	w.rules, w.open = rules, open
@@ -171,7 +171,7 @@ func (w *waiter) readRules(ctx context.Context) error {
 
 // checkWorthWaiting returns an error if waiting longer would not help. failure is the result of makeOwnCopies.
 func (w *waiter) checkWorthWaiting(ctx context.Context, failure string) error {
-	if !slices.ContainsFunc(w.open, canGoOn) {
+	if !slices.ContainsFunc(w.open, canProgress) {
 		return w.explainHalt(ctx, &w.open[0])
 	}
 	if failure != "" && w.hasOwnFailures(ctx) {
@@ -185,20 +185,20 @@ func (w *waiter) checkWorthWaiting(ctx context.Context, failure string) error {
 		return err
 	}
 	if note != "" {
-		w.moved = time.Now()
+		w.lastProgress = time.Now()
 		w.showNote(note)
 		return nil
 	}
 	w.showNote("waiting for a mover")
-	idle, waits := time.Since(w.moved), slices.ContainsFunc(w.open, func(r client.Rule) bool { return r.LocksReplicating > 0 })
+	idle, waits := time.Since(w.lastProgress), slices.ContainsFunc(w.open, func(r client.Rule) bool { return r.LocksReplicating > 0 })
 	if waits && w.OnlyOwn || idle >= w.Patience || idle >= w.Patience/10 && (len(w.away) > 0 || w.hasNoMover(ctx)) { // a mover may just be starting
 		return w.explainWaiting(ctx)
 	}
 	return nil
 }
 
-// canGoOn reports whether a rule may still get more copies without a person's help.
-func canGoOn(r client.Rule) bool {
+// canProgress reports whether a rule may still get more copies without a person's help.
+func canProgress(r client.Rule) bool {
 	return r.State == "REPLICATING" || r.State == "INJECT" || r.State == "STUCK" && r.LocksReplicating > 0
 }
 
@@ -215,7 +215,7 @@ func (w *waiter) describeActivity(ctx context.Context) (note string, err error) 
 			case at.Running > 0 && (own || !w.OnlyOwn):
 				return fmt.Sprintf("a mover has taken %d copies to %s", at.Running, at.RSE), nil
 			case at.Failed > 0 && own && !w.OnlyOwn:
-				w.tellFailure(ctx, r.ID, at.RSE)
+				w.printFailure(ctx, r.ID, at.RSE)
 				note = fmt.Sprintf("waiting up to 4 minutes for the next attempt at %s, where %d have failed", at.RSE, at.Failed)
 			}
 		}

@@ -34,7 +34,7 @@ func FolderProtocol(name string) (client.Protocol, error) {
 	if err != nil {
 		return client.Protocol{}, err
 	}
-	if info, err := stat(folder); errors.Is(err, filetree.ErrNoAnswer) {
+	if info, err := statFolder(folder); errors.Is(err, filetree.ErrNoAnswer) {
 		return client.Protocol{}, err
 	} else if err == nil && !info.IsDir() {
 		return client.Protocol{}, fmt.Errorf("%s is a file, not a folder", name)
@@ -49,7 +49,7 @@ func FolderProtocol(name string) (client.Protocol, error) {
 	return client.Protocol{Scheme: "file", Hostname: "localhost", Prefix: folder, Impl: posixImpl, LAN: on, WAN: on}, nil
 }
 
-func stat(folder string) (os.FileInfo, error) {
+func statFolder(folder string) (os.FileInfo, error) {
 	return filetree.Ask(folder, func() (os.FileInfo, error) { return os.Stat(folder) })
 }
 
@@ -72,7 +72,7 @@ func Add(ctx context.Context, api *client.Client, name string, p client.Protocol
 	}
 	exists := false
 	for i := range all {
-		same, overlaps := all[i].compare(p)
+		same, overlaps := all[i].compareLocation(p)
 		if same && all[i].Name == name {
 			exists = true
 			p.Prefix = cmp.Or(all[i].Folder, p.Prefix)
@@ -100,11 +100,11 @@ func Add(ctx context.Context, api *client.Client, name string, p client.Protocol
 }
 
 func refuseOverlap(location, rse string) error {
-	return refuse(conflict(), "%s overlaps with the RSE %s, so a copy there would be no second copy: choose a location outside it", location, rse)
+	return newRefusal(newConflictError(), "%s overlaps with the RSE %s, so a copy there would be no second copy: choose a location outside it", location, rse)
 }
 
-// conflict returns an error that has the exit code of a conflict reported by a node.
-func conflict() error { return &client.Error{Status: http.StatusConflict} }
+// newConflictError returns an error that has the exit code of a conflict reported by a node.
+func newConflictError() error { return &client.Error{Status: http.StatusConflict} }
 
 func nameIfFolder(api *client.Client, p client.Protocol) error {
 	if p.Scheme != "file" {
@@ -113,9 +113,9 @@ func nameIfFolder(api *client.Client, p client.Protocol) error {
 	return Name(api, p.Prefix)
 }
 
-// compare reports whether the RSE has the same location as the protocol other, and whether one
+// compareLocation reports whether the RSE has the same location as the protocol other, and whether one
 // location contains the other.
-func (p *Place) compare(other client.Protocol) (same, overlaps bool) {
+func (p *Place) compareLocation(other client.Protocol) (same, overlaps bool) {
 	theirs := path.Clean("/" + other.Prefix)
 	for _, given := range p.Protocols {
 		own, prefix := ServerProtocol(given), path.Clean("/"+given.Prefix)
@@ -138,7 +138,7 @@ func CheckMayCreate(ctx context.Context, api *client.Client, name string, p clie
 		return err
 	}
 	if may, err := api.May(ctx, me.Account, "add_rse"); err == nil && !may.Allowed { // otherwise the request itself decides
-		return refuse(&client.Error{Status: http.StatusUnauthorized, Class: "AccessDenied"},
+		return newRefusal(&client.Error{Status: http.StatusUnauthorized, Class: "AccessDenied"},
 			"%s needs the new RSE %s, and %s may not add RSEs: ask an administrator to run this command", p.Prefix, name, me.Account)
 	}
 	return nil
@@ -150,7 +150,7 @@ func AddInPlace(ctx context.Context, api *client.Client, name string, p client.P
 	if err := createRSE(ctx, api, name, p, true, say); err != nil {
 		return Place{}, err
 	}
-	return get(ctx, api, name)
+	return getPlace(ctx, api, name)
 }
 
 // IsUnfinished reports whether a command was killed while it added the RSE. Such an RSE has no
@@ -180,12 +180,12 @@ func addBareRSE(ctx context.Context, api *client.Client, name string, p client.P
 	settings := map[string]any{"deterministic": !inPlace, "availability_delete": !inPlace, "lfn2pfn_algorithm": pathAlgorithm(inPlace)}
 	err := api.Call(ctx, http.MethodPost, []string{"rses", name}, settings, nil)
 	if answer := (*client.Error)(nil); inPlace && errors.As(err, &answer) && strings.Contains(answer.Message, "algorithm") {
-		return refuse(err, "the cluster cannot catalogue a folder in place until all its nodes are upgraded: %s", answer.Message)
+		return newRefusal(err, "the cluster cannot catalogue a folder in place until all its nodes are upgraded: %s", answer.Message)
 	}
 	if !errors.Is(err, client.ErrConflict) {
 		return err
 	}
-	there, failed := get(ctx, api, name)
+	there, failed := getPlace(ctx, api, name)
 	if failed != nil {
 		return err
 	}
@@ -195,7 +195,7 @@ func addBareRSE(ctx context.Context, api *client.Client, name string, p client.P
 	if unfinished, failed := there.IsUnfinished(ctx, api, inPlace); failed != nil || unfinished {
 		return failed
 	}
-	return refuse(err, "the RSE %s exists already with another location: choose another name", name)
+	return newRefusal(err, "the RSE %s exists already with another location: choose another name", name)
 }
 
 func createRSE(ctx context.Context, api *client.Client, name string, p client.Protocol, inPlace bool, say func(string)) error {
@@ -205,7 +205,7 @@ func createRSE(ctx context.Context, api *client.Client, name string, p client.Pr
 	}
 	missing := false
 	if p.Scheme == "file" {
-		_, err := stat(p.Prefix)
+		_, err := statFolder(p.Prefix)
 		missing = err != nil
 	}
 	if err := addBareRSE(ctx, api, name, p, inPlace); err != nil {

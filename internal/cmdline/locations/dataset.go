@@ -44,7 +44,7 @@ func ensureScope(ctx context.Context, api *client.Client, scope string, say func
 	case err == nil:
 		say("created the scope " + scope)
 	case errors.Is(err, client.ErrDenied):
-		return refuse(err, "there is no scope %s, and %s may not create one; an administrator can run: dapple scope add %s --path-names --owner %s",
+		return newRefusal(err, "there is no scope %s, and %s may not create one; an administrator can run: dapple scope add %s --path-names --owner %s",
 			scope, me.Account, Quote(scope), me.Account)
 	}
 	return ignoreConflict(err)
@@ -65,9 +65,9 @@ type refusal struct {
 	cause   error
 }
 
-// refuse returns a refusal with a formatted message. It wraps the cause twice, because package cli
+// newRefusal returns a refusal with a formatted message. It wraps the cause twice, because package cli
 // prints only the node's text for an error that wraps a response directly.
-func refuse(cause error, format string, args ...any) error {
+func newRefusal(cause error, format string, args ...any) error {
 	return &refusal{fmt.Sprintf(format, args...), fmt.Errorf("%w", cause)}
 }
 

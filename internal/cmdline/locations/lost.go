@@ -19,7 +19,7 @@ func CheckNoneLost(ctx context.Context, api *client.Client, collection client.DI
 	case counts.Lost != "":
 		return ExplainLost(ctx, api, collection, counts.Lost, ", or add --ignore-lost")
 	case errors.Is(err, client.ErrNeedsUpgrade), err == nil && !counts.KnowsLost:
-		return checkScope(ctx, api, collection.Scope, warn)
+		return checkScopeForLost(ctx, api, collection.Scope, warn)
 	}
 	return err
 }
@@ -36,12 +36,12 @@ func ExplainLost(ctx context.Context, api *client.Client, collection client.DIDN
 	return fmt.Errorf("%s is incomplete: %s %s%s", filetree.Printable(collection.Scope+":"+collection.Name), filetree.Printable(file), filetree.Printable(cause), hint)
 }
 
-// lostSearchTime bounds the search for lost files, which reads a whole scope.
-const lostSearchTime = 10 * time.Second
+// lostSearchTimeout bounds the search for lost files, which reads a whole scope.
+const lostSearchTimeout = 10 * time.Second
 
-// checkScope returns an error if a scope has a lost file. If the search fails, it only warns.
-func checkScope(ctx context.Context, api *client.Client, scope string, warn func(string)) error {
-	searching, cancel := context.WithTimeout(ctx, lostSearchTime)
+// checkScopeForLost returns an error if a scope has a lost file. If the search fails, it only warns.
+func checkScopeForLost(ctx context.Context, api *client.Client, scope string, warn func(string)) error {
+	searching, cancel := context.WithTimeout(ctx, lostSearchTimeout)
 	defer cancel()
 	search := client.DIDSearch{Scope: scope, Type: "file", Conditions: map[string]string{"availability": "LOST"}, Limit: 1}
 	for lost, err := range api.SearchDIDs(searching, search) {

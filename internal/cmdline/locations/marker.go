@@ -38,7 +38,7 @@ func useFolder(rse, folder string, use func(*marker.Storage) error) error {
 // see marker.Storage.Check. It records a change in the catalogue only if the user has named the
 // folder, so that a host that never had the folder records nothing.
 func (p *Place) CheckMounted(ctx context.Context, api *client.Client) error {
-	unusable := p.hangs
+	unusable := p.diskTimeout
 	if unusable == nil {
 		_, unusable = filetree.Ask(p.Folder, func() (any, error) {
 			folder, err := os.Open(p.Folder)
@@ -112,7 +112,7 @@ func CheckNotAway(ctx context.Context, api *client.Client, rse string, servers S
 		if s.RSE != rse {
 			continue
 		}
-		if server := servers.open(&s); server != nil {
+		if server := servers.openStorage(&s); server != nil {
 			if err := checkStorage(ctx, api, server, true); err == nil || errors.Is(err, marker.ErrAway) {
 				return err
 			}
@@ -131,7 +131,7 @@ func checkPresent(ctx context.Context, api *client.Client, s *client.MarkedStora
 	}
 	if i := slices.IndexFunc(s.PFNs, func(root string) bool { return marker.LocalPath(root) != "" }); i >= 0 {
 		p := InFolder(s.RSE, marker.LocalPath(s.PFNs[i]))
-		if _, missing := stat(p.Folder); p.IsWithin(named) || missing == nil {
+		if _, missing := statFolder(p.Folder); p.IsWithin(named) || missing == nil {
 			return p.CheckMounted(ctx, api)
 		}
 	}
@@ -148,8 +148,8 @@ type Servers struct {
 	Hosts []string
 }
 
-// open returns the storage of an RSE on the first server that the command may use, or nil.
-func (v Servers) open(s *client.MarkedStorage) *marker.Storage {
+// openStorage returns the storage of an RSE on the first server that the command may use, or nil.
+func (v Servers) openStorage(s *client.MarkedStorage) *marker.Storage {
 	files, _ := storage.OpenReplicas(nil, v.Web) // only folders can fail
 	for _, root := range s.PFNs {
 		if _, err := files.Find([]string{root + marker.Path}); err == nil && (len(v.Hosts) == 0 || storage.AtHosts(root, v.Hosts)) {
@@ -201,17 +201,17 @@ func Recognize(ctx context.Context, api *client.Client, all []Place, name, folde
 	id, _ := readMarker(folder) // a folder that cannot be read fails later, with its own error
 	i := slices.IndexFunc(all, func(p Place) bool { return p.Name == owners[id].RSE && p.Folder != "" })
 	if i < 0 {
-		return nil, checkApart(all, owners, folder)
+		return nil, checkNoOverlap(all, owners, folder)
 	}
 	was := &all[i]
 	switch old, err := readMarker(was.Folder); {
 	case err != nil:
 		return nil, fmt.Errorf("%s has the marker of %s, whose folder cannot be read: %w", folder, was.Name, err)
 	case old == id:
-		return nil, refuse(conflict(), "%s has the marker of the RSE %s, and so has %s, so it is the same folder or a clone: use that path; "+
+		return nil, newRefusal(newConflictError(), "%s has the marker of the RSE %s, and so has %s, so it is the same folder or a clone: use that path; "+
 			"if it is a clone on another disk, delete %s in it first", folder, was.Name, was.Folder, marker.Path)
 	case name != "" && name != was.Name:
-		return nil, refuse(conflict(), "%s is the folder of the RSE %s, which has moved from %s: use that name instead of %s", folder, was.Name, was.Folder, name)
+		return nil, newRefusal(newConflictError(), "%s is the folder of the RSE %s, which has moved from %s: use that name instead of %s", folder, was.Name, was.Folder, name)
 	}
 	return was, nil
 }
@@ -224,7 +224,7 @@ func (p *Place) Follow(ctx context.Context, api *client.Client, folder string, s
 		if err != nil || len(missing) == 0 {
 			return err
 		}
-		return refuse(conflict(), "%s: if it is a clone, mount the disk of %s; if it is the right folder, run dapple rse mark %s %s --declare-lost",
+		return newRefusal(newConflictError(), "%s: if it is a clone, mount the disk of %s; if it is the right folder, run dapple rse mark %s %s --declare-lost",
 			describeMissing(s, missing, all), p.Folder, p.Name, folder)
 	})
 	if err != nil {
@@ -255,10 +255,10 @@ func (p *Place) moveTo(ctx context.Context, api *client.Client, folder string) e
 	return Name(api, folder)
 }
 
-// checkApart refuses a folder that, through a mount or a move, lies within the storage of an RSE or
+// checkNoOverlap refuses a folder that, through a mount or a move, lies within the storage of an RSE or
 // contains it. It skips an RSE that is at its registered path, because the caller compares those
 // paths.
-func checkApart(all []Place, owners map[string]client.MarkedStorage, folder string) error {
+func checkNoOverlap(all []Place, owners map[string]client.MarkedStorage, folder string) error {
 	ownerOf := func(at string) string {
 		id, _ := marker.ReadFolder(at)
 		if slices.ContainsFunc(all, func(p Place) bool { return p.Name == owners[id].RSE && p.RealFolder() == filepath.ToSlash(at) }) {
@@ -272,9 +272,9 @@ func checkApart(all []Place, owners map[string]client.MarkedStorage, folder stri
 		}
 		return cmp.Or(other, searchFolders(folder, func(at string, _ fs.DirEntry) string { return ownerOf(at) })), nil
 	})
-	own, missing := stat(folder)
+	own, missing := statFolder(folder)
 	for i := 0; i < len(all) && other == "" && missing == nil; i++ {
-		if p := &all[i]; p.Folder != "" && p.hangs == nil && !Within(folder, p.RealFolder()) && !Within(p.RealFolder(), folder) {
+		if p := &all[i]; p.Folder != "" && p.diskTimeout == nil && !Within(folder, p.RealFolder()) && !Within(p.RealFolder(), folder) {
 			other, _ = filetree.Ask(p.Folder, func() (string, error) { return p.nameIfAbove(own), nil })
 		}
 	}

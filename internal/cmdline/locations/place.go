@@ -20,9 +20,9 @@ type Place struct {
 	// Folder is the prefix of its first file protocol, or "" if it has none.
 	Folder string
 	real   string
-	// hangs holds the timeout error if the folder's disk did not respond while the path was resolved, and is nil
+	// diskTimeout holds the timeout error if the folder's disk did not respond while the path was resolved, and is nil
 	// otherwise.
-	hangs error
+	diskTimeout error
 }
 
 // concurrentLookups is the number of RSEs that are requested at a time.
@@ -48,7 +48,7 @@ func Lookup(ctx context.Context, api *client.Client, names []string) ([]Place, e
 	group.SetLimit(concurrentLookups)
 	for i := range all {
 		group.Go(func() (err error) {
-			all[i], err = get(ctx, api, names[i])
+			all[i], err = getPlace(ctx, api, names[i])
 			if errors.Is(err, client.ErrNotFound) { // it has just been deleted
 				return nil
 			}
@@ -58,7 +58,7 @@ func Lookup(ctx context.Context, api *client.Client, names []string) ([]Place, e
 	return all, group.Wait()
 }
 
-func get(ctx context.Context, api *client.Client, name string) (p Place, err error) {
+func getPlace(ctx context.Context, api *client.Client, name string) (p Place, err error) {
 	p.Name = name
 	p.RSEDetails, err = api.GetRSE(ctx, name)
 	if i := slices.IndexFunc(p.Protocols, func(one client.Protocol) bool { return one.Scheme == "file" }); i >= 0 {
@@ -81,7 +81,7 @@ func (p *Place) setFolder(prefix string) {
 		p.real = p.Folder
 	}
 	if errors.Is(err, filetree.ErrNoAnswer) {
-		p.hangs = err
+		p.diskTimeout = err
 	}
 }
 

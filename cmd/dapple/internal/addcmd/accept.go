@@ -34,22 +34,22 @@ type acceptance struct {
 	wantsHere map[string]bool
 }
 
-func (a *acceptance) say(format string, args ...any) {
+func (a *acceptance) printMessage(format string, args ...any) {
 	fmt.Fprintln(a.host.Err, filetree.Printable(fmt.Sprintf(format, args...)))
 }
 
-// accept runs --accept. It finds the changed and missing files, prints a plan for them, asks the user, and carries
+// acceptDifferences runs --accept. It finds the changed and missing files, prints a plan for them, asks the user, and carries
 // out the plan.
-func (c *Command) accept(ctx context.Context, s *cli.Streams, r *run) error {
+func (c *Command) acceptDifferences(ctx context.Context, s *cli.Streams, r *run) error {
 	web, err := c.Storage.OpenForUser(cli.TLSConfig, cli.ReadSecret)
 	if err != nil {
 		return usageError("%w", err)
 	}
 	a := &acceptance{run: r, host: removal.Host{API: r.api, Servers: locations.Servers{Web: web, Hosts: c.Storage.Hosts}, Err: s.Err}, named: len(c.Paths) > 0, wantsHere: map[string]bool{}}
 	found := &differences{all: map[client.DIDName]*difference{}}
-	line := progress.Show(s.Err, r.status)
+	line := progress.Show(s.Err, r.formatProgress)
 	r.differences, r.dryRun, r.report = found, true, findings.New(s.Err, false, line)
-	err = filetree.Guard(ctx, c.Stall, r.run)
+	err = filetree.Guard(ctx, c.Stall, r.scanFolder)
 	line.Stop()
 	newFiles := r.added.Load()
 	r.differences, r.dryRun, r.counts = nil, c.DryRun, counts{}
@@ -65,11 +65,11 @@ func (c *Command) accept(ctx context.Context, s *cli.Streams, r *run) error {
 	if err != nil || len(a.replaced)+len(a.freed)+len(a.dropped) == 0 {
 		return err
 	}
-	a.say("plan: %d to replace, %d to forget at %s, %d to remove from the catalogue, %d to add", len(a.replaced), len(a.freed), a.place.Name, len(a.dropped), newFiles)
-	return a.carryOut(ctx, func() error { return c.confirm(ctx, s) })
+	a.printMessage("plan: %d to replace, %d to forget at %s, %d to remove from the catalogue, %d to add", len(a.replaced), len(a.freed), a.place.Name, len(a.dropped), newFiles)
+	return a.carryOut(ctx, func() error { return c.confirmPlan(ctx, s) })
 }
 
-func (c *Command) confirm(ctx context.Context, s *cli.Streams) error {
+func (c *Command) confirmPlan(ctx context.Context, s *cli.Streams) error {
 	if c.Yes || c.DryRun {
 		return nil
 	}
@@ -116,7 +116,7 @@ func (a *acceptance) carryOut(ctx context.Context, confirm func() error) error {
 		a.undoable = []string{locations.Quote(a.dataset.Scope + ":*"), "--since DURATION"}
 	}
 	if len(a.undoable) > 0 {
-		a.say("to get the old content back: dapple trash restore --replace %s", strings.Join(a.undoable, " "))
+		a.printMessage("to get the old content back: dapple trash restore --replace %s", strings.Join(a.undoable, " "))
 	}
 	return err
 }
@@ -129,13 +129,13 @@ func (a *acceptance) registerAgain(ctx context.Context) error {
 	for batch := range slices.Chunk(a.replaced, removal.Batch) {
 		for i := range batch {
 			f := &batch[i]
-			if !f.content.Unchanged(ctx, a.local(f.Path)) { // else the edit would look like damage
-				if again, err := filetree.Read(ctx, a.local(f.Path), nil); err == nil {
+			if !f.content.Unchanged(ctx, a.localPath(f.Path)) { // else the edit would look like damage
+				if again, err := filetree.Read(ctx, a.localPath(f.Path), nil); err == nil {
 					f.content = again
 				}
 			}
 		}
-		if err := a.register(ctx, batch); err != nil {
+		if err := a.registerFiles(ctx, batch); err != nil {
 			return err
 		}
 	}

@@ -52,23 +52,23 @@ func usageError(format string, args ...any) error {
 
 // Run registers the new files of the folder, and reports the known ones that are changed or missing.
 func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
-	r, protocol, err := c.check()
+	r, protocol, err := c.checkArguments()
 	if err != nil {
 		return err
 	}
 	return c.Do(s, func(api *client.Client) error {
 		r.api = api
-		if err := r.prepare(ctx, c.RSE, protocol, func(text string) { fmt.Fprintln(s.Err, text) }); err != nil {
+		if err := r.prepareTarget(ctx, c.RSE, protocol, func(text string) { fmt.Fprintln(s.Err, text) }); err != nil {
 			return err
 		}
 		if c.Accept {
-			if err := c.accept(ctx, s, r); err != nil {
+			if err := c.acceptDifferences(ctx, s, r); err != nil {
 				return err
 			}
 		}
-		r.report = findings.New(s.Out, c.JSON, progress.Show(s.Err, r.status))
-		err := filetree.Guard(ctx, c.Stall, r.run)
-		result := r.summary()
+		r.report = findings.New(s.Out, c.JSON, progress.Show(s.Err, r.formatProgress))
+		err := filetree.Guard(ctx, c.Stall, r.scanFolder)
+		result := r.buildSummary()
 		if err = errors.Join(err, r.report.Close(result)); err != nil {
 			return err
 		}
@@ -79,12 +79,12 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 		if result.Added > 0 && !r.dryRun {
 			r.adviseWait(ctx, s)
 		}
-		return result.failure()
+		return result.exitError()
 	})
 }
 
-// check validates the arguments before anything is created. It returns a new run and the protocol of the folder.
-func (c *Command) check() (*run, client.Protocol, error) {
+// checkArguments validates the arguments before anything is created. It returns a new run and the protocol of the folder.
+func (c *Command) checkArguments() (*run, client.Protocol, error) {
 	var none client.Protocol
 	scope, name, _ := strings.Cut(c.Dataset, ":")
 	if scope == "" || name == "" {
@@ -124,7 +124,7 @@ func (c *Command) check() (*run, client.Protocol, error) {
 	return r, protocol, folder.Close()
 }
 
-func (r *run) status() string {
+func (r *run) formatProgress() string {
 	return fmt.Sprintf("%s added, %s known, %s read", findings.Number(r.added.Load(), "file/files"),
 		humanize.Comma(r.unchanged.Load()), humanize.Bytes(uint64(r.bytesRead.Load())))
 }
@@ -169,7 +169,7 @@ type summary struct {
 	DryRun bool `json:"dry_run,omitempty"`
 }
 
-func (r *run) summary() *summary {
+func (r *run) buildSummary() *summary {
 	return &summary{
 		Dataset: r.dataset.Scope + ":" + r.dataset.Name, RSE: r.place.Name,
 		Added: r.added.Load(), Bytes: r.bytesAdded.Load(), Read: r.read.Load(), Unchanged: r.unchanged.Load(),
@@ -197,7 +197,7 @@ func (s *summary) String() string {
 	return text
 }
 
-func (s *summary) failure() error {
+func (s *summary) exitError() error {
 	switch {
 	case s.NotAdded > 0:
 		return fmt.Errorf("%s could not be added; correct the causes, and run the command again", findings.Number(s.NotAdded, "file or folder/files or folders"))

@@ -35,33 +35,33 @@ func (r *run) registerAll(ctx context.Context, ready <-chan readFile) error {
 				return err
 			}
 		}
-		batch = collect(append(batch[:0], first), ready)
+		batch = fillBatch(append(batch[:0], first), ready)
 		r.stamps.flush()
 		if r.dryRun {
-			r.rehearse(batch)
+			r.reportDryRun(batch)
 			continue
 		}
-		if err := r.register(ctx, r.stillUnchanged(ctx, batch)); err != nil {
+		if err := r.registerFiles(ctx, r.dropEditedFiles(ctx, batch)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// rehearse reports the files that a real run would add.
-func (r *run) rehearse(batch []readFile) {
+// reportDryRun reports the files that a real run would add.
+func (r *run) reportDryRun(batch []readFile) {
 	for _, f := range batch {
 		if f.InDataset { // it would only get its MD5
 			r.unchanged.Add(1)
 			continue
 		}
-		r.found(newFile, f.Path, "")
+		r.addFinding(newFile, f.Path, "")
 		r.added.Add(1)
 		r.bytesAdded.Add(int64(f.content.Bytes))
 	}
 }
 
-func collect(batch []readFile, ready <-chan readFile) []readFile {
+func fillBatch(batch []readFile, ready <-chan readFile) []readFile {
 	for due := time.After(batchTime); len(batch) < smallestBatch || len(batch) < largestBatch && len(ready) > 0; {
 		select {
 		case f, open := <-ready:
@@ -84,20 +84,20 @@ func (r *run) checkOpen(ctx context.Context) error {
 	return err
 }
 
-// stillUnchanged returns the batch without the files that were edited since they were read. Movers would mistake
+// dropEditedFiles returns the batch without the files that were edited since they were read. Movers would mistake
 // an edit from before the registration for damage, and overwrite it in a repair.
-func (r *run) stillUnchanged(ctx context.Context, batch []readFile) []readFile {
+func (r *run) dropEditedFiles(ctx context.Context, batch []readFile) []readFile {
 	return slices.DeleteFunc(batch, func(f readFile) bool {
-		edited := !f.content.Unchanged(ctx, r.local(f.Path))
+		edited := !f.content.Unchanged(ctx, r.localPath(f.Path))
 		if edited {
-			r.found(skipped, f.Path, filetree.ErrChanging.Error()+nextRun)
+			r.addFinding(skipped, f.Path, filetree.ErrChanging.Error()+nextRun)
 		}
 		return edited
 	})
 }
 
-// register adds the files' replicas to the catalogue, and attaches the accepted files to the dataset.
-func (r *run) register(ctx context.Context, batch []readFile) error {
+// registerFiles adds the files' replicas to the catalogue, and attaches the accepted files to the dataset.
+func (r *run) registerFiles(ctx context.Context, batch []readFile) error {
 	if len(batch) == 0 {
 		return nil
 	}
@@ -109,12 +109,12 @@ func (r *run) register(ctx context.Context, batch []readFile) error {
 	answer := (*client.Error)(nil)
 	switch {
 	case errors.Is(err, client.ErrInvalid) && len(batch) > 1: // one name spoils the request, or it is too large
-		if err := r.register(ctx, batch[:len(batch)/2]); err != nil {
+		if err := r.registerFiles(ctx, batch[:len(batch)/2]); err != nil {
 			return err
 		}
-		return r.register(ctx, batch[len(batch)/2:])
+		return r.registerFiles(ctx, batch[len(batch)/2:])
 	case errors.Is(err, client.ErrInvalid) && errors.As(err, &answer):
-		r.found(notAdded, batch[0].Path, answer.Message)
+		r.addFinding(notAdded, batch[0].Path, answer.Message)
 		return nil
 	case errors.Is(err, client.ErrDenied) && errors.As(err, &answer):
 		return cli.WithCode(cli.ExitDenied, fmt.Errorf("your account may not register files at %s: ask an administrator to run this command, "+
@@ -124,24 +124,24 @@ func (r *run) register(ctx context.Context, batch []readFile) error {
 	case len(results) != len(batch):
 		return fmt.Errorf("register %d files: the response has %d items", len(batch), len(results))
 	}
-	return r.attach(ctx, batch, results)
+	return r.attachFiles(ctx, batch, results)
 }
 
-func (r *run) attach(ctx context.Context, batch []readFile, results []client.Added) error {
+func (r *run) attachFiles(ctx context.Context, batch []readFile, results []client.Added) error {
 	var (
 		children []client.DIDName
 		bytes    uint64
 	)
-	unkept, err := r.keep(ctx, batch, results)
+	unkept, err := r.protectFiles(ctx, batch, results)
 	if err != nil {
 		return err
 	}
 	for i, f := range batch {
 		switch result := results[i]; {
 		case result.Status != http.StatusCreated || result.PathKept:
-			r.found(notAdded, f.Path, reasonOf(&result))
+			r.addFinding(notAdded, f.Path, reasonOf(&result))
 		case unkept[f.DID] != nil:
-			r.found(notAdded, f.Path, unkept[f.DID].Error())
+			r.addFinding(notAdded, f.Path, unkept[f.DID].Error())
 		case f.InDataset: // it has got its MD5
 			r.unchanged.Add(1)
 		default:
@@ -159,10 +159,10 @@ func (r *run) attach(ctx context.Context, batch []readFile, results []client.Add
 	return nil
 }
 
-// keep protects the files that are new to the dataset from deletion. It adds a rule for each file whose replica
+// protectFiles protects the files that are new to the dataset from deletion. It adds a rule for each file whose replica
 // movers may delete, either now or once an older rule is removed. It returns the files that it cannot protect,
 // with the causes.
-func (r *run) keep(ctx context.Context, batch []readFile, results []client.Added) (map[client.DIDName]error, error) {
+func (r *run) protectFiles(ctx context.Context, batch []readFile, results []client.Added) (map[client.DIDName]error, error) {
 	if !r.place.Deletable {
 		return nil, nil
 	}

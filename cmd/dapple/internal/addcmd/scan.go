@@ -63,14 +63,14 @@ type file struct {
 // lookupSize is the maximum number of paths that one request looks up.
 const lookupSize = 1000
 
-func (r *run) run(ctx context.Context) error {
+func (r *run) scanFolder(ctx context.Context) error {
 	r.stamps = openStamps(r.place.ID)
 	defer r.stamps.close()
 	group, ctx := errgroup.WithContext(ctx)
 	files, ready := make(chan file, lookupSize), make(chan readFile, largestBatch)
 	group.Go(func() error {
 		defer close(files)
-		return r.list(ctx, func(f file) error { return send(ctx, files, f) })
+		return r.listFiles(ctx, func(f file) error { return sendValue(ctx, files, f) })
 	})
 	group.Go(func() error {
 		defer close(ready)
@@ -78,7 +78,7 @@ func (r *run) run(ctx context.Context) error {
 		for range r.parallel {
 			readers.Go(func() {
 				for f := range files {
-					if one, wanted := r.examine(ctx, &f); ctx.Err() != nil || wanted && send(ctx, ready, one) != nil {
+					if one, wanted := r.examineFile(ctx, &f); ctx.Err() != nil || wanted && sendValue(ctx, ready, one) != nil {
 						return
 					}
 				}
@@ -91,7 +91,7 @@ func (r *run) run(ctx context.Context) error {
 	return group.Wait()
 }
 
-func send[T any](ctx context.Context, to chan<- T, value T) error {
+func sendValue[T any](ctx context.Context, to chan<- T, value T) error {
 	select {
 	case to <- value:
 		return nil
@@ -100,11 +100,11 @@ func send[T any](ctx context.Context, to chan<- T, value T) error {
 	}
 }
 
-// list visits the files that the dataset has in the folder, and then the other files of the folder.
-func (r *run) list(ctx context.Context, visit func(file) error) error {
+// listFiles visits the files that the dataset has in the folder, and then the other files of the folder.
+func (r *run) listFiles(ctx context.Context, visit func(file) error) error {
 	var listed keys
 	if r.hadFiles && !r.lacksDataset {
-		for f, err := range spool.All(r.replicas(ctx, []client.DIDName{r.dataset})) {
+		for f, err := range spool.All(r.listReplicas(ctx, []client.DIDName{r.dataset})) {
 			if f.InDataset = true; err == nil {
 				listed, err = append(listed, keyOf(f.Path)), visit(f)
 			}
@@ -115,7 +115,7 @@ func (r *run) list(ctx context.Context, visit func(file) error) error {
 		listed.sort()
 	}
 	var paths []string
-	for e := range filetree.Walk(ctx, r.folder, r.exclude, r.leave) {
+	for e := range filetree.Walk(ctx, r.folder, r.exclude, r.explainSkip) {
 		path := strings.TrimSuffix(r.below+e.Path, "/.")
 		switch {
 		case ctx.Err() != nil:
@@ -123,29 +123,29 @@ func (r *run) list(ctx context.Context, visit func(file) error) error {
 		case len(listed) > 0 && listed.has(keyOf(path)):
 		case e.Excluded:
 			if r.excluded.Add(1); r.dryRun {
-				r.found(excluded, path, "")
+				r.addFinding(excluded, path, "")
 			}
 		case e.Err != nil:
-			r.found(notAdded, path, e.Err.Error())
+			r.addFinding(notAdded, path, e.Err.Error())
 		case e.Skipped != "":
-			r.found(skipped, path, e.Skipped)
+			r.addFinding(skipped, path, e.Skipped)
 		default:
 			paths = append(paths, path)
 		}
 		if len(paths) == lookupSize {
-			if err := r.lookUp(ctx, paths, visit); err != nil {
+			if err := r.lookUpPaths(ctx, paths, visit); err != nil {
 				return err
 			}
 			paths = paths[:0]
 		}
 	}
-	return r.lookUp(ctx, paths, visit)
+	return r.lookUpPaths(ctx, paths, visit)
 }
 
-// leave returns the reason to skip a subfolder that is another RSE, or "" for any other subfolder. One stored file
+// explainSkip returns the reason to skip a subfolder that is another RSE, or "" for any other subfolder. One stored file
 // must not be a replica at two RSEs.
-func (r *run) leave(path string) (why string) {
-	folder := r.local(r.below + path)
+func (r *run) explainSkip(path string) (why string) {
+	folder := r.localPath(r.below + path)
 	p, found := r.nested[folder]
 	switch {
 	case !found:
@@ -157,8 +157,8 @@ func (r *run) leave(path string) (why string) {
 		p.Name, locations.Quote(folder), locations.Quote(r.dataset.Scope+":"+r.dataset.Name))
 }
 
-// replicas lists the replicas that the files of DIDs have in the folder.
-func (r *run) replicas(ctx context.Context, dids []client.DIDName) iter.Seq2[file, error] {
+// listReplicas lists the replicas that the files of DIDs have in the folder.
+func (r *run) listReplicas(ctx context.Context, dids []client.DIDName) iter.Seq2[file, error] {
 	query := client.ReplicaQuery{DIDs: dids, RSEs: r.place.Name, Schemes: []string{"file"}, Domain: "all", AllStates: true, IgnoreAvailability: true, OnlyOwn: true}
 	return func(yield func(file, error) bool) {
 		for one, err := range r.api.ListReplicas(ctx, query) {
@@ -175,10 +175,10 @@ func (r *run) replicas(ctx context.Context, dids []client.DIDName) iter.Seq2[fil
 	}
 }
 
-// lookUp calls visit for each of the paths, which are not in the dataset yet. A file that is already registered,
+// lookUpPaths calls visit for each of the paths, which are not in the dataset yet. A file that is already registered,
 // by a killed run or for another dataset, keeps its DID.
-func (r *run) lookUp(ctx context.Context, paths []string, visit func(file) error) error {
-	known, err := r.known(ctx, paths)
+func (r *run) lookUpPaths(ctx context.Context, paths []string, visit func(file) error) error {
+	known, err := r.findKnownFiles(ctx, paths)
 	if err != nil {
 		return err
 	}
@@ -192,7 +192,7 @@ func (r *run) lookUp(ctx context.Context, paths []string, visit func(file) error
 	return nil
 }
 
-func (r *run) known(ctx context.Context, paths []string) (map[string]file, error) {
+func (r *run) findKnownFiles(ctx context.Context, paths []string) (map[string]file, error) {
 	if !r.hadFiles || len(paths) == 0 {
 		return nil, nil
 	}
@@ -203,7 +203,7 @@ func (r *run) known(ctx context.Context, paths []string) (map[string]file, error
 	var dids []client.DIDName
 	for found, err := range r.api.DIDsOfPFNsAt(ctx, r.place.Name, pfns) {
 		if errors.Is(err, client.ErrInvalid) { // one path is too long, or they are too many
-			return r.knownInHalves(ctx, paths)
+			return r.findKnownInHalves(ctx, paths)
 		}
 		if err != nil {
 			return nil, err
@@ -216,7 +216,7 @@ func (r *run) known(ctx context.Context, paths []string) (map[string]file, error
 	if len(dids) == 0 {
 		return known, nil
 	}
-	for f, err := range r.replicas(ctx, dids) {
+	for f, err := range r.listReplicas(ctx, dids) {
 		if err != nil {
 			return nil, err
 		}
@@ -225,13 +225,13 @@ func (r *run) known(ctx context.Context, paths []string) (map[string]file, error
 	return known, nil
 }
 
-func (r *run) knownInHalves(ctx context.Context, paths []string) (map[string]file, error) {
+func (r *run) findKnownInHalves(ctx context.Context, paths []string) (map[string]file, error) {
 	known := map[string]file{}
 	for half := range slices.Chunk(paths, (len(paths)+1)/2) {
 		if len(paths) == 1 { // its registration says what is wrong with it
 			break
 		}
-		some, err := r.known(ctx, half)
+		some, err := r.findKnownFiles(ctx, half)
 		if err != nil {
 			return nil, err
 		}
@@ -240,14 +240,14 @@ func (r *run) knownInHalves(ctx context.Context, paths []string) (map[string]fil
 	return known, nil
 }
 
-func (r *run) found(result, path, reason string) {
+func (r *run) addFinding(result, path, reason string) {
 	if r.differences == nil || result == notAdded { // otherwise the second pass reports it
 		r.report.Add(findings.Finding{Result: result, Path: path, Reason: reason})
 	}
 }
 
-// examine returns a file with its checksums if it is to be registered or attached. Otherwise it reports or counts the file.
-func (r *run) examine(ctx context.Context, f *file) (one readFile, wanted bool) {
+// examineFile returns a file with its checksums if it is to be registered or attached. Otherwise it reports or counts the file.
+func (r *run) examineFile(ctx context.Context, f *file) (one readFile, wanted bool) {
 	if f.DID.Name == "" {
 		f.DID = client.DIDName{Scope: r.dataset.Scope, Name: r.prefix + f.Path}
 		content, ok := r.readNew(ctx, f.Path)
@@ -256,7 +256,7 @@ func (r *run) examine(ctx context.Context, f *file) (one readFile, wanted bool) 
 	if r.prefix != "" && f.DID.Name != r.prefix+f.Path {
 		r.unprefixed.Add(1)
 	}
-	content, same := r.compare(ctx, f)
+	content, same := r.compareFile(ctx, f)
 	if same && f.InDataset && (f.MD5 != "" || !f.Available) {
 		r.unchanged.Add(1)
 		return one, false
@@ -267,15 +267,15 @@ func (r *run) examine(ctx context.Context, f *file) (one readFile, wanted bool) 
 // readNew computes the checksums of a file that the catalogue lacks. It returns false if the file is unreadable or
 // may still be written to. A dry run only opens the file.
 func (r *run) readNew(ctx context.Context, path string) (content filetree.File, ok bool) {
-	local := r.local(path)
+	local := r.localPath(path)
 	info, err := filetree.Await(ctx, local, func() (fs.FileInfo, error) { return os.Lstat(local) })
 	if err == nil {
-		if why := r.unfinished.why(local, info); why != "" {
-			r.found(skipped, path, why)
+		if why := r.unfinished.explainUnfinished(local, info); why != "" {
+			r.addFinding(skipped, path, why)
 			return content, false
 		}
 		if content.Bytes = uint64(info.Size()); !r.dryRun {
-			content, err = r.hash(ctx, path)
+			content, err = r.hashFile(ctx, path)
 		} else {
 			var opened *os.File
 			if opened, err = filetree.Await(ctx, local, func() (*os.File, error) { return os.Open(local) }); err == nil {
@@ -286,62 +286,62 @@ func (r *run) readNew(ctx context.Context, path string) (content filetree.File, 
 	switch {
 	case err == nil || ctx.Err() != nil:
 	case errors.Is(err, filetree.ErrChanging):
-		r.found(skipped, path, filetree.ErrChanging.Error()+nextRun)
+		r.addFinding(skipped, path, filetree.ErrChanging.Error()+nextRun)
 	default:
-		r.found(notAdded, path, filetree.Cause(err).Error())
+		r.addFinding(notAdded, path, filetree.Cause(err).Error())
 	}
 	return content, err == nil
 }
 
-// compare reports whether a file on the disk has the size and checksums that the catalogue has for it. It skips
+// compareFile reports whether a file on the disk has the size and checksums that the catalogue has for it. It skips
 // reading the file if the cache r.stamps shows that the file is unchanged.
-func (r *run) compare(ctx context.Context, f *file) (content filetree.File, same bool) {
-	local := r.local(f.Path)
+func (r *run) compareFile(ctx context.Context, f *file) (content filetree.File, same bool) {
+	local := r.localPath(f.Path)
 	info, err := filetree.Await(ctx, local, func() (fs.FileInfo, error) { return os.Lstat(local) })
 	switch {
 	case errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR):
 		if f.Available { // otherwise it is a copy that has not arrived
-			r.found(missing, f.Path, "")
+			r.addFinding(missing, f.Path, "")
 			r.differences.add(f, missing)
 		}
 	case err != nil:
-		r.found(notAdded, f.Path, filetree.Cause(err).Error())
+		r.addFinding(notAdded, f.Path, filetree.Cause(err).Error())
 	case !info.Mode().IsRegular():
-		r.found(changed, f.Path, "it is no longer a regular file")
+		r.addFinding(changed, f.Path, "it is no longer a regular file")
 	case uint64(info.Size()) != f.Bytes:
-		r.differs(f, fmt.Sprintf("it has %d bytes, the catalogue says %d", info.Size(), f.Bytes))
+		r.reportDifference(f, fmt.Sprintf("it has %d bytes, the catalogue says %d", info.Size(), f.Bytes))
 	default:
 		if content = (filetree.File{Sums: f.Sums, Modified: info.ModTime()}); r.stamps.has(f.Path, content) {
 			return content, true
 		}
-		content, err = r.hash(ctx, f.Path)
+		content, err = r.hashFile(ctx, f.Path)
 		if same = err == nil; !same && ctx.Err() == nil {
-			r.found(notAdded, f.Path, filetree.Cause(err).Error())
+			r.addFinding(notAdded, f.Path, filetree.Cause(err).Error())
 		}
-		if same && (differ(f.MD5, content.MD5) || differ(f.Adler32, content.Adler32)) {
-			r.differs(f, "its checksum differs from the catalogue")
+		if same && (checksumDiffers(f.MD5, content.MD5) || checksumDiffers(f.Adler32, content.Adler32)) {
+			r.reportDifference(f, "its checksum differs from the catalogue")
 			return content, false
 		}
 	}
 	return content, same
 }
 
-// differs reports a file whose content differs from the catalogue's record for its path. how describes the
+// reportDifference reports a file whose content differs from the catalogue's record for its path. how describes the
 // difference.
-func (r *run) differs(f *file, how string) {
+func (r *run) reportDifference(f *file, how string) {
 	if r.differences != nil {
 		r.differences.add(f, changed)
 	} else if f.Awaited {
-		r.found(notAdded, f.Path, fmt.Sprintf("a copy of %s:%s, which differs, is to get this path; to keep your file, rename it", f.DID.Scope, f.DID.Name))
+		r.addFinding(notAdded, f.Path, fmt.Sprintf("a copy of %s:%s, which differs, is to get this path; to keep your file, rename it", f.DID.Scope, f.DID.Name))
 	} else {
-		r.found(changed, f.Path, how)
+		r.addFinding(changed, f.Path, how)
 	}
 }
 
-func differ(known, found string) bool { return known != "" && known != found }
+func checksumDiffers(known, found string) bool { return known != "" && known != found }
 
-func (r *run) hash(ctx context.Context, path string) (filetree.File, error) {
-	content, err := filetree.Read(ctx, r.local(path), func(n int) { r.bytesRead.Add(int64(n)) })
+func (r *run) hashFile(ctx context.Context, path string) (filetree.File, error) {
+	content, err := filetree.Read(ctx, r.localPath(path), func(n int) { r.bytesRead.Add(int64(n)) })
 	if err == nil {
 		r.read.Add(1)
 		r.stamps.add(path, content)

@@ -36,8 +36,8 @@ type target struct {
 	lacksDataset bool
 }
 
-// prepare finds or creates the RSE, the scope and the dataset. It checks first, so that a refusal creates nothing.
-func (r *run) prepare(ctx context.Context, name string, protocol client.Protocol, say func(string)) error {
+// prepareTarget finds or creates the RSE, the scope and the dataset. It checks first, so that a refusal creates nothing.
+func (r *run) prepareTarget(ctx context.Context, name string, protocol client.Protocol, say func(string)) error {
 	all, err := r.findRSE(ctx, name, say)
 	if err != nil {
 		return err
@@ -72,7 +72,7 @@ func (r *run) prepare(ctx context.Context, name string, protocol client.Protocol
 	return r.setAddress()
 }
 
-// prepareDryRun is the rest of prepare for a run that creates nothing. name is that of a new RSE.
+// prepareDryRun is the rest of prepareTarget for a run that creates nothing. name is that of a new RSE.
 func (r *run) prepareDryRun(ctx context.Context, name string, say func(string)) error {
 	dataset, err := r.api.GetDID(ctx, r.dataset)
 	r.lacksDataset = errors.Is(err, client.ErrNotFound) || errors.Is(err, client.ErrInvalid) // a new scope allows more names
@@ -102,7 +102,7 @@ func (r *run) findRSE(ctx context.Context, name string, say func(string)) ([]loc
 	if err != nil {
 		return nil, err
 	}
-	if r.locate(all); r.root != "" {
+	if r.locateFolder(all); r.root != "" {
 		if err := r.place.CheckMounted(ctx, r.api); !errors.Is(err, marker.ErrEmpty) { // else the scan lists the missing files
 			return all, err
 		}
@@ -119,7 +119,7 @@ func (r *run) findRSE(ctx context.Context, name string, say func(string)) ([]loc
 		return nil, err
 	}
 	all, err = locations.All(ctx, r.api)
-	r.locate(all)
+	r.locateFolder(all)
 	return all, err
 }
 
@@ -134,8 +134,8 @@ func (r *run) checkNested() error {
 	return nil
 }
 
-// locate finds the innermost RSE that has the folder, and the RSEs within the folder.
-func (r *run) locate(all []locations.Place) {
+// locateFolder finds the innermost RSE that has the folder, and the RSEs within the folder.
+func (r *run) locateFolder(all []locations.Place) {
 	r.nested = map[string]locations.Place{}
 	for _, p := range all {
 		if p.Folder == "" {
@@ -221,8 +221,8 @@ func (t *target) setAddress() error {
 	return nil
 }
 
-// local returns the name on this host of a path at the RSE.
-func (t *target) local(path string) string { return strings.TrimSuffix(t.root, "/") + "/" + path }
+// localPath returns the name on this host of a path at the RSE.
+func (t *target) localPath(path string) string { return strings.TrimSuffix(t.root, "/") + "/" + path }
 
 // pathOf returns the path at the RSE of the first PFN that is within the given folder.
 func (t *target) pathOf(pfns []string) (string, bool) {

@@ -27,9 +27,9 @@ func findUnfinished(folder string, minAge time.Duration) unfinished {
 	return unfinished{minAge: minAge, began: time.Now(), open: openForWriting(folder)}
 }
 
-// why returns the reason why a file may still be written to, or "" if it is finished. A modification time in the
+// explainUnfinished returns the reason why a file may still be written to, or "" if it is finished. A modification time in the
 // future comes from a wrong clock, and does not count as a write.
-func (u *unfinished) why(local string, info fs.FileInfo) string {
+func (u *unfinished) explainUnfinished(local string, info fs.FileInfo) string {
 	switch modified := info.ModTime(); {
 	case u.open[local]:
 		return "another program has it open for writing" + nextRun

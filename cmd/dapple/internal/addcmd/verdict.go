@@ -137,23 +137,23 @@ func (a *acceptance) readCopies(ctx context.Context, known *removal.Plan, all ma
 const lastCopy = "to accept that, name the file after the dataset"
 
 func (a *acceptance) judgeChanged(ctx context.Context, f *difference, known *removal.Plan) error {
-	local := a.local(f.Path)
+	local := a.localPath(f.Path)
 	info, err := os.Lstat(local)
 	if err != nil {
 		return err
 	}
 	kept := slices.DeleteFunc(slices.Sorted(slices.Values(f.rightAt)), func(rse string) bool { return !known.HasTrash[rse] })
-	switch unfinished := a.unfinished.why(local, info); {
+	switch unfinished := a.unfinished.explainUnfinished(local, info); {
 	case !f.isEdited, a.stamps.has(f.Path, filetree.File{Sums: f.Sums, Modified: info.ModTime()}):
-		a.say("leave %s: it is damaged, because it differs although it was not modified since it was right", f.Path)
+		a.printMessage("leave %s: it is damaged, because it differs although it was not modified since it was right", f.Path)
 	case !known.IsInPlace(a.place.Name):
-		a.say("leave %s: %s lacks the attribute in_place, so the file counts as a copy", f.Path, a.place.Name)
+		a.printMessage("leave %s: %s lacks the attribute in_place, so the file counts as a copy", f.Path, a.place.Name)
 	case unfinished != "":
-		a.say("leave %s: %s", f.Path, unfinished)
+		a.printMessage("leave %s: %s", f.Path, unfinished)
 	case f.wrongAt != "":
-		a.say("leave %s: its copy at %s differs too; first give that up with dapple replica bad", f.Path, f.wrongAt)
+		a.printMessage("leave %s: its copy at %s differs too; first give that up with dapple replica bad", f.Path, f.wrongAt)
 	case len(kept) == 0 && !a.named && !locations.IsWithdrawn(ctx, a.api, f.DID): // else an earlier run has trashed the copies
-		a.say("leave %s: no trash would have its old content; %s", f.Path, lastCopy)
+		a.printMessage("leave %s: no trash would have its old content; %s", f.Path, lastCopy)
 	default:
 		content, err := filetree.Read(ctx, local, nil)
 		if err != nil {
@@ -163,7 +163,7 @@ func (a *acceptance) judgeChanged(ctx context.Context, f *difference, known *rem
 		if len(kept) > 0 {
 			a.undoable = append(a.undoable, locations.Quote(f.DID.Scope+":"+f.DID.Name))
 		}
-		a.say("replace %s: its old content stays in the trash of %s", f.Path, cmp.Or(strings.Join(kept, ", "), "no RSE"))
+		a.printMessage("replace %s: its old content stays in the trash of %s", f.Path, cmp.Or(strings.Join(kept, ", "), "no RSE"))
 	}
 	return nil
 }
@@ -177,17 +177,17 @@ func (a *acceptance) judgeMissing(ctx context.Context, f *difference, held map[s
 	}
 	switch {
 	case len(f.rightAt) == 0 && !a.named:
-		a.say("leave %s: it has no other good copy; %s", f.Path, lastCopy)
+		a.printMessage("leave %s: it has no other good copy; %s", f.Path, lastCopy)
 	case len(f.rightAt) == 0:
 		a.dropped = append(a.dropped, f.DID)
-		a.say("remove %s from the catalogue: it has no other good copy", f.Path)
+		a.printMessage("remove %s from the catalogue: it has no other good copy", f.Path)
 	case locked:
-		a.say("leave %s: a rule would copy it back; to give up all its copies, use dapple did delete", f.Path)
+		a.printMessage("leave %s: a rule would copy it back; to give up all its copies, use dapple did delete", f.Path)
 	case !slices.ContainsFunc(f.rightAt, func(rse string) bool { return held[rse].Locked || held[rse].Tombstone == "" }):
-		a.say("leave %s: movers may delete all its other copies; first keep one with dapple rule add, or use dapple did delete", f.Path)
+		a.printMessage("leave %s: movers may delete all its other copies; first keep one with dapple rule add, or use dapple did delete", f.Path)
 	default:
 		a.freed = append(a.freed, f.DID)
-		a.say("forget %s at %s: it stays at %s", f.Path, a.place.Name, strings.Join(slices.Sorted(slices.Values(f.rightAt)), ", "))
+		a.printMessage("forget %s at %s: it stays at %s", f.Path, a.place.Name, strings.Join(slices.Sorted(slices.Values(f.rightAt)), ", "))
 	}
 	return nil
 }
@@ -224,11 +224,11 @@ func (a *acceptance) adviseRule(ctx context.Context, rule *client.Rule) (wantsHe
 	case !wantsHere, err == nil && time.Until(end) < time.Minute && rule.ChildID == nil: // the nodes are about to end such a rule
 		return false, nil
 	case rule.ChildID != nil:
-		a.say("to keep the files only elsewhere, first run: dapple rule wait %s", *rule.ChildID)
+		a.printMessage("to keep the files only elsewhere, first run: dapple rule wait %s", *rule.ChildID)
 	case others < rule.Copies:
-		a.say("to keep the files only elsewhere, have %d other RSEs, and run: %s %s", rule.Copies, move, locations.Quote(`*\`+a.place.Name))
+		a.printMessage("to keep the files only elsewhere, have %d other RSEs, and run: %s %s", rule.Copies, move, locations.Quote(`*\`+a.place.Name))
 	default:
-		a.say("to keep the files only elsewhere, first run: %s %s", move, locations.Quote("("+rule.RSEExpression+`)\`+a.place.Name))
+		a.printMessage("to keep the files only elsewhere, first run: %s %s", move, locations.Quote("("+rule.RSEExpression+`)\`+a.place.Name))
 	}
 	return true, nil
 }

@@ -48,11 +48,11 @@ type download struct {
 
 // Run downloads as many files as it can, and returns an error if any file failed.
 func (c *Get) Run(ctx context.Context, s *cli.Streams) error {
-	dids, folder, err := c.parse()
+	dids, folder, err := c.parseArguments()
 	if err != nil {
 		return cli.WithCode(cli.ExitUsage, fmt.Errorf("%w: write dapple get SCOPE:NAME... FOLDER", err))
 	}
-	web, err := c.Options.check()
+	web, err := c.Options.checkFlags()
 	if err != nil {
 		return err
 	}
@@ -70,8 +70,8 @@ func (c *Get) Run(ctx context.Context, s *cli.Streams) error {
 			return err
 		}
 		d.report = startReport(s, "downloaded")
-		stopped := c.Options.guard(ctx, func(ctx context.Context) error { return d.run(ctx, dids, folder) })
-		if err := d.report.conclude(c.Options.JSON, folder, stopped); err != nil {
+		stopped := c.Options.guardDisks(ctx, func(ctx context.Context) error { return d.downloadDIDs(ctx, dids, folder) })
+		if err := d.report.printSummary(c.Options.JSON, folder, stopped); err != nil {
 			if stopped == nil && d.lost != nil {
 				fmt.Fprintln(s.Err, "warning:", d.lost)
 			}
@@ -81,7 +81,7 @@ func (c *Get) Run(ctx context.Context, s *cli.Streams) error {
 	})
 }
 
-func (c *Get) parse() (dids []client.DIDName, folder string, err error) {
+func (c *Get) parseArguments() (dids []client.DIDName, folder string, err error) {
 	last := len(c.Arguments) - 1
 	if last < 1 || c.Arguments[last] == "" {
 		return nil, "", errors.New("a DID and a folder are needed")
@@ -102,7 +102,7 @@ func (c *Get) parse() (dids []client.DIDName, folder string, err error) {
 	return dids, folder, nil
 }
 
-func (d *download) run(ctx context.Context, dids []client.DIDName, folder string) error {
+func (d *download) downloadDIDs(ctx context.Context, dids []client.DIDName, folder string) error {
 	list, err := d.listFiles(ctx, dids)
 	if err != nil {
 		return err
@@ -133,20 +133,20 @@ func (d *download) fetchAll(ctx context.Context, list *fileList) error {
 	queue := make(chan *client.Replicas, batchFiles)
 	group.Go(func() error {
 		defer close(queue)
-		return list.batches(func(batch []client.DIDName) error { return d.enqueue(ctx, batch, queue) })
+		return list.visitBatches(func(batch []client.DIDName) error { return d.enqueueFiles(ctx, batch, queue) })
 	})
 	for range d.Options.Parallel {
-		group.Go(func() error { return d.work(ctx, queue) })
+		group.Go(func() error { return d.fetchQueued(ctx, queue) })
 	}
 	for i := 0; i < len(list.collections) && d.lost == nil && !d.IgnoreLost; i++ {
-		d.lost = locations.CheckNoneLost(ctx, d.api, list.collections[i], d.report.say)
+		d.lost = locations.CheckNoneLost(ctx, d.api, list.collections[i], d.report.printMessage)
 	}
 	return group.Wait()
 }
 
-// enqueue looks up the replicas of a batch of files, and sends them to queue. It asks by file name, because the
+// enqueueFiles looks up the replicas of a batch of files, and sends them to queue. It asks by file name, because the
 // replica list of a dataset omits files that have no replica.
-func (d *download) enqueue(ctx context.Context, batch []client.DIDName, queue chan<- *client.Replicas) error {
+func (d *download) enqueueFiles(ctx context.Context, batch []client.DIDName, queue chan<- *client.Replicas) error {
 	found, err := replicasOf(ctx, d.api, client.ReplicaQuery{DIDs: batch, RSEs: d.RSEs, Schemes: append(storage.Schemes[:], "file"), Verdicts: true})
 	if err != nil {
 		return err
@@ -154,7 +154,7 @@ func (d *download) enqueue(ctx context.Context, batch []client.DIDName, queue ch
 	for _, name := range batch {
 		f := found[name]
 		if f == nil {
-			d.report.fail(didText(name), errors.New("the file was deleted from the catalogue during the download"))
+			d.report.addFailure(didText(name), errors.New("the file was deleted from the catalogue during the download"))
 			continue
 		}
 		select {
@@ -186,23 +186,23 @@ func hasClass(err error, class string) bool {
 	return errors.As(err, &answered) && answered.Class == class
 }
 
-func (d *download) work(ctx context.Context, queue <-chan *client.Replicas) error {
+func (d *download) fetchQueued(ctx context.Context, queue <-chan *client.Replicas) error {
 	var last subfolder
 	defer last.close()
 	for f := range queue {
-		copied, err := d.fetch(ctx, f, &last)
+		copied, err := d.fetchFile(ctx, f, &last)
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case errors.As(err, new(targetError)) && storage.IsFull(err):
 			return fmt.Errorf("the disk of %s is full; free some space, and run the command again: %w", d.target.Name(), err)
 		case err != nil:
-			d.report.fail(f.Scope+":"+f.Name, err)
+			d.report.addFailure(f.Scope+":"+f.Name, err)
 			continue
 		case !hasChecksum(f):
-			d.report.count(func(s *summary) { s.Unverified++ })
+			d.report.updateSummary(func(s *summary) { s.Unverified++ })
 		}
-		d.report.done(copied, f.Bytes)
+		d.report.countFile(copied, f.Bytes)
 	}
 	return nil
 }

@@ -7,6 +7,6 @@ import (
 )
 
 func TestGetRefusesStandardOutput(t *testing.T) {
-	_, _, err := (&Get{Arguments: []string{"lab:file", "-"}}).parse()
+	_, _, err := (&Get{Arguments: []string{"lab:file", "-"}}).parseArguments()
 	require.ErrorContains(t, err, "standard output")
 }

@@ -20,7 +20,8 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// maxAttempts is the maximum number of attempts to read a replica, provided that each attempt gets further.
+// maxAttempts is the maximum number of attempts to read one replica. An attempt that makes no progress is not
+// retried.
 const maxAttempts = 4
 
 // md5UpTo is the size up to which every download gets its MD5 checked. A higher value finds more edits that keep
@@ -31,12 +32,12 @@ const errOtherFile = conflictError("the folder has another file of that name: ad
 
 var errNotHere = errors.New("missing on this host: mount its disk, or ask for a copy on a server")
 
-// targetError is a failure of the target folder, against which another replica does not help.
+// targetError is an error in the target folder, so trying another replica does not help.
 type targetError struct{ error }
 
 func (e targetError) Unwrap() error { return e.error }
 
-// source is one way to read a file.
+// source is one PFN from which a file can be read, with its RSE.
 type source struct {
 	rse, pfn string
 }
@@ -53,8 +54,9 @@ func (s *subfolder) close() {
 	}
 }
 
-// fetch gives the target a file, and reports whether it had to be downloaded.
-func (d *download) fetch(ctx context.Context, f *client.Replicas, last *subfolder) (copied bool, err error) {
+// fetchFile downloads a file unless the target folder has it already, and reports whether it has downloaded the file.
+// last caches the open subfolder between calls.
+func (d *download) fetchFile(ctx context.Context, f *client.Replicas, last *subfolder) (copied bool, err error) {
 	sources, err := d.sourcesOf(f)
 	if err != nil {
 		return false, err
@@ -78,19 +80,20 @@ func (d *download) fetch(ctx context.Context, f *client.Replicas, last *subfolde
 	}
 	got, err := d.readAny(ctx, f, sources, p)
 	if err != nil {
-		p.leave(hasChecksum(f))
+		p.abandonFile(hasChecksum(f))
 		return false, err
 	}
 	if !hasChecksum(f) { // only the download tells whether a file in the target is the right one
 		if same, _, err := d.hasContent(ctx, folder, name, got); same || err != nil {
-			p.leave(false)
+			p.abandonFile(false)
 			return false, err
 		}
 	}
-	return true, p.publish(d.Overwrite)
+	return true, p.renameToFinal(d.Overwrite)
 }
 
-// sourcesOf returns the ways to read a file in the catalogue's order, but those at silent RSEs last.
+// sourcesOf returns the usable PFNs of a file in the catalogue's order of priority, except that unresponsive RSEs
+// come last.
 func (d *download) sourcesOf(f *client.Replicas) (all []source, err error) {
 	for rse, pfns := range f.RSEs {
 		for _, pfn := range d.usable(rse, pfns) {
@@ -99,7 +102,7 @@ func (d *download) sourcesOf(f *client.Replicas) (all []source, err error) {
 	}
 	silences := make(map[string]int, len(f.RSEs))
 	for rse := range f.RSEs {
-		silences[rse] = d.storages.health(rse).silences
+		silences[rse] = d.storages.healthOf(rse).silences
 	}
 	slices.SortFunc(all, func(a, b source) int {
 		return cmp.Or(cmp.Compare(silences[a.rse], silences[b.rse]), cmp.Compare(f.PFNs[a.pfn].Priority, f.PFNs[b.pfn].Priority), cmp.Compare(a.pfn, b.pfn))
@@ -152,7 +155,8 @@ func (d *download) isNeeded(ctx context.Context, folder *storage.Root, name stri
 	return true, nil
 }
 
-// hasContent compares a file in the target. Anything but a regular file is an error.
+// hasContent reports whether a file in the target folder has the size and checksums of want, and whether it
+// exists. It returns an error if the name is not a regular file.
 func (d *download) hasContent(ctx context.Context, folder *storage.Root, name string, want checksum.Sums) (same, exists bool, err error) {
 	info, err := filetree.Await(ctx, d.target.Name(), func() (fs.FileInfo, error) { return folder.Lstat(name) })
 	switch {
@@ -173,16 +177,17 @@ func (d *download) hasContent(ctx context.Context, folder *storage.Root, name st
 	defer file.Close()
 	defer context.AfterFunc(ctx, func() { _ = file.Close() })()
 	got, err := checksum.Read(file, want.Bytes+1)
-	return err == nil && compare(got, want) == nil, true, err
+	return err == nil && compareSums(got, want) == nil, true, err
 }
 
-// readAny fills the part from the first source that works, and returns the checksum of the content.
+// readAny downloads a file into the temporary file p from the first source that works, and returns the checksums
+// of the content.
 func (d *download) readAny(ctx context.Context, f *client.Replicas, sources []source, p *part) (checksum.Sums, error) {
 	var failures []error
 	for _, from := range sources {
 		got, err := d.readFrom(ctx, f, from, p)
 		if err == nil && len(failures) > 0 && !d.isKnownAbsent(sources[0].rse, failures) {
-			d.report.note("warning: %s:%s came from %s after a failure %v", f.Scope, f.Name, from.rse, errors.Join(failures...))
+			d.report.printNote("warning: %s:%s came from %s after a failure %v", f.Scope, f.Name, from.rse, errors.Join(failures...))
 		}
 		if errors.Is(err, storage.ErrMissing) && isLocal(from.pfn) {
 			err = fmt.Errorf("%s is %w", from.pfn, errNotHere)
@@ -205,9 +210,9 @@ func (d *download) isKnownAbsent(rse string, failures []error) bool {
 	return known
 }
 
-// find returns the replica of a PFN. The catalogue could name any file of this host, so a file outside the
-// named folders is read only if a checksum proves it.
-func (d *download) find(f *client.Replicas, pfn string) (storage.Replica, error) {
+// findReplica returns the replica of a PFN. The catalogue could name any file of this host, so find allows a file outside
+// the user's named folders only if the catalogue has a checksum to verify it with.
+func (d *download) findReplica(f *client.Replicas, pfn string) (storage.Replica, error) {
 	replica, err := d.named.Find([]string{pfn})
 	switch {
 	case err == nil || !isLocal(pfn):
@@ -218,10 +223,10 @@ func (d *download) find(f *client.Replicas, pfn string) (storage.Replica, error)
 	return nil, fmt.Errorf("%s has no checksum, and is in no folder that you have named: add --folder PATH", pfn)
 }
 
-// readFrom reads one replica. It tries again after a broken connection, and after damage that may be in the
-// bytes that the part had before.
+// readFrom downloads one replica into the temporary file p. It retries after a broken connection. It also retries
+// after a checksum mismatch if the attempt has resumed earlier bytes, because those may be the damaged ones.
 func (d *download) readFrom(ctx context.Context, f *client.Replicas, from source, p *part) (checksum.Sums, error) {
-	replica, err := d.find(f, from.pfn)
+	replica, err := d.findReplica(f, from.pfn)
 	if err != nil {
 		return checksum.Sums{}, err
 	}
@@ -233,14 +238,14 @@ func (d *download) readFrom(ctx context.Context, f *client.Replicas, from source
 		p.resumed = p.resumed || had > 0
 		want := d.sumsToCheck(f, from.rse, p)
 		sum := hasherFor(want)
-		err := d.storages.use(ctx, from.rse, replica, func(ctx context.Context, w *watchdog.Watchdog) error {
-			return d.read(ctx, w, replica, p, had, want, sum)
+		err := d.storages.runTransfer(ctx, from.rse, replica, func(ctx context.Context, w *watchdog.Watchdog) error {
+			return d.readReplica(ctx, w, replica, p, had, want, sum)
 		})
 		if err == nil {
 			return sum.Sums(), nil
 		}
 		damaged := errors.Is(err, storage.ErrDamaged)
-		if failed := p.measure(damaged); failed != nil {
+		if failed := p.updateSize(damaged); failed != nil {
 			return checksum.Sums{}, targetError{failed}
 		}
 		final := ctx.Err() != nil || errors.Is(err, errStalled) || errors.As(err, new(targetError)) || attempt == maxAttempts
@@ -250,21 +255,22 @@ func (d *download) readFrom(ctx context.Context, f *client.Replicas, from source
 	}
 }
 
-// sumsToCheck returns the size and the checksums that a download must have. A replica that is not good may be the
-// claim of a stranger, who could have forged its Adler-32.
+// sumsToCheck returns the size and the checksums that a download must have. It includes the MD5 if the replica's
+// verdict is not good: an untrusted account may have registered that replica, and forged its Adler-32.
 func (d *download) sumsToCheck(f *client.Replicas, rse string, p *part) checksum.Sums {
 	want := sumsOf(f)
 	return want.ToCheck(want.Bytes <= md5UpTo || d.MD5 || p.resumed || f.Verdicts[rse] != client.VerdictGood)
 }
 
-// read continues a part after its first bytes, and checks the whole content.
-func (d *download) read(ctx context.Context, w *watchdog.Watchdog, replica storage.Replica, p *part, had int64, want checksum.Sums, sum *checksum.Hasher) error {
+// readReplica downloads a replica into the temporary file p, resuming after the first had bytes, and compares the whole
+// content with want.
+func (d *download) readReplica(ctx context.Context, w *watchdog.Watchdog, replica storage.Replica, p *part, had int64, want checksum.Sums, sum *checksum.Hasher) error {
 	if had > 0 {
 		if _, err := storage.Copy(sum, w.Reader(filetree.Guarded(ctx, d.target.Name(), io.NopCloser(io.NewSectionReader(p.file, 0, had))))); err != nil {
 			return targetError{err}
 		}
 		if sum.Sums().Bytes == want.Bytes {
-			return compare(sum.Sums(), want)
+			return compareSums(sum.Sums(), want)
 		}
 	}
 	body, start, err := openSource(ctx, replica, had, want)
@@ -286,10 +292,11 @@ func (d *download) read(ctx context.Context, w *watchdog.Watchdog, replica stora
 	if _, err := storage.Copy(io.MultiWriter(to, sum), w.Reader(io.LimitReader(body, int64(want.Bytes)-start+1))); err != nil {
 		return err
 	}
-	return compare(sum.Sums(), want)
+	return compareSums(sum.Sums(), want)
 }
 
-// openSource follows redirects to other paths only if a checksum will show that they have led to the file.
+// openSource opens a replica at an offset, and returns the offset at which the content really starts. It follows
+// redirects to other paths only if want has a checksum, which will show whether they led to the right file.
 func openSource(ctx context.Context, replica storage.Replica, offset int64, want checksum.Sums) (io.ReadCloser, int64, error) {
 	if want.Adler32 == "" && want.MD5 == "" {
 		body, err := replica.Open(ctx, true)

@@ -59,13 +59,13 @@ func (d *download) writeList(ctx context.Context, dids []client.DIDName, list *f
 				return err
 			}
 			name := client.DIDName{Scope: f.Scope, Name: f.Name}
-			again, err := paths.claim(name)
+			again, err := paths.reservePath(name)
 			if again {
 				continue
 			}
 			d.report.total.Add(1)
 			if err != nil {
-				d.report.fail(didText(name), err)
+				d.report.addFailure(didText(name), err)
 			} else if err := encoder.Encode(name); err != nil {
 				return fmt.Errorf("keep the list of files: %w", err)
 			}
@@ -74,8 +74,8 @@ func (d *download) writeList(ctx context.Context, dids []client.DIDName, list *f
 	return buffer.Flush()
 }
 
-// batches calls each with all file names of the list, up to batchFiles at a time.
-func (l *fileList) batches(each func([]client.DIDName) error) error {
+// visitBatches calls each with all file names of the list, up to batchFiles at a time.
+func (l *fileList) visitBatches(each func([]client.DIDName) error) error {
 	if _, err := l.file.Seek(0, io.SeekStart); err != nil {
 		return err
 	}
@@ -130,14 +130,14 @@ type pathOwners struct {
 
 const isFolder = 0
 
-// claim reserves the target path of a file. It returns true if the same file was seen before, and an error if the
+// reservePath reserves the target path of a file. It returns true if the same file was seen before, and an error if the
 // path is invalid or belongs to another file.
-func (p pathOwners) claim(name client.DIDName) (again bool, err error) {
+func (p pathOwners) reservePath(name client.DIDName) (again bool, err error) {
 	did := maphash.Comparable(p.seed, name)
 	if _, again = p.owners[did]; again {
 		return true, nil
 	}
-	if err = p.claimPath(name.Name, did); errors.Is(err, errOwnPath) {
+	if err = p.reserveNewPath(name.Name, did); errors.Is(err, errOwnPath) {
 		return true, nil
 	} else if err != nil {
 		p.owners[did] = did // another dataset may have the file too
@@ -147,7 +147,7 @@ func (p pathOwners) claim(name client.DIDName) (again bool, err error) {
 
 var errOwnPath = errors.New("the file has its path")
 
-func (p pathOwners) claimPath(name string, did uint64) error {
+func (p pathOwners) reserveNewPath(name string, did uint64) error {
 	file, err := targetPath(name)
 	if err != nil {
 		return err

@@ -52,7 +52,7 @@ func (d *download) lockPart(ctx context.Context, folder *storage.Root, final str
 			}
 			return nil, err
 		}
-		if locked, err := p.lock(); err != nil {
+		if locked, err := p.lockFile(); err != nil {
 			return nil, targetError{err}
 		} else if locked {
 			return p, nil
@@ -66,8 +66,8 @@ func (d *download) lockPart(ctx context.Context, folder *storage.Root, final str
 	}
 }
 
-// lock opens or creates the temporary file, and reports whether this process got the lock on it.
-func (p *part) lock() (locked bool, err error) {
+// lockFile opens or creates the temporary file, and reports whether this process got the lock on it.
+func (p *part) lockFile() (locked bool, err error) {
 	defer p.busy()()
 	p.file, err = p.folder.OpenFile(p.name, os.O_RDWR|os.O_CREATE|os.O_EXCL|syscall.O_NONBLOCK, partMode) // O_NONBLOCK saves package os four calls
 	if errors.Is(err, fs.ErrExist) {
@@ -98,8 +98,8 @@ func (p *part) removeStale() {
 	if _, err := p.folder.Lstat(p.name); err != nil {
 		return
 	}
-	if locked, _ := p.lock(); locked {
-		p.leave(false)
+	if locked, _ := p.lockFile(); locked {
+		p.abandonFile(false)
 	}
 }
 
@@ -153,8 +153,8 @@ func (w partWriter) Write(b []byte) (int, error) {
 	return n, nil
 }
 
-// measure updates p.size after a failed attempt. If damaged is set, it truncates the temporary file instead.
-func (p *part) measure(damaged bool) error {
+// updateSize updates p.size after a failed attempt. If damaged is set, it truncates the temporary file instead.
+func (p *part) updateSize(damaged bool) error {
 	defer p.busy()()
 	if damaged {
 		p.size = 0
@@ -167,9 +167,9 @@ func (p *part) measure(damaged bool) error {
 	return err
 }
 
-// leave closes the temporary file. It also deletes the file, unless resumable is set and the file has at least
+// abandonFile closes the temporary file. It also deletes the file, unless resumable is set and the file has at least
 // keptPart bytes.
-func (p *part) leave(resumable bool) {
+func (p *part) abandonFile(resumable bool) {
 	defer p.busy()()
 	if !resumable || p.size < keptPart {
 		_ = p.folder.Remove(p.name) // the next run tries again
@@ -184,14 +184,14 @@ func (p *part) isTaken() bool {
 	return err == nil
 }
 
-// publish renames the temporary file to its final name while it is still locked, and closes it. It syncs the file
+// renameToFinal renames the temporary file to its final name while it is still locked, and closes it. It syncs the file
 // only if it replaces another one. A new file needs no sync: if a power failure damages it, the next run notices
 // the wrong checksum.
-func (p *part) publish(overwrite bool) error {
+func (p *part) renameToFinal(overwrite bool) error {
 	if overwrite && p.isTaken() {
 		// A healthy disk may need minutes for a large file, so this does not count as a stall.
 		if err := p.file.Sync(); err != nil {
-			p.leave(false)
+			p.abandonFile(false)
 			return targetError{err}
 		}
 	}
@@ -200,7 +200,7 @@ func (p *part) publish(overwrite bool) error {
 	err := p.folder.RenameNew(p.name, p.final)
 	if errors.Is(err, storage.ErrExists) {
 		if !overwrite {
-			p.leave(false)
+			p.abandonFile(false)
 			return errOtherFile
 		}
 		if err = p.file.Sync(); err == nil {
@@ -208,7 +208,7 @@ func (p *part) publish(overwrite bool) error {
 		}
 	}
 	if err != nil {
-		p.leave(false)
+		p.abandonFile(false)
 		return targetError{err}
 	}
 	if err := p.file.Close(); err != nil { // NFS reports failed writes only now

@@ -35,8 +35,8 @@ type options struct {
 	JSON     bool               `name:"json" help:"Print the summary as JSON."`
 }
 
-// check validates the flags, and returns the credentials and TLS settings for storage servers.
-func (o *options) check() (web storage.WebAccess, err error) {
+// checkFlags validates the flags, and returns the credentials and TLS settings for storage servers.
+func (o *options) checkFlags() (web storage.WebAccess, err error) {
 	switch {
 	case o.Parallel < 1 || o.Parallel > maxParallel:
 		err = fmt.Errorf("--parallel must be from 1 to %d", maxParallel)
@@ -51,9 +51,9 @@ func (o *options) check() (web storage.WebAccess, err error) {
 	return web, nil
 }
 
-// guard runs work and returns its error. If a local disk hangs, guard stops waiting and returns an error that
+// guardDisks runs work and returns its error. If a local disk hangs, guard stops waiting and returns an error that
 // names the path.
-func (o *options) guard(ctx context.Context, work func(context.Context) error) error {
+func (o *options) guardDisks(ctx context.Context, work func(context.Context) error) error {
 	return filetree.Guard(ctx, max(o.Stall, leastDiskTime), work)
 }
 

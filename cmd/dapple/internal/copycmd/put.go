@@ -66,10 +66,10 @@ type input struct {
 // Run uploads as many files as it can, and returns an error if any file failed.
 func (c *Put) Run(ctx context.Context, s *cli.Streams) error {
 	u := &upload{Put: c, storages: newStorages(c.Options.Stall), names: map[string]bool{}}
-	if err := u.parse(); err != nil {
+	if err := u.parseArguments(); err != nil {
 		return cli.WithCode(cli.ExitUsage, err)
 	}
-	web, err := c.Options.check()
+	web, err := c.Options.checkFlags()
 	if err != nil {
 		return err
 	}
@@ -93,17 +93,17 @@ func (c *Put) Run(ctx context.Context, s *cli.Streams) error {
 		u.writer, release = takeWriter()
 		defer release()
 		u.report = startReport(s, "uploaded")
-		u.report.count(func(s *summary) { s.RSE = u.to.RSE.RSE })
-		err = c.Options.guard(ctx, u.run)
+		u.report.updateSummary(func(s *summary) { s.RSE = u.to.RSE.RSE })
+		err = c.Options.guardDisks(ctx, u.uploadInputs)
 		u.report.line.Stop()
 		if err == nil {
 			err = u.finishRules(ctx, s, web)
 		}
-		return u.report.conclude(c.Options.JSON, u.to.RSE.RSE, err)
+		return u.report.printSummary(c.Options.JSON, u.to.RSE.RSE, err)
 	})
 }
 
-func (u *upload) parse() (err error) {
+func (u *upload) parseArguments() (err error) {
 	last := len(u.Arguments) - 1
 	if last < 1 {
 		return errors.New("a file and a dataset are needed: write dapple put FILE-OR-FOLDER... SCOPE:DATASET")
@@ -135,8 +135,8 @@ func (u *upload) parse() (err error) {
 	return nil
 }
 
-func (u *upload) run(ctx context.Context) error {
-	if err := locations.EnsureDataset(ctx, u.api, u.dataset, u.report.say); err != nil {
+func (u *upload) uploadInputs(ctx context.Context) error {
+	if err := locations.EnsureDataset(ctx, u.api, u.dataset, u.report.printMessage); err != nil {
 		return err
 	}
 	if err := u.keepDataset(ctx); err != nil {
@@ -148,27 +148,27 @@ func (u *upload) run(ctx context.Context) error {
 		case one.folder != "":
 			err = u.addFolder(ctx, one)
 		case filetree.Patterns(u.Exclude).Match(filepath.Base(one.path), false):
-			u.report.count(func(s *summary) { s.Excluded++ })
+			u.report.updateSummary(func(s *summary) { s.Excluded++ })
 		default:
-			err = u.add(ctx, one.path, filepath.Base(one.path), one.size)
+			err = u.addFile(ctx, one.path, filepath.Base(one.path), one.size)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	return u.flush(ctx)
+	return u.uploadBatch(ctx)
 }
 
 func (u *upload) addFolder(ctx context.Context, in input) error {
 	for entry := range filetree.Walk(ctx, in.folder, u.Exclude, nil) {
 		if entry.Excluded {
-			u.report.count(func(s *summary) { s.Excluded++ })
+			u.report.updateSummary(func(s *summary) { s.Excluded++ })
 			continue
 		}
 		local := filepath.Join(in.path, filepath.FromSlash(entry.Path))
 		if entry.Err == nil && entry.Skipped != "" {
-			u.report.count(func(s *summary) { s.Skipped++ })
-			u.report.note("skipped %s: %s", local, entry.Skipped)
+			u.report.updateSummary(func(s *summary) { s.Skipped++ })
+			u.report.printNote("skipped %s: %s", local, entry.Skipped)
 			continue
 		}
 		file := filepath.Join(in.folder, filepath.FromSlash(entry.Path))
@@ -177,20 +177,20 @@ func (u *upload) addFolder(ctx context.Context, in input) error {
 			err = entry.Err
 		}
 		if err != nil {
-			u.report.fail(local, err)
-		} else if err := u.add(ctx, file, entry.Path, info.Size()); err != nil {
+			u.report.addFailure(local, err)
+		} else if err := u.addFile(ctx, file, entry.Path, info.Size()); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// add puts a file into the batch. A second file of the same name goes into the next batch, where the
+// addFile puts a file into the batch. A second file of the same name goes into the next batch, where the
 // catalogue shows whether it has the same content.
-func (u *upload) add(ctx context.Context, file, name string, size int64) error {
+func (u *upload) addFile(ctx context.Context, file, name string, size int64) error {
 	name = path.Join(u.Prefix, name)
 	if u.names[name] || len(u.batch) == batchFiles || u.bytes >= batchBytes && len(u.batch) >= u.Options.Parallel {
-		if err := u.flush(ctx); err != nil {
+		if err := u.uploadBatch(ctx); err != nil {
 			return err
 		}
 	}

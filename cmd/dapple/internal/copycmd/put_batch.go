@@ -52,46 +52,46 @@ func didsOf(batch []*localFile) []client.DIDName {
 	return dids
 }
 
-func where(batch []*localFile, keep func(*localFile) bool) []*localFile {
+func filterFiles(batch []*localFile, keep func(*localFile) bool) []*localFile {
 	return slices.DeleteFunc(slices.Clone(batch), func(f *localFile) bool { return !keep(f) })
 }
 
-// flush takes the batch through the steps of an upload. Each step can be repeated, and their order makes a
+// uploadBatch takes the batch through the steps of an upload. Each step can be repeated, and their order makes a
 // kill harmless: the catalogue reserves the name and checks the quota before any byte is written, a replica
 // becomes available after its bytes, and the dataset gets only available files.
-func (u *upload) flush(ctx context.Context) error {
+func (u *upload) uploadBatch(ctx context.Context) error {
 	batch := u.batch
 	u.batch, u.bytes = nil, 0
 	clear(u.names)
 	steps := []func(context.Context, []*localFile) error{
-		u.inParallel(readLocal), u.lookUp, u.locate, u.inParallel(u.inspect), u.register, u.removeParts,
-		u.inParallel(u.write), u.keepFiles, u.makeAvailable,
+		u.inParallel(readLocal), u.lookUpFiles, u.assignPFNs, u.inParallel(u.inspectDestination), u.registerReplicas, u.removeParts,
+		u.inParallel(u.writeFile), u.keepFiles, u.makeAvailable,
 	}
 	for _, step := range steps {
-		if pending := where(batch, func(f *localFile) bool { return f.err == nil && !f.available }); len(pending) > 0 {
+		if pending := filterFiles(batch, func(f *localFile) bool { return f.err == nil && !f.available }); len(pending) > 0 {
 			if err := step(ctx, pending); err != nil {
 				return err
 			}
 		}
 	}
-	err := eachHalf(where(batch, func(f *localFile) bool { return f.err == nil }), func(some []*localFile) error {
+	err := eachHalf(filterFiles(batch, func(f *localFile) bool { return f.err == nil }), func(some []*localFile) error {
 		return u.api.AttachMany(ctx, []client.Attachment{{Scope: u.dataset.Scope, Name: u.dataset.Name, Children: didsOf(some)}}, true)
 	})
 	if err == nil {
-		err = u.recheck(ctx, where(batch, func(f *localFile) bool { return f.err == nil && f.available }))
+		err = u.recheckReplicas(ctx, filterFiles(batch, func(f *localFile) bool { return f.err == nil && f.available }))
 	}
 	if err != nil {
 		return err
 	}
 	for _, f := range batch {
 		if f.err != nil {
-			u.report.fail(didText(f.did), f.err)
+			u.report.addFailure(didText(f.did), f.err)
 		} else {
-			u.report.done(f.copied, f.Bytes)
+			u.report.countFile(f.copied, f.Bytes)
 		}
 	}
-	u.withdraw(ctx, batch)
-	if err := u.storages.givenUp(u.to.RSE.RSE); err != nil {
+	u.withdrawReplicas(ctx, batch)
+	if err := u.storages.checkResponsive(u.to.RSE.RSE); err != nil {
 		return fmt.Errorf("%s is %w", u.to.RSE.RSE, err)
 	}
 	return nil
@@ -135,8 +135,8 @@ func eachHalf(batch []*localFile, request func([]*localFile) error) error {
 	return eachHalf(batch[len(batch)/2:], request)
 }
 
-// lookUp compares the files with those that the catalogue has under their names.
-func (u *upload) lookUp(ctx context.Context, batch []*localFile) error {
+// lookUpFiles compares the files with those that the catalogue has under their names.
+func (u *upload) lookUpFiles(ctx context.Context, batch []*localFile) error {
 	var names []client.DIDName
 	for one, err := range u.api.Exists(ctx, didsOf(batch), "") {
 		if err != nil {
@@ -163,14 +163,14 @@ func (u *upload) lookUp(ctx context.Context, batch []*localFile) error {
 	}
 	for _, f := range batch {
 		if other := known[f.did]; other != nil {
-			f.known, f.held, f.err = other, held[f.did], cmp.Or(u.adopt(f, other), expiring[f.did])
+			f.known, f.held, f.err = other, held[f.did], cmp.Or(u.adoptKnownFile(f, other), expiring[f.did])
 		}
 	}
-	return u.confirm(ctx, batch)
+	return u.confirmStored(ctx, batch)
 }
 
-func (u *upload) adopt(f *localFile, known *client.Replicas) error {
-	if compare(f.Sums, sumsOf(known)) != nil {
+func (u *upload) adoptKnownFile(f *localFile, known *client.Replicas) error {
+	if compareSums(f.Sums, sumsOf(known)) != nil {
 		return conflictError("the catalogue has this name with other content: choose other names with --prefix, " +
 			"or free the name of an interrupted upload with dapple replica delete")
 	}
@@ -185,8 +185,8 @@ func (u *upload) adopt(f *localFile, known *client.Replicas) error {
 	return nil
 }
 
-// register adds the replicas as COPYING.
-func (u *upload) register(ctx context.Context, batch []*localFile) error {
+// registerReplicas adds the replicas as COPYING.
+func (u *upload) registerReplicas(ctx context.Context, batch []*localFile) error {
 	news := make([]client.NewFile, len(batch))
 	for i, f := range batch {
 		news[i] = client.NewFile{Scope: f.did.Scope, Name: f.did.Name, Bytes: f.Bytes, Adler32: f.Adler32, MD5: f.MD5, State: "C"}
@@ -228,11 +228,11 @@ func (u *upload) removeParts(ctx context.Context, batch []*localFile) error {
 	if len(resumed) == 0 {
 		return nil
 	}
-	err := u.storages.use(ctx, u.to.RSE.RSE, resumed[0], func(ctx context.Context, w *watchdog.Watchdog) error {
+	err := u.storages.runTransfer(ctx, u.to.RSE.RSE, resumed[0], func(ctx context.Context, w *watchdog.Watchdog) error {
 		return storage.RemoveParts(ctx, resumed, w.Step)
 	})
 	if err != nil && ctx.Err() == nil { // a server may not be able to list
-		u.report.note("warning: temporary files of an earlier upload may be left at %s: %v", u.to.RSE.RSE, err)
+		u.report.printNote("warning: temporary files of an earlier upload may be left at %s: %v", u.to.RSE.RSE, err)
 	}
 	return ctx.Err()
 }
@@ -247,10 +247,10 @@ func (u *upload) makeAvailable(ctx context.Context, batch []*localFile) error {
 	})
 }
 
-// withdraw deletes the replicas that this run has registered but certainly not written, which frees their names.
+// withdrawReplicas deletes the replicas that this run has registered but certainly not written, which frees their names.
 // It ignores errors: most accounts may not delete replicas, and their unfinished uploads expire after a day.
-func (u *upload) withdraw(ctx context.Context, batch []*localFile) {
-	failed := where(batch, func(f *localFile) bool { return f.unwritten && !f.resumed && !f.vanished })
+func (u *upload) withdrawReplicas(ctx context.Context, batch []*localFile) {
+	failed := filterFiles(batch, func(f *localFile) bool { return f.unwritten && !f.resumed && !f.vanished })
 	if len(failed) == 0 {
 		return
 	}

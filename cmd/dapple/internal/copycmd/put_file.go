@@ -19,16 +19,16 @@ func (f *localFile) inTheWay() error {
 	return conflictError("the storage has another file at " + f.pfn + ": choose other names with --prefix, or another RSE with --rse")
 }
 
-// inspect checks the destination path of a file before the file is registered, and returns an error if other
+// inspectDestination checks the destination path of a file before the file is registered, and returns an error if other
 // content is there. A replica must never point at an unrelated file, which a mover would replace or delete.
-func (u *upload) inspect(ctx context.Context, f *localFile) error {
+func (u *upload) inspectDestination(ctx context.Context, f *localFile) error {
 	replica, err := u.replicas.Find(u.usable(u.to.RSE.RSE, []string{f.pfn}))
 	if err != nil {
 		return err
 	}
 	f.at = replica.(storage.Stored)
 	f.mayBeCut = f.resumed && u.to.keepsCutUploads()
-	err = u.storages.use(ctx, u.to.RSE.RSE, f.at, f.compareStored)
+	err = u.storages.runTransfer(ctx, u.to.RSE.RSE, f.at, f.compareStored)
 	if f.stored = err == nil; errors.Is(err, storage.ErrMissing) {
 		return nil
 	}
@@ -48,7 +48,7 @@ func (f *localFile) compareStored(ctx context.Context, w *watchdog.Watchdog) err
 	}
 	want := f.Sums
 	if size < f.Bytes {
-		if want, err = f.beginning(ctx, w, size); err != nil {
+		if want, err = f.hashPrefix(ctx, w, size); err != nil {
 			return err
 		}
 	}
@@ -61,7 +61,7 @@ func (f *localFile) compareStored(ctx context.Context, w *watchdog.Watchdog) err
 	switch {
 	case err != nil:
 		return err
-	case compare(got, want) != nil:
+	case compareSums(got, want) != nil:
 		return f.inTheWay()
 	case size == f.Bytes:
 		return nil
@@ -72,7 +72,7 @@ func (f *localFile) compareStored(ctx context.Context, w *watchdog.Watchdog) err
 	return storage.ErrMissing
 }
 
-func (f *localFile) open(ctx context.Context) (io.ReadCloser, error) {
+func (f *localFile) openFile(ctx context.Context) (io.ReadCloser, error) {
 	file, err := filetree.Await(ctx, f.path, func() (*os.File, error) { return os.Open(f.path) })
 	if err != nil {
 		return nil, err
@@ -80,8 +80,8 @@ func (f *localFile) open(ctx context.Context) (io.ReadCloser, error) {
 	return filetree.Guarded(ctx, f.path, file), nil
 }
 
-func (f *localFile) beginning(ctx context.Context, w *watchdog.Watchdog, size uint64) (filetree.Sums, error) {
-	file, err := f.open(ctx)
+func (f *localFile) hashPrefix(ctx context.Context, w *watchdog.Watchdog, size uint64) (filetree.Sums, error) {
+	file, err := f.openFile(ctx)
 	if err != nil {
 		return filetree.Sums{}, err
 	}
@@ -91,8 +91,8 @@ func (f *localFile) beginning(ctx context.Context, w *watchdog.Watchdog, size ui
 
 func neverDisplace(context.Context) error { return storage.ErrExists }
 
-// write uploads a file unless the storage has it. It never replaces a file.
-func (u *upload) write(ctx context.Context, f *localFile) error {
+// writeFile uploads a file unless the storage has it. It never replaces a file.
+func (u *upload) writeFile(ctx context.Context, f *localFile) error {
 	if f.stored {
 		return nil
 	}
@@ -100,7 +100,7 @@ func (u *upload) write(ctx context.Context, f *localFile) error {
 	if f.unwritten = err != nil; f.unwritten {
 		return err
 	}
-	err = u.storages.use(ctx, u.to.RSE.RSE, f.at, func(ctx context.Context, w *watchdog.Watchdog) error {
+	err = u.storages.runTransfer(ctx, u.to.RSE.RSE, f.at, func(ctx context.Context, w *watchdog.Watchdog) error {
 		err := f.at.Write(ctx, storage.Content{
 			Size: int64(f.Bytes), Adler32: f.Adler32, Resumable: true, Writer: u.writer, Original: original,
 			Open: func() (io.ReadCloser, error) { return u.openChecked(ctx, f, w) },
@@ -123,7 +123,7 @@ func (u *upload) write(ctx context.Context, f *localFile) error {
 	if errors.As(err, new(conflictError)) {
 		f.unwritten = true
 	} else if err != nil && !errors.Is(err, errStalled) {
-		f.unwritten = errors.Is(u.storages.use(ctx, u.to.RSE.RSE, f.at, func(ctx context.Context, _ *watchdog.Watchdog) error {
+		f.unwritten = errors.Is(u.storages.runTransfer(ctx, u.to.RSE.RSE, f.at, func(ctx context.Context, _ *watchdog.Watchdog) error {
 			_, err := f.at.Stat(ctx)
 			return err
 		}), storage.ErrMissing)
@@ -134,7 +134,7 @@ func (u *upload) write(ctx context.Context, f *localFile) error {
 // openChecked opens a local file for upload. If the content differs from the registered checksums, the reader
 // fails and withholds the last bytes, so that a server cannot store the content as a complete file.
 func (u *upload) openChecked(ctx context.Context, f *localFile, w *watchdog.Watchdog) (io.ReadCloser, error) {
-	file, err := f.open(ctx)
+	file, err := f.openFile(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -12,23 +12,23 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// confirm checks that the storage really has the files that the catalogue lists as available, because users delete
+// confirmStored checks that the storage really has the files that the catalogue lists as available, because users delete
 // their originals once put reports them as stored. It uploads again the files that the destination has lost. Their
 // replicas need no change.
-func (u *upload) confirm(ctx context.Context, batch []*localFile) error {
-	known := where(batch, func(f *localFile) bool { return f.err == nil && f.available })
+func (u *upload) confirmStored(ctx context.Context, batch []*localFile) error {
+	known := filterFiles(batch, func(f *localFile) bool { return f.err == nil && f.available })
 	if err := u.inParallel(u.findCopy)(ctx, known); err != nil {
 		return err
 	}
-	here := where(known, func(f *localFile) bool { return f.err == nil && f.known.States[u.to.RSE.RSE] == "AVAILABLE" })
+	here := filterFiles(known, func(f *localFile) bool { return f.err == nil && f.known.States[u.to.RSE.RSE] == "AVAILABLE" })
 	if err := u.keepFiles(ctx, here); err != nil {
 		return err
 	}
-	vanished := where(here, func(f *localFile) bool { return f.err == nil && f.vanished })
+	vanished := filterFiles(here, func(f *localFile) bool { return f.err == nil && f.vanished })
 	if err := u.removeParts(ctx, vanished); err != nil {
 		return err
 	}
-	return u.inParallel(u.write)(ctx, vanished)
+	return u.inParallel(u.writeFile)(ctx, vanished)
 }
 
 // findCopy looks for a stored copy that makes the upload of a file unnecessary, and sets f.foundAt. It checks the
@@ -37,7 +37,7 @@ func (u *upload) confirm(ctx context.Context, batch []*localFile) error {
 func (u *upload) findCopy(ctx context.Context, f *localFile) error {
 	if here := u.to.RSE.RSE; f.known.States[here] == "AVAILABLE" {
 		f.foundAt = here
-		if f.at = u.registered(f, here, u.to.protocol.Scheme); f.at == nil {
+		if f.at = u.findStoredFile(f, here, u.to.protocol.Scheme); f.at == nil {
 			return nil
 		}
 		err := u.checkSize(ctx, f, here, f.at)
@@ -45,7 +45,7 @@ func (u *upload) findCopy(ctx context.Context, f *localFile) error {
 			return nil
 		}
 		if r, reported := f.held[here]; err == nil && reported && !r.Good {
-			return u.storages.use(ctx, here, f.at, f.compareStored)
+			return u.storages.runTransfer(ctx, here, f.at, f.compareStored)
 		}
 		return err
 	}
@@ -53,7 +53,7 @@ func (u *upload) findCopy(ctx context.Context, f *localFile) error {
 		if state != "AVAILABLE" || !u.isSafeAt(ctx, f, rse) {
 			continue
 		}
-		if at := u.registered(f, rse, "file"); at == nil || u.checkSize(ctx, f, rse, at) == nil {
+		if at := u.findStoredFile(f, rse, "file"); at == nil || u.checkSize(ctx, f, rse, at) == nil {
 			f.foundAt = rse
 			return nil
 		}
@@ -76,10 +76,10 @@ func (u *upload) isSafeAt(ctx context.Context, f *localFile, rse string) bool {
 	return err == nil && missing == ""
 }
 
-// recheck verifies that the files that needed no upload are still available and protected, now that they are
+// recheckReplicas verifies that the files that needed no upload are still available and protected, now that they are
 // attached to the dataset. A mover may have begun to delete a replica before a rule locked it, and the dataset's
 // rule may be stuck or may have chosen another RSE.
-func (u *upload) recheck(ctx context.Context, batch []*localFile) error {
+func (u *upload) recheckReplicas(ctx context.Context, batch []*localFile) error {
 	if len(batch) == 0 {
 		return nil
 	}
@@ -106,8 +106,8 @@ func (u *upload) recheck(ctx context.Context, batch []*localFile) error {
 	})(ctx, batch)
 }
 
-// registered returns the file of a replica and sets f.pfn, or returns nil if this host cannot reach it by the scheme.
-func (u *upload) registered(f *localFile, rse, scheme string) storage.Stored {
+// findStoredFile returns the file of a replica and sets f.pfn, or returns nil if this host cannot reach it by the scheme.
+func (u *upload) findStoredFile(f *localFile, rse, scheme string) storage.Stored {
 	for _, pfn := range u.usable(rse, slices.Clone(f.known.RSEs[rse])) {
 		if !strings.HasPrefix(pfn, scheme+"://") {
 			continue
@@ -121,7 +121,7 @@ func (u *upload) registered(f *localFile, rse, scheme string) storage.Stored {
 }
 
 func (u *upload) checkSize(ctx context.Context, f *localFile, rse string, at storage.Stored) error {
-	return u.storages.use(ctx, rse, at, func(ctx context.Context, _ *watchdog.Watchdog) error {
+	return u.storages.runTransfer(ctx, rse, at, func(ctx context.Context, _ *watchdog.Watchdog) error {
 		info, err := at.Stat(ctx)
 		if err == nil && uint64(info.Size) != f.Bytes {
 			return conflictError(fmt.Sprintf("its copy at %s has %d bytes instead of %d: upload it to another RSE with --rse, and run dapple verify",

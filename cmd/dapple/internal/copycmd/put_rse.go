@@ -55,13 +55,13 @@ func (u *upload) chooseRSE(ctx context.Context) (*destination, error) {
 	}
 	u.account = me.Account
 	if u.RSE != "" {
-		to, unusable, err := u.examine(ctx, u.RSE)
+		to, unusable, err := u.examineRSE(ctx, u.RSE)
 		if unusable != "" {
 			err = fmt.Errorf("cannot upload to %s: %s", u.RSE, unusable)
 		}
 		return to, err
 	}
-	candidates, err := u.candidates(ctx)
+	candidates, err := u.listCandidates(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -70,7 +70,7 @@ func (u *upload) chooseRSE(ctx context.Context) (*destination, error) {
 	}
 	var reasons []string
 	for _, c := range candidates {
-		to, unusable, err := u.examine(ctx, c.name)
+		to, unusable, err := u.examineRSE(ctx, c.name)
 		if to != nil && c.files == 0 && locations.IsForOthers(to.attributes, u.dataset.Scope) {
 			unusable = "it is a catalogued folder of other scopes; to write there all the same, add --rse " + c.name
 		}
@@ -87,8 +87,8 @@ func (u *upload) chooseRSE(ctx context.Context) (*destination, error) {
 	return nil, fmt.Errorf("no RSE can take the upload:\n  %s", strings.Join(reasons, "\n  "))
 }
 
-// candidates returns the disk RSEs that are open for reading and writing, the best destination first.
-func (u *upload) candidates(ctx context.Context) ([]*candidate, error) {
+// listCandidates returns the disk RSEs that are open for reading and writing, the best destination first.
+func (u *upload) listCandidates(ctx context.Context) ([]*candidate, error) {
 	var all []*candidate
 	byName := map[string]*candidate{}
 	for r, err := range u.api.ListRSEs(ctx, "") {
@@ -100,7 +100,7 @@ func (u *upload) candidates(ctx context.Context) ([]*candidate, error) {
 			all = append(all, byName[r.RSE])
 		}
 	}
-	if err := u.rate(ctx, func(rse string) *candidate { return cmp.Or(byName[rse], &candidate{}) }); err != nil {
+	if err := u.rateCandidates(ctx, func(rse string) *candidate { return cmp.Or(byName[rse], &candidate{}) }); err != nil {
 		return nil, err
 	}
 	first := func(a, b bool) int { return strings.Compare(strconv.FormatBool(b), strconv.FormatBool(a)) }
@@ -111,7 +111,7 @@ func (u *upload) candidates(ctx context.Context) ([]*candidate, error) {
 	return all, nil
 }
 
-func (u *upload) rate(ctx context.Context, of func(rse string) *candidate) error {
+func (u *upload) rateCandidates(ctx context.Context, of func(rse string) *candidate) error {
 	for usage, err := range u.api.AccountUsage(ctx, u.account, "") {
 		if err != nil {
 			return err
@@ -119,7 +119,7 @@ func (u *upload) rate(ctx context.Context, of func(rse string) *candidate) error
 		c := of(usage.RSE)
 		c.hasQuota, c.hasRoom = usage.Limit != 0, usage.Limit < 0 || int64(usage.Limit) > usage.Bytes
 	}
-	inPlace, err := u.resolve(ctx, locations.InPlace+"=true")
+	inPlace, err := u.resolveExpression(ctx, locations.InPlace+"=true")
 	if err != nil {
 		return err
 	}
@@ -149,8 +149,8 @@ func unlessNotFound(err error) error {
 	return err
 }
 
-// resolve returns the RSEs of an expression, which may be none.
-func (u *upload) resolve(ctx context.Context, expression string) (rses []string, err error) {
+// resolveExpression returns the RSEs of an expression, which may be none.
+func (u *upload) resolveExpression(ctx context.Context, expression string) (rses []string, err error) {
 	for r, err := range u.api.ListRSEs(ctx, expression) {
 		if errors.Is(err, client.ErrNoRSE) {
 			break
@@ -162,8 +162,8 @@ func (u *upload) resolve(ctx context.Context, expression string) (rses []string,
 	return rses, nil
 }
 
-// examine returns an RSE as a destination. If this host cannot write there, it returns the reason in unusable.
-func (u *upload) examine(ctx context.Context, rse string) (to *destination, unusable string, err error) {
+// examineRSE returns an RSE as a destination. If this host cannot write there, it returns the reason in unusable.
+func (u *upload) examineRSE(ctx context.Context, rse string) (to *destination, unusable string, err error) {
 	to = &destination{}
 	if to.RSEDetails, err = u.api.GetRSE(ctx, rse); err != nil {
 		return nil, "", err
@@ -238,9 +238,9 @@ func pfnAt(p *client.Protocol, name string) string {
 	return p.Scheme + "://" + address + path.Join("/", p.Prefix, name)
 }
 
-// locate sets the destination PFN of each file. It asks the catalogue, except for a new file at a
+// assignPFNs sets the destination PFN of each file. It asks the catalogue, except for a new file at a
 // non-deterministic RSE without a path algorithm. Such a file gets the path SCOPE/NAME.
-func (u *upload) locate(ctx context.Context, batch []*localFile) error {
+func (u *upload) assignPFNs(ctx context.Context, batch []*localFile) error {
 	var asked []*localFile
 	for _, f := range batch {
 		if u.to.Deterministic || u.to.attributes["lfn2pfn_algorithm"] == client.PathsByName || f.resumed {

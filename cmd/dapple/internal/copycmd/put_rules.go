@@ -25,7 +25,7 @@ func (u *upload) ruledRSEs(ctx context.Context) (rses []string, err error) {
 		}
 	}
 	for _, expression := range expressions {
-		some, err := u.resolve(ctx, expression)
+		some, err := u.resolveExpression(ctx, expression)
 		if err != nil {
 			return nil, err
 		}
@@ -66,7 +66,7 @@ func (u *upload) keepDataset(ctx context.Context) error {
 		return nil
 	}
 	if u.kept = err == nil; u.kept {
-		u.report.say(fmt.Sprintf("added a rule that keeps %s at %s", didText(u.dataset), u.to.RSE.RSE))
+		u.report.printMessage(fmt.Sprintf("added a rule that keeps %s at %s", didText(u.dataset), u.to.RSE.RSE))
 	}
 	return err
 }
@@ -82,10 +82,10 @@ func (u *upload) keepFiles(ctx context.Context, batch []*localFile) error {
 		return nil
 	}
 	isKnown := func(f *localFile) bool { return f.known != nil && f.known.States[u.to.RSE.RSE] != "" }
-	if err := u.inParallel(u.keepKnown)(ctx, where(batch, isKnown)); err != nil {
+	if err := u.inParallel(u.keepKnown)(ctx, filterFiles(batch, isKnown)); err != nil {
 		return err
 	}
-	return eachHalf(where(batch, func(f *localFile) bool { return !isKnown(f) }), func(some []*localFile) error {
+	return eachHalf(filterFiles(batch, func(f *localFile) bool { return !isKnown(f) }), func(some []*localFile) error {
 		_, err := u.api.AddRules(ctx, didsOf(some), u.keepingRule())
 		switch {
 		case hasClass(err, "DuplicateRule") && len(some) == 1:

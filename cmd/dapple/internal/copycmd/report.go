@@ -64,31 +64,31 @@ type report struct {
 func startReport(s *cli.Streams, verb string) *report {
 	r := &report{streams: s, verb: verb, sum: summary{Failures: []failure{}}}
 	began := time.Now()
-	r.line = progress.Show(s.Err, func() string { return r.status(time.Since(began)) })
+	r.line = progress.Show(s.Err, func() string { return r.formatProgress(time.Since(began)) })
 	return r
 }
 
-func (r *report) status(elapsed time.Duration) string {
+func (r *report) formatProgress(elapsed time.Duration) string {
 	r.mu.Lock()
 	done, failed := r.sum.Copied+r.sum.Present+r.sum.Failed, r.sum.Failed
 	r.mu.Unlock()
-	text, moved := files(done), r.moved.Load()
+	text, moved := formatFiles(done), r.moved.Load()
 	if total := r.total.Load(); total > 0 {
-		text = humanize.Comma(done) + " of " + files(total)
+		text = humanize.Comma(done) + " of " + formatFiles(total)
 	}
 	rate := float64(moved) / max(elapsed.Seconds(), 1)
 	return fmt.Sprintf("%s, %s %s, %s/s, %d failed", text, humanize.Bytes(uint64(moved)), r.verb, humanize.Bytes(uint64(rate)), failed)
 }
 
-func (r *report) count(change func(*summary)) {
+func (r *report) updateSummary(change func(*summary)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	change(&r.sum)
 }
 
-// done counts a file as transferred if copied is set, and otherwise as already present.
-func (r *report) done(copied bool, bytes uint64) {
-	r.count(func(s *summary) {
+// countFile counts a file as transferred if copied is set, and otherwise as already present.
+func (r *report) countFile(copied bool, bytes uint64) {
+	r.updateSummary(func(s *summary) {
 		if copied {
 			s.Copied, s.Bytes = s.Copied+1, s.Bytes+bytes
 		} else {
@@ -97,23 +97,23 @@ func (r *report) done(copied bool, bytes uint64) {
 	})
 }
 
-// say prints a message. It escapes control characters, because the text may contain untrusted names.
-func (r *report) say(text string) {
+// printMessage prints a message. It escapes control characters, because the text may contain untrusted names.
+func (r *report) printMessage(text string) {
 	r.line.Println(r.streams.Err, filetree.Printable(strings.ReplaceAll(text, "\n", "; ")))
 }
 
-// note prints a message about one file. It drops all messages after the first maxNamed.
-func (r *report) note(format string, args ...any) {
+// printNote prints a message about one file. It drops all messages after the first maxNamed.
+func (r *report) printNote(format string, args ...any) {
 	r.mu.Lock()
 	r.notes++
 	shown := r.notes <= maxNamed
 	r.mu.Unlock()
 	if shown {
-		r.say(fmt.Sprintf(format, args...))
+		r.printMessage(fmt.Sprintf(format, args...))
 	}
 }
 
-func (r *report) fail(file string, err error) {
+func (r *report) addFailure(file string, err error) {
 	r.mu.Lock()
 	r.sum.Failed++
 	if errors.As(err, new(conflictError)) {
@@ -125,12 +125,12 @@ func (r *report) fail(file string, err error) {
 	}
 	r.mu.Unlock()
 	if shown {
-		r.say(fmt.Sprintf("dapple: %s: %v", file, err))
+		r.printMessage(fmt.Sprintf("dapple: %s: %v", file, err))
 	}
 }
 
-// conclude prints the summary, and returns the error with which the command ends. where names the destination.
-func (r *report) conclude(asJSON bool, where string, err error) error {
+// printSummary prints the summary, and returns the error with which the command ends. where names the destination.
+func (r *report) printSummary(asJSON bool, where string, err error) error {
 	r.line.Stop()
 	r.mu.Lock() // work on a disk that hangs may still be running
 	s, conflicts := r.sum, r.conflicts
@@ -146,18 +146,18 @@ func (r *report) conclude(asJSON bool, where string, err error) error {
 		}
 	} else {
 		fmt.Fprintf(r.streams.Out, "%s %s (%s) to %s, %s already there, %s failed\n",
-			r.verb, files(s.Copied), humanize.Bytes(s.Bytes), where, humanize.Comma(s.Present), humanize.Comma(s.Failed))
+			r.verb, formatFiles(s.Copied), humanize.Bytes(s.Bytes), where, humanize.Comma(s.Present), humanize.Comma(s.Failed))
 	}
 	if s.Excluded > 0 {
 		fmt.Fprintf(r.streams.Err, "left out %s (system files, or matches of --exclude)\n", humanize.Comma(s.Excluded))
 	}
 	if s.Unverified > 0 {
-		fmt.Fprintf(r.streams.Err, "the catalogue has no checksum for %s, so only the size was checked: dapple verify records checksums\n", files(s.Unverified))
+		fmt.Fprintf(r.streams.Err, "the catalogue has no checksum for %s, so only the size was checked: dapple verify records checksums\n", formatFiles(s.Unverified))
 	}
 	if err != nil || s.Failed == 0 {
 		return err
 	}
-	text := fmt.Sprintf("incomplete: %s of %s could not be %s", humanize.Comma(s.Failed), files(s.Copied+s.Present+s.Failed), r.verb)
+	text := fmt.Sprintf("incomplete: %s of %s could not be %s", humanize.Comma(s.Failed), formatFiles(s.Copied+s.Present+s.Failed), r.verb)
 	if s.Failed > maxNamed {
 		text += fmt.Sprintf("; the first %d are named", maxNamed)
 	}
@@ -167,8 +167,8 @@ func (r *report) conclude(asJSON bool, where string, err error) error {
 	return errors.New(text)
 }
 
-// files formats a number of files, such as "1 file".
-func files(n int64) string {
+// formatFiles formats a number of files, such as "1 file".
+func formatFiles(n int64) string {
 	if n == 1 {
 		return "1 file"
 	}

@@ -35,23 +35,23 @@ func newStorages(stall time.Duration) *storages {
 	return &storages{stall: stall, rses: map[string]health{}}
 }
 
-func (s *storages) health(rse string) health {
+func (s *storages) healthOf(rse string) health {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.rses[rse]
 }
 
-// givenUp returns an error if maxSilences consecutive transfers at an RSE got no response.
-func (s *storages) givenUp(rse string) error {
-	if h := s.health(rse); h.silences >= maxSilences {
+// checkResponsive returns an error if maxSilences consecutive transfers at an RSE got no response.
+func (s *storages) checkResponsive(rse string) error {
+	if h := s.healthOf(rse); h.silences >= maxSilences {
 		return fmt.Errorf("given up, because %d transfers in a row got no answer: %w", maxSilences, h.cause)
 	}
 	return nil
 }
 
-// note records the result of a transfer. before is the RSE's health at its start. A transfer without a response
+// noteResult records the result of a transfer. before is the RSE's health at its start. A transfer without a response
 // does not count against the RSE if another transfer got one meanwhile.
-func (s *storages) note(rse string, before health, err error) {
+func (s *storages) noteResult(rse string, before health, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	h := s.rses[rse]
@@ -65,13 +65,13 @@ func (s *storages) note(rse string, before health, err error) {
 	s.rses[rse] = h
 }
 
-// use runs work, which accesses a file at an RSE, and cancels it if it stalls. For a file on a local disk, work
+// runTransfer runs work, which accesses a file at an RSE, and cancels it if it stalls. For a file on a local disk, work
 // may still be running after use has returned an error.
-func (s *storages) use(ctx context.Context, rse string, file storage.Replica, work func(context.Context, *watchdog.Watchdog) error) error {
-	if err := s.givenUp(rse); err != nil {
+func (s *storages) runTransfer(ctx context.Context, rse string, file storage.Replica, work func(context.Context, *watchdog.Watchdog) error) error {
+	if err := s.checkResponsive(rse); err != nil {
 		return err
 	}
-	before := s.health(rse)
+	before := s.healthOf(rse)
 	ctx, w := watchdog.Start(ctx, s.stall, fmt.Errorf("%w: it has moved less than %d KiB in %s (--stall)", errStalled, watchdog.LeastProgress>>10, s.stall))
 	defer w.Stop()
 	var err error
@@ -83,6 +83,6 @@ func (s *storages) use(ctx context.Context, rse string, file storage.Replica, wo
 	if err != nil && ctx.Err() != nil {
 		err = context.Cause(ctx)
 	}
-	s.note(rse, before, err)
+	s.noteResult(rse, before, err)
 	return err
 }

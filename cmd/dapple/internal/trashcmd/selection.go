@@ -61,7 +61,8 @@ func (s *selection) isEverything() bool {
 	return s.RSE == "" && s.Since == 0 && s.By == "" && s.Rule == "" && len(s.Files) == 0
 }
 
-// buildQuery returns the query for the flags and a target that is no id. The zero target selects all files.
+// buildQuery returns the query for the flags and for one argument, t, which must not be an entry id. The zero target
+// selects all files.
 func (s *selection) buildQuery(t target) client.TrashQuery {
 	q := client.TrashQuery{RSEExpression: s.RSE, DeletedBy: s.By, Scope: t.scope, Name: t.name}
 	if t.isPrefix {

@@ -8,8 +8,8 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// compare returns storage.ErrDamaged unless got has the size and every checksum of want.
-func compare(got, want checksum.Sums) error {
+// compareSums returns storage.ErrDamaged unless got has the size and every checksum of want.
+func compareSums(got, want checksum.Sums) error {
 	if mismatch := checksum.Compare(got, want); mismatch != nil {
 		return fmt.Errorf("%w: %s", storage.ErrDamaged, mismatch)
 	}

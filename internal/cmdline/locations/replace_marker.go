@@ -35,7 +35,7 @@ type Marking struct {
 // Mark writes a new marker file to the storage, and records it in the catalogue. It changes no stored file. If
 // files of the RSE are missing, Mark changes nothing unless DeclareLost is set.
 func (m Marking) Mark(ctx context.Context, api *client.Client, say func(string)) error {
-	p, err := get(ctx, api, m.RSE)
+	p, err := getPlace(ctx, api, m.RSE)
 	if err != nil {
 		return err
 	}
@@ -45,13 +45,13 @@ func (m Marking) Mark(ctx context.Context, api *client.Client, say func(string))
 	}
 	i := slices.IndexFunc(storages, func(s client.MarkedStorage) bool { return s.RSE == m.RSE && s.MayReport })
 	if i < 0 {
-		return refuse(conflict(), "%s cannot get a marker: that needs an administrator, a cluster at feature level 11, "+
+		return newRefusal(newConflictError(), "%s cannot get a marker: that needs an administrator, a cluster at feature level 11, "+
 			"and an RSE of disks that is open for writing and has a prefix of its own", m.RSE)
 	}
 	if p.Folder == "" {
-		s := m.Servers.open(&storages[i])
+		s := m.Servers.openStorage(&storages[i])
 		if m.Folder != "" || s == nil {
-			return refuse(conflict(), "%s has no folder, so only a server that this command may use can get its marker: see dapple rse protocols %[1]s", m.RSE)
+			return newRefusal(newConflictError(), "%s has no folder, so only a server that this command may use can get its marker: see dapple rse protocols %[1]s", m.RSE)
 		}
 		return m.replaceMarker(ctx, api, s, &p, say)
 	}
@@ -69,7 +69,7 @@ func (m Marking) replaceMarker(ctx context.Context, api *client.Client, s *marke
 		return err
 	}
 	if len(missing) > 0 && !m.DeclareLost {
-		return refuse(conflict(), "%s: if this is the right disk, add --declare-lost, and rules copy them again", describeMissing(s, missing, all))
+		return newRefusal(newConflictError(), "%s: if this is the right disk, add --declare-lost, and rules copy them again", describeMissing(s, missing, all))
 	}
 	// Declare the replicas bad first, so that no purge relies on them once the storage counts as present.
 	for batch := range slices.Chunk(missing, replicasAtOnce) {
@@ -100,7 +100,7 @@ func (m Marking) replaceMarker(ctx context.Context, api *client.Client, s *marke
 
 // checkMarkable refuses a folder that is missing, or overlaps with the storage of another RSE.
 func checkMarkable(ctx context.Context, api *client.Client, p *Place, folder string) error {
-	if _, err := stat(folder); err != nil {
+	if _, err := statFolder(folder); err != nil {
 		return fmt.Errorf("the folder of %s must exist: %w", p.Name, err)
 	}
 	all, err := All(ctx, api)
@@ -108,18 +108,18 @@ func checkMarkable(ctx context.Context, api *client.Client, p *Place, folder str
 	if err = cmp.Or(err, unknown); err != nil {
 		return err
 	}
-	id, _ := filetree.Ask(folder, func() (string, error) { return marker.ReadFolder(folder) }) // checkApart reports a disk that hangs
+	id, _ := filetree.Ask(folder, func() (string, error) { return marker.ReadFolder(folder) }) // checkNoOverlap reports a disk that hangs
 	if i := slices.IndexFunc(all, func(at Place) bool { return at.RealFolder() == folder }); i >= 0 && owners[id].RSE != "" && owners[id].RSE != all[i].Name {
-		return refuse(conflict(), "%s is the folder of %s, but has the marker of %s: mount each disk at the folder of its own RSE", folder, all[i].Name, owners[id].RSE)
+		return newRefusal(newConflictError(), "%s is the folder of %s, but has the marker of %s: mount each disk at the folder of its own RSE", folder, all[i].Name, owners[id].RSE)
 	}
 	others := slices.DeleteFunc(all, func(other Place) bool { return other.Name == p.Name })
 	maps.DeleteFunc(owners, func(_ string, s client.MarkedStorage) bool { return s.RSE == p.Name })
 	for i := range others {
-		if _, overlaps := others[i].compare(client.Protocol{Scheme: "file", Prefix: folder}); overlaps && folder != p.RealFolder() {
+		if _, overlaps := others[i].compareLocation(client.Protocol{Scheme: "file", Prefix: folder}); overlaps && folder != p.RealFolder() {
 			return refuseOverlap(folder, others[i].Name)
 		}
 	}
-	return checkApart(others, owners, folder)
+	return checkNoOverlap(others, owners, folder)
 }
 
 func describeMissing(s *marker.Storage, missing []client.DIDName, all int) string {

@@ -16,9 +16,9 @@ import (
 	"github.com/dapple-catalogue/dapple/mover"
 )
 
-// lease is the time for which this command leases a job. It is short,
+// leaseDuration is the time for which this command leases a job. It is short,
 // so that a command that is killed and run again soon gets its copies back.
-const lease = 15 * time.Second
+const leaseDuration = 15 * time.Second
 
 // host describes the folders and RSEs that this command can use on this host.
 type host struct {
@@ -90,7 +90,7 @@ func (w *waiter) makeOwnCopies(ctx context.Context) (failure string, err error) 
 	}
 	log := &failureLog{print: func(text string) { w.line.Println(w.Err, text) }}
 	m, err := mover.New(mover.Config{
-		Client: w.Client, Copy: true, Once: true, Lease: lease, RSEExpression: strings.Join(w.own, "|"),
+		Client: w.Client, Copy: true, Once: true, Lease: leaseDuration, RSEExpression: strings.Join(w.own, "|"),
 		Folders: w.usable, OnlyToFolders: true, CheckMD5: true, Resumable: true, Hosts: w.Hosts, Web: w.Web, Logger: slog.New(log),
 	})
 	if err != nil {

@@ -84,20 +84,25 @@ const trashIDsPerQuery = 200
 
 // FindTrash returns the trash entries that match q and have one of the given ids, keyed by id.
 func (c *Client) FindTrash(ctx context.Context, q TrashQuery, ids []uint64) (map[uint64]TrashEntry, error) {
-	found := map[uint64]TrashEntry{}
+	found, sorted := map[uint64]TrashEntry{}, slices.Sorted(slices.Values(ids))
 	for some := range slices.Chunk(ids, trashIDsPerQuery) {
 		query, texts := q.values(), make([]string, len(some))
 		for i, id := range some {
 			texts[i] = strconv.FormatUint(id, 10)
 		}
 		query.Set("id", strings.Join(texts, ","))
+		listsAll := false // a node of 0.3.0 ignores the ids
 		for e, err := range lines[TrashEntry](ctx, c, request{method: http.MethodGet, path: "/trash", query: query}) {
 			if err != nil {
 				return nil, err
 			}
-			if slices.Contains(some, e.ID) { // nodes before 0.4.0 send all entries
+			if _, wanted := slices.BinarySearch(sorted, e.ID); wanted {
 				found[e.ID] = e
 			}
+			listsAll = listsAll || !slices.Contains(some, e.ID)
+		}
+		if listsAll {
+			break
 		}
 	}
 	return found, nil

@@ -179,6 +179,8 @@ func (a *attacher) attachOnce(parent, child *changedDID, twice command.Code, nam
 	switch {
 	case err != nil:
 		return err
+	case !there && child.did.Withdrawn: // the dataset would look complete without a copy
+		return command.Errorf(command.CodeUnsupportedOperation, "File '%s' is withdrawn and cannot be attached", child.ref.Name)
 	case !there:
 		return a.attachChild(parent, child)
 	case !a.ignoreDuplicate:

@@ -129,7 +129,8 @@ func TestWithdrawnFileIsReinstated(t *testing.T) {
 	l.expect("did meta lab:f availability=WITHDRAWN", cli.ExitConflict, "cannot be withdrawn")
 	l.prints("did reopen lab:all")
 	l.prints("did meta lab:f availability=WITHDRAWN")
-	l.fails(exitFindings, "lab:f is withdrawn", "verify lab:all")
+	l.fails(exitFindings, "availability=AVAILABLE, and restore its copies from the trash", "verify lab:all")
+	l.fails(cli.ExitConflict, "is withdrawn and cannot be attached", "did add lab:other lab:f")
 	l.prints("mover --once --greedy --named-folders")
 	require.Empty(t, l.stored("backup"))
 	require.Equal(t, map[string]string{"f": "1"}, l.disk("data"))
@@ -146,6 +147,19 @@ func TestWithdrawnFileIsReinstated(t *testing.T) {
 }
 
 // The time of the file is later than its registration, as after a touch, and the damage has kept that time.
+func TestReplacementNeedsAnAdministrator(t *testing.T) {
+	l := newBackedUp(t, map[string]string{"edited": "1"})
+	for _, action := range []string{"delete_replicas", "set_tombstone", "detach_dids"} {
+		l.prints("cluster setting permission/" + action + "=anyone")
+	}
+	l.becomeJoe()
+	l.prints("add data lab:all")
+	l.prints("rse add DISK2 backup")
+	l.writeAt("data/edited", "11", time.Minute)
+	l.fails(cli.ExitDenied, "only an administrator", "add data lab:all --accept --yes")
+	require.Equal(t, map[string]string{"edited": "1"}, l.stored("backup/lab"))
+}
+
 func TestAcceptLeavesDamageToAFileWithALateTime(t *testing.T) {
 	l := newBackedUp(t, map[string]string{"f": "right"})
 	late := time.Now().Add(time.Minute)

@@ -31,7 +31,8 @@ func ExplainLost(ctx context.Context, api *client.Client, collection client.DIDN
 	cause := "is lost, and has left its datasets; list the lost files with dapple did list " + Quote(scope) +
 		" --type file --where availability=LOST, and recover or delete them"
 	if IsWithdrawn(ctx, api, client.DIDName{Scope: scope, Name: name}) {
-		cause = "is withdrawn; finish dapple add --accept, or keep its content with dapple did meta " + Quote(file) + " availability=AVAILABLE"
+		cause = "is withdrawn; finish dapple add --accept, or keep its content with dapple did meta " + Quote(file) +
+			" availability=AVAILABLE, and restore its copies from the trash"
 	}
 	return fmt.Errorf("%s is incomplete: %s %s%s", filetree.Printable(collection.Scope+":"+collection.Name), filetree.Printable(file), filetree.Printable(cause), hint)
 }

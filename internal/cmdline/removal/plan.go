@@ -7,6 +7,7 @@ package removal
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -197,6 +198,9 @@ func (h Host) PrepareReplacement(ctx context.Context, files []client.DIDName) (*
 	p, err := h.Prepare(ctx, files)
 	if err != nil {
 		return nil, err
+	}
+	if _, err := h.API.ClusterStatus(ctx); errors.Is(err, client.ErrDenied) && len(files) > 0 { // the status needs an administrator too
+		return nil, refuse(&client.Error{Status: http.StatusUnauthorized, Class: "AccessDenied"}, "only an administrator may replace the content of a file")
 	}
 	for rse, err := range p.Unreached {
 		if p.copies[rse] != nil {

@@ -77,10 +77,10 @@ func (p *Plan) Replace(ctx context.Context, restore func(context.Context) error)
 	if err := restore(ctx); err != nil {
 		return err
 	}
+	err := p.setAvailability(ctx, "AVAILABLE")
 	// Attach the files again. A file without a replica in an in-place folder has left the catalogue, and the
 	// restore has put it back only into the datasets of its former content.
-	err := inBatches(p.members, func(dataset client.DIDName, files []client.DIDName) error { return p.attach(ctx, dataset, files) })
-	return errors.Join(err, p.setAvailability(ctx, "AVAILABLE"))
+	return errors.Join(err, inBatches(p.members, func(dataset client.DIDName, files []client.DIDName) error { return p.attach(ctx, dataset, files) }))
 }
 
 func (p *Plan) setAvailability(ctx context.Context, value string) (err error) {

@@ -144,6 +144,9 @@ func (r *run) reviewUploads() {
 func (r *run) claim(scope, name string) {
 	for _, e := range r.rses {
 		r.claimPlace(e.place(scope, name), scope, name)
+		if e.algorithm == "" { // a mover's copy gets the hashed path there
+			r.claimPlace((&rse{folder: e.folder, algorithm: "hash"}).place(scope, name), scope, name)
+		}
 	}
 }
 

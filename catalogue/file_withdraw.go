@@ -36,16 +36,10 @@ func (c *didChanges) takeAvailability(d *changedDID, set map[string]string) (res
 		return nil, command.Errorf(command.CodeInvalidMetadata, "the metadata key 'availability' must be %s or AVAILABLE", did.Withdrawn)
 	}
 	withdraws := value == did.Withdrawn
-	fixed := d.did.Lost || d.did.Ruled || d.did.Archive || d.did.Constituent
-	parents, err := c.parentsOf(d)
-	for i := 0; i < len(parents) && err == nil; i++ {
-		var parent *changedDID
-		parent, err = c.mustLoadDID(parents[i])
-		fixed = fixed || err == nil && (parent.did.Monotonic || !parent.did.Open)
-	}
-	if err == nil && withdraws && fixed {
-		err = command.Errorf(command.CodeUnsupportedOperation, "'%s' cannot be withdrawn: it is lost, is an archive or in one, "+
-			"has a rule of its own, or is in a closed or monotonic dataset", d.ref.Name)
+	if withdraws {
+		if err := c.checkWithdrawable(d); err != nil {
+			return nil, err
+		}
 	}
 	if d.did.Withdrawn != withdraws {
 		d.did.Withdrawn, d.rejoins = withdraws, true
@@ -53,7 +47,23 @@ func (c *didChanges) takeAvailability(d *changedDID, set map[string]string) (res
 	}
 	rest = maps.Clone(set)
 	delete(rest, "availability")
-	return rest, err
+	return rest, nil
+}
+
+// checkWithdrawable returns an error if the content of a file must not change.
+func (c *didChanges) checkWithdrawable(d *changedDID) error {
+	fixed := d.did.Lost || d.did.Ruled || d.did.Archive || d.did.Constituent
+	parents, err := c.parentsOf(d)
+	for i := 0; i < len(parents) && err == nil; i++ {
+		var parent *changedDID
+		parent, err = c.mustLoadDID(parents[i])
+		fixed = fixed || err == nil && (parent.did.Monotonic || !parent.did.Open)
+	}
+	if err == nil && fixed {
+		err = command.Errorf(command.CodeUnsupportedOperation, "'%s' cannot be withdrawn: it is lost, is an archive or in one, "+
+			"has a rule of its own, or is in a closed or monotonic dataset", d.ref.Name)
+	}
+	return err
 }
 
 // IsReplaceable reports whether a file's content may be replaced now. The file must be withdrawn, and its only replicas must be

@@ -89,6 +89,11 @@ func (c *copier) makeCopy(ctx context.Context, job *copyJob) (source string, err
 	if compared, there, err := c.inspectDestination(ctx, job, to); there || err != nil {
 		return compared, err
 	}
+	return c.trySources(ctx, job, to)
+}
+
+// trySources copies a file from one source after the other, and returns the RSE of the first one that works.
+func (c *copier) trySources(ctx context.Context, job *copyJob, to storage.Replica) (string, error) {
 	if len(job.Sources) == 0 {
 		return "", errNoSource
 	}

@@ -153,7 +153,7 @@ func (t dumpTimer) measurePostgres(ctx context.Context, n *nodes) error {
 	if err != nil {
 		return err
 	}
-	defer conn.Close(ctx)
+	defer func() { _ = conn.Close(ctx) }()
 	statements := []string{"ALTER TABLE replicas ADD created timestamp(0) DEFAULT now()"}
 	for _, r := range dumpedRSEs(t.files) {
 		statements = append(statements, fmt.Sprintf(`INSERT INTO replicas SELECT 'bench', %s, '%s', ('x' || substr(md5('content' || i), 9, 8))::bit(32)::bigint,

@@ -86,7 +86,7 @@ func (r *commandHandler) decodeAndRun(m *Machine, at kv.Stamp, payload []byte) (
 	return r.run(m, at, message)
 }
 
-// ownCommand returns the registry entry for a command of the machine itself.
+// ownCommand returns the registry entry for a command that this package implements, so that its handler gets the Machine.
 func ownCommand[M any, P interface {
 	*M
 	proto.Message

@@ -13,5 +13,5 @@
 //     those that differ from the catalogue.
 //
 // They share a worker (worker.go), which limits the time of each request to a storage. queue.go leases and reports
-// jobs, and surveyor.go checks the markers of storages.
+// jobs, and storage_marker.go checks the markers of storages.
 package mover

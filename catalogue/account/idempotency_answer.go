@@ -118,7 +118,8 @@ func answerKey(account string, key []byte) []byte {
 	return append(kv.TextKey0(kv.TableAnswer, account), key...)
 }
 
-// OnceExpiryKey returns the key that indexes an answer by its expiry time in microseconds. answer is the answer's own key.
+// OnceExpiryKey returns the key that orders the stored response to a request with an idempotency key by its expiry time
+// in microseconds. answer is the key of that response.
 func OnceExpiryKey(at int64, answer []byte) []byte {
 	return append(answerExpiryPrefix(at), answer[1:]...)
 }

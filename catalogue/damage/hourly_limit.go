@@ -16,7 +16,7 @@ const (
 	defaultPerHour   = 100
 )
 
-// declaredHour counts an RSE's declarations in a one-hour window that starts with the first of them.
+// declaredHour counts the replicas at an RSE that were declared damaged, in an hour that starts with the first of them.
 type declaredHour struct {
 	began int64 // log time in microseconds
 	count uint64

@@ -15,7 +15,7 @@ const (
 	tableLocal byte = 0x01
 	// tableSystem holds cluster-wide state: schema version, cluster id, revision, log time and next ids.
 	tableSystem byte = 0x02
-	// tableSession holds the sessions of the nodes, by node name.
+	// tableSession holds, by node name, the recent results that keep a resent command from executing twice.
 	tableSession byte = 0x03
 	// TableAnswer holds the responses to requests with an idempotency key: account 0 key -> answer record.
 	// TableAnswerExpiry orders them by expiry: time(8) account 0 key -> nothing.

@@ -6,5 +6,5 @@
 // removes, and asks for the free quota. An account without a limit has no quota. The stored usage equals
 // the sum over all locks after every command.
 //
-// Start with allowance.go.
+// Start with quota_check.go.
 package limit

@@ -21,7 +21,8 @@ func parseTrashDays(text string) (float64, bool) {
 	return days, err == nil && days >= 0 && days <= maxTrashDays
 }
 
-// TrashDays returns how many days deleted files stay in the trash since kv.Level10, or 0 if the trash is off.
+// TrashDays returns how many days deleted files stay in the RSE's trash, or 0 if the trash is off. Catalogues below
+// kv.Level10 have no trash.
 func (r *RSE) TrashDays() float64 {
 	text, _ := r.Attribute(AttributeTrashDays)
 	if days, valid := parseTrashDays(text); valid {

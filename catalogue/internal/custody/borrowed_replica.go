@@ -99,9 +99,9 @@ func (r *Rights) mayDelete(v kv.View, id uint32, l *Lock) (bool, error) {
 	return may, err
 }
 
-// IsStrangers reports whether an untrusted account registered a replica and can still make it deletable by ending its
-// rule, although a mover has verified the replica since. The account loses that right when a trusted account or the
-// file's owner registers the replica too.
+// IsStrangers reports whether a verified, locked replica still belongs to the untrusted account that registered it.
+// That account can make the replica deletable by ending its rule, until a trusted account or the file's owner
+// registers the replica too.
 func IsStrangers(r *did.Replica) bool {
 	return r.Claimant == 0 && r.Registrant != 0 && len(r.Locks) > 0 && !r.Borrowed
 }

@@ -20,19 +20,24 @@ const minRun = 16
 // rseBytes is the length of the RSE's number at the start of an entry.
 const rseBytes = 4
 
-func entryOf(rse uint32, file kv.Ref) string {
+func entryOf(texts *kv.TextArena, rse uint32, file kv.Ref) string {
 	var ids [2 * rseBytes]byte
-	return string(kv.AppendID(kv.AppendID(ids[:0], rse), file.Scope)) + file.Name
+	return texts.Join(string(kv.AppendID(kv.AppendID(ids[:0], rse), file.Scope)), file.Name)
 }
 
 // Batch collects the changes of a command to the index. The zero value is empty.
-type Batch struct{ added, removed []string }
+type Batch struct {
+	added, removed []string
+	texts          kv.TextArena
+}
 
 // Add notes that a file has a replica at an RSE.
-func (b *Batch) Add(rse uint32, file kv.Ref) { b.added = append(b.added, entryOf(rse, file)) }
+func (b *Batch) Add(rse uint32, file kv.Ref) { b.added = append(b.added, entryOf(&b.texts, rse, file)) }
 
 // Remove notes that a file no longer has a replica at an RSE.
-func (b *Batch) Remove(rse uint32, file kv.Ref) { b.removed = append(b.removed, entryOf(rse, file)) }
+func (b *Batch) Remove(rse uint32, file kv.Ref) {
+	b.removed = append(b.removed, entryOf(&b.texts, rse, file))
+}
 
 // Write stores the changes, the removals first. Below kv.Level11 it does nothing.
 func (b *Batch) Write(tx kv.Writer) error {

@@ -100,13 +100,13 @@ func TestBulkEntriesAreSmall(t *testing.T) {
 }
 
 func TestDamagedRunIsAnError(t *testing.T) {
-	entry := entryOf(1, numberedFile(5))
+	entry := entryOf(new(kv.TextArena), 1, numberedFile(5))
 	sound := appendEntry([]byte{runFormat}, "", entry)
 	for name, record := range map[string][]byte{
 		"truncated":       sound[:len(sound)-1],
 		"shares too much": append(slices.Clone(sound), 99, 0, 0),
-		"out of order":    appendEntry(slices.Clone(sound), entry, entryOf(1, numberedFile(4))),
-		"beyond its key":  appendEntry(slices.Clone(sound), entry, entryOf(1, numberedFile(6))),
+		"out of order":    appendEntry(slices.Clone(sound), entry, entryOf(new(kv.TextArena), 1, numberedFile(4))),
+		"beyond its key":  appendEntry(slices.Clone(sound), entry, entryOf(new(kv.TextArena), 1, numberedFile(6))),
 		"too short":       {runFormat, 0, 0, 2, 0},
 	} {
 		tx := newStore()

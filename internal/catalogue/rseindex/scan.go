@@ -94,7 +94,7 @@ func Entries(key, value []byte) ([]string, error) {
 
 // Has reports whether the index has a file at an RSE.
 func Has(v kv.View, rse uint32, file kv.Ref) (bool, error) {
-	entry := entryOf(rse, file)
+	entry := entryOf(new(kv.TextArena), rse, file)
 	if _, found, err := v.Get(kv.TextKey(kv.TableRSEFile, entry)); err != nil || found {
 		return found, err
 	}

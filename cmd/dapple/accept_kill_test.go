@@ -27,8 +27,9 @@ import (
 type cutter struct {
 	*laboratory
 	proxy http.Handler
-	// left is the number of requests up to the cut, or 0 for no cut. With reaches, only writes count, and the last one takes effect.
+	// left is the number of requests up to the cut, while armed. With reaches, only writes count, and the last one takes effect.
 	left    atomic.Int64
+	armed   atomic.Bool
 	reaches atomic.Bool
 	isCut   atomic.Bool
 }
@@ -46,7 +47,7 @@ func newCutter(l *laboratory) *cutter {
 }
 
 func (c *cutter) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if c.left.Load() > 0 { // the next run would wait for the leases of this one
+	if c.armed.Load() { // the next run would wait for the leases of this one
 		body, _ := io.ReadAll(r.Body)
 		r.Body = io.NopCloser(bytes.NewReader(bytes.ReplaceAll(body, []byte(`"seconds":600`), []byte(`"seconds":  1`))))
 		if isRead := r.Method == http.MethodGet; (!isRead || !c.reaches.Load()) && c.left.Add(-1) == 0 {
@@ -66,8 +67,9 @@ func (c *cutter) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (c *cutter) runUpTo(n int, reaches bool, words string) bool {
 	c.left.Store(int64(n))
 	c.reaches.Store(reaches)
+	c.armed.Store(true)
 	c.run(words)
-	c.left.Store(0)
+	c.armed.Store(false)
 	return c.isCut.Swap(false)
 }
 

@@ -113,6 +113,9 @@ func (p *peer) call(c command.Command) command.Result {
 	defer cancel()
 	code, body, err := p.port.Call(ctx, p.leader, methodPropose, command.AppendCommand(binary.AppendUvarint(nil, 1), &c))
 	require.NoError(p.t, err)
+	if code == command.CodeNotLeader || code == command.CodeNotReady {
+		return command.Result{Code: code, Message: string(body)}
+	}
 	require.Equal(p.t, command.CodeOK, code, string(body))
 	require.Greater(p.t, len(body), 2)
 	result, _, err := command.ParseResult(body[2:])

@@ -85,9 +85,7 @@ func TestClusterCommands(t *testing.T) {
 
 // A removed node no longer knows the state of the cluster, so the command must not print its view.
 func TestRemoveTheNodeThatAnswers(t *testing.T) {
-	cluster := testcluster.Start(t, 3, func(cfg *node.Config) { // an election during the removal would leave its outcome unknown
-		cfg.Timing.Heartbeat, cfg.Timing.Election, cfg.Timing.Lease = 2*time.Second, 2*time.Second, 2*time.Second
-	})
+	cluster := testcluster.Start(t, 3)
 	t.Setenv("DAPPLE_PASSWORD", testcluster.Password)
 	var out bytes.Buffer
 	require.Eventually(t, func() bool { // a new leader has yet to hear from the others

@@ -20,6 +20,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster"
 	"github.com/dapple-catalogue/dapple/internal/testkit/ports"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testlog"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/node"
 )
 
@@ -64,11 +65,8 @@ func Start(t testing.TB, n int, options ...func(*node.Config)) *Cluster {
 			Console: true, Version: "test", Logger: logger.With("node", name),
 		}
 		cfg.CacheBytes = 8 << 20
-		cfg.Timing = cluster.Timing{Heartbeat: 300 * time.Millisecond, Election: 300 * time.Millisecond, Lease: 200 * time.Millisecond}
+		cfg.Timing = timingFor(n)
 		cfg.ClusterLimits.MinFreeDisk = -1
-		if n == 1 { // the only node need not wait long for others
-			cfg.Timing.Heartbeat, cfg.Timing.Election, cfg.Timing.Lease = 20*time.Millisecond, 20*time.Millisecond, 20*time.Millisecond
-		}
 		for _, option := range options {
 			option(&cfg)
 		}
@@ -201,4 +199,16 @@ func get(url string) (status int, body string) {
 		return 0, ""
 	}
 	return response.StatusCode, string(b)
+}
+
+// timingFor returns the timeouts for a cluster of n nodes. Short timeouts elect the first leader sooner, but let a stall
+// of the process cause another election.
+func timingFor(n int) cluster.Timing {
+	switch {
+	case n == 1:
+		return cluster.Timing{Heartbeat: 20 * time.Millisecond, Election: 20 * time.Millisecond, Lease: 20 * time.Millisecond}
+	case testrun.Long(), testing.Short(): // CI counts statements in long runs, and looks for races in short ones
+		return cluster.Timing{Heartbeat: time.Second, Election: time.Second, Lease: time.Second}
+	}
+	return cluster.Timing{Heartbeat: 300 * time.Millisecond, Election: 300 * time.Millisecond, Lease: 200 * time.Millisecond}
 }

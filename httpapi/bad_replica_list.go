@@ -39,7 +39,9 @@ func listBad(req *edge.Request) {
 		return
 	}
 	if pfns {
-		req.PageByItem() // each PFN is listed only once
+		// Page by item, not by store key, because removing duplicate PFNs requires reading the list from its
+		// start.
+		req.PageByItem()
 	}
 	req.StreamLines(func(v state.View, st *edge.Stream) error {
 		row := func(r *query.BadRow) error { return st.Line(append(appendBadRow(st.Open(), r), '}')) }

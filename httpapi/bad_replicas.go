@@ -61,7 +61,8 @@ const maxReason = 255
 // cutReason truncates a reason to maxReason characters. Clients often pass on long error messages of the storage.
 func cutReason(text string) string { return fmt.Sprintf("%.*s", maxReason, text) }
 
-// maxRepeatedRSE bounds the length of the RSE name that the command repeats for each DID. No valid name is longer.
+// maxRepeatedRSE is the maximum length in bytes of the RSE name in a request that declares DIDs bad. The command
+// repeats that name for each DID, so a huge name would inflate it. No valid RSE name is longer.
 const maxRepeatedRSE = 255
 
 // declareBadDIDs declares the replicas of DIDs at one RSE bad.
@@ -212,7 +213,8 @@ func declaredState(fields rucio.Object) (uint32, error) {
 	case known && (state == command.BadStateBad || state == command.BadStateSuspicious ||
 		state == command.BadStateTemporarilyUnavailable):
 		return uint32(state), nil
-	case text == command.BadStateLost.String(): // apply accepts LOST only for files that are already lost
+	// LOST is passed on, but the state machine accepts it only for files that are already lost.
+	case text == command.BadStateLost.String():
 		return uint32(state), nil
 	default:
 		return 0, command.Errorf(command.CodeInvalidValue,
@@ -244,7 +246,8 @@ func listSuspicious(req *edge.Request) {
 		}
 		filter.YoungerThan = now - tenDays
 	}
-	req.PageByItem() // a replica's declarations are counted first
+	// Page by item, not by store key, because a replica is listed only after all its declarations are counted.
+	req.PageByItem()
 	paged, gather, err := req.Paged(v)
 	if err != nil {
 		req.Fail(err)

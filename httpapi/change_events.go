@@ -29,8 +29,8 @@ type feedReader struct {
 	// since is the reader's position: it has seen all events up to this revision. The metrics read it concurrently.
 	since     atomic.Uint64
 	until     uint64 // the last revision to send, or 0 for no limit
-	index     uint64 // log index of the last view
-	fromNow   bool   // start at the newest revision of the first view
+	index     uint64 // log index of the store snapshot that was read last
+	fromNow   bool   // skip past events, and send only those that occur after the request began
 	oldest    bool   // the reader starts with the oldest event that is kept
 	follow    bool
 	events    bool // Server-Sent Events instead of lines
@@ -40,9 +40,9 @@ type feedReader struct {
 	readsQuarantine bool
 }
 
-// readChunk appends the next events from the store to b. tail is true if the reader has caught up. The readers of
-// one account take turns, so together they use at most one processor. No view of the store stays open after the
-// call.
+// readChunk appends the next events from the store to b. tail is true if the reader has caught up. Only one reader
+// per account runs it at a time, so an account uses at most one processor. It closes its view of the store before
+// it returns.
 func (f *feedReader) readChunk(b []byte) (_ []byte, tail bool, err error) {
 	free, err := f.feeds.turns.Take(f.ctx, f.req.Issuer())
 	if err != nil {

@@ -18,13 +18,14 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/process/settings"
 )
 
-// feedRetry is the retry delay for a reader that has found no free slot. Readers hold their slots for a long time.
+// feedRetry is the Retry-After delay for a client that is refused because the change feed has too many readers. It
+// is long because readers stay connected for a long time.
 const feedRetry = 10 * time.Second
 
 // The names of the change feed's limits, which label refusals in metrics.
 const (
-	limitFeeds     edge.Limit = "changes"       // readers of the change feed
-	limitFeedShare edge.Limit = "changes_share" // readers of one account
+	limitFeeds     edge.Limit = "changes"       // maximum number of readers of the change feed on this node
+	limitFeedShare edge.Limit = "changes_share" // maximum number of readers of the change feed per account
 )
 
 // ChangeLimits bounds the requests that follow the change feed. A zero field takes its default.
@@ -39,7 +40,7 @@ type feeds struct {
 	reader state.Reader
 	limits ChangeLimits
 	shares *edge.Shares    // readers per account
-	turns  *slots.Slots    // limits the readers that read from the store at once
+	turns  *slots.Slots    // limits how many readers may read from the store concurrently
 	ctx    context.Context // ends with the server
 	stop   context.CancelFunc
 	sent   prometheus.Counter

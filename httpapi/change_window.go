@@ -19,12 +19,12 @@ const (
 	// further behind reads from the store.
 	windowEvents = 16 << 10
 	windowBytes  = 4 << 20
-	// sendBytes limits the bytes that a reader takes from the window at once. More would outgrow the
-	// streams' pooled buffers.
+	// sendBytes is the maximum number of bytes that a feed reader copies from the shared event cache per send. A
+	// larger value would outgrow the pooled buffers of response streams.
 	sendBytes = 64 << 10
-	// gatherPerReader times the number of readers is the minimum time between two sends to a reader that
-	// has caught up. So all readers together get at most 50,000 sends per second, until that time reaches
-	// maxGather.
+	// gatherPerReader batches events for feed readers that have caught up. The minimum interval between two sends
+	// to one reader is gatherPerReader times the number of readers, capped at maxGather. Below that cap, all
+	// readers together get at most 50,000 sends per second.
 	gatherPerReader = 20 * time.Microsecond
 	maxGather       = 100 * time.Millisecond
 	// compressedReaders is the number of feed readers above which a new live reader gets an uncompressed feed. Each
@@ -32,9 +32,9 @@ const (
 	compressedReaders = 64
 )
 
-// eventWindow caches the feed's events with revisions above from, up to and including through. through was the
-// newest revision at the log index in the field index. Events are only appended, so a copy of a window stays valid.
-// The zero value has never been filled.
+// eventWindow caches the change feed's events in the revision range (from, through]. index is the log index at
+// which the window was last updated, and through was then the newest revision. Events are only appended, so a copy
+// of a window stays valid. The zero value is a window that has never been filled.
 type eventWindow struct {
 	from, through, index uint64
 	events               []encodedEvent

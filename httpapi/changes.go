@@ -22,8 +22,8 @@ const (
 	reauthInterval = 5 * time.Second
 )
 
-// getChanges streams the events after a revision, and then new events as they occur. It holds no view
-// while it writes.
+// getChanges streams the change feed: first the stored events after the requested revision, then new events as
+// they occur. It keeps no view of the store open while it writes to the client.
 func (f *feeds) getChanges(req *edge.Request) {
 	contentType, ok := req.Negotiate(edge.TypeLines, typeEvents)
 	if !ok {
@@ -61,7 +61,9 @@ func (f *feeds) newReader(req *edge.Request, events bool) (*feedReader, error) {
 	r := &feedReader{feeds: f, req: req, events: events, follow: true, heartbeat: f.limits.Heartbeat, readsQuarantine: mayReadQuarantine(req)}
 	text, given := req.GetQuery("since")
 	if last := req.GetHeader(headerLastEvent); last != "" {
-		text, given = last, true // a client that reconnects repeats its original query
+		// Last-Event-ID overrides since, because a client that reconnects sends its original, outdated since
+		// again.
+		text, given = last, true
 	}
 	if given {
 		since, err := strconv.ParseUint(text, 10, 64)
@@ -200,9 +202,9 @@ func (f *feedReader) awaitEntry(until time.Time) error {
 	return err
 }
 
-// finalError maps the error that stopped a feed to the error for Stream.Finish. A feed with follow ends
-// normally if the server stops or the token becomes invalid. A feed without follow must fail instead,
-// because a normal end would mean that it is complete.
+// finalError converts the error that stopped a feed into the error to pass to Stream.Finish. A feed that follows
+// new events ends cleanly if the server stops or the token becomes invalid. A feed that only lists past events
+// fails in those cases, because the client would mistake a clean end for a complete list.
 func (f *feedReader) finalError(st *edge.Stream, err error) error {
 	switch {
 	case f.req.Context().Err() != nil:

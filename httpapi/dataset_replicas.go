@@ -25,9 +25,9 @@ func datasetReplicaRoutes() []edge.Route {
 	}
 }
 
-// withDIDFallback wraps the handler route, whose path is a DID followed by a suffix. If that DID does not exist, but
-// a DID whose name ends in the suffix does, it calls the handler whole for the longer name. This keeps URLs working
-// that meant such a DID in the first release, which lacked the route.
+// withDIDFallback returns a handler for paths of the form <DID>/<suffix>, which are ambiguous because a DID's name
+// may contain slashes. It normally calls route. If the DID does not exist, but a DID named "<name>/<suffix>" does,
+// it calls whole for that DID. This keeps URLs working from the first release, which lacked the suffix route.
 func withDIDFallback(route, whole func(*edge.Request)) func(*edge.Request) {
 	return func(req *edge.Request) {
 		scope, name := req.DID()
@@ -62,7 +62,8 @@ func listDatasetReplicas(req *edge.Request) {
 		req.Fail(err)
 		return
 	}
-	req.PageByItem() // the dataset's files are counted first
+	// Page by item, not by store key, because a line is written only after all the dataset's files are counted.
+	req.PageByItem()
 	sendDatasetReplicas(req, func(v state.View) iter.Seq2[*query.DatasetReplica, error] {
 		return query.DatasetReplicas(v, scope, name, deep, most)
 	})

@@ -97,7 +97,8 @@ func listContent(req *edge.Request) {
 // listParents serves GET /dids/<scope>/<name>/parents. The list is empty if the DID does not exist.
 func listParents(req *edge.Request) {
 	scope, name := req.DID()
-	req.PageByItem() // the first parent comes from the DID's record, not from a scan
+	// Page by item, not by store key, because the first parent is read from the DID's record and not by a scan.
+	req.PageByItem()
 	req.ReadRows(func(v state.View, st *edge.Stream) error {
 		for parent, err := range did.Parents(v, scope, name) {
 			if command.CodeOf(err) == command.CodeDIDNotFound {
@@ -141,7 +142,8 @@ func listFilesOfMany(req *edge.Request) {
 		req.Fail(err)
 		return
 	}
-	req.PageByItem() // one DID may be under another
+	// Page by item, not by store key, because one requested DID may contain another, so keys can repeat.
+	req.PageByItem()
 	req.StreamLines(func(v state.View, st *edge.Stream) error {
 		for _, did := range rucio.Unique(dids) {
 			parent := rucio.AppendDIDName([]byte(", "), "parent_", did.Scope, did.Name)

@@ -17,8 +17,8 @@ func lifetimeRoutes() []edge.Route {
 	}
 }
 
-// workStep bounds the changes that one command makes to expire or resurrect DIDs, so that it does not
-// delay other writes for long.
+// workStep is the maximum number of changes that one command makes to expire or resurrect DIDs. A larger value
+// delays other writes for longer.
 const workStep = 1000
 
 // lifetimeOf converts the JSON value of a lifetime to seconds. As in Rucio, true is 1.
@@ -115,7 +115,8 @@ func resurrectDIDs(req *edge.Request) {
 		err = finishWork(req, back.Dids)
 	}
 	if err != nil {
-		req.Fail(err) // the leader will finish this, and the client may safely retry
+		// The leader completes the resurrection in the background, and the client may safely retry.
+		req.Fail(err)
 		return
 	}
 	req.WriteCreated()

@@ -86,7 +86,7 @@ func addFixed(answer map[string]any, d *did.DID, meta []did.MetadataEntry) {
 		case f.Kind == did.MetaText:
 			answer[f.Key] = value
 		case f.Kind == did.MetaTime:
-			micros, _ := strconv.ParseInt(value, 10, 64) // Value formatted it as an integer
+			micros, _ := strconv.ParseInt(value, 10, 64) // cannot fail: a time value is always formatted as an integer
 			answer[f.Key] = rucio.FormatTime(micros)
 		default:
 			answer[f.Key] = json.RawMessage(value)

@@ -32,7 +32,8 @@ func searchDIDs(req *edge.Request) {
 		return
 	}
 	if recursive, _ := req.QueryBool("recursive"); recursive || search.Counts() {
-		req.PageByItem() // duplicates and counts depend on all earlier results
+		// Page by item, not by store key, because removing duplicates and counting both need all earlier results.
+		req.PageByItem()
 	}
 	req.ReadRows(func(v state.View, st *edge.Stream) error {
 		proceed := func() error {
@@ -65,8 +66,8 @@ func searchDIDs(req *edge.Request) {
 	})
 }
 
-// appendFound appends a row of the long format. If nameOnly is set, as in searches by users' keys, the
-// type and the sizes are null.
+// appendFound appends a search result as JSON in Rucio's long format. If nameOnly is set, as in searches by
+// user-defined metadata keys, the type and the sizes are null.
 func appendFound(b []byte, d did.Named, nameOnly bool) []byte {
 	b = rucio.AppendDIDName(append(b, '{'), "", d.Scope, d.Name)
 	if nameOnly {

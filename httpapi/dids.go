@@ -177,7 +177,8 @@ func listScope(req *edge.Request) {
 		return
 	}
 	if recursive {
-		req.PageByItem() // children are listed after all siblings, not in key order
+		// Page by item, because a recursive list is not in key order: children follow all their parent's siblings.
+		req.PageByItem()
 	}
 	scope := req.Param("scope")
 	req.ReadLines(func(v state.View, line func(any) error) error {

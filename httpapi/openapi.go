@@ -12,13 +12,14 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// descriptions are the parts of the API's description: openapi.yaml is what they share, and each
+// descriptions holds the YAML fragments of the OpenAPI document. openapi.yaml has the shared definitions, and each
 // other file lies beside the handlers that it describes.
 //
 //go:embed *.yaml */*.yaml
 var descriptions embed.FS
 
-// busyResponse matches the line of a 503 response in the YAML. Each such operation is also given a 429 response.
+// busyResponse matches the line of a 503 response in the OpenAPI YAML. OpenAPI inserts a 429 response after each
+// match.
 var busyResponse = regexp.MustCompile(`(?m)^( *)'503': .*$`)
 
 // OpenAPI returns the description of the whole API in JSON. An error indicates a bug in the embedded files.

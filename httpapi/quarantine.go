@@ -110,8 +110,8 @@ func listQuarantined(req *edge.Request) {
 			if err != nil {
 				return err
 			}
-			// With older_than, skip paths inside the trash, which could be quarantined below kv.Level11. A mover of 0.2.0 would
-			// delete those files.
+			// If the request has older_than, also skip paths inside the trash, because a mover of release 0.2.0
+			// would delete those files. Below feature level 11, such paths could be quarantined.
 			if before != 0 && (file.Created > before || trash.Holds(file.Path)) {
 				continue
 			}
@@ -119,7 +119,9 @@ func listQuarantined(req *edge.Request) {
 			for i, p := range protocols {
 				pfns[i] = p.PFN(file.Path)
 			}
-			if before != 0 { // a mover of 0.2.0 spares a file only if it can look up one of these PFNs
+			// Add the other spellings of each PFN. A mover of release 0.2.0 looks these PFNs up, and keeps the
+			// file only if one of them belongs to a replica.
+			if before != 0 {
 				if pfns, err = storedpath.WithSpellings(v, pfns); err != nil {
 					return err
 				}

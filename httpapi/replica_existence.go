@@ -56,7 +56,8 @@ func checkExistence(req *edge.Request) {
 	})
 }
 
-// rsesOf returns the names of an expression's RSEs by number. "" selects all.
+// rsesOf returns the names of the RSEs that an expression matches, keyed by internal RSE id. An empty expression
+// matches all RSEs.
 func rsesOf(v kv.View, expression string) (map[uint32]string, error) {
 	found, err := catalogue.RsesOf(v, expression)
 	names := make(map[uint32]string, len(found))

@@ -56,7 +56,8 @@ type replicaListing struct {
 	times bool
 	// signedFor is the lifetime in seconds of signed URLs at object stores. 0 disables signing.
 	signedFor int64
-	// signsByDefault is set if the client named no lifetime, so the configuration may replace signedFor.
+	// signsByDefault is set if the client sent no signature_lifetime, so a configured lifetime may override
+	// signedFor.
 	signsByDefault bool
 	// cacheSite is the client's site. If that site has a cache, cache is the prefix that routes PFNs through it.
 	cacheSite, cache string
@@ -167,7 +168,9 @@ func (l *replicaListing) readBody(body *rucio.Fields, limit int, scopes rucio.Pa
 	l.client, err = geo.ReadClient(body.Object)
 	body.Check(err)
 	l.query.Site, l.cacheSite = l.client.Site, l.client.Site
-	if l.contentType != edge.TypeReplicas { // Rucio has no binary list, and its readers store and publish PFNs, so it is unsigned by default
+	// Sign URLs by default, as Rucio does, except in the protobuf format. Rucio lacks that format, and its clients
+	// store and publish the PFNs that they receive.
+	if l.contentType != edge.TypeReplicas {
 		l.signedFor, l.signsByDefault = signing.DefaultSeconds, !body.Has("signature_lifetime")
 	}
 	l.signedFor = body.OptionalInt("signature_lifetime", l.signedFor)
@@ -296,9 +299,10 @@ func (l *replicaListing) writeReplicas(st *edge.Stream, v kv.View, list *query.R
 	return nil
 }
 
-// makeURLs turns the PFNs of a file into the URLs to send, signed where the RSE requires it. In a metalink, it
-// escapes unsigned PFNs if the name is a path, because readers such as Rucio's download client use them as URLs
-// unchanged. After signing, it marks duplicate PFNs again, because equal PFNs of two RSEs may now differ.
+// makeURLs replaces the PFNs of a file with the URLs to send to the client, signed where the RSE requires it. In a
+// metalink, it URL-escapes the unsigned PFNs of a file whose name is a path, because Rucio's download client and
+// others use them unchanged. After signing, it detects duplicates again, because equal PFNs of two RSEs may get
+// different signatures.
 func (l *replicaListing) makeURLs(v kv.View, signer *signing.List, f *query.ListedFile) error {
 	pathName, err := account.HasPathNames(v, f.Scope)
 	if err != nil {

@@ -59,7 +59,7 @@ func (l *replicaListing) applySettings(pfns []query.ListedPFN) {
 			continue
 		}
 		if value, found := p.RSE.Attribute(query.AttributeMultirange); found {
-			connections, _ := strconv.Atoi(value) // Rucio takes 1 for a value that is no positive number
+			connections, _ := strconv.Atoi(value) // as in Rucio, anything but a positive number counts as 1
 			changed, p.PFN = true, p.PFN+"&#multirange=false&nconnections="+strconv.Itoa(max(connections, 1))
 		}
 	}

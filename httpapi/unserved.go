@@ -26,8 +26,8 @@ var unservedPaths = [...]struct{ methods, path string }{
 	{"POST DELETE", "/rses/:rse/qos_policy/:policy"},
 }
 
-// unservedResources are the first path segments of Rucio's API below which every path counts as a route that Dapple
-// does not serve, unless the routing table has it.
+// unservedResources lists top-level paths of Rucio's API that Dapple serves in part or not at all. Any path below
+// them that is missing from the routing table gets the "not served" error.
 var unservedResources = [...]string{
 	"heartbeats", "lifetime_exceptions",
 	"meta_conventions", "nongrid_traces", "opendata", "requests", "vos",

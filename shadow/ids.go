@@ -44,8 +44,8 @@ func (i *ids) translateIDs(text string) string {
 	})
 }
 
-// learnPairs pairs the ids in two responses: bare ids by their position, and the ids of objects that are equal
-// except for times and ids.
+// learnPairs records which of Dapple's ids corresponds to each of Rucio's ids in two responses to one request. It
+// matches plain id strings by position, and objects by their content without times and ids.
 func (i *ids) learnPairs(rucio, dapple any) {
 	theirs, ours := listOf(rucio), listOf(dapple)
 	if len(theirs) == 0 || len(theirs) != len(ours) || !hasID(theirs[0]) {

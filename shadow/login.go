@@ -100,11 +100,11 @@ func sessionOf(got *reply) session {
 func (s *Shadow) tokenFor(ctx context.Context, e *exchange) (string, error) {
 	theirs := e.header.Get(headerToken)
 	if theirs == "" || e.rucio.header.Get(headerException) == "CannotAuthenticate" {
-		return theirs, nil // Dapple refuses it too
+		return theirs, nil // pass on a missing token or one that Rucio refused, so that Dapple refuses it too
 	}
 	token, err := s.sessions.findToken(theirs, func() (session, error) { return s.logInFor(ctx, theirs) })
 	if err == nil && token == "" && e.kind == read && s.cfg.User != "" {
-		// All accounts may read the same data.
+		// Fall back to the default account of Config.User: all accounts may read the same data.
 		token, err = s.sessions.findToken("", func() (session, error) { return s.logIn(ctx, "") })
 	}
 	if err == nil && token == "" {

@@ -17,7 +17,7 @@ const idleTime = time.Second
 // newProxy returns the reverse proxy to Rucio. It changes only the URL's base and the forwarding headers.
 func newProxy(upstream *url.URL, logger *slog.Logger) httputil.ReverseProxy {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
-	transport.DisableCompression = true // the client chooses
+	transport.DisableCompression = true // leave Accept-Encoding to the client
 	transport.MaxIdleConnsPerHost = 256
 	transport.IdleConnTimeout = idleTime
 	return httputil.ReverseProxy{

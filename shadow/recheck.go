@@ -9,7 +9,8 @@ import (
 // recheckLength is the maximum number of differences that may wait to be checked again. Beyond it, they count at once.
 const recheckLength = 1000
 
-// recheck is a difference between two reads that may only be due to their timing.
+// recheck is a read whose responses from Rucio and Dapple differed, perhaps only because of timing. It waits to be
+// sent to both servers again.
 type recheck struct {
 	*exchange
 	got   *reply

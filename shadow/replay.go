@@ -60,7 +60,7 @@ func (s *Shadow) replayExchange(ctx context.Context, e *exchange) {
 	default:
 		found := s.compareResponses(e, got)
 		if s.recheckLater(e, got, found) {
-			return // recheckAll frees it
+			return // recheckAll frees the exchange's bodies later
 		}
 		s.report.addResult(e, got, found)
 	}
@@ -88,7 +88,8 @@ func (e *exchange) newRequest(token string, known *ids) *request {
 	for _, name := range [...]string{"Accept-Encoding", "Connection", "Content-Length", "Cookie", headerToken} {
 		r.header.Del(name)
 	}
-	if strings.Contains(r.header.Get("Accept"), "application/vnd.dapple.") { // Rucio ignored this type and sent JSON
+	// Rucio ignored Dapple's own media type and sent JSON, so make Dapple send JSON too.
+	if strings.Contains(r.header.Get("Accept"), "application/vnd.dapple.") {
 		r.header.Del("Accept")
 	}
 	if token != "" {

@@ -46,7 +46,7 @@ type kindKey struct {
 // Report counts the differences. It is safe for concurrent use.
 type Report struct {
 	logger *slog.Logger
-	file   io.Writer // nil for none
+	file   io.Writer // receives a JSON line per unexpected difference; may be nil
 
 	mu       sync.Mutex
 	requests map[Outcome]int64

@@ -15,10 +15,11 @@ const readAheadBytes = 64 << 10
 // aborts the response if that read fails. So the result never reads the underlying body again after its end.
 func readAhead(body io.Reader, header http.Header) io.ReadCloser {
 	rest := &endedOnce{from: body}
-	if header.Get("Expect") != "" { // Rucio decides whether the client sends the body
+	// With an Expect header, do not read ahead: reading would ask the client for the body before Rucio does.
+	if header.Get("Expect") != "" {
 		return io.NopCloser(rest)
 	}
-	start, _ := io.ReadAll(io.LimitReader(rest, readAheadBytes)) // rest repeats the error
+	start, _ := io.ReadAll(io.LimitReader(rest, readAheadBytes)) // a read error is not lost: rest returns it again
 	return io.NopCloser(io.MultiReader(bytes.NewReader(start), rest))
 }
 

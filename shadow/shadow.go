@@ -67,7 +67,9 @@ func (s *Shadow) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	proxy := s.proxy // a copy, with a hook for this request
 	proxy.ModifyResponse = func(response *http.Response) error {
 		makeRedirectRelative(response.Header, s.upstream)
-		if !e.asked.hasEnded() { // net/http would discard the rest of the body, which the transport still reads
+		// Close the connection if the request body is unfinished. Otherwise net/http would discard the rest of the
+		// body while the transport is still forwarding it.
+		if !e.asked.hasEnded() {
 			w.Header().Set("Connection", "close")
 		}
 		e.recordResponse(response, func() { s.queueExchange(e) })

@@ -23,7 +23,8 @@ func alignShared(rucio, dapple any) (found bool) {
 			if ours == nil || !keepAt(rses, pfn, named) {
 				continue
 			}
-			for _, key := range []string{"rse", "rse_id", "type", "volatile"} { // those of the RSE
+			// Copy the fields that describe the RSE from Rucio's entry to Dapple's.
+			for _, key := range []string{"rse", "rse_id", "type", "volatile"} {
 				if value, told := asObject(details)[key]; told {
 					ours[key] = value
 				}

@@ -67,8 +67,8 @@ func listAccountScopes(req *edge.Request) {
 
 func addScope(req *edge.Request) { proposeScope(req, false) }
 
-// addPathScope adds a scope whose DID names are file paths. It has a route of its own, because an earlier release
-// would ignore a parameter and add an ordinary scope.
+// addPathScope adds a scope whose DID names are file paths. It is a separate route and not a parameter of
+// addScope, because a node of an earlier release would ignore the parameter and add an ordinary scope.
 func addPathScope(req *edge.Request) {
 	level, err := req.FeatureLevel()
 	if err == nil && level < kv.Level10 {

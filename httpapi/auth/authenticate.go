@@ -170,7 +170,8 @@ func (t *tokens) parseToken(text string) (*claims, error) {
 	case !slices.Contains(held.Audience, t.clusterID()):
 		// A restored or recovered cluster has its predecessor's keys, so a valid signature is not enough.
 		return nil, errCannotAuthenticate("the token is not one of this cluster")
-	case held.isFromTheFuture(t.now()) && held.isFromTheFuture(logTime(v)): // this node's time may be the wrong one
+	// Compare with the time of the last log entry too, because this node's clock may be the one that is wrong.
+	case held.isFromTheFuture(t.now()) && held.isFromTheFuture(logTime(v)):
 		return nil, errCannotAuthenticate("the token was issued by a node whose clock was ahead: log in again")
 	}
 	held.principal = &edge.Principal{Account: held.Subject, Identity: held.Identity, Expires: held.ExpiresAt.Time}

@@ -9,10 +9,10 @@ import (
 
 // The names of this package's limits, which label refusals in metrics.
 const (
-	limitLogin      edge.Limit = "login"        // wrong passwords of one user from one source
-	limitLoginQueue edge.Limit = "login_queue"  // passwords to check at a time
-	limitHashQueue  edge.Limit = "new_password" // new passwords to hash at a time
-	limitIssuerKeys edge.Limit = "oidc_keys"    // requests to an OIDC issuer
+	limitLogin      edge.Limit = "login"        // failed logins of one user from one source address
+	limitLoginQueue edge.Limit = "login_queue"  // logins that wait for their password check
+	limitHashQueue  edge.Limit = "new_password" // new passwords that wait to be hashed
+	limitIssuerKeys edge.Limit = "oidc_keys"    // rate of requests for an OIDC issuer's keys and configuration
 	// limitIssuerLogins is the limit on logins from one source that wait for an OIDC issuer.
 	limitIssuerLogins edge.Limit = "oidc_logins"
 )

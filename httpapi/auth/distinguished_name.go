@@ -11,8 +11,9 @@ import (
 	"unicode/utf8"
 )
 
-// attributeNames maps OIDs to OpenSSL's short names for the parts of a distinguished name. Identities stored by
-// 0.1.0 and earlier have the numeric OID for the entries from index firstLaterName on.
+// attributeNames maps OIDs to OpenSSL's short names for the parts of a distinguished name. Releases up to 0.1.0
+// knew only the entries before index firstLaterName, so identities that they stored spell the other parts as
+// numeric OIDs.
 var attributeNames = [...]struct {
 	id   asn1.ObjectIdentifier
 	name string
@@ -162,7 +163,8 @@ func parseName(name string) (all []namePart, ok bool) {
 	var texts []string
 	if strings.HasPrefix(name, "/") {
 		starts := partStart.FindAllStringIndex(name, -1)
-		if len(starts) > 0 && starts[0][0] > 0 { // without its beginning, it would be another name
+		// Refuse text before the first /KEY= part: dropping that text would yield a different name.
+		if len(starts) > 0 && starts[0][0] > 0 {
 			return nil, false
 		}
 		for i, at := range starts {
@@ -175,7 +177,8 @@ func parseName(name string) (all []namePart, ok bool) {
 	} else {
 		for _, text := range splitEscaped(name) {
 			text = unescapeValue(text, `\`)
-			if !strings.Contains(text, "=") && len(texts) > 0 { // an unescaped comma
+			// A piece without "=" follows an unescaped comma inside a value, so it continues the previous part.
+			if !strings.Contains(text, "=") && len(texts) > 0 {
 				texts[len(texts)-1] += "," + text
 				continue
 			}

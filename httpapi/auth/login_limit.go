@@ -33,7 +33,7 @@ type loginLimit struct {
 
 // attemptCounter tracks the login attempts of one source address, or of one user from that source.
 type attemptCounter struct {
-	failures *rate.Limiter // each failure takes one token
+	failures *rate.Limiter // token bucket from which each failed login takes one token
 	open     int           // attempts that are reserved and not finished
 	waiting  int
 	settled  chan struct{} // closed when the next attempt finishes
@@ -47,8 +47,8 @@ const maxLoginKeys = 65536
 // finish. It is high because many jobs of one user start at once, and a waiting login costs only its connection.
 const maxWaitingLogins = 1024
 
-// sourceShare is the number of failures allowed to all users from one source before the limit gets
-// strict, as a multiple of the number allowed to one user.
+// sourceShare sets how many failed logins one source address may have across all users, as a multiple of one
+// user's allowance. Beyond that, each user at that address may fail only once per interval.
 const sourceShare = 4
 
 func newLoginLimit(burst int, interval time.Duration, queue int) (*loginLimit, error) {
@@ -106,9 +106,9 @@ func (l *loginLimit) errLoginsOpen() error {
 		"(the limit is %d at once, less recent failures: --login-failures)", l.burst)
 }
 
-// missingTokens returns how many tokens the user's bucket of failed logins lacks for another attempt; 0 or less
-// allows it. all counts the whole source address, and pair the user from that source. wait is set if the attempts in
-// flight could use up the remaining tokens.
+// missingTokens returns how many more tokens a user's rate limiter needs before it allows another login attempt. A
+// result of 0 or less allows the attempt. all is the counter of the source address, and pair the counter of the
+// user at that address. wait is true if the attempts in flight could use up the remaining tokens.
 func (l *loginLimit) missingTokens(all, pair *attemptCounter) (missing float64, wait bool) {
 	now, need := l.now(), 1.0
 	if all.failures.TokensAt(now)-float64(all.open) < 1 {

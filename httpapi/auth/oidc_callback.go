@@ -134,9 +134,9 @@ func (s *Service) grantOIDC(req *edge.Request, login *oidcLogin) (*issuedToken, 
 
 func errUsedLogin() error { return errCannotAuthenticate("this login was used already; begin again") }
 
-// storeOnce stores a text under a key on all nodes for loginTime. It fails if the key already has a text. The text
-// travels in the record of an idempotency key, because those records are replicated and expire by themselves. The
-// command that it wraps changes nothing. It is issued as root, because a polling client may not know its account
+// storeOnce replicates a text under a key to all nodes, where it expires after loginTime. It fails if the key is
+// already in use. It stores the text in the idempotency record of a no-op command, because such records are
+// replicated and expire automatically. The command runs as root, because a polling client may not know its account
 // yet.
 func (s *Service) storeOnce(req *edge.Request, key []byte, text string) error {
 	// Check locally before proposing, so that replaying an old login code cannot make the Raft log grow.

@@ -166,7 +166,8 @@ func (s *Service) exchangeFailure(c *oidcClient, err error) error {
 	case !errors.As(err, &answered):
 		return s.reportIssuerUnreachable(c.issuer.url, err)
 	case answered.ErrorCode == "":
-		return s.reportIssuerUnreachable(c.issuer.url, errors.New(answered.Response.Status)) // a whole page may follow
+		// Report only the status, because err includes the response body, which may be a whole HTML page.
+		return s.reportIssuerUnreachable(c.issuer.url, errors.New(answered.Response.Status))
 	case answered.ErrorCode == "invalid_grant":
 		return errCannotAuthenticate("the issuer no longer accepts this login; begin again")
 	}

@@ -37,8 +37,8 @@ type oidcIssuer struct {
 
 	mu       sync.Mutex
 	provider *oidc.Provider
-	found    time.Time // when the provider was found
-	failure  error     // why the issuer was not found
+	found    time.Time // time of the last successful OIDC discovery
+	failure  error     // error of the last failed OIDC discovery
 	retry    time.Time
 }
 
@@ -54,7 +54,7 @@ func newOIDCIssuer(url string, audiences []string, refused func()) *oidcIssuer {
 func newOIDCIssuers(audiences map[string]string, refused func()) (map[string]*oidcIssuer, error) {
 	all := make(map[string]*oidcIssuer, len(audiences))
 	for url, texts := range audiences {
-		accepted := []string{texts} // one audience may have a comma
+		accepted := []string{texts} // also accept the unsplit text, because an audience may contain a comma
 		for text := range strings.SplitSeq(texts, ",") {
 			accepted = append(accepted, strings.TrimSpace(text))
 		}
@@ -97,7 +97,8 @@ func (i *oidcIssuer) discoverProvider() (*oidc.Provider, error) {
 func (i *oidcIssuer) verifyToken(ctx context.Context, provider *oidc.Provider, text, clientID string, now func() time.Time) (*oidc.IDToken, error) {
 	token, err := provider.Verifier(&oidc.Config{
 		ClientID: clientID, SkipClientIDCheck: clientID == "", Now: now,
-		// Discovery lists only the algorithms of ID tokens, if any. All of these are asymmetric.
+		// Accept all asymmetric algorithms. The issuer's discovery document is no guide, because it lists at most
+		// the algorithms of ID tokens, not those of access tokens.
 		SupportedSigningAlgs: []string{
 			oidc.RS256, oidc.RS384, oidc.RS512, oidc.PS256, oidc.PS384, oidc.PS512, oidc.ES256, oidc.ES384, oidc.ES512, oidc.EdDSA,
 		},
@@ -105,10 +106,10 @@ func (i *oidcIssuer) verifyToken(ctx context.Context, provider *oidc.Provider, t
 	if err != nil {
 		return nil, err
 	}
-	if token.Subject == "" { // all users of the issuer would share one identity
+	if token.Subject == "" { // without a subject, all users of the issuer would share one identity
 		return nil, errors.New("the token has no 'sub', so it names no user; in Keycloak, give the client the scope 'basic'")
 	}
-	token.Issuer = i.url // Google has two spellings
+	token.Issuer = i.url // use the configured URL, because Google spells its issuer in two ways
 	return token, nil
 }
 

@@ -25,16 +25,16 @@ const (
 	maxIssuerRedirects = 5
 )
 
-// issuerTransport is an http.RoundTripper for an OIDC issuer's configuration and keys. It replays the last good
-// response if requests exceed the rate limit or the issuer fails. It does so for keysStale minus keysFresh, because
-// its caller caches each response for another keysFresh.
+// issuerTransport is an http.RoundTripper that fetches an OIDC issuer's configuration and keys. If requests exceed
+// the rate limit or the issuer fails, it returns the last good response from its cache. That response may be at
+// most keysStale minus keysFresh old, because the caller caches it for another keysFresh.
 type issuerTransport struct {
 	base    http.RoundTripper
 	refused func() // counts a request that the rate limit suppressed
 	now     func() time.Time
 
 	mu        sync.Mutex
-	responses map[string]*cachedResponse // by URL, of which an issuer has two
+	responses map[string]*cachedResponse // keyed by URL: the discovery document and the key set
 }
 
 // cachedResponse holds the rate limiter and the last good response for one URL.

@@ -47,9 +47,9 @@ type oidcLogin struct {
 type stage string
 
 const (
-	stageBegun    stage = "begun"     // the address for the user's browser
-	stageAtIssuer stage = "at issuer" // the parameter state
-	stageDone     stage = "done"      // the code for the user's client
+	stageBegun    stage = "begun"     // the state is in the login URL that the user opens in a browser
+	stageAtIssuer stage = "at issuer" // the state is in the OAuth parameter "state"
+	stageDone     stage = "done"      // the state is in the code that the user's client redeems for a token
 )
 
 // loginTime is the time limit for each stage of a login. Rucio's client polls for three minutes.
@@ -267,6 +267,7 @@ func (s *Service) redeemCode(req *edge.Request) (*issuedToken, error) {
 	if err != nil {
 		return nil, err
 	}
-	used := sha256.Sum256([]byte(code)) // logs of proxies may have the code
+	// Record the code as used, so that it works only once: it may appear in the logs of proxies.
+	used := sha256.Sum256([]byte(code))
 	return grant, s.storeOnce(req, used[:16], "")
 }

@@ -35,8 +35,9 @@ func errCannotAuthenticate(format string, args ...any) error {
 	return command.Errorf(command.CodeCannotAuthenticate, "Cannot authenticate: "+format, args...)
 }
 
-// clockLeeway is the maximum time by which an issuer's clock may be ahead of this node's. When a token is checked
-// against the revocation of all tokens of an account, it counts as issued that much earlier, so that none escapes.
+// clockLeeway is the maximum time by which an issuer's clock may be ahead of this node's. The check against an
+// account-wide revocation subtracts it from a token's issue time, so that a fast clock cannot make a revoked token
+// look newer than the revocation.
 const clockLeeway = 30 * time.Second
 
 // verifyOIDC checks a token against the keys of an issuer that the operator trusts, and its times.
@@ -141,7 +142,7 @@ func (s *Service) authenticateOIDC(req *edge.Request, issuer, text string) (*edg
 		from, err := account.TokensValidFrom(v, accountName)
 		return from == 0 || token.IssuedAt.Add(-clockLeeway).UnixMicro() >= from, err
 	}
-	// Do not reveal an account to a token that was revoked for it.
+	// The filter skips accounts for which this token is revoked, so that the response does not reveal their names.
 	account, err := chooseAccount(v, identity, req.GetHeader("X-Rucio-Account"), stands)
 	if edge.CodeOf(err) == command.CodeCannotAuthenticate && !isAmbiguousAccount(err) {
 		return nil, errCannotAuthenticate("the identity %.512s may not act as account %.64s", name, account)

@@ -33,9 +33,10 @@ func newPasswordQueue(name edge.Limit, places int) *passwordQueue {
 	return &passwordQueue{name: name, turns: make(chan struct{}, turns), maxWaiting: int64(places), most: most, clients: slots.New(most, 0)}
 }
 
-// acquireSlot waits for a slot, which leave releases. It returns an edge.LimitError if the queue is full or the
-// context ends. A client that has used up its share of the slots waits for one of its own first, because
-// many jobs behind one address may log in at once.
+// acquireSlot waits until a password check may run, and returns a function that releases its slot. It returns an
+// edge.LimitError if the queue is full or the context ends. A client at its per-client limit is not refused at
+// once, but waits for one of its earlier checks to finish, because many jobs behind one address may log in
+// together.
 func (g *passwordQueue) acquireSlot(ctx context.Context, client string) (leave func(), err error) {
 	free, err := g.clients.Take(ctx, client)
 	if err != nil {

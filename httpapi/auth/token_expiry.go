@@ -19,12 +19,12 @@ func (t *tokens) expiryTime(now time.Time, of account.IdentityType) time.Time {
 	return now.Add(lifetime).Truncate(time.Second)
 }
 
-// issueLeeway is the maximum time by which a token's issue time may lie in the future. A higher value
-// accepts tokens from clocks that are further ahead, which then live that much too long.
+// issueLeeway is the maximum time by which a token's issue time may lie in the future. A higher value tolerates
+// issuing nodes whose clocks are further ahead, but their tokens stay valid for that much longer than intended.
 const issueLeeway = 15 * time.Minute
 
-// isFromTheFuture reports whether a token was issued by a clock that was far ahead. A node that starts
-// without a majority cannot know that its clock is wrong.
+// isFromTheFuture reports whether a token's issue time is more than issueLeeway after now. A node can issue such a
+// token if it starts with a wrong clock and cannot reach a majority to compare clocks with.
 func (held *claims) isFromTheFuture(now time.Time) bool {
 	return held.IssuedAt != nil && held.IssuedAt.After(now.Add(issueLeeway))
 }

@@ -46,7 +46,8 @@ func (s *Service) revocationOf(req *edge.Request, text string) (*command.RevokeT
 	if err != nil {
 		return nil, command.Errorf(command.CodeInvalidValue, "'token' is no valid token of this cluster")
 	}
-	ends := held.loginEnds(s.tokens.loginLifetime) // tokens that renew this one have its id
+	// Renewed tokens share this token's id, so keep the revocation until the login cannot be renewed any more.
+	ends := held.loginEnds(s.tokens.loginLifetime)
 	return &command.RevokeToken{TokenId: held.ID, Account: held.Subject, Expires: ends.UnixMicro()}, nil
 }
 

@@ -24,6 +24,7 @@ func (s *Service) validateToken(req *edge.Request) {
 func (s *Service) refreshToken(req *edge.Request) {
 	req.Header("Cache-Control", "no-store")
 	req.Header(rucio.HeaderToken, bearerToken(req))
-	req.Header(rucio.HeaderExpires, strconv.FormatInt(req.Principal.Expires.Unix(), 10)) // not as a date, as in Rucio
+	// Rucio sends the expiry of a refresh as Unix seconds, not as a date.
+	req.Header(rucio.HeaderExpires, strconv.FormatInt(req.Principal.Expires.Unix(), 10))
 	req.Write(http.StatusOK, edge.TypeBytes, nil)
 }

@@ -37,7 +37,8 @@ func dumpReplicas(req *edge.Request) {
 	if !mayDumpReplicas(req, expression) {
 		return
 	}
-	pageTime := req.Limits().Query / 4 // clients wait for a response to start for about as long as a query may take
+	// End each page well within the query timeout, which is about how long clients wait for a response to start.
+	pageTime := req.Limits().Query / 4
 	streamDump(req, typeReplicas, true, func(v state.View, st *edge.Stream) error { return sendReplicas(v, st, expression, pageTime) })
 }
 

@@ -63,9 +63,9 @@ func (req *Request) DecodeList(what string, limit int) (items []rucio.Object, ok
 	return items, true
 }
 
-// firstBuffer is the maximum number of bytes reserved for a body before its first byte arrives, so a
-// client is charged for the bytes that it sends, not for its Content-Length. firstUnknown applies to a
-// body of unknown length, which is usually small.
+// firstBuffer is the maximum size of the buffer that is allocated before a body's first byte arrives. So a
+// client's memory limit counts the bytes that it actually sends, not the Content-Length that it announces.
+// firstUnknown is the initial size for a body of unknown length, which is usually small.
 const firstBuffer, firstUnknown = 64 << 10, 4 << 10
 
 // ReadBody reads the whole body within the limits on its size, its speed and the memory of all

@@ -57,13 +57,13 @@ func (b *bodyBudget) releaseBytes(n int64) { b.used.Add(-n) }
 // heldBody records the memory and the slots that a request's body holds.
 type heldBody struct {
 	bytes   int64
-	pending bool     // counted by Node.pending
-	shared  int64    // bytes charged to Node.bodyShares
-	shares  []string // the clients that these bytes are charged to
+	pending bool     // set while the request is counted in Node.pending
+	shared  int64    // bytes counted against the per-client limits in Node.bodyShares
+	shares  []string // keys in Node.bodyShares under which the body is counted
 
-	turns    int       // held of Node.writeTurns
-	freeTurn func()    // frees these turns
-	deadline time.Time // see shareDeadline; zero before the first wait
+	turns    int       // units held of the account's write semaphore, Node.writeTurns
+	freeTurn func()    // releases the units of the write semaphore
+	deadline time.Time // when a throttled write stops waiting; zero until shareDeadline sets it
 }
 
 // growBody copies body into a buffer of the given capacity. It fails if the additional bytes exceed the node's or
@@ -83,14 +83,17 @@ func (req *Request) chargeBodyBytes(more int64) error {
 			"too many request bodies in flight (limit %d bytes); try again later (--max-bodies-in-flight)", req.Node.bodies.limit)
 	}
 	held.bytes += more
-	if held.pending { // before the share can refuse, because endPending subtracts all held bytes
+	// Update the pending bytes before the per-client check below can fail, because endPending later subtracts all
+	// of held.bytes.
+	if held.pending {
 		req.Node.pending.bytes.Add(more)
 	}
 	return req.chargeBodyShares(held.bytes - firstBuffer)
 }
 
-// chargeBodyShares counts the body, now size bytes in total, against the per-client limits on body memory. Callers
-// exclude the first firstBuffer bytes, because most bodies are small and cost no more than a connection.
+// chargeBodyShares raises the bytes that the body counts against the per-client memory limits to size. It returns
+// a LimitError if that exceeds a limit. Callers leave the first firstBuffer bytes out of size, because most bodies
+// are small and cost no more memory than their connection.
 func (req *Request) chargeBodyShares(size int64) error {
 	held := &req.body
 	if size <= held.shared {

@@ -90,9 +90,9 @@ type Limits struct {
 	ReadHeader  time.Duration `kong:"-" default:"10s"`
 	// Idle is the maximum time that a connection may be silent between requests.
 	Idle time.Duration `kong:"-" default:"120s"`
-	// Refusal is the delay before a write is refused because of overload, with a jitter of half the delay.
-	// Without the delay, clients that retry at once use as much CPU as those that are served. A long read
-	// waits as long for a slot.
+	// Refusal is the delay before a write is refused because of overload, with a jitter of half the delay. Without
+	// it, clients that retry at once would use as much CPU as the clients that are served. It is also the maximum
+	// time that a long read waits for one of the LongReads slots.
 	Refusal time.Duration `kong:"-" default:"1s"`
 }
 

@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	// refusedBurst is the number of an account's writes in a row that may be refused for lack of
-	// permission before the limit engages. A higher value spares a client that tries a long list of names,
-	// and lets a hostile one add more to the log.
+	// refusedBurst is how many consecutive writes of an account may be denied for lack of permission before the
+	// account is rate-limited. A higher value tolerates a client that works through a long list of forbidden
+	// names, but lets a hostile client add more useless entries to the Raft log.
 	refusedBurst = 100
 	// refusedInterval is the minimum time between two writes of an account once refusedBurst of its writes have been denied.
 	refusedInterval = time.Second

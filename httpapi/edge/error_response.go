@@ -40,7 +40,8 @@ func (req *Request) Fail(err error) {
 	row, message := req.errorRowFor(CodeOf(err)), err.Error()+req.limitHint(err)
 	if errors.Is(err, state.ErrStopped) {
 		row = defaultErrorRow(command.CodeFailed)
-		if req.committed { // 503 would say that nothing was done
+		// A command is already in the log, so report an unknown outcome: a 503 would claim that nothing changed.
+		if req.committed {
 			row, message = defaultErrorRow(command.CodeUnknownOutcome), state.ErrStopped.Error()
 		}
 	}

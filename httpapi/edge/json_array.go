@@ -2,8 +2,8 @@ package edge
 
 import "bytes"
 
-// jsonArray turns the lines of a stream into one JSON array, part by part. An array that breaks off
-// has no closing bracket.
+// jsonArray converts a stream of JSON lines into one JSON array, chunk by chunk. If the stream is interrupted, the
+// array gets no closing bracket, so it cannot pass for a complete list.
 type jsonArray struct {
 	// complete is set before the last chunk is converted, so that it gets the closing bracket.
 	complete bool
@@ -23,7 +23,7 @@ func (a *jsonArray) convertLines(lines []byte) []byte {
 		value, ends := bytes.CutSuffix(line, []byte("\n"))
 		switch {
 		case a.inLine:
-		case len(value) == 0: // keeps an idle connection open
+		case len(value) == 0: // pass on an empty line, which the stream sends as a keep-alive
 			b = append(b, '\n')
 		case a.begun:
 			b = append(b, ",\n"...)

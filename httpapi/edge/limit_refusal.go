@@ -19,14 +19,14 @@ type Limit string
 
 // The limits of this package, by their labels in metrics. Other packages define more.
 const (
-	limitBodies    Limit = "bodies"           // memory of all request bodies
-	limitBodyShare Limit = "bodies_share"     // memory of the bodies of one account or source
-	limitSlowBody  Limit = "slow_body"        // time of a body
-	limitWaits     Limit = "waits"            // requests of one account or source that wait for the state
-	limitRefused   Limit = "refused_writes"   // writes without permission of one account
-	limitWork      Limit = "work_share"       // work that the writes of one account cause in apply
-	limitLongReads Limit = "long_reads"       // reads that scan or send much
-	limitLongShare Limit = "long_reads_share" // the long reads of one account
+	limitBodies    Limit = "bodies"           // total memory of all request bodies
+	limitBodyShare Limit = "bodies_share"     // memory of the request bodies of one account or source address
+	limitSlowBody  Limit = "slow_body"        // time that a request body may take to arrive
+	limitWaits     Limit = "waits"            // requests per account or address that wait for this node to catch up
+	limitRefused   Limit = "refused_writes"   // rate of one account's writes that are denied for lack of permission
+	limitWork      Limit = "work_share"       // rate of state machine work that one account's writes cause
+	limitLongReads Limit = "long_reads"       // concurrent reads that scan or send much data
+	limitLongShare Limit = "long_reads_share" // concurrent long reads of one account
 	limitSlowRead  Limit = "slow_read"        // minimum speed at which a client reads a long response
 )
 

@@ -20,8 +20,8 @@ const (
 	minResponseRate = 16 << 10
 	// maxRetryAfter caps Retry-After, because a slot may become free sooner than the average read takes.
 	maxRetryAfter = 30 * time.Second
-	// pausedTurn is the delay before each slice of a long read while its account is paused for slow writes (see
-	// share.Pace). It leaves CPU time to the state machine.
+	// pausedTurn is how long a long read sleeps before each CPU time slice while its account is paused, which
+	// share.Pace does to accounts whose writes are slow to apply. The sleep leaves CPU time to the state machine.
 	pausedTurn = 2 * time.Millisecond
 )
 
@@ -90,7 +90,8 @@ func (l *longReads) refuseRead(ctx context.Context, by Limit, full string) error
 		"(--max-long-reads is %d, and one account may have half of them)", l.limits.LongReads)
 }
 
-// longRead is a read of much data that holds one of the Limits.LongReads slots. Only one goroutine may use it.
+// longRead is a running read that scans or sends much data. It occupies one of the Limits.LongReads slots. Only
+// one goroutine may use it.
 type longRead struct {
 	all     *longReads
 	account string
@@ -102,7 +103,7 @@ type longRead struct {
 	sending time.Duration // time spent sending these bytes
 }
 
-// awaitTurn ends the current turn, so that other reads can run, and waits for the next turn.
+// awaitTurn yields the CPU to other long reads, and waits until this read may run again.
 func (r *longRead) awaitTurn(ctx context.Context) error {
 	r.endTurn()
 	free, err := r.all.accountTurns.Take(ctx, r.account)
@@ -110,7 +111,7 @@ func (r *longRead) awaitTurn(ctx context.Context) error {
 		return err
 	}
 	if time.Until(r.all.pace.PausedUntil(r.account)) > 0 {
-		time.Sleep(pausedTurn) // leaves the processors to apply
+		time.Sleep(pausedTurn) // leave CPU time to the state machine
 	}
 	if err := r.all.turns.Acquire(ctx, 1); err != nil {
 		free()

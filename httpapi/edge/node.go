@@ -41,10 +41,10 @@ type Node struct {
 	log       *slog.Logger
 	registry  *prometheus.Registry
 	catalogue *prometheus.Registry
-	level     atomic.Uint64 // the highest feature level that was read
+	level     atomic.Uint64 // cached feature level of the cluster: the highest seen so far
 
 	bodies          bodyBudget
-	bodyShares      *Shares // of accounts and sources
+	bodyShares      *Shares // limits the memory of request bodies per account and per source address
 	pending         pendingWrites
 	delayedRefusals atomic.Int64 // number of requests in delayRefusal
 	// waits counts, per account, the requests that wait for this node to catch up, or for the account's earlier
@@ -52,9 +52,9 @@ type Node struct {
 	waits, anonymousWaits *Shares
 	deniedWrites          *deniedWrites
 
-	nextWrites         sync.Map     // time.Time by account; see nextWriteAt
-	writeTurns         *slots.Slots // see heavyTurns
-	pace               *share.Pace  // nil if the reader does not measure the work of accounts
+	nextWrites         sync.Map     // maps a throttled account to the time.Time at which it may write again
+	writeTurns         *slots.Slots // per-account semaphore that limits concurrent large or throttled writes
+	pace               *share.Pace  // pauses accounts whose writes are slow to apply; nil if the reader does not measure that
 	longReads          *longReads
 	compressors        compressors
 	buffers            streamBuffers

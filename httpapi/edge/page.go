@@ -216,7 +216,9 @@ func (v *pagedView) ScanFrom(source kv.Source, low, high []byte, visit func(key,
 	}
 	err := source(v.View, low, high, func(key, value []byte) (bool, error) {
 		if goal != nil && !last && !bytes.Equal(key, goal) {
-			v.resumed = true // the cursor's key was deleted, or its nested scans are done
+			// The scan is past the cursor, because the cursor's key was deleted or the scans nested under it are
+			// done.
+			v.resumed = true
 		}
 		v.stack[depth] = append(v.stack[depth][:0], key...)
 		return visit(key, value)
@@ -246,9 +248,10 @@ func (v *pagedView) resumeKey(depth int, low, high []byte) (goal []byte, last bo
 	return goal, depth == len(keys)-1
 }
 
-// inTableOf translates a cursor's key into the table of the key read. A search switches from the DID
-// table to the collection index once that index is complete, which may happen between two pages, and at
-// different times on different nodes. The keys of both tables differ only in their first byte.
+// inTableOf returns the cursor's key with the table prefix of read, a key of the table that is being scanned. A
+// search switches from the DID table to the collection index once that index is complete. That may happen between
+// two pages, and at different times on different nodes. The keys of both tables differ only in their first byte.
+// Keys of other tables are returned unchanged.
 func inTableOf(read, key []byte) []byte {
 	isDID := func(k []byte) bool { return len(k) > 0 && (k[0] == kv.TableDID || k[0] == kv.TableCollection) }
 	if !isDID(read) || !isDID(key) || read[0] == key[0] {

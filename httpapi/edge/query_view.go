@@ -33,8 +33,8 @@ type QueryView struct {
 
 	longReads *longReads // nil on routes that are never long
 	account   string
-	long      *longRead // nil until the query proves to be long
-	resting   bool      // the turn ended while the query waited for the client
+	long      *longRead // the query's long-read slot; nil until it has read or sent much data
+	resting   bool      // set if the query yielded the CPU to other long reads while it waited for the client
 }
 
 func newQueryView(ctx context.Context, v state.View, limit time.Duration) *QueryView {
@@ -83,8 +83,8 @@ func (v *QueryView) isDue() bool {
 	return v.reads%queryCheck == 0 || v.resting
 }
 
-// takeTurn lets other long queries run, and waits for this query's next turn. The first call also
-// acquires a slot, and returns a LimitError if none is free.
+// takeTurn yields the CPU to other long queries, and waits until this query may run again. The first call also
+// acquires one of the Limits.LongReads slots, and returns a LimitError if none is free.
 func (v *QueryView) takeTurn() (err error) {
 	if v == nil || v.longReads == nil {
 		return nil

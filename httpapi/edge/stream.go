@@ -103,7 +103,8 @@ func (st *Stream) NeedsIDs() bool { return st.gather != nil }
 // EndPage ends a page before it is full, even if it is empty. The next page continues after the records
 // that the query read last. The query must return EndPage's error.
 func (st *Stream) EndPage() error {
-	if !st.gather.view.resumed { // the next page would skip lines that no page has shown
+	// The scan has not reached the request's cursor yet. A new cursor here would skip lines that were never sent.
+	if !st.gather.view.resumed {
 		return errPositionGone
 	}
 	_, st.gather.at = st.gather.view.locateLine(nil)
@@ -150,7 +151,8 @@ func (st *Stream) Put(b []byte) error {
 	if len(b) < streamBuffer {
 		return st.broken
 	}
-	if !st.sent { // until the header is sent, a refusal can still be an error response
+	// Acquire a long-read slot before the header is sent, while a refusal can still become an error response.
+	if !st.sent {
 		if err := st.query.takeTurn(); err != nil {
 			return err
 		}

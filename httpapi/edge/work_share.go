@@ -10,24 +10,25 @@ import (
 )
 
 const (
-	// workPause is the minimum delay before the node retries a write that the state machine refused because the account
-	// has exceeded its rate limit, the "share of work".
+	// workPause is the minimum delay before the node retries a write that the state machine refused because the
+	// account exceeded its write rate limit.
 	workPause = 20 * time.Millisecond
-	// workCalm is the time for which a throttled account's writes still run one at a time after its wait has ended. If
-	// none of them is refused in that time, the account is no longer throttled.
+	// workCalm is the cool-down period after a throttled account may write again, during which its writes still
+	// run one at a time. If none of them is refused in that period, the throttling ends.
 	workCalm = time.Second
 
 	// heavyBody is the body size, in bytes, from which a write counts against its account's limit on concurrent large writes.
 	heavyBody = 16 << 10
-	// heavyTurns is the capacity of each account's semaphore for writes at a node, in units called turns. A large write
-	// needs one turn per turnBytes of its body, and at most all turns. A write of a throttled account needs all turns.
+	// heavyTurns is the capacity of the semaphore that limits each account's concurrent writes on a node. A large
+	// write acquires one unit per turnBytes of its body, up to the whole capacity. A write of a throttled account
+	// acquires the whole capacity, so it runs alone.
 	heavyTurns, turnBytes = 64, 64 << 10
 )
 
-// proposeInShare proposes a command of the request's account, and retries it while the state machine refuses it for
-// exceeding the account's rate limit (its share of work). That write and the account's later ones then wait here and
-// run one at a time, so a client that sends too fast is slowed down and does not fill the log. They wait for as long
-// as their clients do, or until shareDeadline if another account's writes wait too.
+// proposeInShare proposes a command for the request's account, and retries it while the state machine refuses it
+// for exceeding the account's write rate limit. After a refusal, the account's writes wait on this node and run
+// one at a time, so a client that sends too fast is slowed down and does not fill the log. A write waits until its
+// client disconnects, or only until shareDeadline if writes of other accounts are waiting too.
 func (req *Request) proposeInShare(t command.Type, payload []byte) (command.Result, error) {
 	defer req.endTurn()
 	n, account := req.Node, req.Issuer()
@@ -74,7 +75,8 @@ func (req *Request) awaitShare() error {
 	if err := req.takeTurns(heavyTurns); err != nil {
 		return err
 	}
-	for time.Until(n.nextWriteAt(account)) > 0 { // a command from another node may begin a pause meanwhile
+	// Loop, because a write through another node may extend the account's pause during the sleep.
+	for time.Until(n.nextWriteAt(account)) > 0 {
 		if n.nextWriteAt(account).After(req.shareDeadline()) && n.writeTurns.HasOthers(account) {
 			return req.shareExceededError()
 		}

@@ -28,7 +28,7 @@ const (
 // Sorter sorts the PFNs of files for one client. PFNs at the same distance keep their order, which
 // is by domain and priority.
 type Sorter struct {
-	// keepLocal leaves the PFNs of the client's own network in front.
+	// keepLocal keeps the PFNs in the client's local network (LAN) at the front of the list.
 	keepLocal bool
 	random    bool
 	// distanceOf returns the distance of a PFN from the client. It is nil if no distances are known.

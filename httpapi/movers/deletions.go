@@ -26,7 +26,7 @@ type deletionResponse struct {
 	// deleting it.
 	Lost bool `json:"lost"`
 	// Others are the file's replicas that are not being deleted. Unproven is set if the replica to delete was
-	// UNAVAILABLE, so that the file at its path may belong to another replica.
+	// UNAVAILABLE. The stored file at its path may then belong to another replica.
 	Others   []rsePFNs `json:"others"`
 	Unproven bool      `json:"unproven"`
 	// Trash says whether the RSE has a trash: "on", "off", or "unsupported" below feature level 10.
@@ -75,7 +75,8 @@ func leaseDeletions(req *edge.Request) {
 	if paused, ok := deletionsPaused(req); !ok {
 		return
 	} else if paused {
-		c.Mover = &command.Mover{} // a mover that reaches no storage gets no job
+		// Deletions are paused: pretend that the mover can reach no storage, so that the command leases no job.
+		c.Mover = &command.Mover{}
 	}
 	proposeLease(req, command.TypeLeaseDeletions, c, func(v state.View, jobs []*command.Job) (any, error) {
 		level, err := kv.FeatureLevel(v)

@@ -70,7 +70,8 @@ func readLease(req *edge.Request) leaseBody {
 	}
 }
 
-// readMover parses the mover's abilities from the body. It returns nil if the body has none.
+// readMover parses the body's field "mover", which lists the URL schemes, hosts and folders that the mover can
+// reach. It returns nil if the field is missing.
 func readMover(body *rucio.Fields) *command.Mover {
 	object, err := body.OptionalObject("mover")
 	body.Check(err)

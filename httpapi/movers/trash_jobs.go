@@ -76,8 +76,9 @@ func proposeTrash(req *edge.Request, body *rucio.Fields, t command.Type, c proto
 	req.WriteJSON(http.StatusOK, answer)
 }
 
-// addedAnswer is the response to POST /trash/add: the path in the trash to which the mover must move the file. If
-// the RSE has no trash, it instead has the facts by which the mover decides whether a repair may replace the file.
+// addedAnswer is the response to POST /trash/add. It has the path in the trash to which the mover must move the
+// file. If the RSE has no trash, it has DeclaredBad and UnchangedSince instead, from which the mover decides
+// whether a repair may overwrite the file.
 type addedAnswer struct {
 	Trash          string `json:"trash"`
 	ID             uint64 `json:"id,omitempty"`
@@ -86,7 +87,8 @@ type addedAnswer struct {
 	TrashPath      string `json:"trash_path,omitempty"`
 	DeclaredBad    bool   `json:"declared_bad,omitempty"`
 	UnchangedSince int64  `json:"unchanged_since,omitempty"`
-	// MayStay is set if the mover may leave a file that cannot be moved in place, and report that to the catalogue.
+	// MayStay is set if the mover, when it cannot move the file to the trash, may leave the file where it is and
+	// report that to the catalogue.
 	MayStay bool `json:"may_stay,omitempty"`
 }
 

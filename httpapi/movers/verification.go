@@ -21,7 +21,7 @@ func verificationRoutes() []edge.Route {
 	}
 }
 
-// readItem is a file that a mover has read.
+// readItem is a mover's report of the size and checksums that it found when it read a replica to verify it.
 type readItem struct {
 	Scope    *string `json:"scope"`
 	Name     *string `json:"name"`

@@ -26,7 +26,8 @@ type Config struct {
 	Backups BackupSource
 }
 
-// Cluster is this node's part of the cluster. *cluster.Node implements it.
+// Cluster gives the operator's endpoints access to the cluster's status and membership through this node.
+// *cluster.Node implements it.
 type Cluster interface {
 	// Status describes the cluster as this node sees it. It returns within the context's deadline.
 	Status(ctx context.Context) cluster.Status

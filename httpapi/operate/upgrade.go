@@ -14,7 +14,8 @@ func upgradeRoutes() []edge.Route {
 	return []edge.Route{edge.Get("/cluster/upgrade", showUpgrade).Long()}
 }
 
-// showUpgrade lists the settings that start to act when the cluster reaches this node's feature level.
+// showUpgrade responds with the existing settings that will take effect once the cluster reaches the newest
+// feature level that this node supports.
 func showUpgrade(req *edge.Request) {
 	if err := req.May(account.ActionOperate, "see the effects of an upgrade"); err != nil {
 		req.Fail(err)

@@ -10,8 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
-// Sizes is a Prometheus collector for the replicas, missing space and trash of each RSE. It reads the
-// catalogue's counters at each scrape.
+// Sizes is a Prometheus collector that reports each RSE's replica counts and bytes, shortfall of free space, and
+// trash size. It reads the catalogue's counters at each scrape.
 type Sizes struct{ Reader state.Reader }
 
 var (

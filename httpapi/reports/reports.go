@@ -198,7 +198,8 @@ func reportMoved(req *edge.Request) {
 		req.Fail(err)
 		return
 	}
-	req.PageByItem() // a record has several lines
+	// Page by item, not by store key, because one stored record yields several lines.
+	req.PageByItem()
 	req.ReadLines(func(v state.View, line func(any) error) error {
 		_, now, err := kv.Clock(v)
 		if err != nil {

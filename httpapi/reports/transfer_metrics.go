@@ -18,8 +18,8 @@ import (
 const (
 	// shownLinks is the number of links (pairs of source and destination RSE) that get metrics. The busiest are chosen.
 	shownLinks = 20
-	// linkPause is the minimum time for which link metrics are cached. They are cached for at least linkShare times as
-	// long as computing them took.
+	// linkPause is the minimum time for which the metrics of transfer links are cached. If computing them is slow,
+	// they are cached for longer: linkShare times the computation's duration.
 	linkPause = time.Minute
 	linkShare = 100
 )

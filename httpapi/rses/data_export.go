@@ -106,7 +106,8 @@ func (e *exporter) writeRSEs() error {
 	return nil
 }
 
-// limitMinFreeSpace is the limit that Rucio exports, beside the properties of an RSE.
+// limitMinFreeSpace names the RSE limit on free space. Rucio's export format has it as a top-level field of the
+// RSE, not under "limits".
 const limitMinFreeSpace = "MinFreeSpace"
 
 func newExportedRSE(r *rse.RSE, limits []rse.Limit) map[string]any {

@@ -28,7 +28,9 @@ func importData(req *edge.Request, who *auth.Service) {
 		err = req.Permitted(account.ActionOperate, "import data")
 	}
 	if err == nil {
-		err = req.Supported(command.TypeImport) // checked first, so that a dry run does not promise too much
+		// Check the feature level up front, so that a dry run cannot succeed where the real import would be
+		// refused.
+		err = req.Supported(command.TypeImport)
 	}
 	if err != nil {
 		req.Fail(err)

@@ -19,8 +19,8 @@ import (
 const (
 	// distancesPerItem times Limits.Items is the maximum number of distances in an import document.
 	distancesPerItem = 32
-	// maxImportedKeys is the maximum number of JSON keys in an import document. An export has 7 keys per distance, so
-	// one of the default maximum body size, 64 MB, stays below it.
+	// maxImportedKeys is the maximum number of JSON keys in an import document. An export has 7 keys per distance,
+	// so it stays below this limit even at the default maximum body size of 64 MB.
 	maxImportedKeys = 4 * rucio.MaxKeys
 )
 
@@ -115,8 +115,8 @@ func (r *importReader) readRSE(name string, item rucio.Object) (err error) {
 	return nil
 }
 
-// subObject returns the object under key in an imported RSE, without its null fields. It copies in the RSE's
-// top-level fields that beside names, because Rucio exports them outside that object.
+// subObject returns the object under key in an imported RSE, without its null fields. beside lists top-level
+// fields of the RSE to copy into the result, because Rucio exports them outside that object.
 func subObject(item rucio.Object, key string, beside ...string) (rucio.Object, error) {
 	given, err := item.OptionalObject(key)
 	part := rucio.Object{}
@@ -130,7 +130,8 @@ func subObject(item rucio.Object, key string, beside ...string) (rucio.Object, e
 	return part, err
 }
 
-// importedAttributes reads an RSE's attributes, except location attributes that the RSE also has as properties.
+// importedAttributes reads the attributes of an imported RSE. It skips a location attribute if the RSE has a
+// top-level field of the same name.
 func importedAttributes(item rucio.Object) (map[string]string, error) {
 	given, err := subObject(item, "attributes", rse.AttributePathAlgorithm, rse.AttributeVerifyChecksum)
 	attributes := map[string]string{}

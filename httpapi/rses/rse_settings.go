@@ -124,7 +124,8 @@ func settingBool(body rucio.Object, key string) (bool, error) {
 	}
 }
 
-// setCoordinate reads a number that may be written as a text, as the rucio command does.
+// setCoordinate reads a latitude or longitude into field, or sets unset if the value is null. It also accepts a
+// number in a JSON string, which Rucio's command-line client sends.
 func setCoordinate(body rucio.Object, key string, field **float64, unset *bool) error {
 	raw, found := body[key]
 	if !found {

@@ -24,7 +24,7 @@ func usageRoutes() []edge.Route {
 	}
 }
 
-// usageResponse is the space usage of an RSE according to one source.
+// usageResponse is the space usage of an RSE as reported by one source, such as the catalogue's own counters.
 type usageResponse struct {
 	RSEID   string  `json:"rse_id"`
 	RSE     string  `json:"rse"`
@@ -103,7 +103,8 @@ func newUsageResponse(r *rse.RSE, u *rse.Usage) usageResponse {
 // listRSEUsageHistory lists the catalogue's count at the end of each day, and then the reports of each source.
 // Each list has the latest entry first.
 func listRSEUsageHistory(req *edge.Request) {
-	req.PageByItem() // two tables are merged
+	// Page by item, not by store key, because the list combines two tables.
+	req.PageByItem()
 	req.ReadLines(func(v state.View, line func(any) error) error {
 		r, err := rse.Get(v, req.Param("rse"))
 		if err != nil {

@@ -120,7 +120,7 @@ func readCollection(body Object, scope, name string, left *int, strict bool) (*c
 	case "CONTAINER":
 		n.Type = uint32(command.TypeContainer)
 	case "FILE":
-		n.Type = uint32(command.TypeFile) // the command refuses it
+		n.Type = uint32(command.TypeFile) // passed on so that the state machine refuses it: a file is not a collection
 	default:
 		return nil, command.Errorf(command.CodeInvalidObject,
 			"Problem validating did: '%.40s' is not one of DATASET, CONTAINER, FILE", t)

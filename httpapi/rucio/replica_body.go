@@ -452,7 +452,7 @@ func (s *itemScanner) tombstoneField(i int, item *fileItem) error {
 	if json.Unmarshal(raw, &text) != nil {
 		return s.invalid(i, "'tombstone' is no time")
 	}
-	// 0 means no tombstone, so the epoch itself becomes 1.
+	// A stored 0 means no tombstone, so a time at or before the Unix epoch is stored as 1 microsecond.
 	micros, err := ParseTime("tombstone", text)
 	item.Tombstone = max(micros, 1)
 	return err

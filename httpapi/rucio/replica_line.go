@@ -186,7 +186,8 @@ func (e *ReplicaEncoder) appendRSEs(b []byte, f *query.ListedFile) []byte {
 				b = AppendComma(b, listed)
 				if at := e.pfns[j]; at.to > 0 {
 					b = append(b, b[at.from:at.to]...)
-				} else { // repeated, or beyond the limit
+				} else {
+					// The PFN is not in the line yet, because it is a duplicate or beyond the limit.
 					b = AppendJSONString(b, f.PFNs[j].PFN)
 				}
 				listed++

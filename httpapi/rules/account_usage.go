@@ -99,7 +99,8 @@ func usageHolder(req *edge.Request, v state.View) (uint32, error) {
 
 // listLocalUsage lists the RSEs where the account has locks or a limit.
 func listLocalUsage(req *edge.Request) {
-	req.PageByItem() // two tables are merged
+	// Page by item, not by store key, because the list combines two tables.
+	req.PageByItem()
 	req.ReadLines(func(v state.View, line func(any) error) error {
 		holder, err := usageHolder(req, v)
 		if err != nil {
@@ -236,7 +237,8 @@ type holderUsage struct {
 // listHolders lists the accounts that have locks or a quota at an RSE. Rucio sends these lines with the content type
 // of a single JSON value, so its own client cannot read more than one line.
 func listHolders(req *edge.Request) {
-	req.PageByItem() // several tables are merged
+	// Page by item, not by store key, because the list combines several tables.
+	req.PageByItem()
 	req.ReadLines(func(v state.View, line func(any) error) error {
 		r, err := rse.Get(v, req.Param("rse"))
 		if err != nil {

@@ -22,13 +22,14 @@ func ForDID(body rucio.Object, scope, name string, limit int) ([]*command.AddRul
 			return nil, err
 		}
 		if text := string(item["grouping"]); text != `"ALL"` && text != `"NONE"` {
-			delete(item, "grouping") // here Rucio treats any other value as DATASET
+			delete(item, "grouping") // for the rules of a new DID, Rucio treats any other value as DATASET
 		}
 		options, err := newOptions(item)
 		if err != nil {
 			return nil, err
 		}
-		options.Activity = cmp.Or(options.Activity, "default") // in Rucio, only POST /rules has another default
+		// Rucio's default activity is "default" here. Only POST /rules uses a different one.
+		options.Activity = cmp.Or(options.Activity, "default")
 		all[i] = &command.AddRules{Dids: []*command.DIDName{{Scope: scope, Name: name}}, Options: options, Ids: newIDs(1)}
 	}
 	return all, nil

@@ -85,7 +85,7 @@ func listNeighbours(req *edge.Request) {
 			if err != nil {
 				return nil, err
 			}
-			if !found { // it has just ended
+			if !found { // the other rule has just been removed
 				continue
 			}
 			element, err := rse.SharedByID(v, n.RSE)

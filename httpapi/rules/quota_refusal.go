@@ -32,7 +32,8 @@ func ExplainQuota(v state.View, issuer string, refused proto.Message, code comma
 	holder, expression := cmp.Or(wanted[0].Account, issuer), wanted[0].RseExpression
 	if slices.ContainsFunc(wanted, func(o *command.RuleOptions) bool {
 		return cmp.Or(o.Account, issuer) != holder || o.RseExpression != expression
-	}) { // the refusal does not say which rule it is about
+	}) {
+		// The rules differ in account or RSEs, and the refusal does not name one, so give only general advice.
 		if code == command.CodeRSEOverQuota {
 			return raiseSpace, nil
 		}

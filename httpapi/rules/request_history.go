@@ -28,7 +28,8 @@ func getPastRequest(req *edge.Request) {
 			return nil, err
 		}
 		none := noRequest(scope, name, element)
-		id, found, err := account.FindScopeID(v, scope) // the file may be gone
+		// Look up only the scope, not the file, because the history may outlive the file.
+		id, found, err := account.FindScopeID(v, scope)
 		if err != nil || !found {
 			return nil, cmp.Or(err, none)
 		}
@@ -67,12 +68,13 @@ func listPastRequests(req *edge.Request) {
 		return
 	}
 	if latest {
-		req.PageByItem() // the lists of several RSEs are merged
+		// Page by item, not by store key, because the list merges the attempts of several RSEs.
+		req.PageByItem()
 	}
 	req.ReadLines(func(v state.View, line func(value any) error) error {
 		from, to, err := q.resolveRSEs(v)
 		if latest && q.source == "*" && q.destination == "*" && command.CodeOf(err) == command.CodeInvalidRSEExpression {
-			return nil // there is no RSE yet
+			return nil // "*" matches nothing while the catalogue has no RSEs, so the list is empty
 		}
 		if err != nil {
 			return err

@@ -66,8 +66,9 @@ var overridable = map[string]string{
 	"comment": "comment",
 }
 
-// newOverride reads the options that a move overrides, and the names of their fields. Older clients send two of
-// them at the top level of the body.
+// newOverride reads the rule options that a request to move a rule overrides. It returns them with the names of
+// their fields in command.RuleOptions. Older clients send activity and source_replica_expression at the top level
+// of the body instead of in override.
 func newOverride(override, body rucio.Object) (*command.RuleOptions, []string, error) {
 	options := maps.Clone(override)
 	if options == nil {

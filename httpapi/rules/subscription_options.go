@@ -69,7 +69,9 @@ func readLifetime(options rucio.Object, o *command.SubscriptionOptions) error {
 		return command.Errorf(command.CodeInvalidObject, "'lifetime' is over %.0f days", maxSeconds/secondsPerDay)
 	}
 	if days != 0 { // 0 changes nothing, as in Rucio
-		o.Lifetime = new(cmp.Or(int64(math.Floor(days*secondsPerDay)), 1)) // 0 would deactivate it until its next change
+		// Store at least 1 second, because a lifetime of 0 would deactivate the subscription until its next
+		// change.
+		o.Lifetime = new(cmp.Or(int64(math.Floor(days*secondsPerDay)), 1))
 	}
 	return nil
 }
@@ -133,7 +135,8 @@ func isEmpty(raw json.RawMessage) bool {
 	return slices.Contains([]string{"", "null", "false", "0", `""`, "[]", "{}"}, string(raw))
 }
 
-// filterKinds maps the first byte of a JSON list, string or boolean to the filter keys that must have that type.
+// filterKinds lists the keys of a subscription filter, separated by spaces, by the JSON type that their values
+// must have. A type is identified by its possible first bytes: [ for a list, " for a string, t or f for a boolean.
 var filterKinds = map[string]string{
 	"[": "datatype prod_step stream_name project scope account", `"`: "pattern excluded_pattern group provenance grouping", "tf": "split_rule",
 }

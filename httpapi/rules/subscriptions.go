@@ -62,8 +62,8 @@ func updateSubscription(req *edge.Request) {
 	if !ok {
 		return
 	}
-	// Release 0.2.0 ended a subscription with the lifetime 0, and its Go client still sends that. Later ones send a negative
-	// lifetime, and for Rucio's clients 0 means no change.
+	// The Go client of release 0.2.0 deactivates a subscription by sending the lifetime 0, so detect it by its
+	// headers. Later Go clients send a negative lifetime, and for Rucio's clients 0 means no change.
 	if string(options["lifetime"]) == "0" && req.GetHeader("Idempotency-Key") != "" && strings.HasPrefix(req.GetHeader("User-Agent"), "Go-http-client/") {
 		options["state"] = []byte(`"I"`)
 	}

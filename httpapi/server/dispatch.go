@@ -22,9 +22,11 @@ func (s *Server) handleRequest(c *gin.Context, route *ginRoute) {
 	defer s.finishRequest(req, time.Now())
 	s.spans.startSpan(req)
 	s.Metrics.InFlight.Inc()
-	_ = setUnreadBodyDeadline(req) // a large response is sent before its handler returns
+	// Set the deadline before the handler runs: net/http reads an unread body before it sends the response header,
+	// and for a large response that happens while the handler is still running.
+	_ = setUnreadBodyDeadline(req)
 	if s.crossOrigin != nil && s.allowOrigin(req) {
-		return // a preflight
+		return // allowOrigin has responded to a CORS preflight request
 	}
 	if params, ok := route.decodeParams(c.Params); ok {
 		req.Route, req.Params = route.row, params
@@ -110,7 +112,7 @@ func (s *Server) prepareRequest(req *edge.Request) error {
 // Header values that many responses share. They must not be modified.
 var (
 	noSniffing      = []string{"nosniff"}
-	httpsOnly       = []string{"max-age=31536000"} // a year
+	httpsOnly       = []string{"max-age=31536000"} // Strict-Transport-Security for one year
 	connectionClose = []string{"close"}
 )
 
@@ -120,7 +122,8 @@ func (s *Server) setSecurityHeaders(header http.Header) {
 	if s.tlsFiles != nil {
 		header["Strict-Transport-Security"] = httpsOnly
 	}
-	if s.Leaving() { // clients find another node before this one closes its port
+	// The node is shutting down. Make clients reconnect to another node before this one closes its port.
+	if s.Leaving() {
 		header["Connection"] = connectionClose
 	}
 }
@@ -166,7 +169,8 @@ func (s *Server) admitRequest(req *edge.Request) (err error) {
 		}
 	}
 	if req.Route.Access == edge.AccessPublic {
-		if strings.HasPrefix(req.Route.Path, "/auth/") { // a login; probes never wait
+		// Among public routes, only logins wait for the client's earlier writes. Health probes must never wait.
+		if strings.HasPrefix(req.Route.Path, "/auth/") {
 			return s.awaitSession(req)
 		}
 		return nil

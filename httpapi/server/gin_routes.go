@@ -33,7 +33,9 @@ func (r *resolver) registerWithGin(engine *gin.Engine, handle func(*gin.Context,
 			path, keys := t.ginPath()
 			for method, row := range t.routes {
 				if found, _, _ := r.resolve(method, path); found != row {
-					continue // another route gets these requests, unless the name has a slash
+					// Another route takes precedence for this path, so do not register this one with gin. The
+					// resolver still finds it for a name that contains a slash.
+					continue
 				}
 				route, methods := &ginRoute{row, keys, literals}, []string{method}
 				if method == http.MethodGet {
@@ -69,7 +71,8 @@ func (g *ginRoute) decodeParams(raw gin.Params) (params gin.Params, ok bool) {
 		return nil, false
 	}
 	if len(raw) > 0 {
-		params = raw // decoded in place: the resolver reads only the URL
+		// Decoding in place is safe even if it fails midway, because the resolver reads the URL and not raw.
+		params = raw
 	}
 	for i, p := range raw {
 		value, err := url.PathUnescape(p.Value)

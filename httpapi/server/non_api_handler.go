@@ -12,7 +12,8 @@ import (
 // serveNonAPI serves a request with a handler that was registered with Handle, such as the console.
 func (s *Server) serveNonAPI(handler http.Handler, w http.ResponseWriter, r *http.Request) {
 	req := &edge.Request{Gin: &gin.Context{Request: r}, Node: s.Node}
-	r.Header = r.Header.Clone()                  // the next request may share the map
+	// Clone the header before changing it, because plainhttp may reuse the map for the connection's next request.
+	r.Header = r.Header.Clone()
 	r.Header.Set(edge.HeaderRequestID, req.ID()) // API requests that the handler makes get the same id
 	s.setSecurityHeaders(w.Header())
 	if r.ContentLength != 0 {

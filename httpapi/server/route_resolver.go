@@ -16,8 +16,9 @@ import (
 // such as a DID name, to be followed by more segments. The resolver also explains why a path has no route. It is
 // built once and only read afterwards.
 type resolver struct {
-	// templates holds the path templates by their first segment, in the order in which they are tried. First come
-	// those without a *name variable, earlier literals first. Then come those with one, the longest first.
+	// templates holds the path templates by their first segment, in the order in which they are tried. Templates
+	// without a *name variable come first, and among them a fixed segment precedes a variable at the same
+	// position. Templates with a *name variable follow, the longest first.
 	templates map[string][]*pathTemplate
 }
 
@@ -103,7 +104,8 @@ func compareTemplates(a, b *pathTemplate) int {
 			return 1
 		}
 	}
-	return len(a.segments) - len(b.segments) // they never compete, but the order must be total
+	// Templates of different lengths never match the same path here. Compare them only to make the order total.
+	return len(a.segments) - len(b.segments)
 }
 
 // resolve finds the route for a method and an escaped path, and decodes the path's variables. If there is no
@@ -165,7 +167,7 @@ func (t *pathTemplate) match(segments []string) (gin.Params, bool) {
 			got = strings.Join(segments[at-1:at+spare], "/")
 			at += spare
 		}
-		if want == "" || !isVariable(want) { // empty is the root
+		if want == "" || !isVariable(want) { // an empty segment occurs only in the template of the root path
 			continue
 		}
 		value, err := url.PathUnescape(got)

@@ -33,10 +33,10 @@ type Server struct {
 	tlsFiles    *tlsStore
 	crossOrigin *cors.Cors
 	afterLast   []func()
-	accessLog   io.Writer // nil for none
+	accessLog   io.Writer // receives a line per request; nil disables the access log
 	plain       struct {
 		sync.Mutex
-		listeners []*plainhttp.Listener // none if net/http serves everything
+		listeners []*plainhttp.Listener // the fast-path listeners; empty if net/http serves all requests
 		off       bool
 	}
 	spans requestSpans
@@ -128,7 +128,8 @@ func (s *Server) Handle(path string, handler http.Handler) {
 			http.Redirect(w, r, path, http.StatusSeeOther)
 			return
 		}
-		api.ServeHTTP(w, r) // a ServeMux would redirect names with two slashes
+		// Route by hand, because http.ServeMux would redirect paths whose DID name contains a double slash.
+		api.ServeHTTP(w, r)
 	})
 }
 
@@ -140,7 +141,8 @@ func (s *Server) AfterLast(f func()) { s.afterLast = append(s.afterLast, f) }
 
 // Handler returns the HTTP handler, for use without Serve.
 func (s *Server) Handler() http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.engine.ServeHTTP(w, r) }) // Mount replaces the engine
+	// Look up s.engine for each request, because Mount replaces it.
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.engine.ServeHTTP(w, r) })
 }
 
 // Serve serves requests on the listener until Shutdown, and then returns nil. It closes the listener.

@@ -20,7 +20,9 @@ const anonymousDrainLimit = 4 << 20
 // read deadline stays in force for net/http's own reads.
 func drainRefusedBody(req *edge.Request) {
 	r, refused, ended := req.Request, req.Writer.Status() >= http.StatusBadRequest, req.BodyEnded()
-	if !refused && ended || setUnreadBodyDeadline(req) != nil { // a body that broke off is refused too, and may stall again
+	// Set the deadline for a refused request even if its body has ended: the body may have stalled, and net/http
+	// would block on it again.
+	if !refused && ended || setUnreadBodyDeadline(req) != nil {
 		return
 	}
 	large := r.ContentLength < 0 || r.ContentLength >= netHTTPDrainLimit

@@ -20,8 +20,8 @@ type List struct {
 	req     *edge.Request
 	v       kv.View
 	seconds int
-	// stores caches the keys of the RSEs with the attribute sign_url that the list has met. An entry is nil if that
-	// RSE's PFNs stay unsigned.
+	// stores caches the signing key of each RSE with the attribute sign_url that has occurred in the list so far.
+	// An entry is nil if that RSE's PFNs stay unsigned.
 	stores map[uint32]*listedStore
 }
 
@@ -42,7 +42,8 @@ func (l *List) Enabled() bool { return l.seconds > 0 && l.signer.Keys != "" }
 // Sign returns the signed form of an https PFN at an RSE with the attribute sign_url, if the account
 // may sign there. It returns any other PFN unchanged: a list does not fail because of one RSE.
 func (l *List) Sign(element *rse.RSE, pfn string) string {
-	if strings.Contains(pfn, "?") { // a query names a file in an archive, which no store serves
+	// A PFN with a query refers to a file inside an archive, which object stores cannot serve.
+	if strings.Contains(pfn, "?") {
 		return pfn
 	}
 	return l.SignWhole(element, pfn)
@@ -102,7 +103,8 @@ func (l *List) prepareStore(element *rse.RSE, service string) (*listedStore, err
 	if !slices.Contains(services[:], service) {
 		return nil, command.Errorf(command.CodeInvalidValue, "the attribute sign_url must be gcs, s3 or swift, not '%.64s'", service)
 	}
-	if _, _, err := l.req.Node.CheckTime(); err != nil { // a signature expires by this node's clock
+	// Refuse to sign if this node's clock is wrong, because the signature's expiry is computed from it.
+	if _, _, err := l.req.Node.CheckTime(); err != nil {
 		return nil, err
 	}
 	key, err := l.signer.keyOf(element)

@@ -69,7 +69,8 @@ func readSignRequest(req *edge.Request) (w signRequest, err error) {
 func (s Signer) signURL(req *edge.Request) {
 	w, err := readSignRequest(req)
 	if err == nil {
-		_, _, err = req.Node.CheckTime() // a signature expires by this node's clock
+		// Refuse to sign if this node's clock is wrong, because the signature's expiry is computed from it.
+		_, _, err = req.Node.CheckTime()
 	}
 	if err != nil {
 		req.Fail(err)
@@ -137,9 +138,10 @@ func parseObjectURL(element *rse.RSE, target string) (*url.URL, error) {
 	return u, nil
 }
 
-// namesAFile reports whether every store and proxy resolves a path to a file below its prefix. It refuses a
-// trailing slash, "." and "..". A doubled slash, which a name with a leading slash causes, is allowed only
-// after the exact prefix of a protocol.
+// namesAFile reports whether a URL path is safe to sign: no object store or proxy can resolve it to a folder, or
+// to a file outside the protocol's prefix. It refuses a trailing slash and the segments "." and "..". It allows a
+// double slash, which results from a name with a leading slash, only if the path starts with the exact prefix of
+// one of the RSE's protocols.
 func namesAFile(element *rse.RSE, path string) bool {
 	if strings.HasSuffix(path, "/") || slices.ContainsFunc(strings.Split(path, "/"), func(part string) bool { return part == "." || part == ".." }) {
 		return false

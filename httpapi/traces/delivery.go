@@ -73,6 +73,6 @@ func (in *Inbox) proposeCommand(ctx context.Context, c *command.NoteAccess) erro
 func (in *Inbox) Close() {
 	in.flushBatch(finalFlushTimeout)
 	if in.file != nil {
-		_ = in.file.Close() // it logs lines that are lost
+		_ = in.file.Close() // Close itself logs any lines that it could not write
 	}
 }

@@ -41,7 +41,7 @@ type Inbox struct {
 	proposer state.Proposer
 	log      *slog.Logger
 	interval time.Duration
-	file     io.WriteCloser // nil for none
+	file     io.WriteCloser // the trace file, or nil if none is configured
 	metrics  metrics
 
 	mu    sync.Mutex
@@ -51,9 +51,9 @@ type Inbox struct {
 // batch holds the traces that have arrived since the last delivery.
 type batch struct {
 	count    int
-	sources  map[string]int // traces by source
+	sources  map[string]int // number of traces per client address
 	accesses map[access]struct{}
-	lines    []byte // for the file
+	lines    []byte // the traces as JSON lines, to append to the trace file
 }
 
 // access is a replica that was read, or a dataset if rse is "".

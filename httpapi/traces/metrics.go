@@ -8,9 +8,9 @@ import (
 
 // The kinds of dropped trace data, as metric labels.
 const (
-	dropTraces   = "traces"   // more than the node or one source may send
-	dropLines    = "lines"    // of the file with traces
-	dropAccesses = "accesses" // times of last access that are not stored
+	dropTraces   = "traces"   // traces beyond the limit of the node or of one client address
+	dropLines    = "lines"    // lines that were not written to the trace file
+	dropAccesses = "accesses" // last-access times that were not stored in the catalogue
 )
 
 type metrics struct {

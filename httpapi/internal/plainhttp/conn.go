@@ -30,7 +30,7 @@ const (
 // conn is a connection that this package serves itself, because none of its requests has needed net/http so far.
 type conn struct {
 	net.Conn
-	unwrapped   net.Conn // Conn without its limit wrappers, which supports vectored writes
+	unwrapped   net.Conn // Conn without the connection-limit wrappers, so that vectored writes work
 	listener    *Listener
 	server      *http.Server
 	remote      string
@@ -41,13 +41,13 @@ type conn struct {
 	handed      bool // the connection was handed over to net/http
 
 	small    [smallBuffer]byte
-	buffer   []byte // small, or one of largeBuffers while a request needs it
+	buffer   []byte // read buffer: the array small, or one from largeBuffers for a larger request
 	from, to int    // bounds of the unparsed bytes in buffer
 	heads    heads
 	body     body
 	posted   bool // the last request was a POST
 
-	cancel   context.CancelFunc // of the request in progress
+	cancel   context.CancelFunc // cancels the context of the request in progress
 	response response
 	watch    disconnectWatch
 	readBy   deadline

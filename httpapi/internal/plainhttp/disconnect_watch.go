@@ -64,7 +64,8 @@ func (w *disconnectWatch) awaitDisconnect(c *conn) {
 		n   int
 		err error
 	)
-	if room := c.buffer[c.to:]; len(room) > 0 { // the request's body may occupy the bytes before c.to
+	// Read only into the free end of the buffer, because the handler may still be reading the body before c.to.
+	if room := c.buffer[c.to:]; len(room) > 0 {
 		n, err = c.Read(room)
 		c.to += n
 	} else {

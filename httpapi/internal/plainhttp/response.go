@@ -250,6 +250,6 @@ func (w *response) finishResponse() bool {
 		w.last = true
 	}
 	w.sendBuffered(nil, nil)
-	clear(w.header) // its values may be parts of large objects
+	clear(w.header) // header values may point into large objects, and would keep them in memory
 	return w.err == nil && !w.last
 }

@@ -50,13 +50,14 @@ type File struct {
 	name   string
 	file   *os.File
 	buffer *bufio.Writer
-	pack   io.WriteCloser // nil for plain text
-	err    error          // the error of a failed write
+	// pack compresses the data or converts it to Parquet. It is nil if the file is plain text.
+	pack io.WriteCloser
+	err  error // the error of a failed write
 }
 
-// Create begins a file, compressed if its name ends in .gz or .zst. If it ends in .parquet, the lines of
-// a replica dump become rows of a Parquet file. The caller must call Close or Discard. It replaces only
-// regular files, never a device.
+// Create starts writing a file, which is compressed if its name ends in .gz or .zst. If the name ends in
+// .parquet, the lines of a replica dump become rows of a Parquet file. The caller must call Close or Discard.
+// Create replaces only regular files, never a device.
 func Create(name string) (*File, error) {
 	if info, err := os.Stat(name); err == nil && !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("cannot write %s: it is not a regular file", name)

@@ -42,8 +42,9 @@ func (r *Replica) Append(b []byte) []byte {
 func FormatTime(t time.Time) string { return t.UTC().Format(TimeLayout) }
 
 const (
-	columns    = 9
-	oldColumns = 8 // without a state
+	columns = 9
+	// oldColumns is the number of columns in older dumps, which have no state column.
+	oldColumns = 8
 )
 
 // ParseReplica reads the line of a replica, without its line break. It ignores columns behind the state, as

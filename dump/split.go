@@ -52,7 +52,8 @@ func Split(from io.Reader, name string, rses []string) (err error) {
 			return fmt.Errorf("replica dump: %w", err)
 		}
 		rse, _, _ := bytes.Cut(line, []byte{'\t'})
-		if files[string(rse)] == nil { // added since the list of RSEs was made
+		// An RSE has no file yet if it was added after the caller listed the RSEs.
+		if files[string(rse)] == nil {
 			if err := create(string(rse)); err != nil {
 				return err
 			}

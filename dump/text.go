@@ -111,7 +111,8 @@ func isBzip2(magic []byte) bool {
 func (t *textReader) detectFormat() (err error) {
 	if t.unpacked == nil {
 		t.unpacked = t.source
-		magic, _ := t.source.Peek(len(magicBzip2[0])) // the next read returns the error
+		// Ignore an error from Peek: the next read returns it again.
+		magic, _ := t.source.Peek(len(magicBzip2[0]))
 		switch {
 		case bytes.HasPrefix(magic, magicGzip):
 			err = t.unpackGzip()
@@ -133,7 +134,8 @@ func (t *textReader) detectFormat() (err error) {
 
 // decodeToUTF8 returns a text as UTF-8 without a byte order mark.
 func decodeToUTF8(from *bufio.Reader) (*bufio.Reader, error) {
-	mark, _ := from.Peek(4) // the next read returns the error
+	// Ignore an error from Peek: the next read returns it again.
+	mark, _ := from.Peek(4)
 	switch {
 	case bytes.HasPrefix(mark, magicZip):
 		return from, errors.New("this is an Excel workbook or a ZIP archive: save the table as CSV, or give dapple import the name of the .xlsx file")
@@ -145,7 +147,8 @@ func decodeToUTF8(from *bufio.Reader) (*bufio.Reader, error) {
 	case len(mark) < 4:
 		return from, nil
 	}
-	// PowerShell writes UTF-16 with a byte order mark. Without one, the zero bytes of the first characters tell the order.
+	// PowerShell writes UTF-16 with a byte order mark. If the mark is missing, the positions of the zero bytes
+	// in the first two characters show the byte order.
 	little := mark[0] == 0xff && mark[1] == 0xfe || mark[1] == 0 && mark[3] == 0
 	big := mark[0] == 0xfe && mark[1] == 0xff || mark[0] == 0 && mark[2] == 0
 	if !little && !big {
@@ -166,7 +169,8 @@ func usesBareCR(text *bufio.Reader) bool {
 		if bytes.IndexByte(start, '\n') >= 0 {
 			return false
 		}
-		if all, err := text.Peek(len(start) + 1); err != nil { // it moves the bytes, so start is stale
+		// Peek may move the buffered bytes, so start must not be used after this call.
+		if all, err := text.Peek(len(start) + 1); err != nil {
 			return bytes.IndexByte(all, '\r') >= 0
 		}
 	}

@@ -27,13 +27,16 @@ func (p position) covers(source, line int) bool {
 // checkpoint keeps the position of an import in a file, so that a later run can resume. Windows of input
 // lines finish in any order, so the saved position precedes the first unfinished one.
 type checkpoint struct {
-	file    string // "" for none
-	saved   savedPosition
-	resumed bool         // the file was there
+	// file is the path of the checkpoint file, or "" if the import keeps no checkpoint.
+	file  string
+	saved savedPosition
+	// resumed is set if the checkpoint file existed when the import started.
+	resumed bool
 	refused func() int64 // how many items were refused so far
 
-	mu      sync.Mutex
-	windows []*windowEnd // from the first one that has not ended
+	mu sync.Mutex
+	// windows holds the groups of input lines in input order, starting with the oldest unfinished group.
+	windows []*windowEnd
 }
 
 // savedPosition is the content of the checkpoint file.
@@ -79,7 +82,8 @@ func openCheckpoint(cfg Config, sources []Source, refused func() int64) (*checkp
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		c.saved.Sources, c.saved.Dataset, c.saved.Options = now, cfg.Dataset, cfg.formatOptions()
-		probe, err := dump.Create(file) // before anything is imported
+		// Check that the checkpoint file can be written before anything is imported.
+		probe, err := dump.Create(file)
 		if err != nil {
 			return nil, fmt.Errorf("%w: checkpoint: %w", ErrConfig, err)
 		}

@@ -24,7 +24,8 @@ const (
 	columnSize     = "size"
 	columnRSE      = "RSE"
 	columnChecksum = "checksum"
-	columnPath     = "path" // which is the name too, if the table has none
+	// columnPath holds a file's path. If the table has no name column, the path is also the file's name.
+	columnPath = "path"
 )
 
 // columns maps the known column titles, reduced to lower-case letters and digits, to their parsers.
@@ -41,12 +42,12 @@ var columns = map[string]column{
 	"sizebytes":       {columnSize, setSize},
 	"sizeinbytes":     {columnSize, setSize},
 	"checksum":        {columnChecksum, setChecksum("")},
-	"adler32":         {columnChecksum, setChecksum("")}, // 32 digits can only be an MD5
+	"adler32":         {columnChecksum, setChecksum("")}, // also accepts an MD5, which its 32 digits identify
 	"md5":             {columnChecksum, setChecksum(kindMD5)},
 	"md5sum":          {columnChecksum, setChecksum(kindMD5)},
 	"rse":             {columnRSE, setRSE},
-	"rsereplica":      {columnRSE, setListedRSE}, // RSE: REPLICA
-	"statersereplica": {columnRSE, setListedRSE}, // (STATE) RSE: REPLICA
+	"rsereplica":      {columnRSE, setListedRSE}, // the title "RSE: REPLICA" in the output of Rucio's commands
+	"statersereplica": {columnRSE, setListedRSE}, // the title "(STATE) RSE: REPLICA" in the same output
 	"state":           {"", func(l *line, cell string) error { return setIfConsistent(&l.State, strings.ToUpper(cell)) }},
 	"pfn":             {"", func(l *line, cell string) error { return setIfConsistent(&l.PFN, cell) }},
 	"path":            {columnPath, func(l *line, cell string) error { return setIfConsistent(&l.Path, cell) }},

@@ -43,12 +43,13 @@ type Config struct {
 	// catalogue, such as lifetime. With Meta, an entry without an RSE sets the metadata of an
 	// existing file.
 	Meta []string
-	// Expiring, if set, is called before files get lifetimes, for thousands of entries at once. An error ends the import
-	// without these entries. Calls may be concurrent.
+	// Expiring, if set, is called with each batch of lifetimes before the import sets them. A batch may have
+	// thousands of entries. If Expiring returns an error, the import stops and does not import that batch. Calls
+	// may be concurrent.
 	Expiring func(context.Context, []Expiry) error
-	// Folder is the folder on this host to which the paths of a storage listing are relative. By default
-	// that is the RSE's folder, the working folder, or that of the source's name. Sizes that the listing
-	// lacks are read from the files there.
+	// Folder is the folder on this host to which the paths of a storage listing are relative. The default is the
+	// RSE's folder if that is on this host. Otherwise the importer tries the working directory, and then the
+	// folder that contains the listing. If the listing has no sizes, they are read from the files in the folder.
 	Folder string
 	// Warning, if set, is called at the end, once for each kind of input that had no effect or may
 	// be a mistake.

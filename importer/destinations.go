@@ -21,7 +21,8 @@ type destinations struct {
 	account string
 	create  bool
 	scopes  map[string]client.OwnedScope
-	rses    map[string]bool // by name, whether it is deterministic
+	// rses maps the name of each existing RSE to whether the RSE is deterministic.
+	rses map[string]bool
 	// rseDetails caches the details of RSEs, for computing paths. settings caches the cluster
 	// settings.
 	rseDetails map[string]*rse.RSE

@@ -26,7 +26,7 @@ func (p itemPosition) formatIn(source string) string {
 // entry is the unparsed input for one file: a line, a row of a table, or a JSON object.
 type entry struct {
 	itemPosition
-	length int // in bytes
+	length int // the size of the unparsed entry, in bytes
 	// read parses the entry. It returns nil if the entry describes no file.
 	read func() (*item, error)
 }
@@ -77,7 +77,8 @@ func (o parseOptions) detectFormat(head []byte, complete bool) listReader {
 		return read
 	}
 	offset, titles := 0, 0
-	var lacking *table // has names, but no other column of an import
+	// lacking is a table whose header has a column for file names, but no other column that the importer knows.
+	var lacking *table
 	for number := 1; titles < headLines; number++ {
 		line, _, ended := bytes.Cut(head[offset:], []byte("\n"))
 		if !ended && !complete {
@@ -105,7 +106,7 @@ func (o parseOptions) detectFormat(head []byte, complete bool) listReader {
 	}
 	head = head[:min(offset, len(head))]
 	if lacking != nil && listing.FindForm(head).Name == "" {
-		return lacking.eachRow // lacking.each reports the missing columns
+		return lacking.eachRow // eachRow reports the missing columns
 	}
 	return o.detectListing(head)
 }

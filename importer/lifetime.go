@@ -43,7 +43,8 @@ func parseLifetime(value any) (seconds int64, err error) {
 	case json.RawMessage:
 		seconds, err = units.ParseLifetime(strings.Trim(string(value), `"`))
 	case string:
-		if _, err = units.ParseDuration(value); err == nil { // a cell needs a unit
+		// A lifetime in a table cell must have a unit, which ParseDuration checks.
+		if _, err = units.ParseDuration(value); err == nil {
 			seconds, err = units.ParseLifetime(value)
 		}
 	}
@@ -53,8 +54,8 @@ func parseLifetime(value any) (seconds int64, err error) {
 	return seconds, nil
 }
 
-// convertLifetime converts the lifetime of an item to seconds. The value null removes a lifetime,
-// and needs no consent.
+// convertLifetime converts the lifetime of an item to seconds. Config.Meta must name the key lifetime
+// explicitly, unless the value is null, which removes a lifetime.
 func (o parseOptions) convertLifetime(i *item) (err error) {
 	value, found := i.meta[lifetimeKey]
 	if raw, _ := value.(json.RawMessage); !found || string(raw) == "null" {

@@ -87,8 +87,8 @@ type item struct {
 	// file's own scope is one of them.
 	pathScopes []string
 	pathNames  bool
-	// spaced is the same row parsed with the leading and trailing spaces of its name and path, or nil if
-	// there are none.
+	// spaced is a second parse of the same table row that keeps the spaces around the file's name and path. It
+	// is nil if the row has no such spaces.
 	spaced *item
 	// unsized is the reason why the file has no size, or nil. badDate is the error from parsing its
 	// creation time, or nil.
@@ -103,8 +103,9 @@ type item struct {
 type replica struct {
 	rse, state, pfn string
 	listed          bool
-	path            string   // below the prefix of the RSE
-	at              *rse.RSE // nil unless its paths matter
+	path            string // below the prefix of the RSE
+	// at holds the details of the RSE. It is nil unless the replica has a path or the import is a dry run.
+	at *rse.RSE
 }
 
 // formatDID returns SCOPE:NAME for messages.
@@ -158,7 +159,8 @@ func decodeStrictly(text []byte, into any) error {
 // retryDecode handles the error from decoding a JSON line. If dataset is a string rather than an
 // object, as in a table, it decodes the line again to accept that.
 func (l *line) retryDecode(text []byte, err error) error {
-	var wrong *json.UnmarshalTypeError // its own text would name Go types
+	// Replace the message of a type error, because it names Go types that the user does not know.
+	var wrong *json.UnmarshalTypeError
 	if !errors.As(err, &wrong) {
 		return err
 	}

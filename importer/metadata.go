@@ -32,7 +32,8 @@ var (
 	// groupedByPoints matches an integer with points as thousands separators, such as 1.500.
 	groupedByPoints = regexp.MustCompile(`^[-+]?[1-9][0-9]{0,2}(\.[0-9]{3})+$`)
 	failedFormula   = regexp.MustCompile(`^#(DIV/0!|N/A|NAME\?|NULL!|NUM!|REF!|VALUE!|SPILL!|CALC!)$`)
-	// numberOrText matches 12 500, which may be a list, and the negative numbers of accountants: (9) and 9-.
+	// numberOrText matches cells that may be meant as numbers but are stored as text: digits grouped by spaces,
+	// such as "12 500", which may also be a list, and the accounting forms of negative numbers, "(9)" and "9-".
 	numberOrText = regexp.MustCompile(`^(?:[-+−]?[1-9][0-9]{0,2}(?: [0-9]{3})+|\([0-9][0-9.,]*\)|[0-9][0-9.,]*-)$`)
 )
 
@@ -41,7 +42,7 @@ var (
 func parseMetaCell(key, cell string, decimalComma bool) (any, error) {
 	plain := strings.ReplaceAll(cell, "−", "-") // the typographic minus sign
 	switch part := number.FindStringSubmatch(plain); {
-	case key == lifetimeKey: // convertLifetime reads it
+	case key == lifetimeKey: // convertLifetime parses the lifetime later
 		return cell, nil
 	case mirror.IsTime(key):
 		return apiTime(cell)
@@ -59,24 +60,27 @@ func parseMetaCell(key, cell string, decimalComma bool) (any, error) {
 		return nil, fmt.Errorf("%q is ambiguous: a comma can stand before decimals, before thousands or in a list. Write decimals with a point, and a list with a space", cell)
 	default:
 		text := part[1] + strings.Repeat("0", 1-min(1, len(part[2]))) + strings.TrimSuffix(part[2]+"."+part[4], ".") + part[5]
-		if _, err := strconv.ParseFloat(text, 64); err != nil { // an id such as 12e9999
+		// Keep a value that overflows a float64 as text: 12e9999 is probably an id.
+		if _, err := strconv.ParseFloat(text, 64); err != nil {
 			return cell, nil
 		}
 		return json.Number(text), nil
 	}
 }
 
-// warnOfIncomparable warns about dates and numbers that are stored as text, which comparisons in
-// searches skip. They are not converted, because in most such columns some are ambiguous.
+// warnOfIncomparable warns about dates and numbers that are stored as text, because comparisons in searches skip
+// text values. The importer does not convert them: a column with such values usually has ambiguous ones too.
 func (r *importRun) warnOfIncomparable(i *item) {
 	for key, value := range i.meta {
 		text, isText := value.(string)
-		if isText { // it is a number only in a cell of a sheet that has the type text
+		// A string can parse as a number here only if it comes from a spreadsheet cell that is formatted as
+		// text.
+		if isText {
 			value, _ = parseMetaCell(key, text, false)
 		}
 		_, isNumber := value.(json.Number)
 		if raw, isJSON := value.(json.RawMessage); isJSON {
-			_ = json.Unmarshal(raw, &text) // any other value is no date
+			_ = json.Unmarshal(raw, &text) // a JSON value other than a string cannot be a date
 		}
 		if units.IsLocalDate(text) {
 			r.addWarning(i, key+" has dates that are stored as texts, which comparisons in searches skip: write them as YYYY-MM-DD", text)
@@ -98,7 +102,8 @@ const apiTimeLayout = "2006-01-02 15:04:05.999999"
 // extractMeta splits a JSON object into the keys that Config.Meta selects and the rest.
 func (o parseOptions) extractMeta(text []byte) (rest []byte, meta map[string]any, err error) {
 	var all map[string]json.RawMessage
-	if len(o.meta) == 0 || json.Unmarshal(text, &all) != nil { // the next reader says what is wrong
+	// Return invalid JSON unchanged: the decoder that reads it next reports the error.
+	if len(o.meta) == 0 || json.Unmarshal(text, &all) != nil {
 		return text, nil, nil
 	}
 	meta = map[string]any{}
@@ -111,7 +116,7 @@ func (o parseOptions) extractMeta(text []byte) (rest []byte, meta map[string]any
 			delete(all, title)
 		}
 	}
-	rest, _ = json.Marshal(all) // it was JSON
+	rest, _ = json.Marshal(all) // cannot fail: the values were decoded from JSON
 	return rest, meta, err
 }
 

@@ -115,7 +115,9 @@ func (r *importRun) prepareReplica(ctx context.Context, i *item, one *replica) e
 		return err
 	}
 	if deterministic && one.listed {
-		one.pfn = "" // it follows from the name, and the host may be another here
+		// Drop the listed PFN: the RSE derives it from the file's name, and may use a different host in this
+		// catalogue.
+		one.pfn = ""
 	}
 	if one.path == "" && r.rehearsal == nil {
 		return nil

@@ -86,7 +86,8 @@ func previewOf(i *item) File {
 		maps.Copy(file.Meta, i.file.Meta)
 	}
 	for _, one := range i.replicas {
-		if rest, found := strings.CutPrefix(one.pfn, "file://:0/"); found { // a folder has no host and no port
+		// Show the PFN of a local file without its empty host and port 0.
+		if rest, found := strings.CutPrefix(one.pfn, "file://:0/"); found {
 			one.pfn = "file:///" + rest
 		}
 		file.Replicas = append(file.Replicas, Replica{one.rse, one.state, one.pfn})

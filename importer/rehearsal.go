@@ -174,7 +174,8 @@ func (h *rehearsal) lookUpItems(ctx context.Context, items []*item) error {
 
 func (h *rehearsal) lookUpPaths(ctx context.Context, rse string, pfns []string) error {
 	for owners, err := range h.run.nextClient().DIDsOfPFNsAt(ctx, rse, pfns) {
-		if isRefusal(err) { // none has an owner
+		// If the server refuses the lookup, assume that none of the paths belongs to a registered file.
+		if isRefusal(err) {
 			return nil
 		}
 		if err != nil {

@@ -33,7 +33,8 @@ func parseDumped(text string) (*item, error) {
 		return nil, err
 	}
 	i.file.Adler32, i.file.MD5 = fullAdler32(adler32), md5
-	if isTime(r.Created) { // some programs leave a dash or their own number there
+	// Some programs write a dash or a number of their own instead of the creation time.
+	if isTime(r.Created) {
 		i.setCreated(r.Created)
 	}
 	state, known := stateLetter(r.State)

@@ -19,8 +19,8 @@ type row struct {
 	Path     string      `json:"path"` // below the prefix of the RSE
 
 	dataset string // SCOPE:NAME, or a name in the scope of the file
-	listed  bool   // the PFN is that of a listing
-	dumped  bool   // the row is of a replica dump
+	listed  bool   // set if the PFN comes from a replica listing
+	dumped  bool   // set if the row comes from a replica dump
 	// pathIsName is set if the row has no other name.
 	pathIsName bool
 	meta       map[string]any
@@ -39,7 +39,8 @@ func (l *line) completeName(standard string) error {
 	if l.pathIsName = l.Name == "" && l.DID == ""; l.pathIsName {
 		l.Name = l.Path
 	}
-	l.Name, l.Path = strings.TrimPrefix(l.Name, "./"), strings.TrimPrefix(l.Path, "./") // as find writes them
+	// Remove the leading ./ that the find command writes.
+	l.Name, l.Path = strings.TrimPrefix(l.Name, "./"), strings.TrimPrefix(l.Path, "./")
 	if scope, _, found := strings.Cut(l.Name, ":"); found && l.DID == "" && l.Scope == "" && !l.pathIsName && scope == cmp.Or(standard, scope) {
 		l.DID, l.Name = l.Name, ""
 	}

@@ -19,8 +19,9 @@ import (
 )
 
 const (
-	// windowBatches is the number of batches of lines that are sorted by RSE together, so that requests are
-	// full even if the files of many RSEs alternate.
+	// windowBatches is the size of a window (a group of input lines imported together), as a multiple of
+	// Config.Batch. A window's replicas are grouped by RSE, so a larger window gives fuller requests when the
+	// input mixes many RSEs.
 	windowBatches = 32
 	// windowBytes bounds the total size of the input lines that are imported together as one window.
 	windowBytes = 16 << 20
@@ -106,7 +107,8 @@ func (r *importRun) readCluster(ctx context.Context) (err error) {
 	if r.destinations, err = readDestinations(ctx, r.clients[0], r.cfg); err != nil {
 		return err
 	}
-	status, err := r.clients[0].ClusterStatus(ctx) // only admins see it
+	// Only admins may read the cluster status, so a successful read also shows that the account is an admin.
+	status, err := r.clients[0].ClusterStatus(ctx)
 	r.canSetDates = err == nil && status.FeatureLevel >= datesLevel
 	return nil
 }
@@ -171,7 +173,8 @@ func (r *importRun) importSources(ctx context.Context) error {
 			}
 			return end()
 		})
-		if r.rehearsal != nil { // the reader uses it too
+		// A dry run waits for each window, because the code that reads the input also uses r.rehearsal.
+		if r.rehearsal != nil {
 			<-done
 		}
 	}
@@ -186,7 +189,8 @@ func (r *importRun) importSources(ctx context.Context) error {
 			break
 		}
 	}
-	if len(window) > 0 { // also before a line that ends the import: what was read is imported
+	// Import the remaining items, even if a later line has caused an error that stops the import.
+	if len(window) > 0 {
 		flush()
 	}
 	if err := group.Wait(); err != nil {
@@ -213,7 +217,8 @@ func (r *importRun) readSource(ctx context.Context, n int, visit func(i *item, l
 			return nil
 		}
 		i.source, i.itemPosition = n, e.itemPosition
-		if err := r.prepareItem(ctx, i); isRefusal(err) { // of a path, or of a new scope or RSE
+		// The server or the importer may refuse the item's path, or a scope or RSE that the item would create.
+		if err := r.prepareItem(ctx, i); isRefusal(err) {
 			r.tally.countRefusal(Refusal{Source: name, Line: e.number, Object: e.object, Item: i.formatDID(), Err: err})
 			return nil
 		} else if err != nil {

@@ -123,7 +123,7 @@ func checkCell(cell workbook.Cell, about string) error {
 	case about == columnChecksum && cell.Kind == workbook.Number && !isExactChecksum(cell.Text):
 		return fmt.Errorf("%s is a number, and a spreadsheet turns checksums such as 166201e2 into numbers: format the column as text, and fill it again", cell.Text)
 	case about == columnSize && cell.Scientific:
-		n, _ := strconv.ParseFloat(cell.Text, 64) // it is a number
+		n, _ := strconv.ParseFloat(cell.Text, 64) // cannot fail: only numeric cells are Scientific
 		_, err := units.ParseFileSize(strconv.FormatFloat(n, 'E', -1, 64))
 		return err
 	}

@@ -38,7 +38,8 @@ func (o parseOptions) newListingReader(f listing.Form) listReader {
 			if err == nil && (e.Path == "" || e.IsDir) {
 				return nil
 			}
-			if unquoted, wrong := strconv.Unquote(e.Path); wrong == nil && f.Name == "" && e.Path[0] == '"' { // as in a list of dark files
+			// A plain list may quote its paths, as the list of dark files from a storage check does.
+			if unquoted, wrong := strconv.Unquote(e.Path); wrong == nil && f.Name == "" && e.Path[0] == '"' {
 				e.Path = unquoted
 			}
 			return visit(entry{itemPosition: itemPosition{number: number}, length: len(text), read: func() (*item, error) {
@@ -141,7 +142,8 @@ func findLocal(i *item, listed string, folders []string) (first string) {
 			local = filepath.Join(folder, local)
 		}
 		if first == "" {
-			first, _ = filepath.Abs(local) // without a working folder, it is in no RSE
+			// Abs fails only if the working directory is unknown. The empty result then matches no RSE's folder.
+			first, _ = filepath.Abs(local)
 		}
 		if i.unsized == nil {
 			break

@@ -32,10 +32,13 @@ type table struct {
 	offset, line int // position of the header
 	separator    rune
 	titles       []string
-	columns      []column // set is nil for one that is ignored
-	keys         []string // of metadata, by column; "" for none
+	// columns has the parser of each column. For an ignored column, the function set is nil.
+	columns []column
+	// keys has the metadata key of each column, or "" if the column is not stored as metadata.
+	keys []string
 	parseOptions
-	// dumped is set for a replica dump, and decimal once a row has shown that checksums are in decimal digits.
+	// dumped is set if the table is a replica dump. decimal is set once a row with a decimal checksum has been
+	// read.
 	dumped, decimal bool
 	// padded is set if the header has spaces around its titles. Spaces around cells are then
 	// padding too.
@@ -150,7 +153,9 @@ func (t *table) checkColumns() error {
 func (t *table) newCSVReader(from io.Reader) *csv.Reader {
 	rows := csv.NewReader(from)
 	rows.Comma, rows.FieldsPerRecord, rows.ReuseRecord = t.separator, -1, true
-	rows.TrimLeadingSpace = t.separator != '\t' // which is a space itself
+	// Do not trim in a tab-separated table: the CSV reader counts tabs as white space, and would skip empty
+	// cells.
+	rows.TrimLeadingSpace = t.separator != '\t'
 	return rows
 }
 
@@ -160,7 +165,7 @@ func (t *table) eachRow(name string, from *bufio.Reader, visit func(entry) error
 		return err
 	}
 	at := itemPosition{number: t.line}
-	_, _ = from.Discard(t.offset) // it was peeked
+	_, _ = from.Discard(t.offset) // cannot fail: these bytes are already buffered
 	limited := &boundedReader{from: from}
 	recorded := &recordingReader{from: limited}
 	rows := t.newCSVReader(recorded)
@@ -174,7 +179,8 @@ func (t *table) eachRow(name string, from *bufio.Reader, visit func(entry) error
 		var wrong *csv.ParseError
 		if errors.As(err, &wrong) {
 			at.number, err = t.line+wrong.StartLine-1, nil
-			if wrong.Line > wrong.StartLine { // the rows between are lost
+			// An error that spans several lines has consumed the following rows too, so it stops the import.
+			if wrong.Line > wrong.StartLine {
 				err = errors.New("the quotation mark that begins a text in this row is not closed")
 			}
 		} else if err == nil {
@@ -213,7 +219,8 @@ func (t *table) isEmpty(cells []string) bool {
 	hasText := func(cell string) bool {
 		return strings.ContainsFunc(cell, func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) })
 	}
-	isTotal := t.separator == '|' && len(cells) == 1 && strings.HasPrefix(cells[0], "Total ") // below a table of Rucio
+	// Rucio's commands print a line with the total below a table.
+	isTotal := t.separator == '|' && len(cells) == 1 && strings.HasPrefix(cells[0], "Total ")
 	return !slices.ContainsFunc(cells, hasText) || isTotal || slices.EqualFunc(cells, t.titles, func(cell, title string) bool { return strings.TrimSpace(cell) == title })
 }
 
@@ -225,7 +232,9 @@ func (t *table) parseRow(cells []string, text []byte, wrong *csv.ParseError) (*i
 	}
 	i, err := t.parseCells(cells, false)
 	if spaced := t.spacedCells(cells, text); err == nil && spaced != nil {
-		i.spaced, _ = t.parseCells(spaced, true) // if the columns agree only without the spaces, these are padding
+		// Parse the row again with its spaces. If its columns then contradict each other, the spaces are only
+		// padding, and i.spaced stays nil.
+		i.spaced, _ = t.parseCells(spaced, true)
 	}
 	return i, err
 }

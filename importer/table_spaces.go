@@ -13,7 +13,7 @@ import (
 type recordingReader struct {
 	from  io.Reader
 	text  bytes.Buffer
-	start int64 // the offset of text
+	start int64 // the position in the input at which text begins
 }
 
 func (r *recordingReader) Read(to []byte) (int, error) {

@@ -51,7 +51,7 @@ func runConcurrently[T any](ctx context.Context, r *importRun, list []T, do func
 	group, groupCtx := errgroup.WithContext(ctx)
 	for _, one := range list {
 		if r.requests.Acquire(groupCtx, 1) != nil {
-			break // the group or ctx has the reason
+			break // the error is returned below, from the group or from ctx
 		}
 		group.Go(func() error {
 			defer r.requests.Release(1)

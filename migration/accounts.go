@@ -133,7 +133,8 @@ func (r *run) whileActive(ctx context.Context, account string, give func() error
 	defer r.activating.Unlock()
 	if err := r.activateAccount(ctx, account); err != nil {
 		if isRefusal(err) {
-			return give() // the target refuses this too, and give reports it
+			// Call give anyway: the target refuses its request too, and give reports that refusal.
+			return give()
 		}
 		return err
 	}

@@ -37,7 +37,8 @@ func (r *fileCopier) requestPinsForChanged(ctx context.Context, files []client.D
 			r.guard.unruled.Add(1)
 		}
 	}
-	// No user wrote to Rucio while the source was in use, so an earlier run made any later change in Rucio.
+	// Users do not write to Rucio while the source is in use. So if a replica changed later in Rucio than at the
+	// source, an earlier migration run made that change, and the replica needs no new pin.
 	newer, err := listTimes(ctx, r.target, changed, latest)
 	if err != nil {
 		return targetError(err)

@@ -79,7 +79,9 @@ func (r *collectionCopier) compareCollectionBatch(ctx context.Context, dids []cl
 
 func (r *collectionCopier) newCollection(did client.DIDName, from fields) client.NewDID {
 	meta := r.historyOfNewDID(from)
-	if r.system.rucio { // the source's subscriptions have processed it, and the run copies their rules
+	// Clear is_new, so that Rucio's subscriptions skip the collection. The source's subscriptions have already
+	// created their rules, and the run copies those rules.
+	if r.system.rucio {
 		meta["is_new"] = nil
 	}
 	return client.NewDID{
@@ -111,7 +113,9 @@ func (r *collectionCopier) removeCollections(ctx context.Context, gone []client.
 	for _, did := range gone {
 		if !hasEnded(here.fixed[did.Name].text(keyExpired)) {
 			r.removeCollection(did)
-		} else if r.guard != nil { // the target removes the collection once its rules are unlocked, which may delete files
+		} else if r.guard != nil {
+			// The collection has expired, so Rucio removes it once its rules are unlocked. That may delete
+			// files, so the guard must check it like any other removal.
 			r.queueWithRemovals(rankCollection, r.collectionRemoval(did))
 		}
 	}
@@ -126,7 +130,9 @@ func (r *collectionCopier) collectionRemoval(did client.DIDName) removal {
 	return removal{
 		kind: kindCollection, item: nameOf(did), did: did,
 		do: func(ctx context.Context) error {
-			if r.guard.keepsCache(nameOf(did)) || r.origin.isRucioAPI() { // Rucio's undertaker uses this key, not the rule's option
+			// When Rucio's undertaker removes a DID, it uses the DID's purge_replicas key, not that of the DID's
+			// rules.
+			if r.guard.keepsCache(nameOf(did)) || r.origin.isRucioAPI() {
 				if err := r.target.SetMetadata(ctx, did, map[string]any{"purge_replicas": false}); err != nil {
 					return err
 				}

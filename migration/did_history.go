@@ -36,7 +36,9 @@ func (r *run) compareHistory(from, to fields) map[string]any {
 		case sameTime(at, is):
 		case isSafelyPast(at):
 			past[key] = at
-		case r.copies && is != "": // otherwise a later comparison would find the old time
+		// The source's time is too recent for the target to accept. Send a slightly earlier time that counts as
+		// equal, or else a later comparison would still find the target's old time.
+		case r.copies && is != "":
 			if near := time.Now().Add(-timeTolerance / 2).UTC().Format(timeLayouts[0]); sameTime(at, near) {
 				past[key] = near
 			}

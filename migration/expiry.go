@@ -101,7 +101,9 @@ func (r *collectionCopier) compareOverdue(ctx context.Context) error {
 			continue
 		}
 		kept, err := hasLockedRule(ctx, r.target, did)
-		if err == nil && kept { // otherwise the missing rule is reported
+		// Set the expiry time only if a locked rule keeps the collection at the target too. If that rule is
+		// missing, the comparison of rules reports it.
+		if err == nil && kept {
 			err = r.setMetadata(ctx, kindCollection, nil, []*metadataChange{newMetadataChange(did, map[string]any{"lifetime": secondsUntil(end)}, nil)})
 		}
 		if err != nil {

@@ -231,7 +231,9 @@ func (r *fileCopier) compareFile(b *fileBatch, file client.DIDName, there, here 
 	case from == nil:
 		r.leaveOut(kindFile, nameOf(file), whyDeleted)
 		return
-	case !listed && len(present) > 0: // the file was just deleted, or the response lacks it: neither justifies a removal
+	// The source's replica listing lacks the file. Either the file was just deleted or the response is
+	// incomplete, so do not remove the target's replicas.
+	case !listed && len(present) > 0:
 		r.leaveOutUnplaced(nameOf(file), whyDeleted)
 		return
 	case to == nil:
@@ -289,7 +291,9 @@ func (r *fileCopier) compareReplicas(b *fileBatch, file client.DIDName, from fie
 	gone := map[string]replica{}
 	for rse, one := range present {
 		want, kept := replicas[rse]
-		waits := one.state == stateCopying || one.state == stateUnavailable && one.locked // a rule has chosen another RSE
+		// Keep a replica that a rule of the target is waiting for: that rule has chosen a different RSE than at
+		// the source.
+		waits := one.state == stateCopying || one.state == stateUnavailable && one.locked
 		if !waits && (!kept || want.state == stateBeingDeleted && r.system.rucio) {
 			gone[rse] = one
 		}

@@ -27,9 +27,9 @@ func (r *run) readSourceDeclarations(ctx context.Context) error {
 	return nil
 }
 
-// isGoodCopy reports whether a replica of the source is available, trusted, and at a readable RSE that is not
-// volatile. A suspicious replica does not count: Rucio also receives declarations that are too old for movers to
-// consider.
+// isGoodCopy reports whether a replica of the source is available, trusted, not declared suspicious, and at a
+// readable RSE that is not volatile. Even a declaration that is too old for movers to consider counts, because
+// the run copies it to Rucio.
 func (r *run) isGoodCopy(at replicaID, one replica) bool {
 	rse := r.owners.storages[at.rse]
 	return one.state == stateAvailable && !one.distrusted && rse.Readable && !rse.Volatile && r.declared[at] != stateSuspicious
@@ -55,7 +55,9 @@ func (r *run) annotateReplicas(files []client.DIDName, all replicasByFile) {
 // the file would remain. Rucio's reaper has no such protection.
 func (r *run) markLastCopies(file client.DIDName, replicas map[string]replica) {
 	wanted, stored := r.guard != nil && len(r.guard.unmet[file]) > 0, 0
-	var lastGood, lastOther time.Time // the latest future tombstones
+	// lastGood and lastOther are the latest future tombstones among the good copies and among the other
+	// replicas.
+	var lastGood, lastOther time.Time
 	for rse, one := range replicas {
 		kept, good := one.tombstone == "", r.isGoodCopy(replicaID{file, rse}, one)
 		switch {

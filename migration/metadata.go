@@ -52,7 +52,8 @@ func (f fields) value(key string) string {
 	if len(raw) == 0 || string(raw) == "null" {
 		return "null"
 	}
-	if key == keyGUID { // with or without hyphens, in any case
+	// A GUID may be written with or without hyphens, and in upper or lower case.
+	if key == keyGUID {
 		return strconv.Quote(strings.ToLower(strings.ReplaceAll(f.text(key), "-", "")))
 	}
 	return canonicalJSON(raw)
@@ -232,7 +233,8 @@ func (r *run) compareMetadata(did client.DIDName, there, here metadata, past map
 		}
 	}
 	compare(fixedKeys[:]...)
-	if !r.system.rucio { // Rucio stores a different day than the one in the request
+	// Skip the end-of-life date for Rucio, which stores a different day than the one in the request.
+	if !r.system.rucio {
 		compare(keyEndOfLife)
 	}
 	if from.text("did_type") == typeFile {

@@ -17,14 +17,19 @@ const (
 	whyPin     = "added in Rucio to keep a stored file that may have or get a tombstone there"
 )
 
-// pinRequest holds the state changes that accompany a replica's pin (a protective rule in Rucio). If was is set, the
-// replica has that state in Rucio and must become available. That change happens only together with the pin, because
-// the old state is a later run's only sign of the tombstone. If then is set, the replica gets that state after the
-// pin, because a new rule on an unavailable replica would request a transfer.
+// pinRequest holds the state changes to make when a replica gets a pin (a protective rule in Rucio).
+//
+// If the field was is set, the replica has that state in Rucio and must become available. The run changes the
+// state only when it adds the pin, because only the old state shows a later run that the replica has a
+// tombstone.
+//
+// If the field then is set, the replica gets that state after the pin is added. In the opposite order, the new
+// rule would find an unavailable replica and request a transfer.
 type pinRequest struct{ was, then string }
 
-// pinKey returns the key of the rule that pins (protects) a replica in Rucio. Its RSE expression has parentheses, so
-// that it differs from an ordinary rule for that RSE, which a lost file keeps without a lock.
+// pinKey returns the key of the rule that pins (protects) a replica in Rucio. The RSE expression has
+// parentheses, so that the key differs from that of an ordinary rule for the same RSE. A lost file may still
+// have such an ordinary rule, which locks no replica.
 func (r *run) pinKey(at replicaID) ruleKey { return ruleKey{at.file, r.self, "(" + at.rse + ")", 1} }
 
 // requestPinsForFile requests a pin (a protective rule in Rucio) for each replica of a file that the source keeps.
@@ -85,7 +90,9 @@ func (r *fileCopier) protectRewrittenFile(b *fileBatch, file client.DIDName, fro
 // addRequestedPins adds each requested pin (a protective rule in Rucio), unless another rule locks the replica for
 // long enough. It runs after all other rule changes.
 func (g *reaperGuard) addRequestedPins(ctx context.Context) error {
-	if !g.copies { // a comparison cannot know what a copy would hold back, and has already reported each removal
+	// A comparison has already reported each removal, and cannot know which ones a copy would hold back. So it
+	// assumes here that no rule or attachment is removed.
+	if !g.copies {
 		clear(g.ending)
 		clear(g.leaving)
 	}
@@ -160,7 +167,8 @@ func (g *reaperGuard) makeAvailable(ctx context.Context, at replicaID, d pinRequ
 	if err != nil || d.was == "" {
 		return is.isStored(), err
 	}
-	if is.state == stateCopying { // a rule of this run has chosen it
+	// A rule that this run has added may have requested a transfer to the replica.
+	if is.state == stateCopying {
 		if stopped, err := g.stopTransfers(ctx, at.file); !stopped {
 			return false, err
 		}
@@ -210,7 +218,8 @@ func (g *reaperGuard) keepsPin(ctx context.Context, is *rule) (bool, error) {
 		if g.pinKey(s.replicaID).expression != key.expression || s.use < useKept {
 			continue
 		}
-		if g.noteInexact(kindRule, key.String(), whyPin); countLocks(&is.Rule) == 0 { // do not test for the state OK: the pin of a bad last copy never reaches it
+		// Count the pin's locks instead of testing for the state OK: a pin on a bad last copy never becomes OK.
+		if g.noteInexact(kindRule, key.String(), whyPin); countLocks(&is.Rule) == 0 {
 			g.reportDifference(Difference{Kind: kindRule, Item: key.String(), Change: Update, Detail: is.State + " instead of " + ruleOK})
 		}
 		return true, nil

@@ -15,7 +15,7 @@ import (
 type zeroPriority int
 
 const (
-	zeroAsInDapple zeroPriority = iota // in a Dapple
+	zeroAsInDapple zeroPriority = iota // Dapple's meaning: see translateToDapple
 	zeroFirst                          // the first choice: Rucio since 39.0.0, where null disables an operation
 	zeroOff                            // disabled: Rucio before 39.0.0
 )
@@ -42,7 +42,7 @@ func readZeroPriority(ctx context.Context, source *client.Client) (zeroPriority,
 		return 0, fmt.Errorf("what priority 0 of a protocol means depends on Rucio's version, which is %q", version)
 	}
 	switch {
-	case number == 0: // a Dapple from before it had settings
+	case number == 0: // version 0.x is an old Dapple that has no settings route
 		return zeroAsInDapple, nil
 	case number >= firstWithZero:
 		return zeroFirst, nil

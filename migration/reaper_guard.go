@@ -232,7 +232,9 @@ func (g *reaperGuard) checkRule(ctx context.Context, one *removal) error {
 	}
 	all = slices.DeleteFunc(all, func(s *storedFile) bool { return !locks[s.replicaID] })
 	for _, s := range all {
-		if s.use < useKept || s.use == useLocked && !g.copies { // a copy adds the source's rules first
+		// In a comparison, skip replicas that the source locks: a copy would first add the source's rules, which
+		// protect them.
+		if s.use < useKept || s.use == useLocked && !g.copies {
 			continue
 		}
 		if stays, err := g.staysLocked(ctx, s.replicaID); err != nil {
@@ -266,7 +268,9 @@ func (g *reaperGuard) checkRelease(ctx context.Context, did client.DIDName) erro
 	}
 	var released []*storedFile
 	for _, s := range all {
-		if s.use == useLocked && !g.copies { // a copy adds the source's rules first
+		// In a comparison, skip replicas that the source locks: a copy would first add the source's rules, which
+		// protect them.
+		if s.use == useLocked && !g.copies {
 			continue
 		}
 		ruled, err := g.lockingDIDs(ctx, s.replicaID)
@@ -317,7 +321,9 @@ func (g *reaperGuard) checkReplicas(ctx context.Context, removals []removal) err
 		case s.use >= useKept:
 			g.spared[s.replicaID] = s.heldBackError()
 			g.noteInexactOnce(kindReplica, s.String(), whyHeld)
-			if s.use == useOther && s.user != unknownUser { // it may have an old tombstone, or rules that expire
+			// If the source uses the stored file for another replica, pin this replica: it may have an old
+			// tombstone, or rules that expire.
+			if s.use == useOther && s.user != unknownUser {
 				g.pinRequests.add(s.replicaID)
 			}
 		default:

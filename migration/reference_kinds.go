@@ -213,7 +213,9 @@ func listRSEAttributes(ctx context.Context, _ *run, api *client.Client, rse stri
 			add: request{http.MethodPost, path, map[string]any{"value": value}}, remove: request{http.MethodDelete, path, nil},
 		}
 		switch why, ignored := rseattr.NoEffect(key); {
-		case key == rse: // expressions find the RSE by its name
+		// Each RSE has an attribute with its own name, which lets RSE expressions select it. Never remove that
+		// attribute.
+		case key == rse:
 			one.implied, one.remove = true, request{}
 		case value == nil:
 			one.leftOut, one.value = whyNoValue, ""

@@ -93,7 +93,9 @@ func (r *run) removeAll(ctx context.Context) error {
 		return nil
 	}
 	tooMany := r.checkRemovalLimit()
-	if tooMany != nil { // held items that would expire must still be kept
+	// Over the limit, drop all removals except the held-back ones. Those stay queued, so that their keep
+	// functions stop the items from expiring.
+	if tooMany != nil {
 		for rank, all := range q.waiting {
 			q.waiting[rank] = slices.DeleteFunc(all, func(one removal) bool { return one.held == nil })
 		}

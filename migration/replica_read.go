@@ -127,7 +127,7 @@ func readDetails(ctx context.Context, api *client.Client, files []client.DIDName
 		Replicas   []struct {
 			RSE, State, Path, Tombstone, Returns string
 			Locked, Borrowed                     bool
-			Good                                 *bool // nil from a database
+			Good                                 *bool // nil if the source is Rucio's database
 		}
 	}
 	all := replicasByFile{}
@@ -147,7 +147,9 @@ func readDetails(ctx context.Context, api *client.Client, files []client.DIDName
 				one.outlives = endOf(d.Returns)
 			}
 			switch {
-			case d.State == stateBeingDeleted: // the time is the end of a mover's lease
+			// For a replica that is being deleted, d.Tombstone is the end of a mover's lease, not a real
+			// tombstone.
+			case d.State == stateBeingDeleted:
 				one.tombstone = obsoleteTombstone
 			case !d.Locked: // reapers ignore the tombstone of a locked replica
 				one.tombstone = d.Tombstone

@@ -15,8 +15,8 @@ import (
 const (
 	stateAvailable    = "AVAILABLE"
 	stateBeingDeleted = "BEING_DELETED"
-	// stateCopying is the state of a replica that a rule has asked for, or that a client uploads now. It is not
-	// copied: the rules of the target ask for their own.
+	// stateCopying is the state of a replica that a rule has requested, or that a client is uploading. The
+	// migration skips such replicas, because the target's rules request their own.
 	stateCopying     = "COPYING"
 	stateUnavailable = "UNAVAILABLE"
 	// stateTemporary is a state that only an available replica can get.
@@ -74,7 +74,8 @@ func (r *fileCopier) compareReplica(b *fileBatch, at replicaID, meta fields, wan
 // removals, or with the protective rules that are added to Rucio last.
 func (r *fileCopier) planStateChange(b *fileBatch, at replicaID, want, is replica, change client.NewState) {
 	switch {
-	case want.state == stateBeingDeleted: // only after the rules that lock it have ended
+	// Queue this change with the removals, so that it runs after the rules that lock the replica are removed.
+	case want.state == stateBeingDeleted:
 		r.queueWithRemovals(rankReplica, removal{kind: kindReplica, item: at.String(), do: func(ctx context.Context) error {
 			return r.target.UpdateStates(ctx, at.rse, []client.NewState{change})
 		}})
@@ -191,7 +192,8 @@ func (r *fileCopier) addReplicas(ctx context.Context, rse string, files []client
 
 // removeReplicas queues the removal of some replicas of a file. They count as one item.
 func (r *fileCopier) removeReplicas(kind string, file client.DIDName, gone map[string]replica) {
-	// Rucio removes a replica that is being deleted by itself. Replicas at a volatile RSE were never copied.
+	// Skip replicas that Rucio is already deleting, and replicas at volatile RSEs, which the migration never
+	// copies.
 	maps.DeleteFunc(gone, func(rse string, one replica) bool {
 		return one.state == stateBeingDeleted && r.system.rucio || r.owners.storages[rse].Volatile
 	})
@@ -217,10 +219,10 @@ func (r *fileCopier) removeReplicas(kind string, file client.DIDName, gone map[s
 	}})
 }
 
-// removeReplica removes a replica from the target. If a rule locks it, the source's rule has chosen another
-// RSE. In a Dapple, the file's rules are then ended, and compareRules recreates them later. In a Rucio they are
-// kept, because ending them could delete other replicas, and the lock usually belongs to a rule that has
-// already ended.
+// removeReplica removes a replica from the target. If a rule locks the replica, the same rule at the source has
+// chosen another RSE. In a Dapple, removeReplica then ends the file's rules, and compareRules recreates them
+// later. In a Rucio, it keeps the rules and returns an error: ending them could delete other replicas, and the
+// lock usually belongs to a rule that has already ended.
 func (r *fileCopier) removeReplica(ctx context.Context, file client.DIDName, rse string) error {
 	drop := func() error { return r.dropReplica(ctx, file, rse) }
 	err := drop()
@@ -231,7 +233,8 @@ func (r *fileCopier) removeReplica(ctx context.Context, file client.DIDName, rse
 		return fmt.Errorf("%w; %s", err, adviceDaemons)
 	}
 	for found, err := range r.target.ListReplicas(ctx, client.ReplicaQuery{DIDs: []client.DIDName{file}, AllStates: true, IgnoreAvailability: true}) {
-		if err != nil || found.States[rse] == stateBeingDeleted { // a mover's lease blocks it, not a rule
+		// If the replica is being deleted, a mover's lease blocks the removal, so ending rules would not help.
+		if err != nil || found.States[rse] == stateBeingDeleted {
 			return err
 		}
 	}

@@ -167,7 +167,8 @@ func (p rulePair) takesNoLocks() bool {
 	switch {
 	case p.is == nil:
 		return true
-	case p.is.State == ruleInject || p.is.State == ruleWaiting: // the run does not suspend it before it has its locks
+	// The rule has not started yet. The run suspends a rule only after Rucio has created its locks.
+	case p.is.State == ruleInject || p.is.State == ruleWaiting:
 		return false
 	}
 	return p.is.State == ruleSuspended || p.want.State == ruleSuspended || p.is.State == ruleStuck && stringOrEmpty(p.is.Error) != ""

@@ -150,7 +150,8 @@ func (r *ruleCopier) changesOf(p rulePair) (changes []ruleChange) {
 			changes = append(changes, ruleChange{names: []string{name}, set: ruleUpdate{key: value}})
 		}
 	}
-	switch { // a Dapple gets the state with the locks
+	// Only a Rucio needs a request for the rule's state. For a Dapple, setLocks sends the state with the locks.
+	switch {
 	case !r.system.rucio:
 	case is.State == ruleWaiting && want.State != ruleWaiting:
 		changes = append(changes, ruleChange{set: ruleUpdate{"approve": true}})
@@ -162,12 +163,13 @@ func (r *ruleCopier) changesOf(p rulePair) (changes []ruleChange) {
 	change(want.PurgeReplicas != is.PurgeReplicas, "purge_replicas", "purge_replicas", want.PurgeReplicas)
 	change(want.Priority != is.Priority, "priority", "priority", want.Priority)
 	change(canonicalJSON(want.meta()) != canonicalJSON(is.meta()), "meta", "meta", want.meta())
-	// A server drops the expression when it replaces a bad replica.
+	// A server clears a rule's source expression while it replaces a bad replica, so do not restore it during a
+	// repair.
 	change(stringOrEmpty(want.SourceExpression) != stringOrEmpty(is.SourceExpression) && (is.SourceExpression != nil || !r.repairing.has(is.ID)),
 		"source_replica_expression", "source_replica_expression", want.SourceExpression)
 	change(!r.system.rucio && !sameTime(want.EndOfLife, is.EndOfLife), keyEndOfLife, keyEndOfLife, textOrNil(want.EndOfLife))
 	change(!r.system.rucio && isSafelyPast(want.CreatedAt) && !sameTime(want.CreatedAt, is.CreatedAt), keyCreated, keyCreated, want.CreatedAt)
-	// A suspended rule takes no locks, so Rucio's injector must have started the rule.
+	// Suspend a rule only after Rucio's injector has started it, because a suspended rule creates no locks.
 	if r.system.rucio && want.State == ruleSuspended && !slices.Contains([]string{ruleSuspended, ruleInject, ruleWaiting}, is.State) {
 		changes = append(changes, ruleChange{set: ruleUpdate{"state": "suspended", "cancel_requests": true}})
 	}

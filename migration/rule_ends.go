@@ -72,7 +72,9 @@ func (e *ruleEnds) lockEndsOfFile(ctx context.Context, file client.DIDName, unme
 	if err != nil {
 		return nil, last, err
 	}
-	for range rules { // a rule stays until its child has the file, and that child may have a child
+	// A rule lasts until its child rule has the file. Children can form a chain, so repeat the pass once per
+	// rule.
+	for range rules {
 		for _, one := range rules {
 			ends[one.ID] = laterTime(ends[one.ID], ends[stringOrEmpty(one.ChildID)])
 		}
@@ -187,7 +189,8 @@ func (e *ruleEnds) lockedAt(ctx context.Context, id string, file client.DIDName)
 func (e *ruleEnds) releaseTime(ctx context.Context, one *client.Rule, file client.DIDName) (time.Time, error) {
 	top := keyOf(one).did
 	end, err := e.connectedUntil(ctx, file, top)
-	if err != nil || one.Locked || stringOrEmpty(one.Comment) == pinComment { // a locked rule keeps its DID too
+	// A locked rule never expires, and also keeps its DID from expiring. Pins are treated the same way.
+	if err != nil || one.Locked || stringOrEmpty(one.Comment) == pinComment {
 		return end, err
 	}
 	if end = earlierTime(end, endOf(stringOrEmpty(one.ExpiresAt))); top == file {

@@ -16,8 +16,9 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
-// A rule keeps its RSEs when attributes, quotas and availability change, so a new choice would move its data. A Dapple
-// therefore gets each rule with the locks that it has at the source. Rucio's API cannot set locks.
+// A rule keeps the RSEs that it has chosen, even if attributes, quotas or availability change later. If the
+// target chose RSEs again, it could choose others and move data. So a Dapple target gets each rule together with
+// the locks that the rule has at the source. A Rucio target does not, because Rucio's API cannot set locks.
 
 // chosenRSEs is an item of the request that sets a rule's locks on files and datasets.
 type chosenRSEs struct {
@@ -179,7 +180,8 @@ func (r *ruleCopier) setLocks(ctx context.Context, p rulePair, c *lockChanges) e
 		}
 	}
 	state := p.want.State
-	if state == ruleInject { // the source is about to start it
+	// The source is about to start a rule in state INJECT, so the target gets it as REPLICATING.
+	if state == ruleInject {
 		state = ruleReplicating
 	}
 	if err := send(nil, state); isRefusal(err) {
@@ -190,7 +192,8 @@ func (r *ruleCopier) setLocks(ctx context.Context, p rulePair, c *lockChanges) e
 	for rse, files := range c.unneeded {
 		drop := func(part []client.DIDName) error { return r.target.DeleteReplicas(ctx, rse, part) }
 		for some := range slices.Chunk(files, batchSize) {
-			if err := sendBisecting(some, drop, func(client.DIDName, error) {}); err != nil { // another rule waits for that copy
+			// Ignore refusals: the target refuses to delete a pending replica that another rule is waiting for.
+			if err := sendBisecting(some, drop, func(client.DIDName, error) {}); err != nil {
 				return err
 			}
 		}

@@ -125,7 +125,9 @@ func (r *ruleCopier) findEndedRules(ctx context.Context, scope string) error {
 		}
 		if !isExpired(&is.Rule) {
 			r.queueRemoval(rankRule, one)
-		} else if r.guard != nil { // Rucio's cleaner removes it as soon as it runs, which may delete files too
+		} else if r.guard != nil {
+			// The rule has expired, so Rucio's cleaner removes it on its next run. That may delete files, so the
+			// guard must check it like any other removal.
 			r.queueWithRemovals(rankRule, one)
 		}
 	}
@@ -217,8 +219,9 @@ func optionsOf(want *rule) ruleOptions {
 	return n
 }
 
-// afterChild is the provisional expiry time of a rule with a child rule, until the child exists. It is distant rather than
-// empty, because servers lock rules without a lifetime at tapes, and refuse them at staging areas.
+// afterChild is the provisional expiry time of a rule whose child rule has not been created yet. A distant time
+// is used instead of none, because servers lock a rule without a lifetime on a tape RSE, and refuse it on a
+// staging area.
 const afterChild = "2100-01-01T00:00:00"
 
 func (n *ruleOptions) body(dids []client.DIDName) map[string]any {
@@ -313,11 +316,13 @@ func (r *run) endRule(ctx context.Context, is *client.Rule) error {
 	err := r.suspendExpiry(ctx, keyOf(is).did)
 	if err == nil && is.ChildID != nil {
 		if err = r.setOptions(ctx, is.ID, ruleUpdate{"child_rule_id": nil}); hasClass(err, "InputValidationError") {
-			err = nil // the child has released it meanwhile
+			err = nil // the child rule has been detached in the meantime
 		}
 	}
 	first := ruleUpdate{"locked": false}
-	if r.guard.keepsCache(is.ID) || r.origin.isRucioAPI() { // Rucio's API does not report whether Rucio purges the replicas
+	// Do not purge the replicas if the source keeps them as a cache, or if that is unknown, as with Rucio's API
+	// as the source.
+	if r.guard.keepsCache(is.ID) || r.origin.isRucioAPI() {
 		first["purge_replicas"] = false
 	}
 	if err == nil {

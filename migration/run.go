@@ -239,7 +239,8 @@ func isRefusal(err error) bool {
 
 // isUnknown reports whether a read failed because the server lacks an item, or considers its name invalid.
 func isUnknown(err error) bool {
-	return errors.Is(err, client.ErrNotFound) || errors.Is(err, client.ErrInvalid) || hasClass(err, "AccountNotFound") // sometimes with status 500
+	// Rucio sometimes sends AccountNotFound with status 500, which does not match ErrNotFound.
+	return errors.Is(err, client.ErrNotFound) || errors.Is(err, client.ErrInvalid) || hasClass(err, "AccountNotFound")
 }
 
 // hasClass reports whether an error is an API error with an exception class, such as "DuplicateRule".

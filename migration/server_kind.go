@@ -128,7 +128,9 @@ func (r *collectionCopier) detachableChildren(ctx context.Context, parent client
 			switch from := there.fixed[did.Name]; {
 			case from != nil && !isLost(from) || r.wasCopied(files.replicas[did.Name]):
 				may = append(may, did)
-			case from != nil || !r.coversScope(did.Scope) || here.fixed[did.Name].text("did_type") == typeFile: // a collection that is gone has its own removal
+			// A collection that is gone at the source needs no note here, because it is queued for removal
+			// separately.
+			case from != nil || !r.coversScope(did.Scope) || here.fixed[did.Name].text("did_type") == typeFile:
 				r.noteInexact(kindAttachment, nameOf(did)+" in "+nameOf(parent), "only Rucio has it, and it stays: the DID is lost, or may never have been copied")
 			}
 		}

@@ -13,9 +13,9 @@ import (
 type fileUse int
 
 const (
-	useNone   fileUse = iota // it has deleted the replica, or is about to
-	useCache                 // it deletes the replica when it needs space
-	useKept                  // it keeps the replica without a rule
+	useNone   fileUse = iota // the source has deleted the replica, or is about to
+	useCache                 // the source deletes the replica when it needs space
+	useKept                  // the source keeps the replica without a rule
 	useLocked                // a rule locks the replica
 	useOther                 // another replica, or a file with other content, is stored there
 )
@@ -142,7 +142,7 @@ func (g *reaperGuard) askSource(ctx context.Context, rse string, byPFN map[strin
 	}
 	for pfn, file := range found {
 		for _, s := range byPFN[pfn] {
-			if file != s.file { // findOwnUse has seen that one
+			if file != s.file { // findOwnUse has already handled the file with the same name
 				s.use, s.user = useOther, "the source has it as "+replicaID{file, rse}.String()
 			}
 		}

@@ -27,7 +27,8 @@ var errChanged = errors.New("the file was changed after its registration, and is
 // catalogue. how says how the file differs.
 func (scr *scrubber) checkUnchanged(ctx context.Context, f *storedFile, replica storage.Replica, how string) error {
 	info, err := scr.describeFile(ctx, replica)
-	if err != nil || info.Modified.UnixMicro() <= 0 { // a storage may not tell
+	// Some storages report no modification time.
+	if err != nil || info.Modified.UnixMicro() <= 0 {
 		return err
 	}
 	changed, err := scr.reportModified(ctx, f, info, how)
@@ -71,7 +72,7 @@ func (scr *scrubber) seemsChanged(ctx context.Context, f *storedFile, info stora
 	if since, told := file.Since[f.RSE]; told {
 		return since != 0 && info.Modified.UnixMicro() > since, nil
 	}
-	if file.Updated[f.RSE] == "" { // the release does not tell
+	if file.Updated[f.RSE] == "" { // an older node does not report the update time
 		return false, nil
 	}
 	updated, err := time.Parse(time.RFC1123, file.Updated[f.RSE])

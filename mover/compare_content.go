@@ -21,9 +21,11 @@ const comparedPiece = 64 << 10
 // compareFile reads a file to its end, and returns storage.ErrDamaged if its size or checksum differs from the
 // catalogue.
 func compareFile(r io.Reader, job *client.DeletionJob, progress func() error) error {
-	r = io.LimitReader(r, int64(job.Bytes)+1) // so that a file that is too long looks the same each time
+	// Read at most one byte too many, so that every read of an oversized file reports the same difference.
+	r = io.LimitReader(r, int64(job.Bytes)+1)
 	checked := checksum.NewReader(watchdog.Observe(r, func(int) error { return progress() }), sumsOf(job).ToCheck(false), corruptError)
-	_, err := io.CopyBuffer(struct{ io.Writer }{io.Discard}, checked, make([]byte, comparedPiece)) // io.Discard alone would take smaller pieces
+	// Hide the ReadFrom method of io.Discard, which would use its own smaller buffer.
+	_, err := io.CopyBuffer(struct{ io.Writer }{io.Discard}, checked, make([]byte, comparedPiece))
 	if errors.Is(err, errCorrupt) {
 		return fmt.Errorf("%w: %w", storage.ErrDamaged, differenceError{err})
 	}

@@ -13,7 +13,7 @@ func (c *Config) completeWebAccess() storage.WebAccess {
 	web.HTTP = cmp.Or(web.HTTP, c.HTTP)
 	if web.Token == nil && token != "" {
 		web.Token = func(host string) (string, error) {
-			if host != "" { // no host has a token of its own
+			if host != "" { // Config.Token is the default token; there are no per-host tokens
 				return "", nil
 			}
 			return token, nil

@@ -59,7 +59,8 @@ func (c *copier) leaseCopies(ctx context.Context, limit int, except []string) (t
 				return "", err
 			}
 			source, err := c.makeCopy(ctx, one)
-			if err == nil { // the disk may have gone meanwhile
+			// Check the marker again: the disk may have been unmounted during the copy.
+			if err == nil {
 				err = c.markers.checkStorage(ctx, one.RSE)
 			}
 			if err == nil {
@@ -123,10 +124,13 @@ func (c *copier) trySources(ctx context.Context, job *copyJob, to storage.Replic
 
 // checkDestination returns an error if the destination is in the trash, or is the same file as a source.
 func (c *copier) checkDestination(job *copyJob, to storage.Replica) error {
-	if slices.ContainsFunc(job.PFNs, inTrash) { // nothing would ever delete it
+	// No job would ever delete a replica that is stored in the trash folder.
+	if slices.ContainsFunc(job.PFNs, inTrash) {
 		return fmt.Errorf("its path at %s has the folder %s, which is reserved for the trash: give the file another name", job.RSE, storage.TrashFolder)
 	}
-	for _, source := range job.Sources { // writing would truncate a good replica, and there would still be one file for both
+	// If a source is the same file as the destination, writing would truncate that good replica and make no
+	// second copy.
+	for _, source := range job.Sources {
 		if from, err := c.replicas.Find(source.PFNs); err == nil && storage.SameFile(from, to) {
 			return fmt.Errorf("%s and %s have the file at the same URL, so it would be no second copy: correct the protocols of one", source.RSE, job.RSE)
 		}

@@ -25,7 +25,8 @@ func (c *copier) inspectDestination(ctx context.Context, job *copyJob, to storag
 		c.silentCopies.noteResult(ctx, job.RSE, err)
 		return "", false, err
 	}
-	if err != nil { // the file is missing, or the writing shows what is wrong with the storage
+	// Continue with the copy: either no file is there, or the write will report the storage's error.
+	if err != nil {
 		return "", false, nil
 	}
 	wrong := fmt.Errorf("%w: it has %d bytes, the catalogue says %d", storage.ErrDamaged, info.Size, job.Bytes)
@@ -53,7 +54,8 @@ func (c *copier) readDestination(ctx context.Context, job *copyJob, to storage.R
 		return errors.New("no MD5 proves it")
 	}
 	if storage.InFolder(to) {
-		if _, err := c.describeOwnFile(ctx, to); err != nil { // not wrapped: the file is not that of a source
+		// Do not wrap the error: ErrShared would wrongly say that the destination is the same file as a source.
+		if _, err := c.describeOwnFile(ctx, to); err != nil {
 			return errors.New(err.Error())
 		}
 	}
@@ -69,13 +71,15 @@ func (c *copier) readDestination(ctx context.Context, job *copyJob, to storage.R
 	return c.probeShared(ctx, to, c.findFiles(pfns))
 }
 
-// checkReplaceable returns errChanged if the file at the destination was edited, and is only to be replaced because
-// clients have reported it. The catalogue then makes the replica available again.
+// checkReplaceable returns errChanged if a person has edited the file at the destination, and the copy was
+// requested only because clients reported that file as wrong. The catalogue then makes the replica available
+// again.
 func (c *copier) checkReplaceable(ctx context.Context, job *copyJob, to storage.Replica, info storage.Info, wrong error) error {
 	if info.Modified.UnixMicro() <= 0 || ctx.Err() != nil {
 		return ctx.Err()
 	}
-	info, err := c.describeFile(ctx, to) // with the clock of now: the reading may have taken long
+	// Stat the file again to get the storage's current clock: reading the file may have taken a long time.
+	info, err := c.describeFile(ctx, to)
 	if err != nil {
 		return nil
 	}

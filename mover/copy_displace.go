@@ -49,7 +49,8 @@ func (c *copier) displaceFile(ctx context.Context, job *copyJob, file storage.St
 	if err == nil {
 		entry, err = c.recordDisplaced(ctx, job, file, from, pfn, info)
 	}
-	if err != nil { // not wrapped: it says nothing about the source
+	// Do not wrap the error, so that callers do not mistake it for a fault of the source.
+	if err != nil {
 		return fmt.Errorf("the file that is at %s already is not replaced: %s", job.RSE, err.Error())
 	}
 	if entry.ID != 0 {
@@ -111,7 +112,8 @@ func (c *copier) checkContents(ctx context.Context, job *copyJob, file storage.S
 			return fmt.Errorf("the catalogue does not know it; move it away, or quarantine it with dapple check: %w", err)
 		}
 	}
-	if isRepair && job.Adler32 != "" && job.MD5 != "" && !job.md5OfSource { // the copy itself compares only one checksum
+	// Before a repair, verify both checksums of the source, because the copy itself verifies only one.
+	if isRepair && job.Adler32 != "" && job.MD5 != "" && !job.md5OfSource {
 		if _, err := c.readChecksums(ctx, from, &job.DeletionJob); err != nil {
 			return fmt.Errorf("the source must match both checksums: %w", err)
 		}

@@ -11,7 +11,7 @@ import (
 type sourceReader struct {
 	io.Reader
 	waits *atomic.Bool
-	ended func() error // of the context of the copy
+	ended func() error // returns an error once the copy's context has ended
 }
 
 func (r *sourceReader) Read(b []byte) (n int, err error) {

@@ -92,7 +92,9 @@ func (scr *scrubber) examineFile(ctx context.Context, f *storedFile, batch *veri
 		return away
 	}
 	switch claimed, failed := scr.findClaimedRSEs(ctx, f.name()); {
-	case failed != nil || claimed[f.RSE]: // a stranger's word is no reason to act
+	// Declare nothing about a replica that an untrusted account has registered: its file may never have been
+	// correct.
+	case failed != nil || claimed[f.RSE]:
 		return errors.Join(err, failed)
 	case errors.Is(err, storage.ErrMissing):
 		return errors.Join(err, scr.declareSuspicious(ctx, f, command.ReasonNotFound))
@@ -129,7 +131,9 @@ func (scr *scrubber) judgeMismatch(ctx context.Context, f *storedFile, replica s
 	}
 	declaration := f.newDeclaration(command.ReasonReadTwice + describeDifference(wrong))
 	state, err := scr.cfg.Client.DeclareDamaged(ctx, declaration)
-	if errors.Is(err, client.ErrDenied) || errors.Is(err, client.ErrBlocked) { // another site's RSE, or too many files
+	// The catalogue refuses if the RSE belongs to another site's mover, or if too many files have been declared.
+	// Declare the replica suspicious instead.
+	if errors.Is(err, client.ErrDenied) || errors.Is(err, client.ErrBlocked) {
 		err = errors.Join(err, scr.declareSuspicious(ctx, f, declaration.Reason))
 	}
 	if err != nil {

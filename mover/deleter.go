@@ -122,7 +122,9 @@ func (del *deleter) leaseDeletions(ctx context.Context, limit int, except []stri
 			}
 		}
 	}
-	return tasks, leased.More && del.cfg.Once, err // else it would ask each second for as long as many replicas must stay
+	// Pass on More only with Config.Once. Otherwise the mover would poll every second for as long as the
+	// catalogue has many replicas that it must examine but cannot delete.
+	return tasks, leased.More && del.cfg.Once, err
 }
 
 // reportDeletions confirms the trash entries of the deletions, and then reports the jobs. It confirms all entries
@@ -138,7 +140,8 @@ func (del *deleter) reportDeletions(ctx context.Context, reports []client.JobRep
 	return del.cfg.Client.ReportDeletions(ctx, reports)
 }
 
-// deleteReplica deletes a replica before its lease ends. Reading a last copy may take longer: the next lease reuses the result.
+// deleteReplica deletes a replica, unless its lease has expired by then. Verifying a file's last copy may
+// outlast the lease; the next lease of the job then reuses the result.
 func (del *deleter) deleteReplica(ctx context.Context, job *deletionJob, end time.Time) error {
 	held := func() error {
 		if !time.Now().Before(end) {
@@ -163,7 +166,9 @@ func (del *deleter) deleteReplica(ctx context.Context, job *deletionJob, end tim
 	if err != nil {
 		return err
 	}
-	if !missing { // else it would delete a file that has come back
+	// Skip the deletion if the last copy was missing: a file that has reappeared since then has not been
+	// verified.
+	if !missing {
 		leased, stop := context.WithDeadlineCause(ctx, end, errLeaseLost)
 		defer stop()
 		if err = del.deleteFile(leased, job); err != nil {

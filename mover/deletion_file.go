@@ -57,7 +57,8 @@ func (del *deleter) deleteFile(ctx context.Context, job *deletionJob) error {
 		err = del.deleteLink(ctx, d)
 	case err == nil:
 		chosen, refusal := del.chooseFate(ctx, d)
-		if refusal != nil { // it may be about another storage
+		// The error may concern another storage. This RSE has responded, so do not avoid it.
+		if refusal != nil {
 			del.silentDeletions.Delete(job.RSE)
 			return refusal
 		}
@@ -109,7 +110,9 @@ func (del *deleter) applyFate(ctx context.Context, d *deletion, chosen fate) err
 	case spared:
 		return nil
 	case purged:
-		if !d.mayDiffer() { // behind a redirector, a twin that differs stays
+		// Behind a redirector, several servers may have a file of this name. Delete only those that match
+		// d.info.
+		if !d.mayDiffer() {
 			ctx = storage.OnlyLike(ctx, d.info)
 		}
 		return del.purgeFile(ctx, d.file)
@@ -131,10 +134,13 @@ func (del *deleter) checkKnown(ctx context.Context, d *deletion) error {
 	switch {
 	case err == nil, d.mayDiffer():
 		return nil
-	case !d.hasTrash() && del.isDeclaredBad(ctx, d.Job): // the jobs of such a cluster do not say so
+	// A cluster without the trash feature does not say in the job that the replica is bad, so ask the catalogue.
+	case !d.hasTrash() && del.isDeclaredBad(ctx, d.Job):
 		d.Unproven = true
 		return nil
-	case uint64(d.info.Size) == d.Bytes: // the storage's checksum may be none, like some ETags
+	// Only the checksum differs. Read the file, because the storage's value may not be a real checksum, as with
+	// some ETags.
+	case uint64(d.info.Size) == d.Bytes:
 		_, err = del.readChecksums(ctx, d.file, &d.DeletionJob)
 	}
 	return err
@@ -167,7 +173,9 @@ func (del *deleter) checkUnedited(ctx context.Context, d *deletion) error {
 func (del *deleter) checkLeftover(ctx context.Context, d *deletion) error {
 	written := d.info.Modified
 	if d.Survivor != nil && len(d.Survivor.PFNs) > 0 || hasChecksum(&d.DeletionJob) {
-		written = endOfSecond(written) // the content decides on a file from the second of the request
+		// A time in whole seconds cannot show whether a file was written before or after a request in the same
+		// second. Assume after, and let the comparison of the content decide.
+		written = endOfSecond(written)
 	}
 	if written.UnixMicro() < d.NeverArrivedSince && !written.IsZero() {
 		return fmt.Errorf("%w: it was there before the request", errOtherContent)
@@ -180,7 +188,7 @@ func (del *deleter) checkLeftover(ctx context.Context, d *deletion) error {
 func (del *deleter) checkRightOrPart(ctx context.Context, d *deletion, unknown error) error {
 	var other storage.Stored
 	if d.Survivor != nil {
-		other, _, _ = del.findFile(d.Survivor.PFNs) // nil if it is out of reach
+		other, _, _ = del.findFile(d.Survivor.PFNs) // nil if this mover cannot reach the surviving replica
 	}
 	err := unknown
 	if other != nil {
@@ -196,7 +204,8 @@ func (del *deleter) checkRightOrPart(ctx context.Context, d *deletion, unknown e
 
 // isBrokenLink reports whether the error failure, from a stat of a PFN, is caused by a dangling symbolic link.
 func isBrokenLink(pfn string, failure error) bool {
-	var answered *fs.PathError // so the disk does not hang
+	// Continue only after a PathError, which shows that the disk responds and that the next call will not hang.
+	var answered *fs.PathError
 	name := marker.LocalPath(pfn)
 	if name == "" || !errors.As(failure, &answered) {
 		return false

@@ -16,15 +16,15 @@ const (
 	longestReading = 24 * time.Hour
 	// intactFor is the time for which an intact copy is not read again.
 	intactFor = 24 * time.Hour
-	// damagedFor is the time during which a damaged copy may be deleted without reading it again. The
-	// catalogue repeats the lease after 10 minutes.
+	// damagedFor is the time during which a damaged copy may be deleted without reading it again. It covers the
+	// 10 minutes after which the catalogue leases the deletion again.
 	damagedFor = 30 * time.Minute
 )
 
 // lastCopy is the result of reading a replica that was declared bad and may be the last copy of its file.
 type lastCopy struct {
-	reading sync.Mutex // held while it is read
-	read    time.Time  // to its end; the zero time before that
+	reading sync.Mutex // held while a job reads the replica
+	read    time.Time  // when the last complete read finished, or the zero time
 	intact  bool
 }
 
@@ -41,7 +41,8 @@ var (
 func (del *deleter) checkLastCopy(ctx context.Context, job *deletionJob) (missing bool, err error) {
 	known, _ := del.lastCopies.LoadOrStore(job.key(), &lastCopy{})
 	last := known.(*lastCopy)
-	if !last.reading.TryLock() { // for a lease that has ended
+	// An earlier job, whose lease has expired, may still be reading the replica.
+	if !last.reading.TryLock() {
 		return false, errReading
 	}
 	defer last.reading.Unlock()

@@ -36,7 +36,9 @@ func (del *deleter) reportDueSpaces(ctx context.Context) {
 		usable, err = del.cfg.UsablePFNs(ctx)
 	}
 	if err != nil {
-		if ctx.Err() == nil && !errors.Is(err, client.ErrNotFound) { // no RSE matches, or an earlier version has answered
+		// ErrNotFound needs no warning: either no RSE matches the expression, or the node is too old to have the
+		// route.
+		if ctx.Err() == nil && !errors.Is(err, client.ErrNotFound) {
 			del.cfg.Logger.Warn("the mover does not know whose free space to report; it asks again", "error", err)
 		}
 		return
@@ -45,7 +47,7 @@ func (del *deleter) reportDueSpaces(ctx context.Context) {
 	work.SetLimit(spacesAtOnce)
 	for _, one := range due {
 		if one.PFNs = usable(one.RSE, one.PFNs); len(one.PFNs) == 0 {
-			continue // another mover has it
+			continue // this mover cannot reach the storage; another mover reports it
 		}
 		work.Go(func() error {
 			err := del.reportSpace(ctx, one)

@@ -47,6 +47,7 @@ func isGivenUpByPerson(bad *client.Declaration, info storage.Info) bool {
 	if bad.Reason != nil && command.IsAutomaticReason(*bad.Reason) {
 		return false
 	}
-	declared, err := time.Parse(time.RFC1123, bad.CreatedAt) // in whole seconds
+	// CreatedAt is rounded down to whole seconds, so the comparison adds one second.
+	declared, err := time.Parse(time.RFC1123, bad.CreatedAt)
 	return err == nil && !modifiedSince(info, declared.Add(time.Second).UnixMicro())
 }

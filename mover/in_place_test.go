@@ -20,7 +20,7 @@ func TestEveryDeclaringToolIsKnown(t *testing.T) {
 		"storagecheck/declare_and_quarantine.go":       "only dapple check calls it",
 		"cmd/dapple/check.go":                          "TestDumpAndCheck checks its reason",
 		"internal/cmdline/locations/replace_marker.go": "it gives command.ReasonMissing, as dapple check does",
-		"client/replicas.go":                           "its caller gives the reason",
+		"client/declarations.go":                       "its caller gives the reason",
 		"console/form/bad_declare.go":                  "a person gives the reason",
 		"console/form/replica_rule_actions.go":         "a person gives the reason",
 		"migration/declarations.go":                    "it repeats the declarations of Rucio, which has no folders in place",

@@ -107,7 +107,8 @@ func (del *deleter) isRegistered(ctx context.Context, pfns []string) (bool, erro
 	pfns = listSpellings(pfns)
 	lists := []iter.Seq2[map[string]client.DIDName, error]{del.cfg.Client.DIDsOfPFNs(ctx, pfns)}
 	for _, rse := range rses {
-		if rse.StagingArea { // the first list lacks them
+		// DIDsOfPFNs does not search staging areas, so query each one separately.
+		if rse.StagingArea {
 			lists = append(lists, del.cfg.Client.DIDsOfPFNsAt(ctx, rse.RSE, pfns))
 		}
 	}

@@ -28,7 +28,7 @@ func (del *deleter) emptyQuarantines(ctx context.Context) error {
 }
 
 func (del *deleter) emptyEachQuarantine(ctx context.Context) error {
-	del.refreshFolders(ctx) // opens those that have come back
+	del.refreshFolders(ctx) // reopens folders that were missing and have reappeared
 	usable, err := del.cfg.UsablePFNs(ctx)
 	if err != nil {
 		return err
@@ -74,7 +74,8 @@ func (del *deleter) emptyQuarantine(ctx context.Context, rse string, until time.
 		del.cfg.Logger.Warn("quarantined files stay: the RSE is not available for deletions, or has no protocol for them", "rse", rse, "files", len(files))
 		return nil
 	}
-	files = slices.DeleteFunc(files, func(f client.QuarantinedFile) bool { return len(usable(f.PFNs)) == 0 }) // another mover's
+	// Leave the files that this mover cannot reach to another mover.
+	files = slices.DeleteFunc(files, func(f client.QuarantinedFile) bool { return len(usable(f.PFNs)) == 0 })
 	for batch := range slices.Chunk(files, quarantineBatch) {
 		if err := del.deleteQuarantined(ctx, rse, batch, usable); err != nil {
 			return err
@@ -114,11 +115,11 @@ func (del *deleter) deleteQuarantined(ctx context.Context, rse string, files []c
 			return nil
 		})
 	}
-	_ = work.Wait() // no file keeps the others
+	_ = work.Wait() // always nil, so that one failed file does not stop the others
 	if len(done) == 0 {
 		return ctx.Err()
 	}
-	// Deleted files are released even if the mover stops now.
+	// Remove the deleted files from the quarantine list even if the mover is stopping.
 	ending, cancel := context.WithTimeout(context.WithoutCancel(ctx), reportTimeout)
 	defer cancel()
 	return del.cfg.Client.ReleaseQuarantined(ending, rse, done)
@@ -158,7 +159,8 @@ func (del *deleter) trashDarkFile(ctx context.Context, dark *client.QuarantinedF
 	case err != nil:
 		return false, err
 	}
-	since, err := time.Parse(time.RFC1123, dark.CreatedAt) // in whole seconds
+	// CreatedAt is rounded down to whole seconds, so the comparison adds one second.
+	since, err := time.Parse(time.RFC1123, dark.CreatedAt)
 	if err != nil {
 		return false, err
 	}

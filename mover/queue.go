@@ -40,17 +40,20 @@ type queue struct {
 	cfg     *Config
 	failed  func()
 
-	workers  sync.WaitGroup
-	reports  chan client.JobReport
-	slots    chan struct{} // has one for each job that runs and has not lent its slot
-	reported chan struct{} // has one when jobs were reported
+	workers sync.WaitGroup
+	reports chan client.JobReport
+	// slots is a semaphore with one element per running job. A stalled job releases its element.
+	slots chan struct{}
+	// reported receives a signal after jobs have been reported to the catalogue.
+	reported chan struct{}
 	slotTime time.Duration
-	later    []task // leased jobs at crowded RSEs
+	// later holds leased jobs that are postponed, because too many jobs are stalled at their RSE.
+	later []task
 
 	mu      sync.Mutex
 	held    map[client.Job]context.CancelCauseFunc
 	running map[client.Job]bool // jobs of this mover that are not reported yet
-	waiting map[string]int      // jobs that have lent their slot, by RSE
+	waiting map[string]int      // the number of stalled jobs that have released their slots, by RSE
 }
 
 func (w *worker) newQueue(
@@ -77,7 +80,8 @@ func (q *queue) run(ctx context.Context) error {
 	err := q.leaseAndStart(ctx)
 	stopped, cancel := context.WithCancel(ctx)
 	cancel()
-	q.startTasks(stopped, q.later) // gives them back
+	// With a cancelled context, startTasks returns the postponed jobs to the catalogue.
+	q.startTasks(stopped, q.later)
 	q.workers.Wait()
 	close(q.reports)
 	stop()
@@ -120,14 +124,18 @@ func (q *queue) leaseAndStart(ctx context.Context) error {
 			continue
 		}
 		if most := largestLease / q.cfg.Parallel; q.cfg.Once && len(leased) > 0 && ahead < most {
-			ahead = min(4*ahead, most) // to get behind the jobs of other movers, which come first again
+			// All leased jobs were for other movers, and the catalogue will offer them first again. Lease more
+			// at once, to reach the jobs behind them.
+			ahead = min(4*ahead, most)
 			continue
 		}
 		if q.cfg.Once && len(crowded)+len(q.later) == 0 && (!more || searches >= vainSearches) {
 			if !running {
 				return nil
 			}
-			select { // a limit may allow more jobs when some have ended
+			// Wait until a running job is reported: the catalogue may be holding back further jobs because of a
+			// limit.
+			select {
 			case <-ctx.Done():
 			case <-q.reported:
 			}
@@ -151,7 +159,8 @@ func extendContext(ctx context.Context, by time.Duration) (context.Context, cont
 func (q *queue) filterLeaseError(ctx context.Context, err error, excludesRSEs bool) error {
 	switch {
 	case err == nil, ctx.Err() != nil:
-	case excludesRSEs && (errors.Is(err, client.ErrNoRSE) || errors.Is(err, client.ErrDenied)): // the mover has no other RSEs
+	// The request excluded all of the mover's RSEs, so the catalogue's refusal is temporary.
+	case excludesRSEs && (errors.Is(err, client.ErrNoRSE) || errors.Is(err, client.ErrDenied)):
 	case q.cfg.Once || isRefusal(err):
 		return err
 	default:
@@ -160,14 +169,16 @@ func (q *queue) filterLeaseError(ctx context.Context, err error, excludesRSEs bo
 	return nil
 }
 
-// nextPause returns how long to wait after a number of leases without a job.
+// nextPause returns how long to wait before the next lease request. searches is the number of consecutive
+// requests that returned no job.
 func (q *queue) nextPause(searches int, more, crowded bool) time.Duration {
 	switch {
 	case q.cfg.Once && !crowded:
 		return lastPause
 	case q.cfg.Once:
 		return min(q.cfg.Idle, searchPause)
-	case more: // each search costs all nodes something, and a limit may stay reached for long
+	// Back off: each search is work for all nodes, and a limit may hold back the jobs for a long time.
+	case more:
 		return min(q.cfg.Idle, time.Duration(searches)*searchPause)
 	}
 	return q.cfg.Idle
@@ -197,8 +208,8 @@ func (q *queue) startTasks(ctx context.Context, tasks []task) (later []task) {
 }
 
 const (
-	// jobsAhead is the number of jobs that are leased at once per unit of Config.Parallel. It is small enough that
-	// all of them time out before their lease ends, even if the storage hangs.
+	// jobsAhead is the number of jobs leased at once per worker (see Config.Parallel). It is small enough that,
+	// even if the storage hangs, a worker's jobs all time out one after the other before their lease expires.
 	jobsAhead = 4
 	// mostAhead is the maximum to which the number of jobs per worker grows from jobsAhead while jobs finish
 	// quickly.

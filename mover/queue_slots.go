@@ -17,7 +17,7 @@ const slotTime = 30 * time.Second
 type slot struct {
 	queue     *queue
 	rse       string
-	lending   *time.Timer // lends the slot when the job makes no progress
+	lending   *time.Timer // releases the slot when the job has stalled for slotTime
 	lent, end bool
 }
 
@@ -87,5 +87,6 @@ func excludeRSEs(expression string, rses []string) string {
 		return expression
 	}
 	expression = cmp.Or(expression, "*")
-	return "(" + expression + `)\(rse=` + strings.Join(rses, "|rse=") + ")" // the name alone would also exclude RSEs with an attribute of that name
+	// Write rse=NAME, because a bare name would also match RSEs that have an attribute of that name.
+	return "(" + expression + `)\(rse=` + strings.Join(rses, "|rse=") + ")"
 }

@@ -50,7 +50,8 @@ func (w *worker) readChecksums(ctx context.Context, replica storage.Replica, job
 		return checksum.Sums{}, err
 	}
 	got := hasher.Sums()
-	if wrong := checksum.Compare(got, sumsOf(job).ToCheck(true)); wrong != nil { // readWhole has compared the size
+	// Compare only the checksums: readWhole has already compared the size.
+	if wrong := checksum.Compare(got, sumsOf(job).ToCheck(true)); wrong != nil {
 		return checksum.Sums{}, fmt.Errorf("%w: its %s is %s, the catalogue says %s", storage.ErrDamaged, wrong.Algorithm, wrong.Sum, wrong.WantSum)
 	}
 	return got, nil
@@ -86,7 +87,8 @@ func (scr *scrubber) readUnchanged(ctx context.Context, f *storedFile, replica s
 	if err != nil || hasChecksum(&f.DeletionJob) {
 		return sums, err
 	}
-	if err := scr.checkUnchanged(ctx, f, replica, "it has no checksum"); err != nil { // after the reading, which may take long
+	// Check the modification time after the read, so that an edit during a long read is noticed too.
+	if err := scr.checkUnchanged(ctx, f, replica, "it has no checksum"); err != nil {
 		return checksum.Sums{}, err
 	}
 	return sums, nil

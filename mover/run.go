@@ -168,7 +168,9 @@ func (m *Mover) Run(ctx context.Context) error {
 	}
 	err := m.repairOnce(ctx)
 	if m.copier.copied.Load() > 0 {
-		_ = m.markers.surveyStorages(ctx) // a folder may have got its first copy; after an error, the next run marks it
+		// Survey again, because a folder that has just received its first copy needs a marker file. If that
+		// fails, the next run writes the marker.
+		_ = m.markers.surveyStorages(ctx)
 	}
 	return cmp.Or(err, m.missing.firstError(), m.markers.awayError(ctx))
 }

@@ -47,8 +47,8 @@ const (
 	// largeFile is the size above which the mover reports the files that it has verified before it begins the long
 	// read.
 	largeFile = 100 << 20
-	// longestBreak is the maximum backlog of a scrub that a mover works off after downtime. If files are due less
-	// often, their interval is the maximum.
+	// longestBreak limits how much missed scrubbing a mover catches up on after downtime. If the interval
+	// between two files of an RSE is longer than this, that interval is the limit.
 	longestBreak = 24 * time.Hour
 	// scrubClaim is the time for which a mover reserves the scrub of an RSE, so that other movers skip it. It is
 	// longer than most calls of scrubRSE take.
@@ -61,7 +61,7 @@ const (
 // scrubCursor records the progress of the scrub of an RSE. Its times come from the clocks of movers, so scrubRSE
 // ignores those that are too far in the future.
 type scrubCursor struct {
-	// Read is the time up to which the scrub has done its scheduled reading.
+	// Read is the scrub's position in its schedule: all files that were due by this time have been read.
 	Read time.Time `json:"read"`
 	// Next is the position of the next files to read, or "" for the first ones.
 	Next string `json:"next"`
@@ -76,7 +76,8 @@ func (scr *scrubber) scrubRepeatedly(ctx context.Context) error {
 	defer stop()
 	var reading scrubs
 	defer reading.work.Wait()
-	interval := func() time.Duration { return scrubInterval - rand.N(time.Minute) } // movers that were started together do not stay so
+	// Add jitter, so that movers that were started together do not keep scrubbing at the same moments.
+	interval := func() time.Duration { return scrubInterval - rand.N(time.Minute) }
 	err := scr.repeatWork(ctx, interval, "the RSEs whose files are to be read are not known", func(ctx context.Context) error { return scr.scrubEachRSE(ctx, &reading) })
 	if err != nil {
 		stop()
@@ -93,7 +94,7 @@ type scrubs struct {
 // scrubEachRSE starts scrubRSE for each RSE at which the previous call has ended. The calls run concurrently, so
 // that a slow storage does not delay the others.
 func (scr *scrubber) scrubEachRSE(ctx context.Context, reading *scrubs) error {
-	scr.refreshFolders(ctx) // opens those that have come back
+	scr.refreshFolders(ctx) // reopens folders that were missing and have reappeared
 	rses, err := client.Collect(scr.cfg.Client.ListRSEs(ctx, scr.cfg.RSEExpression))
 	if err != nil {
 		return err
@@ -145,13 +146,16 @@ func (scr *scrubber) scrubRSE(ctx context.Context, rse string) error {
 	if earliest := began.Add(-max(longestBreak, each)); place.Read.Before(earliest) {
 		place.Read = earliest
 	}
-	if scr.cfg.Once && began.Sub(place.Read) >= scr.cfg.Scrub { // all files are due, also those before the place
+	// If a whole scrub period has passed, all files are due, so start again from the first file.
+	if scr.cfg.Once && began.Sub(place.Read) >= scr.cfg.Scrub {
 		place.Next = ""
 	}
 	place.Reader = ""
 	run := &scrubRun{verified: verifiedBatch{rse: rse}}
 	err = errors.Join(scr.scrubDue(ctx, run, &place, began, each), scr.sendVerified(ctx, &run.verified))
-	if place.Reader == "" && (err != nil || !first) { // the first time counts from now on, even if no file is due
+	// Save the cursor only if this mover has reserved the RSE, or if this is the RSE's first scrub. The first
+	// cursor starts the schedule, even if no file is due yet.
+	if place.Reader == "" && (err != nil || !first) {
 		return err
 	}
 	place.Reader, place.Until = "", time.Time{}
@@ -186,7 +190,7 @@ func (scr *scrubber) scrubDue(ctx context.Context, run *scrubRun, place *scrubCu
 		}
 		for i := range files {
 			if err := scr.scrubFile(ctx, &files[i], run); err != nil {
-				return err // they are read again later
+				return err // the cursor has not advanced, so a later scrub reads this page again
 			}
 		}
 		place.Read, place.Next = place.Read.Add(time.Duration(size)*each), next
@@ -214,7 +218,8 @@ func (scr *scrubber) countFiles(ctx context.Context, rse string) (files uint64, 
 // the mover can reach neither one of these files nor one of the RSE's first files.
 func (scr *scrubber) scrubPage(ctx context.Context, rse, after string, size int) (files []storedFile, next string, err error) {
 	files, next, err = scr.listPage(ctx, rse, after, size)
-	if errors.Is(err, client.ErrInvalid) && after != "" { // another version of the catalogue has made the place
+	// A cursor from another version of the catalogue may be invalid. Start again from the first file.
+	if errors.Is(err, client.ErrInvalid) && after != "" {
 		files, next, err = scr.listPage(ctx, rse, "", size)
 	}
 	reached := func(f storedFile) bool {
@@ -254,7 +259,7 @@ func (scr *scrubber) scrubFile(ctx context.Context, f *storedFile, run *scrubRun
 	}
 	if found != nil && !errors.Is(found, errDeclared) {
 		if there, err := scr.listStored(ctx, f.RSE, []client.DIDName{f.name()}); err != nil || len(there) == 0 {
-			return err // it has been deleted
+			return err // the replica was deleted after it was listed, or the lookup failed
 		}
 	}
 	scr.found.countResult(f, found)

@@ -89,7 +89,9 @@ func (del *deleter) compareWith(ctx context.Context, d *deletion, other client.S
 		}
 	}
 	del.silentPairs.noteResult(ctx, pair, err)
-	if !probes && !errors.Is(err, storage.ErrShared) { // a disk that hangs alone is another disk
+	// If only links were checked, ignore other errors: if the other replica's disk hangs while this one
+	// responds, they are different disks.
+	if !probes && !errors.Is(err, storage.ErrShared) {
 		return nil
 	}
 	return err

@@ -43,7 +43,9 @@ func (s *silences) avoidRSE(rse string) { s.Store(rse, time.Now().Add(silentFor)
 func (s *silences) noteResult(ctx context.Context, rse string, err error) {
 	var failed net.Error
 	switch {
-	case ctx.Err() != nil || errors.Is(err, errIntact): // the mover or the lease has ended, or the catalogue did not respond
+	// These results say nothing about the storage: the mover has stopped, the lease has expired, or the
+	// catalogue did not respond.
+	case ctx.Err() != nil || errors.Is(err, errIntact):
 	case errors.Is(err, errStalled) || errors.As(err, &failed) && failed.Timeout():
 		s.avoidRSE(rse)
 	default:

@@ -91,7 +91,9 @@ func (sv *surveyor) watchMarkers(ctx context.Context) {
 func (sv *surveyor) learnMarkers(ctx context.Context) error {
 	for {
 		err := sv.surveyStorages(ctx)
-		if err == nil || ctx.Err() != nil || isRefusal(err) { // the node is old, or refuses the first lease too
+		// Do not retry a refusal: either the node is too old to know markers, or it will refuse the first lease
+		// request too.
+		if err == nil || ctx.Err() != nil || isRefusal(err) {
 			return nil
 		}
 		if sv.cfg.Once {
@@ -108,7 +110,7 @@ func (sv *surveyor) loadStorages(ctx context.Context) (map[string]*knownStorage,
 	if err != nil {
 		return nil, err
 	}
-	sv.refreshFolders(ctx) // opens those that have come back
+	sv.refreshFolders(ctx) // reopens folders that were missing and have reappeared
 	usable, err := sv.cfg.UsablePFNs(ctx)
 	if err != nil {
 		return nil, err
@@ -191,7 +193,8 @@ func (sv *surveyor) surveyStorage(ctx context.Context, s *knownStorage, own bool
 
 // useMarker calls a function that reads or writes the marker of a storage, and gives up if the storage hangs.
 func (sv *surveyor) useMarker(ctx context.Context, s *knownStorage, use func(context.Context, *marker.Storage) error) error {
-	file, _ := sv.replicas.Find([]string{s.PFNs[0] + marker.Path}) // after an error, use fails at once
+	// Ignore an error from Find: use then fails at once with the same error.
+	file, _ := sv.replicas.Find([]string{s.PFNs[0] + marker.Path})
 	return sv.awaitWithin(ctx, min(sv.cfg.Stall, spaceTimeout), func(ctx context.Context) error {
 		return use(ctx, &marker.Storage{RSE: s.RSE, Root: s.PFNs[0], ID: s.Marker, Files: sv.replicas, HasFiles: func() bool { return s.HasFiles }})
 	}, file)
@@ -240,7 +243,8 @@ func (sv *surveyor) checkStorageForDeletion(ctx context.Context, rse string) err
 	return sv.checkStorage(ctx, rse)
 }
 
-// markStorage gives the storage of an RSE a marker if the storage has most of the RSE's first files.
+// markStorage writes a marker file to the storage of an RSE, if findWitnesses confirms that it is the right
+// storage. After a failure, the mover does not try that RSE again for a while.
 func (sv *surveyor) markStorage(ctx context.Context, s *knownStorage) {
 	err := sv.findWitnesses(ctx, s)
 	if err == nil {
@@ -271,9 +275,11 @@ func (sv *surveyor) chooseMarkerID(ctx context.Context, s *knownStorage) (string
 	return element.ID, err
 }
 
-// findWitnesses returns an error unless a storage has most of its RSE's first files, and is not a redirector.
-// Behind a redirector, the marker would be on only one of several servers, and the loss of that server would stop
-// the work at all others.
+// findWitnesses confirms that a storage is the right one for its RSE. It samples the first replicas that the
+// catalogue lists there, and returns an error unless the storage has more than half of them.
+//
+// It also returns an error for a redirector. The marker would be on only one of the servers behind it, and the
+// loss of that server would stop the work at all others.
 func (sv *surveyor) findWitnesses(ctx context.Context, s *knownStorage) error {
 	files, _, err := sv.listPage(ctx, s.RSE, "", witnesses)
 	if err != nil {

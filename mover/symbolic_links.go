@@ -105,7 +105,8 @@ func (l *links) pathsOf(folder string) (paths []string) {
 			paths = append(paths, path.Join(parent, path.Base(folder)))
 		}
 	}
-	info, _ := os.Stat(folder) // a missing folder is the same as no other
+	// After an error, info is nil, and os.SameFile matches no root.
+	info, _ := os.Stat(folder)
 	for _, root := range l.roots {
 		if os.SameFile(root.folder, info) {
 			paths = append(paths, root.prefix)

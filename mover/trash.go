@@ -75,7 +75,8 @@ func (del *deleter) addTrash(ctx context.Context, r trashRequest, info storage.I
 	if r.oldNode && errors.Is(err, errOldNode) {
 		return trashEntry{}, nil
 	}
-	if err != nil { // not wrapped: it says nothing about the storage
+	// Do not wrap the catalogue's error, so that callers do not mistake it for a fault of the storage.
+	if err != nil {
 		return entry, fmt.Errorf("the catalogue has not recorded the file for the trash: %s", err.Error())
 	}
 	return entry, nil
@@ -146,7 +147,8 @@ func (del *deleter) moveToTrash(ctx context.Context, entry trashEntry, file stor
 
 // removeFolders removes the empty folders of a file that is not in the trash any more.
 func (del *deleter) removeFolders(ctx context.Context, file storage.Stored) {
-	_ = del.changeStorage(ctx, del.cfg.Stall, func(ctx context.Context) error { // only folders stay after an error
+	// Ignore errors: at worst, empty folders are left behind.
+	_ = del.changeStorage(ctx, del.cfg.Stall, func(ctx context.Context) error {
 		storage.RemoveTrashFolders(ctx, file)
 		return nil
 	}, file)

@@ -65,7 +65,9 @@ func (w *trashWork) leaseJobs(ctx context.Context, limit int, except []string) (
 	}{w.newLeaseRequest(ctx, limit, except), !w.cfg.KeepTrash && (w.cfg.Delete || w.cfg.Quarantined > 0), now.UnixMicro()}
 	body.Greedy, body.Seconds = false, int(length.Seconds())
 	err := callTrashRoute(ctx, w.cfg.Client.WithKey(uuid.NewString()), "trash/lease", body, &leased)
-	if isRefusal(err) { // the mover's other work ends it if the reason concerns that too
+	// A refusal does not stop the mover here. If its cause also affects copies or deletions, their queues stop
+	// the mover.
+	if isRefusal(err) {
 		w.cfg.Logger.Debug("no jobs of the trash", "error", err)
 		return nil, false, nil
 	}
@@ -223,7 +225,8 @@ func (w *trashWork) purgeEntry(ctx context.Context, f *trashedFile) error {
 	if err != nil {
 		return err
 	}
-	deleted, err := time.Parse(time.RFC1123, f.DeletedAt) // in whole seconds
+	// DeletedAt is rounded down to whole seconds, so the comparison adds one second.
+	deleted, err := time.Parse(time.RFC1123, f.DeletedAt)
 	if err != nil {
 		return err
 	}
@@ -239,8 +242,8 @@ func (w *trashWork) purgeEntry(ctx context.Context, f *trashedFile) error {
 	return nil
 }
 
-// isRegisteredSince reports whether a quarantined file has been registered at its old path, where no other file has
-// come since. It may be the only copy of that replica.
+// isRegisteredSince reports whether a quarantined file was registered as a replica after it went to the trash,
+// and its original path is still empty. The trashed file may then be the only copy of that replica.
 func (w *trashWork) isRegisteredSince(ctx context.Context, f *trashedFile) (bool, error) {
 	if f.Name != "" {
 		return false, nil

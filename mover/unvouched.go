@@ -156,7 +156,8 @@ func (r *claimReader) readPage(ctx context.Context, rse string) error {
 		case errors.Is(err, errStalled), ctx.Err() != nil:
 			return errors.Join(err, r.sendReports(ctx, &reports, due))
 		case errors.Is(err, errElsewhere):
-		case err != nil && r.paused[c].length <= r.cfg.Idle: // the first time
+		// Log only a replica's first failure, which is when its backoff is still at the minimum.
+		case err != nil && r.paused[c].length <= r.cfg.Idle:
 			r.cfg.Logger.Info("a replica stays unvouched", "file", c.Scope+":"+c.Name, "rse", rse, "claimant", c.Claimant, "error", err)
 		}
 	}
@@ -181,7 +182,8 @@ func (r *claimReader) sendReports(ctx context.Context, reports *claimReports, du
 	files := reports.claims.files
 	vouched, err := r.reportVerified(ctx, &reports.claims)
 	r.found.vouched.Add(int64(vouched))
-	if vouched == len(files) { // they have all left the list
+	// If the catalogue has accepted all replicas, none of them is unvouched any more, so drop their backoffs.
+	if vouched == len(files) {
 		for _, f := range files {
 			delete(r.paused, due[client.DIDName{Scope: f.Scope, Name: f.Name}])
 		}
@@ -208,7 +210,8 @@ func (scr *scrubber) readClaim(ctx context.Context, f *storedFile, reports *clai
 	for i := range others {
 		pfns = append(pfns, others[i].PFNs...)
 	}
-	if err := scr.probeShared(ctx, replica, scr.findFiles(pfns)); errors.Is(err, storage.ErrShared) { // a storage that takes no probe can still be read
+	// Ignore other errors of the probe: a storage that refuses the probe's write can still be read.
+	if err := scr.probeShared(ctx, replica, scr.findFiles(pfns)); errors.Is(err, storage.ErrShared) {
 		return err
 	}
 	for i := 0; f.MD5 == "" && i < min(len(others), comparedCopies); i++ {
@@ -249,7 +252,8 @@ func (scr *scrubber) findClaimedRSEs(ctx context.Context, file client.DIDName) (
 		}
 		return err
 	})
-	if errors.Is(err, errNotRecorded) { // all replicas of such a catalogue count as vouched for
+	// A catalogue that does not record verifications treats all replicas as trusted.
+	if errors.Is(err, errNotRecorded) {
 		err = nil
 	}
 	return claimed, err

@@ -104,7 +104,9 @@ func (v *verifier) verifyAll(ctx context.Context, copies <-chan storedFile) erro
 		if ctx.Err() != nil {
 			break
 		}
-		if result == Missing || result == Damaged { // a mover may have deleted or replaced it since the list
+		// Check that the replica is still available: a mover may have deleted or replaced it since it was
+		// listed.
+		if result == Missing || result == Damaged {
 			if now, err := v.listStored(ctx, f.RSE, []client.DIDName{f.name()}); err == nil && len(now) == 0 {
 				continue
 			}
@@ -143,7 +145,8 @@ func (v *verifier) verifyCopy(ctx context.Context, f *storedFile) (Result, error
 	if v.silentReads.isSilent(f.RSE) {
 		return Unreadable, errors.New("the storage did not answer for an earlier file")
 	}
-	if s := v.markers.findStorage(f.RSE); s != nil && s.Marker != "" && !storage.InFolder(replica) { // the caller has checked the folders
+	// Check the marker file only on servers: the caller of Verify has already checked the local folders.
+	if s := v.markers.findStorage(f.RSE); s != nil && s.Marker != "" && !storage.InFolder(replica) {
 		if s.surveyed.Do(func() { s.cause = v.markers.surveyStorage(ctx, s, v.Records(f.RSE)) }); errors.Is(s.cause, marker.ErrAway) {
 			return Unreadable, s.cause
 		}
@@ -166,7 +169,8 @@ func (v *verifier) verifyCopy(ctx context.Context, f *storedFile) (Result, error
 		return Damaged, err
 	case errors.Is(err, storage.ErrMissing), errors.Is(err, storage.ErrDamaged):
 		return v.explainMismatch(ctx, f, replica, err)
-	case storage.InFolder(replica) && !errors.Is(err, fs.ErrPermission): // the fault is the disk's, and not this user's
+	// Report a local file that cannot be read, unless the cause is only this user's lack of permission.
+	case storage.InFolder(replica) && !errors.Is(err, fs.ErrPermission):
 		v.reportFinding(ctx, f, "it cannot be read")
 	}
 	return Unreadable, err
@@ -202,7 +206,8 @@ func (v *verifier) explainMismatch(ctx context.Context, f *storedFile, replica s
 			return Changed, fmt.Errorf("it was modified after its registration, and %s", how)
 		}
 	}
-	v.reportFinding(ctx, f, how) // also if its whole folder is missing, so that its dataset is not shown as complete
+	// Report the file even if its whole folder is missing, so that its dataset is not shown as complete.
+	v.reportFinding(ctx, f, how)
 	return result, errors.New(how)
 }
 

@@ -36,7 +36,8 @@ func (scr *scrubber) listOpenReports(ctx context.Context) (open []client.Declara
 		slices.Reverse(reports)
 		open = append(open, slices.CompactFunc(reports, func(a, b client.Declaration) bool { return a.RSE == b.RSE && a.Scope == b.Scope && a.Name == b.Name })...)
 	}
-	return slices.DeleteFunc(open, func(d client.Declaration) bool { return d.Verdict == "" }), err // an older node lists all reports
+	// Drop reports without a verdict here, because an older node does not filter them out.
+	return slices.DeleteFunc(open, func(d client.Declaration) bool { return d.Verdict == "" }), err
 }
 
 // isSuspicion reports whether a declaration is only a suspicion, such as a failed download, and not the result of
@@ -116,7 +117,7 @@ func (scr *scrubber) declareAt(ctx context.Context, rse string, names []client.D
 // the folder of the missing file.
 func (scr *scrubber) checkWorking(ctx context.Context, f *storedFile, result Result) error {
 	if s := scr.markers.findStorage(f.RSE); s != nil && s.Marker != "" {
-		return nil // verify has checked the marker after the reading
+		return nil // the verifier has already checked the marker, after it read the file
 	}
 	if replica, err := scr.replicas.Find(f.PFNs); err == nil && result == Missing && scr.confirmFinding(ctx, replica, storage.ErrMissing) == nil {
 		return nil

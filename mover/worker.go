@@ -54,7 +54,8 @@ func (w *worker) describeFile(ctx context.Context, file storage.Replica) (storag
 		info, err = file.(storage.Stored).Stat(ctx)
 		return err
 	}, file)
-	if err != nil { // the work may still write info
+	// Do not read info after an error: an abandoned Stat may still be writing to it.
+	if err != nil {
 		return storage.Info{}, err
 	}
 	return info, nil

@@ -37,7 +37,8 @@ func (m *Mailer) classifyError(err error, domain string) error {
 	}
 	code, atRecipient := failed.ErrorCode(), failed.Reason == gomail.ErrSMTPRcptTo
 	atData := slices.Contains([]gomail.SendErrReason{gomail.ErrSMTPData, gomail.ErrSMTPDataClose, gomail.ErrWriteContent}, failed.Reason)
-	if aboutMail := atRecipient && code > 421 || atData && code >= 500; !aboutMail { // 421 ends the connection
+	// Only some replies are about this mail. For example, 421 means that the server is closing the connection.
+	if aboutMail := atRecipient && code > 421 || atData && code >= 500; !aboutMail {
 		return err
 	}
 	refusal, status := &Refusal{Reason: failed.Error()}, ""
@@ -55,7 +56,8 @@ func (m *Mailer) classifyError(err error, domain string) error {
 	case ofRecipient:
 		refusal.Final = true
 	case status != "":
-		refusal.Keep = !strings.HasPrefix(status, "6.") && status != "3.4" // the content, or its size
+		// Keep the mail, unless the status blames its content (X.6.Y) or its size (X.3.4).
+		refusal.Keep = !strings.HasPrefix(status, "6.") && status != "3.4"
 	default:
 		refusal.Keep = !recipientWords.MatchString(words) && time.Since(m.accepted.at[domain]) > provenFor
 	}

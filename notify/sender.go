@@ -48,15 +48,16 @@ type sender struct {
 
 	items    <-chan item
 	pending  []Message
-	settled  uint64    // the latest item.settled
+	settled  uint64    // all messages up to this revision have been received from items
 	late     []Message // the messages that the target has deferred
-	lateAt   time.Time // when they were last tried
+	lateAt   time.Time // when the deferred messages were last tried
 	kept     uint64    // the revision in the state file
 	keptAt   time.Time
 	pauses   *backoff.ExponentialBackOff
-	pause    time.Duration // until the next attempt after a failure
-	failures int           // in a row
-	keptBack error         // the last refusal that kept a message in late, since late was last tried
+	pause    time.Duration // the delay before the next attempt after a failure
+	failures int           // the number of consecutive failed attempts
+	// keptBack is the latest refusal that has deferred a message. Each retry of the deferred messages clears it.
+	keptBack error
 
 	sent, refused, failed atomic.Int64
 	oldest, heard         atomic.Int64 // the times of the oldest pending message and of the last event or heartbeat, in microseconds
@@ -177,7 +178,7 @@ func (s *sender) sendPending(ctx context.Context) (moved bool, err error) {
 		if !errors.As(err, &refusal) {
 			break
 		}
-		size = 1 // the next ones may be refused too
+		size = 1 // send single messages from here on, because the next ones may be refused too
 		if !taken && len(suspects) == maxSuspects {
 			if rest, taken = s.probeTarget(ctx, rest); !taken {
 				break

@@ -56,7 +56,8 @@ const (
 // reads lists all routes that are one statement. To add one, add its row here, and add it to the comparison
 // with Rucio's own responses in test/migration.
 var reads = [...]simpleRead{
-	// The version only shows what priority 0 means: it is the last Rucio version with the old meaning, or the first with the new.
+	// The database does not store Rucio's version, and a migration needs it only to know what priority 0 means.
+	// So report 38.6.0 if 0 disables a protocol, and 39.0.0 if 0 is the first choice.
 	{"GET /ping", nil, lines, `
 		SELECT CASE WHEN atthasdef THEN '38.6.0' ELSE '39.0.0' END || ' in PostgreSQL ' || current_setting('server_version') AS version ` + priorityColumn},
 	{"GET /accounts/{account}", anAccount, lines, `SELECT account, account_type, status, email FROM accounts WHERE account = $1`},
@@ -88,7 +89,8 @@ var reads = [...]simpleRead{
 		SELECT account, name, CASE state::text WHEN 'A' THEN 'ACTIVE' WHEN 'I' THEN 'INACTIVE' WHEN 'N' THEN 'NEW' WHEN 'U' THEN 'UPDATED'
 			WHEN 'B' THEN 'BROKEN' END AS state, filter, replication_rules, comments, policyid, retroactive, ` + timeText("lifetime") + ` AS lifetime
 		FROM subscriptions`},
-	// The number of declarations of a day. Rucio leaves out a state without any.
+	// This route counts the declarations in each state, per RSE, day and reason. Rucio omits a state whose count
+	// is 0.
 	{"GET /replicas/bad/summary", nil, lines, `
 		SELECT r.rse, ` + timeText("b.day") + ` AS created_at, b.reason, b.bad AS "BAD", b.suspicious AS "SUSPICIOUS",
 			b.recovered AS "RECOVERED", b.deleted AS "DELETED" FROM (

@@ -31,7 +31,7 @@ func (f backupFolder) Put(ctx context.Context, name string, write func(w io.Writ
 	if err != nil {
 		return err
 	}
-	defer func() { _ = root.Close() }() // it was only looked into
+	defer func() { _ = root.Close() }() // a folder handle has nothing to flush
 	part := "." + name + "." + rand.Text() + temporary
 	err = replaceFile(&Root{Root: root}, part, 0o600, func(file *os.File) error { return write(file) }, func() error {
 		if err := ctx.Err(); err != nil {
@@ -53,7 +53,7 @@ func (f backupFolder) Put(ctx context.Context, name string, write func(w io.Writ
 // space.
 func (f backupFolder) removeStale() {
 	left, _ := filepath.Glob(filepath.Join(string(f), ".*"+suffix+".*"+temporary))
-	parts, _ := filepath.Glob(filepath.Join(string(f), ".dapple-*"+temporary)) // of the archived log
+	parts, _ := filepath.Glob(filepath.Join(string(f), ".dapple-*"+temporary)) // temporary files of the archived log
 	for _, path := range append(left, parts...) {
 		if info, err := os.Stat(path); err == nil && time.Since(info.ModTime()) > staleAfter {
 			_ = os.Remove(path)

@@ -22,8 +22,8 @@ type S3 struct {
 	Endpoint string `name:"s3-endpoint" shared:"" env:"DAPPLE_S3_ENDPOINT" help:"URL of the object store for s3:// locations; by default Amazon's." placeholder:"URL"`
 	Region   string `name:"s3-region" shared:"" env:"DAPPLE_S3_REGION" help:"Region of the bucket; by default the store is asked."`
 
-	part      uint64            // of tests: partBytes
-	transport http.RoundTripper // nil for one of the client
+	part      uint64            // the part size of uploads, set only by tests; 0 means partBytes
+	transport http.RoundTripper // nil selects the S3 client's default transport
 }
 
 const amazon = "https://s3.amazonaws.com"
@@ -138,7 +138,8 @@ func (b *bucket) listFiles(ctx context.Context, visit func(File) error) error {
 			continue
 		}
 		name := strings.TrimPrefix(object.Key, b.prefix)
-		if strings.HasPrefix(name, "/") { // of a key with two slashes; it is relative all the same
+		// A key with a double slash after the prefix would look like an absolute path, so mark it as relative.
+		if strings.HasPrefix(name, "/") {
 			name = "./" + name
 		}
 		if err := visit(File{Path: name, Modified: object.LastModified}); err != nil {
@@ -150,7 +151,8 @@ func (b *bucket) listFiles(ctx context.Context, visit func(File) error) error {
 
 // exists reports whether an object exists. It returns an error unless the store gives a clear response.
 func (b *bucket) exists(ctx context.Context, name string) (bool, error) {
-	if name == "" { // a prefix is no object
+	// The name "" stands for the prefix, which is not an object, so check the bucket instead.
+	if name == "" {
 		return b.client.BucketExists(ctx, b.name)
 	}
 	_, err := b.client.StatObject(ctx, b.name, b.prefix+name, minio.StatObjectOptions{})

@@ -94,7 +94,8 @@ func (r *bucketReplica) Rename(ctx context.Context, to Stored) error {
 		return err
 	}
 	one, other := md5Of(&before), md5Of(&copied)
-	differs := one != "" && other != "" && one != other && !hasSameContent(ctx, r, target) // an ETag may only look like an MD5
+	// If the MD5s differ, compare the contents too: an ETag may look like an MD5 without being one.
+	differs := one != "" && other != "" && one != other && !hasSameContent(ctx, r, target)
 	if copied.Size != before.Size || differs || after.ETag != before.ETag {
 		return errors.Join(fmt.Errorf("%s is not renamed, because its copy differs from it", r.Locate(r.key)), target.Delete(ctx))
 	}

@@ -25,7 +25,8 @@ var pieces = sync.Pool{New: func() any { return new([pieceSize]byte) }}
 func Copy(to io.Writer, from io.Reader) (int64, error) {
 	piece := pieces.Get().(*[pieceSize]byte)
 	defer pieces.Put(piece)
-	return io.CopyBuffer(struct{ io.Writer }{to}, from, piece[:]) // the writer alone, because its ReadFrom might take small pieces
+	// Hide the writer's ReadFrom method, which might use its own smaller buffer.
+	return io.CopyBuffer(struct{ io.Writer }{to}, from, piece[:])
 }
 
 // NewTransport returns a transport for WebAccess that is made for large files. The caller may
@@ -36,7 +37,7 @@ func NewTransport() *http.Transport {
 	transport.ReadBufferSize = answerBuffer
 	transport.Protocols = new(http.Protocols)
 	transport.Protocols.SetHTTP1(true) // with HTTP/2, all files would share one connection
-	transport.TLSClientConfig = nil    // http.DefaultTransport offers HTTP/2 there
+	transport.TLSClientConfig = nil    // the TLS configuration of http.DefaultTransport offers HTTP/2
 	dial := transport.DialContext
 	transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
 		connection, err := dial(ctx, network, address)

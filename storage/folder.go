@@ -44,7 +44,8 @@ func (f *folder) checkPresent(ctx context.Context) error {
 	looked := make(chan error, 1)
 	go func() { // ends when the disk answers
 		err := f.reopenIfReplaced()
-		f.setLooking(false) // first, because the next check may follow at once
+		// Clear the flag before sending the result, because the caller may start the next check at once.
+		f.setLooking(false)
 		looked <- err
 	}()
 	select {
@@ -58,7 +59,7 @@ func (f *folder) checkPresent(ctx context.Context) error {
 func (f *folder) noAnswer() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.hangs = f.looking // it may have answered just now
+	f.hangs = f.looking // the disk hangs only if the check is still running
 	return errNoAnswer
 }
 
@@ -139,7 +140,8 @@ func (r *Replicas) Folders(ctx context.Context) (there []string, missing map[str
 	defer cancel()
 	errs := make([]error, len(r.folders))
 	var looks sync.WaitGroup
-	for i, f := range r.folders { // at the same time, so that a disk that hangs leaves the others their time
+	// Check the folders concurrently, so that one hanging disk does not use up the timeout of the others.
+	for i, f := range r.folders {
 		looks.Go(func() { errs[i] = f.checkPresent(ctx) })
 	}
 	looks.Wait()

@@ -56,7 +56,8 @@ func (r *folderReplica) Rename(ctx context.Context, to Stored) error {
 	if err := target.root.MkdirAll(path.Dir(target.name), 0o755); err != nil {
 		return err
 	}
-	if ctx.Err() != nil { // the disk may have hung for days
+	// Check ctx again: the calls above may have blocked for days on a hanging disk.
+	if ctx.Err() != nil {
 		return fmt.Errorf("%s is not renamed, because another mover may have made a new copy: %w", r.path, context.Cause(ctx))
 	}
 	if _, err := r.root.Readlink(r.name); err == nil {
@@ -70,7 +71,7 @@ func (r *folderReplica) Rename(ctx context.Context, to Stored) error {
 	if err := renameByCopy(ctx, r, target); err != nil {
 		return err
 	}
-	// The content is safe, so a file system without modes or times is no failure.
+	// Ignore errors: the content is already copied, and some file systems store no modes or times.
 	_ = target.root.Chmod(target.name, info.Mode().Perm())
 	_ = target.root.Chtimes(target.name, time.Time{}, info.ModTime())
 	return nil

@@ -20,8 +20,8 @@ import (
 type folderReplica struct {
 	folder *folder
 	root   *Root
-	name   string // in root
-	path   string // on this host
+	name   string // the file's path relative to root
+	path   string // the file's full path on this host
 }
 
 // inFolders returns the file that a URL names in one of the folders.
@@ -103,7 +103,8 @@ func (r *folderReplica) Write(ctx context.Context, c Content) error {
 		r.root.SetModified(file, part, modified)
 		return err
 	}, func() error {
-		if ctx.Err() != nil && !c.Mine(context.WithoutCancel(ctx)) { // the disk may have hung for days
+		// The write may have blocked for days on a hanging disk, and the job may now belong to another mover.
+		if ctx.Err() != nil && !c.Mine(context.WithoutCancel(ctx)) {
 			return fmt.Errorf("%s is not written, because another mover may have made the copy: %w", r.path, context.Cause(ctx))
 		}
 		if c.Displace == nil {
@@ -132,7 +133,8 @@ func (r *folderReplica) takeName(ctx context.Context, part string) error {
 func (c *Content) attributes() (mode fs.FileMode, modified time.Time) {
 	mode, original := 0o644, c.Original
 	if from, local := c.From.(*folderReplica); local {
-		if original, _ = from.root.Stat(from.name); original == nil { // it was opened just now, and may be private
+		// If the original has disappeared since it was opened, assume that it was private.
+		if original, _ = from.root.Stat(from.name); original == nil {
 			return 0o600, modified
 		}
 	}
@@ -148,7 +150,8 @@ func (c *Content) attributes() (mode fs.FileMode, modified time.Time) {
 // replaceFile writes a file under the temporary name part, so that no reader sees half of it, syncs it, and calls
 // rename to give it its final name. After an error, it deletes the temporary file.
 func replaceFile(root *Root, part string, mode fs.FileMode, write func(*os.File) error, rename func() error) error {
-	file, err := root.OpenFile(part, os.O_CREATE|os.O_EXCL|os.O_WRONLY|syscall.O_NONBLOCK, mode) // see openFolder
+	// O_NONBLOCK only saves system calls: see openFolder.
+	file, err := root.OpenFile(part, os.O_CREATE|os.O_EXCL|os.O_WRONLY|syscall.O_NONBLOCK, mode)
 	if err != nil {
 		return err
 	}
@@ -178,7 +181,7 @@ func (r *folderReplica) removeFile(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer func() { _ = folder.Close() }() // it was only looked into
+	defer func() { _ = folder.Close() }() // a folder handle has nothing to flush
 	if ctx.Err() != nil {
 		return fmt.Errorf("%s is not deleted, because another mover may have made a new copy: %w", r.path, context.Cause(ctx))
 	}

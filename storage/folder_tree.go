@@ -15,7 +15,9 @@ import (
 // folderListing lists a folder of this host. It follows symbolic links, because storage is often spread
 // over several disks that way.
 type folderListing struct {
-	root  string // without symbolic links, as all paths of folders here
+	// root is the top folder of the listing. Like all folder paths in this type, it has its symbolic links
+	// resolved.
+	root  string
 	visit func(File) error
 	// following are the targets of the links that lead to the current folder. None is entered twice.
 	following []string
@@ -74,7 +76,8 @@ func (l *folderListing) visitFolder(ctx context.Context, name string, as File) e
 	if errors.Is(err, fs.ErrNotExist) && name != l.root { // deleted since its parent was read
 		return nil
 	}
-	if errors.Is(err, fs.ErrPermission) && name != l.root && filepath.Base(name) == "lost+found" { // of a file system
+	// Skip the lost+found folder of a file system, which normally only root can read.
+	if errors.Is(err, fs.ErrPermission) && name != l.root && filepath.Base(name) == "lost+found" {
 		return nil
 	}
 	if err != nil {

@@ -106,7 +106,7 @@ type Content struct {
 type Replicas struct {
 	folders []*folder
 	web     *web
-	asked   sync.Map // folders whose file system has not responded yet
+	asked   sync.Map // the folders whose query for free space has not returned yet
 
 	mu     sync.Mutex
 	stores map[string]*objectStore // by endpoint
@@ -126,7 +126,8 @@ func OpenReplicas(folders []string, access WebAccess) (*Replicas, error) {
 		}
 		r.folders = append(r.folders, f)
 	}
-	_, _ = r.Folders(context.Background()) // the next call says again what is missing
+	// Open the folders. Missing ones are ignored here, because the next call of Folders reports them again.
+	_, _ = r.Folders(context.Background())
 	return r, nil
 }
 

@@ -22,7 +22,7 @@ func OpenAt(ctx context.Context, file Replica, offset int64) (io.ReadCloser, int
 		switch {
 		case err != nil && !hasWebStatus(err):
 			return nil, 0, err
-		case err != nil: // the request for the whole file shows what is wrong
+		case err != nil: // fall back to requesting the whole file, which reports any lasting error
 		case response.StatusCode == http.StatusOK:
 			return response.Body, 0, nil
 		case response.StatusCode == http.StatusPartialContent && strings.HasPrefix(response.Header.Get("Content-Range"), fmt.Sprintf("bytes %d-", offset)):
@@ -123,7 +123,8 @@ func isPart(name string) bool {
 func (r *folderReplica) removeParts() {
 	folder, tag := path.Dir(r.name), taggedPartName(r.name)[:tagLength]
 	listed, _ := r.folder.parts.LoadOrStore(folder, sync.OnceValue(func() (parts []string) {
-		_ = r.removeBeside(func(name string) bool { // it only lists
+		// The callback always returns false, so this call only lists the folder and deletes nothing.
+		_ = r.removeBeside(func(name string) bool {
 			if isPart(name) {
 				parts = append(parts, name)
 			}
@@ -170,7 +171,7 @@ func (r *webReplica) removeBeside(ctx context.Context, selected func(name string
 		return nil
 	}
 	for i := range found {
-		name := path.Base(found[i].Href) // the name of a part needs no escapes
+		name := path.Base(found[i].Href) // temporary names contain no characters that a server would escape
 		if found[i].isFolder() || !selected(name) {
 			continue
 		}

@@ -29,7 +29,7 @@ func NewRoot(root *os.Root, err error) (*Root, error) {
 
 // Close closes the folder.
 func (r *Root) Close() error {
-	_ = r.top.Close() // it was only looked into
+	_ = r.top.Close() // a folder handle has nothing to flush
 	return r.Root.Close()
 }
 

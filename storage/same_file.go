@@ -27,7 +27,8 @@ func CheckLinked(r Replica, others []Replica) error {
 // storage fails to respond. A storage that is full or refuses the write must still allow deletions, so there
 // ProbeShared detects only links.
 func ProbeShared(ctx context.Context, r Replica, others []Replica) error {
-	if slices.ContainsFunc(others, func(other Replica) bool { return isSameInode(r, other, path.Clean) }) { // a hard link
+	// First check whether one of the others is a hard link to the file.
+	if slices.ContainsFunc(others, func(other Replica) bool { return isSameInode(r, other, path.Clean) }) {
 		return ErrShared
 	}
 	probed, can := r.(prober)
@@ -50,7 +51,9 @@ func ProbeShared(ctx context.Context, r Replica, others []Replica) error {
 	return err
 }
 
-// isSameInode reports whether two local files have the same name, and one inode at the path that part derives from theirs.
+// isSameInode reports whether a and b are local files with the same base name whose paths lead to the same
+// inode. The function part is applied to both paths first: path.Clean compares the files, and path.Dir their
+// folders.
 func isSameInode(a, b Replica, part func(name string) string) bool {
 	one, local := a.(*folderReplica)
 	other, alsoLocal := b.(*folderReplica)
@@ -113,15 +116,16 @@ func (r *webReplica) probe(ctx context.Context, look func(name string) error) er
 
 // probeApart returns an error if the existing file that an upload would replace is the upload's own source, from.
 func (r *webReplica) probeApart(ctx context.Context, from Replica) error {
-	if holder, _ := r.findHolder(ctx); holder == "" { // the upload shows what is wrong with the storage
+	// Ignore an error from the lookup: the upload that follows reports a fault of the storage.
+	if holder, _ := r.findHolder(ctx); holder == "" {
 		return nil
 	}
 	return r.probe(ctx, func(name string) error { return checkApart(ctx, from, formatURL(r.url), name) })
 }
 
-// checkApart returns an error if the source of a copy is the very file that it would replace, by another address: a
-// server may have two ports, or serve a folder of this host. beside is the name of a file that was just written beside
-// the copy.
+// checkApart returns an error if a copy's source and destination are the same file under two addresses. That
+// happens if a server has two ports, or serves a folder of this host. beside names a file that was just written
+// next to the destination; checkApart looks for it next to the source.
 func checkApart(ctx context.Context, from Replica, to, beside string) error {
 	same, err := hasBeside(ctx, from, beside)
 	if same {

@@ -26,7 +26,8 @@ type ThirdParty struct {
 func ThirdParties(from, to Replica) (ways []ThirdParty) {
 	source, web := from.(*webReplica)
 	destination, too := to.(*webReplica)
-	if !web || !too || source.url.User != nil || destination.url.User != nil { // the other storage would see the password
+	// Both files must be on HTTP servers. Neither URL may contain a password, which the other server would see.
+	if !web || !too || source.url.User != nil || destination.url.User != nil {
 		return nil
 	}
 	if !destination.isRenamable() {
@@ -48,7 +49,8 @@ var ErrWayGivenUp = errors.New("this way is not tried for 10 minutes")
 
 // Write copies the file, whole or not at all.
 func (t *ThirdParty) Write(ctx context.Context, c Content) error {
-	if err := t.to.makeCollection(ctx, parentOf(t.to.url)); err != nil && !hasWebStatus(err) { // most often it exists
+	// Ignore an HTTP error status here: it usually means that the collection already exists.
+	if err := t.to.makeCollection(ctx, parentOf(t.to.url)); err != nil && !hasWebStatus(err) {
 		return err
 	}
 	err := t.to.writeBeside(ctx, &c, true, func(part *webReplica) error { return t.copyTo(ctx, part, &c) })
@@ -67,12 +69,14 @@ func (t *ThirdParty) copyTo(ctx context.Context, part *webReplica, c *Content) e
 	header := http.Header{
 		role:         {webAddress(passive.url).String()},
 		"Credential": {"none"}, // else dCache asks for a certificate
-		// The copy is compared with the catalogue anyway. With true, dCache fails if the other storage has no checksums.
+		// The mover compares the copy with the catalogue anyway. If this header is true, dCache fails when the
+		// other storage has no checksums.
 		"RequireChecksumVerification": {"false"},
 	}
 	if t.Way == "push" {
-		// To a plain WebDAV server, this request means a copy on its own disk. RFC 4918 has no such
-		// copy with the depth 1, so it refuses. Servers that push do not look at the depth.
+		// A plain WebDAV server would treat this request as a copy on its own disk. RFC 4918 does not allow such
+		// a copy with Depth 1, so this header makes that server refuse. Servers that support push ignore the
+		// header.
 		header.Set("Depth", "1")
 	} else if t.to.servers.traitsOf(part.url).mayRedirect() {
 		// XRootD's redirector refuses a pull while it looks up a new name, so let it do that first.
@@ -95,7 +99,8 @@ func (t *ThirdParty) copyTo(ctx context.Context, part *webReplica, c *Content) e
 		}
 		return fmt.Errorf("COPY %s: %w", formatURL(active.url), err)
 	}
-	return c.Progress(0) // the checksum may take its time
+	// Report progress to restart the stall timer, because the server may be slow to compute the checksum next.
+	return c.Progress(0)
 }
 
 // removeLocalCopy deletes the file that a source has made on its own disk instead of pushing it.

@@ -73,7 +73,8 @@ func withoutQueries(err error) error {
 	if end := strings.IndexAny(failed.URL, "?#"); end >= 0 {
 		failed.URL = failed.URL[:end]
 	}
-	if text := failed.Err.Error(); strings.ContainsAny(text, "?#") { // it quotes a redirect that is no URL
+	// The inner error may quote a malformed redirect location, including its query.
+	if text := failed.Err.Error(); strings.ContainsAny(text, "?#") {
 		failed.Err = errors.New(text[:strings.IndexAny(text, "?#")] + "...")
 	}
 	return err
@@ -82,7 +83,7 @@ func withoutQueries(err error) error {
 // statusError is the error for an HTTP response that is no success.
 type statusError struct {
 	method string
-	// asked is the URL of the request, from that of the response, after redirects.
+	// asked is the URL of the request. from is the URL that responded, after any redirects.
 	asked, from *url.URL
 	status      string
 	code        int
@@ -143,7 +144,7 @@ func (w *web) learnTraits(ctx context.Context, u *url.URL) error {
 	return nil
 }
 
-// sendWithoutBody is sendRequest for a method, a URL and headers.
+// sendWithoutBody builds a request that has no body, and sends it with sendRequest.
 func (w *web) sendWithoutBody(ctx context.Context, method string, u *url.URL, header http.Header) (*http.Response, error) {
 	request, err := http.NewRequestWithContext(ctx, method, webAddress(u).String(), nil)
 	if err != nil {
@@ -167,7 +168,9 @@ func (w *web) checkRedirect(next *http.Request, via []*http.Request) error {
 	if len(via) >= maxRedirects {
 		return fmt.Errorf("redirected %d times, last to %s", len(via), formatURL(next.URL))
 	}
-	if next.Method != first.Method { // with 301, 302 and 303: a DELETE would seem to have worked
+	// After status 301, 302 or 303, net/http changes the method to GET, so a DELETE would falsely seem to
+	// succeed.
+	if next.Method != first.Method {
 		return fmt.Errorf("redirected to %s, as only reads can be: the storage may want another login", formatURL(next.URL))
 	}
 	if isChangingMethod(first.Method) && next.URL.Path != first.URL.Path && (first.Method != "MKCOL" || !samePath(first.URL, next.URL)) {

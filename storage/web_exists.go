@@ -40,7 +40,8 @@ func (w *web) findServer(ctx context.Context, u *url.URL) (server string, err er
 		refused := err
 		found, err := w.getProperties(ctx, u, "0")
 		switch {
-		case isMissing(err) && hasWebStatus(refused, http.StatusForbidden): // EOS also says so of a file that it may not look at
+		// Do not trust a 404 that follows a 403: EOS also reports a file as missing if it may not access it.
+		case isMissing(err) && hasWebStatus(refused, http.StatusForbidden):
 			return "", refused
 		case isMissing(err):
 			return "", nil
@@ -164,7 +165,8 @@ func readProperties(response *http.Response) (all []properties, err error) {
 		return nil, err
 	}
 	total := len(found.All)
-	all = slices.DeleteFunc(found.All, func(p properties) bool { return len(p.Stat) == 0 }) // only a status: it could not be read
+	// An entry without properties has only a status, which means that the server could not read that file.
+	all = slices.DeleteFunc(found.All, func(p properties) bool { return len(p.Stat) == 0 })
 	if len(all) < total {
 		return nil, fmt.Errorf("the server cannot tell about %d of %d files", total-len(all), total)
 	}

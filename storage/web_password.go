@@ -14,8 +14,8 @@ func serverName(u *url.URL) string {
 	return strings.ToLower(u.Host)
 }
 
-// findPassword returns USER:PASSWORD for the server of an address, and why it is not sent there: "" if it
-// is, or if there is none. A redirect does not take it along.
+// findPassword returns USER:PASSWORD for the server of a URL, or "". If a password must not or cannot be sent,
+// withheld is the reason. A password is never passed on to another server after a redirect.
 func (w *web) findPassword(to *url.URL) (login, withheld string) {
 	if w.access.Password == nil {
 		return "", ""

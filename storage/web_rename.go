@@ -31,7 +31,8 @@ func (r *webReplica) Rename(ctx context.Context, to Stored) error {
 	if err := target.checkFree(ctx); err != nil {
 		return err
 	}
-	if !target.isRenamable() && r.servers.traitsOf(r.url).xrootd.Load() { // it does not decode the header Destination
+	// XRootD does not unescape the Destination header, so copy the file if its new name needs escaping.
+	if !target.isRenamable() && r.servers.traitsOf(r.url).xrootd.Load() {
 		return renameByCopy(ctx, r, target)
 	}
 	err := r.forEachTwin(ctx, func() (string, error) { return r.moveMakingFolder(ctx, target) })
@@ -107,8 +108,9 @@ func (r *webReplica) forEachTwin(ctx context.Context, free func() (server string
 	var done []string
 	for attempt := range maxTwins {
 		server, err := free()
-		// A server has the file, but a round-robin redirector may send every findHolder there and every call of free
-		// elsewhere, so retry free alone. After a first success, each call needs the check below.
+		// findHolder has found the file, but free has reached a server without it. A round-robin redirector may
+		// keep splitting the two calls that way, so retry free without calling findHolder in between. Do that
+		// only before the first success: afterwards, each call of free needs the findHolder check below.
 		if attempt > 0 && len(done) == 0 && isMissingBehind(err) {
 			err = askAgainBehind(ctx, func() (err error) {
 				server, err = free()
@@ -126,7 +128,8 @@ func (r *webReplica) forEachTwin(ctx context.Context, free func() (server string
 		if IsRefused(err) { // a login may be allowed to delete, but not to read
 			return nil
 		}
-		if err != nil || holder == "" || slices.Contains(done, holder) { // that one has a new file
+		// Also stop if the holder is a server where the name was already freed: its file must be a new one.
+		if err != nil || holder == "" || slices.Contains(done, holder) {
 			return err
 		}
 	}

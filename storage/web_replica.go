@@ -189,7 +189,7 @@ func (r *webReplica) Delete(ctx context.Context) error {
 	if r.described.Swap(false) {
 		return r.removeName(ctx)
 	}
-	// An error is no reason to keep the file: some servers let a login delete that may not list.
+	// If the folder check fails, delete the file anyway: on some servers, a login may delete but not list.
 	if folder, _ := r.isFolder(ctx, r.url); folder {
 		return fmt.Errorf("%s is a folder, and only files are deleted: if the replica is a mistake, delete it from the catalogue", formatURL(r.url))
 	}

@@ -16,7 +16,7 @@ func (r *webReplica) Stat(ctx context.Context) (Info, error) {
 	if err := r.checkName(ctx); err != nil {
 		return Info{}, err
 	}
-	// An error is no reason to give up: some servers let a login read that may not list.
+	// Ignore an error from PROPFIND: on some servers, a login may read files but not list them.
 	found, _ := r.getProperties(ctx, r.url, "0")
 	if len(found) > 0 && found[0].isFolder() {
 		return Info{}, r.folderError()

@@ -31,9 +31,9 @@ func (s *serverTraits) mayRedirect() bool {
 // for concurrent use.
 type webTransport struct {
 	pooled http.RoundTripper
-	// single is a transport that uses each connection once. XRootD up to 5.7.0 closes the connection after a redirect,
-	// although it says Keep-Alive. Also, net/http withholds a body that the server has not asked for only if the
-	// connection will be closed.
+	// single is a transport that uses each connection only once, for two reasons. XRootD up to 5.7.0 closes the
+	// connection after a redirect, although it says Keep-Alive. And if a server responds before 100 Continue,
+	// net/http skips sending the request body only on a connection that will be closed.
 	single  http.RoundTripper
 	servers sync.Map // *serverTraits by host and port
 }

@@ -18,7 +18,7 @@ const webFolders = 8
 // webListing lists a WebDAV server one folder at a time, because few servers support recursive listings.
 type webListing struct {
 	server *web
-	url    *url.URL // any URL at the server
+	url    *url.URL // supplies the scheme and host for all requests
 	root   string   // with a slash at its end
 	group  *errgroup.Group
 	names  atomic.Int32 // how the server writes names with a % in them, once that is known
@@ -66,7 +66,7 @@ func (l *webListing) visitFolder(ctx context.Context, name string) error {
 		case depthOf(entry.Href) <= depthOf(name): // following it could go in circles
 			err = fmt.Errorf("the server lists the folder %q as part of %s", entry.Href, name)
 		case l.group.TryGo(func() error { return l.visitFolder(ctx, entry.Href) }):
-		default: // all others are busy
+		default: // all goroutines are busy, so list the folder in this one
 			err = l.visitFolder(ctx, entry.Href)
 		}
 		if err != nil {

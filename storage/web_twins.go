@@ -32,13 +32,16 @@ func (w *web) checkTwin(next, first *http.Request) error {
 	}
 	ctx := context.WithValue(first.Context(), pinnedKey{}, true)
 	status := 0
-	for _, header := range []http.Header{{"Want-Digest": {"adler32"}}, {}} { // as in sendHead
+	// Ask with a checksum first, and then without, because some servers refuse the first request: see sendHead.
+	for _, header := range []http.Header{{"Want-Digest": {"adler32"}}, {}} {
 		request := next.Clone(ctx)
 		request.Method, request.Header = http.MethodHead, header
 		header.Set("Accept-Encoding", "identity")
 		w.addCredentials(request, first.URL)
 		response, err := w.http.Do(request)
-		if err != nil { // not wrapped: no DELETE is under way
+		// Do not wrap the error, so that callers do not conclude that an unanswered DELETE may still take
+		// effect.
+		if err != nil {
 			return fmt.Errorf("%s does not describe its file: %s", next.URL.Host, withoutQueries(err).Error())
 		}
 		_ = response.Body.Close()

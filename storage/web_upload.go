@@ -108,7 +108,8 @@ func (r *webReplica) writeInPlace(ctx context.Context, c *Content) error {
 	if c.Displace != nil {
 		return c.claimName(ctx, func() error { return r.writeNew(ctx, c) })
 	}
-	if holder, _ := r.findHolder(ctx); holder != "" && holder != r.url.Host { // an upload would replace only one twin
+	// Behind a redirector, an upload would replace the file on only one data server, so first delete it on all.
+	if holder, _ := r.findHolder(ctx); holder != "" && holder != r.url.Host {
 		if err := r.checkOwnName(ctx, c); err != nil {
 			return err
 		}
@@ -207,14 +208,16 @@ func (r *webReplica) sendPut(ctx context.Context, c *Content, header http.Header
 	if err != nil {
 		return err
 	}
-	if err := r.learnTraits(ctx, request.URL); err != nil { // before the source is opened
+	// Query the server before opening the source, so that the source does not wait for that request.
+	if err := r.learnTraits(ctx, request.URL); err != nil {
 		return err
 	}
 	maps.Copy(request.Header, header)
 	request.Body = http.NoBody // net/http would take an empty file for one of unknown length
-	var sending atomic.Bool    // the last read of the source has worked
+	var sending atomic.Bool    // set while the last read from the source has succeeded
 	if c.Size > 0 {
-		// A server that refuses or redirects says so before the file is sent. Without a body, XRootD would wait for one.
+		// With this header, a server can refuse or redirect the upload before the file is sent. Omit it for an
+		// empty file, because XRootD would wait for a body.
 		request.Header.Set("Expect", "100-continue")
 		request.ContentLength = c.Size
 		request.GetBody = func() (io.ReadCloser, error) {

@@ -78,7 +78,8 @@ func (r *dumpReader) readDump(from io.Reader, add func(record) error) (count int
 		if replica.State == "" { // dumps of old versions of Rucio
 			replica.State = available
 		}
-		if replica.Path == "" { // it is unknown where that file would be
+		// Skip a replica without a path: it cannot be matched with a listed file.
+		if replica.Path == "" {
 			if replica.State == available {
 				r.pathless++
 			}

@@ -35,7 +35,7 @@ func (c *changedFiles) has(scope, name string) bool {
 // since a time.
 func readChanges(ctx context.Context, c *client.Client, rse string, since time.Time) (*changedFiles, error) {
 	changed := &changedFiles{seed: maphash.MakeSeed(), files: map[uint64]struct{}{}}
-	since = since.Truncate(time.Second) // as replica dumps have it
+	since = since.Truncate(time.Second) // replica dumps have times in whole seconds
 	revision, found, err := revisionBefore(ctx, c, since)
 	if err != nil || !found {
 		changed.all = true
@@ -43,7 +43,7 @@ func readChanges(ctx context.Context, c *client.Client, rse string, since time.T
 	}
 	for change, err := range c.Changes(ctx, client.ChangeQuery{Since: revision, Kinds: "replica", RSEs: rse, Present: true}) {
 		if err != nil {
-			changed.all = true // it has been trimmed, or the node has no feed
+			changed.all = true // the feed has been trimmed, or the node has no feed
 			return changed, ctx.Err()
 		}
 		if !change.Time.Before(since) && (change.Old != change.New || change.Path != "") {
@@ -67,7 +67,7 @@ func revisionBefore(ctx context.Context, c *client.Client, since time.Time) (rev
 	if err != nil || first.Kind == client.KindHeartbeat || !first.Time.Before(since) {
 		return 0, false, err
 	}
-	revision = max(revision, first.Revision-1) // what is before the first event may be trimmed
+	revision = max(revision, first.Revision-1) // revisions before the first event may have been trimmed
 	last := first.Revision
 	for change, err := range c.Changes(ctx, client.ChangeQuery{OnlyNew: true, Present: true, Heartbeats: true}) {
 		if err != nil {

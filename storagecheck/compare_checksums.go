@@ -100,7 +100,8 @@ func (c *check) compareQueued() error {
 	}
 	known := map[client.DIDName]measure{}
 	for file, err := range c.Client.ListReplicas(c.ctx, query) {
-		if errors.Is(err, client.ErrNotFound) || errors.Is(err, client.ErrInvalid) { // the dumps are of another catalogue
+		// The live catalogue may not know these files, because the dumps may come from another catalogue.
+		if errors.Is(err, client.ErrNotFound) || errors.Is(err, client.ErrInvalid) {
 			break
 		}
 		if err != nil {

@@ -42,7 +42,8 @@ func (c *check) flushDarkBefore(path string) error {
 	for len(d.open) > 0 {
 		last := d.open[len(d.open)-1]
 		rest, found := strings.CutPrefix(path, last.path)
-		if found && rest != "" && rest[0] < '/' { // such as a.txt between a and a/b
+		// Keep last open: path sorts between last and the paths below last, as a.txt sorts between a and a/b.
+		if found && rest != "" && rest[0] < '/' {
 			break
 		}
 		last.isFolder = found && strings.HasPrefix(rest, "/")

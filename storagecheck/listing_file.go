@@ -41,7 +41,8 @@ func newPathMapping(roots folders, head []listing.Entry) *pathMapping {
 			s.sample[cleanPath(trimPadding(e.Path))] = true
 		}
 	}
-	for _, folder := range append(slices.Clone(roots), "/rucio/") { // Rucio's auditor always allows that one
+	// Also try /rucio/, because Rucio's auditor always accepts listings with that base.
+	for _, folder := range append(slices.Clone(roots), "/rucio/") {
 		for _, rest, _ := strings.Cut(folder, "/"); rest != ""; _, rest, _ = strings.Cut(rest, "/") {
 			s.bases = append(s.bases, rest)
 		}

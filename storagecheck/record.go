@@ -15,7 +15,7 @@ type source byte
 const (
 	before source = 'b' // the catalogue before the storage was listed
 	stored source = 's' // the storage
-	after  source = 'a' // the catalogue after that
+	after  source = 'a' // the catalogue after the storage was listed
 	both   source = 'c' // the catalogue, if it was asked only once
 
 	foreign source = 'f' // the catalogue, about a replica of another RSE
@@ -59,13 +59,15 @@ func foreignRecord(path string) record { return record(path + "\x00" + string(ru
 
 // entry combines the records of all sources for one path.
 type entry struct {
-	path        string
-	stored      []string // the storage's own paths: an object store may have several that differ in slashes
-	notDark     bool
-	foreign     bool   // another RSE has a replica there
-	before      string // the letter of the state, "" if there was no replica
+	path    string
+	stored  []string // the storage's own paths: an object store may have several that differ in slashes
+	notDark bool
+	foreign bool // another RSE has a replica there
+	// before and after are the letters of the replica's state before and after the listing, or "" for no
+	// replica.
+	before      string
 	after       string
-	scope, name string // of a replica
+	scope, name string // the DID of the replica at this path
 	own         string // path of the replica as the catalogue writes it
 
 	listed, known measure

@@ -306,7 +306,9 @@ func (c *check) addStored(f storage.File, add func(record) error) (string, error
 		if !strings.HasSuffix(relative, storage.TrashFolder) && !strings.HasSuffix(relative, marker.Path) {
 			c.summary.Trashed++
 		}
-		return "", add(storageRecord(relative, own, false)) // an older release may have registered it
+		// Record the path, but never as dark: an older release may have registered a replica in the trash
+		// folder.
+		return "", add(storageRecord(relative, own, false))
 	}
 	c.summary.Listed++
 	c.listed.add(own, c.summary.Listed)

@@ -41,7 +41,7 @@ func comparePaths(ctx context.Context, produce func(ctx context.Context, add fun
 		}
 		produced <- err
 	}()
-	sorter.Sort(ctx) // until the input is closed, or sorting fails
+	sorter.Sort(ctx) // returns when the input is closed, or sorting fails
 	stop()
 	readErr := <-produced
 	if readErr != nil && !errors.Is(readErr, context.Canceled) {
@@ -50,7 +50,7 @@ func comparePaths(ctx context.Context, produce func(ctx context.Context, add fun
 	err := groupByPath(sorted, visit)
 	if err != nil {
 		cancel()
-		for range sorted { // until the sorter has ended
+		for range sorted { // drain the channel, so that the sorter can exit
 		}
 	}
 	return cmp.Or(err, <-failed, readErr)
@@ -74,5 +74,5 @@ func groupByPath(sorted <-chan string, visit func(*entry) error) error {
 			return err
 		}
 	}
-	return visit(current) // the first one is empty, and neither lost nor dark
+	return visit(current) // without any records, this entry is empty and counts as neither lost nor dark
 }

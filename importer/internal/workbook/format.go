@@ -77,7 +77,8 @@ func parseFormat(code string) format {
 }
 
 func (b *Book) readFormats(ctx context.Context, part string) error {
-	declared := map[string]format{} // they come first
+	// declared holds the workbook's custom number formats. The file lists them before the styles that use them.
+	declared := map[string]format{}
 	return b.walkPart(ctx, part, maxKept, visitor{start: func(parent string, e *xml.StartElement) error {
 		switch id := attributeOf(e, "numFmtId"); {
 		case parent == "numFmts":
@@ -98,13 +99,14 @@ func (b *Book) readFormats(ctx context.Context, part string) error {
 const (
 	firstDay = 61      // 1 March 1900
 	lastDay  = 2958465 // 31 December 9999
-	day1904  = 1462    // day 0 of the calendar of old Macs
+	day1904  = 1462    // 1 January 1904, which is day 0 in workbooks from old Macs
 )
 
 // numberCell returns the cell of a stored number with a style.
 func (b *Book) numberCell(stored, style string) (Cell, error) {
 	n, err := strconv.ParseFloat(stored, 64)
-	shortest, notFinite := json.Marshal(n) // 0.1 is stored as 0.10000000000000001
+	// Format the number with the fewest digits: a workbook may store 0.1 as 0.10000000000000001.
+	shortest, notFinite := json.Marshal(n)
 	if err != nil || notFinite != nil {
 		return invalidCell("%.40q is no number", stored), nil
 	}
@@ -118,7 +120,8 @@ func (b *Book) numberCell(stored, style string) (Cell, error) {
 		return b.timeCell(n, f.kind), nil
 	}
 	text := string(shortest)
-	if strings.Trim(strings.TrimPrefix(stored, "-"), "0123456789") == "" { // it may have more digits than a float64
+	// Keep the stored text of an integer, because it may have more digits than a float64 can hold.
+	if strings.Trim(strings.TrimPrefix(stored, "-"), "0123456789") == "" {
 		text = stored
 	}
 	if strings.Trim(text, "0123456789") == "" {

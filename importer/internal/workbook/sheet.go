@@ -32,8 +32,8 @@ const (
 	Invalid // has no usable value; the text says why
 )
 
-// Cell is a value as a text that does not depend on how the sheet shows it: a number has all its digits, and a date begins
-// with YYYY-MM-DD. An empty cell is the zero value.
+// Cell holds the value of a cell as text, regardless of how the sheet displays it: a number has all its digits,
+// and a date begins with YYYY-MM-DD. The zero value is an empty cell.
 type Cell struct {
 	Text string
 	Kind Kind
@@ -49,7 +49,7 @@ func invalidCell(format string, args ...any) Cell {
 type Row struct {
 	Number int // from 1
 	Cells  []Cell
-	Bytes  int // as a line of a text
+	Bytes  int // the size of the row if it were written as a line of a text table
 }
 
 // Sheet is a sheet of a workbook.
@@ -82,7 +82,8 @@ func (s *Sheet) Head(ctx context.Context, visit func(Row) bool) error {
 // visit is returned unchanged.
 func (s *Sheet) Rows(ctx context.Context, visit func(Row) error) error {
 	check := &sheetReader{book: s.book, visit: func(Row) error { return nil }}
-	if err := check.readPart(ctx, s.part); err != nil { // the merges follow the rows
+	// The first pass validates the sheet and collects its merged ranges, which the file lists after the rows.
+	if err := check.readPart(ctx, s.part); err != nil {
 		return err
 	}
 	slices.SortFunc(check.found, func(a, b merge) int { return cmp.Compare(a.first, b.first) })
@@ -120,7 +121,8 @@ type sheetReader struct {
 	formula, value bool
 
 	found, pending []merge
-	open           map[int]openMerge // by column
+	// open holds the merged ranges that have started in an earlier or the current row, by column.
+	open map[int]openMerge
 }
 
 func (r *sheetReader) readPart(ctx context.Context, part string) error {
@@ -160,7 +162,8 @@ func (r *sheetReader) startElement(parent string, e *xml.StartElement) (err erro
 }
 
 func (r *sheetReader) addText(parent, name string, text []byte) error {
-	if name == "v" && r.kind == "inlineStr" { // some writers repeat the text there
+	// Skip the value element of an inline string: some programs write a second copy of the text there.
+	if name == "v" && r.kind == "inlineStr" {
 		return nil
 	}
 	return r.text.appendElement(parent, name, text)

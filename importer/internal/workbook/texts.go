@@ -56,7 +56,7 @@ func unescapeText(text string) string {
 type sharedTexts struct {
 	ends   []uint32
 	file   *os.File
-	inFile uint32 // bytes
+	inFile uint32 // the number of bytes written to file
 	rest   []byte
 }
 
@@ -83,7 +83,9 @@ func (s *sharedTexts) addText(text []byte) (err error) {
 		if s.file, err = os.CreateTemp("", "dapple-workbook-"); err != nil {
 			return err
 		}
-		_ = os.Remove(s.file.Name()) // so that a killed import leaves nothing; on Windows, close removes the file
+		// Unlink the file now, so that a killed import leaves nothing behind. This fails on Windows, where
+		// removeFile deletes the file instead.
+		_ = os.Remove(s.file.Name())
 	}
 	_, err = s.file.Write(s.rest)
 	s.inFile, s.rest = s.inFile+uint32(len(s.rest)), s.rest[:0]

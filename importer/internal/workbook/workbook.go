@@ -100,7 +100,8 @@ func (b *Book) readWorkbook(ctx context.Context) error {
 	}
 	err = b.walkPart(ctx, main, maxKept, visitor{start: func(_ string, e *xml.StartElement) error {
 		switch e.Name.Local {
-		case "workbookPr": // an extension has an element of this name too
+		// An extension may add a second workbookPr element, which must not reset from1904.
+		case "workbookPr":
 			b.from1904 = b.from1904 || isTrue(attributeOf(e, "date1904"))
 		case "calcPr":
 			b.uncomputed = isTrue(attributeOf(e, "fullCalcOnLoad"))

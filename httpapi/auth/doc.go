@@ -1,10 +1,10 @@
 // Package auth authenticates requests. It handles logins by password, by certificate and at OpenID Connect
 // issuers, verifies the tokens of this cluster and of trusted issuers, and changes passwords.
 //
-// Read authenticate.go first: it verifies a request's token and finds its account. token.go issues and
-// signs tokens, and token_expiry.go sets their lifetime; signing_keys.go serves the keys that sign them.
-// login_limit.go slows down guessing, and password_queue.go bounds how many passwords are checked at a
-// time.
+// Read authenticate.go first: it finds the account of a request's token. token_issue.go issues and signs
+// tokens, token_verify.go verifies them, and token_expiry.go sets their lifetime. signing_keys.go serves
+// the keys that sign them. login_rate_limit.go slows down password guessing, and password_queue.go bounds
+// how many passwords are checked at a time.
 //
 // Logins at issuers need a browser: oidc_login.go begins them, and oidc_callback.go ends them.
 //

@@ -88,7 +88,7 @@ func (s *Service) loginWithPassword(req *edge.Request, attempt passwordAttempt, 
 	if err != nil {
 		return nil, err
 	}
-	good, err := attempt.matches(secret, hash)
+	good, err := attempt.matchesHash(secret, hash)
 	if err != nil {
 		return nil, err
 	}

@@ -24,9 +24,9 @@ func (s *Service) beginAttempt(req *edge.Request, username string) (passwordAtte
 	return passwordAttempt{s, req, settle}, err
 }
 
-// matches reports whether a password matches a hash. If hash is empty, it returns false after the same amount of
+// matchesHash reports whether a password matches a hash. If hash is empty, it returns false after the same amount of
 // work, so that timing does not reveal whether the user exists.
-func (a passwordAttempt) matches(secret, hash string) (bool, error) {
+func (a passwordAttempt) matchesHash(secret, hash string) (bool, error) {
 	s, source := a.service, a.req.ClientNetwork()
 	ctx, cancel := context.WithTimeout(a.req.Context(), s.node.Limits().Wait)
 	defer cancel()
@@ -50,5 +50,5 @@ func (s *Service) provePassword(req *edge.Request, username, secret, hash string
 		return false, err
 	}
 	defer func() { attempt.finish(err == nil && !good) }()
-	return attempt.matches(secret, hash)
+	return attempt.matchesHash(secret, hash)
 }

@@ -47,8 +47,8 @@ func sendReplicas(v state.View, st *edge.Stream, expression string, pageTime tim
 				continue
 			}
 			line := dump.Replica{
-				RSE: at.Name, Scope: f.Scope, Name: f.Name, Checksum: f.Adler32, Bytes: f.Bytes, Created: times.format(r.Created),
-				Path: at.pathOf(&paths, r), Updated: times.format(r.Updated), State: string(rune(r.State)),
+				RSE: at.Name, Scope: f.Scope, Name: f.Name, Checksum: f.Adler32, Bytes: f.Bytes, Created: times.formatTime(r.Created),
+				Path: at.pathOf(&paths, r), Updated: times.formatTime(r.Updated), State: string(rune(r.State)),
 			}
 			if err := st.Item(nil, line.Append(st.Open())); err != nil {
 				return err
@@ -67,8 +67,8 @@ type timeTexts struct {
 	text   string
 }
 
-// format formats a time in microseconds since 1970 for a replica dump.
-func (t *timeTexts) format(micros int64) string {
+// formatTime formats a time in microseconds since 1970 for a replica dump.
+func (t *timeTexts) formatTime(micros int64) string {
 	if t.text == "" || micros != t.micros {
 		*t = timeTexts{micros, dump.FormatTime(time.UnixMicro(micros))}
 	}

@@ -1,6 +1,7 @@
 package edge
 
 import (
+	"bytes"
 	"io"
 	"strconv"
 	"strings"
@@ -82,4 +83,37 @@ func bestEncoding(accept string) string {
 		return ""
 	}
 	return best
+}
+
+// negotiateEncoding returns the compression that the client prefers, or "" for none. It adds
+// Accept-Encoding to the Vary header.
+func (req *Request) negotiateEncoding() string {
+	req.addVary(varyEncoding)
+	return bestEncoding(strings.Join(req.Request.Header.Values("Accept-Encoding"), ","))
+}
+
+// compressBody compresses a body of at least minCompressed bytes if the client accepts an encoding, and
+// sets Content-Encoding. Otherwise it returns the body unchanged.
+func (req *Request) compressBody(body []byte) []byte {
+	if len(body) < minCompressed {
+		return body
+	}
+	encoding := req.negotiateEncoding()
+	if encoding == "" {
+		return body
+	}
+	var small bytes.Buffer
+	encoder, err := req.Node.compressors.get(encoding, &small)
+	if err != nil {
+		return body
+	}
+	defer req.Node.compressors.put(encoder)
+	if _, err = encoder.Write(body); err == nil {
+		err = encoder.Close()
+	}
+	if err != nil {
+		return body
+	}
+	req.Header("Content-Encoding", encoding)
+	return small.Bytes()
 }

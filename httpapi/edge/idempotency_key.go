@@ -55,15 +55,15 @@ func (req *Request) wrapWithKey(t command.Type, payload []byte) (command.Type, [
 	whole := sha256.Sum256(strconv.AppendInt(append([]byte(key), ' '), int64(req.proposals), 10))
 	req.proposals++
 	payload, err = proto.Marshal(&command.Once{
-		Key: whole[:digestSize], Fingerprint: req.fingerprint(key), Type: uint32(t), Payload: payload, Window: req.Limits().IdempotencyWindow.Microseconds(),
+		Key: whole[:digestSize], Fingerprint: req.computeFingerprint(key), Type: uint32(t), Payload: payload, Window: req.Limits().IdempotencyWindow.Microseconds(),
 	})
 	return command.TypeOnce, payload, err
 }
 
-// fingerprint hashes the parts of a request that a handler reads: method, path, query, identity headers
+// computeFingerprint hashes the parts of a request that a handler reads: method, path, query, identity headers
 // and body. These may contain a password, so the hash is an HMAC with the idempotency key. The log
 // stores only a hash of that key, so a reader of the log cannot test password guesses.
-func (req *Request) fingerprint(key string) []byte {
+func (req *Request) computeFingerprint(key string) []byte {
 	h := hmac.New(sha256.New, []byte(key))
 	for _, part := range [...]string{
 		req.Request.Method, req.Request.URL.EscapedPath(), req.Request.URL.RawQuery,

@@ -1,15 +1,11 @@
 package edge
 
 import (
-	"bytes"
 	"encoding/json"
 	"net/http"
-	"slices"
 	"strconv"
-	"strings"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
 
@@ -99,117 +95,4 @@ func (req *Request) addVary(name []string) {
 		name = append(before[:len(before):len(before)], name...)
 	}
 	header["Vary"] = name
-}
-
-// negotiateEncoding returns the compression that the client prefers, or "" for none. It adds
-// Accept-Encoding to the Vary header.
-func (req *Request) negotiateEncoding() string {
-	req.addVary(varyEncoding)
-	return bestEncoding(strings.Join(req.Request.Header.Values("Accept-Encoding"), ","))
-}
-
-// compressBody compresses a body of at least minCompressed bytes if the client accepts an encoding, and
-// sets Content-Encoding. Otherwise it returns the body unchanged.
-func (req *Request) compressBody(body []byte) []byte {
-	if len(body) < minCompressed {
-		return body
-	}
-	encoding := req.negotiateEncoding()
-	if encoding == "" {
-		return body
-	}
-	var small bytes.Buffer
-	encoder, err := req.Node.compressors.get(encoding, &small)
-	if err != nil {
-		return body
-	}
-	defer req.Node.compressors.put(encoder)
-	if _, err = encoder.Write(body); err == nil {
-		err = encoder.Close()
-	}
-	if err != nil {
-		return body
-	}
-	req.Header("Content-Encoding", encoding)
-	return small.Bytes()
-}
-
-// Negotiate returns the content type that the client prefers among offers; the first offer wins a tie.
-// If the client accepts none, Negotiate responds with 406 and ok is false. If the client accepts JSON
-// but no offer, it gets TypeLines, and the Stream sends the lines as one array.
-func (req *Request) Negotiate(offers ...string) (chosen string, ok bool) {
-	req.addVary(varyAccept)
-	accept := strings.Join(req.Request.Header.Values("Accept"), ",")
-	if chosen = bestOffer(accept, offers); chosen != "" {
-		return chosen, true
-	}
-	if slices.Contains(offers, TypeLines) && bestOffer(accept, []string{TypeJSON}) != "" {
-		req.asArray = true
-		return TypeLines, true
-	}
-	req.Fail(command.Errorf(command.CodeNotAcceptable, "the requested content type %s is not supported; use %s",
-		accept, strings.Join(offers, " or ")))
-	return "", false
-}
-
-// bestOffer returns the offer with the highest quality in an Accept header, or "" if none is accepted.
-// The first offer wins a tie. The most specific media range decides an offer's quality. An empty header
-// accepts everything.
-func bestOffer(accept string, offers []string) string {
-	if strings.Trim(accept, ", \t") == "" {
-		return offers[0]
-	}
-	best, bestQuality := "", 0.0
-	for _, offer := range offers {
-		quality, specific := 0.0, 0
-		for part := range strings.SplitSeq(accept, ",") {
-			media, q, valid := parseRange(part)
-			if !valid {
-				continue
-			}
-			if n := matchSpecificity(media, offer); n > specific || (n > 0 && n == specific && q > quality) {
-				quality, specific = q, n
-			}
-		}
-		if quality > bestQuality {
-			best, bestQuality = offer, quality
-		}
-	}
-	return best
-}
-
-// matchSpecificity returns how closely a media range matches an offer: 3 for an exact match, 2 for
-// type/*, 1 for */*, and 0 for no match.
-func matchSpecificity(media, offer string) int {
-	kind, _, _ := strings.Cut(offer, "/")
-	switch {
-	case strings.EqualFold(media, offer):
-		return 3
-	case strings.EqualFold(media, kind+"/*"):
-		return 2
-	case media == "*/*":
-		return 1
-	default:
-		return 0
-	}
-}
-
-// parseRange splits a media range from its quality. Other parameters are ignored; a quality that is
-// no number from 0 to 1 makes the range invalid.
-func parseRange(part string) (media string, quality float64, valid bool) {
-	media, params, _ := strings.Cut(part, ";")
-	quality = 1
-	for param := range strings.SplitSeq(params, ";") {
-		key, value, _ := strings.Cut(param, "=")
-		if !strings.EqualFold(strings.TrimSpace(key), "q") {
-			continue
-		}
-		q, err := strconv.ParseFloat(strings.TrimSpace(value), 64)
-		if err != nil || !(q >= 0 && q <= 1) {
-			return "", 0, false
-		}
-		quality = q
-	}
-	media = strings.TrimSpace(media)
-	return media, quality, strings.Contains(media, "/")
 }

@@ -94,7 +94,7 @@ func listTrash(req *edge.Request) {
 			if err != nil {
 				return err
 			}
-			if shown, err := filter.shows(v, e); err != nil {
+			if shown, err := filter.acceptsEntry(v, e); err != nil {
 				return err
 			} else if !shown {
 				continue

@@ -86,7 +86,7 @@ func (f *trashFilter) readParameters(v kv.View, req *edge.Request) (err error) {
 	return err
 }
 
-func (f *trashFilter) shows(v kv.View, e *trash.Entry) (bool, error) {
+func (f *trashFilter) acceptsEntry(v kv.View, e *trash.Entry) (bool, error) {
 	if _, named := slices.BinarySearch(f.ids, e.ID); f.ids != nil && !named || f.deleter != nil && e.Release.Account != f.deleter.ID {
 		return false, nil
 	}
@@ -97,7 +97,7 @@ func (f *trashFilter) shows(v kv.View, e *trash.Entry) (bool, error) {
 }
 
 // listCandidates reads trash entries through the indexes that fit the filter. It returns every entry that the filter
-// accepts and possibly others, so the caller must still check each with shows.
+// accepts and possibly others, so the caller must still check each with acceptsEntry.
 func (f *trashFilter) listCandidates(v kv.View) (iter.Seq2[*trash.Entry, error], error) {
 	if f.scope != "" {
 		s, err := account.GetScope(v, f.scope)

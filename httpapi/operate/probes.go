@@ -6,9 +6,6 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
-
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
@@ -67,16 +64,4 @@ func (o *Operator) probeReadiness(req *edge.Request) {
 			m.Name, m.Since.UTC().Format(rucio.TimeLayout), time.Since(m.Since).Round(time.Second))
 	}
 	req.Write(http.StatusOK, "text/plain; charset=utf-8", text)
-}
-
-func (o *Operator) showMetrics(req *edge.Request) {
-	req.ExtendWrite()
-	o.metrics.ServeHTTP(req.Writer, req.Request)
-}
-
-// newMetricsPage returns the handler of /metrics. A collector that fails does not hide the others.
-func newMetricsPage(metrics prometheus.Gatherer) http.Handler {
-	return promhttp.HandlerFor(metrics, promhttp.HandlerOpts{
-		ErrorHandling: promhttp.ContinueOnError, MaxRequestsInFlight: 4, Timeout: 10 * time.Second,
-	})
 }

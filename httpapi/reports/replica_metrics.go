@@ -41,12 +41,12 @@ func (z *Sizes) Describe(out chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (z *Sizes) Collect(out chan<- prometheus.Metric) {
-	if err := z.collect(out); err != nil {
+	if err := z.collectSizes(out); err != nil {
 		out <- prometheus.NewInvalidMetric(sizeReplicas, err)
 	}
 }
 
-func (z *Sizes) collect(out chan<- prometheus.Metric) error {
+func (z *Sizes) collectSizes(out chan<- prometheus.Metric) error {
 	v, err := z.Reader.View()
 	if err != nil {
 		return err

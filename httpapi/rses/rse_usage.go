@@ -1,7 +1,6 @@
 package rses
 
 import (
-	"encoding/json"
 	"math"
 	"slices"
 
@@ -149,36 +148,4 @@ func setRSEUsage(req *edge.Request) {
 		}
 	}
 	req.ProposeEmpty(command.TypeSetRSEUsage, report)
-}
-
-func getRSELimits(req *edge.Request) {
-	req.ReadJSON(func(v state.View) (any, error) {
-		r, err := rse.Get(v, req.Param("rse"))
-		if err != nil {
-			return nil, err
-		}
-		limits, err := rse.ListLimits(v, r.ID)
-		answer := make(map[string]int64, len(limits))
-		for _, limit := range limits {
-			answer[limit.Name] = limit.Value
-		}
-		return answer, err
-	})
-}
-
-func setRSELimit(req *edge.Request) {
-	body := req.Fields()
-	set := &command.SetRSELimit{Rse: req.Param("rse"), Name: body.RequiredString("name")}
-	body.RequireValue("value")
-	if number := json.Number(""); json.Unmarshal(body.Object["value"], &number) == nil && number != "" { // Rucio takes it in quotes too
-		body.Object["value"] = []byte(number)
-	}
-	set.Value = body.OptionalInt("value", 0)
-	req.ProposeEmpty(command.TypeSetRSELimit, set)
-}
-
-func deleteRSELimit(req *edge.Request) {
-	body := req.Fields()
-	drop := &command.DeleteRSELimit{Rse: req.Param("rse"), Name: body.RequiredString("name")}
-	req.ProposeEmpty(command.TypeDeleteRSELimit, drop)
 }

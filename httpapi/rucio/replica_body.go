@@ -105,7 +105,7 @@ func ReadNewFiles(raw json.RawMessage, limit int) ([]*command.NewFile, error) {
 	}
 	err := scanner.scanList(limit, next, func(i int, item *fileItem) error {
 		if item.given&fieldBytes == 0 {
-			return scanner.invalid(i, "'bytes' is a required property")
+			return scanner.invalidItemError(i, "'bytes' is a required property")
 		}
 		files = append(files, &item.NewFile)
 		return nil
@@ -126,7 +126,7 @@ func ReadStateChanges(raw json.RawMessage, limit int) ([]*command.ReplicaChange,
 	scanner := itemScanner{jsonScanner: jsonScanner{b: raw}, key: "files", what: "dids", conditional: true}
 	err := scanner.scanList(limit, newItem, func(i int, item *fileItem) error {
 		if item.given&fieldState == 0 {
-			return scanner.invalid(i, "'state' is a required property")
+			return scanner.invalidItemError(i, "'state' is a required property")
 		}
 		files = append(files, &command.ReplicaChange{
 			Scope: item.Scope, Name: item.Name, State: item.State, Path: item.path, Adler32: item.Adler32, Md5: item.Md5,
@@ -249,7 +249,7 @@ func (s *itemScanner) scanList(limit int, next func(i int) *fileItem, visit func
 			return command.Errorf(command.CodeTooManyItems, "'%s' has more than %d items: send them in parts (--max-items)", s.key, limit)
 		}
 		if s.peekByte() != '{' {
-			return s.invalid(i, "an item is not of type 'object'")
+			return s.invalidItemError(i, "an item is not of type 'object'")
 		}
 		item := next(i)
 		if err := s.readObject(func(key []byte) error { return s.readField(i, item, key) }); err != nil {
@@ -257,17 +257,17 @@ func (s *itemScanner) scanList(limit int, next func(i int) *fileItem, visit func
 		}
 		switch {
 		case item.given&fieldScope == 0:
-			return s.invalid(i, "'scope' is a required property")
+			return s.invalidItemError(i, "'scope' is a required property")
 		case item.given&fieldName == 0:
-			return s.invalid(i, "'name' is a required property")
+			return s.invalidItemError(i, "'name' is a required property")
 		case s.loose && !hasWord(item.Name) && (s.pathScopes == nil || !s.pathScopes(item.Scope)):
-			return s.invalid(i, "'name' does not match '\\w'")
+			return s.invalidItemError(i, "'name' does not match '\\w'")
 		}
 		return visit(i, item)
 	})
 }
 
-func (s *itemScanner) invalid(i int, why string) error {
+func (s *itemScanner) invalidItemError(i int, why string) error {
 	return command.Errorf(command.CodeInvalidObject, "Problem validating %s: item %d: %s", s.what, i, why)
 }
 
@@ -281,7 +281,7 @@ func (s *itemScanner) readField(i int, item *fileItem, key []byte) error {
 	case "bytes":
 		n, ok := s.readUint()
 		if !ok || n > did.MaxFileBytes {
-			return s.invalid(i, "'bytes' is no whole number from 0 to 9223372036854775807")
+			return s.invalidItemError(i, "'bytes' is no whole number from 0 to 9223372036854775807")
 		}
 		item.Bytes = n
 		item.given |= fieldBytes
@@ -307,7 +307,7 @@ func (s *itemScanner) readField(i int, item *fileItem, key []byte) error {
 	case "rules", "error_message", "broken_rule_id", "broken_message":
 		return s.skipValue()
 	default:
-		return s.invalid(i, "Additional properties are not allowed ('"+Abridge(key)+"' was unexpected)")
+		return s.invalidItemError(i, "Additional properties are not allowed ('"+Abridge(key)+"' was unexpected)")
 	}
 }
 
@@ -320,7 +320,7 @@ func (s *itemScanner) stringField(i int, key string, field *string) error {
 // textField reads a string; the bytes may alias the input.
 func (s *itemScanner) textField(i int, key string) ([]byte, error) {
 	if s.peekByte() != '"' {
-		return nil, s.invalid(i, "'"+key+"' is not of type 'string'")
+		return nil, s.invalidItemError(i, "'"+key+"' is not of type 'string'")
 	}
 	return s.readString()
 }
@@ -333,7 +333,7 @@ func (s *itemScanner) scopeField(i int, item *fileItem) error {
 	if s.scope == "" || string(b) != s.scope {
 		scope := string(b)
 		if s.loose && !hasWord(scope) {
-			return s.invalid(i, "'scope' does not match '\\w'")
+			return s.invalidItemError(i, "'scope' does not match '\\w'")
 		}
 		if !s.loose {
 			if err := names.Validate("scope", scope); err != nil {
@@ -376,7 +376,7 @@ func (s *itemScanner) stateField(i int, item *fileItem) error {
 	}
 	state, known := command.ParseReplicaState(string(b))
 	if !known {
-		return s.invalid(i, "'"+Abridge(b)+"' is not one of '"+strings.Join(stateLetters, "', '")+"', nor a name such as 'AVAILABLE'")
+		return s.invalidItemError(i, "'"+Abridge(b)+"' is not one of '"+strings.Join(stateLetters, "', '")+"', nor a name such as 'AVAILABLE'")
 	}
 	item.State = uint32(state)
 	item.given |= fieldState
@@ -390,18 +390,18 @@ func (s *itemScanner) typeField(i int) error {
 	}
 	b, err := s.readString()
 	if err == nil && !knownChildType(string(b)) {
-		err = s.invalid(i, "'"+Abridge(b)+"' is no type of DIDs: the types are "+strings.Join(didTypes, ", "))
+		err = s.invalidItemError(i, "'"+Abridge(b)+"' is no type of DIDs: the types are "+strings.Join(didTypes, ", "))
 	}
 	return err
 }
 
 func (s *itemScanner) versionField(i int, item *fileItem) error {
 	if !s.conditional {
-		return s.invalid(i, "Additional properties are not allowed ('if_version' was unexpected)")
+		return s.invalidItemError(i, "Additional properties are not allowed ('if_version' was unexpected)")
 	}
 	n, ok := s.readUint()
 	if !ok || n == 0 {
-		return s.invalid(i, "'if_version' is no whole number from 1 on")
+		return s.invalidItemError(i, "'if_version' is no whole number from 1 on")
 	}
 	item.version = n
 	item.given |= fieldVersion
@@ -418,7 +418,7 @@ func (s *itemScanner) hexField(i int, key string, size int, field *string) error
 		valid = valid && (ch >= '0' && ch <= '9' || ch|0x20 >= 'a' && ch|0x20 <= 'f')
 	}
 	if !valid {
-		return s.invalid(i, "'"+key+"' is not "+strconv.Itoa(size)+" hexadecimal digits")
+		return s.invalidItemError(i, "'"+key+"' is not "+strconv.Itoa(size)+" hexadecimal digits")
 	}
 	*field = string(b)
 	return nil
@@ -426,7 +426,7 @@ func (s *itemScanner) hexField(i int, key string, size int, field *string) error
 
 func (s *itemScanner) metaField(i int, item *fileItem) error {
 	if s.peekByte() != '{' {
-		return s.invalid(i, "'meta' is not of type 'object'")
+		return s.invalidItemError(i, "'meta' is not of type 'object'")
 	}
 	item.Meta = nil
 	return s.readObject(func(key []byte) error {
@@ -450,7 +450,7 @@ func (s *itemScanner) tombstoneField(i int, item *fileItem) error {
 	}
 	var text string
 	if json.Unmarshal(raw, &text) != nil {
-		return s.invalid(i, "'tombstone' is no time")
+		return s.invalidItemError(i, "'tombstone' is no time")
 	}
 	// A stored 0 means no tombstone, so a time at or before the Unix epoch is stored as 1 microsecond.
 	micros, err := ParseTime("tombstone", text)

@@ -87,34 +87,34 @@ func boolColumn(name string, get func(*rule.Listed) bool) column {
 func timeColumn(name string, get func(*rule.Listed) int64) column {
 	return column{name, func(b []byte, r *rule.Listed) []byte { return rucio.AppendJSONTime(b, get(r)) }, func(text string) (string, bool) {
 		at, ok := parseMicros(text)
-		return quoted(rucio.FormatTime(at)), ok
+		return quoteJSON(rucio.FormatTime(at)), ok
 	}, timeForm}
 }
 
-func quoted(text string) string { return string(rucio.AppendJSONString(nil, text)) }
+func quoteJSON(text string) string { return string(rucio.AppendJSONString(nil, text)) }
 
-func parseText(text string) (string, bool) { return quoted(text), true }
+func parseText(text string) (string, bool) { return quoteJSON(text), true }
 
 func parseID(text string) (string, bool) {
 	id, ok := rule.ParseID(text)
-	return quoted((&rule.Rule{ID: id}).IDString()), ok
+	return quoteJSON((&rule.Rule{ID: id}).IDString()), ok
 }
 
 func parseState(text string) (string, bool) {
 	state, ok := command.ParseRuleState(text)
-	return quoted(state.String()), ok
+	return quoteJSON(state.String()), ok
 }
 
 func parseGrouping(text string) (string, bool) {
 	grouping, ok := command.ParseRuleGrouping(text)
-	return quoted(grouping.String()), ok
+	return quoteJSON(grouping.String()), ok
 }
 
 // parseNotification parses a rule's notification setting, given by its letter or its name.
 func parseNotification(text string) (string, bool) {
 	for letter, name := range notifications {
 		if text == name || text == string(letter) {
-			return quoted(name), true
+			return quoteJSON(name), true
 		}
 	}
 	return "", false
@@ -124,7 +124,7 @@ func parseNotification(text string) (string, bool) {
 func parseDIDType(text string) (string, bool) {
 	for _, t := range [...]command.DIDType{command.TypeFile, command.TypeDataset, command.TypeContainer} {
 		if name := t.String(); text == name || text == name[:1] {
-			return quoted(name), true
+			return quoteJSON(name), true
 		}
 	}
 	return "", false

@@ -101,7 +101,7 @@ func newOptions(body rucio.Object) (*command.RuleOptions, error) {
 			"Problem validating rule: '%.64s' is no id of a subscription", o.Subscription)
 	}
 	if o.Meta != "" {
-		o.Meta = quoted(o.Meta) // as in Rucio, which stores the text as a JSON string
+		o.Meta = quoteJSON(o.Meta) // as in Rucio, which stores the text as a JSON string
 	}
 	if _, given := body["rse_expression"]; given && !body.Has("rse_expression") {
 		return nil, command.Errorf(command.CodeInvalidObject, "'rse_expression' must be a string, not null")

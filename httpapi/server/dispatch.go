@@ -31,7 +31,7 @@ func (s *Server) handleRequest(c *gin.Context, route *ginRoute) {
 	if params, ok := route.decodeParams(c.Params); ok {
 		req.Route, req.Params = route.row, params
 	}
-	s.dispatch(req)
+	s.dispatchRequest(req)
 }
 
 // finishRequest is deferred for every request. It releases the body's memory, turns a panic into an error
@@ -78,8 +78,8 @@ const (
 	headerContact = "X-Dapple-Leader-Contact"
 )
 
-// dispatch prepares a request and calls its route's handler, or responds with the error.
-func (s *Server) dispatch(req *edge.Request) {
+// dispatchRequest prepares a request and calls its route's handler, or responds with the error.
+func (s *Server) dispatchRequest(req *edge.Request) {
 	// For a path that it does not know, gin has set 404.
 	req.Status(http.StatusOK)
 	s.setSecurityHeaders(req.Writer.Header())
@@ -107,25 +107,6 @@ func (s *Server) prepareRequest(req *edge.Request) error {
 		}
 	}
 	return checkURLEncoding(req.Request)
-}
-
-// Header values that many responses share. They must not be modified.
-var (
-	noSniffing      = []string{"nosniff"}
-	httpsOnly       = []string{"max-age=31536000"} // Strict-Transport-Security for one year
-	connectionClose = []string{"close"}
-)
-
-// setSecurityHeaders sets the security headers of every response. While the node is leaving, it also closes the connection.
-func (s *Server) setSecurityHeaders(header http.Header) {
-	header["X-Content-Type-Options"] = noSniffing
-	if s.tlsFiles != nil {
-		header["Strict-Transport-Security"] = httpsOnly
-	}
-	// The node is shutting down. Make clients reconnect to another node before this one closes its port.
-	if s.Leaving() {
-		header["Connection"] = connectionClose
-	}
 }
 
 // setNodeHeaders sets the response headers with the node's name, the request id, the applied index and, if

@@ -79,7 +79,7 @@ func New(cfg edge.Config) (*Server, error) {
 
 // clientAuthorities returns the current CAs for client certificates. It rereads the files if they have changed.
 func (s *Server) clientAuthorities() *x509.CertPool {
-	_, authorities := s.tlsFiles.current()
+	_, authorities := s.tlsFiles.currentConfig()
 	return authorities
 }
 
@@ -147,7 +147,7 @@ func (s *Server) Handler() http.Handler {
 
 // Serve serves requests on the listener until Shutdown, and then returns nil. It closes the listener.
 func (s *Server) Serve(listener net.Listener) error {
-	return s.serve(s.limitListener(listener, s.Limits().Connections, s.Limits().ConnectionsPerSource))
+	return s.serveListener(s.limitListener(listener, s.Limits().Connections, s.Limits().ConnectionsPerSource))
 }
 
 // adminConnections is the maximum number of concurrent connections to the administration listener.
@@ -156,10 +156,10 @@ const adminConnections = 64
 // ServeAdmin is like Serve, for the administration listener. That listener has its own connection limit, so it
 // responds even while clients use all other connections.
 func (s *Server) ServeAdmin(listener net.Listener) error {
-	return s.serve(s.limitListener(listener, adminConnections, adminConnections))
+	return s.serveListener(s.limitListener(listener, adminConnections, adminConnections))
 }
 
-func (s *Server) serve(listener net.Listener) error {
+func (s *Server) serveListener(listener net.Listener) error {
 	if s.tlsFiles != nil {
 		listener = tls.NewListener(listener, s.tlsFiles.serverConfig())
 	}

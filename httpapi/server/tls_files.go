@@ -72,8 +72,8 @@ func (t *tlsStore) loadFiles() error {
 	return nil
 }
 
-// current returns the TLS configuration and the client CAs. It first reloads the files if they have changed.
-func (t *tlsStore) current() (*tls.Config, *x509.CertPool) {
+// currentConfig returns the TLS configuration and the client CAs. It first reloads the files if they have changed.
+func (t *tlsStore) currentConfig() (*tls.Config, *x509.CertPool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if state := fileFingerprint(t.files); state != t.seen {
@@ -89,10 +89,10 @@ func (t *tlsStore) current() (*tls.Config, *x509.CertPool) {
 
 // serverConfig returns the TLS configuration of the HTTP server.
 func (t *tlsStore) serverConfig() *tls.Config {
-	base, _ := t.current()
+	base, _ := t.currentConfig()
 	config := base.Clone()
 	config.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) {
-		current, _ := t.current()
+		current, _ := t.currentConfig()
 		return current, nil
 	}
 	return config

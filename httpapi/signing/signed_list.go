@@ -65,7 +65,7 @@ func (l *List) SignWhole(element *rse.RSE, pfn string) string {
 	if !namesAFile(element, object.Path) {
 		return pfn
 	}
-	signed, err := store.key.sign(store.service, http.MethodGet, object, l.seconds)
+	signed, err := store.key.signObjectURL(store.service, http.MethodGet, object, l.seconds)
 	if err != nil {
 		l.stores[element.ID] = nil
 		l.logUnsigned(element, err)

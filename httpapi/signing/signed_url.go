@@ -81,7 +81,7 @@ func (s Signer) signURL(req *edge.Request) {
 		return
 	}
 	defer v.Close()
-	signed, err := s.sign(v, req.Issuer(), &w)
+	signed, err := s.authorizeAndSign(v, req.Issuer(), &w)
 	if err != nil {
 		req.Fail(err)
 		return
@@ -90,7 +90,7 @@ func (s Signer) signURL(req *edge.Request) {
 	req.WriteText(http.StatusOK, signed)
 }
 
-func (s Signer) sign(v kv.View, issuer string, w *signRequest) (string, error) {
+func (s Signer) authorizeAndSign(v kv.View, issuer string, w *signRequest) (string, error) {
 	element, err := authorizeSigning(v, issuer, w.rse)
 	if err != nil {
 		return "", err
@@ -103,7 +103,7 @@ func (s Signer) sign(v kv.View, issuer string, w *signRequest) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return key.sign(w.service, methods[w.operation], object, w.seconds)
+	return key.signObjectURL(w.service, methods[w.operation], object, w.seconds)
 }
 
 // authorizeSigning returns the named RSE, and an error unless the account issuer may request signed URLs there.

@@ -45,7 +45,7 @@ func TestOddPFNsAreSigned(t *testing.T) {
 	} {
 		object, err := parseObjectURL(store(), pfn)
 		require.NoError(t, err, pfn)
-		signed, err := storeKey{AccessKey: "me", SecretKey: "secret"}.sign("s3", "GET", object, 60)
+		signed, err := storeKey{AccessKey: "me", SecretKey: "secret"}.signObjectURL("s3", "GET", object, 60)
 		require.NoError(t, err)
 		require.Contains(t, signed, "https://s3.example.org"+path+"?X-Amz-")
 	}
@@ -64,7 +64,7 @@ func TestSignedURLs(t *testing.T) {
 	sign := func(service, method string) url.Values {
 		object, err := parseObjectURL(store(), "https://s3.example.org:443/bucket/data/a%20+b")
 		require.NoError(t, err)
-		signed, err := key.sign(service, method, object, 60)
+		signed, err := key.signObjectURL(service, method, object, 60)
 		require.NoError(t, err)
 		u, err := url.Parse(signed)
 		require.NoError(t, err)
@@ -78,9 +78,9 @@ func TestSignedURLs(t *testing.T) {
 	require.NotEqual(t, read.Get("X-Amz-Signature"), sign("s3", "PUT").Get("X-Amz-Signature"), "it is good for one method")
 	require.Len(t, sign("swift", "GET").Get("temp_url_sig"), 40)
 
-	_, err := storeKey{}.sign("s3", "GET", &url.URL{}, 60)
+	_, err := storeKey{}.signObjectURL("s3", "GET", &url.URL{}, 60)
 	require.ErrorContains(t, err, "access_key")
-	_, err = storeKey{}.sign("swift", "GET", &url.URL{}, 60)
+	_, err = storeKey{}.signObjectURL("swift", "GET", &url.URL{}, 60)
 	require.ErrorContains(t, err, "tempurl_key")
 }
 

@@ -53,8 +53,8 @@ func (s Signer) keyOf(element *rse.RSE) (key storeKey, err error) {
 	return key, command.Errorf(command.CodeUnsupportedOperation, "this node has no key for the RSE %s: add it to the file of --store-keys", element.Name)
 }
 
-// sign returns a URL with which any client can use a method on an object for some seconds.
-func (k storeKey) sign(service, method string, object *url.URL, seconds int) (string, error) {
+// signObjectURL returns a URL with which any client can use a method on an object for some seconds.
+func (k storeKey) signObjectURL(service, method string, object *url.URL, seconds int) (string, error) {
 	object.RawPath = s3utils.EncodePath(object.Path)
 	if service == "swift" {
 		if k.TempURLKey == "" {

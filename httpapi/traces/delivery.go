@@ -46,7 +46,7 @@ func (in *Inbox) proposeAccesses(ctx context.Context, b *batch) {
 			continue
 		}
 		if err := in.proposeCommand(ctx, c); err != nil {
-			in.metrics.drop(dropAccesses, len(c.Accesses)+left)
+			in.metrics.countDropped(dropAccesses, len(c.Accesses)+left)
 			in.log.Debug("accesses could not be noted", "accesses", len(c.Accesses)+left, "error", err)
 			return
 		}

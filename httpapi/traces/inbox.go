@@ -63,7 +63,7 @@ type access struct{ scope, name, rse string }
 func New(cfg Config, proposer state.Proposer, log *slog.Logger, registry prometheus.Registerer) (*Inbox, error) {
 	in := &Inbox{proposer: proposer, log: log, interval: cmp.Or(cfg.Interval, 10*time.Second), metrics: newMetrics()}
 	if cfg.File != "" {
-		file, err := logfile.Open(cfg.File, log, func(lines int) { in.metrics.drop(dropLines, lines) })
+		file, err := logfile.Open(cfg.File, log, func(lines int) { in.metrics.countDropped(dropLines, lines) })
 		if err != nil {
 			return nil, err
 		}
@@ -87,7 +87,7 @@ func (in *Inbox) addToBatch(source string, items []rucio.Object) {
 	}
 	b := in.batch
 	if b.count+len(items) > maxTraces || b.sources[source]+len(items) > sourceTraces {
-		in.metrics.drop(dropTraces, len(items))
+		in.metrics.countDropped(dropTraces, len(items))
 		return
 	}
 	b.count += len(items)
@@ -95,12 +95,12 @@ func (in *Inbox) addToBatch(source string, items []rucio.Object) {
 	if len(b.lines)+len(lines) <= maxLineBytes {
 		b.lines = append(b.lines, lines...)
 	} else {
-		in.metrics.drop(dropLines, len(items))
+		in.metrics.countDropped(dropLines, len(items))
 	}
 	for _, item := range items {
 		for _, a := range accessesOf(item) {
 			if len(b.accesses) >= maxAccesses {
-				in.metrics.drop(dropAccesses, 1)
+				in.metrics.countDropped(dropAccesses, 1)
 				continue
 			}
 			b.accesses[a] = struct{}{}

@@ -38,4 +38,4 @@ func (m metrics) register(registry prometheus.Registerer) error {
 	return errors.Join(registry.Register(m.received), registry.Register(m.dropped))
 }
 
-func (m metrics) drop(what string, n int) { m.dropped.WithLabelValues(what).Add(float64(n)) }
+func (m metrics) countDropped(what string, n int) { m.dropped.WithLabelValues(what).Add(float64(n)) }

@@ -138,7 +138,7 @@ func (r *linkReader) eachLink(yield func(l *linkMetrics) error) error {
 		if err != nil {
 			return err
 		}
-		if !r.wants(load.Link) {
+		if !r.wantsLink(load.Link) {
 			continue
 		}
 		busy[load.Link] = true
@@ -159,7 +159,7 @@ func (r *linkReader) eachLink(yield func(l *linkMetrics) error) error {
 			return err
 		}
 		link := transfer.Link{Source: d.Source, Destination: d.Destination}
-		if busy[link] || !r.wants(link) {
+		if busy[link] || !r.wantsLink(link) {
 			continue
 		}
 		if err := r.yieldNamed(link, &linkMetrics{distance: &d.Distance.Distance}, yield); err != nil {
@@ -169,7 +169,7 @@ func (r *linkReader) eachLink(yield func(l *linkMetrics) error) error {
 	return nil
 }
 
-func (r *linkReader) wants(link transfer.Link) bool {
+func (r *linkReader) wantsLink(link transfer.Link) bool {
 	return (r.source == 0 || r.source == link.Source) && (r.destination == 0 || r.destination == link.Destination)
 }
 

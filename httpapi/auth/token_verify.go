@@ -1,0 +1,179 @@
+package auth
+
+import (
+	"cmp"
+	"crypto/ed25519"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/golang-jwt/jwt/v5"
+
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/httpapi/edge"
+)
+
+// errUnknownKey is returned for a token that claims to be from this cluster, but whose signing key this
+// node does not have (yet).
+var errUnknownKey = errors.New("unknown signing key")
+
+// claimsOf checks a token's signature and expiry, and returns its claims. It waits until this node has applied the
+// log index at which the token was issued.
+func (t *tokens) claimsOf(req *edge.Request, text string) (*claims, error) {
+	if held := t.cachedClaims(text); held != nil {
+		return held, nil
+	}
+	return t.verifyUncached(req, text)
+}
+
+// verifyUncached implements claimsOf for a token that is not in the cache.
+func (t *tokens) verifyUncached(req *edge.Request, text string) (*claims, error) {
+	held, err := t.parseToken(text)
+	if errors.Is(err, errUnknownKey) {
+		// A lagging node may lack the key. Wait for the token's unverified index, then parse it again.
+		if err = req.WaitApplied(held.Index); err == nil {
+			held, err = t.parseToken(text)
+		}
+	}
+	if err == nil {
+		err = req.WaitApplied(held.Index)
+	}
+	if err != nil {
+		return nil, err
+	}
+	t.cacheClaims(text, held)
+	return held, nil
+}
+
+// cacheClaims caches a token's claims if this node has applied the index at which the token was issued, so
+// that a cache hit never needs to wait.
+func (t *tokens) cacheClaims(text string, held *claims) {
+	if held.Index <= t.node.Reader().AppliedIndex() {
+		t.cache.Add(strings.Clone(text), held)
+	}
+}
+
+// cachedClaims returns the claims of a token that was checked before and has not expired, or nil.
+func (t *tokens) cachedClaims(text string) *claims {
+	held, found := t.cache.Get(text)
+	if !found {
+		return nil
+	}
+	if now := t.now(); held.hasExpired(now) || held.isFromTheFuture(now) {
+		t.cache.Remove(text)
+		return nil
+	}
+	return held
+}
+
+// parseToken verifies a token with the keys that this node has. It returns CodeCannotAuthenticate for an
+// invalid token, and errUnknownKey, with unverified claims, for an unknown key. Other errors come from
+// mayJudgeExpiry or the store.
+func (t *tokens) parseToken(text string) (*claims, error) {
+	v, err := t.node.Reader().View()
+	if err != nil {
+		return nil, err
+	}
+	defer v.Close()
+	keys, err := account.SigningKeys(v)
+	if err != nil {
+		return nil, err
+	}
+	held := &claims{}
+	_, err = t.parser.ParseWithClaims(text, held, func(token *jwt.Token) (any, error) {
+		for _, key := range keys {
+			if key.ID == token.Header["kid"] {
+				held.key = key.ID
+				return ed25519.NewKeyFromSeed(key.Seed).Public(), nil
+			}
+		}
+		return nil, errUnknownKey
+	})
+	switch {
+	case errors.Is(err, errUnknownKey) && held.Index > v.Index() && slices.Contains(held.Audience, t.clusterID()):
+		return held, errUnknownKey
+	case errors.Is(err, jwt.ErrTokenExpired):
+		return nil, cmp.Or(t.mayJudgeExpiry(), refusalOf(err))
+	case err != nil:
+		return nil, refusalOf(err)
+	case !slices.Contains(held.Audience, t.clusterID()):
+		// A restored or recovered cluster has its predecessor's keys, so a valid signature is not enough.
+		return nil, errCannotAuthenticate("the token is not one of this cluster")
+	// Compare with the time of the last log entry too, because this node's clock may be the one that is wrong.
+	case held.isFromTheFuture(t.now()) && held.isFromTheFuture(logTime(v)):
+		return nil, errCannotAuthenticate("the token was issued by a node whose clock was ahead: log in again")
+	}
+	held.principal = &edge.Principal{Account: held.Subject, Identity: held.Identity, Expires: held.ExpiresAt.Time}
+	return held, nil
+}
+
+// checkStillValid checks a token against the catalogue: key, revocations, account and identity. The
+// result is cached until one of these records changes.
+func (t *tokens) checkStillValid(held *claims) error {
+	if now := t.node.Reader().Generation(); now != 0 && held.validIn.Load() == now {
+		return nil
+	}
+	v, err := t.node.Reader().View()
+	if err != nil {
+		return err
+	}
+	defer v.Close()
+	if err := held.checkAgainstCatalogue(v); err != nil {
+		return err
+	}
+	held.validIn.Store(v.Generation())
+	return nil
+}
+
+// checkAgainstCatalogue returns CodeCannotAuthenticate if the token is no longer valid.
+func (held *claims) checkAgainstCatalogue(v kv.View) error {
+	reason, err := held.refusalReason(v)
+	switch code := edge.CodeOf(err); {
+	case err == nil && reason == "":
+		return nil
+	case err == nil:
+		return errCannotAuthenticate("%s", reason)
+	case code == command.CodeAccountNotFound, code == command.CodeIdentityNotFound, code == command.CodeInvalidValue:
+		return errCannotAuthenticate("the account or the identity of the token is gone")
+	default:
+		return fmt.Errorf("check token: %w", err)
+	}
+}
+
+// refusalReason returns why the catalogue no longer accepts a token, or "". The key must exist, the
+// token must not be revoked, the account must be active, and the identity must have existed at
+// issue and still be granted to the account.
+func (held *claims) refusalReason(v kv.View) (string, error) {
+	t, err := account.ParseIdentityType(held.IdentityType)
+	if err != nil {
+		return "", err
+	}
+	known, err := account.HasSigningKey(v, held.key)
+	if err != nil || !known {
+		return "the key that signed the token was deleted", err
+	}
+	revoked, err := account.TokenRevoked(v, held.ID)
+	if err != nil || revoked {
+		return "the token was revoked", err
+	}
+	from, err := account.TokensValidFrom(v, held.Subject)
+	if err != nil || held.LogTime < from {
+		return "the tokens of the account were revoked", err
+	}
+	holder, err := account.Get(v, held.Subject)
+	if err != nil || holder.Status != account.StatusActive {
+		return "the account is not active", err
+	}
+	identity, err := account.GetIdentity(v, t, held.Identity)
+	if err != nil || identity.Created > held.LogTime {
+		return "the identity was deleted and added again since", err
+	}
+	granted, err := account.IdentityHasAccount(v, t, held.Identity, held.Subject)
+	if err != nil || granted {
+		return "", err
+	}
+	return "the identity may no longer act as the account", nil
+}

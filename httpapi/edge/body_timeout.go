@@ -1,0 +1,60 @@
+package edge
+
+import (
+	"errors"
+	"os"
+	"time"
+)
+
+// bodyRate is the minimum number of body bytes that must arrive per second, on average over each
+// Limits.Stall. Slower links are rare, and a client that trickles its body would tie up memory.
+const bodyRate = 16 << 10
+
+// bodyProgress watches how fast a body arrives.
+type bodyProgress struct {
+	stall, timeout time.Duration
+	begin          time.Time
+	window         time.Time // start of the current measurement of the rate
+	bytesBefore    int       // bytes received before the window
+}
+
+func newBodyProgress(limits Limits) bodyProgress {
+	now := time.Now()
+	return bodyProgress{stall: limits.Stall, timeout: limits.BodyTime, begin: now, window: now}
+}
+
+// nextDeadline returns the deadline for the next read, given that have bytes have arrived so far. It
+// returns a LimitError if the body arrives too slowly.
+func (p *bodyProgress) nextDeadline(have int) (until time.Time, err error) {
+	now := time.Now()
+	if elapsed := now.Sub(p.window); elapsed >= p.stall {
+		if float64(have-p.bytesBefore) < bodyRate*elapsed.Seconds() {
+			return now, p.tooSlowError()
+		}
+		p.window, p.bytesBefore = now, have
+	}
+	until, end := now.Add(p.stall), p.begin.Add(p.timeout)
+	if end.Before(until) {
+		until = end
+	}
+	return until, nil
+}
+
+// explainTimeout converts a read timeout into a LimitError if Limits.BodyTime has passed. It returns
+// other errors unchanged, so a body that stalls earlier is reported as cut off.
+func (p *bodyProgress) explainTimeout(err error) error {
+	if errors.Is(err, os.ErrDeadlineExceeded) && time.Since(p.begin) >= p.timeout {
+		return p.tooSlowError()
+	}
+	return err
+}
+
+func (p *bodyProgress) tooSlowError() error {
+	return OverLimit(limitSlowBody, 0,
+		"the body came too slowly: send at least %d bytes per second and all of it within %s (--body-timeout)", bodyRate, p.timeout)
+}
+
+func isSlow(err error) bool {
+	var over *LimitError
+	return errors.As(err, &over) && over.limit == limitSlowBody
+}

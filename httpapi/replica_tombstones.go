@@ -1,0 +1,42 @@
+package httpapi
+
+import (
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/httpapi/rucio"
+)
+
+// setTombstones marks replicas for deletion at once.
+func setTombstones(req *edge.Request) {
+	req.ProposeCreated(command.TypeSetTombstones, readTombstones(req, false))
+}
+
+// replaceTombstones sets each replica's tombstone to a given time, or clears it.
+func replaceTombstones(req *edge.Request) {
+	req.ProposeEmpty(command.TypeSetTombstones, readTombstones(req, true))
+}
+
+func readTombstones(req *edge.Request, timed bool) *command.SetTombstones {
+	body := req.Fields()
+	items, err := rucio.OptionalItems(body.Object, "replicas", req.Limits().Items)
+	body.Check(err)
+	body.CheckGuess(len(items), "replicas")
+	message := &command.SetTombstones{}
+	for _, item := range items {
+		replica := rucio.Fields{Object: item}
+		message.Replicas = append(message.Replicas, &command.ReplicaAt{
+			Rse: replica.RequiredString("rse"), Scope: replica.RequiredString("scope"), Name: replica.RequiredString("name"),
+		})
+		if timed {
+			replica.Require("tombstone")
+			at := replica.OptionalTime("tombstone")
+			if at == 0 && item.Has("tombstone") { // 0 means no tombstone, so the Unix epoch is stored as did.Obsolete
+				at = did.Obsolete
+			}
+			message.Times = append(message.Times, at)
+		}
+		body.Check(replica.Err)
+	}
+	return message
+}

@@ -1,0 +1,22 @@
+package server
+
+import "net/http"
+
+// Header values that many responses share. They must not be modified.
+var (
+	noSniffing      = []string{"nosniff"}
+	httpsOnly       = []string{"max-age=31536000"} // Strict-Transport-Security for one year
+	connectionClose = []string{"close"}
+)
+
+// setSecurityHeaders sets the security headers of every response. While the node is leaving, it also closes the connection.
+func (s *Server) setSecurityHeaders(header http.Header) {
+	header["X-Content-Type-Options"] = noSniffing
+	if s.tlsFiles != nil {
+		header["Strict-Transport-Security"] = httpsOnly
+	}
+	// The node is shutting down. Make clients reconnect to another node before this one closes its port.
+	if s.Leaving() {
+		header["Connection"] = connectionClose
+	}
+}

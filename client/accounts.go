@@ -5,7 +5,6 @@ import (
 	"iter"
 	"net/http"
 	"net/url"
-	"strconv"
 )
 
 // Account describes an account.
@@ -22,7 +21,7 @@ func (c *Client) Whoami(ctx context.Context) (Account, error) { return c.GetAcco
 // GetAccount returns an account.
 func (c *Client) GetAccount(ctx context.Context, account string) (Account, error) {
 	var a Account
-	return a, c.call(ctx, request{method: http.MethodGet, path: path("accounts", account)}, &a)
+	return a, c.callJSON(ctx, request{method: http.MethodGet, path: escapePath("accounts", account)}, &a)
 }
 
 // ListedAccount is one line of the list of accounts.
@@ -34,12 +33,12 @@ type ListedAccount struct {
 
 // ListAccounts lists the active accounts.
 func (c *Client) ListAccounts(ctx context.Context) iter.Seq2[ListedAccount, error] {
-	return lines[ListedAccount](ctx, c, request{method: http.MethodGet, path: path("accounts")})
+	return streamLines[ListedAccount](ctx, c, request{method: http.MethodGet, path: escapePath("accounts")})
 }
 
 // AddAccount adds an account of type USER, GROUP or SERVICE.
 func (c *Client) AddAccount(ctx context.Context, account, kind, email string) error {
-	return c.write(ctx, http.MethodPost, path("accounts", account), map[string]string{"type": kind, "email": email})
+	return c.sendWrite(ctx, http.MethodPost, escapePath("accounts", account), map[string]string{"type": kind, "email": email})
 }
 
 // Permission reports whether an account may perform an action, and why.
@@ -59,7 +58,7 @@ type Permission struct {
 func (c *Client) May(ctx context.Context, account, action string, objects ...string) (Permission, error) {
 	var p Permission
 	query := url.Values{"object": objects}
-	return p, c.call(ctx, request{method: http.MethodGet, path: path("accounts", account, "permissions", action), query: query}, &p)
+	return p, c.callJSON(ctx, request{method: http.MethodGet, path: escapePath("accounts", account, "permissions", action), query: query}, &p)
 }
 
 // Identity is a credential that may log in to an account: a user name, the subject of a
@@ -72,7 +71,7 @@ type Identity struct {
 
 // Identities lists the identities of an account.
 func (c *Client) Identities(ctx context.Context, account string) iter.Seq2[Identity, error] {
-	return lines[Identity](ctx, c, request{method: http.MethodGet, path: path("accounts", account, "identities")})
+	return streamLines[Identity](ctx, c, request{method: http.MethodGet, path: escapePath("accounts", account, "identities")})
 }
 
 // AddIdentity lets an identity log in to an account. A new user name gets the given password. For
@@ -82,30 +81,30 @@ func (c *Client) AddIdentity(ctx context.Context, account string, identity Ident
 	if password != "" {
 		body["password"] = password
 	}
-	return c.write(ctx, http.MethodPost, path("accounts", account, "identities"), body)
+	return c.sendWrite(ctx, http.MethodPost, escapePath("accounts", account, "identities"), body)
 }
 
 // DeleteIdentity stops an identity from logging in to an account. The identity keeps its other
 // accounts.
 func (c *Client) DeleteIdentity(ctx context.Context, account string, identity Identity) error {
 	body := map[string]string{"identity": identity.Identity, "authtype": identity.Type}
-	return c.write(ctx, http.MethodDelete, path("accounts", account, "identities"), body)
+	return c.sendWrite(ctx, http.MethodDelete, escapePath("accounts", account, "identities"), body)
 }
 
 // AddScope adds a scope that an account owns.
 func (c *Client) AddScope(ctx context.Context, account, scope string) error {
-	return c.write(ctx, http.MethodPost, path("accounts", account, "scopes", scope), nil)
+	return c.sendWrite(ctx, http.MethodPost, escapePath("accounts", account, "scopes", scope), nil)
 }
 
 // AddPathScope adds a scope in which any relative path in UTF-8 is a valid name, whatever the
 // cluster's name schema is. It returns ErrNeedsUpgrade if the cluster is too old for such scopes.
 func (c *Client) AddPathScope(ctx context.Context, account, scope string) error {
-	return needsUpgrade(c.write(ctx, http.MethodPost, path("accounts", account, "path_scopes", scope), nil), "scopes with paths as names")
+	return needsUpgrade(c.sendWrite(ctx, http.MethodPost, escapePath("accounts", account, "path_scopes", scope), nil), "scopes with paths as names")
 }
 
 // Scopes returns the names of all scopes.
 func (c *Client) Scopes(ctx context.Context) (names []string, err error) {
-	return names, c.call(ctx, request{method: http.MethodGet, path: "/scopes"}, &names)
+	return names, c.callJSON(ctx, request{method: http.MethodGet, path: "/scopes"}, &names)
 }
 
 // OwnedScope is a scope with the account that owns it.
@@ -118,79 +117,10 @@ type OwnedScope struct {
 
 // ScopeOwners returns all scopes with their owners.
 func (c *Client) ScopeOwners(ctx context.Context) (scopes []OwnedScope, err error) {
-	return scopes, c.call(ctx, request{method: http.MethodGet, path: "/scopes/owner"}, &scopes)
-}
-
-// SetAccountLimit sets the quota of an account at an RSE: the number of bytes that its rules may
-// lock there, or -1 for unlimited. An account without a quota cannot add rules at the RSE.
-func (c *Client) SetAccountLimit(ctx context.Context, account, rse string, bytes int64) error {
-	return c.write(ctx, http.MethodPost, path("accountlimits", "local", account, rse), map[string]int64{"bytes": bytes})
+	return scopes, c.callJSON(ctx, request{method: http.MethodGet, path: "/scopes/owner"}, &scopes)
 }
 
 // DeleteAccount marks an account as deleted. It can no longer log in, and its name stays taken.
 func (c *Client) DeleteAccount(ctx context.Context, account string) error {
-	return c.write(ctx, http.MethodDelete, path("accounts", account), nil)
-}
-
-// DeleteAccountLimit deletes the quota of an account at an RSE. The account's rules there stay, but
-// it cannot add new ones.
-func (c *Client) DeleteAccountLimit(ctx context.Context, account, rse string) error {
-	return c.write(ctx, http.MethodDelete, path("accountlimits", "local", account, rse), nil)
-}
-
-// AccountUsage is the space that the rules of an account lock at an RSE.
-type AccountUsage struct {
-	RSE   string    `json:"rse"`
-	Files int64     `json:"files"`
-	Bytes int64     `json:"bytes"`
-	Limit ByteLimit `json:"bytes_limit"`
-}
-
-// RSEAccount is the space that the rules of one account lock at an RSE.
-type RSEAccount struct {
-	Account string    `json:"account"`
-	Files   int64     `json:"used_files"`
-	Bytes   int64     `json:"used_bytes"`
-	Limit   ByteLimit `json:"quota_bytes"`
-}
-
-// RSEAccounts lists the accounts that have a quota or rules at an RSE.
-func (c *Client) RSEAccounts(ctx context.Context, rse string) iter.Seq2[RSEAccount, error] {
-	return lines[RSEAccount](ctx, c, request{method: http.MethodGet, path: path("rses", rse, "accounts", "usage")})
-}
-
-// ByteLimit is a limit in bytes, or -1 for unlimited.
-type ByteLimit int64
-
-// UnmarshalJSON decodes a limit. The API writes an unlimited one as a number too large for any
-// integer.
-func (l *ByteLimit) UnmarshalJSON(text []byte) error {
-	*l = -1
-	if n, err := strconv.ParseInt(string(text), 10, 64); err == nil {
-		*l = ByteLimit(n)
-	}
-	return nil
-}
-
-// UnlockedUsage is the space of the replicas at an RSE that an account has registered, and that no rule locks. It counts
-// against the quota in addition to AccountUsage.
-type UnlockedUsage struct {
-	RSE   string `json:"rse"`
-	Bytes int64  `json:"bytes_unlocked"`
-}
-
-// UnlockedUsage lists the space of the replicas that an account has registered and that no rule locks. It has one
-// item per RSE at which the account has locks or a quota.
-func (c *Client) UnlockedUsage(ctx context.Context, account string) iter.Seq2[UnlockedUsage, error] {
-	return lines[UnlockedUsage](ctx, c, request{method: http.MethodGet, path: path("accounts", account, "usage", "local")})
-}
-
-// AccountUsage lists the space that the rules of an account lock, by RSE. An empty rse selects all
-// RSEs.
-func (c *Client) AccountUsage(ctx context.Context, account, rse string) iter.Seq2[AccountUsage, error] {
-	segments := []string{"accounts", account, "usage", "local"}
-	if rse != "" {
-		segments = append(segments, rse)
-	}
-	return lines[AccountUsage](ctx, c, request{method: http.MethodGet, path: path(segments...)})
+	return c.sendWrite(ctx, http.MethodDelete, escapePath("accounts", account), nil)
 }

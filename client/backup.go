@@ -10,7 +10,7 @@ import (
 // The caller must close the stream. Reading returns io.ErrUnexpectedEOF if the transfer is
 // interrupted.
 func (c *Client) Backup(ctx context.Context) (io.ReadCloser, error) {
-	response, err := c.send(ctx, request{method: http.MethodGet, path: "/cluster/backup"})
+	response, err := c.sendWithRetries(ctx, request{method: http.MethodGet, path: "/cluster/backup"})
 	if err != nil {
 		return nil, err
 	}

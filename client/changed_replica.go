@@ -26,6 +26,6 @@ func (c *Client) ReportChanged(ctx context.Context, r ModifiedReplica) (changed 
 	var answer struct {
 		Changed bool `json:"changed"`
 	}
-	err = c.call(ctx, request{method: http.MethodPost, path: "/replicas/changed", body: body}, &answer)
+	err = c.callJSON(ctx, request{method: http.MethodPost, path: "/replicas/changed", body: body}, &answer)
 	return answer.Changed, err
 }

@@ -71,7 +71,7 @@ func (c *Client) Changes(ctx context.Context, q ChangeQuery) iter.Seq2[Change, e
 		f := &changeFeed{client: c, query: q, yield: yield}
 		for attempt := 0; ; attempt++ {
 			before := f.query.Since
-			done, err := f.read(ctx)
+			done, err := f.readConnection(ctx)
 			switch {
 			case done:
 				return
@@ -82,11 +82,11 @@ func (c *Client) Changes(ctx context.Context, q ChangeQuery) iter.Seq2[Change, e
 				yield(Change{}, err)
 				return
 			}
-			c.next.Add(1) // another node
+			c.next.Add(1) // retry at the next node
 			if f.query.Since != before {
 				attempt = 0
 			}
-			if !pause(ctx, attempt, err) {
+			if !waitBeforeRetry(ctx, attempt, err) {
 				yield(Change{}, ctx.Err())
 				return
 			}
@@ -109,11 +109,11 @@ type changeFeed struct {
 	answered, began bool
 }
 
-// read yields the events of one connection until it breaks. done is true if the caller has stopped, or the list is complete.
-func (f *changeFeed) read(ctx context.Context) (done bool, err error) {
+// readConnection yields the events of one connection until it breaks. done is true if the caller has stopped, or the list is complete.
+func (f *changeFeed) readConnection(ctx context.Context) (done bool, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	response, err := f.client.send(ctx, request{method: http.MethodGet, path: "/changes", query: f.parameters()})
+	response, err := f.client.sendWithRetries(ctx, request{method: http.MethodGet, path: "/changes", query: f.queryParams()})
 	f.answered = err == nil
 	f.began = f.began || f.answered
 	if err != nil {
@@ -130,7 +130,7 @@ func (f *changeFeed) read(ctx context.Context) (done bool, err error) {
 		}
 		watchdog.Reset(silence)
 		if change.Revision <= f.query.Since && change.Kind != KindHeartbeat {
-			continue // seen before; a node should not send it again
+			continue // skip an event that was already yielded, in case a node repeats it
 		}
 		f.query.Since = max(f.query.Since, change.Revision)
 		if (change.Kind != KindHeartbeat || f.query.Heartbeats) && !f.yield(change, nil) {
@@ -139,7 +139,7 @@ func (f *changeFeed) read(ctx context.Context) (done bool, err error) {
 	}
 }
 
-func (f *changeFeed) parameters() url.Values {
+func (f *changeFeed) queryParams() url.Values {
 	q := url.Values{}
 	if f.query.Since > 0 || !f.query.OnlyNew {
 		q.Set("since", strconv.FormatUint(f.query.Since, 10))

@@ -48,7 +48,8 @@ type Config struct {
 type Client struct {
 	*connection
 	reads Reads
-	key   string // the Idempotency-Key of its writes, or "" for a new key per write
+	// key is the Idempotency-Key for this Client's writes. If it is "", each write gets a new key.
+	key string
 }
 
 // connection holds the nodes, token and session that a Client shares with its copies from WithKey and Reading.
@@ -58,11 +59,12 @@ type connection struct {
 	cfg       Config
 	nodes     []string
 	http      *http.Client
-	next      atomic.Uint32 // the node to ask first
+	next      atomic.Uint32 // index in nodes of the node that the next request tries first
 	tokens    tokenKeeper
 
-	mu      sync.Mutex
-	session string // the session cookie with the highest index
+	mu sync.Mutex
+	// session is the session cookie with the highest log index so far. It lets the client read its own writes.
+	session string
 	index   uint64
 }
 
@@ -112,18 +114,18 @@ func (c *Client) Node() string { return c.nodes[int(c.next.Load())%len(c.nodes)]
 // Ping returns the version of a node. It needs no token.
 func (c *Client) Ping(ctx context.Context) (version string, err error) {
 	var answer struct{ Version string }
-	err = c.call(ctx, request{method: http.MethodGet, path: "/ping", public: true}, &answer)
+	err = c.callJSON(ctx, request{method: http.MethodGet, path: "/ping", public: true}, &answer)
 	return answer.Version, err
 }
 
-// Call sends a request to a route that has no method of its own. parts are the unescaped segments of the URL path.
-// body is sent as JSON, and the response is decoded into the argument into. Either may be nil.
+// Call sends a request to a route that has no method of its own. parts are the unescaped segments of the URL
+// path. Call sends body as JSON unless it is nil, and decodes the JSON response unless into is nil.
 func (c *Client) Call(ctx context.Context, method string, parts []string, body, into any) error {
-	return c.call(ctx, request{method: method, path: path(slices.Clone(parts)...), body: body}, into)
+	return c.callJSON(ctx, request{method: method, path: escapePath(slices.Clone(parts)...), body: body}, into)
 }
 
-// path escapes each part, including its slashes, and joins the parts into a URL path.
-func path(parts ...string) string {
+// escapePath escapes each part, including its slashes, and joins the parts into a URL path.
+func escapePath(parts ...string) string {
 	for i, part := range parts {
 		parts[i] = url.PathEscape(part)
 	}

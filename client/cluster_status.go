@@ -99,19 +99,20 @@ type Alarm struct {
 	Since   string `json:"since"`
 }
 
-// statusTime is the timeout for the status request to each further node, which may be down.
+// statusTime limits how long ClusterStatus waits for the other nodes after the first one has reported that
+// writes are refused. Those nodes may be down.
 const statusTime = 3 * time.Second
 
-// ClusterStatus returns the status of the cluster. It requires root or an admin. A node that was
-// removed or is cut off has an incomplete view. If the first node reports that writes are refused,
-// ClusterStatus therefore asks the other nodes too, and prefers a better informed response.
+// ClusterStatus returns the status of the cluster. It requires root or an admin. If the first node reports that
+// writes are refused, that node may have been removed or be cut off. ClusterStatus then asks the other nodes
+// too, and prefers one that reports that writes are accepted, or else one that knows the leader.
 func (c *Client) ClusterStatus(ctx context.Context) (ClusterStatus, error) {
 	var status ClusterStatus
 	r := request{method: http.MethodGet, path: "/cluster/status"}
-	if err := c.call(ctx, r, &status); err != nil {
+	if err := c.callJSON(ctx, r, &status); err != nil {
 		return status, err
 	}
-	status.complete()
+	status.fillMissingFields()
 	asked, others := c.next.Load(), make(chan ClusterStatus)
 	if status.Writes.Accepted {
 		return status, nil
@@ -152,7 +153,7 @@ func (c *Client) ClusterStatus(ctx context.Context) (ClusterStatus, error) {
 // statusOf requests the cluster's status from one node.
 func (c *Client) statusOf(ctx context.Context, node string, r request) (status ClusterStatus, err error) {
 	r.whole = true
-	response, err := c.attempt(ctx, node, uuid.NewString(), &r, nil)
+	response, err := c.sendToNode(ctx, node, uuid.NewString(), &r, nil)
 	if err != nil {
 		return status, err
 	}
@@ -160,12 +161,12 @@ func (c *Client) statusOf(ctx context.Context, node string, r request) (status C
 	if err == nil {
 		err = decodeAnswer(body, &status)
 	}
-	status.complete()
+	status.fillMissingFields()
 	return status, err
 }
 
-// complete fills in the fields that nodes of earlier versions do not report.
-func (s *ClusterStatus) complete() {
+// fillMissingFields fills in the fields that nodes of earlier versions do not report.
+func (s *ClusterStatus) fillMissingFields() {
 	if s.Voters.Total == 0 {
 		s.countVoters()
 	}

@@ -46,11 +46,11 @@ func (c *Client) CopyHistory(ctx context.Context, q CopyHistoryQuery) iter.Seq2[
 	if q.Failed {
 		query.Set("request_states", "F")
 	}
-	return lines[PastCopy](ctx, c, request{method: http.MethodGet, path: "/requests/history/list", query: query})
+	return streamLines[PastCopy](ctx, c, request{method: http.MethodGet, path: "/requests/history/list", query: query})
 }
 
 // LastCopy returns the last attempt to copy a file to an RSE. It returns ErrNotFound if none is
 // known.
 func (c *Client) LastCopy(ctx context.Context, file DIDName, rse string) (last PastCopy, err error) {
-	return last, c.call(ctx, request{method: http.MethodGet, path: path("requests", "history", file.Scope, file.Name, rse)}, &last)
+	return last, c.callJSON(ctx, request{method: http.MethodGet, path: escapePath("requests", "history", file.Scope, file.Name, rse)}, &last)
 }

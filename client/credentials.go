@@ -8,22 +8,22 @@ import (
 // SetPassword changes the password of the user that the client logs in as. It revokes all earlier
 // tokens of that user.
 func (c *Client) SetPassword(ctx context.Context, current, password string) error {
-	return c.write(ctx, http.MethodPut, "/auth/password", map[string]string{"current": current, "password": password})
+	return c.sendWrite(ctx, http.MethodPut, "/auth/password", map[string]string{"current": current, "password": password})
 }
 
 // ResetPassword sets a new password for another user name. It requires an admin.
 func (c *Client) ResetPassword(ctx context.Context, user, password string) error {
-	return c.write(ctx, http.MethodPut, "/auth/password", map[string]string{"identity": user, "password": password})
+	return c.sendWrite(ctx, http.MethodPut, "/auth/password", map[string]string{"identity": user, "password": password})
 }
 
 // RevokeToken revokes a token.
 func (c *Client) RevokeToken(ctx context.Context, token string) error {
-	return c.write(ctx, http.MethodPost, "/auth/revoke", map[string]string{"token": token})
+	return c.sendWrite(ctx, http.MethodPost, "/auth/revoke", map[string]string{"token": token})
 }
 
 // RevokeTokens revokes all current tokens of an account.
 func (c *Client) RevokeTokens(ctx context.Context, account string) error {
-	return c.write(ctx, http.MethodPost, "/auth/revoke", map[string]string{"account": account})
+	return c.sendWrite(ctx, http.MethodPost, "/auth/revoke", map[string]string{"account": account})
 }
 
 // SigningKey describes a key that signs tokens. The secret part never leaves the cluster.
@@ -36,18 +36,18 @@ type SigningKey struct {
 
 // SigningKeys returns the keys that sign tokens, the newest last. It requires root.
 func (c *Client) SigningKeys(ctx context.Context) (keys []SigningKey, err error) {
-	return keys, c.call(ctx, request{method: http.MethodGet, path: "/cluster/signing-keys"}, &keys)
+	return keys, c.callJSON(ctx, request{method: http.MethodGet, path: "/cluster/signing-keys"}, &keys)
 }
 
 // RotateSigningKey creates a key that signs all new tokens, and returns its id. Tokens that older
 // keys have signed stay valid.
 func (c *Client) RotateSigningKey(ctx context.Context) (id string, err error) {
 	var made struct{ ID string }
-	err = c.call(ctx, request{method: http.MethodPost, path: "/cluster/signing-keys"}, &made)
+	err = c.callJSON(ctx, request{method: http.MethodPost, path: "/cluster/signing-keys"}, &made)
 	return made.ID, err
 }
 
 // DeleteSigningKey deletes a key and so revokes all tokens that it signed.
 func (c *Client) DeleteSigningKey(ctx context.Context, id string) error {
-	return c.write(ctx, http.MethodDelete, path("cluster", "signing-keys", id), nil)
+	return c.sendWrite(ctx, http.MethodDelete, escapePath("cluster", "signing-keys", id), nil)
 }

@@ -59,7 +59,7 @@ func (c *Client) ListDeclarations(ctx context.Context, q DeclarationQuery) iter.
 	if q.Open {
 		query.Set("open", "true")
 	}
-	return lines[Declaration](ctx, c, request{method: http.MethodGet, path: "/replicas/bad/states", query: query})
+	return streamLines[Declaration](ctx, c, request{method: http.MethodGet, path: "/replicas/bad/states", query: query})
 }
 
 // DeclarationSummary counts the declarations of one day about replicas at one RSE with the same reason.
@@ -74,13 +74,13 @@ type DeclarationSummary struct {
 
 // SummarizeDeclarations counts all declarations about replicas.
 func (c *Client) SummarizeDeclarations(ctx context.Context) iter.Seq2[DeclarationSummary, error] {
-	return lines[DeclarationSummary](ctx, c, request{method: http.MethodGet, path: "/replicas/bad/summary"})
+	return streamLines[DeclarationSummary](ctx, c, request{method: http.MethodGet, path: "/replicas/bad/summary"})
 }
 
 // DeclareSuspicious declares replicas suspicious by their PFNs. It returns the PFNs that could not
 // be declared, by RSE.
 func (c *Client) DeclareSuspicious(ctx context.Context, pfns []string, reason string) (not map[string][]string, err error) {
-	return not, c.call(ctx, request{
+	return not, c.callJSON(ctx, request{
 		method: http.MethodPost, path: "/replicas/suspicious", body: map[string]any{"pfns": pfns, "reason": reason},
 	}, &not)
 }
@@ -93,7 +93,47 @@ func (c *Client) DeclareSuspiciousAt(ctx context.Context, rse string, files []DI
 	for i, file := range files {
 		replicas[i] = map[string]string{"scope": file.Scope, "name": file.Name, "rse": rse}
 	}
-	return not, c.call(ctx, request{
+	return not, c.callJSON(ctx, request{
 		method: http.MethodPost, path: "/replicas/suspicious", body: map[string]any{"pfns": replicas, "reason": reason},
 	}, &not)
+}
+
+// DeclareBad declares replicas bad by their PFNs. It returns the PFNs that could not be declared,
+// by RSE.
+func (c *Client) DeclareBad(ctx context.Context, pfns []string, reason string) (not map[string][]string, err error) {
+	return not, c.callJSON(ctx, request{
+		method: http.MethodPost, path: "/replicas/bad", body: map[string]any{"replicas": pfns, "reason": reason},
+	}, &not)
+}
+
+// DeclareBadAt declares the replicas of files at an RSE bad. It returns the replicas that could not
+// be declared, each with the reason.
+func (c *Client) DeclareBadAt(ctx context.Context, rse string, files []DIDName, reason string) (not []string, err error) {
+	return not, c.callJSON(ctx, request{
+		method: http.MethodPost, path: "/replicas/bad/dids", body: map[string]any{"rse": rse, "dids": files, "reason": reason},
+	}, &not)
+}
+
+// DamagedReplica is a replica whose stored file does not match the catalogue.
+type DamagedReplica struct {
+	RSE   string `json:"rse"`
+	Scope string `json:"scope"`
+	Name  string `json:"name"`
+	// IfVersion is the version that the replica had when it was read, or 0 for any version. A
+	// mismatch causes ErrVersion.
+	IfVersion uint64 `json:"if_version,omitempty"`
+	// Reason describes the damage in up to 255 characters.
+	Reason string `json:"reason"`
+}
+
+// DeclareDamaged declares a replica bad after it was read and found damaged. It requires root or an
+// admin. If the replica is the file's only readable copy, it is kept and declared SUSPICIOUS
+// instead. The returned state reports which happened. DeclareDamaged returns ErrBlocked if too many
+// replicas at the RSE were declared recently.
+func (c *Client) DeclareDamaged(ctx context.Context, r DamagedReplica) (state string, err error) {
+	var answer struct {
+		State string `json:"state"`
+	}
+	err = c.callJSON(ctx, request{method: http.MethodPost, path: "/replicas/damaged", body: r}, &answer)
+	return answer.State, err
 }

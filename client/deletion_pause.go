@@ -12,6 +12,6 @@ const DeletionsPausedHelp = "deletions are paused; once the catalogue agrees wit
 // restore or a recovery. It returns false with an error if the settings cannot be read.
 func (c *Client) DeletionsPaused(ctx context.Context) (bool, error) {
 	var settings map[string]string
-	err := c.call(ctx, request{method: http.MethodGet, path: "/cluster/settings"}, &settings)
+	err := c.callJSON(ctx, request{method: http.MethodGet, path: "/cluster/settings"}, &settings)
 	return settings["pause-deletions"] == "true", err
 }

@@ -8,7 +8,7 @@ import (
 
 // Attach attaches children to a dataset or container.
 func (c *Client) Attach(ctx context.Context, parent DIDName, children []DIDName) error {
-	return c.write(ctx, http.MethodPost, path("dids", parent.Scope, parent.Name, "dids"), map[string]any{"dids": children})
+	return c.sendWrite(ctx, http.MethodPost, escapePath("dids", parent.Scope, parent.Name, "dids"), map[string]any{"dids": children})
 }
 
 // AttachedFile is a file to attach and to register at an RSE. Empty fields are not sent. A
@@ -25,7 +25,7 @@ type AttachedFile struct {
 // AttachAt atomically attaches files to a dataset and adds their replicas at an RSE. Existing
 // replicas do not change.
 func (c *Client) AttachAt(ctx context.Context, dataset DIDName, rse string, files []AttachedFile) error {
-	return c.write(ctx, http.MethodPost, path("dids", dataset.Scope, dataset.Name, "dids"), map[string]any{"dids": files, "rse": rse})
+	return c.sendWrite(ctx, http.MethodPost, escapePath("dids", dataset.Scope, dataset.Name, "dids"), map[string]any{"dids": files, "rse": rse})
 }
 
 // Attachment names a dataset or container, and the children to attach to it.
@@ -38,7 +38,7 @@ type Attachment struct {
 // AttachMany atomically attaches children to many collections. With ignoreDuplicate, a child that
 // is already attached is not a conflict.
 func (c *Client) AttachMany(ctx context.Context, attachments []Attachment, ignoreDuplicate bool) error {
-	return c.write(ctx, http.MethodPost, "/dids/attachments", map[string]any{
+	return c.sendWrite(ctx, http.MethodPost, "/dids/attachments", map[string]any{
 		"attachments": attachments, "ignore_duplicate": ignoreDuplicate,
 	})
 }
@@ -46,14 +46,14 @@ func (c *Client) AttachMany(ctx context.Context, attachments []Attachment, ignor
 // AttachAgain is like AttachMany, but ignores duplicates and also attaches to closed collections.
 // The account must be allowed to reopen them.
 func (c *Client) AttachAgain(ctx context.Context, attachments []Attachment) error {
-	return c.write(ctx, http.MethodPost, "/dids/attachments", map[string]any{
+	return c.sendWrite(ctx, http.MethodPost, "/dids/attachments", map[string]any{
 		"attachments": attachments, "ignore_duplicate": true, "into_closed": true,
 	})
 }
 
 // Detach atomically detaches children from a dataset or container.
 func (c *Client) Detach(ctx context.Context, parent DIDName, children []DIDName) error {
-	return c.write(ctx, http.MethodDelete, path("dids", parent.Scope, parent.Name, "dids"), map[string]any{"dids": children})
+	return c.sendWrite(ctx, http.MethodDelete, escapePath("dids", parent.Scope, parent.Name, "dids"), map[string]any{"dids": children})
 }
 
 // Child is a DID that is attached to a collection.
@@ -66,7 +66,7 @@ type Child struct {
 
 // ListContent lists the direct children of a DID.
 func (c *Client) ListContent(ctx context.Context, did DIDName) iter.Seq2[Child, error] {
-	return lines[Child](ctx, c, request{method: http.MethodGet, path: path("dids", did.Scope, did.Name, "dids")})
+	return streamLines[Child](ctx, c, request{method: http.MethodGet, path: escapePath("dids", did.Scope, did.Name, "dids")})
 }
 
 // File is an item of ListFiles.
@@ -79,7 +79,7 @@ type File struct {
 
 // ListFiles lists the files below a DID.
 func (c *Client) ListFiles(ctx context.Context, did DIDName) iter.Seq2[File, error] {
-	return lines[File](ctx, c, request{method: http.MethodGet, path: path("dids", did.Scope, did.Name, "files")})
+	return streamLines[File](ctx, c, request{method: http.MethodGet, path: escapePath("dids", did.Scope, did.Name, "files")})
 }
 
 // ContainedFile is a file below a collection.
@@ -93,7 +93,7 @@ type ContainedFile struct {
 // FilesOfMany lists the files below several collections, one collection at a time. It skips
 // collections that do not exist. Rucio accepts at most 1,000 collections.
 func (c *Client) FilesOfMany(ctx context.Context, collections []DIDName) iter.Seq2[ContainedFile, error] {
-	return lines[ContainedFile](ctx, c, request{
+	return streamLines[ContainedFile](ctx, c, request{
 		method: http.MethodPost, path: "/dids/bulkfiles", body: map[string]any{"dids": collections}, reads: true,
 	})
 }

@@ -11,16 +11,16 @@ import (
 // Metadata returns the built-in metadata keys of a DID. Numbers have the type json.Number and keep
 // all their digits.
 func (c *Client) Metadata(ctx context.Context, did DIDName) (map[string]any, error) {
-	return c.metadata(ctx, did, nil)
+	return c.getMetadata(ctx, did, nil)
 }
 
 // AllMetadata is like Metadata, but also returns the keys that clients have added.
 func (c *Client) AllMetadata(ctx context.Context, did DIDName) (map[string]any, error) {
-	return c.metadata(ctx, did, url.Values{"plugin": {"ALL"}})
+	return c.getMetadata(ctx, did, url.Values{"plugin": {"ALL"}})
 }
 
-func (c *Client) metadata(ctx context.Context, did DIDName, query url.Values) (meta map[string]any, err error) {
-	err = c.call(ctx, request{method: http.MethodGet, path: path("dids", did.Scope, did.Name, "meta"), query: query}, &meta)
+func (c *Client) getMetadata(ctx context.Context, did DIDName, query url.Values) (meta map[string]any, err error) {
+	err = c.callJSON(ctx, request{method: http.MethodGet, path: escapePath("dids", did.Scope, did.Name, "meta"), query: query}, &meta)
 	if floatNumbers {
 		withFloats(meta)
 	}
@@ -29,17 +29,17 @@ func (c *Client) metadata(ctx context.Context, did DIDName, query url.Values) (m
 
 // SetMetadata sets keys of a DID's metadata.
 func (c *Client) SetMetadata(ctx context.Context, did DIDName, meta map[string]any) error {
-	return c.write(ctx, http.MethodPost, path("dids", did.Scope, did.Name, "meta"), map[string]any{"meta": meta})
+	return c.sendWrite(ctx, http.MethodPost, escapePath("dids", did.Scope, did.Name, "meta"), map[string]any{"meta": meta})
 }
 
 // DeleteMetadata deletes a key of a DID's metadata.
 func (c *Client) DeleteMetadata(ctx context.Context, did DIDName, key string) error {
-	return c.call(ctx, request{
-		method: http.MethodDelete, path: path("dids", did.Scope, did.Name, "meta"), query: url.Values{"key": {key}},
+	return c.callJSON(ctx, request{
+		method: http.MethodDelete, path: escapePath("dids", did.Scope, did.Name, "meta"), query: url.Values{"key": {key}},
 	}, nil)
 }
 
-// The values for the argument part of MetadataOfMany, which selects the keys to return.
+// These constants are the values of MetadataOfMany's parameter "part". They select which keys it returns.
 const (
 	FixedMetadata = "DID_COLUMN" // the keys that the API defines
 	OwnMetadata   = "JSON"       // the keys that clients have added
@@ -48,7 +48,7 @@ const (
 // MetadataOfMany lists the metadata of several DIDs. Each item includes the keys scope and name. It
 // skips DIDs that do not exist. Rucio accepts at most 1,000 DIDs.
 func (c *Client) MetadataOfMany(ctx context.Context, dids []DIDName, part string) iter.Seq2[map[string]json.RawMessage, error] {
-	return lines[map[string]json.RawMessage](ctx, c, request{
+	return streamLines[map[string]json.RawMessage](ctx, c, request{
 		method: http.MethodPost, path: "/dids/bulkmeta", body: map[string]any{"dids": dids, "plugin": part}, reads: true,
 	})
 }
@@ -62,5 +62,5 @@ type DIDMetadata struct {
 
 // SetMetadataOfMany atomically sets the metadata of several DIDs.
 func (c *Client) SetMetadataOfMany(ctx context.Context, dids []DIDMetadata) error {
-	return c.write(ctx, http.MethodPost, "/dids/bulkdidsmeta", map[string]any{"dids": dids})
+	return c.sendWrite(ctx, http.MethodPost, "/dids/bulkdidsmeta", map[string]any{"dids": dids})
 }

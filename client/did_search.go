@@ -76,7 +76,7 @@ func (c *Client) SearchDIDs(ctx context.Context, s DIDSearch) iter.Seq2[FoundDID
 		query.Set("filters", string(filters))
 	}
 	return func(yield func(FoundDID, error) bool) {
-		for found, err := range c.search(ctx, s, query) {
+		for found, err := range c.sendSearch(ctx, s, query) {
 			if s.Current && lacksCurrent(err) {
 				plain := s
 				plain.Current = false
@@ -90,16 +90,16 @@ func (c *Client) SearchDIDs(ctx context.Context, s DIDSearch) iter.Seq2[FoundDID
 	}
 }
 
-// search sends a search request. It adds the parameter for DIDSearch.MixedKeys only after the node has refused the
+// sendSearch sends a search request. It adds the parameter for DIDSearch.MixedKeys only after the node has refused the
 // search without it, because older nodes refuse any search with that parameter.
-func (c *Client) search(ctx context.Context, s DIDSearch, query url.Values) iter.Seq2[FoundDID, error] {
+func (c *Client) sendSearch(ctx context.Context, s DIDSearch, query url.Values) iter.Seq2[FoundDID, error] {
 	return func(yield func(FoundDID, error) bool) {
-		for found, err := range lines[FoundDID](ctx, c, request{method: http.MethodGet, path: path("dids", s.Scope, "dids", "search"), query: query}) {
+		for found, err := range streamLines[FoundDID](ctx, c, request{method: http.MethodGet, path: escapePath("dids", s.Scope, "dids", "search"), query: query}) {
 			if refusal, ok := errors.AsType[*Error](err); s.MixedKeys && ok && refusal.Class == "InvalidMetadata" {
 				if !query.Has("keys.mixed") {
 					mixed := maps.Clone(query)
 					mixed.Set("keys.mixed", "true")
-					c.search(ctx, s, mixed)(yield)
+					c.sendSearch(ctx, s, mixed)(yield)
 					return
 				}
 				err = fmt.Errorf("%w: a search by built-in and own keys together: %w", ErrNeedsUpgrade, err)

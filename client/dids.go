@@ -67,7 +67,7 @@ func (n NewDID) MarshalJSON() ([]byte, error) {
 // AddDIDs atomically adds datasets and containers in the given order, so a later one can contain an
 // earlier one.
 func (c *Client) AddDIDs(ctx context.Context, dids []NewDID) error {
-	return c.write(ctx, http.MethodPost, path("dids"), dids)
+	return c.sendWrite(ctx, http.MethodPost, escapePath("dids"), dids)
 }
 
 // SetLifetime sets the remaining lifetime of a DID, and nil removes its expiry. A collection whose
@@ -84,18 +84,18 @@ func (c *Client) SetLifetime(ctx context.Context, did DIDName, lifetime *time.Du
 // Resurrect atomically restores expired datasets and containers, without their lifetime. The
 // cluster setting resurrect-window limits how long after the expiry this is possible.
 func (c *Client) Resurrect(ctx context.Context, dids []DIDName) error {
-	return c.write(ctx, http.MethodPost, path("dids", "resurrect"), dids)
+	return c.sendWrite(ctx, http.MethodPost, escapePath("dids", "resurrect"), dids)
 }
 
 // AddDID adds a DATASET or CONTAINER.
 func (c *Client) AddDID(ctx context.Context, did DIDName, kind string) error {
-	return c.write(ctx, http.MethodPost, path("dids", did.Scope, did.Name), map[string]string{"type": kind})
+	return c.sendWrite(ctx, http.MethodPost, escapePath("dids", did.Scope, did.Name), map[string]string{"type": kind})
 }
 
 // GetDID returns a DID.
 func (c *Client) GetDID(ctx context.Context, did DIDName) (DID, error) {
 	var d DID
-	return d, c.call(ctx, request{method: http.MethodGet, path: path("dids", did.Scope, did.Name)}, &d)
+	return d, c.callJSON(ctx, request{method: http.MethodGet, path: escapePath("dids", did.Scope, did.Name)}, &d)
 }
 
 // CountDID is like GetDID, but returns the current files and bytes of a collection instead of those
@@ -103,7 +103,7 @@ func (c *Client) GetDID(ctx context.Context, did DIDName) (DID, error) {
 func (c *Client) CountDID(ctx context.Context, did DIDName) (DID, error) {
 	var d DID
 	query := url.Values{"dynamic_depth": {"FILE"}}
-	return d, c.call(ctx, request{method: http.MethodGet, path: path("dids", did.Scope, did.Name), query: query}, &d)
+	return d, c.callJSON(ctx, request{method: http.MethodGet, path: escapePath("dids", did.Scope, did.Name), query: query}, &d)
 }
 
 // Completeness says whether every file of a DID has a good copy.
@@ -162,11 +162,11 @@ func (c Completeness) String() string {
 func (c *Client) Completeness(ctx context.Context, did DIDName) (Completeness, error) {
 	var answer Completeness
 	query := url.Values{"scope": {did.Scope}, "name": {did.Name}}
-	err := c.call(ctx, request{method: http.MethodGet, path: "/completeness", query: query}, &answer)
+	err := c.callJSON(ctx, request{method: http.MethodGet, path: "/completeness", query: query}, &answer)
 	return answer, needsUpgrade(err, "counting the missing files of a DID")
 }
 
 // SetOpen opens a dataset or container for new content, or closes it.
 func (c *Client) SetOpen(ctx context.Context, did DIDName, open bool) error {
-	return c.write(ctx, http.MethodPut, path("dids", did.Scope, did.Name, "status"), map[string]bool{"open": open})
+	return c.sendWrite(ctx, http.MethodPut, escapePath("dids", did.Scope, did.Name, "status"), map[string]bool{"open": open})
 }

@@ -21,7 +21,7 @@ type Dump struct {
 // DumpFiles returns every file with its replicas and datasets, as one JSON value per line. It
 // requires root or an admin.
 func (c *Client) DumpFiles(ctx context.Context) (*Dump, error) {
-	return c.dump(ctx, request{path: "/dumps/files"})
+	return c.openDump(ctx, request{path: "/dumps/files"})
 }
 
 // DumpReplicas returns the replicas at the RSEs of an expression, in the format of Rucio's replica
@@ -31,7 +31,7 @@ func (c *Client) DumpReplicas(ctx context.Context, expression string) (*Dump, er
 	if expression != "" {
 		r.query = url.Values{"rse_expression": {expression}}
 	}
-	return c.dump(ctx, r)
+	return c.openDump(ctx, r)
 }
 
 // DumpReplicaPage returns one page of DumpReplicas. The page has up to size lines, even if one file
@@ -42,14 +42,14 @@ func (c *Client) DumpReplicaPage(ctx context.Context, expression, after string, 
 	if after != "" {
 		r.query.Set("after", after)
 	}
-	return c.dump(ctx, r)
+	return c.openDump(ctx, r)
 }
 
-func (c *Client) dump(ctx context.Context, r request) (*Dump, error) {
+func (c *Client) openDump(ctx context.Context, r request) (*Dump, error) {
 	r.method = http.MethodGet
 	// A dump is long, and compressing it would cost the node more than sending it.
 	r.header = http.Header{"Accept-Encoding": {"identity"}}
-	response, err := c.send(ctx, r)
+	response, err := c.sendWithRetries(ctx, r)
 	if err != nil {
 		return nil, err
 	}

@@ -95,7 +95,7 @@ func (e *Error) Is(target error) bool {
 		return e.Status == http.StatusUnauthorized && e.Class != classDenied && !e.isConflict()
 	case ErrBusy:
 		return e.isBusy()
-	case ErrBlocked: // every other 503 of Dapple has Retry-After
+	case ErrBlocked: // of Dapple's 503 responses, only "blocked" lacks Retry-After
 		return e.Status == http.StatusServiceUnavailable && e.Node != "" && e.RetryAfter == 0
 	case ErrVersion:
 		return e.Status == http.StatusPreconditionFailed && e.Class == "PreconditionFailed"
@@ -137,7 +137,8 @@ func (e *Error) isBusy() bool {
 	return e.Status == http.StatusServiceUnavailable || e.Status == http.StatusTooManyRequests
 }
 
-// isConflict reports whether the request conflicts with the catalogue. For a locked rule, Rucio responds with 401.
+// isConflict reports whether the request conflicts with the catalogue. That includes a 401 of the class
+// UnsupportedOperation, which is Rucio's response for a locked rule.
 func (e *Error) isConflict() bool {
 	return e.Status == http.StatusConflict || e.Status == http.StatusPreconditionFailed ||
 		e.Status == http.StatusUnauthorized && e.Class == "UnsupportedOperation"

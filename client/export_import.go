@@ -27,7 +27,7 @@ func (c *Client) ExportData(ctx context.Context, q ExportQuery) (io.ReadCloser, 
 	if q.Accounts {
 		query.Set("accounts", "true") // Rucio does not support this parameter
 	}
-	response, err := c.send(ctx, request{method: http.MethodGet, path: "/export", query: query})
+	response, err := c.sendWithRetries(ctx, request{method: http.MethodGet, path: "/export", query: query})
 	if err != nil {
 		return nil, err
 	}
@@ -37,13 +37,13 @@ func (c *Client) ExportData(ctx context.Context, q ExportQuery) (io.ReadCloser, 
 // ImportData adds and changes the RSEs, distances and accounts in a JSON document. It deletes
 // nothing, and requires root or an admin.
 func (c *Client) ImportData(ctx context.Context, document json.RawMessage) error {
-	return c.write(ctx, http.MethodPost, "/import", document)
+	return c.sendWrite(ctx, http.MethodPost, "/import", document)
 }
 
 // PlanImport returns the changes that ImportData would make, without making them. In each change,
 // Old is the current value and Value the new one.
 func (c *Client) PlanImport(ctx context.Context, document json.RawMessage) (planned []Change, err error) {
-	return planned, c.call(ctx, request{
+	return planned, c.callJSON(ctx, request{
 		method: http.MethodPost, path: "/import", query: url.Values{"dry_run": {"true"}}, body: document,
 	}, &planned)
 }

@@ -23,7 +23,7 @@ func (c *Client) AddJoinToken(ctx context.Context, token string, lifetime time.D
 func (c *Client) LetNodeIn(ctx context.Context, token string, lifetime time.Duration) (flags []string, err error) {
 	digest := sha256.Sum256([]byte(token))
 	var raw json.RawMessage
-	err = c.call(ctx, request{method: http.MethodPost, path: "/cluster/join-tokens", body: map[string]any{
+	err = c.callJSON(ctx, request{method: http.MethodPost, path: "/cluster/join-tokens", body: map[string]any{
 		"digest": hex.EncodeToString(digest[:]), "lifetime": int64(lifetime / time.Second),
 	}}, &raw)
 	var answer struct {

@@ -37,8 +37,8 @@ func (k *tokenKeeper) drop() {
 // canLogIn reports whether the client has credentials for a login.
 func (c *Client) canLogIn() bool { return c.cfg.User != "" || c.cfg.X509 }
 
-// token returns the current token. If there is none or it is about to expire, it logs in at node, and concurrent callers wait.
-func (c *Client) token(ctx context.Context, node string) (string, error) {
+// currentToken returns the current token. If there is none or it is about to expire, it logs in at node, and concurrent callers wait.
+func (c *Client) currentToken(ctx context.Context, node string) (string, error) {
 	k := &c.tokens
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -77,7 +77,7 @@ type Login struct {
 // logs in first. A short-lived program can save the token for its next run.
 func (c *Client) LogIn(ctx context.Context) (Login, error) {
 	var valid struct{ Account, Identity, Lifetime string }
-	if err := c.call(ctx, request{method: http.MethodGet, path: "/auth/validate"}, &valid); err != nil {
+	if err := c.callJSON(ctx, request{method: http.MethodGet, path: "/auth/validate"}, &valid); err != nil {
 		return Login{}, err
 	}
 	expires, err := time.Parse(timeLayout, valid.Lifetime)
@@ -92,7 +92,7 @@ func (c *Client) LogIn(ctx context.Context) (Login, error) {
 // Renew exchanges the client's token for one that expires later, and returns it. If the login
 // cannot be extended, it returns the same token. Rucio does not support it.
 func (c *Client) Renew(ctx context.Context) (Login, error) {
-	response, err := c.send(ctx, request{method: http.MethodGet, path: "/auth/renew", whole: true})
+	response, err := c.sendWithRetries(ctx, request{method: http.MethodGet, path: "/auth/renew", whole: true})
 	if err != nil {
 		return Login{}, err
 	}
@@ -123,7 +123,7 @@ func (c *Client) logIn(ctx context.Context, node string) (token string, ends tim
 		out.Header.Set("X-Rucio-Username", c.cfg.User)
 		out.Header.Set("X-Rucio-Password", c.cfg.Password)
 	}
-	response, err := c.do(out)
+	response, err := c.doHTTP(out)
 	if err != nil {
 		return "", ends, err
 	}

@@ -28,8 +28,8 @@ type MarkedStorage struct {
 // MarkedStorages returns the storage and marker state of every RSE. A node of an earlier release returns only some
 // RSEs, and sets only the fields RSE and PFNs.
 func (c *Client) MarkedStorages(ctx context.Context) (all []MarkedStorage, err error) {
-	r := request{method: http.MethodGet, path: path("deletions", "storages"), query: url.Values{"markers": {"true"}}}
-	err = c.Reading(Reads{Level: Linearizable}).call(ctx, r, &all)
+	r := request{method: http.MethodGet, path: escapePath("deletions", "storages"), query: url.Values{"markers": {"true"}}}
+	err = c.Reading(Reads{Level: Linearizable}).callJSON(ctx, r, &all)
 	if errors.Is(err, ErrNoRSE) || errors.Is(err, ErrNotFound) { // an earlier release has no RSEs yet, or lacks the route
 		return nil, nil
 	}
@@ -40,5 +40,5 @@ func (c *Client) MarkedStorages(ctx context.Context) (all []MarkedStorage, err e
 // it was not. If the RSE has no marker id yet, the catalogue records this one, unless another RSE has it.
 func (c *Client) ReportMarker(ctx context.Context, rse, id string, missing bool) error {
 	markers := []map[string]any{{"rse": rse, "id": id, "missing": missing}}
-	return c.write(ctx, http.MethodPost, path("trash", "report"), map[string]any{"reports": []any{}, "markers": markers})
+	return c.sendWrite(ctx, http.MethodPost, escapePath("trash", "report"), map[string]any{"reports": []any{}, "markers": markers})
 }

@@ -20,12 +20,12 @@ type MemberChange struct {
 // RemoveMember removes a node from the cluster. It requires root or an admin. If the removal would
 // stop writes, it returns ErrConflict with the voter counts.
 func (c *Client) RemoveMember(ctx context.Context, name string, change MemberChange) error {
-	return c.write(ctx, http.MethodDelete, "/cluster/members/"+url.PathEscape(name), change)
+	return c.sendWrite(ctx, http.MethodDelete, "/cluster/members/"+url.PathEscape(name), change)
 }
 
 // SetMemberRole makes a node a "voter" or a "learner". It requires root or an admin.
 func (c *Client) SetMemberRole(ctx context.Context, name, role string, change MemberChange) error {
-	return c.write(ctx, http.MethodPut, "/cluster/members/"+url.PathEscape(name), struct {
+	return c.sendWrite(ctx, http.MethodPut, "/cluster/members/"+url.PathEscape(name), struct {
 		Role string `json:"role"`
 		MemberChange
 	}{role, change})
@@ -34,11 +34,11 @@ func (c *Client) SetMemberRole(ctx context.Context, name, role string, change Me
 // TransferLeader makes the named node the leader. If name is empty, the most up-to-date follower
 // takes over. It requires root or an admin.
 func (c *Client) TransferLeader(ctx context.Context, name string) error {
-	return c.write(ctx, http.MethodPut, "/cluster/leader", map[string]string{"member": name})
+	return c.sendWrite(ctx, http.MethodPut, "/cluster/leader", map[string]string{"member": name})
 }
 
 // ConfirmTime confirms the clock of a single voter after a jump, so that writes resume. It
 // requires root or an admin. The node refuses if its clock differs from now by more than a minute.
 func (c *Client) ConfirmTime(ctx context.Context, now time.Time) error {
-	return c.write(ctx, http.MethodPut, "/cluster/time", map[string]string{"time": now.UTC().Format(time.RFC3339)})
+	return c.sendWrite(ctx, http.MethodPut, "/cluster/time", map[string]string{"time": now.UTC().Format(time.RFC3339)})
 }

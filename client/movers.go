@@ -56,8 +56,8 @@ type Lease struct {
 	// Seconds is the length of the lease, up to a day. Other movers can get the jobs after it
 	// expires.
 	Seconds int `json:"seconds"`
-	// Greedy also requests the deletion of replicas that could stay as a cache while there is free
-	// space.
+	// Greedy also requests deletion jobs for replicas that would otherwise stay as a cache until their RSE runs
+	// short of space.
 	Greedy bool `json:"greedy,omitempty"`
 	// Mover restricts the jobs to those that the caller can perform. If it is nil, the caller can
 	// get any job.
@@ -120,31 +120,31 @@ type leased[T any] struct {
 // LeaseCopies leases the most urgent copies that no other mover is making.
 func (c *Client) LeaseCopies(ctx context.Context, lease Lease) ([]CopyJob, error) {
 	var answer leased[CopyJob]
-	return answer.Jobs, c.call(ctx, request{method: http.MethodPost, path: path("transfers", "lease"), body: lease}, &answer)
+	return answer.Jobs, c.callJSON(ctx, request{method: http.MethodPost, path: escapePath("transfers", "lease"), body: lease}, &answer)
 }
 
 // RenewCopies extends the leases of copies, and returns the jobs that the caller still holds.
 func (c *Client) RenewCopies(ctx context.Context, jobs []Job, last time.Duration) ([]Job, error) {
 	var answer leased[Job]
 	body := map[string]any{"jobs": jobs, "seconds": int(last.Seconds())}
-	return answer.Jobs, c.call(ctx, request{method: http.MethodPost, path: path("transfers", "renew"), body: body}, &answer)
+	return answer.Jobs, c.callJSON(ctx, request{method: http.MethodPost, path: escapePath("transfers", "renew"), body: body}, &answer)
 }
 
 // ReportCopies reports the results of copies. Sending a report twice is safe.
 func (c *Client) ReportCopies(ctx context.Context, reports []JobReport) error {
-	return c.write(ctx, http.MethodPost, path("transfers", "report"), map[string]any{"reports": reports})
+	return c.sendWrite(ctx, http.MethodPost, escapePath("transfers", "report"), map[string]any{"reports": reports})
 }
 
 // LeaseDeletions leases replicas to delete, starting with those that have been obsolete the
 // longest.
 func (c *Client) LeaseDeletions(ctx context.Context, lease Lease) ([]DeletionJob, error) {
 	var answer leased[DeletionJob]
-	return answer.Jobs, c.call(ctx, request{method: http.MethodPost, path: path("deletions", "lease"), body: lease}, &answer)
+	return answer.Jobs, c.callJSON(ctx, request{method: http.MethodPost, path: escapePath("deletions", "lease"), body: lease}, &answer)
 }
 
 // ReportDeletions reports the results of deletions. Sending a report twice is safe.
 func (c *Client) ReportDeletions(ctx context.Context, reports []JobReport) error {
-	return c.write(ctx, http.MethodPost, path("deletions", "report"), map[string]any{"reports": reports})
+	return c.sendWrite(ctx, http.MethodPost, escapePath("deletions", "report"), map[string]any{"reports": reports})
 }
 
 // CopyRequest is a copy that rules wait for.
@@ -162,5 +162,5 @@ type CopyRequest struct {
 // GetCopyRequest returns the request to copy a file to an RSE. It returns ErrNotFound if the copy
 // already exists, or if no rule needs it.
 func (c *Client) GetCopyRequest(ctx context.Context, file DIDName, rse string) (r CopyRequest, err error) {
-	return r, c.call(ctx, request{method: http.MethodGet, path: path("requests", file.Scope, file.Name, rse)}, &r)
+	return r, c.callJSON(ctx, request{method: http.MethodGet, path: escapePath("requests", file.Scope, file.Name, rse)}, &r)
 }

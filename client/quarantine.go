@@ -11,7 +11,7 @@ import (
 // Quarantine records the paths of dark files, which exist at an RSE but not in the catalogue. Paths
 // that are already recorded do not change.
 func (c *Client) Quarantine(ctx context.Context, rse string, paths []string) error {
-	return c.write(ctx, http.MethodPost, "/replicas/quarantine", quarantined(rse, paths))
+	return c.sendWrite(ctx, http.MethodPost, "/replicas/quarantine", quarantineBody(rse, paths))
 }
 
 // QuarantinedFile is a file at an RSE that the catalogue does not know.
@@ -35,17 +35,17 @@ func (c *Client) ListQuarantined(ctx context.Context, rse string, until time.Tim
 	if !until.IsZero() {
 		query.Set("older_than", until.UTC().Format(time.RFC3339Nano))
 	}
-	return lines[QuarantinedFile](ctx, c, request{method: http.MethodGet, path: "/replicas/quarantine", query: query})
+	return streamLines[QuarantinedFile](ctx, c, request{method: http.MethodGet, path: "/replicas/quarantine", query: query})
 }
 
 // ReleaseQuarantined removes paths from the quarantine, without deleting anything at the RSE. It
 // ignores paths that are not quarantined.
 func (c *Client) ReleaseQuarantined(ctx context.Context, rse string, paths []string) error {
-	return c.write(ctx, http.MethodDelete, "/replicas/quarantine", quarantined(rse, paths))
+	return c.sendWrite(ctx, http.MethodDelete, "/replicas/quarantine", quarantineBody(rse, paths))
 }
 
-// quarantined returns the body of a request about quarantined files.
-func quarantined(rse string, paths []string) map[string]any {
+// quarantineBody returns the body of a request about quarantined files.
+func quarantineBody(rse string, paths []string) map[string]any {
 	files := make([]map[string]string, len(paths))
 	for i, path := range paths {
 		files[i] = map[string]string{"path": path}

@@ -55,10 +55,10 @@ func (r *replicaReader) next(f *Replicas) error {
 	if r.query.Parents {
 		f.Parents = []string{}
 	}
-	return r.file(f)
+	return r.decodeFile(f)
 }
 
-func (r *replicaReader) file(f *Replicas) error {
+func (r *replicaReader) decodeFile(f *Replicas) error {
 	all := fields{reader: r, to: len(r.buffer)}
 	for all.next() {
 		switch all.number {
@@ -73,9 +73,9 @@ func (r *replicaReader) file(f *Replicas) error {
 		case 5:
 			f.MD5 = all.text
 		case 6:
-			all.err = f.addReplica(all.message())
+			all.err = f.addReplica(all.nestedFields())
 		case 7:
-			all.err = f.addPFN(all.message())
+			all.err = f.addPFN(all.nestedFields())
 		case 8:
 			f.Parents = append(f.Parents, all.text)
 		}
@@ -167,7 +167,7 @@ func (f *fields) next() bool {
 	return true
 }
 
-// message returns an iterator over the nested message in the current field.
-func (f *fields) message() fields {
+// nestedFields returns an iterator over the nested message in the current field.
+func (f *fields) nestedFields() fields {
 	return fields{reader: f.reader, from: f.from - len(f.text), to: f.from}
 }

@@ -47,7 +47,7 @@ func FuzzReplicaMessage(f *testing.F) {
 	f.Add([]byte(oneFile[1:]))
 	f.Fuzz(func(t *testing.T, message []byte) {
 		file := Replicas{PFNs: map[string]PFN{}, RSEs: map[string][]string{}, States: map[string]string{}}
-		if (&replicaReader{buffer: message, text: string(message)}).file(&file) == nil {
+		if (&replicaReader{buffer: message, text: string(message)}).decodeFile(&file) == nil {
 			require.Contains(t, string(message), file.Name)
 		}
 	})

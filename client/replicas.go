@@ -31,7 +31,7 @@ type newFiles struct {
 
 // AddReplicas registers replicas at an RSE. If any file is refused, none is registered.
 func (c *Client) AddReplicas(ctx context.Context, rse string, files []NewFile) error {
-	return c.write(ctx, http.MethodPost, "/replicas", newFiles{RSE: rse, Files: withLetters(files, (*NewFile).state)})
+	return c.sendWrite(ctx, http.MethodPost, "/replicas", newFiles{RSE: rse, Files: withLetters(files, (*NewFile).stateField)})
 }
 
 // Added is the result of AddReplicasReporting for one file.
@@ -58,8 +58,8 @@ func (c *Client) AddExistingReplicas(ctx context.Context, rse string, files []Ne
 }
 
 func (c *Client) addReporting(ctx context.Context, files newFiles) (added []Added, err error) {
-	files.Files = withLetters(files.Files, (*NewFile).state)
-	return added, c.call(ctx, request{
+	files.Files = withLetters(files.Files, (*NewFile).stateField)
+	return added, c.callJSON(ctx, request{
 		method: http.MethodPost, path: "/replicas", query: url.Values{"on_error": {"report"}}, body: files,
 	}, &added)
 }
@@ -79,11 +79,11 @@ type NewState struct {
 
 // UpdateStates atomically changes the states of replicas at an RSE.
 func (c *Client) UpdateStates(ctx context.Context, rse string, states []NewState) error {
-	return c.write(ctx, http.MethodPut, "/replicas", map[string]any{"rse": rse, "files": withLetters(states, (*NewState).state)})
+	return c.sendWrite(ctx, http.MethodPut, "/replicas", map[string]any{"rse": rse, "files": withLetters(states, (*NewState).stateField)})
 }
 
-func (f *NewFile) state() *string  { return &f.State }
-func (s *NewState) state() *string { return &s.State }
+func (f *NewFile) stateField() *string  { return &f.State }
+func (s *NewState) stateField() *string { return &s.State }
 
 var stateLetters = map[string]string{
 	"AVAILABLE": "A", "UNAVAILABLE": "U", "COPYING": "C", "BEING_DELETED": "B", "BAD": "D", "TEMPORARY_UNAVAILABLE": "T",
@@ -116,12 +116,12 @@ type Versioned struct {
 // DeleteReplicasIf atomically deletes replicas at an RSE. If any version does not match, it deletes
 // nothing and returns ErrVersion.
 func (c *Client) DeleteReplicasIf(ctx context.Context, rse string, files []Versioned) error {
-	return c.write(ctx, http.MethodDelete, "/replicas", map[string]any{"rse": rse, "files": files})
+	return c.sendWrite(ctx, http.MethodDelete, "/replicas", map[string]any{"rse": rse, "files": files})
 }
 
 // DeleteReplicas atomically deletes replicas at an RSE from the catalogue.
 func (c *Client) DeleteReplicas(ctx context.Context, rse string, files []DIDName) error {
-	return c.write(ctx, http.MethodDelete, "/replicas", map[string]any{"rse": rse, "files": files})
+	return c.sendWrite(ctx, http.MethodDelete, "/replicas", map[string]any{"rse": rse, "files": files})
 }
 
 // ReplicaQuery selects the replicas to list. Empty fields use the server's defaults.
@@ -194,7 +194,7 @@ type Replicas struct {
 // ListReplicas lists the replicas of the files of DIDs.
 func (c *Client) ListReplicas(ctx context.Context, q ReplicaQuery) iter.Seq2[Replicas, error] {
 	r := request{method: http.MethodPost, path: "/replicas/list", body: q, reads: true, header: http.Header{"Accept": {acceptReplicas}}}
-	return items(ctx, c, r, func(answer *http.Response) func(*Replicas) error {
+	return streamItems(ctx, c, r, func(answer *http.Response) func(*Replicas) error {
 		if answer.Header.Get("Content-Type") != typeReplicas {
 			return jsonItems[Replicas](answer)
 		}
@@ -218,7 +218,7 @@ func (c *Client) Exists(ctx context.Context, dids []DIDName, expression string) 
 	if expression != "" {
 		body["rse_expression"] = expression
 	}
-	return lines[Existence](ctx, c, request{method: http.MethodPost, path: "/replicas/exists", body: body, reads: true})
+	return streamLines[Existence](ctx, c, request{method: http.MethodPost, path: "/replicas/exists", body: body, reads: true})
 }
 
 // DIDsOfPFNs lists the DIDs of PFNs, with one PFN per item. It skips PFNs at staging areas.
@@ -232,7 +232,7 @@ func (c *Client) DIDsOfPFNsAt(ctx context.Context, rse string, pfns []string) it
 }
 
 func (c *Client) didsOfPFNs(ctx context.Context, rse *string, pfns []string) iter.Seq2[map[string]DIDName, error] {
-	return lines[map[string]DIDName](ctx, c, request{
+	return streamLines[map[string]DIDName](ctx, c, request{
 		method: http.MethodPost, path: "/replicas/dids", body: map[string]any{"pfns": pfns, "rse": rse}, reads: true,
 	})
 }
@@ -245,23 +245,7 @@ func (c *Client) WritePFNs(ctx context.Context, rse, scheme string, files []DIDN
 	for _, f := range files {
 		query.Add("lfn", f.Scope+":"+f.Name)
 	}
-	return pfns, c.call(ctx, request{method: http.MethodGet, path: path("rses", rse, "lfns2pfns"), query: query}, &pfns)
-}
-
-// DeclareBad declares replicas bad by their PFNs. It returns the PFNs that could not be declared,
-// by RSE.
-func (c *Client) DeclareBad(ctx context.Context, pfns []string, reason string) (not map[string][]string, err error) {
-	return not, c.call(ctx, request{
-		method: http.MethodPost, path: "/replicas/bad", body: map[string]any{"replicas": pfns, "reason": reason},
-	}, &not)
-}
-
-// DeclareBadAt declares the replicas of files at an RSE bad. It returns the replicas that could not
-// be declared, each with the reason.
-func (c *Client) DeclareBadAt(ctx context.Context, rse string, files []DIDName, reason string) (not []string, err error) {
-	return not, c.call(ctx, request{
-		method: http.MethodPost, path: "/replicas/bad/dids", body: map[string]any{"rse": rse, "dids": files, "reason": reason},
-	}, &not)
+	return pfns, c.callJSON(ctx, request{method: http.MethodGet, path: escapePath("rses", rse, "lfns2pfns"), query: query}, &pfns)
 }
 
 // DatasetReplica reports how much of a dataset is available at an RSE.
@@ -278,7 +262,7 @@ type DatasetReplica struct {
 
 // DatasetReplicas lists the RSEs that have files of datasets, dataset by dataset.
 func (c *Client) DatasetReplicas(ctx context.Context, datasets []DIDName) iter.Seq2[DatasetReplica, error] {
-	return lines[DatasetReplica](ctx, c, request{
+	return streamLines[DatasetReplica](ctx, c, request{
 		method: http.MethodPost, path: "/replicas/datasets_bulk", body: map[string]any{"dids": datasets}, reads: true,
 	})
 }

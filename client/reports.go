@@ -16,7 +16,7 @@ type ReportFilter struct {
 	RSEExpression string
 }
 
-func (f ReportFilter) query() url.Values {
+func (f ReportFilter) queryParams() url.Values {
 	query := url.Values{}
 	if f.Account != "" {
 		query.Set("account", f.Account)
@@ -39,7 +39,7 @@ type ReportedUsage struct {
 
 // ReportUsage lists the space that the rules of each account lock at each RSE.
 func (c *Client) ReportUsage(ctx context.Context, f ReportFilter) iter.Seq2[ReportedUsage, error] {
-	return lines[ReportedUsage](ctx, c, request{method: http.MethodGet, path: "/reports/usage", query: f.query()})
+	return streamLines[ReportedUsage](ctx, c, request{method: http.MethodGet, path: "/reports/usage", query: f.queryParams()})
 }
 
 // ReportedWeek is the amount of data stored at the end of a week.
@@ -57,17 +57,17 @@ type ReportedWeek struct {
 // ReportGrowth returns the amount of data stored at the end of each recent week, the oldest first.
 // If the filter names an account, it returns the space that this account's rules locked.
 func (c *Client) ReportGrowth(ctx context.Context, f ReportFilter, weeks int) (all []ReportedWeek, err error) {
-	query := f.query()
+	query := f.queryParams()
 	query.Set("weeks", strconv.Itoa(weeks))
-	return all, c.call(ctx, request{method: http.MethodGet, path: "/reports/growth", query: query}, &all)
+	return all, c.callJSON(ctx, request{method: http.MethodGet, path: "/reports/growth", query: query}, &all)
 }
 
 // ReportedTraffic is the data that movers copied from one RSE to another in a week.
 type ReportedTraffic struct {
 	// Week is the date of the week's Monday in UTC, such as 2026-01-05.
 	Week string `json:"week"`
-	// Source is the RSE that was copied from, or nil if the movers did not report it. A site is nil if its RSE lacks the
-	// attribute site.
+	// Source is the RSE that was copied from, or nil if the movers did not report it. SourceSite is the value
+	// of that RSE's attribute "site", or nil if it has none.
 	Source          *string `json:"source"`
 	SourceSite      *string `json:"source_site"`
 	Destination     *string `json:"destination"`
@@ -79,7 +79,7 @@ type ReportedTraffic struct {
 // ReportMoved lists the data that movers copied in recent weeks.
 func (c *Client) ReportMoved(ctx context.Context, weeks int) iter.Seq2[ReportedTraffic, error] {
 	query := url.Values{"weeks": {strconv.Itoa(weeks)}}
-	return lines[ReportedTraffic](ctx, c, request{method: http.MethodGet, path: "/reports/moved", query: query})
+	return streamLines[ReportedTraffic](ctx, c, request{method: http.MethodGet, path: "/reports/moved", query: query})
 }
 
 // TransferDay summarises the work of movers in the last 24 hours.
@@ -107,8 +107,8 @@ type ReportedTransfers struct {
 // ReportTransfers lists the RSEs of an expression that have pending copies, or had copies in the
 // last 24 hours. An empty expression selects all RSEs.
 func (c *Client) ReportTransfers(ctx context.Context, expression string) iter.Seq2[ReportedTransfers, error] {
-	query := ReportFilter{RSEExpression: expression}.query()
-	return lines[ReportedTransfers](ctx, c, request{method: http.MethodGet, path: "/reports/transfers", query: query})
+	query := ReportFilter{RSEExpression: expression}.queryParams()
+	return streamLines[ReportedTransfers](ctx, c, request{method: http.MethodGet, path: "/reports/transfers", query: query})
 }
 
 // ReportedLink summarises the copies between two RSEs.
@@ -121,7 +121,7 @@ type ReportedLink struct {
 
 // ReportLinks lists the successful and failed copies between RSEs in the last 24 hours.
 func (c *Client) ReportLinks(ctx context.Context) iter.Seq2[ReportedLink, error] {
-	return lines[ReportedLink](ctx, c, request{method: http.MethodGet, path: "/reports/links"})
+	return streamLines[ReportedLink](ctx, c, request{method: http.MethodGet, path: "/reports/links"})
 }
 
 // DatasetFilter selects datasets for a report.
@@ -211,7 +211,7 @@ func reportParts[T any](ctx context.Context, c *Client, path string, query url.V
 			Read int     `json:"datasets_read"`
 			Next *string `json:"next"`
 		}
-		if err := c.call(ctx, request{method: http.MethodGet, path: path, query: query}, &part); err != nil {
+		if err := c.callJSON(ctx, request{method: http.MethodGet, path: path, query: query}, &part); err != nil {
 			return read, err
 		}
 		add(part.Rows)

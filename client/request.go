@@ -2,21 +2,12 @@ package client
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
-	"net"
 	"net/http"
 	"net/url"
-	"strconv"
-	"strings"
-	"time"
-
-	"github.com/google/uuid"
 )
 
 // request is one call of the API.
@@ -35,18 +26,18 @@ type request struct {
 	whole bool
 }
 
-// safe reports whether the request may be sent again after any failure.
-func (r *request) safe() bool { return r.reads || r.method == http.MethodGet }
+// isReadOnly reports whether the request may be sent again after any failure.
+func (r *request) isReadOnly() bool { return r.reads || r.method == http.MethodGet }
 
-// write sends a write and discards the body of the response.
-func (c *Client) write(ctx context.Context, method, path string, body any) error {
-	return c.call(ctx, request{method: method, path: path, body: body}, nil)
+// sendWrite sends a write and discards the body of the response.
+func (c *Client) sendWrite(ctx context.Context, method, path string, body any) error {
+	return c.callJSON(ctx, request{method: method, path: path, body: body}, nil)
 }
 
-// call sends a request and decodes the response into a value, unless into is nil.
-func (c *Client) call(ctx context.Context, r request, into any) error {
+// callJSON sends a request and decodes the response into a value, unless into is nil.
+func (c *Client) callJSON(ctx context.Context, r request, into any) error {
 	r.whole = true
-	response, err := c.send(ctx, r)
+	response, err := c.sendWithRetries(ctx, r)
 	if err != nil || into == nil {
 		return err
 	}
@@ -71,85 +62,15 @@ func decodeAnswer(body []byte, into any) error {
 	return decoder.Decode(into)
 }
 
-// send sends a request, and retries at the next node until it succeeds, fails permanently, runs out of
-// attempts, or the context ends. The caller closes the body.
-func (c *Client) send(ctx context.Context, r request) (*http.Response, error) {
-	body, err := encode(r.body)
-	if err != nil {
-		return nil, err
-	}
-	// Every attempt has the same key, so that Dapple applies a write only once.
-	id := cmp.Or(c.key, uuid.NewString())
-	first, renewed := c.next.Load(), false
-	var last error
-	for attempt := range c.cfg.Attempts {
-		if c.cfg.Wait != nil {
-			if err := c.cfg.Wait(ctx); err != nil {
-				return nil, fmt.Errorf("%s %s: %w", r.method, r.path, err)
-			}
-		}
-		node := c.nodes[(int(first)+attempt)%len(c.nodes)]
-		response, err := c.attempt(ctx, node, id, &r, body)
-		if err == nil {
-			c.next.Store(uint32((int(first) + attempt) % len(c.nodes)))
-			return response, nil
-		}
-		last = err
-		switch {
-		case ctx.Err() != nil:
-			return nil, fmt.Errorf("%s %s: %w (%w)", r.method, r.path, ctx.Err(), err)
-		case !r.public && !renewed && errors.Is(err, ErrUnauthenticated) && !neverSent(err) && c.canLogIn():
-			c.tokens.drop()
-			renewed = true
-			continue
-		case !c.repeatable(&r, err):
-			return nil, fmt.Errorf("%s %s: %w", r.method, r.path, err)
-		}
-		if !pause(ctx, attempt, err) {
-			break
-		}
-	}
-	return nil, fmt.Errorf("%s %s: %w", r.method, r.path, last)
-}
-
-func encode(body any) ([]byte, error) {
+func encodeBody(body any) ([]byte, error) {
 	if body == nil {
 		return nil, nil
 	}
 	return json.Marshal(body)
 }
 
-// notSent wraps an error that occurred before the request was sent.
-type notSent struct{ error }
-
-// Unwrap returns the cause.
-func (n notSent) Unwrap() error { return n.error }
-
-// repeatable reports whether a request may be retried after a failure. A read may be, and so may a write once the servers
-// are known to support idempotency keys. Any other write may be retried only if it certainly had no effect.
-func (c *Client) repeatable(r *request, err error) bool {
-	once := r.safe() || c.keepsKeys.Load()
-	if answered, ok := errors.AsType[*Error](err); ok {
-		switch answered.Status {
-		case http.StatusServiceUnavailable, http.StatusTooManyRequests:
-			return !errors.Is(answered, ErrBlocked)
-		case http.StatusBadGateway, http.StatusGatewayTimeout:
-			return once
-		}
-		return false
-	}
-	return once || neverSent(err)
-}
-
-// neverSent reports whether a request surely did not reach the node.
-func neverSent(err error) bool {
-	var before notSent
-	var dial *net.OpError
-	return errors.As(err, &before) || errors.As(err, &dial) && dial.Op == "dial"
-}
-
-// attempt sends a request to one node.
-func (c *Client) attempt(ctx context.Context, node, id string, r *request, body []byte) (*http.Response, error) {
+// sendToNode sends a request to one node.
+func (c *Client) sendToNode(ctx context.Context, node, id string, r *request, body []byte) (*http.Response, error) {
 	address := node + r.path
 	if len(r.query) > 0 {
 		address += "?" + r.query.Encode()
@@ -161,29 +82,31 @@ func (c *Client) attempt(ctx context.Context, node, id string, r *request, body 
 	for key, values := range r.header {
 		out.Header[key] = values
 	}
-	if !r.safe() {
+	if !r.isReadOnly() {
 		out.Header.Set("Idempotency-Key", id)
 	}
 	if r.body != nil {
 		out.Header.Set("Content-Type", "application/json")
 	}
-	if r.safe() {
-		c.reads.ask(out.Header)
+	if r.isReadOnly() {
+		c.reads.setHeaders(out.Header)
 	}
 	if session := c.currentSession(); session != "" {
 		out.Header.Set("Cookie", session)
 	}
 	if !r.public {
-		token, err := c.token(ctx, node)
+		token, err := c.currentToken(ctx, node)
 		if err != nil {
 			return nil, notSent{err}
 		}
 		out.Header.Set(headerToken, token)
 		if c.cfg.Token != "" && c.cfg.Account != "" {
-			out.Header.Set(headerAccount, c.cfg.Account) // an OpenID Connect token names no account
+			// The given token may be an OpenID Connect token, which does not name an account, so send the
+			// account too.
+			out.Header.Set(headerAccount, c.cfg.Account)
 		}
 	}
-	response, err := c.do(out)
+	response, err := c.doHTTP(out)
 	if err != nil {
 		return nil, err
 	}
@@ -197,8 +120,8 @@ func (c *Client) attempt(ctx context.Context, node, id string, r *request, body 
 	return response, nil
 }
 
-// do sends an HTTP request, and records whether the server is Dapple, which supports idempotency keys.
-func (c *Client) do(out *http.Request) (*http.Response, error) {
+// doHTTP sends an HTTP request, and records whether the server is Dapple, which supports idempotency keys.
+func (c *Client) doHTTP(out *http.Request) (*http.Response, error) {
 	response, err := c.http.Do(out)
 	if err == nil && response.Header.Get("X-Dapple-Node") != "" {
 		c.keepsKeys.Store(true)
@@ -215,56 +138,4 @@ func readWhole(response *http.Response) (*http.Response, error) {
 	}
 	response.Body = io.NopCloser(bytes.NewReader(body))
 	return response, nil
-}
-
-const (
-	firstPause = 20 * time.Millisecond
-	// longestPause bounds the wait between attempts, even if a server suggests a longer one.
-	longestPause = 2 * time.Second
-)
-
-// pause waits before the next attempt, with exponential backoff and jitter, and longer if the server sent
-// Retry-After. It returns false if the context ends first.
-func pause(ctx context.Context, attempt int, err error) bool {
-	wait := firstPause << min(attempt, 7)
-	if answered, ok := errors.AsType[*Error](err); ok {
-		wait = max(wait, answered.RetryAfter/4)
-	}
-	wait = min(wait, longestPause)
-	timer := time.NewTimer(wait/2 + rand.N(wait/2+1))
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
-
-const sessionCookie = "dapple-session"
-
-func (c *Client) currentSession() string {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.session
-}
-
-// keepSession stores the response's session cookie, by which the client reads its own writes. It keeps the current
-// cookie if that has a higher log index.
-func (c *Client) keepSession(response *http.Response) {
-	for _, cookie := range response.Cookies() {
-		if cookie.Name != sessionCookie {
-			continue
-		}
-		_, text, _ := strings.Cut(cookie.Value, ":")
-		index, err := strconv.ParseUint(text, 10, 64)
-		if err != nil {
-			continue
-		}
-		c.mu.Lock()
-		if c.session == "" || index > c.index {
-			c.session, c.index = cookie.Name+"="+cookie.Value, index
-		}
-		c.mu.Unlock()
-	}
 }

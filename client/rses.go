@@ -33,11 +33,11 @@ const (
 
 // AddRSE adds an RSE.
 func (c *Client) AddRSE(ctx context.Context, rse string, settings RSESettings) error {
-	if err := c.write(ctx, http.MethodPost, path("rses", rse), settings); err != nil || settings.PathAlgorithm == "" {
+	if err := c.sendWrite(ctx, http.MethodPost, escapePath("rses", rse), settings); err != nil || settings.PathAlgorithm == "" {
 		return err
 	}
 	attributes, err := c.RSEAttributes(ctx, rse)
-	if err == nil && attributes["lfn2pfn_algorithm"] == nil { // the first release ignores the key
+	if err == nil && attributes["lfn2pfn_algorithm"] == nil { // release 0.1.0 silently ignores PathAlgorithm
 		err = fmt.Errorf("the RSE %s was added without its path algorithm: %w", rse, ErrNeedsUpgrade)
 	}
 	return err
@@ -84,23 +84,23 @@ func (c *Client) ListRSEs(ctx context.Context, expression string) iter.Seq2[RSE,
 	if expression != "" {
 		r.query = url.Values{"expression": {expression}}
 	}
-	return lines[RSE](ctx, c, r)
+	return streamLines[RSE](ctx, c, r)
 }
 
 // SetRSEAttribute sets an attribute to a string, number or boolean.
 func (c *Client) SetRSEAttribute(ctx context.Context, rse, key string, value any) error {
-	return c.write(ctx, http.MethodPost, path("rses", rse, "attr", key), map[string]any{"value": value})
+	return c.sendWrite(ctx, http.MethodPost, escapePath("rses", rse, "attr", key), map[string]any{"value": value})
 }
 
 // DeleteRSEAttribute deletes an attribute.
 func (c *Client) DeleteRSEAttribute(ctx context.Context, rse, key string) error {
-	return c.write(ctx, http.MethodDelete, path("rses", rse, "attr", key), nil)
+	return c.sendWrite(ctx, http.MethodDelete, escapePath("rses", rse, "attr", key), nil)
 }
 
 // RSEAttributes returns the attributes of an RSE. They include the RSE's own name, with the value
 // true. Numbers have the type json.Number.
 func (c *Client) RSEAttributes(ctx context.Context, rse string) (attributes map[string]any, err error) {
-	return attributes, c.call(ctx, request{method: http.MethodGet, path: path("rses", rse, "attr")}, &attributes)
+	return attributes, c.callJSON(ctx, request{method: http.MethodGet, path: escapePath("rses", rse, "attr")}, &attributes)
 }
 
 // Priorities ranks a protocol for each operation: 1 is tried first, and 0 disables the operation.
@@ -124,7 +124,7 @@ type Protocol struct {
 	WAN        Priorities `json:"wan"`
 }
 
-func (p *Protocol) body() map[string]any {
+func (p *Protocol) requestBody() map[string]any {
 	body := map[string]any{
 		"hostname": p.Hostname, "port": p.Port, "prefix": p.Prefix, "impl": p.Impl,
 		"domains": map[string]Priorities{"lan": p.LAN, "wan": p.WAN},
@@ -144,7 +144,7 @@ func (c *Client) AddProtocol(ctx context.Context, rse string, p Protocol) error 
 	if login, _, found := strings.Cut(p.Hostname, "@"); found && strings.Contains(login, ":") {
 		return ErrLoginInAddress
 	}
-	return c.write(ctx, http.MethodPost, path("rses", rse, "protocols", p.Scheme), p.body())
+	return c.sendWrite(ctx, http.MethodPost, escapePath("rses", rse, "protocols", p.Scheme), p.requestBody())
 }
 
 // RSEDetails are the settings of one RSE with its protocols.
@@ -166,7 +166,7 @@ func (c *Client) GetRSE(ctx context.Context, rse string) (RSEDetails, error) {
 			Extended json.RawMessage `json:"extended_attributes"`
 		}
 	}
-	err := c.call(ctx, request{method: http.MethodGet, path: path("rses", rse)}, &answer)
+	err := c.callJSON(ctx, request{method: http.MethodGet, path: escapePath("rses", rse)}, &answer)
 	details := RSEDetails{RSE: answer.RSE, Protocols: make([]Protocol, len(answer.Protocols)), ExtendedAttributes: map[string]any{}}
 	for i, p := range answer.Protocols {
 		details.Protocols[i] = p.Protocol
@@ -184,12 +184,12 @@ func (c *Client) GetRSE(ctx context.Context, rse string) (RSEDetails, error) {
 // itself. Values that the source does not report are nil.
 type Usage struct {
 	Source string  `json:"source"`
-	Used   *uint64 `json:"used"` // bytes
-	Free   *uint64 `json:"free"` // bytes
+	Used   *uint64 `json:"used"` // used space in bytes
+	Free   *uint64 `json:"free"` // free space in bytes
 	Files  *uint64 `json:"files"`
 }
 
 // RSEUsage lists the usage of an RSE by source.
 func (c *Client) RSEUsage(ctx context.Context, rse string) iter.Seq2[Usage, error] {
-	return lines[Usage](ctx, c, request{method: http.MethodGet, path: path("rses", rse, "usage")})
+	return streamLines[Usage](ctx, c, request{method: http.MethodGet, path: escapePath("rses", rse, "usage")})
 }

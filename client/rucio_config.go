@@ -8,10 +8,10 @@ import (
 // GetOption reads an option of /config. It requires root or an admin, and returns ErrNotFound if
 // the option is not set.
 func (c *Client) GetOption(ctx context.Context, section, option string, into any) error {
-	return c.call(ctx, request{method: http.MethodGet, path: path("config", section, option)}, into)
+	return c.callJSON(ctx, request{method: http.MethodGet, path: escapePath("config", section, option)}, into)
 }
 
 // SetOption adds or changes an option of /config.
 func (c *Client) SetOption(ctx context.Context, section, option string, value any) error {
-	return c.write(ctx, http.MethodPost, "/config", map[string]any{section: map[string]any{option: value}})
+	return c.sendWrite(ctx, http.MethodPost, "/config", map[string]any{section: map[string]any{option: value}})
 }

@@ -81,7 +81,7 @@ type NewRule struct {
 	AskApproval bool
 }
 
-func (n *NewRule) body() map[string]any {
+func (n *NewRule) requestBody() map[string]any {
 	body := map[string]any{"account": nil, "copies": n.Copies, "rse_expression": n.RSEExpression}
 	for key, value := range map[string]string{
 		"account": n.Account, "grouping": n.Grouping, "weight": n.Weight, "source_replica_expression": n.SourceExpression,
@@ -107,14 +107,14 @@ func (n *NewRule) body() map[string]any {
 
 // AddRules atomically adds the same rule to each DID, and returns the ids in the order of the DIDs.
 func (c *Client) AddRules(ctx context.Context, dids []DIDName, rule NewRule) (ids []string, err error) {
-	body := rule.body()
+	body := rule.requestBody()
 	body["dids"] = dids
-	return ids, c.call(ctx, request{method: http.MethodPost, path: path("rules"), body: body}, &ids)
+	return ids, c.callJSON(ctx, request{method: http.MethodPost, path: escapePath("rules"), body: body}, &ids)
 }
 
 // GetRule returns a rule.
 func (c *Client) GetRule(ctx context.Context, id string) (rule Rule, err error) {
-	return rule, c.call(ctx, request{method: http.MethodGet, path: path("rules", id)}, &rule)
+	return rule, c.callJSON(ctx, request{method: http.MethodGet, path: escapePath("rules", id)}, &rule)
 }
 
 // StuckCopy is a copy that a rule needs but cannot get.
@@ -133,7 +133,7 @@ type StuckCopy struct {
 func (c *Client) WhyStuck(ctx context.Context, id string, copies int) ([]StuckCopy, error) {
 	var answer struct{ Transfers []StuckCopy }
 	query := url.Values{"reasons": {strconv.Itoa(copies)}}
-	return answer.Transfers, c.call(ctx, request{method: http.MethodGet, path: path("rules", id, "analysis"), query: query}, &answer)
+	return answer.Transfers, c.callJSON(ctx, request{method: http.MethodGet, path: escapePath("rules", id, "analysis"), query: query}, &answer)
 }
 
 // RuleObstacles explains why no mover has attempted the waiting copies of a rule, for example
@@ -143,7 +143,7 @@ func (c *Client) RuleObstacles(ctx context.Context, id string) ([]string, error)
 		Obstacles []string `json:"obstacles"`
 	}
 	query := url.Values{"reasons": {"1"}} // without this limit, the response lists every stuck copy
-	return answer.Obstacles, c.call(ctx, request{method: http.MethodGet, path: path("rules", id, "analysis"), query: query}, &answer)
+	return answer.Obstacles, c.callJSON(ctx, request{method: http.MethodGet, path: escapePath("rules", id, "analysis"), query: query}, &answer)
 }
 
 // ListRules lists the rules that match all filters. The keys are the API's fields of a rule, such
@@ -153,18 +153,18 @@ func (c *Client) ListRules(ctx context.Context, filters map[string]string) iter.
 	for key, value := range filters {
 		query.Set(key, value)
 	}
-	return lines[Rule](ctx, c, request{method: http.MethodGet, path: path("rules"), query: query})
+	return streamLines[Rule](ctx, c, request{method: http.MethodGet, path: escapePath("rules"), query: query})
 }
 
 // RulesKeeping lists the rules that keep a file: the rules on the file itself, and those on the
 // collections that contain it.
 func (c *Client) RulesKeeping(ctx context.Context, file DIDName) iter.Seq2[Rule, error] {
-	return lines[Rule](ctx, c, request{method: http.MethodGet, path: path("dids", file.Scope, file.Name, "associated_rules")})
+	return streamLines[Rule](ctx, c, request{method: http.MethodGet, path: escapePath("dids", file.Scope, file.Name, "associated_rules")})
 }
 
 // RulesOf lists the rules of a DID itself, not those of collections above it.
 func (c *Client) RulesOf(ctx context.Context, did DIDName) iter.Seq2[Rule, error] {
-	return lines[Rule](ctx, c, request{method: http.MethodGet, path: path("dids", did.Scope, did.Name, "rules")})
+	return streamLines[Rule](ctx, c, request{method: http.MethodGet, path: escapePath("dids", did.Scope, did.Name, "rules")})
 }
 
 // RuleUpdate holds changes to a rule. Nil fields are left unchanged.
@@ -191,14 +191,14 @@ type RuleUpdate struct {
 // MarshalJSON encodes the options in the API's format.
 func (u RuleUpdate) MarshalJSON() ([]byte, error) {
 	options := map[string]any{}
-	add(options, "locked", u.Locked)
-	add(options, "comment", u.Comment)
-	add(options, "account", u.Account)
-	add(options, "activity", u.Activity)
-	add(options, "priority", u.Priority)
-	add(options, "source_replica_expression", u.SourceExpression)
-	add(options, "purge_replicas", u.PurgeReplicas)
-	add(options, "created_at", u.CreatedAt)
+	addIfSet(options, "locked", u.Locked)
+	addIfSet(options, "comment", u.Comment)
+	addIfSet(options, "account", u.Account)
+	addIfSet(options, "activity", u.Activity)
+	addIfSet(options, "priority", u.Priority)
+	addIfSet(options, "source_replica_expression", u.SourceExpression)
+	addIfSet(options, "purge_replicas", u.PurgeReplicas)
+	addIfSet(options, "created_at", u.CreatedAt)
 	if u.Lifetime != nil {
 		options["lifetime"] = u.Lifetime.Seconds()
 	} else if u.Endless {
@@ -210,7 +210,7 @@ func (u RuleUpdate) MarshalJSON() ([]byte, error) {
 	return json.Marshal(options)
 }
 
-func add[T any](options map[string]any, key string, value *T) {
+func addIfSet[T any](options map[string]any, key string, value *T) {
 	if value != nil {
 		options[key] = *value
 	}
@@ -227,12 +227,12 @@ type PastRule struct {
 
 // RuleHistory lists the past states of the rules of a DID.
 func (c *Client) RuleHistory(ctx context.Context, did DIDName) iter.Seq2[PastRule, error] {
-	return lines[PastRule](ctx, c, request{method: http.MethodGet, path: path("rules", did.Scope, did.Name, "history")})
+	return streamLines[PastRule](ctx, c, request{method: http.MethodGet, path: escapePath("rules", did.Scope, did.Name, "history")})
 }
 
 // UpdateRule changes options of a rule.
 func (c *Client) UpdateRule(ctx context.Context, id string, update RuleUpdate) error {
-	return c.write(ctx, http.MethodPut, path("rules", id), map[string]any{"options": update})
+	return c.sendWrite(ctx, http.MethodPut, escapePath("rules", id), map[string]any{"options": update})
 }
 
 // JudgeRule approves or denies a rule that is waiting for approval. A denied rule is removed
@@ -242,7 +242,7 @@ func (c *Client) JudgeRule(ctx context.Context, id string, approve bool, reason 
 	if reason != "" {
 		options["comment"] = reason
 	}
-	return c.write(ctx, http.MethodPut, path("rules", id), map[string]any{"options": options})
+	return c.sendWrite(ctx, http.MethodPut, escapePath("rules", id), map[string]any{"options": options})
 }
 
 // DeleteRule makes a rule expire within an hour. With purge, movers can then immediately delete the
@@ -252,14 +252,14 @@ func (c *Client) DeleteRule(ctx context.Context, id string, purge bool) error {
 	if purge {
 		body["purge_replicas"] = true
 	}
-	return c.write(ctx, http.MethodDelete, path("rules", id), body)
+	return c.sendWrite(ctx, http.MethodDelete, escapePath("rules", id), body)
 }
 
 // MoveRule adds the same rule for other RSEs and returns its id. The old rule expires when the new
 // one is satisfied.
 func (c *Client) MoveRule(ctx context.Context, id, rseExpression string) (successor string, err error) {
 	body := map[string]string{"rse_expression": rseExpression}
-	return successor, c.call(ctx, request{method: http.MethodPost, path: path("rules", id, "move"), body: body}, &successor)
+	return successor, c.callJSON(ctx, request{method: http.MethodPost, path: escapePath("rules", id, "move"), body: body}, &successor)
 }
 
 // ReduceRule replaces a satisfied rule with one that has fewer copies, and returns the new id. The
@@ -269,7 +269,7 @@ func (c *Client) ReduceRule(ctx context.Context, id string, copies int, exclude 
 	if exclude != "" {
 		body["exclude_expression"] = exclude
 	}
-	return successor, c.call(ctx, request{method: http.MethodPost, path: path("rules", id, "reduce"), body: body}, &successor)
+	return successor, c.callJSON(ctx, request{method: http.MethodPost, path: escapePath("rules", id, "reduce"), body: body}, &successor)
 }
 
 // Lock is the lock of a rule on a replica.
@@ -284,7 +284,7 @@ type Lock struct {
 
 // LocksOf lists the locks of a rule on replicas.
 func (c *Client) LocksOf(ctx context.Context, ruleID string) iter.Seq2[Lock, error] {
-	return lines[Lock](ctx, c, request{method: http.MethodGet, path: path("rules", ruleID, "locks")})
+	return streamLines[Lock](ctx, c, request{method: http.MethodGet, path: escapePath("rules", ruleID, "locks")})
 }
 
 // Neighbour is a rule that locks some of the same files as another rule. Files counts those files at one RSE.
@@ -297,24 +297,25 @@ type Neighbour struct {
 // RuleNeighbours returns the rules that lock any of a rule's files, with their RSEs. The result
 // includes the rule itself.
 func (c *Client) RuleNeighbours(ctx context.Context, ruleID string) (all []Neighbour, err error) {
-	return all, c.call(ctx, request{method: http.MethodGet, path: path("rules", ruleID, "neighbours")}, &all)
+	return all, c.callJSON(ctx, request{method: http.MethodGet, path: escapePath("rules", ruleID, "neighbours")}, &all)
 }
 
 // DatasetLocks lists the locks on a dataset.
 func (c *Client) DatasetLocks(ctx context.Context, dataset DIDName) iter.Seq2[Lock, error] {
-	return lines[Lock](ctx, c, request{
-		method: http.MethodGet, path: path("locks", dataset.Scope, dataset.Name), query: url.Values{"did_type": {"dataset"}},
+	return streamLines[Lock](ctx, c, request{
+		method: http.MethodGet, path: escapePath("locks", dataset.Scope, dataset.Name), query: url.Values{"did_type": {"dataset"}},
 	})
 }
 
-// DatasetLocksBelow lists the locks on the datasets of a collection, or on a dataset.
+// DatasetLocksBelow lists the locks on all datasets in a container. Given a dataset, it lists the locks on that
+// dataset.
 func (c *Client) DatasetLocksBelow(ctx context.Context, collection DIDName) iter.Seq2[Lock, error] {
-	return lines[Lock](ctx, c, request{
+	return streamLines[Lock](ctx, c, request{
 		method: http.MethodPost, path: "/locks/bulk_locks_for_dids", body: map[string]any{"dids": []DIDName{collection}}, reads: true,
 	})
 }
 
 // RulesOfFile lists the rules that lock a file, including the rules of collections that contain it.
 func (c *Client) RulesOfFile(ctx context.Context, file DIDName) iter.Seq2[Rule, error] {
-	return lines[Rule](ctx, c, request{method: http.MethodGet, path: path("dids", file.Scope, file.Name, "associated_rules")})
+	return streamLines[Rule](ctx, c, request{method: http.MethodGet, path: escapePath("dids", file.Scope, file.Name, "associated_rules")})
 }

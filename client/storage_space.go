@@ -19,16 +19,16 @@ type Storage struct {
 // depend on it, and no mover has measured it recently. The RSE expression restricts the result
 // unless it is empty.
 func (c *Client) StoragesToAsk(ctx context.Context, expression string) (all []Storage, err error) {
-	r := request{method: http.MethodGet, path: path("deletions", "storages")}
+	r := request{method: http.MethodGet, path: escapePath("deletions", "storages")}
 	if expression != "" {
 		r.query = url.Values{"rse_expression": {expression}}
 	}
-	return all, c.Reading(Reads{Level: Linearizable}).call(ctx, r, &all)
+	return all, c.Reading(Reads{Level: Linearizable}).callJSON(ctx, r, &all)
 }
 
 // ReportFreeSpace reports the used and free bytes of a storage system. Measure them after
 // StoragesToAsk has returned that storage.
 func (c *Client) ReportFreeSpace(ctx context.Context, storage Storage, used, free uint64) error {
 	report := map[string]any{"source": "storage", "used": used, "free": free, "stored": storage.Stored}
-	return c.write(ctx, http.MethodPut, path("rses", storage.RSE, "usage"), report)
+	return c.sendWrite(ctx, http.MethodPut, escapePath("rses", storage.RSE, "usage"), report)
 }

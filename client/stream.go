@@ -16,11 +16,11 @@ import (
 // the types of this package lack. It sends a GET, or a POST if body is not nil. The request must
 // not change anything.
 func Lines[T any](ctx context.Context, c *Client, parts []string, query url.Values, body any) iter.Seq2[T, error] {
-	r := request{method: http.MethodGet, path: path(slices.Clone(parts)...), query: query}
+	r := request{method: http.MethodGet, path: escapePath(slices.Clone(parts)...), query: query}
 	if body != nil {
 		r.method, r.body, r.reads = http.MethodPost, body, true
 	}
-	return lines[T](ctx, c, r)
+	return streamLines[T](ctx, c, r)
 }
 
 // Collect reads a list to its end. It returns all items, or nil and the list's error.
@@ -34,10 +34,10 @@ func Collect[T any](list iter.Seq2[T, error]) (all []T, err error) {
 	return all, nil
 }
 
-// lines sends a request whose response has one JSON value per line, and yields the values as they arrive. Stopping early
+// streamLines sends a request whose response has one JSON value per line, and yields the values as they arrive. Stopping early
 // closes the connection. An interrupted response yields an error, so a list without an error is complete.
-func lines[T any](ctx context.Context, c *Client, r request) iter.Seq2[T, error] {
-	return items(ctx, c, r, jsonItems[T])
+func streamLines[T any](ctx context.Context, c *Client, r request) iter.Seq2[T, error] {
+	return streamItems(ctx, c, r, jsonItems[T])
 }
 
 func jsonItems[T any](answer *http.Response) func(*T) error {
@@ -45,11 +45,11 @@ func jsonItems[T any](answer *http.Response) func(*T) error {
 	return func(value *T) error { return decoder.Decode(value) }
 }
 
-// items is like lines, for any format. open returns a function that decodes the next item, or returns io.EOF after the last.
-func items[T any](ctx context.Context, c *Client, r request, open func(*http.Response) func(*T) error) iter.Seq2[T, error] {
+// streamItems is like streamLines, for any format. open returns a function that decodes the next item, or returns io.EOF after the last.
+func streamItems[T any](ctx context.Context, c *Client, r request, open func(*http.Response) func(*T) error) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		var zero T
-		response, err := c.send(ctx, r)
+		response, err := c.sendWithRetries(ctx, r)
 		if err != nil {
 			yield(zero, err)
 			return

@@ -33,19 +33,19 @@ const transferLimitsPath = "/requests/transfer_limits"
 
 // ListTransferLimits lists the limits on concurrent copies and on their speed.
 func (c *Client) ListTransferLimits(ctx context.Context) iter.Seq2[TransferLimit, error] {
-	return lines[TransferLimit](ctx, c, request{method: http.MethodGet, path: transferLimitsPath})
+	return streamLines[TransferLimit](ctx, c, request{method: http.MethodGet, path: transferLimitsPath})
 }
 
 // SetTransferLimit adds a limit, or changes the limit with the same expressions, activity and
 // direction. Nil fields are left unchanged. A new limit with only BytesPerSecond allows any number
 // of copies.
 func (c *Client) SetTransferLimit(ctx context.Context, l TransferLimit) error {
-	return c.write(ctx, http.MethodPut, transferLimitsPath, l)
+	return c.sendWrite(ctx, http.MethodPut, transferLimitsPath, l)
 }
 
 // DeleteTransferLimit deletes the limit with these expressions, activity and direction, if there is one.
 func (c *Client) DeleteTransferLimit(ctx context.Context, l TransferLimit) error {
-	return c.write(ctx, http.MethodDelete, transferLimitsPath, l)
+	return c.sendWrite(ctx, http.MethodDelete, transferLimitsPath, l)
 }
 
 const shareSetting = "activity-share/"
@@ -53,7 +53,7 @@ const shareSetting = "activity-share/"
 // ActivityShares returns the weights by which copies are divided between activities.
 func (c *Client) ActivityShares(ctx context.Context) (map[string]string, error) {
 	var settings map[string]string
-	if err := c.call(ctx, request{method: http.MethodGet, path: "/cluster/settings"}, &settings); err != nil {
+	if err := c.callJSON(ctx, request{method: http.MethodGet, path: "/cluster/settings"}, &settings); err != nil {
 		return nil, err
 	}
 	shares := map[string]string{}
@@ -68,9 +68,9 @@ func (c *Client) ActivityShares(ctx context.Context) (map[string]string, error) 
 // SetActivityShare sets the weight, from 1 to 1000, by which copies of an activity are scheduled against those of
 // other activities. An empty share deletes the weight.
 func (c *Client) SetActivityShare(ctx context.Context, activity, share string) error {
-	at := path("cluster", "settings", "activity-share", activity)
+	at := escapePath("cluster", "settings", "activity-share", activity)
 	if share == "" {
-		return c.write(ctx, http.MethodDelete, at, nil)
+		return c.sendWrite(ctx, http.MethodDelete, at, nil)
 	}
-	return c.write(ctx, http.MethodPut, at, map[string]string{"value": share})
+	return c.sendWrite(ctx, http.MethodPut, at, map[string]string{"value": share})
 }

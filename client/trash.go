@@ -63,7 +63,7 @@ type TrashQuery struct {
 	Prefix, DeletedBy string
 }
 
-func (q TrashQuery) values() url.Values {
+func (q TrashQuery) queryParams() url.Values {
 	query := url.Values{}
 	for key, value := range map[string]string{"rse_expression": q.RSEExpression, "scope": q.Scope, "name": q.Name, "prefix": q.Prefix, "deleted_by": q.DeletedBy} {
 		if value != "" {
@@ -76,7 +76,7 @@ func (q TrashQuery) values() url.Values {
 // ListTrash lists the entries that the account may see, the oldest first. With a scope, they are in
 // the order of their names.
 func (c *Client) ListTrash(ctx context.Context, q TrashQuery) iter.Seq2[TrashEntry, error] {
-	return lines[TrashEntry](ctx, c, request{method: http.MethodGet, path: "/trash", query: q.values()})
+	return streamLines[TrashEntry](ctx, c, request{method: http.MethodGet, path: "/trash", query: q.queryParams()})
 }
 
 // trashIDsPerQuery is the maximum number of ids in one request, which keeps the URL within the limits of common proxies.
@@ -86,13 +86,14 @@ const trashIDsPerQuery = 200
 func (c *Client) FindTrash(ctx context.Context, q TrashQuery, ids []uint64) (map[uint64]TrashEntry, error) {
 	found, sorted := map[uint64]TrashEntry{}, slices.Sorted(slices.Values(ids))
 	for some := range slices.Chunk(ids, trashIDsPerQuery) {
-		query, texts := q.values(), make([]string, len(some))
+		query, texts := q.queryParams(), make([]string, len(some))
 		for i, id := range some {
 			texts[i] = strconv.FormatUint(id, 10)
 		}
 		query.Set("id", strings.Join(texts, ","))
-		listsAll := false // a node of 0.3.0 ignores the ids
-		for e, err := range lines[TrashEntry](ctx, c, request{method: http.MethodGet, path: "/trash", query: query}) {
+		// A node of 0.3.0 ignores the ids and lists all entries, so one request is enough.
+		listsAll := false
+		for e, err := range streamLines[TrashEntry](ctx, c, request{method: http.MethodGet, path: "/trash", query: query}) {
 			if err != nil {
 				return nil, err
 			}
@@ -115,13 +116,13 @@ const MaxTrashIDs = 1000
 // RestoreTrash asks movers to restore entries, all or none. An entry leaves the list when its file is
 // back. If the restore fails, the entry is TrashKept again and has an Error.
 func (c *Client) RestoreTrash(ctx context.Context, ids []uint64) error {
-	return c.write(ctx, http.MethodPost, path("trash", "restore"), map[string]any{"ids": ids})
+	return c.sendWrite(ctx, http.MethodPost, escapePath("trash", "restore"), map[string]any{"ids": ids})
 }
 
 // EmptyTrash asks movers to delete the files of entries permanently. The request applies to all
 // entries or to none.
 func (c *Client) EmptyTrash(ctx context.Context, ids []uint64) error {
-	return c.write(ctx, http.MethodPost, path("trash", "empty"), map[string]any{"ids": ids})
+	return c.sendWrite(ctx, http.MethodPost, escapePath("trash", "empty"), map[string]any{"ids": ids})
 }
 
 // TrashUsage is the size of the trash of an RSE.
@@ -137,14 +138,14 @@ type TrashUsage struct {
 
 // TrashUsages returns the size of the trash at each RSE that has files in its trash.
 func (c *Client) TrashUsages(ctx context.Context) (all []TrashUsage, err error) {
-	return all, c.call(ctx, request{method: http.MethodGet, path: path("trash", "usage")}, &all)
+	return all, c.callJSON(ctx, request{method: http.MethodGet, path: escapePath("trash", "usage")}, &all)
 }
 
 // TrashUsageAt returns the size of the trash at one RSE, even if it is empty. It returns nil below
 // feature level 10.
 func (c *Client) TrashUsageAt(ctx context.Context, rse string) (*TrashUsage, error) {
 	var all []TrashUsage
-	err := c.call(ctx, request{method: http.MethodGet, path: path("trash", "usage"), query: url.Values{"rse": {rse}}}, &all)
+	err := c.callJSON(ctx, request{method: http.MethodGet, path: escapePath("trash", "usage"), query: url.Values{"rse": {rse}}}, &all)
 	if err != nil || len(all) == 0 {
 		return nil, err
 	}

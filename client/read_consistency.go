@@ -3,6 +3,7 @@ package client
 import (
 	"net/http"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -15,7 +16,7 @@ const (
 	// Session reflects all earlier writes of this Client. A Client that has written uses it by
 	// default.
 	Session Level = "session"
-	// Bounded reads from a node that has heard from a leader within Reads.MaxStale.
+	// Bounded reads from a node whose last contact with a leader is at most Reads.MaxStale old.
 	Bounded Level = "bounded"
 	// Linearizable reflects every write that was acknowledged before the read began.
 	Linearizable Level = "linearizable"
@@ -44,8 +45,8 @@ func (c *Client) Index() uint64 {
 	return c.index
 }
 
-// ask sets the consistency headers of a request.
-func (r *Reads) ask(header http.Header) {
+// setHeaders sets the consistency headers of a request.
+func (r *Reads) setHeaders(header http.Header) {
 	if r.Level != "" {
 		header.Set("X-Dapple-Consistency", string(r.Level))
 	}
@@ -54,5 +55,33 @@ func (r *Reads) ask(header http.Header) {
 	}
 	if r.MinIndex > 0 {
 		header.Set("X-Dapple-Min-Index", strconv.FormatUint(r.MinIndex, 10))
+	}
+}
+
+const sessionCookie = "dapple-session"
+
+func (c *Client) currentSession() string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.session
+}
+
+// keepSession stores the response's session cookie, by which the client reads its own writes. It keeps the current
+// cookie if that has a higher log index.
+func (c *Client) keepSession(response *http.Response) {
+	for _, cookie := range response.Cookies() {
+		if cookie.Name != sessionCookie {
+			continue
+		}
+		_, text, _ := strings.Cut(cookie.Value, ":")
+		index, err := strconv.ParseUint(text, 10, 64)
+		if err != nil {
+			continue
+		}
+		c.mu.Lock()
+		if c.session == "" || index > c.index {
+			c.session, c.index = cookie.Name+"="+cookie.Value, index
+		}
+		c.mu.Unlock()
 	}
 }

@@ -8,30 +8,6 @@ import (
 	"strconv"
 )
 
-// DamagedReplica is a replica whose stored file does not match the catalogue.
-type DamagedReplica struct {
-	RSE   string `json:"rse"`
-	Scope string `json:"scope"`
-	Name  string `json:"name"`
-	// IfVersion is the version that the replica had when it was read, or 0 for any version. A
-	// mismatch causes ErrVersion.
-	IfVersion uint64 `json:"if_version,omitempty"`
-	// Reason describes the damage in up to 255 characters.
-	Reason string `json:"reason"`
-}
-
-// DeclareDamaged declares a replica bad after it was read and found damaged. It requires root or an
-// admin. If the replica is the file's only readable copy, it is kept and declared SUSPICIOUS
-// instead. The returned state reports which happened. DeclareDamaged returns ErrBlocked if too many
-// replicas at the RSE were declared recently.
-func (c *Client) DeclareDamaged(ctx context.Context, r DamagedReplica) (state string, err error) {
-	var answer struct {
-		State string `json:"state"`
-	}
-	err = c.call(ctx, request{method: http.MethodPost, path: "/replicas/damaged", body: r}, &answer)
-	return answer.State, err
-}
-
 // VerifiedReplica is a stored file that a mover has read in full.
 type VerifiedReplica struct {
 	Scope string `json:"scope"`
@@ -42,8 +18,8 @@ type VerifiedReplica struct {
 	MD5     string `json:"md5,omitempty"`
 	// IfVersion is the version that the replica had when it was read, or 0 for any version.
 	IfVersion uint64 `json:"if_version,omitempty"`
-	// Compared is set if the mover has found the content equal to another replica that a trusted account or a mover has
-	// confirmed.
+	// Compared is set if the mover has compared the content with a trusted replica of the file, and found it
+	// equal. A replica is trusted if a trusted account or a mover has confirmed it.
 	Compared bool `json:"compared,omitempty"`
 }
 
@@ -62,7 +38,7 @@ func (c *Client) ReportVerified(ctx context.Context, rse string, files []Verifie
 		Others []NotVerified `json:"not_verified"`
 	}
 	body := map[string]any{"rse": rse, "files": append([]VerifiedReplica{}, files...)}
-	err := c.call(ctx, request{method: http.MethodPost, path: "/replicas/verified", body: body}, &answer)
+	err := c.callJSON(ctx, request{method: http.MethodPost, path: "/replicas/verified", body: body}, &answer)
 	return answer.Others, err
 }
 
@@ -82,18 +58,18 @@ type UnvouchedReplica struct {
 // UnvouchedReplicas lists the replicas that only untrusted accounts have registered and no mover has verified. It
 // covers one RSE, or all RSEs if rse is "".
 func (c *Client) UnvouchedReplicas(ctx context.Context, rse string) iter.Seq2[UnvouchedReplica, error] {
-	return lines[UnvouchedReplica](ctx, c, request{method: http.MethodGet, path: "/verification/unvouched", query: VerificationQuery{RSE: rse}.values()})
+	return streamLines[UnvouchedReplica](ctx, c, request{method: http.MethodGet, path: "/verification/unvouched", query: VerificationQuery{RSE: rse}.queryParams()})
 }
 
 // UnvouchedReplicaPage returns up to size lines of UnvouchedReplicas, and the cursor of the next page, which is empty
 // after the last page. after is the cursor from the previous call, or empty for the first page.
 func (c *Client) UnvouchedReplicaPage(ctx context.Context, rse, after string, size int) (page []UnvouchedReplica, next string, err error) {
-	r := request{method: http.MethodGet, path: "/verification/unvouched", query: VerificationQuery{RSE: rse}.values()}
+	r := request{method: http.MethodGet, path: "/verification/unvouched", query: VerificationQuery{RSE: rse}.queryParams()}
 	r.query.Set("page_size", strconv.Itoa(size))
 	if after != "" {
 		r.query.Set("after", after)
 	}
-	page, err = Collect(items(ctx, c, r, func(response *http.Response) func(*UnvouchedReplica) error {
+	page, err = Collect(streamItems(ctx, c, r, func(response *http.Response) func(*UnvouchedReplica) error {
 		next = response.Header.Get("X-Dapple-Next")
 		return jsonItems[UnvouchedReplica](response)
 	}))
@@ -109,7 +85,7 @@ type VerificationQuery struct {
 	RSE, Scope, Name string
 }
 
-func (q VerificationQuery) values() url.Values {
+func (q VerificationQuery) queryParams() url.Values {
 	values := url.Values{}
 	for key, value := range map[string]string{"rse": q.RSE, "scope": q.Scope, "name": q.Name} {
 		if value != "" {
@@ -140,5 +116,5 @@ type Verification struct {
 // Verification returns the counts for each RSE, sorted by name. For a file, each result describes
 // one replica.
 func (c *Client) Verification(ctx context.Context, q VerificationQuery) iter.Seq2[Verification, error] {
-	return lines[Verification](ctx, c, request{method: http.MethodGet, path: "/verification", query: q.values()})
+	return streamLines[Verification](ctx, c, request{method: http.MethodGet, path: "/verification", query: q.queryParams()})
 }

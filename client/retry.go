@@ -1,0 +1,108 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net"
+	"net/http"
+	"time"
+
+	"github.com/google/uuid"
+)
+
+// sendWithRetries sends a request, and retries at the next node until it succeeds, fails permanently, runs out of
+// attempts, or the context ends. The caller closes the body.
+func (c *Client) sendWithRetries(ctx context.Context, r request) (*http.Response, error) {
+	body, err := encodeBody(r.body)
+	if err != nil {
+		return nil, err
+	}
+	// Every attempt has the same key, so that Dapple applies a write only once.
+	id := cmp.Or(c.key, uuid.NewString())
+	first, renewed := c.next.Load(), false
+	var last error
+	for attempt := range c.cfg.Attempts {
+		if c.cfg.Wait != nil {
+			if err := c.cfg.Wait(ctx); err != nil {
+				return nil, fmt.Errorf("%s %s: %w", r.method, r.path, err)
+			}
+		}
+		node := c.nodes[(int(first)+attempt)%len(c.nodes)]
+		response, err := c.sendToNode(ctx, node, id, &r, body)
+		if err == nil {
+			c.next.Store(uint32((int(first) + attempt) % len(c.nodes)))
+			return response, nil
+		}
+		last = err
+		switch {
+		case ctx.Err() != nil:
+			return nil, fmt.Errorf("%s %s: %w (%w)", r.method, r.path, ctx.Err(), err)
+		case !r.public && !renewed && errors.Is(err, ErrUnauthenticated) && !neverSent(err) && c.canLogIn():
+			c.tokens.drop()
+			renewed = true
+			continue
+		case !c.mayRetry(&r, err):
+			return nil, fmt.Errorf("%s %s: %w", r.method, r.path, err)
+		}
+		if !waitBeforeRetry(ctx, attempt, err) {
+			break
+		}
+	}
+	return nil, fmt.Errorf("%s %s: %w", r.method, r.path, last)
+}
+
+// notSent wraps an error that occurred before the request was sent.
+type notSent struct{ error }
+
+// Unwrap returns the cause.
+func (n notSent) Unwrap() error { return n.error }
+
+// mayRetry reports whether a request may be retried after a failure. A read may be, and so may a write once the servers
+// are known to support idempotency keys. Any other write may be retried only if it certainly had no effect.
+func (c *Client) mayRetry(r *request, err error) bool {
+	once := r.isReadOnly() || c.keepsKeys.Load()
+	if answered, ok := errors.AsType[*Error](err); ok {
+		switch answered.Status {
+		case http.StatusServiceUnavailable, http.StatusTooManyRequests:
+			return !errors.Is(answered, ErrBlocked)
+		case http.StatusBadGateway, http.StatusGatewayTimeout:
+			return once
+		}
+		return false
+	}
+	return once || neverSent(err)
+}
+
+// neverSent reports whether a request surely did not reach the node.
+func neverSent(err error) bool {
+	var before notSent
+	var dial *net.OpError
+	return errors.As(err, &before) || errors.As(err, &dial) && dial.Op == "dial"
+}
+
+const (
+	firstPause = 20 * time.Millisecond
+	// longestPause bounds the wait between attempts, even if a server suggests a longer one.
+	longestPause = 2 * time.Second
+)
+
+// waitBeforeRetry waits before the next attempt, with exponential backoff and jitter, and longer if the server sent
+// Retry-After. It returns false if the context ends first.
+func waitBeforeRetry(ctx context.Context, attempt int, err error) bool {
+	wait := firstPause << min(attempt, 7)
+	if answered, ok := errors.AsType[*Error](err); ok {
+		wait = max(wait, answered.RetryAfter/4)
+	}
+	wait = min(wait, longestPause)
+	timer := time.NewTimer(wait/2 + rand.N(wait/2+1))
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}

@@ -43,7 +43,7 @@ func showAccounts(p *page) error {
 	used := map[string]accountUse{}
 	partial, err := p.withTimeout(searchTime, func() error { return readAccountUse(p, used) })
 	if partial {
-		clear(used) // partial sums would mislead
+		clear(used) // the search timed out, and incomplete sums would mislead
 	}
 	if err != nil {
 		return err

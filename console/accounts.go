@@ -12,9 +12,10 @@ import (
 
 // account is an owner of rules and scopes.
 type account struct {
-	Account   string
-	Type      string `json:"account_type"`
-	Kind      string `json:"type"` // the type in lists
+	Account string
+	Type    string `json:"account_type"`
+	// Kind holds the account's type in the API's list of accounts, which uses a different JSON key than Type.
+	Kind      string `json:"type"`
 	Email     string
 	Status    string
 	CreatedAt string `json:"created_at"`
@@ -94,7 +95,8 @@ func showAccount(p *page) (err error) {
 		return err
 	}
 	page.Usage, err = p.accountSpaces(name)
-	if err != nil && statusOf(err) != http.StatusForbidden && statusOf(err) != http.StatusNotFound { // the account may be suspended
+	// 403 and 404 only hide the usage: the user may not see it, or the account may be suspended.
+	if err != nil && statusOf(err) != http.StatusForbidden && statusOf(err) != http.StatusNotFound {
 		return err
 	}
 	page.Hidden = err != nil

@@ -20,7 +20,7 @@ import (
 // call is a request to the API. Pages list their calls, so that users can repeat them with curl.
 type call struct {
 	Method, Path string
-	// Body is JSON, "" for none.
+	// Body is the request body as JSON, or "" if there is none.
 	Body string
 }
 
@@ -118,7 +118,7 @@ func (p *page) callAndRecord(method, path string, body any) (*apiResponse, error
 	return p.callAPI(noted, nil)
 }
 
-// newCall returns a request whose body is JSON; nil is no body.
+// newCall returns an API request with body encoded as JSON. If body is nil, the request has no body.
 func newCall(method, path string, body any) (call, error) {
 	if body == nil {
 		return call{Method: method, Path: path}, nil
@@ -212,7 +212,8 @@ func serveAPI(api http.Handler, w http.ResponseWriter, r *http.Request) (whole b
 	return true
 }
 
-// searchTime is the time limit for the slow searches of a page. Only tests change it, for busy machines.
+// searchTime is the time limit for the slow searches of a page. It is a variable so that tests can raise it on
+// busy machines.
 var searchTime = 150 * time.Millisecond
 
 const (

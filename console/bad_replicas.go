@@ -63,7 +63,7 @@ func (l *badList) markUnreadable(p *page) error {
 	}
 	readable, err := p.replicasOf(map[string]any{"dids": files})
 	if statusOf(err) == http.StatusNotFound {
-		return nil // one of the files is gone
+		return nil // a listed file no longer exists, so show the list without marks
 	}
 	for i := range l.Items {
 		r := &l.Items[i]

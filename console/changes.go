@@ -180,7 +180,9 @@ func (p *page) readChanges(query url.Values) (part changePage, err error) {
 	}
 	if more := len(part.Events) - shownChanges; more > 0 {
 		part.Events = part.Events[more:]
-		if len(query) == 2 { // with a filter, the number of skipped events is unknown
+		// Only "since" and "follow" are set, so there is no filter. With a filter, the number of skipped events
+		// would be unknown.
+		if len(query) == 2 {
 			part.Skipped = int(part.Events[0].Revision - since - 1)
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -23,11 +22,13 @@ type Config struct {
 	Node, Version string
 	// Metrics gathers all metrics of /metrics. Load gathers the subset from which charts are drawn.
 	Metrics, Load prometheus.Gatherer
-	// FollowerLag returns how many entries the slowest follower has yet to apply, 0 unless this node leads.
+	// FollowerLag returns how many entries the slowest follower has yet to apply, or 0 if this node is not the
+	// leader.
 	FollowerLag func(context.Context) uint64
 	// Issuers are the names of the OpenID Connect issuers at which users can log in.
 	Issuers []string
-	// LongReads is the value of --max-long-reads, which also bounds the pages in progress. 0 is its default.
+	// LongReads is the value of --max-long-reads, or 0 for that flag's default. The limit on the number of
+	// pages that are built concurrently is derived from it.
 	LongReads int
 }
 
@@ -38,8 +39,9 @@ type Console struct {
 	pages  templates
 	assets *assets
 	load   load.History
-	slots  *slots.Slots // limits the pages in progress
-	// searches lets one search of an account run at a time. Each makes many short requests, which no limit of the API bounds.
+	slots  *slots.Slots // limits how many pages are built concurrently
+	// searches allows each account only one search at a time. A search makes many short API requests, which the
+	// API's own limits do not restrict.
 	searches *slots.Slots
 }
 
@@ -91,43 +93,6 @@ func New(cfg Config) (*Console, error) {
 	}
 	mux.HandleFunc("POST "+Root+"actions/{action}", c.loggedInHandler(doAction))
 	mux.HandleFunc(Root, c.loggedInHandler(func(*page) error { return errNoPage }))
-	protection := http.NewCrossOriginProtection()
-	protection.SetDenyHandler(http.HandlerFunc(refuseOrigin))
-	c.Handler = protection.Handler(withSecurityLimits(mux))
+	c.Handler = withCSRFCheck(withSecurityLimits(mux))
 	return c, nil
-}
-
-// refuseOrigin responds with 403 to a cross-site form. If a proxy does not forward the browser's Host
-// header, the console's own forms look cross-site too.
-func refuseOrigin(w http.ResponseWriter, r *http.Request) {
-	http.Error(w, fmt.Sprintf("Nothing was done: the form comes from %q, and this request is for %q.\n"+
-		"If both are the same site, the proxy before this node must pass on the browser's Host header, in nginx with \"proxy_set_header Host $http_host\".",
-		r.Header.Get("Origin"), r.Host), http.StatusForbidden)
-}
-
-// pageTimeout bounds what a browser may take to send a form and to read a page.
-const pageTimeout = 30 * time.Second
-
-// maxForm bounds the size of a form in bytes.
-const maxForm = 1 << 20
-
-// withSecurityLimits sets timeouts, size limits and security headers for every request. The headers let
-// browsers load resources only from this node, and forbid framing the console.
-func withSecurityLimits(next http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		conn, until := http.NewResponseController(w), time.Now().Add(pageTimeout)
-		_, _ = conn.SetReadDeadline(until), conn.SetWriteDeadline(until) // not every writer supports deadlines
-		r.Body = http.MaxBytesReader(w, r.Body, maxForm)
-		h := w.Header()
-		h.Set("Content-Security-Policy", "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; "+
-			"form-action 'self'; base-uri 'none'; frame-ancestors 'none'")
-		h.Set("X-Content-Type-Options", "nosniff")
-		h.Set("Referrer-Policy", "same-origin")
-		h.Set("Cache-Control", "no-store")
-		if size := len(r.URL.RequestURI()); size > maxAddress {
-			http.Error(w, fmt.Sprintf("The address has %d bytes, and the limit is %d.", size, maxAddress), http.StatusBadRequest)
-			return
-		}
-		next.ServeHTTP(w, r)
-	})
 }

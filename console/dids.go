@@ -89,7 +89,7 @@ func (l *didList) searchNames(p *page, pattern string) (err error) {
 		patterns = patterns[len(patterns)-1:]
 	}
 	for i, pattern := range patterns {
-		if i > 0 { // the cursor belongs to the previous pattern
+		if i > 0 { // drop the page cursor "after", which belongs to the previous pattern
 			here := p.r.URL.Query()
 			here.Del("after")
 			p.r.URL.RawQuery = here.Encode()

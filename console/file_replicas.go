@@ -139,7 +139,7 @@ func (l *replicaList) addDeclarations(p *page, scope, name string) error {
 	slices.SortStableFunc(all, func(a, b badReplica) int { return cmp.Compare(a.RSE, b.RSE) })
 	for i := range all {
 		if i+1 < len(all) && all[i+1].RSE == all[i].RSE {
-			continue // a later declaration follows for this RSE
+			continue // only the latest declaration for each RSE counts
 		}
 		at := slices.IndexFunc(l.Replicas, func(r replica) bool { return r.RSE == all[i].RSE && r.Since != "" })
 		switch {
@@ -148,7 +148,8 @@ func (l *replicaList) addDeclarations(p *page, scope, name string) error {
 		case slices.Contains(openDeclarations, all[i].State):
 			r := &l.Replicas[at]
 			if r.Declared = &all[i]; r.State == "UNAVAILABLE" || r.State == stateNotCopied {
-				r.State = all[i].State // a rule that wants a new copy has changed the replica's state
+				// Show the declared state. A rule that requests a new copy has overwritten it in the replica.
+				r.State = all[i].State
 			}
 		}
 	}

@@ -202,7 +202,7 @@ func (a *actionPage) recordRequest(p *page) {
 	for _, values := range a.valuesPerRule(a.Examples(a.Values)) {
 		request, err := a.Request(values)
 		if err != nil {
-			return // the shell needs what the form lacks
+			return // the values do not form a valid request yet, so there is no command to show
 		}
 		noted, err := newCall(request.Method, request.Path, request.Body)
 		if err != nil {
@@ -226,7 +226,7 @@ func doAction(p *page) error {
 	}
 	said, err := page.submitAll(p)
 	if statusOf(err) == http.StatusRequestEntityTooLarge && p.r.ContentLength > maxAddress {
-		p.Calls = nil // the form and its shell commands would each repeat the input
+		p.Calls = nil // do not echo the oversized input in the page's curl commands
 		return err
 	}
 	if err != nil {

@@ -49,7 +49,7 @@ func (a *actionPage) valuesPerRule(values url.Values) (all []url.Values) {
 	}
 	for _, id := range a.IDs {
 		one := url.Values{}
-		for _, f := range a.Fields { // the request may have thousands of other fields
+		for _, f := range a.Fields { // copy only the action's fields: the browser may have sent thousands of others
 			one.Set(f.Name, values.Get(f.Name))
 		}
 		one.Set("rule", id)
@@ -58,7 +58,8 @@ func (a *actionPage) valuesPerRule(values url.Values) (all []url.Values) {
 	return all
 }
 
-// shellLoop turns the command for the last rule into a shell loop over all selected rules.
+// shellLoop returns a shell loop that runs a command for every selected rule. last is the command for the last
+// selected rule, whose id shellLoop replaces with the loop variable.
 func (a *actionPage) shellLoop(last string) string {
 	ids := make([]string, len(a.IDs))
 	for i, id := range a.IDs {

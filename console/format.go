@@ -184,7 +184,7 @@ func percentOf(part, whole any) float64 {
 	return min(100*p/w, 100)
 }
 
-// segment is one part of a bar.
+// segment is one coloured section of a stacked bar.
 type segment struct {
 	Tone     string
 	At, Wide float64 // offset and width in percent
@@ -270,7 +270,8 @@ func newMenuEntry(p *page, section, path, text string) menuEntry {
 	return menuEntry{path, text, p.Section == section}
 }
 
-// dappleCommand returns a dapple command line with the given arguments. It shell-quotes them, which modifies words.
+// dappleCommand returns a dapple command line with the given arguments. It shell-quotes the elements of words
+// in place.
 func dappleCommand(words ...string) string {
 	for i, word := range words {
 		words[i] = shellQuote(word)

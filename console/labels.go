@@ -15,7 +15,7 @@ const (
 	toneBusy   = "blue"  // in progress
 	toneSoon   = "amber" // needs attention soon
 	toneNow    = "red"   // needs attention now
-	tonePlain  = "plain" // a state that is normal
+	tonePlain  = "plain" // a normal state that needs no attention
 )
 
 // shownStates has the display names that differ from the API's names of states and types.

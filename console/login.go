@@ -138,7 +138,7 @@ func (p *page) renewLogin() {
 	}
 	got, err := p.callAPI(call{Method: http.MethodGet, Path: "/auth/renew"}, nil)
 	if err != nil {
-		return // the login ends with its token
+		return // renewal failed, so the login lasts until the current token expires
 	}
 	if token := got.header.Get(headerToken); token != "" && token != p.token {
 		p.token = token
@@ -158,7 +158,8 @@ func (p *page) newTokenCookie(token string, ends time.Time) *http.Cookie {
 // prevents redirects to other sites.
 func localPath(next string) string {
 	to, err := url.Parse(next)
-	if err != nil || !strings.HasPrefix(next, Root) { // browsers take ///host for another host, whatever follows
+	// Check the raw text, not the parsed path: browsers treat ///host/... as a link to another host.
+	if err != nil || !strings.HasPrefix(next, Root) {
 		return Root
 	}
 	if strings.Contains(next, `\`) || to.Path != Root && !strings.HasPrefix(path.Clean(to.Path), Root) ||

@@ -134,7 +134,8 @@ func (o overview) Title() string {
 // countedRules is the maximum number of stuck rules that the overview reads.
 const countedRules = 100
 
-// StuckRules counts the stuck rules; beyond countedRules, it says that there are more.
+// StuckRules formats the number of stuck rules. If the overview stopped reading at countedRules, it appends "or
+// more".
 func (o overview) StuckRules() string {
 	if len(o.Stuck) == countedRules {
 		return fmt.Sprintf("%d or more", countedRules)
@@ -220,27 +221,4 @@ func showOverview(p *page) (err error) {
 	p.explainCauses(page.Stuck, shownConcerns) // only a few, because an open page refreshes every few seconds
 	page.findConcerns()
 	return p.renderUnless(err, "overview", page)
-}
-
-// backupPath is the API path that returns a backup.
-const backupPath = "/cluster/backup"
-
-// sendBackup streams a backup from the API to the browser.
-func sendBackup(p *page) error {
-	if !p.Admin { // the browser would show the API's raw error response
-		return &apiError{Status: http.StatusForbidden, Message: "only root and admins may have a backup"}
-	}
-	r, err := p.newAPIRequest(p.r.Context(), call{Method: http.MethodGet, Path: backupPath}, nil)
-	if err != nil {
-		return err
-	}
-	// The API needs the HTTP version: over HTTP/1.0, which nginx uses, it resets the connection of an
-	// interrupted backup.
-	r.Proto, r.ProtoMajor, r.ProtoMinor = p.r.Proto, p.r.ProtoMajor, p.r.ProtoMinor
-	conn := http.NewResponseController(p.w)
-	_, _ = conn.SetReadDeadline(time.Time{}), conn.SetWriteDeadline(time.Time{}) // the API sets its own deadlines while it streams
-	if !serveAPI(p.console.API, p.w, r) {
-		panic(http.ErrAbortHandler) // the browser must not mistake a partial backup for a complete one
-	}
-	return nil
 }

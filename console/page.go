@@ -130,7 +130,7 @@ func (p *page) renderAs(status int, name string, data any) error {
 	} else {
 		p.Notice = p.takeNotice()
 	}
-	var b bytes.Buffer // an error must not leave half a page
+	var b bytes.Buffer // render into a buffer, so that a template error cannot send half a page
 	if err := template.ExecuteTemplate(&b, part, p); err != nil {
 		return err
 	}

@@ -15,7 +15,8 @@ import (
 const (
 	// maxName is the maximum length in bytes of a DID's scope and name, and maxPFN that of a PFN.
 	maxName, maxPFN = 1100, 4096
-	// maxAddress bounds the path and query of a page, which repeats them in its links.
+	// maxAddress is the maximum length in bytes of a request's path and query. A page repeats them in its
+	// links, so a long URL would inflate the page.
 	maxAddress = 16 << 10
 	// slotWait is the maximum time that a request waits if too many pages are being built.
 	slotWait = 5 * time.Second
@@ -30,9 +31,9 @@ func pageLimits(longReads int) (perAccount, total int) {
 	return max(total/4, 1), total
 }
 
-// awaitBody reads the whole request body before the page takes a slot, so that a slow sender holds
-// none. It also drains bodies that are not forms, because the server would wait for them when it sends
-// the page.
+// awaitBody reads the whole request body. Call it before takeSlot, so that a slow client does not count against
+// the limit on concurrent pages. It also drains a body that is not a form, because the HTTP server would
+// otherwise wait for that body when it sends the page.
 func (p *page) awaitBody() error {
 	if p.r.Method == http.MethodPost {
 		if err := p.readForm(); err != nil {
@@ -60,7 +61,8 @@ func (p *page) takeSlot() (free func(), err error) {
 	return free, nil
 }
 
-// takeSearchTurn waits until no other search of the account runs, and returns the function that ends the turn.
+// takeSearchTurn waits until the account has no other search running. The caller must call free when its search
+// is done, so that the account's next search can start.
 func (p *page) takeSearchTurn() (free func(), err error) {
 	ctx, cancel := context.WithTimeout(p.r.Context(), slotWait)
 	defer cancel()

@@ -254,7 +254,8 @@ func addToRow(rows map[string]*reportRow, name, path, part string, files, bytes 
 	row.parts[part] += bytes
 }
 
-// layOutBars keeps the largest rows and computes their bars. The largest parts overall get their own colours.
+// layOutBars sets r.Rows to the largest rows and computes their bars. The segments with the most bytes across
+// all rows go into r.Legend, and get their own colours.
 func (r *reportPage) layOutBars(rows map[string]*reportRow) {
 	parts := map[string]int64{}
 	for _, row := range rows {

@@ -79,7 +79,7 @@ func (l rseLine) Used() share {
 func (l rseLine) Problems() string {
 	var problems []string
 	for _, s := range l.States {
-		if s.State == "UNAVAILABLE" { // the counters cannot tell the two apart
+		if s.State == "UNAVAILABLE" { // the metrics count replicas that are not copied yet as UNAVAILABLE too
 			problems = append(problems, formatCount(s.Files)+" not copied yet or unavailable")
 		} else if stateTone(s.State) == toneNow {
 			problems = append(problems, formatCount(s.Files)+" "+strings.ToLower(stateLabel(s.State)))
@@ -251,7 +251,7 @@ func (r *rsePage) readDistances(p *page) (err error) {
 		}
 		for _, to := range names {
 			got, err := p.callAPI(call{Method: http.MethodGet, Path: apiPath("rses", r.RSE, "distances", to)}, nil)
-			if statusOf(err) == http.StatusNotFound { // it was deleted meanwhile
+			if statusOf(err) == http.StatusNotFound { // an RSE was deleted after it was listed
 				continue
 			}
 			if err = cmp.Or(err, p.r.Context().Err()); err != nil {

@@ -144,7 +144,8 @@ func showRules(p *page) error {
 // noSource is the error of a rule that wants a copy for which there is no source, or at an RSE that cannot be written to.
 const noSource = "MissingSourceReplica"
 
-// analysisPath returns the API path that explains why some copies of a rule are stuck, if a short search finds them.
+// analysisPath returns the API path that explains why a rule's copies are stuck. The request asks for at most
+// the given number of copies, and limits the API's search to half of searchTime.
 func analysisPath(rule string, copies int) string {
 	query := url.Values{"reasons": {strconv.Itoa(copies)}, "time": {(searchTime / 2).String()}}
 	return apiPath("rules", rule, "analysis") + "?" + query.Encode()

@@ -51,7 +51,8 @@ func (p *page) listHits(text string, conditions []where.Condition) error {
 		return err
 	}
 	query := p.r.URL.Query()
-	if !query.Has("show") && !query.Has("from") { // tabs and filters stay on the list
+	// Redirect to an exact match, unless the user has chosen a tab or a later page of the results.
+	if !query.Has("show") && !query.Has("from") {
 		if page, err := p.exactHit(text, scopes); err != nil {
 			return err
 		} else if page != "" {
@@ -140,7 +141,7 @@ func (p *page) findNamedDIDs(name string, scopes []string) (found []didName) {
 		}
 		got, err := p.callAPI(call{Method: http.MethodPost, Path: "/replicas/exists", Body: string(body)}, nil)
 		if err != nil {
-			return found // the text can be no name
+			return found // the API refused the request, as it does if the text is not a valid name
 		}
 		answers, err := decodeLines[struct {
 			didName

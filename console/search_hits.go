@@ -42,14 +42,15 @@ type nameHits struct {
 const (
 	// mostHits is the maximum number of names that a search counts and sorts.
 	mostHits = 1000
-	// shownHits is the maximum number of those names on a page. It also limits the RSEs, accounts and scopes.
+	// shownHits is the maximum number of DIDs on one page of search results. It also limits the matching RSEs,
+	// accounts and scopes that the page shows.
 	shownHits = 100
 )
 
 // searchTab is the tab for one kind of search hit.
 type searchTab struct {
 	Kind, Name, Count, Path string
-	// Found is the number of hits with their noun, or "" if there are none.
+	// Found is the number of hits followed by a noun, such as "3 files", or "" if there are none.
 	Found string
 }
 
@@ -144,7 +145,8 @@ func (s *searchPage) searchNames(p *page) error {
 	kind, forCollections := "collection", until
 	switch s.Show {
 	case "file":
-		forCollections = time.Now().Add(p.searchTimeout() / 3) // this tab only counts the collections
+		// The tab of files needs only a count of the collections, so leave most of the time for the files.
+		forCollections = time.Now().Add(p.searchTimeout() / 3)
 	case "dataset", "container":
 		kind = s.Show
 	}
@@ -200,7 +202,8 @@ func (h nameHits) isPartial() bool { return h.Full || h.Left > 0 }
 // first request in p.Calls.
 func (h *nameHits) searchScopes(p *page, scopes []string, wanted url.Values, kind string, until time.Time) error {
 	*h = nameHits{Left: len(scopes)}
-	const grace = 20 * time.Millisecond // lets the API end its page and return the hits so far
+	// grace is extra time after the deadline, in which the API can return the hits that it has found.
+	const grace = 20 * time.Millisecond
 	_, err := p.withTimeout(time.Until(until)+grace, func() error {
 		for i, scope := range scopes {
 			left := time.Until(until).Truncate(time.Millisecond)

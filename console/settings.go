@@ -2,16 +2,11 @@ package console
 
 import (
 	"cmp"
-	"crypto/rand"
-	"crypto/sha256"
-	"encoding/hex"
-	"net/http"
 	"net/url"
 	"slices"
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/console/form"
 )
 
 // settingsPage has the members of the cluster, and the settings that differ from their defaults.
@@ -48,43 +43,6 @@ func (p *page) clusterStatus() (*client.ClusterStatus, error) {
 	return &status, err
 }
 
-// joinPage shows the shell commands that start a new node.
-type joinPage struct {
-	Export, Serve string
-	// Certificate is set if the new node needs a certificate.
-	Certificate bool
-}
-
-// addNode creates a join token, and responds with the only page that ever shows it.
-func addNode(p *page) error {
-	p.Title, p.Section, p.Command = "Add a node", "overview", dappleCommand("cluster", "join")
-	status, err := p.clusterStatus()
-	if err != nil {
-		return err
-	}
-	addresses, https := status.WhereToJoin()
-	if len(addresses) == 0 {
-		return &apiError{Status: http.StatusServiceUnavailable, Message: "the cluster does not know the address of a member yet; try again"}
-	}
-	token := rand.Text()
-	digest := sha256.Sum256([]byte(token))
-	request := form.JoinRequest(hex.EncodeToString(digest[:]))
-	got, err := p.callAndRecord(request.Method, request.Path, request.Body)
-	if err != nil {
-		return err
-	}
-	var needs struct{ Flags []string }
-	if err := decodeResponse(got, &needs); err != nil {
-		return err
-	}
-	if https {
-		needs.Flags = append(needs.Flags, "--http-tls-cert=NAME.pem", "--http-tls-key=NAME-key.pem")
-	}
-	words := []string{"serve", "--node-id", "NAME", "--data-dir", "DATA_DIR", "--join", strings.Join(addresses, ",")}
-	serve := dappleCommand(append(words, needs.Flags...)...)
-	return p.renderPage("join", joinPage{"export DAPPLE_JOIN_TOKEN=" + token, serve, strings.Contains(serve, "NAME.pem")})
-}
-
 // currentValueReaders read, for each action, the current values of the form's fields, which become their defaults.
 var currentValueReaders = map[string]func(p *page, settled url.Values) (map[string]string, error){
 	"change-subscription": readCurrentSubscription,
@@ -97,25 +55,4 @@ var currentValueReaders = map[string]func(p *page, settled url.Values) (map[stri
 func readCurrentSetting(p *page, name string) (map[string]string, error) {
 	settings, err := getJSON[map[string]string](p, "/cluster/settings")
 	return map[string]string{"value": settings[name]}, err
-}
-
-func readCurrentSubscription(p *page, settled url.Values) (map[string]string, error) {
-	if settled.Get("account") == "" || settled.Get("name") == "" {
-		return map[string]string{}, nil
-	}
-	s, err := getJSON[client.Subscription](p, apiPath("subscriptions", settled.Get("account"), settled.Get("name")))
-	present := map[string]string{"filter": s.Filter, "rules": s.Rules}
-	if s.Comment != nil {
-		present["comment"] = *s.Comment
-	}
-	return present, err
-}
-
-func showSubscriptions(p *page) error {
-	p.Title, p.Section, p.Command = "Subscriptions", "rules", dappleCommand("subscription", "list")
-	found, err := getList[client.Subscription](p, "/subscriptions", nil)
-	if statusOf(err) == http.StatusNotFound { // there are no subscriptions
-		err = nil
-	}
-	return p.renderUnless(err, "subscriptions", found)
 }

@@ -35,7 +35,7 @@ func showTimeline(p *page) error {
 			since := end - min(end, timelinePart)
 			var some []change
 			if some, err = p.changesOf(did, since, end); statusOf(err) == http.StatusGone {
-				since = 0 // the feed begins in this part
+				since = 0 // the start of this range was trimmed, so read from the oldest retained event
 				some, err = p.changesOf(did, since, end)
 			}
 			if err == nil {

@@ -14,7 +14,7 @@ type requestPage struct {
 	Queues []queue
 	// Files counts the pending copies of all queues, and Running the copies in progress.
 	Files, Running int64
-	// Size is the total size of those copies in bytes.
+	// Size is the total size of the pending copies in bytes.
 	Size float64
 	// Moving lists the copies in progress.
 	Moving []copyRequest

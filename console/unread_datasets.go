@@ -83,7 +83,7 @@ func (u *unreadPage) searchScope(p *page, scope string) error {
 			return err
 		}
 		for _, d := range found {
-			u.Datasets, u.Bytes = u.Datasets+1, u.Bytes+d.size()
+			u.Datasets, u.Bytes = u.Datasets+1, u.Bytes+d.sizeOrZero()
 		}
 		u.Found = append(u.Found, found...)
 		u.keepLargest()
@@ -93,8 +93,8 @@ func (u *unreadPage) searchScope(p *page, scope string) error {
 	}
 }
 
-// size returns the bytes of a dataset, 0 if they are not known.
-func (d *unreadDataset) size() int64 {
+// sizeOrZero returns the bytes of a dataset, 0 if they are not known.
+func (d *unreadDataset) sizeOrZero() int64 {
 	if d.Bytes == nil {
 		return 0
 	}
@@ -103,6 +103,6 @@ func (d *unreadDataset) size() int64 {
 
 // keepLargest sorts the datasets by size, and keeps the shownUnread largest.
 func (u *unreadPage) keepLargest() {
-	slices.SortStableFunc(u.Found, func(a, b unreadDataset) int { return cmp.Compare(b.size(), a.size()) })
+	slices.SortStableFunc(u.Found, func(a, b unreadDataset) int { return cmp.Compare(b.sizeOrZero(), a.sizeOrZero()) })
 	u.Found = u.Found[:min(len(u.Found), shownUnread)]
 }

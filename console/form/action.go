@@ -45,8 +45,9 @@ type Several struct{ Title, Explain, Said string }
 type Field struct {
 	Name, Label, Help string
 	// Choices lists all allowed values. The first is preselected.
-	Choices  []string
-	Kind     string // of the input: text, number, password, hidden, or lines for several lines of text
+	Choices []string
+	// Kind is the type of the input: "text", "number", "password", "hidden", or "lines" for multi-line text.
+	Kind     string
 	Required bool
 	Default  string
 	// Example is the placeholder for the value in the shell command. If it is "", the name in capitals is used.
@@ -140,20 +141,21 @@ func didIn(v url.Values) (map[string]string, error) {
 	return did, nil
 }
 
-// maxLines is the maximum number of items in a field, and equals the default of --max-items. An item needs far more
-// memory than its line, so the limit on the size of a form is not enough.
+// maxLines is the maximum number of lines, each with one item, in a multi-line field. It equals the default of
+// --max-items. The limit on a form's size in bytes is not enough, because a parsed item needs far more memory
+// than its line.
 const maxLines = 10_000
 
 // itemsIn reads a field that has one item per line.
 func itemsIn(v url.Values, field string) ([]string, error) {
-	items := lines(v.Get(field))
+	items := nonEmptyLines(v.Get(field))
 	if len(items) > maxLines {
 		return nil, Wrong(field, "There are %d lines, and the limit of a form is %d. Use the command line for longer lists.", len(items), maxLines)
 	}
 	return items, nil
 }
 
-func lines(text string) (filled []string) {
+func nonEmptyLines(text string) (filled []string) {
 	for line := range strings.Lines(text) {
 		if line = strings.TrimSpace(line); line != "" {
 			filled = append(filled, line)

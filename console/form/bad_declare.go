@@ -12,7 +12,7 @@ func badCommand(v url.Values) []string {
 	if !strings.Contains(v.Get("replicas"), "://") {
 		words = append(words, v.Get("rse"))
 	}
-	return append(append(words, lines(v.Get("replicas"))...), "--reason="+v.Get("reason"))
+	return append(append(words, nonEmptyLines(v.Get("replicas"))...), "--reason="+v.Get("reason"))
 }
 
 // maxRSEBytes bounds the total size of the RSE's name in a request, which repeats the name for each replica.

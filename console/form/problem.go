@@ -90,7 +90,7 @@ func (a *Action) Blame(class, message string, values url.Values) *Problem {
 		}
 	}
 	named := func(f Field) bool {
-		return slices.ContainsFunc(lines(values.Get(f.Name)), func(value string) bool { return strings.Contains(message, "'"+value+"'") })
+		return slices.ContainsFunc(nonEmptyLines(values.Get(f.Name)), func(value string) bool { return strings.Contains(message, "'"+value+"'") })
 	}
 	if at := slices.IndexFunc(suspects, named); at >= 0 {
 		suspects = suspects[at:]

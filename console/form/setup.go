@@ -60,7 +60,7 @@ var setupActions = map[string]Action{
 				return Request{}, err
 			}
 			path := Path("rses", v.Get("rse"), "protocols", at.Scheme)
-			if at.Hostname() != "" { // the API has no path for an empty host
+			if at.Hostname() != "" { // a URL path cannot have an empty segment, so omit an empty host and its port
 				path += Path(at.Hostname(), strconv.FormatUint(port, 10))
 			}
 			return Request{Method: http.MethodDelete, Path: path}, nil
@@ -75,7 +75,7 @@ var setupActions = map[string]Action{
 			{Name: "content", Label: "Content", Kind: "lines", Help: "SCOPE:NAME on each line. More can follow later."},
 		},
 		Command: func(v url.Values) []string {
-			return slices.Concat([]string{"did", "add", "--type", strings.ToLower(v.Get("type")), v.Get("did")}, lines(v.Get("content")))
+			return slices.Concat([]string{"did", "add", "--type", strings.ToLower(v.Get("type")), v.Get("did")}, nonEmptyLines(v.Get("content")))
 		},
 		Request: newDIDRequest, Said: "{did} is added.", Shows: "dids/{did}",
 	},

@@ -1,5 +1,5 @@
-// Package load remembers the load of a node for the charts of the web console: an hour in small steps and a day in large
-// ones, in bounded memory. A restart of the node forgets both.
+// Package load records the load of a node for the charts of the web console. It keeps frequent samples of the
+// last hour and sparser samples of the last day, in bounded memory. A restart of the node discards both.
 package load
 
 import (

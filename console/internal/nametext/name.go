@@ -22,30 +22,30 @@ func Shown(scope, name string, searched ...string) template.HTML {
 	write := func(part string) template.HTML { return Mark(part, cmp.Or(searched...)) }
 	text := []rune(rest)
 	if len(text) <= nameEnd+8 {
-		return "<i>" + escape(prefix) + "</i>" + write(rest)
+		return "<i>" + escapeHTML(prefix) + "</i>" + write(rest)
 	}
 	head, end := string(text[:len(text)-nameEnd]), string(text[len(text)-nameEnd:])
 	first, second := head, template.HTML("")
-	if at := strings.LastIndexByte(strings.TrimRight(head, "."), '.'); at > 0 { // on a phone, the name has two lines
+	if at := strings.LastIndexByte(strings.TrimRight(head, "."), '.'); at > 0 { // split at a dot, where a narrow screen wraps the name
 		if before := strings.LastIndexByte(head[:at], '.'); before > 0 {
 			at = before
 		}
 		first, second = head[:at+1], "<span>"+write(head[at+1:])+"</span>"
 	}
-	return "<span><span><i>" + escape(prefix) + "</i>" + write(first) + "</span>" + second + "</span>" + write(end)
+	return "<span><span><i>" + escapeHTML(prefix) + "</i>" + write(first) + "</span>" + second + "</span>" + write(end)
 }
 
 // Mark returns text as HTML with every occurrence of word highlighted. An empty word highlights nothing.
 func Mark(text, word string) template.HTML {
 	if word == "" {
-		return escape(text)
+		return escapeHTML(text)
 	}
 	var b strings.Builder
 	for i, part := range strings.Split(text, word) {
 		if i > 0 {
-			b.WriteString("<mark>" + string(escape(word)) + "</mark>")
+			b.WriteString("<mark>" + string(escapeHTML(word)) + "</mark>")
 		}
-		b.WriteString(string(escape(part)))
+		b.WriteString(string(escapeHTML(part)))
 	}
 	return template.HTML(b.String())
 }
@@ -63,16 +63,16 @@ func Tail(name string) string {
 func Cut(text string) template.HTML {
 	runes := []rune(text)
 	if len(runes) <= nameEnd {
-		return escape(text)
+		return escapeHTML(text)
 	}
-	return "<span>" + escape(string(runes[:len(runes)-nameEnd])) + "</span>" + escape(string(runes[len(runes)-nameEnd:]))
+	return "<span>" + escapeHTML(string(runes[:len(runes)-nameEnd])) + "</span>" + escapeHTML(string(runes[len(runes)-nameEnd:]))
 }
 
 // Breakable returns a name as HTML that the browser may wrap after each separator character.
 func Breakable(name string) template.HTML {
-	return template.HTML(wordBreaks.Replace(string(escape(name))))
+	return template.HTML(wordBreaks.Replace(string(escapeHTML(name))))
 }
 
 var wordBreaks = strings.NewReplacer(".", ".<wbr>", "_", "_<wbr>", "/", "/<wbr>")
 
-func escape(text string) template.HTML { return template.HTML(template.HTMLEscapeString(text)) }
+func escapeHTML(text string) template.HTML { return template.HTML(template.HTMLEscapeString(text)) }

@@ -1,0 +1,29 @@
+package console
+
+import (
+	"net/http"
+	"time"
+)
+
+// backupPath is the API path that returns a backup.
+const backupPath = "/cluster/backup"
+
+// sendBackup streams a backup from the API to the browser.
+func sendBackup(p *page) error {
+	if !p.Admin { // the browser would show the API's raw error response
+		return &apiError{Status: http.StatusForbidden, Message: "only root and admins may have a backup"}
+	}
+	r, err := p.newAPIRequest(p.r.Context(), call{Method: http.MethodGet, Path: backupPath}, nil)
+	if err != nil {
+		return err
+	}
+	// The API needs the HTTP version: over HTTP/1.0, which nginx uses, it resets the connection of an
+	// interrupted backup.
+	r.Proto, r.ProtoMajor, r.ProtoMinor = p.r.Proto, p.r.ProtoMajor, p.r.ProtoMinor
+	conn := http.NewResponseController(p.w)
+	_, _ = conn.SetReadDeadline(time.Time{}), conn.SetWriteDeadline(time.Time{}) // the API sets its own deadlines while it streams
+	if !serveAPI(p.console.API, p.w, r) {
+		panic(http.ErrAbortHandler) // the browser must not mistake a partial backup for a complete one
+	}
+	return nil
+}

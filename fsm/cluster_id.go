@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/rewind"
 )
 
 // ClusterID returns the cluster's id, or false before Genesis has been applied.
@@ -52,41 +51,6 @@ func (m *Machine) setClusterID(id [16]byte, replace bool) error {
 	m.state.clusterID = &id
 	m.clusterID.Store(&id)
 	return nil
-}
-
-// Rewind sets the log time back to a time in microseconds, without a log entry. It also sets back the
-// later times in records. It does nothing if the log time is not later. Call it only on a machine
-// without Raft, and then call Refound. If Rewind is interrupted, the log time is unchanged, and it can
-// run again.
-func (m *Machine) Rewind(ctx context.Context, to int64) (err error) {
-	v, err := m.View()
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, v.Close()) }()
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.state.time <= to {
-		return nil
-	}
-	m.overlay.beginCommand()
-	err = rewind.Records(v, m.overlay, to, func() error {
-		if m.overlay.size() > commitBytes {
-			if err := m.commitBatch(); err != nil {
-				return err
-			}
-		}
-		m.overlay.beginCommand()
-		return ctx.Err()
-	})
-	if err == nil {
-		m.state.time = to
-		err = m.commitBatch()
-	}
-	if err != nil {
-		m.latchFailure(fmt.Errorf("set the log time back: %w", err))
-	}
-	return m.Err()
 }
 
 // Replaced reports whether this state's cluster has replaced the cluster with the given id.

@@ -15,8 +15,8 @@ import (
 // this, and apply accepts such fields.
 var errNestedUnknown = errors.New("unknown fields in a message of it")
 
-// Check returns nil if a command is safe to append to the log. It returns a *command.Error if some
-// member would stop at the command or refuse one of its texts. Any other error is a failure of the
+// Check returns nil if a command is safe to append to the log. It returns a *command.Error if applying the
+// command would stop some member, or if a text field exceeds its limit. Any other error is a failure of the
 // machine. The leader calls Check before it appends.
 func (m *Machine) Check(c *command.Command) error {
 	if len(c.Issuer) > command.MaxIssuer {
@@ -30,7 +30,7 @@ func (m *Machine) Check(c *command.Command) error {
 		return command.Errorf(command.CodeInvalidValue, "%s: %v", c.Type, err)
 	}
 	if once.Type < uint32(firstCatalogue) || once.Type > math.MaxUint16 {
-		return nil // apply refuses it by itself
+		return nil // an invalid wrapped type is safe to append, because apply refuses it
 	}
 	return m.checkBody(command.Type(once.Type), once.Payload)
 }
@@ -112,7 +112,7 @@ func hasUnknown(m protoreflect.Message) bool {
 	found := false
 	m.Range(func(field protoreflect.FieldDescriptor, value protoreflect.Value) bool {
 		switch {
-		case field.IsMap() || field.Kind() != protoreflect.MessageKind: // the maps hold no messages
+		case field.IsMap() || field.Kind() != protoreflect.MessageKind: // no command has a map whose values are messages
 		case field.IsList():
 			for i := range value.List().Len() {
 				found = found || hasUnknown(value.List().Get(i).Message())

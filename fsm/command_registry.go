@@ -24,7 +24,7 @@ type commandHandler struct {
 	// undoable is set for a command that may be refused after it has written.
 	undoable bool
 
-	shape *shape         // valid encoding of the message
+	shape *shape         // describes the valid encodings of the payload
 	texts *command.Texts // length limits of the message's text fields
 	since uint64         // the first feature level at which every member knows the command
 	later []laterField   // fields that were added after the command's release

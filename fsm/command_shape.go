@@ -65,7 +65,7 @@ func (all shapes) fieldShapeOf(field protoreflect.FieldDescriptor) fieldShape {
 	case protoreflect.Fixed64Kind, protoreflect.Sfixed64Kind, protoreflect.DoubleKind:
 		return numberShape(field, protowire.Fixed64Type)
 	case protoreflect.GroupKind:
-		return fieldShape{} // left to the decoder
+		return fieldShape{} // not checked here: isWellFormed returns false, and the decoder decides
 	default:
 		return numberShape(field, protowire.VarintType)
 	}
@@ -78,7 +78,7 @@ func numberShape(field protoreflect.FieldDescriptor, wire protowire.Type) fieldS
 	case wire == protowire.VarintType:
 		return fieldShape{kind: kindPacked, wire: protowire.BytesType}
 	default:
-		return fieldShape{} // left to the decoder
+		return fieldShape{} // not checked here: isWellFormed returns false, and the decoder decides
 	}
 }
 

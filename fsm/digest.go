@@ -81,7 +81,7 @@ type digests struct {
 
 	mu      sync.Mutex
 	running map[uint64]bool
-	done    []digestAt    // oldest first
+	done    []digestAt    // finished digests, the oldest first
 	changed chan struct{} // closed and replaced when a digest ends
 }
 

@@ -15,7 +15,8 @@ const (
 	compactionInterval = 2 * time.Second
 	runReadCost        = 1500 * time.Nanosecond // cost that each run adds to one read
 	compactionByteCost = 12 * time.Nanosecond
-	// Writes have paused if pauseTime has passed without a flush, and with fewer than pauseEntries entries per interval.
+	// Writes count as paused after pauseTime in which no memtable was flushed, and fewer than pauseEntries log
+	// entries were applied per compactionInterval.
 	pauseTime, pauseEntries = 10 * time.Second, 50
 	pauseRuns               = 3
 	// Level 0 is not compacted below this size, because it stays in the caches, where its runs cost little.
@@ -116,10 +117,11 @@ func (m *Machine) compactRuns(ctx context.Context, s *store, load storeLoad) err
 	if usage, err := m.disk.GetDiskUsage(m.cfg.Dir); err == nil && usage.AvailBytes < 4*uint64(load.bytes) {
 		return nil
 	}
-	// Every run has this key, so the range selects all of level 0, but only one table of each deeper level.
+	// Every sorted run of level 0 contains this key. Compacting only this key therefore selects all of level 0,
+	// but only one table of each deeper level.
 	key := kv.LocalKey(localApplied)
-	// Pebble may panic if the context ends while it picks the compaction. So the context is cancelled only
-	// if the machine fails, in which case its flush would never end.
+	// Pebble may panic if the context is cancelled while it picks the compaction, so Compact does not get ctx.
+	// Its context is cancelled only if the machine fails, because Compact would then wait forever for a flush.
 	failed, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	done := make(chan error, 1)

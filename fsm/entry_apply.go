@@ -102,7 +102,8 @@ func (m *Machine) applyCommands(entry *raft.Log) ([]command.Result, error) {
 			return nil, err
 		}
 	}
-	m.state.timeStands = decoded.Time <= m.state.time+1 // a leader whose clock is set back adds a microsecond too
+	// The "+1" covers a leader whose clock was set back: it stamps each entry one microsecond after the last.
+	m.state.timeStands = decoded.Time <= m.state.time+1
 	m.state.time = max(decoded.Time, m.state.time+1)
 	results := make([]command.Result, len(decoded.Commands))
 	for i := range decoded.Commands {
@@ -118,8 +119,8 @@ func (m *Machine) applyCommands(entry *raft.Log) ([]command.Result, error) {
 // while applying it.
 var errDeadly = errors.New("this node has died while it applied the entry, and again at the next start")
 
-// checkSuspectEntry handles an entry at which earlier runs have died. Below suspect.Proof deaths it
-// logs a warning, and otherwise it returns errDeadly.
+// checkSuspectEntry handles an entry that the process was applying when it crashed. deaths is the number of
+// such crashes. Below suspect.Proof, it logs a warning and returns nil. Otherwise it returns errDeadly.
 func (m *Machine) checkSuspectEntry(index uint64, deaths int, commands []command.Command) error {
 	var largest command.Command
 	for _, c := range commands {

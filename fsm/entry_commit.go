@@ -53,10 +53,12 @@ func (m *Machine) commitBatch() error {
 	m.reader.gaps.Commit()
 	st.membersChanged, st.feedChanged, st.termsChanged = false, false, false
 	m.stats.observeCommit(keys)
-	m.stats.reads.Add(m.reader.scans) // count only scans: most lookups are for new names, which the runs' Bloom filters rule out
+	// Count only scans as reads that a compaction would speed up. Most point lookups are for new names, which
+	// Bloom filters rule out cheaply.
+	m.stats.reads.Add(m.reader.scans)
 	m.reader.scans = 0
 	tx.reset()
-	return errors.Join(m.reader.done(), m.reader.unflushed.rotateFilters(), m.snapshots.invalidate(), m.afterCommit(s))
+	return errors.Join(m.reader.releaseIterators(), m.reader.unflushed.rotateFilters(), m.snapshots.invalidate(), m.afterCommit(s))
 }
 
 func (m *Machine) noteWrite(c *change) {

@@ -45,7 +45,7 @@ func openFolder(fs vfs.FS, dir string) (*folder, error) {
 	if err := fs.MkdirAll(dir, disk.FolderMode); err != nil {
 		return nil, err
 	}
-	if err := disk.SyncDir(fs, fs.PathDir(dir)); err != nil { // or a crash may lose the whole folder
+	if err := disk.SyncDir(fs, fs.PathDir(dir)); err != nil { // sync the parent, or a crash may lose the new folder
 		return nil, err
 	}
 	lock, err := fs.Lock(fs.PathJoin(dir, disk.LockFile))
@@ -96,7 +96,8 @@ func (f *folder) recoverFolder() error {
 func (f *folder) findLive(names []string) error {
 	pointer, err := disk.ReadFile(f.fs, f.path(currentFile), maxPointerBytes)
 	if errors.Is(err, os.ErrNotExist) {
-		// The pointer is written before the first store, so a store without it means that it was lost.
+		// The pointer file is written before the first store is created. If a store exists, the pointer file
+		// was lost.
 		for _, name := range names {
 			if strings.HasPrefix(name, storePrefix) {
 				return fmt.Errorf("%w: %s exists and the file %s does not", halt.ErrStoreDamaged, name, currentFile)

@@ -47,13 +47,14 @@ type Machine struct {
 	// suspect records the entry that is being applied, in case the process dies.
 	suspect *suspect.Watch
 
-	// mu serializes changes of the state: entries, local snapshots and installed ones.
+	// mu serializes all changes of the state: applying entries, taking snapshots and installing received
+	// snapshots.
 	mu        sync.Mutex
 	state     *state
-	reader    *dbReader // reads the live store for overlay
+	reader    *dbReader // reads the live store underneath the overlay
 	overlay   *overlay
-	counters  rseCounters   // cached for overlay
-	reference referenceData // of the live store
+	counters  rseCounters   // cache of the committed RSE counters, which commands read
+	reference referenceData // cache of the live store's accounts, scopes and RSEs
 	// snapshots caches the snapshot that views read.
 	snapshots snapshotCache
 	// digestDue is set by a Digest command until its entry is committed.
@@ -67,10 +68,10 @@ type Machine struct {
 	trimDue bool
 
 	applied      atomic.Uint64
-	ownWork      atomic.Int64  // see OwnWork
-	level        atomic.Uint64 // a feature level that the state has reached
+	ownWork      atomic.Int64  // total nanoseconds spent applying the cluster's own commands
+	level        atomic.Uint64 // cached lower bound of the state's feature level
 	position     publishedPosition
-	logTime      atomic.Int64 // in microseconds
+	logTime      atomic.Int64 // log time of the last applied entry, in microseconds
 	clusterID    atomic.Pointer[[16]byte]
 	waiters      waiters
 	digests      *digests
@@ -130,11 +131,12 @@ func (m *Machine) openStore(name string) (*store, *state, error) {
 	if err != nil && !errors.Is(err, errUnknownVersion) {
 		err = halt.Damaged(halt.ErrStoreDamaged, fmt.Errorf("%s: %w", name, err))
 	}
-	if closing := reader.done(); err == nil {
+	if closing := reader.releaseIterators(); err == nil {
 		err = closing
 	}
 	if err == nil {
-		err = m.flushStore(s) // Pebble begins the manifest of this start with the first flush, and a checkpoint needs one
+		// A checkpoint needs the manifest of this Open, which Pebble does not create until the first flush.
+		err = m.flushStore(s)
 	}
 	if err != nil {
 		return nil, nil, errors.Join(err, s.close())
@@ -204,11 +206,11 @@ func (m *Machine) Collector() prometheus.Collector { return &collector{m: m} }
 // Close flushes the state and closes the store. It waits until every View is closed; running Scans end with
 // ErrClosed. Shut Raft down first.
 func (m *Machine) Close() error {
-	m.closeOnce.Do(func() { m.closeErr = m.close() })
+	m.closeOnce.Do(func() { m.closeErr = m.closeResources() })
 	return m.closeErr
 }
 
-func (m *Machine) close() error {
+func (m *Machine) closeResources() error {
 	m.stores.beginShutdown()
 	err := m.snapshots.invalidate()
 	m.waiters.failAll(ErrClosed)
@@ -218,12 +220,13 @@ func (m *Machine) close() error {
 	m.compactor.Wait()
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	err = errors.Join(err, m.reader.done(), m.stores.closeAll(m.lastFlush))
+	err = errors.Join(err, m.reader.releaseIterators(), m.stores.closeAll(m.lastFlush))
 	m.cache.Unref()
 	return errors.Join(err, m.folder.close())
 }
 
-// lastFlush flushes the live store, so that the next start replays little. Pebble would retry forever on a full disk.
+// lastFlush flushes the live store at shutdown, so that the next start replays few entries. It skips the flush
+// if the machine has failed, because Pebble would retry forever on a full disk.
 func (m *Machine) lastFlush(s *store) error {
 	if m.Err() != nil {
 		return nil

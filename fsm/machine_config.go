@@ -30,8 +30,8 @@ type Config struct {
 	// Strict makes the machine fail if a command is refused after it has written. It is for tests.
 	Strict bool
 
-	fs    vfs.FS           // set by tests; nil is the disk
-	extra []commandHandler // commands of tests
+	fs    vfs.FS           // file system that tests substitute; nil means the real disk
+	extra []commandHandler // additional commands that tests register
 }
 
 // On returns a copy of the configuration that uses fs instead of the real disk. It is for tests.
@@ -63,7 +63,8 @@ const (
 	// DefaultCacheBytes is the size of the block cache unless the configuration gives another one.
 	DefaultCacheBytes    = 256 << 20
 	defaultMemTableBytes = 64 << 20
-	// cachedMemTables is the usual number of memtables. Pebble takes their memory from its cache, and a cache
-	// with nothing left reads filters and indexes from disk again and again (DESIGN.md).
+	// cachedMemTables is the usual number of memtables, for which the block cache is enlarged. Pebble reserves
+	// their memory in that cache. If they filled it, Pebble would keep rereading filters and indexes from disk
+	// (DESIGN.md).
 	cachedMemTables = 2
 )

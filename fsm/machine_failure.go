@@ -66,7 +66,7 @@ func (m *Machine) backgroundError(err error) {
 	if m.Err() != nil && !m.disk.Raised() {
 		time.Sleep(disk.RetryPause) //nolint:forbidigo // slows Pebble down; nothing of the state comes from it
 	}
-	if pebble.IsCorruptionError(err) { // found while Pebble collects the statistics of tables
+	if pebble.IsCorruptionError(err) { // Pebble can find corruption while it collects table statistics
 		err = halt.Damaged(halt.ErrStoreDamaged, err)
 	}
 	m.latchFailure(halt.Classify(err))

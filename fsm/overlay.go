@@ -14,7 +14,7 @@ import (
 // committed: later commands see earlier ones, and a refused command can be undone.
 type overlay struct {
 	base    kv.View
-	indexes map[string]int // index in changes, by key
+	indexes map[string]int // maps a key to its index in changes
 	changes []change
 	memory  arena
 
@@ -22,10 +22,10 @@ type overlay struct {
 	scans []*mergeScan // running scans that have not copied all their changes yet
 
 	journal          []undo      // undo log of the running command
-	cost             cost        // of the running command
+	cost             cost        // work and bytes that the running command has used
 	noted            changes.Log // events of the running command
 	writes           int         // counts all writes, so that a running Scan can detect one
-	referenceChanged bool        // since the last reset
+	referenceChanged bool        // set if the current batch has changed reference data
 	// changedReference caches the reference data that includes the batch's changes. Each further change
 	// resets it to nil.
 	changedReference *kv.ReferenceCache
@@ -34,7 +34,7 @@ type overlay struct {
 type changeKind byte
 
 const (
-	changeNone   changeKind = iota // rolled back: the base's value applies
+	changeNone   changeKind = iota // the change was rolled back, so the underlying store's value applies
 	changePut                      // the key has a new value
 	changeDelete                   // the key is deleted
 )
@@ -45,7 +45,7 @@ type change struct {
 	undo       uint32 // index in the journal, if the running command has made the change
 }
 
-// undo holds the state of a change before the running command.
+// undo holds a key's entry in the overlay as it was before the running command changed it, for rollback.
 type undo struct {
 	place int
 	value []byte
@@ -81,7 +81,8 @@ func (o *overlay) rollback() {
 
 func (o *overlay) reset() {
 	if len(o.indexes) > maxReusedIndexes {
-		o.indexes = map[string]int{} // clearing costs as much as the map has ever held
+		// Replace a large map instead of clearing it: the cost of clear depends on the map's peak size.
+		o.indexes = map[string]int{}
 	}
 	clear(o.indexes)
 	clear(o.changes)

@@ -5,9 +5,10 @@ import (
 	"slices"
 )
 
-// keyOrder keeps the changes of one table in key order. Bulk commands write most tables in that order, or in a few
-// such sequences that alternate; these are kept by appending. Others are sorted when a scan or the commit needs them.
-// Sorted runs are merged with runs of similar size, so that scans after each write cost little.
+// keyOrder tracks the key order of the overlay's changes to one table. Bulk commands mostly write keys in
+// ascending order, or in a few interleaved ascending sequences, so a change can usually be appended to a sorted
+// run. Other changes are sorted when a scan or the commit needs them. Runs of similar size are merged, so that
+// scanning after each write stays cheap.
 type keyOrder struct {
 	runs   [][]int // sorted runs of indexes into the changes
 	recent []int   // unsorted indexes, in the order of their writes
@@ -25,7 +26,7 @@ func (k *keyOrder) addChange(changes []change, place int) {
 	follows, last := -1, []byte(nil)
 	for i, run := range k.runs {
 		if len(run) == 0 {
-			follows = i // an empty run left from the previous batch
+			follows = i // reuse an empty run that is left from the previous batch
 			break
 		}
 		end := changes[run[len(run)-1]].key

@@ -104,7 +104,7 @@ func TestScansShareAnIterator(t *testing.T) {
 			require.NoError(t, db.Set(some(), some(), pebble.NoSync))
 			require.NoError(t, db.Delete(some(), pebble.NoSync))
 		}
-		require.NoError(t, r.done())
+		require.NoError(t, r.releaseIterators())
 		var first *pebble.Iterator
 		for range 20 {
 			low, high := some(), some()
@@ -125,7 +125,7 @@ func TestScansShareAnIterator(t *testing.T) {
 			first = r.idle
 		}
 	}
-	require.NoError(t, r.done())
+	require.NoError(t, r.releaseIterators())
 	require.Nil(t, r.idle)
 }
 

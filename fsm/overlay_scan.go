@@ -17,7 +17,7 @@ func (o *overlay) Scan(low, high []byte, visit func(key, value []byte) (bool, er
 	}
 	m := &mergeScan{o: o, writes: o.writes, visit: visit, rest: low, high: high, window: firstWindow}
 	if m.copyWindow(); m.rest != nil {
-		m.high = bytes.Clone(high) // a visit may reuse the buffer
+		m.high = bytes.Clone(high) // the visit callback may overwrite the caller's buffer
 		o.scans = append(o.scans, m)
 		defer func() { o.scans = slices.DeleteFunc(o.scans, func(other *mergeScan) bool { return other == m }) }()
 	}
@@ -65,7 +65,9 @@ type mergeScan struct {
 	changes []scannedChange
 	visit   func(key, value []byte) (bool, error)
 	stopped bool
-	// The changes in [rest, high) are not copied yet; rest is nil if there are none. window is the size of the next copy.
+	// The scan copies the overlay's changes in chunks. Those with keys in [rest, high) are not copied yet, and
+	// rest is nil if none remain. window is the number of changes that the next chunk takes from each sorted
+	// run.
 	rest, high []byte
 	window     int
 }
@@ -100,7 +102,7 @@ func (m *mergeScan) visitBaseKey(key, value []byte) (bool, error) {
 			return m.visitChange(c)
 		}
 	}
-	if m.writes != m.o.writes { // a visit has written
+	if m.writes != m.o.writes { // the visit callback has written to the overlay since the scan began
 		if place, ok := m.o.indexes[string(key)]; ok {
 			switch c := &m.o.changes[place]; c.kind {
 			case changePut:

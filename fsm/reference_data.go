@@ -66,8 +66,9 @@ func (g *referenceGeneration) memoOrNil() *kv.ReferenceCache {
 	return &g.memo
 }
 
-// referenceData holds the current generation, or nil while a commit changes reference data: a concurrent
-// reader cannot know which side of the change it is on.
+// referenceData holds the current generation of the cache of accounts, scopes and RSEs. It holds nil while a
+// commit changes such a record, because a concurrent reader cannot know whether it sees the old or the new
+// value.
 type referenceData struct {
 	current atomic.Pointer[referenceGeneration]
 	last    uint64 // number of the last generation; guarded by Machine.mu

@@ -18,16 +18,16 @@ const (
 	maxForeignGets = 8
 )
 
-// sequentialReader detects reads of ascending keys of one table, as bulk commands and lists make them, and
-// serves such a run from an iterator: usually the next key is one step away. Keys that are far apart are
-// read one by one, because such reads can use bloom filters.
+// sequentialReader speeds up reads of ascending keys in one table, which are typical of bulk commands and
+// lists. It serves them from an iterator, because the next key is usually one step away. Keys that are far
+// apart are read with point lookups, which can use Bloom filters.
 type sequentialReader struct {
-	last    []byte // last key of the run
-	count   int    // number of ascending keys up to last
-	foreign int    // reads of other tables since last
+	last    []byte // last key of the current ascending sequence
+	count   int    // number of keys in that sequence
+	foreign int    // reads of other tables since the sequence's last key
 	iter    *pebble.Iterator
-	credit  int // grows with steps, shrinks with seeks
-	paused  int // keys still to be read one by one
+	credit  int // seeks left before the iterator is dropped; each key reached by stepping adds one
+	paused  int // point lookups left before the iterator is tried again
 }
 
 // getInRun reads a key through the iterator, if the key continues a sequence of ascending reads. If served is

@@ -50,8 +50,8 @@ func TestRunsReadWhatIsThere(t *testing.T) {
 				ran++
 			}
 		}
-		if random.IntN(10) == 0 { // what is written in between is seen after done
-			require.NoError(t, r.done())
+		if random.IntN(10) == 0 { // what is written in between is seen after releaseIterators
+			require.NoError(t, r.releaseIterators())
 			key := numbered(table, at)
 			if random.IntN(2) == 0 {
 				require.NoError(t, db.Delete(key, pebble.NoSync))
@@ -62,7 +62,7 @@ func TestRunsReadWhatIsThere(t *testing.T) {
 			}
 		}
 	}
-	require.NoError(t, r.done())
+	require.NoError(t, r.releaseIterators())
 	require.Greater(t, ran, 10000)
 }
 
@@ -84,5 +84,5 @@ func TestFarKeysEndARun(t *testing.T) {
 		ended = began && r.sequential.iter == nil
 	}
 	require.True(t, began && ended)
-	require.NoError(t, r.done())
+	require.NoError(t, r.releaseIterators())
 }

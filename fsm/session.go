@@ -23,7 +23,7 @@ type session struct {
 	bytes  int // size of the messages and payloads in kept
 	closed []command.SessionID
 
-	touched bool // changed since the last commit
+	touched bool // set if the session has changed since the last commit
 }
 
 // sessions finds sessions by id; there is one per node name.
@@ -59,7 +59,7 @@ func (all *sessions) markChanged(s *session) {
 func (all *sessions) writeChanged(tx changes.Tx) {
 	for _, s := range all.touched {
 		s.touched = false
-		if all.byID[s.id] == s { // not replaced since
+		if all.byID[s.id] == s { // skip a session that a newer session of the same node has replaced
 			tx.Put(kv.SessionKey(s.member.Node), appendSession(nil, s))
 		}
 	}

@@ -7,9 +7,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// A session makes commands exactly-once: a node incarnation numbers its commands, and the state
-// keeps the results of those that the node may still send again. These rules are part of the frozen
-// effect of every command.
+// A session makes commands execute exactly once. Each run of a node numbers its commands, and the state keeps
+// the results of the commands that the node may still resend. These rules must never change, because replaying
+// a log must always give the same state.
 const (
 	// maxKept and maxKeptBytes bound the results kept for a node that never acknowledges them. Beyond them,
 	// the oldest are dropped, and their commands are refused as stale instead of executed again.
@@ -47,7 +47,7 @@ func (all *sessions) checkDuplicate(index uint64, c *command.Command) (s *sessio
 // findResult returns the index of a sequence number in kept, and whether it is there.
 func (s *session) findResult(seq uint64) (int, bool) {
 	if n := len(s.kept); n == 0 || s.kept[n-1].seq < seq {
-		return n, false // numbers usually ascend
+		return n, false // fast path: a new sequence number is usually the highest so far
 	}
 	return slices.BinarySearchFunc(s.kept, seq, func(k keptResult, seq uint64) int { return cmp.Compare(k.seq, seq) })
 }

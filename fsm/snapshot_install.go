@@ -74,7 +74,7 @@ func (m *Machine) installSnapshot(from *receivedSnapshot) error {
 		m.latchFailure(fmt.Errorf("switch to received snapshot: %w", err))
 		return errors.Join(m.Err(), s.close())
 	}
-	if err := m.reader.done(); err != nil {
+	if err := m.reader.releaseIterators(); err != nil {
 		m.cfg.Logger.Warn("last read of the replaced store", "error", err)
 	}
 	m.reference.endGeneration()

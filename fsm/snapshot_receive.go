@@ -13,14 +13,15 @@ import (
 
 const receivedPrefix = "received-"
 
-// sink receives a snapshot from Raft. A local snapshot only marks the sink (Persist), and another
-// node's snapshot is streamed into it (Write).
+// sink is the machine's raft.SnapshotSink. Another node's snapshot is streamed into it through Write. For this
+// node's own snapshot, no data is written: Persist only calls markLocal.
 type sink struct {
 	m       *Machine
 	at      position
 	members membership
 	id      string
-	// unannounced accepts any position and membership, because the sender announced none.
+	// unannounced is set if the sender did not state the snapshot's log position and membership in advance. The
+	// sink then accepts any.
 	unannounced bool
 
 	mu     sync.Mutex // guards against a concurrent Machine.Close

@@ -155,7 +155,7 @@ func (c *Copy) Read(b []byte) (int, error) { return c.stream.Read(b) }
 
 // Close removes the copy.
 func (c *Copy) Close() error {
-	err := errors.Join(c.reader.done(), c.store.close())
+	err := errors.Join(c.reader.releaseIterators(), c.store.close())
 	c.cache.Unref()
 	return errors.Join(err, c.stream.Close())
 }

@@ -70,7 +70,7 @@ func (s *snapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, erro
 func snapshotMeta(id string, at position, members membership, size int64) *raft.SnapshotMeta {
 	return &raft.SnapshotMeta{
 		Version: raft.SnapshotVersionMax, ID: id, Index: at.index, Term: at.term,
-		Configuration: members.configuration(), ConfigurationIndex: members.index, Size: size,
+		Configuration: members.raftConfiguration(), ConfigurationIndex: members.index, Size: size,
 	}
 }
 

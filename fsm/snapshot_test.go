@@ -48,7 +48,7 @@ func snapshotAt(m *Machine, at position, members membership) error {
 }
 
 func create(m *Machine, at position, members membership) (raft.SnapshotSink, error) {
-	return m.Snapshots().Create(raft.SnapshotVersionMax, at.index, at.term, members.configuration(), members.index, nil)
+	return m.Snapshots().Create(raft.SnapshotVersionMax, at.index, at.term, members.raftConfiguration(), members.index, nil)
 }
 
 // listed returns the one snapshot that List reports, or nil.

@@ -33,9 +33,10 @@ type flushSnapshot struct {
 	observe func()
 }
 
-// Persist waits for the flush and tells the sink that the snapshot is the store itself.
+// Persist implements raft.FSMSnapshot. It waits for the flush and writes no data to the sink, because the
+// flushed store itself is the snapshot.
 func (f *flushSnapshot) Persist(to raft.SnapshotSink) error {
-	defer f.Release() // RecoverCluster never calls it
+	defer f.Release() // raft.RecoverCluster never calls Release
 	s, ok := to.(*sink)
 	if !ok || s.m != f.m {
 		return fmt.Errorf("snapshot sink of another store: %T", to)

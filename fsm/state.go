@@ -32,7 +32,7 @@ type state struct {
 	debts share.Debts
 	lone  share.Lone
 
-	membersChanged, feedChanged, termsChanged bool // since the last commit
+	membersChanged, feedChanged, termsChanged bool // set if changed since the last commit
 }
 
 type position struct{ index, term uint64 }
@@ -47,7 +47,7 @@ func (a membership) equal(b membership) bool {
 	return a.index == b.index && slices.Equal(a.servers, b.servers)
 }
 
-func (a membership) configuration() raft.Configuration {
+func (a membership) raftConfiguration() raft.Configuration {
 	return raft.Configuration{Servers: slices.Clone(a.servers)}
 }
 
@@ -113,7 +113,7 @@ func checkVersions(v kv.View) error {
 	switch {
 	case err != nil:
 		return err
-	case schema != 0 && schema != kv.SchemaVersion: // 0 is a store without a cluster
+	case schema != 0 && schema != kv.SchemaVersion: // the version is 0 until a cluster has been formed
 		return fmt.Errorf("%w: schema version %d instead of %d", errUnknownVersion, schema, kv.SchemaVersion)
 	case level > kv.NewestFeatureLevel || level > 0 && level < kv.Level8:
 		return fmt.Errorf("%w: feature level %d; it knows 0 and %d to %d", errUnknownVersion, level, kv.Level8, kv.NewestFeatureLevel)

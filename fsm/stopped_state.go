@@ -49,7 +49,8 @@ func OpenStoppedUnverified(dir string) (*Stopped, error) {
 	return s, errors.Join(append(damage, err)...)
 }
 
-// tableCheck returns an error for each damaged table that known does not report yet.
+// tableCheck verifies the tables of a stopped node's store, and returns an error for each damaged one. It skips
+// tables for which known already has an error.
 type tableCheck func(s *Stopped, known []error) (damage []error, err error)
 
 func openChecked(dir string, check tableCheck) (s *Stopped, damage []error, err error) {
@@ -66,7 +67,8 @@ func openChecked(dir string, check tableCheck) (s *Stopped, damage []error, err 
 	return s, nil, nil
 }
 
-// withoutLogs hides Pebble's write-ahead logs: they hold nothing, and a start removes them.
+// withoutLogs is a file system that hides Pebble's write-ahead log files. They are empty, and a node removes
+// them when it starts.
 type withoutLogs struct{ vfs.FS }
 
 func (f withoutLogs) List(dir string) ([]string, error) {
@@ -204,7 +206,7 @@ func (s *Stopped) View() kv.View { return s.reader }
 // Close closes the store and unlocks the folder.
 func (s *Stopped) Close() (err error) {
 	if s.reader != nil {
-		err = s.reader.done()
+		err = s.reader.releaseIterators()
 	}
 	if s.store != nil {
 		err = errors.Join(err, s.store.close())

@@ -29,13 +29,15 @@ const (
 	memTableCount = 8
 	l0CompactAt   = 64 // Pebble compacts level 0 at half this number of runs
 	l0StopAt      = 1000
-	// throttleMaxRuns is the number of runs in level 0 beyond which compactions are no longer throttled.
-	// Every read looks into all of them.
-	throttleMaxRuns   = l0CompactAt / 2 * 3 / 2
-	baseBytes         = 512 << 20 // up to this size, level 0 is compacted directly into the last level
-	baseTableBytes    = 4 << 20   // size of a table in the base level; a run of level 0 is one table, or random lookups would keep opening others
-	blockBytes        = 4 << 10   // a lookup that misses the cache reads and decompresses one block
-	indexBlockBytes   = 32 << 10  // in a large state, a lookup may miss one of these too
+	// throttleMaxRuns is the number of sorted runs in level 0 at which compactions stop being throttled,
+	// because each run slows every read.
+	throttleMaxRuns = l0CompactAt / 2 * 3 / 2
+	baseBytes       = 512 << 20 // up to this size, level 0 is compacted directly into the last level
+	// baseTableBytes is the size of a table file in the base level. Level 0 instead has one file per sorted
+	// run, because random lookups would otherwise keep opening files.
+	baseTableBytes    = 4 << 20
+	blockBytes        = 4 << 10  // a lookup that misses the cache reads and decompresses one block
+	indexBlockBytes   = 32 << 10 // in a large state, a lookup may also have to read an index block
 	bloomBitsPerKey   = 10
 	maxCompactionJobs = 4
 )
@@ -46,9 +48,10 @@ type storeOptions struct {
 	memTable int64
 	maxFiles int
 	logger   *slog.Logger
-	// background gets the errors of flushes and compactions, fatal those from which Pebble cannot recover.
+	// background receives the errors of flushes and compactions. fatal receives the errors from which Pebble
+	// cannot recover.
 	background, fatal func(error)
-	// corrupt gets a file that a read finds damaged. It may be called with Pebble's locks held.
+	// corrupt is called when a read finds a damaged file. It may be called with Pebble's locks held.
 	corrupt  func(path string, err error)
 	readOnly bool
 }
@@ -56,7 +59,7 @@ type storeOptions struct {
 // store is an open Pebble database with a reference count.
 type store struct {
 	db       *pebble.DB
-	name     string // of its folder
+	name     string // name of the store's folder
 	throttle *disk.Throttle
 	refs     atomic.Int64
 	idle     chan struct{} // closed when refs reaches zero
@@ -92,7 +95,8 @@ func openStore(f *folder, name string, o storeOptions) (*store, error) {
 		ReadOnly:         o.readOnly,
 		ErrorIfNotExists: o.readOnly || name != firstStore || hasTables,
 	}
-	// Otherwise Pebble compacts a run with many deletions, and because it spans all keys, the whole state.
+	// Disable compactions that many deletions trigger. A sorted run of level 0 spans all keys, so such a
+	// compaction would rewrite the whole state.
 	options.Experimental.TombstoneDenseCompactionThreshold = -1
 	options.Experimental.CompactionScheduler = &disk.CompactionScheduler{}
 	for i := range options.Levels {
@@ -106,16 +110,18 @@ func openStore(f *folder, name string, o storeOptions) (*store, error) {
 		return nil, fmt.Errorf("%s: %w", name, halt.Classify(err))
 	}
 	db, err := openPebble(f.path(name), options)
-	if err != nil { // not a lock conflict: the folder's own lock is already held
+	// The error means damage. It cannot be a lock conflict, because this process holds the state folder's lock.
+	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, halt.Damaged(halt.ErrStoreDamaged, err))
 	}
 	s := &store{db: db, name: name, throttle: throttle, idle: make(chan struct{})}
-	s.refs.Store(1) // the reference of storeHolder
+	s.refs.Store(1) // this first reference belongs to storeHolder
 	throttle.Watch(s.backlog)
 	return s, nil
 }
 
-// openPebble opens a database. It returns a panic at a damaged file as an error.
+// openPebble opens a database. Pebble may panic at a damaged file, and openPebble converts that panic to an
+// error.
 func openPebble(path string, options *pebble.Options) (db *pebble.DB, err error) {
 	defer func() {
 		if p := recover(); p != nil {

@@ -16,7 +16,8 @@ type dbReader struct {
 	stop       *atomic.Bool // if true, a Scan ends with ErrClosed; may be nil
 	closer     interface{ Close() error }
 	sequential sequentialReader
-	// If again is set, Scan keeps its iterator in idle for the next Scan, until done is called.
+	// again makes Scan save its iterator in the field idle, so that the next Scan can reuse it.
+	// releaseIterators closes that iterator.
 	again bool
 	idle  *pebble.Iterator
 	// unflushed is a filter of the keys in the memtables, which lets most reads skip them. It is nil except in the
@@ -54,9 +55,9 @@ func (r *dbReader) Get(key []byte) ([]byte, bool, error) {
 	return value, true, nil
 }
 
-// done releases the iterators and values that reads hold. A reader of a database sees newer writes only
-// after done.
-func (r *dbReader) done() error {
+// releaseIterators releases the iterators and values that reads hold. A reader of a database sees newer writes only
+// after this call.
+func (r *dbReader) releaseIterators() error {
 	idle := r.idle
 	r.idle = nil
 	err := errors.Join(r.releaseValue(), r.sequential.endRun(), r.unflushed.closeIterator())
@@ -79,7 +80,7 @@ func (r *dbReader) Scan(low, high []byte, visit func(key, value []byte) (bool, e
 	if !r.again {
 		return r.scanRange(low, high, visit, nil)
 	}
-	high = bytes.Clone(high) // a visit may reuse the buffer
+	high = bytes.Clone(high) // the visit callback may overwrite the caller's buffer
 	empty := &emptyRange{gaps: &r.gaps, low: bytes.Clone(low)}
 	for {
 		from, to, found := r.gaps.Next(low, high)
@@ -143,7 +144,7 @@ func (r *dbReader) takeIterator(low, high []byte) (*pebble.Iterator, error) {
 		return r.db.NewIter(&pebble.IterOptions{LowerBound: low, UpperBound: high})
 	}
 	iter := r.idle
-	r.idle = nil // a visit may scan too
+	r.idle = nil // the visit callback may start a nested scan, which needs its own iterator
 	iter.SetBounds(low, high)
 	return iter, nil
 }
@@ -156,7 +157,8 @@ func (r *dbReader) visitAll(iter *pebble.Iterator, visit func(key, value []byte)
 	for valid := iter.First(); ; valid = iter.Next() {
 		if empty != nil {
 			steps := stepsOf(iter)
-			empty.steps, counted = empty.steps+max(steps-counted, 0), steps+1 // the next step leaves a key that exists
+			// Count only steps over deleted keys. The "+1" excludes the next step, which moves off a live key.
+			empty.steps, counted = empty.steps+max(steps-counted, 0), steps+1
 		}
 		if !valid {
 			return iter.Error()

@@ -25,7 +25,7 @@ func TestCountersAreThoseCommitted(t *testing.T) {
 			require.NoError(t, err)
 			require.Equal(t, value != "", found, name)
 			require.Equal(t, value, string(got), name)
-			require.NoError(t, m.reader.done())
+			require.NoError(t, m.reader.releaseIterators())
 		}
 	}
 	commit := func() {

@@ -75,8 +75,9 @@ func parseTimeline(b []byte) (timeline, error) {
 	return t, checkRecordEnd(r, "timeline")
 }
 
-// loadTimeline reads the timeline of a store whose state is at a position, and reports whether it differs
-// from what is stored: earlier programs do not extend it.
+// loadTimeline reads the timeline of a store whose state is at the given position. Older releases do not update
+// the timeline, so it may be missing or end in another term. loadTimeline then starts a new one, and changed is
+// true.
 func loadTimeline(v kv.View, at position) (t timeline, changed bool, err error) {
 	value, found, err := v.Get(kv.LocalKey(localTerms))
 	if err == nil && found {

@@ -30,8 +30,8 @@ type unflushedFilter struct {
 	disk         *pebble.Iterator
 }
 
-// addedTogether is the number of keys added to the filter at a time. Their words miss the CPU caches,
-// and the CPU fetches many in parallel if the accesses are adjacent.
+// addedTogether is the number of keys that are buffered and then added to the Bloom filter in one loop. Each
+// key causes a CPU cache miss, and the CPU can overlap misses that closely follow each other.
 const addedTogether = 128
 
 // filterPlace is a word of a filter and the bits there that stand for a key.

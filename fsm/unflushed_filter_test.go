@@ -54,13 +54,13 @@ func TestUnflushedReads(t *testing.T) {
 			require.NoError(t, err)
 			require.NoError(t, batch.Commit(pebble.NoSync))
 			o.reset()
-			require.NoError(t, r.done())
+			require.NoError(t, r.releaseIterators())
 			require.NoError(t, r.unflushed.rotateFilters())
 			if rapid.IntRange(0, 5).Draw(t, "flushes") == 0 {
 				require.NoError(t, db.Flush())
 			}
 		}
-		require.NoError(t, r.done())
+		require.NoError(t, r.releaseIterators())
 	})
 }
 

@@ -12,7 +12,7 @@ type View struct {
 	snapshot  *sharedSnapshot // nil once closed
 	reader    dbReader
 	index     uint64
-	reference *referenceGeneration // of the snapshot
+	reference *referenceGeneration // cached accounts, scopes and RSEs that match the snapshot, or nil
 	stats     *metrics
 }
 
@@ -68,7 +68,7 @@ func (v *View) Close() error {
 	if v.snapshot == nil {
 		return nil
 	}
-	err := errors.Join(v.reader.done(), v.snapshot.release())
+	err := errors.Join(v.reader.releaseIterators(), v.snapshot.release())
 	v.snapshot = nil
 	v.stats.keysRead.Add(v.reader.keys)
 	v.stats.views.Add(-1)

@@ -16,7 +16,8 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/operate"
 )
 
-// backupSource makes backups of this node's state, one at a time: each reads all of it.
+// backupSource makes backups of this node's state. It makes only one at a time, because each reads the whole
+// state.
 type backupSource struct {
 	machine       *fsm.Machine
 	node, version string
@@ -86,7 +87,7 @@ func (s *backupSource) buildHeader(held *fsm.Copy) (h backup.Header, err error) 
 	return h, err
 }
 
-// openBackup is a backup that has been begun.
+// openBackup is a backup in progress. It holds a copy of the state until Close.
 type openBackup struct {
 	source *backupSource
 	held   *fsm.Copy

@@ -107,13 +107,13 @@ func (n *Node) startBackups(ctx context.Context, s *scheduledBackups) {
 	}
 }
 
-// backUp makes the backups of a schedule while this node leads. It returns when ctx ends.
+// backUp makes the scheduled backups while this node is the leader. It returns when ctx ends.
 func (n *Node) backUp(ctx context.Context, s *scheduledBackups) {
 	check := func() {
 		if n.cluster.IsLeader() {
 			s.backUpIfDue(ctx, time.Now())
 		} else {
-			s.alarm("") // the leader raises its own
+			s.alarm("") // clear the alarm: only the leader reports failed backups
 		}
 	}
 	check()

@@ -9,7 +9,7 @@ import (
 // certificateExpiry is the metric of when the node's certificates expire. It reads the files at each scrape,
 // so that a renewed certificate counts at once.
 type certificateExpiry struct {
-	files map[string]tlsPair // by use
+	files map[string]tlsPair // keyed by the metric's label "use": https or cluster
 	desc  *prometheus.Desc
 }
 

@@ -12,9 +12,9 @@ func (c Config) isProtected() bool {
 	return c.TLSCert != "" || c.TLSKey != "" || c.TLSCA != "" || c.ClusterKeyFile != ""
 }
 
-// clusterAddress returns the address to listen on for other nodes. Without protection, an address
-// that names no host becomes loopback if no other host takes part in the cluster. It returns
-// transport.ErrOpen if other hosts do.
+// clusterAddress returns the address to listen on for other nodes. If nodes do not authenticate each other and
+// the configured address names no host, it listens on loopback only. In that case it returns transport.ErrOpen
+// if the advertised address or an address to join is not loopback.
 func (c Config) clusterAddress() (string, error) {
 	host, port, err := net.SplitHostPort(c.ClusterAddr)
 	if err != nil {

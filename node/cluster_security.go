@@ -8,10 +8,11 @@ import (
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
-// configureSecurity sets the authentication between nodes and the shared settings in c. An unusable key or
-// certificate file is not ErrSettings, because the file may be replaced before the next start.
+// configureSecurity fills in c with the authentication between nodes, and with the settings that all nodes must
+// share. The error for an unusable key or certificate file does not match ErrSettings, because the file may be
+// replaced before the next start.
 func (n *Node) configureSecurity(c *cluster.Config, cfg Config) error {
-	cfg.logStart() // nothing is logged before, unless the folder is at fault
+	cfg.logStart() // the node's first log line, except for warnings about the data folder
 	c.Settings = settings.Shared(cfg)
 	c.Insecure, c.JoinToken, c.CheckJoinToken = cfg.ClusterInsecure, cfg.joinToken, n.checkJoinToken
 	switch {

@@ -78,7 +78,7 @@ func (c *Config) checkNumbers() error {
 		return fmt.Errorf("bootstrap-expect is %d, it must not be negative", c.BootstrapExpect)
 	case c.ChangesMaxBytes < 0 || c.ChangesMaxAge < 0:
 		return errors.New("changes-max-bytes and changes-max-age must not be negative")
-	case !(c.OTLPRatio >= 0 && c.OTLPRatio <= 1): // also if it is no number
+	case !(c.OTLPRatio >= 0 && c.OTLPRatio <= 1): // negated so that NaN is refused too
 		return fmt.Errorf("otlp-ratio is %g, it must be from 0 to 1", c.OTLPRatio)
 	case c.SigningKeyAge < 0:
 		return fmt.Errorf("signing-key-age is %s, it must not be negative; 0 leaves the rotation of keys to you", c.SigningKeyAge)

@@ -28,9 +28,12 @@ func (n *Node) serveConsole(cfg Config) error {
 	return err
 }
 
-// followerLag returns how many entries the slowest follower has yet to apply, 0 unless this node leads.
+// followerLag returns how many entries the slowest follower has yet to apply, or 0 if this node is not the
+// leader.
 func (n *Node) followerLag(ctx context.Context) (lag uint64) {
-	const fresh = 5 // seconds: a new leader may still have responses from an earlier term
+	// fresh is the maximum age in seconds of a follower's last response. Older responses are ignored, because a
+	// new leader may still have some from an earlier term.
+	const fresh = 5
 	if !n.cluster.IsLeader() {
 		return 0
 	}

@@ -5,8 +5,9 @@
 // It has no rules of the catalogue and no consensus. Its only logic is the leader's periodic work: it
 // finds the tasks that are due in the state and proposes commands for them.
 //
-// Start with node.go (Start, Close) and serve_flags.go, which declares the settings. cluster_adapter.go and
-// api_adapter.go connect the parts; leader_work.go has the table of the leader's periodic work.
+// Start with node.go (Start), shutdown.go (Close) and serve_flags.go, which declares the settings.
+// cluster_adapter.go and api_adapter.go connect the parts; leader_work.go has the table of the leader's
+// periodic work.
 //
 // Start returns an error only if nothing runs. A node that has failed closes Done, and its process
 // must end.

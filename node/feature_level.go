@@ -25,7 +25,7 @@ func (n *Node) raiseFeatures(ctx context.Context) error {
 	common := n.newest
 	for _, m := range n.cluster.Status(ctx).Members {
 		if !m.Reachable {
-			return nil // it may come back with an earlier program
+			return nil // an unreachable member may return with an older version
 		}
 		common = min(common, m.Features)
 	}

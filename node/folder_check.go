@@ -32,7 +32,7 @@ type FolderCheck struct {
 	// Digest is the digest of the state, as GET /cluster/digest returns it. Two nodes whose states end at the
 	// same index must have the same digest.
 	Digest string
-	// Damage has an error for each damaged file, with the cause for which a node would stop.
+	// Damage has an error for each damaged file. It is the error with which a node would stop.
 	Damage []error
 }
 
@@ -63,7 +63,7 @@ func CheckFolder(ctx context.Context, dataDir string, o FolderCheckOptions) (Fol
 		}
 		err = fmt.Errorf("%w: %s does not exist", halt.ErrFolderIncomplete, nodefile.IdentityName)
 	}
-	// The log comes first: its lock tells whether a node runs.
+	// Open the log first, because its lock shows whether a node is running on this folder.
 	log, errLog := raftlog.OpenStopped(dataDir)
 	if log != nil {
 		defer log.Close() //nolint:errcheck // nothing was written
@@ -187,7 +187,7 @@ type watchedView struct {
 // watchedKeys is the number of keys that are read between two checks of the context.
 const watchedKeys = 4096
 
-// Scan implements kv.View. Keys that are read within a visit do not count.
+// Scan implements kv.View. Keys that a nested scan reads do not count towards the progress.
 func (v *watchedView) Scan(low, high []byte, visit func(key, value []byte) (bool, error)) error {
 	v.depth++
 	defer func() { v.depth-- }()

@@ -41,7 +41,7 @@ func narrowFolder(dir string) (narrowed int, err error) {
 			return unlessGone(err)
 		}
 		if entry.IsDir() && entry.Name() == "lost+found" {
-			return fs.SkipDir // it belongs to the file system, and to root
+			return fs.SkipDir // the file system creates lost+found, and root owns it
 		}
 		info, err := entry.Info()
 		if err != nil {

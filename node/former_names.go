@@ -3,38 +3,38 @@ package node
 // applyFormerNames copies each non-zero Config field that has its name from release 0.1.0 to the setting that
 // has replaced it.
 func (c *Config) applyFormerNames() {
-	override(&c.Limits.Write, c.WriteTimeout)
-	override(&c.Limits.Wait, c.IndexTimeout)
-	override(&c.Limits.Stall, c.StreamTimeout)
-	override(&c.Limits.Query, c.QueryTimeout)
-	override(&c.Limits.BodyTime, c.BodyTimeout)
-	override(&c.Limits.Body, c.MaxBody)
-	override(&c.Limits.BodiesInFlight, c.MaxBodiesInFlight)
-	override(&c.Limits.Items, c.MaxItems)
-	override(&c.Limits.Connections, c.MaxConnections)
-	override(&c.Limits.ConnectionsPerSource, c.MaxConnectionsPerSource)
-	override(&c.Limits.LongReads, c.MaxLongReads)
-	override(&c.Auth.PasswordLength, c.PasswordMinLength)
-	override(&c.Changes.Heartbeat, c.ChangesHeartbeat)
-	override(&c.Changes.Readers, c.ChangesReaders)
-	override(&c.Changes.ReadersPerAccount, c.ChangesReadersPerAccount)
-	override(&c.Timing.Heartbeat, c.HeartbeatTimeout)
-	override(&c.Timing.Election, c.ElectionTimeout)
-	override(&c.Timing.Lease, c.LeaseTimeout)
-	override(&c.Timing.SnapshotInterval, c.SnapshotInterval)
-	override(&c.Logins.TokenLifetime, c.TokenLifetime)
-	override(&c.Logins.LoginInterval, c.LoginInterval)
-	override(&c.Logins.LoginFailures, c.LoginFailures)
-	override(&c.Limits.IdempotencyWindow, c.IdempotencyWindow)
-	override(&c.ClusterLimits.LogBytes, c.LogBytes)
-	override(&c.ClusterLimits.MinFreeDisk, c.MinFreeDisk)
+	overrideIfSet(&c.Limits.Write, c.WriteTimeout)
+	overrideIfSet(&c.Limits.Wait, c.IndexTimeout)
+	overrideIfSet(&c.Limits.Stall, c.StreamTimeout)
+	overrideIfSet(&c.Limits.Query, c.QueryTimeout)
+	overrideIfSet(&c.Limits.BodyTime, c.BodyTimeout)
+	overrideIfSet(&c.Limits.Body, c.MaxBody)
+	overrideIfSet(&c.Limits.BodiesInFlight, c.MaxBodiesInFlight)
+	overrideIfSet(&c.Limits.Items, c.MaxItems)
+	overrideIfSet(&c.Limits.Connections, c.MaxConnections)
+	overrideIfSet(&c.Limits.ConnectionsPerSource, c.MaxConnectionsPerSource)
+	overrideIfSet(&c.Limits.LongReads, c.MaxLongReads)
+	overrideIfSet(&c.Auth.PasswordLength, c.PasswordMinLength)
+	overrideIfSet(&c.Changes.Heartbeat, c.ChangesHeartbeat)
+	overrideIfSet(&c.Changes.Readers, c.ChangesReaders)
+	overrideIfSet(&c.Changes.ReadersPerAccount, c.ChangesReadersPerAccount)
+	overrideIfSet(&c.Timing.Heartbeat, c.HeartbeatTimeout)
+	overrideIfSet(&c.Timing.Election, c.ElectionTimeout)
+	overrideIfSet(&c.Timing.Lease, c.LeaseTimeout)
+	overrideIfSet(&c.Timing.SnapshotInterval, c.SnapshotInterval)
+	overrideIfSet(&c.Logins.TokenLifetime, c.TokenLifetime)
+	overrideIfSet(&c.Logins.LoginInterval, c.LoginInterval)
+	overrideIfSet(&c.Logins.LoginFailures, c.LoginFailures)
+	overrideIfSet(&c.Limits.IdempotencyWindow, c.IdempotencyWindow)
+	overrideIfSet(&c.ClusterLimits.LogBytes, c.LogBytes)
+	overrideIfSet(&c.ClusterLimits.MinFreeDisk, c.MinFreeDisk)
 	if c.OIDCIssuers != nil {
 		c.Auth.OIDC = c.OIDCIssuers
 	}
 	c.Console = c.Console && !c.NoConsole
 }
 
-func override[T comparable](setting *T, value T) {
+func overrideIfSet[T comparable](setting *T, value T) {
 	var zero T
 	if value != zero {
 		*setting = value

@@ -23,9 +23,9 @@ type chore struct {
 	work      func(context.Context) error
 }
 
-// chores lists the leader's periodic tasks. carryOutRules handles rules after each change instead, and
+// periodicTasks lists the leader's periodic tasks. carryOutRules handles rules after each change instead, and
 // FollowRules in cluster/members promotes and removes members.
-func (n *Node) chores(cfg *Config) []chore {
+func (n *Node) periodicTasks(cfg *Config) []chore {
 	keys := keyRotation{cfg.SigningKeyAge, cfg.Auth.LongestLogin(cfg.Logins.TokenLifetime)}
 	return []chore{
 		{cfg.ExpiryInterval, "the end of temporary unavailability could not be proposed", n.inSteps(unavailabilityDue)},
@@ -51,8 +51,8 @@ func (n *Node) ifLeading(ctx context.Context, complaint string, work func(contex
 	}
 }
 
-// due is a command that the leader must propose because of the state. The zero value means that nothing is
-// due.
+// due is a command that the leader's periodic work needs to propose, such as one that expires DIDs. The zero
+// value means that there is nothing to propose.
 type due struct {
 	number  command.Type
 	message proto.Message
@@ -60,7 +60,8 @@ type due struct {
 	issuer string
 }
 
-// finder returns the next command that is due in a view of the state at a time in microseconds.
+// finder looks in a view of the state for the next command that the leader must propose. now is the current
+// time in microseconds, and size limits the number of items in the command.
 type finder func(v kv.View, now int64, size *stepSize) (due, error)
 
 // inSteps returns a task that proposes the commands from find, one after the other, until none is due or this
@@ -76,16 +77,17 @@ func (n *Node) inSteps(find finder) func(context.Context) error {
 	}
 }
 
-// slowMember is the maximum time that the leader's work waits for members that are slow to apply it. A
-// member that stays slower falls behind without holding up the cluster.
+// slowMember is the maximum time that the leader waits for other members to apply one of its periodic commands
+// before it continues. A slower member falls behind instead of holding up the cluster.
 const slowMember = 300 * time.Millisecond
 
 // proposeAllDue proposes the commands that find returns, one after the other, until none is due.
 //
-// Clients' commands wait behind a node's unapplied entries. So before each command, it waits until the members
-// that keep up have applied the last but one: they stay busy, and have at most two to apply.
+// Clients' commands queue behind the entries that a member has not applied yet. So before each proposal,
+// proposeAllDue waits up to slowMember for the members to apply the last command but one. They then stay busy,
+// but have at most two of these commands queued.
 func (n *Node) proposeAllDue(ctx context.Context, size *stepSize, find finder) error {
-	before := uint64(0) // index of the last command in the log
+	before := uint64(0) // log index of the command that the members must apply before the next proposal
 	for ctx.Err() == nil && n.cluster.IsLeader() && !n.cluster.ExpiryPaused() {
 		next, err := readState(n, func(v kv.View) (due, error) { return find(v, n.cluster.Now().UnixMicro(), size) })
 		if err != nil || next.message == nil {
@@ -97,7 +99,7 @@ func (n *Node) proposeAllDue(ctx context.Context, size *stepSize, find finder) e
 			return err
 		}
 		if pause := size.recordApplyTime(n.machine.OwnWork() - worked); pause > 0 {
-			before = r.Index // two long steps must not follow each other at a member
+			before = r.Index // this command was slow, so wait for the members to apply it before the next one
 			_ = timing.Sleep(ctx, pause)
 		}
 		if before > 0 {
@@ -141,10 +143,4 @@ func readState[T any](n *Node, read func(kv.View) (T, error)) (T, error) {
 		err = closing
 	}
 	return found, err
-}
-
-// digestStates makes every node digest its state. The members compare the digests when the leader polls
-// them.
-func (n *Node) digestStates(ctx context.Context) error {
-	return n.proposeOwn(ctx, command.TypeDigest, &command.Digest{})
 }

@@ -49,9 +49,9 @@ type committedLog interface {
 	ArchiveAlarm(message string)
 }
 
-// logArchive writes the log in segments to the place of the backups while this node leads. A new
-// leader continues from the segments that it finds there. After a change of leader, entries of two
-// segments may overlap. All methods but minBackupIndex and lag run on one goroutine.
+// logArchive writes the Raft log in segments to the backup storage while this node is the leader. A new leader
+// continues from the segments that it finds there, so two segments may overlap after a change of leader. All
+// methods except minBackupIndex and lag run on one goroutine.
 type logArchive struct {
 	interval      time.Duration
 	place         storage.Place
@@ -61,12 +61,12 @@ type logArchive struct {
 	log           *slog.Logger
 	gaps          prometheus.Counter
 
-	next    uint64 // index of the next entry to read; 0 until resume has found it
+	next    uint64 // index of the next entry to read; 0 until findArchiveEnd has set it
 	pending []segment.Entry
 	bytes   int
-	header  segment.Header // of the pending entries
+	header  segment.Header // header of the segment that will hold the pending entries
 	retry   time.Time      // after a failure, no attempt is made before this time
-	mark    uint64         // a follower's applied index at the time marked
+	mark    uint64         // on a follower, the index up to which the log may next be truncated
 	marked  time.Time
 
 	// waiting is the time since which entries have waited to be archived, in Unix nanoseconds; 0 if none
@@ -94,7 +94,7 @@ func (a *logArchive) collectors() []prometheus.Collector {
 	}, func() float64 { return a.lag().Seconds() })}
 }
 
-// archiveLog archives the log while this node leads. It returns when ctx ends.
+// archiveLog archives the log while this node is the leader. It returns when ctx ends.
 func (n *Node) archiveLog(ctx context.Context, a *logArchive) {
 	check := func() {
 		if n.cluster.IsLeader() {
@@ -115,7 +115,7 @@ func (a *logArchive) holdAsFollower(now time.Time) {
 	}
 	a.reset()
 	a.waiting.Store(0)
-	a.source.ArchiveAlarm("") // the leader raises its own
+	a.source.ArchiveAlarm("") // clear the alarm: only the leader reports a late archive
 	if now.Sub(a.marked) >= followerHold*a.interval {
 		a.source.HoldLog(a.mark)
 		a.mark, a.marked = a.machine.AppliedIndex(), now
@@ -160,7 +160,7 @@ func (a *logArchive) writeDueSegments(ctx context.Context, now time.Time) error 
 	for {
 		err := a.readEntries()
 		if errors.Is(err, raft.ErrLogNotFound) {
-			a.reset() // the log was cut before it was archived: resume finds the gap
+			a.reset() // the log was truncated before it was archived; findArchiveEnd will report the gap
 		}
 		if err != nil || len(a.pending) == 0 || a.bytes < segmentBytes && a.lag() < a.interval {
 			return err
@@ -171,8 +171,8 @@ func (a *logArchive) writeDueSegments(ctx context.Context, now time.Time) error 
 	}
 }
 
-// findArchiveEnd finds where to continue: after the last archived entry, if the log of this node has the
-// same one.
+// findArchiveEnd determines the entry at which archiving continues. If this node's log has the last archived
+// entry with the same term, it continues after that entry. Otherwise it calls restartArchive.
 func (a *logArchive) findArchiveEnd(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, segmentTimeout)
 	defer cancel()
@@ -220,8 +220,8 @@ func (a *logArchive) restartArchive(names []string) {
 	a.continueAfter(applied, 0, applied)
 }
 
-// continueAfter makes the archive continue after an entry. before is the index before the first entry since
-// the last gap.
+// continueAfter makes the archive continue after the entry with index last and the given term. before is the
+// index after which the archive has no gap.
 func (a *logArchive) continueAfter(last, term, before uint64) {
 	a.next, a.header.Before = last+1, term
 	a.begins.Store(before)

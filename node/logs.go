@@ -18,7 +18,7 @@ const logFlushTimeout = 2 * time.Second
 type logs struct {
 	queues logqueue.Metrics
 	files  []*logfile.File
-	own    *logqueue.Queue // of the main log; nil if the caller's logger came with a queue
+	own    *logqueue.Queue // queue of the main log; nil if the caller's logger already has one
 }
 
 // start returns the logger that all parts of the node must use.

@@ -35,7 +35,7 @@ var ErrMachineFailed = errors.New("the state machine has failed")
 // Node is one running node.
 type Node struct {
 	logger  *slog.Logger
-	newest  uint64 // feature level that the node says it knows
+	newest  uint64 // highest feature level that the node reports as supported
 	machine *fsm.Machine
 	cluster *cluster.Node
 	server  *server.Server
@@ -73,14 +73,14 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 	n := &Node{newest: *cfg.FeatureLevel, stopDelay: cfg.StopDelay, drainTime: cfg.DrainTime, done: make(chan struct{})}
 	n.logger = n.logs.start(cfg.Logger)
 	cfg.Logger = n.logger
-	if err := n.open(ctx, cfg); err != nil {
+	if err := n.openParts(ctx, cfg); err != nil {
 		closeErr := n.Close(context.WithoutCancel(ctx))
 		return nil, fmt.Errorf("node %s: %w", cfg.NodeID, errors.Join(err, closeErr))
 	}
 	return n, nil
 }
 
-func (n *Node) open(ctx context.Context, cfg Config) (err error) {
+func (n *Node) openParts(ctx context.Context, cfg Config) (err error) {
 	if err = secureFolder(cfg.DataDir, cfg.Logger); err != nil {
 		return err
 	}
@@ -136,7 +136,7 @@ func (n *Node) open(ctx context.Context, cfg Config) (err error) {
 	n.watch.Go(func() { n.carryOutRules(watchCtx, cfg.RuleInterval) })
 	n.watch.Go(func() { n.compareNameSchema(watchCtx, cfg.NameSchema) })
 	n.watch.Go(func() { n.announceWhenReady(watchCtx) })
-	for _, c := range n.chores(&cfg) {
+	for _, c := range n.periodicTasks(&cfg) {
 		n.watch.Go(func() { timing.Repeat(watchCtx, c.every, func() { n.ifLeading(watchCtx, c.complaint, c.work) }) })
 	}
 	if n.console != nil {
@@ -239,18 +239,6 @@ func (n *Node) serverConfig(cfg Config) (httpapi.Config, error) {
 	}, nil
 }
 
-// drainRequests waits up to the drain time for requests in flight, and then closes their connections.
-func (n *Node) drainRequests(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, n.drainTime)
-	defer cancel()
-	err := n.server.Shutdown(ctx)
-	if errors.Is(err, context.DeadlineExceeded) {
-		n.logger.Info("requests that did not end were cut off", "after", n.drainTime)
-		return nil
-	}
-	return err
-}
-
 // machineFailed is called by the state machine, once, when it stops permanently.
 func (n *Node) machineFailed(err error) { n.fail(fmt.Errorf("%w: %w", ErrMachineFailed, err)) }
 
@@ -300,52 +288,4 @@ func (n *Node) Err() error {
 	default:
 		return nil
 	}
-}
-
-// Leave begins a graceful stop, before Close: the node reports that it is not ready, hands over the
-// leadership, and keeps serving for the stop delay, so that load balancers can take it out. It
-// returns early if ctx ends or the node fails.
-func (n *Node) Leave(ctx context.Context) {
-	if n.stopDelay <= 0 {
-		return
-	}
-	n.server.Leave()
-	n.logger.Info("the node is stopping: it is not ready any more, and still answers; a second signal ends that", "for", n.stopDelay)
-	ctx, cancel := context.WithTimeout(ctx, n.stopDelay)
-	defer cancel()
-	n.cluster.HandOver(ctx)
-	select {
-	case <-ctx.Done():
-	case <-n.done:
-	}
-}
-
-// Close stops the node, and waits no longer than ctx allows. If the node is the leader, it transfers leadership
-// first: its requests in flight may take as long as their clients like, and writes at other nodes must not wait
-// for them.
-func (n *Node) Close(ctx context.Context) error {
-	var errs []error
-	if n.cluster != nil {
-		n.cluster.HandOver(ctx)
-	}
-	if n.server != nil {
-		errs = append(errs, n.drainRequests(ctx))
-	}
-	if n.debug != nil {
-		errs = append(errs, n.debug.Close())
-	}
-	if n.stop != nil {
-		n.stop()
-	}
-	n.watch.Wait()
-	if n.cluster != nil {
-		errs = append(errs, n.cluster.Shutdown(ctx))
-	}
-	if n.machine != nil {
-		errs = append(errs, n.machine.Close())
-	}
-	if n.tracing != nil { // last, because it may wait for a collector that is gone
-		errs = append(errs, n.tracing.Close(ctx))
-	}
-	return errors.Join(append(errs, n.logs.close())...)
 }

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/backup"
-	"github.com/dapple-catalogue/dapple/catalogue/invariants"
 	"github.com/dapple-catalogue/dapple/cluster/nodefile"
 	"github.com/dapple-catalogue/dapple/cluster/recovery"
 	"github.com/dapple-catalogue/dapple/fsm"
@@ -48,14 +47,14 @@ type Restored struct {
 // cluster. The folder must be missing or empty. If Restore fails, it is empty again. The errors of
 // a damaged backup are those of package backup.
 func Restore(ctx context.Context, from io.Reader, dataDir, nodeID string) (Restored, error) {
-	return restore(ctx, from, dataDir, nodeID, func(r *Restored, _ *fsm.Machine) error {
+	return restoreFolder(ctx, from, dataDir, nodeID, func(r *Restored, _ *fsm.Machine) error {
 		r.Index, r.Written, r.Digest = r.Backup.Header.Index, r.Backup.Header.Written, r.Backup.Trailer.Digest
 		return nil
 	})
 }
 
-// restore makes a data folder from a backup. It calls finish on the restored state before it founds the new cluster.
-func restore(ctx context.Context, from io.Reader, dataDir, nodeID string, finish func(*Restored, *fsm.Machine) error) (r Restored, err error) {
+// restoreFolder makes a data folder from a backup. It calls finish on the restored state before it founds the new cluster.
+func restoreFolder(ctx context.Context, from io.Reader, dataDir, nodeID string, finish func(*Restored, *fsm.Machine) error) (r Restored, err error) {
 	if err := nodefile.ValidateName(nodeID); err != nil {
 		return r, err
 	}
@@ -88,7 +87,8 @@ func newFolder(dir, nodeID string) error {
 		return halt.Classify(err)
 	}
 	if left, err := nodefile.LoadIdentity(dir); err == nil && left.Unfinished == restoreCommand {
-		// Another restore may still be running. Other errors concern files that are about to be removed.
+		// Open the state only to check its lock, because another restore may still be running. Ignore other
+		// errors, since the files are about to be removed.
 		nothing := func(*fsm.Machine) error { return nil }
 		if err := withStoppedState(dir, nothing); errors.Is(err, halt.ErrInUse) {
 			return err
@@ -128,7 +128,7 @@ func withState(ctx context.Context, dir string, b *backup.Reader, work func(*fsm
 	if err != nil {
 		return err
 	}
-	stop := context.AfterFunc(ctx, func() { _ = m.Close() }) // which ends long scans
+	stop := context.AfterFunc(ctx, func() { _ = m.Close() }) // closing the machine aborts long scans
 	defer func() { stop(); err = errors.Join(ctx.Err(), err, m.Close()) }()
 	if err := m.Install(b); err != nil {
 		return err
@@ -149,29 +149,3 @@ func withState(ctx context.Context, dir string, b *backup.Reader, work func(*fsm
 
 // restoreCacheBytes is enough for reading a state once.
 const restoreCacheBytes = 32 << 20
-
-// CheckBackup reads a complete backup and checks every byte. With a folder for temporary files, it also
-// installs the state there, compares its digest, and checks the invariants of the catalogue.
-func CheckBackup(ctx context.Context, from io.Reader, temporary string) (s backup.Summary, err error) {
-	if temporary == "" {
-		return backup.Verify(ctx, from)
-	}
-	b, err := backup.NewReader(ctx, from)
-	if err != nil {
-		return s, err
-	}
-	defer b.Close()
-	dir, err := os.MkdirTemp(temporary, "dapple-verify-")
-	if err != nil {
-		return s, err
-	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	err = withState(ctx, filepath.Join(dir, "state"), b, func(m *fsm.Machine) error {
-		v, err := m.View()
-		if err != nil {
-			return err
-		}
-		return errors.Join(invariants.Check(v), v.Close())
-	})
-	return b.Summary(), err
-}

@@ -18,10 +18,10 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// Point is a point in the log of a cluster: up to an index, or up to a log time.
+// Point is the target of a point-in-time restore: a log index or a log time.
 type Point struct {
 	Index uint64
-	Time  time.Time // if Index is 0
+	Time  time.Time // used only if Index is 0
 }
 
 // String returns the point as messages name it.
@@ -32,8 +32,8 @@ func (p Point) String() string {
 	return p.Time.Format(time.RFC3339Nano)
 }
 
-// precedes reports whether an entry with that index and log time is after the point.
-func (p Point) precedes(index uint64, written time.Time) bool {
+// isBeforeEntry reports whether an entry with that index and log time is after the point.
+func (p Point) isBeforeEntry(index uint64, written time.Time) bool {
 	if p.Index > 0 {
 		return index > p.Index
 	}
@@ -65,7 +65,7 @@ func RestoreTo(ctx context.Context, place storage.Place, name string, to Point, 
 		return r, err
 	}
 	defer from.Close()
-	r, err = restore(ctx, from, dataDir, nodeID, func(r *Restored, m *fsm.Machine) error {
+	r, err = restoreFolder(ctx, from, dataDir, nodeID, func(r *Restored, m *fsm.Machine) error {
 		if err := replay.replayLog(ctx, m); err != nil {
 			return err
 		}
@@ -121,12 +121,12 @@ func chooseBackup(ctx context.Context, place storage.Place, names []string, name
 	var unreadable error
 	for _, candidate := range candidates {
 		found, err := peekBackup(ctx, place, candidate)
-		if err != nil { // the log after an earlier one leads to the same state
+		if err != nil { // skip an unreadable backup: an earlier one plus the archived log gives the same state
 			unreadable = errors.Join(unreadable, err)
 			continue
 		}
 		b = found
-		if !to.precedes(b.header.Index, b.header.Written) {
+		if !to.isBeforeEntry(b.header.Index, b.header.Written) {
 			return b, nil
 		}
 	}
@@ -161,15 +161,17 @@ type logReplay struct {
 	progress func(part float64)
 
 	first, last uint64 // indexes of the archived entries that follow the backup without a gap
-	index, term uint64 // of the last entry that the state has
-	done        bool   // the point is reached
+	index, term uint64 // position of the last entry that was applied to the state
+	done        bool   // set once the replay has reached the target point
 }
 
-// planRange finds the archived entries that follow the index from without a gap. It returns ErrNotArchived if
-// they do not reach the wanted index.
+// planRange sets r.first and r.last to the range of archived entries that continues without a gap after the
+// index from. It returns ErrNotArchived if that range ends before the target index.
 func (r *logReplay) planRange(from uint64) error {
 	r.first, r.last = from+1, from
-	for _, s := range r.segments { // in the order of their ends: one that does not follow is covered by a later one, or there is a gap
+	// The segments are sorted by their last index. One that starts after r.last+1 can be skipped: either a
+	// later segment covers it, or the archive has a gap there.
+	for _, s := range r.segments {
 		if s.First <= r.last+1 {
 			r.last = max(r.last, s.Last)
 		}
@@ -204,7 +206,7 @@ func (r *logReplay) replayLog(ctx context.Context, m *fsm.Machine) error {
 			continue
 		}
 		h, entries, err := readSegment(ctx, r.place, s.Name)
-		if errors.Is(err, segment.ErrDamaged) { // the leader has archived the same entries again if it could
+		if errors.Is(err, segment.ErrDamaged) { // a later segment may hold the same entries, if the leader archived them again
 			damaged = errors.Join(damaged, err)
 			continue
 		}
@@ -228,8 +230,8 @@ func (r *logReplay) replayLog(ctx context.Context, m *fsm.Machine) error {
 	return nil
 }
 
-// continuesState reports whether a segment continues the history of the state: the index and term of an
-// entry identify everything before it.
+// continuesState reports whether a segment belongs to the same log history as the state. It compares the term
+// of the state's last entry, because in Raft an entry's index and term identify all entries before it.
 func (r *logReplay) continuesState(h *segment.Header, entries []segment.Entry) bool {
 	if h.First > r.index {
 		return h.Before == 0 || h.Before == r.term
@@ -240,7 +242,7 @@ func (r *logReplay) continuesState(h *segment.Header, entries []segment.Entry) b
 // replayBatch is the number of entries that the state machine gets at a time.
 const replayBatch = 64
 
-// applyEntries applies the entries that follow on the state, as a node does, up to the point.
+// applyEntries applies archived entries to the state as a running node would, and stops at the target point.
 func (r *logReplay) applyEntries(ctx context.Context, m *fsm.Machine, entries []segment.Entry) error {
 	for batch := range slices.Chunk(entries, replayBatch) {
 		if err := ctx.Err(); err != nil {

@@ -43,7 +43,7 @@ func (n *Node) carryOutRules(ctx context.Context, interval time.Duration) {
 		seen := n.machine.AppliedIndex()
 		n.ifLeading(ctx, "rules could not be carried out", work)
 		quiet, cancel := context.WithTimeout(ctx, idleRuleCheck)
-		_ = n.machine.WaitApplied(quiet, seen+1) // new entries and the timeout both mean: look again
+		_ = n.machine.WaitApplied(quiet, seen+1) // check for work again after a new entry or after the timeout
 		cancel()
 		_ = timing.Sleep(ctx, interval)
 	}

@@ -82,22 +82,23 @@ type Config struct {
 	RootPassword, RootPasswordHash string `kong:"-"`
 	// JoinToken is used if there is no JoinTokenFile.
 	JoinToken string `kong:"-"`
-	// FeatureLevel is the newest feature level that the node says it knows; nil is the newest that
-	// it does know. A lower one lets a test act as an earlier program.
+	// FeatureLevel is the highest feature level that the node reports as supported. If it is nil, the node
+	// reports its real one. A lower level lets a test simulate an older release.
 	FeatureLevel *uint64 `kong:"-"`
 	// DrainTime is the maximum time that Close waits for requests in flight; 0 is 5 s.
 	DrainTime time.Duration `kong:"-"`
 	// DiskReserve makes the node reserve disk space, so that it can still write for a while when the disk is full.
 	DiskReserve bool `kong:"-"`
-	// Hook disturbs the network between nodes in tests.
+	// Hook lets tests inject faults into the network between nodes.
 	Hook transport.Hook `kong:"-"`
-	// StateDisk is the file system of the state in tests; nil is that of DataDir.
+	// StateDisk lets tests replace the file system that holds the state. If it is nil, the real disk is used.
 	StateDisk vfs.FS `kong:"-"`
-	// RefuseAppend makes appends to the log wait or fail in tests; nil lets them pass.
+	// RefuseAppend, if not nil, lets tests delay or fail appends to the Raft log.
 	RefuseAppend func() error `kong:"-"`
-	// BeforeSync delays each sync of Raft's store in tests; nil delays none.
+	// BeforeSync, if not nil, lets tests delay each sync of Raft's store.
 	BeforeSync func() `kong:"-"`
-	// Now is, in tests, the clock that dates entries and ends lifetimes; nil is time.Now.
+	// Now lets tests replace the clock that timestamps entries and expires lifetimes. If it is nil, time.Now is
+	// used.
 	Now func() time.Time `kong:"-"`
 
 	// Logger receives the node's log through a bounded queue, on another goroutine. If its handler
@@ -105,7 +106,8 @@ type Config struct {
 	Logger  *slog.Logger `kong:"-"`
 	Version string       `kong:"-"`
 
-	// The remaining fields are the spellings of 0.1.0. One that is not zero overrides the setting that has replaced it.
+	// The remaining fields keep their names from release 0.1.0, for compatibility. A non-zero value overrides
+	// the setting that has replaced the field.
 	WriteTimeout, IndexTimeout, StreamTimeout, QueryTimeout, BodyTimeout time.Duration     `kong:"-"`
 	ChangesHeartbeat, HeartbeatTimeout, ElectionTimeout, LeaseTimeout    time.Duration     `kong:"-"`
 	MaxBody, MaxBodiesInFlight                                           int64             `kong:"-"`
@@ -113,8 +115,9 @@ type Config struct {
 	PasswordMinLength, ChangesReaders, ChangesReadersPerAccount          int               `kong:"-"`
 	OIDCIssuers                                                          map[string]string `kong:"-"`
 	NoConsole                                                            bool              `kong:"-"`
-	// These fields of 0.1.0 have the same names as embedded settings, whose flags kong would drop if these had the
-	// tag "-". The tag "embed" on a number creates no flag either.
+	// These fields from release 0.1.0 have the same names as embedded settings. With the tag "-", kong would
+	// drop the flags of those settings too. They therefore have the tag "embed", which creates no flag for a
+	// number.
 	TokenLifetime, LoginInterval, IdempotencyWindow, SnapshotInterval time.Duration `kong:"embed"`
 	LoginFailures, LogBytes                                           int           `kong:"embed"`
 	MinFreeDisk                                                       int64         `kong:"embed"`

@@ -13,10 +13,10 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// keyRotation says how long the keys that sign tokens live.
+// keyRotation holds the settings for rotating the keys that sign tokens.
 type keyRotation struct {
-	age      time.Duration // after which a key signs no more
-	lifetime time.Duration // of tokens
+	age      time.Duration // age at which a signing key is replaced; 0 disables rotation
+	lifetime time.Duration // lifetime of a token
 }
 
 // retirement is the number of token lifetimes for which a key is kept after it has stopped signing.
@@ -39,13 +39,13 @@ func (r keyRotation) planChanges(keys []account.SigningKey, now time.Time) (add 
 	return add, remove
 }
 
-// rotateKeys adds a new signing key if it is time, and deletes those that have signed no tokens for long
-// enough. It deletes a key in root's name, with the command that root's own requests make.
+// rotateKeys adds a new signing key if the newest one is too old, and deletes the keys whose tokens have all
+// expired. It deletes a key in root's name, with the same command that an API request by root would use.
 func (n *Node) rotateKeys(ctx context.Context, rotation keyRotation) error {
 	if rotation.age == 0 {
 		return nil
 	}
-	rotation.age = max(rotation.age, rotation.lifetime) // or there would be many keys at a time
+	rotation.age = max(rotation.age, rotation.lifetime) // faster rotation would keep many keys valid at once
 	keys, err := readState(n, account.SigningKeys)
 	if err != nil {
 		return err

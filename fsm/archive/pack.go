@@ -20,7 +20,8 @@ type Packer struct {
 	files []streamFile // files that are not opened yet
 	// Size is the length of the whole stream in bytes.
 	Size int64
-	// Verify, if set, gets each file after its last byte is read. An error withholds the file's checksum and ends the stream.
+	// Verify, if set, is called with the path of each file after its last byte is read. If it returns an error,
+	// the stream ends with that error before the file's checksum.
 	Verify func(path string) error
 
 	err  error  // the error of Verify
@@ -29,7 +30,7 @@ type Packer struct {
 	file vfs.File
 	left int64
 	sum  hash.Hash32
-	sent func(bytes int) // gets the size of each piece of a file; may be nil
+	sent func(bytes int) // called with the byte count of each read from a file; may be nil
 }
 
 // Read implements io.Reader.
@@ -92,7 +93,8 @@ func (p *Packer) Close() error {
 	return file.Close()
 }
 
-// NewPacker returns a stream of a folder, which must no longer change. sent, if set, gets the size of each piece.
+// NewPacker returns a stream of a folder, which must not change afterwards. sent, if not nil, is called with
+// the byte count of each read from a file.
 func NewPacker(fs vfs.FS, dir string, sent func(bytes int)) (*Packer, error) {
 	names, err := fs.List(dir)
 	if err != nil {

@@ -22,7 +22,8 @@ const RetryPause = 10 * time.Millisecond
 type Fence struct {
 	vfs.FS
 	raised *atomic.Bool
-	// syncFailed, if set, gets the errors of syncing a folder instead of the caller: Pebble would panic.
+	// syncFailed, if set, receives the error from syncing a folder. The error is then not returned to the
+	// caller, because Pebble would panic.
 	syncFailed func(error)
 }
 

@@ -68,7 +68,7 @@ func Read(fs vfs.FS, dir string) (e Entry, err error) {
 		return Entry{}, nil
 	}
 	if _, malformed := fmt.Sscanf(text, "%d %d %d", &e.Index, &e.Term, &e.Deaths); malformed != nil {
-		return Entry{}, err // the process died while it wrote the file
+		return Entry{}, err // a malformed file means that the process died while writing it
 	}
 	return e, err
 }
@@ -89,7 +89,7 @@ func (w *Watch) Next(index, term uint64) (deaths int) {
 		return 0
 	}
 	if index < w.died.Index {
-		return 0 // until the suspect is reached, nothing else is watched
+		return 0 // leave the file unchanged until the replay reaches the entry that it names
 	}
 	if index != w.died.Index || term != w.died.Term { // the suspect entry is in a snapshot, or was skipped or replaced
 		w.died = Entry{}
@@ -126,7 +126,7 @@ func (w *Watch) markSlowBatch() {
 // not of the host, so it needs no sync.
 func (w *Watch) writeMarker() {
 	w.written = true
-	whole := w.path + ".new" // the process may die while it writes
+	whole := w.path + ".new" // write to a temporary file and rename it, so that a crash leaves no partial file
 	f, err := w.fs.Create(whole, vfs.WriteCategoryUnspecified)
 	if err != nil {
 		return

@@ -21,7 +21,8 @@ const (
 type gap struct {
 	low, high []byte
 	steps     int // estimated number of deleted keys in the range
-	// first and last are the lowest and the highest key that the running commit puts into it, or nil.
+	// first and last are the lowest and the highest key that the current commit writes into the gap, or nil if
+	// it writes none.
 	first, last []byte
 }
 

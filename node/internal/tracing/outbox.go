@@ -40,16 +40,17 @@ func (o *outbox) OnEnd(span sdktrace.ReadOnlySpan) {
 	o.SpanProcessor.OnEnd(span)
 }
 
-// delivery hands batches to the collector, and tells operators when that begins to fail.
+// delivery exports batches of spans to the collector, and logs when exports start to fail.
 type delivery struct {
 	sdktrace.SpanExporter
 	outbox  *outbox
-	ctx     context.Context // ends with the outbox
+	ctx     context.Context // cancelled when the outbox stops
 	log     *slog.Logger
 	failing bool
 }
 
-// ExportSpans implements sdktrace.SpanExporter. It returns no error, for the library would print it.
+// ExportSpans implements sdktrace.SpanExporter. It always returns nil, because the OpenTelemetry library would
+// print any error itself.
 func (d *delivery) ExportSpans(ctx context.Context, spans []sdktrace.ReadOnlySpan) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -54,7 +54,8 @@ func Start(ctx context.Context, cfg Config) (*Tracing, error) {
 	}
 	out := newOutbox(sender, cfg.Logger)
 	return &Tracing{
-		// Requests that are not traced begin no span, so there is nothing left to sample.
+		// Sample every span. The server has already chosen the requests to trace, and starts no span for the
+		// others.
 		provider: sdktrace.NewTracerProvider(sdktrace.WithSampler(sdktrace.AlwaysSample()), sdktrace.WithResource(of), sdktrace.WithSpanProcessor(out)),
 		outbox:   out,
 	}, nil

@@ -72,7 +72,7 @@ func (m *Machine) newSharedSnapshot() (*sharedSnapshot, error) {
 		p, err = parsePosition(value)
 		made.index = p.index
 	}
-	if err = errors.Join(err, reader.done()); err != nil {
+	if err = errors.Join(err, reader.releaseIterators()); err != nil {
 		return nil, errors.Join(err, made.release())
 	}
 	return made, nil

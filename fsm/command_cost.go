@@ -6,25 +6,27 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/share"
 )
 
-// These limits apply to every command since kv.Level9, in addition to those of its handler. They
-// are far above what any valid command needs (TestWorstCases), so only an unforeseen kind of
-// command exceeds them. It is then refused, instead of blocking all writes or exhausting the memory
-// of all nodes. The limits are part of the frozen effect of every command.
+// From feature level 9 on, these limits apply to every command, in addition to those of its handler. They are
+// far above what any valid command needs (TestWorstCases), so only an unforeseen kind of command exceeds them.
+// It is then refused, instead of blocking all writes or exhausting the memory of all nodes. The limits must
+// never change, because replaying a log must always give the same state.
 const (
 	// maxWork is the maximum number of records that one command may read and write.
 	maxWork = 1_000_000
 	// maxWritten is the maximum number of bytes of keys, values, events and results that one command may write.
 	maxWritten = 64 << 20
-	// maxResult is the maximum size of a command's result. Every batch writes it again until the proposing
-	// node has acknowledged it.
+	// maxResult is the maximum size of a command's result in bytes. Large results are costly, because they are
+	// stored in the session record, which is rewritten until the proposing node has acknowledged them.
 	maxResult = 8 << 20
-	// readPerRecord is the number of bytes of a value that cost as much to read as one more record.
+	// readPerRecord makes large values cost more: a read counts as one more record per readPerRecord bytes of
+	// the value.
 	readPerRecord = 4 << 10
 	// bytesPerRecord is the number of payload bytes, or written bytes, that count as one record against an account's
 	// work limit.
 	bytesPerRecord = 256
-	// A payload that has more than usualBytes for each record of its work consists of long texts. The log, the network and the
-	// store then cost more than the records, so textPerRecord bytes of the excess count as another record.
+	// usualBytes is the expected payload size per record that a command touches. A larger payload consists of
+	// long texts, which load the log, the network and the store. Every textPerRecord bytes of the excess
+	// therefore count as one more record of work.
 	usualBytes, textPerRecord = 32, 16
 	// perScan is the number of records charged against an account's work limit for the seek that starts a scan, and
 	// perMessage the number charged for decoding a message.
@@ -36,11 +38,11 @@ const (
 // cost tracks the cost of the running command. It counts records and bytes of the catalogue, so it is
 // the same on every node. Reference data is not counted, since it may come from a cache.
 type cost struct {
-	limited       bool // below kv.Level9 nothing is refused
+	limited       bool // whether maxWork, maxWritten and maxResult apply (from feature level 9 on)
 	finished      bool // the command has ended; the machine's own reads and writes do not count
 	work, written int
-	extra         int   // counts only against the share of the issuer
-	exceeded      error // why the command is refused; from then on it reads and writes nothing
+	extra         int   // work that counts against the issuing account's limits, but not against maxWork
+	exceeded      error // the refusal once a limit is exceeded; the command then reads and writes nothing
 	// most is the issuing account's limit on the sum of the fields work and extra, or 0 for none. It is read before
 	// the command begins, because a later read would invalidate a value that the command holds.
 	most int
@@ -68,7 +70,8 @@ func (c *cost) chargeSeek(low []byte) error {
 	return c.chargeRead(low, nil)
 }
 
-// chargeDecode counts the messages of a payload, and refuses too many before they are decoded.
+// chargeDecode adds the cost of decoding a large payload, based on its number of nested messages. It returns an
+// error if that exceeds the issuing account's limit, so that the payload is refused before it is decoded.
 func (c *cost) chargeDecode(s *shape, payload []byte) error {
 	if len(payload) <= smallPayload || c.most == 0 {
 		return nil

@@ -6,7 +6,7 @@ import "time"
 // costly, the next one has half as many. The zero value is the full size.
 type stepSize struct {
 	halved   int
-	refusals int  // in a row
+	refusals int  // number of consecutive refused commands
 	failed   bool // whether the last command was refused
 }
 
@@ -35,13 +35,14 @@ const (
 	shortestHalved = 5
 )
 
-// recordApplyTime adapts the size to the time that apply has spent on the last command, and returns how long the next one waits.
-// After a long step, clients get as much time as the step took.
+// recordApplyTime shrinks the next command if the last one was slow to apply, and returns the pause before the
+// next command. After a slow command, the pause equals its apply time, up to a second, so that clients' writes
+// get through.
 func (s *stepSize) recordApplyTime(apply time.Duration) (pause time.Duration) {
 	if apply < longStep {
 		return 0
 	}
-	more := 1 // keeps the size, because nextLimit doubles it
+	more := 1 // one halving keeps the size unchanged, because nextLimit undoes one
 	if apply >= 2*longStep {
 		more = 2
 	}

@@ -1,0 +1,42 @@
+package node
+
+import (
+	"time"
+
+	"github.com/dapple-catalogue/dapple/catalogue"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/indexes"
+)
+
+// indexDue returns the command that continues to build an index, if one is incomplete after an upgrade or after
+// a change of the indexed keys.
+func indexDue(v kv.View, now int64, size *stepSize) (due, error) {
+	work, err := catalogue.LifetimesDue(v, now)
+	if err == nil && !work.Index {
+		work.Index, err = indexes.Due(v)
+	}
+	if err != nil || !work.Index {
+		return due{}, err
+	}
+	return due{number: command.TypeIndexLifetimes, message: &command.IndexLifetimes{Limit: size.nextLimit(indexBatch)}}, nil
+}
+
+// indexQueueInterval is the interval at which the leader checks the queue of the metadata index.
+const indexQueueInterval = time.Second
+
+// indexQueueDue returns a finder whose commands add queued changes to the metadata index. If the queue has grown
+// during the last command, the finder returns nothing until the next interval, so that a bulk load keeps its
+// speed.
+func indexQueueDue() finder {
+	var stepping bool
+	var before uint64 // the end of the queue when the previous command was proposed
+	return func(v kv.View, _ int64, size *stepSize) (due, error) {
+		head, end, err := catalogue.IndexQueue(v)
+		stepping, before = err == nil && head < end && (!stepping || end == before), end
+		if !stepping {
+			return due{}, err
+		}
+		return due{number: command.TypeIndexLifetimes, message: &command.IndexLifetimes{Limit: size.nextLimit(indexBatch)}}, nil
+	}
+}

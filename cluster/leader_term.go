@@ -27,7 +27,9 @@ func (n *Node) runLeaderTerm(epoch context.Context) {
 	for epoch.Err() == nil {
 		n.ConfirmSoon()
 		term.Look()
-		if !n.time.isKnown() { // reading the time also notices a jump while nothing is written
+		// Ask the voters for a trusted time if there is none. Reading the time here also detects a clock jump
+		// on an idle cluster.
+		if !n.time.isKnown() {
 			n.time.compareSoon()
 		}
 		joining := n.FollowRules(epoch)
@@ -54,7 +56,7 @@ func (n *Node) startTerm(epoch context.Context) bool {
 	if _, ok := n.core.Config.Machine.ClusterID(); ok {
 		return true
 	}
-	for !n.time.awaitTrustedTime(epoch) { // Genesis dates records
+	for !n.time.awaitTrustedTime(epoch) { // Genesis stores timestamps, so it needs a trusted time
 		if n.TimeDoubt() > 0 {
 			n.core.Sleep(unconfirmedPause, epoch.Done())
 		}

@@ -7,7 +7,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// directoryAge is the maximum age of a cached result. A lower value reads the state more often.
+// directoryAge is the maximum age of the cached HTTP addresses and versions of the members. A lower value
+// reads them from the state machine more often.
 const directoryAge = time.Second
 
 // directory caches each member's HTTP address and version from the state machine. It is safe for concurrent
@@ -21,8 +22,9 @@ type directory struct {
 	byID map[string]*command.RegisterSession
 }
 
-// get returns the session of a server; nil if it has registered none.
-func (d *directory) get(serverID string) *command.RegisterSession {
+// sessionOf returns the session registration of a server, which holds its HTTP address and version. It returns nil
+// if the server has registered no session.
+func (d *directory) sessionOf(serverID string) *command.RegisterSession {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	// A member that is not known yet may just have registered.

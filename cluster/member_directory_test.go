@@ -18,12 +18,12 @@ func TestDirectory(t *testing.T) {
 		reads++
 		return sessions, failure
 	}}
-	require.Nil(t, d.get("a@1"))
+	require.Nil(t, d.sessionOf("a@1"))
 	sessions = []*command.RegisterSession{{ServerId: "a@1", HttpAddress: "http://a"}}
-	require.Equal(t, "http://a", d.get("a@1").GetHttpAddress())
-	d.get("a@1")
+	require.Equal(t, "http://a", d.sessionOf("a@1").GetHttpAddress())
+	d.sessionOf("a@1")
 	require.LessOrEqual(t, reads, 3)
 	failure = errors.New("closed")
-	require.Nil(t, d.get("b@1"))
-	require.NotNil(t, d.get("a@1"), "what was known stays")
+	require.Nil(t, d.sessionOf("b@1"))
+	require.NotNil(t, d.sessionOf("a@1"), "what was known stays")
 }

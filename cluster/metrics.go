@@ -12,8 +12,8 @@ import (
 
 const namespace = "dapple"
 
-// gauges returns the node's gauges, which are evaluated at each scrape.
-func (n *Node) gauges() []prometheus.Collector {
+// newGauges returns the node's gauges, which are evaluated at each scrape.
+func (n *Node) newGauges() []prometheus.Collector {
 	gauge := func(subsystem, name, help string, read func() float64) prometheus.Collector {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Namespace: namespace, Subsystem: subsystem, Name: name, Help: help}, read)
 	}
@@ -56,7 +56,8 @@ func (n *Node) gauges() []prometheus.Collector {
 	)
 }
 
-// alarmGauges are the alarms by their reason, and whether writes are accepted.
+// alarmGauges returns the gauges that count alarms by reason, and those that show whether and why the node
+// refuses writes.
 func (n *Node) alarmGauges() []prometheus.Collector {
 	gauge := func(name, help, label, value string, read func() float64) prometheus.Collector {
 		o := prometheus.GaugeOpts{Namespace: namespace, Subsystem: "cluster", Name: name, Help: help}
@@ -88,7 +89,7 @@ func oneIf(is bool) float64 {
 // Collectors returns the metrics of consensus, membership and transport, to be registered once.
 func (n *Node) Collectors() []prometheus.Collector {
 	return slices.Concat([]prometheus.Collector{n.watch.Restarts, membershipCollector{n}}, n.Writer.Collectors(), n.Reader.Collectors(),
-		n.gauges(), n.core.Collectors())
+		n.newGauges(), n.core.Collectors())
 }
 
 // firstIndex returns the index of the first entry that is kept, or -1 if the store cannot tell.

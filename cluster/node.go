@@ -87,7 +87,7 @@ func (n *Node) open(ctx context.Context) error {
 		return err
 	}
 	if err := n.core.Replay(ctx); err != nil && ctx.Err() == nil {
-		n.core.Fail(err) // like every other fault of the log
+		n.core.Fail(err) // a failed replay is fatal, like every other fault of the log
 	}
 	return ctx.Err()
 }
@@ -116,7 +116,7 @@ func (n *Node) internalMethods() map[byte]transport.Method {
 // joinAndRun makes the node a member, and then starts Raft and the background work.
 func (n *Node) joinAndRun() {
 	if n.core.WhyFailed() != nil {
-		return // its log could not be applied
+		return // the node has already failed, because it could not replay its log
 	}
 	err := n.join.BecomeMember()
 	if err == nil {
@@ -143,8 +143,8 @@ func (n *Node) ReadLog(from uint64, visit func(*raft.Log) (more bool)) error {
 	return n.core.Store.Read(from, n.core.Config.Machine.AppliedIndex(), visit)
 }
 
-// HoldLog keeps Raft from truncating the entries from an index on, until the next call or until they exceed a
-// size limit. 0 keeps none.
+// HoldLog keeps Raft from truncating the log entries at index from and later, until the next call or until
+// those entries exceed a size limit. If from is 0, Raft may truncate as usual.
 func (n *Node) HoldLog(from uint64) {
 	if n.core.Raft() != nil {
 		n.core.Store.Hold(from)

@@ -110,12 +110,12 @@ type commitMessage struct {
 	NotReady string `json:"not_ready,omitempty"`
 }
 
-// awaitPause is the time that AwaitMembers waits before it asks a member again. Commands that are
-// worth waiting for take several times as long to apply.
+// awaitPause is the time that AwaitMembers waits before it asks a member for its applied index again. It is
+// short compared with the apply time of the commands for which callers use AwaitMembers.
 const awaitPause = 2 * time.Millisecond
 
-// AwaitMembers waits until the other members have applied the entry with an index, or until ctx ends.
-// It does not wait for those that do not respond, or were behind at the last poll.
+// AwaitMembers waits until the other members have applied the log up to index, or until ctx ends. It skips
+// members that do not respond, or that were lagging at the last poll.
 func (n *Node) AwaitMembers(ctx context.Context, index uint64) {
 	var waiting sync.WaitGroup
 	for _, s := range n.core.Others() {

@@ -47,6 +47,6 @@ func (n *Node) handOver(ctx context.Context) {
 	}
 	n.watch.Probe()
 	if next, found := voters.Successor(n.watch.Members(), n.core.ServerID()); found {
-		_ = n.core.TransferTo(ctx, next.ID) // which logs it
+		_ = n.core.TransferTo(ctx, next.ID) // TransferTo logs its error
 	}
 }

@@ -12,9 +12,11 @@ import (
 // voters have confirmed. The leader stamps entries with it. Now does not block.
 func (n *Node) Now() time.Time { return n.time.Read().Now }
 
-// CheckTime returns the time for logins, and a *command.Error if this node's clock is wrong. The time is Now,
-// or the wall clock if a single voter has not followed a forward jump. held is always 0. With CodeNoLeader,
-// the node has no trusted time yet, so now is unconfirmed too.
+// CheckTime returns the time to use for logins, and a *command.Error if this node's clock is wrong. If the
+// error has CodeNoLeader, the voters have not confirmed any time yet, so now is unreliable too.
+//
+// now is the result of Now, with one exception: if the cluster's only voter is ignoring a forward jump of its
+// wall clock, now is that wall clock. held is always 0.
 func (n *Node) CheckTime() (now time.Time, held time.Duration, err error) {
 	r := n.time.Read()
 	if r.Held && r.Wall.After(r.Now) {
@@ -45,7 +47,8 @@ func (n *Node) ConfirmTime(ctx context.Context, now time.Time) error {
 		return command.Errorf(command.CodeInvalidValue,
 			"the clock of %s shows %s, not %s: set the clock that is wrong", n.core.Config.NodeID, showTime(n.time.Read().Wall), showTime(now))
 	}
-	select { // so that the alarm has ended
+	// Wait for the next clock comparison, which clears the alarm about the jump.
+	select {
 	case <-n.time.compareSoon():
 	case <-ctx.Done():
 	case <-n.core.Ctx.Done():

@@ -21,9 +21,9 @@ const (
 	RoleLeader    = "leader"
 	RoleFollower  = "follower"
 	RoleCandidate = "candidate"
-	RoleLearner   = "learner" // takes part without a vote
-	RoleJoining   = "joining" // no member yet
-	RoleVoter     = "voter"   // of a Member: leader, follower or candidate
+	RoleLearner   = "learner" // a member that replicates the log but does not vote
+	RoleJoining   = "joining" // a node that is not a member yet
+	RoleVoter     = "voter"   // used in Member.Role for a leader, follower or candidate
 )
 
 // Status describes a node and its cluster, as seen by that node.
@@ -63,7 +63,7 @@ type Member struct {
 	HTTP      string `json:"http,omitempty"`
 	Version   string `json:"version,omitempty"`
 	Role      string `json:"role"`        // voter or learner
-	Lag       uint64 `json:"lag_entries"` // committed entries that it has not applied, where Reachable
+	Lag       uint64 `json:"lag_entries"` // number of committed entries that the member has not applied; valid if Reachable
 	Reachable bool   `json:"reachable"`
 	// Features is the newest feature level that the member knows, 0 if it is not known.
 	Features uint64 `json:"features,omitempty"`
@@ -122,8 +122,9 @@ func (n *Node) Status(ctx context.Context) Status {
 	return n.mergeLeaderStatus(s, leaders)
 }
 
-// statusWithoutLeader completes the status of a node that hears no leader. If a leader responds to it nevertheless, the status
-// names that leader and has its list of members. The node still refuses writes.
+// statusWithoutLeader completes the status of a node that receives no heartbeats. If other members name a
+// leader and this node can call it, the status includes that leader and its list of members. The status still
+// reports that this node refuses writes.
 func (n *Node) statusWithoutLeader(ctx context.Context, own Status) Status {
 	leader := n.watch.ReportedLeader()
 	if leader == "" || !n.watch.Peer(leader).Answered {
@@ -189,14 +190,15 @@ func (n *Node) localStatus() Status {
 	v := n.core.Leadership.Get()
 	s.Alarms, s.LastBackup = n.core.Alarms.All(), n.watch.LastBackup()
 	s.Role, s.Term, s.Commit = n.ownRole(c), c.CurrentTerm(), c.CommitIndex()
-	s.LeaderID, s.LeaderHTTP = v.LeaderID, n.directory.get(v.LeaderID).GetHttpAddress()
+	s.LeaderID, s.LeaderHTTP = v.LeaderID, n.directory.sessionOf(v.LeaderID).GetHttpAddress()
 	s.LastContact = n.contactSeconds()
 	if v.Leading && v.Ready && !v.Open {
 		s.Phase = n.core.FormingMessage()
 	}
 	s.Membership = n.core.MembershipVersion()
 	committed := s.Commit
-	for _, server := range n.core.Others() { // without a leader, the others may know more
+	// Without a leader, another member may know of a higher commit index than this node does.
+	for _, server := range n.core.Others() {
 		committed = max(committed, n.watch.Peer(string(server.ID)).Applied)
 	}
 	for _, server := range n.core.Servers() {
@@ -244,7 +246,7 @@ func (n *Node) contactSeconds() float64 {
 }
 
 func (n *Node) describeMember(s raft.Server, v core.View, commit uint64) Member {
-	registered := n.directory.get(string(s.ID))
+	registered := n.directory.sessionOf(string(s.ID))
 	m := Member{
 		ID: string(s.ID), Name: core.NameOf(string(s.ID)), Address: string(s.Address), Role: RoleVoter,
 		HTTP: registered.GetHttpAddress(), Version: registered.GetVersion(),
@@ -339,5 +341,5 @@ func (n *Node) LeaderHTTP() string {
 	if v.Leading {
 		return n.core.Config.HTTPAdvertise
 	}
-	return n.directory.get(v.LeaderID).GetHttpAddress()
+	return n.directory.sessionOf(v.LeaderID).GetHttpAddress()
 }

@@ -94,7 +94,7 @@ func (t *timekeeper) compareClocks() {
 	switch {
 	case poll.Voters > 1 || poll.Voters == 1 && !poll.Voter:
 		t.Weigh(poll)
-	case running: // before, the membership may be out of date
+	case running: // until Raft runs, the saved membership may be stale, and other voters may exist
 		t.WeighAlone(t.logTime())
 	}
 }

@@ -35,12 +35,12 @@ type timekeeper struct {
 	join *join.Joiner
 	path string
 
-	kick     chan struct{} // holds a token if a comparison is wanted
+	kick     chan struct{} // signals run to compare the clocks now
 	known    chan struct{} // closed once there is a trusted time
 	setKnown func()
-	compared atomic.Pointer[chan struct{}] // closed when the next comparison to begin has ended
+	compared atomic.Pointer[chan struct{}] // closed when the next clock comparison, not one in progress, has finished
 
-	saved clock.Saved // the content of the file; only run uses it
+	saved clock.Saved // the time last written to the data folder; only run uses it
 }
 
 func newTimekeeper(c *core.Core, j *join.Joiner) *timekeeper {
@@ -124,8 +124,9 @@ func (t *timekeeper) awaitTrustedTime(ctx context.Context) bool {
 	return t.isKnown()
 }
 
-// entryTime returns the time for a log entry. Without a trusted time, it returns a time that has certainly
-// passed. So a leader can start its term, and repair the addresses of the voters that it cannot reach.
+// entryTime returns the timestamp for a log entry. Until the voters have confirmed a time, it returns a time
+// that is certainly in the past. That lets a leader start its term, and correct the addresses of the voters
+// that it cannot reach.
 func (t *timekeeper) entryTime() time.Time {
 	if r := t.Read(); r.Known {
 		return r.Now
@@ -223,8 +224,9 @@ func (t *timekeeper) updateAlarms() {
 	}
 }
 
-// saveTime writes the trusted time to the data folder if it has moved enough. Without the file, a single voter
-// only misses a jump across a restart, so a failure does not stop the node.
+// saveTime writes the trusted time to the data folder if it has advanced by savePause, or gone back by
+// clock.Limit. A failure is only logged: the file serves only to let a single voter detect a clock jump across
+// a restart.
 func (t *timekeeper) saveTime() {
 	now, worth := t.Save()
 	moved := now.Time.Sub(t.saved.Time)

@@ -42,7 +42,7 @@ func (s Security) Join(n Node, replaces []string, forming bool) (useToken bool, 
 		return false, nil
 	}
 	if err := s.Certificate(n); err != nil {
-		return false, err // a token would not help
+		return false, err // a join token cannot make up for a wrong certificate
 	}
 	switch {
 	case n.HasToken:
@@ -53,8 +53,8 @@ func (s Security) Join(n Node, replaces []string, forming bool) (useToken bool, 
 	return false, command.Errorf(command.CodeAccessDenied, "a new member needs a certificate that matches --cluster-tls-names, or a join token")
 }
 
-// Move returns why a member may not move to a new address, and whether it must spend a join token for the
-// move.
+// Move returns an error if a member may not change its address, and reports whether the change uses up the
+// member's join token.
 func (s Security) Move(n Node) (useToken bool, err *command.Error) {
 	if s == (Security{}) {
 		return false, nil

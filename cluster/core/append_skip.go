@@ -28,11 +28,13 @@ func (c *Core) skipAppliedEntries(q *raft.AppendEntriesRequest) {
 	if count > 0 {
 		last = q.Entries[count-1]
 	}
-	if !c.Config.Machine.Contradicts(last.Index, last.Term) { // then the state has all entries before it too
+	// If the state has applied the last of these entries, it has also applied all earlier ones.
+	if !c.Config.Machine.Contradicts(last.Index, last.Term) {
 		q.PrevLogEntry, q.PrevLogTerm, q.Entries = 0, 0, q.Entries[count:]
 		return
 	}
-	if r := c.Raft(); r != nil && q.Term >= r.CurrentTerm() { // a deposed leader may well have other entries
+	// A conflict with a deposed leader is normal. A conflict with the current leader means divergence.
+	if r := c.Raft(); r != nil && q.Term >= r.CurrentTerm() {
 		c.Fail(fmt.Errorf("%w: the leader has an entry of term %d at index %d, and this node has applied another", halt.ErrDiverged, last.Term, last.Index))
 	}
 }

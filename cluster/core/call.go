@@ -18,8 +18,8 @@ const (
 	ProbeTime = 500 * time.Millisecond
 )
 
-// Ask calls whichever node is at an address. It sends from as JSON, and decodes the response into to if the
-// code is CodeOK. Its time limit allows for the longest supported round trip.
+// Ask calls whichever node is at an address. It sends the value "from" as JSON and, if the code is CodeOK,
+// decodes the response into "to". Its timeout allows for the longest supported round trip.
 func (c *Core) Ask(ctx context.Context, address string, method byte, from, to any) (command.Code, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.scaleTimeout(AskTime)+callTrips*addressbook.LongestRoundTrip)
 	defer cancel()
@@ -75,7 +75,7 @@ const (
 	MethodConfirm   = 8  // returns a voter's term
 	MethodReadIndex = 9  // returns the commit index of a confirmed leader
 	MethodNotice    = 10 // announces that the caller stops or has started
-	MethodRecall    = 11 // returns the progress that the caller had acknowledged
+	MethodRecall    = 11 // returns the log position that the caller had acknowledged before it restarted
 	MethodChange    = 12 // changes the membership
 	MethodLearner   = 13 // tells a member whether it must stay a learner
 	MethodTraced    = 14 // MethodPropose with the traces that the commands belong to

@@ -27,8 +27,8 @@ type StateMachine interface {
 	// ApplyBatch and Apply return a []command.Result for a command entry, with one result per command in the
 	// order of the entry. Once the state machine has failed, they return an error instead.
 	raft.BatchingFSM
-	// Snapshots lists the position up to which the state is durable without the log. The list is empty for an
-	// empty state.
+	// Snapshots returns Raft's snapshot store. It lists the log position up to which the state is on disk and
+	// needs no replay. It lists nothing for an empty state.
 	Snapshots() raft.SnapshotStore
 	// AppliedIndex is the log index up to which commands have taken effect.
 	AppliedIndex() uint64
@@ -94,7 +94,8 @@ type Config struct {
 	Logger   *slog.Logger
 	// Tracer records the stages that the commands of traced requests pass through. Nil records nothing.
 	Tracer trace.Tracer
-	// Now is the clock that dates entries and that members compare; nil is time.Now. Timeouts do not use it.
+	// Now is the clock that gives log entries their timestamps, and that members compare. Nil means time.Now.
+	// Timeouts do not use it.
 	Now func() time.Time
 	// MayJournal reports whether small appends may go to the journal in front of the log. Nil disables the
 	// journal.
@@ -160,17 +161,17 @@ type Timing struct {
 
 	WriteLogFirst bool `name:"write-log-first" help:"As leader, write new log entries to disk before sending them to the followers, instead of at the same time."`
 
-	Commit     time.Duration `kong:"-" default:"10ms"` // on an idle cluster, followers learn of a commit after one to two times this
+	Commit     time.Duration `kong:"-" default:"10ms"` // an idle leader sends its commit index after a delay of Commit to 2*Commit
 	RPCTimeout time.Duration `kong:"-" default:"5s"`   // limit of one Raft call, or of each 256 KiB of a snapshot
 
 	ProposeTimeout time.Duration `kong:"-" default:"10s"`   // deadline of a proposal that has none
 	ForwardTimeout time.Duration `kong:"-" default:"5s"`    // limit of one call that forwards commands to the leader
-	PollInterval   time.Duration `kong:"-" default:"500ms"` // how often the leader polls every member, twice as long while none joins
+	PollInterval   time.Duration `kong:"-" default:"500ms"` // interval of the leader's polls while a node joins; doubled otherwise
 	RecallTime     time.Duration `kong:"-" default:"3s"`    // maximum wait of a starting node for the responses to MethodRecall
 	SilentAfter    time.Duration `kong:"-" default:"3s"`    // a leader whose write of the log takes longer stops its heartbeats, so that another is elected
 	ApplyLimit     time.Duration `kong:"-" default:"30s"`   // a leader that takes longer to apply a batch stops its heartbeats
 	StallLimit     time.Duration `kong:"-" default:"10s"`   // a write of the log that takes longer is a failure of the node
-	PledgeTime     time.Duration `kong:"-" default:"10s"`   // how long a pledge to let another node form the cluster holds
+	PledgeTime     time.Duration `kong:"-" default:"10s"`   // lifetime of a promise to let another node form the cluster
 
 	// ReplicationStall is the maximum time that a responsive member may accept none of the pending
 	// entries. After that, an alarm is raised and, if this node is sending no entries, the replication is
@@ -244,7 +245,9 @@ func (c *Config) raftConfig(id raft.ServerID, logger hclog.Logger) *raft.Config 
 	r.MaxAppendEntries = replication.RaftEntries
 	r.BatchApplyCh = true
 	r.NoSnapshotRestoreOnStart = true // the state machine is on disk already
-	r.ShutdownOnRemove = false        // a removed node asks why it hears no leader, and ends with the response
+	// Keep Raft running after a removal. The node then asks the members why it has no leader, and exits with
+	// their explanation.
+	r.ShutdownOnRemove = false
 	r.SnapshotInterval = c.SnapshotInterval
 	r.NoLegacyTelemetry = true
 	r.Logger = logger

@@ -28,7 +28,7 @@ type Core struct {
 	Config     Config
 	Run        string // a random id of this process, which tells two copies of one folder apart
 	Transport  *transport.Transport
-	Store      *raftlog.Store // Raft owns it while it runs
+	Store      *raftlog.Store // the log, term and vote; Raft owns the store while it runs
 	Memory     *nodefile.Memory
 	Leadership Leadership
 	Progress   *replication.Progress
@@ -42,7 +42,7 @@ type Core struct {
 	HandedOver atomic.Pointer[time.Time] // when this node last began to hand the leadership over
 
 	running  atomic.Pointer[Raft]
-	applying atomic.Int64 // when the state machine began with its batch, in nanoseconds; 0 between batches
+	applying atomic.Int64 // start of the batch being applied, in Unix nanoseconds; 0 between batches
 	replayed uint64       // the state's index when Raft started
 	appends  prometheus.Histogram
 	tuning   sync.Mutex // guards changes of the log's size limits
@@ -53,7 +53,7 @@ type Core struct {
 	identityWrite sync.Mutex // one change of the identity at a time; it may wait for the disk
 	mu            sync.Mutex
 	identity      nodefile.Identity
-	phase         string // see Phase
+	phase         string // the startup step that the node is waiting for; "" once it takes part in the cluster
 }
 
 // New returns a node that has opened nothing yet.

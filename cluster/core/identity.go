@@ -58,7 +58,7 @@ func (c *Core) Absent() *command.Error {
 	switch phase := c.Phase(); {
 	case phase == "":
 		return nil
-	case c.Identity().Started: // it starts again, or has moved
+	case c.Identity().Started: // the node is already a member, and is restarting or has changed its address
 		return command.Errorf(command.CodeNotReady, "%s", phase)
 	default:
 		return command.Errorf(command.CodeNotReady, "not a member yet: %s", phase)

@@ -35,8 +35,9 @@ var (
 	errNoWinner   = errors.New("the election has no winner yet")
 )
 
-// TransferTo hands the leadership to a voter, and returns nil once that voter leads. If this node is stopping, or ctx
-// ends with its leadership, it is enough that this node has stepped down. TransferTo logs the outcome.
+// TransferTo transfers leadership to a voter, and logs the outcome. It returns nil once that voter is the
+// leader. If this node is stopping, or if stepping down cancels ctx, it returns nil as soon as this node has
+// stepped down.
 func (c *Core) TransferTo(ctx context.Context, to string) error {
 	c.HandedOver.Store(new(time.Now()))
 	if err := c.transferLeadership(ctx, to); err != nil {

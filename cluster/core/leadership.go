@@ -19,9 +19,9 @@ type View struct {
 	Open       bool // this leader accepts clients' commands, because the cluster has formed
 	LeaderID   string
 	LeaderAddr string
-	LastLeader string    // the last leader that was known, LeaderID if there is one
-	heard      time.Time // when this node had last heard from a leader as the view was made; zero for never
-	// Epoch ends when another leader or term is seen.
+	LastLeader string    // LeaderID or, if that is empty, the id of the previous leader
+	heard      time.Time // time of the last contact with a leader before this view was created; zero if none
+	// Epoch is a context that is cancelled when the leader or the term changes.
 	Epoch context.Context
 	// Changed is closed when the view is no longer the latest.
 	Changed chan struct{}
@@ -34,7 +34,7 @@ type Leadership struct {
 	mu        sync.Mutex
 	latest    View
 	cancel    context.CancelFunc
-	confirmed Confirmation // the last one
+	confirmed Confirmation // the most recent confirmation of this node's leadership by a majority
 }
 
 func (v *Leadership) init(ctx context.Context) {
@@ -73,7 +73,9 @@ func (v *Leadership) updateView(ctx context.Context, term uint64, leading bool, 
 	if l.Term == term && l.Leading == leading && l.LeaderID == string(id) && l.LeaderAddr == string(address) {
 		return v.latest, false
 	}
-	sameLead := l.Leading && leading && l.Term == term // only the leader's name came in
+	// This node may still be the leader of the same term, with only Raft's record of the leader's id or
+	// address changed.
+	sameLead := l.Leading && leading && l.Term == term
 	next := View{Term: term, Leading: leading, LeaderID: string(id), LeaderAddr: string(address), heard: heard}
 	if next.LastLeader = next.LeaderID; next.LeaderID == "" {
 		next.LastLeader = l.LastLeader
@@ -140,7 +142,7 @@ func (c *Core) WatchRaft(lead func(epoch context.Context)) {
 		heard := c.LastHeard(c.Leadership.Get())
 		v, changed := c.Leadership.updateView(c.Ctx, r.CurrentTerm(), r.State() == raft.Leader, id, address, heard)
 		if changed {
-			r.trans.Notify() // a leader that has stepped down has nothing more to say
+			r.trans.Notify() // wake the idle pipelines, so that they exit if this node has stepped down
 			c.Log.Info("leadership", "term", v.Term, "leader", v.LeaderID, "leading", v.Leading)
 		}
 		if v.LeaderID != "" {

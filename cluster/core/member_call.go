@@ -31,8 +31,8 @@ func (c *Core) CallMember(ctx context.Context, id string, method byte, body []by
 	return c.Transport.CallServer(ctx, id, address, method, body)
 }
 
-// AskMember sends from as JSON to the member with a server id, and decodes the response into to if the code is
-// CodeOK. Its timeout is AskTime, extended for the member's round-trip time.
+// AskMember sends the value "from" as JSON to the member with a server id. If the code is CodeOK, it decodes
+// the response into "to". Its timeout is AskTime, extended for the member's round-trip time.
 func (c *Core) AskMember(ctx context.Context, id string, method byte, from, to any) (command.Code, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.TimeFor(id, AskTime))
 	defer cancel()

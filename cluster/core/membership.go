@@ -29,8 +29,8 @@ func (c *Core) Others() []raft.Server {
 	return slices.DeleteFunc(slices.Clone(c.Servers()), func(s raft.Server) bool { return s.ID == own })
 }
 
-// Change waits until a change of the membership is committed. It ends if this node loses the
-// leadership.
+// Change waits until the membership change of the future f is committed. It returns an error if this node
+// loses the leadership first.
 func (c *Core) Change(f raft.Future) error {
 	r := c.Raft()
 	if !r.addPending() {
@@ -40,7 +40,7 @@ func (c *Core) Change(f raft.Future) error {
 	if err := r.awaitPending(f); err != nil {
 		return fmt.Errorf("membership: %w", err)
 	}
-	r.trans.Notify() // the commit, which the state machine does not hear of
+	r.trans.Notify() // send the new commit index to the followers
 	return nil
 }
 
@@ -57,7 +57,7 @@ func (c *Core) Alive(ctx context.Context, s raft.Server) bool {
 // RunOf asks the server with an id at an address for the random id of its process (Core.Run), and reports
 // whether the server has responded. Earlier versions respond with "".
 func (c *Core) RunOf(ctx context.Context, id, address string) (run string, responds bool) {
-	var a struct { // a part of the response to a poll
+	var a struct { // only the needed fields of the response to MethodPoll
 		ServerID string `json:"server_id"`
 		Run      string `json:"run"`
 	}

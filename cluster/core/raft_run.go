@@ -45,8 +45,8 @@ type Hooks struct {
 	Find func(serverID, address string) string
 	// Level returns the level at which a message of Raft is logged.
 	Level func(own slog.Level, message string, args []any) slog.Level
-	// Lost is called when a connection to a server ends, Appended with the outcome of each append
-	// to the log.
+	// Lost is called when a connection to a server is lost. Appended is called with the outcome of each append
+	// to this node's log.
 	Lost     func(serverID string)
 	Appended func(error)
 }
@@ -138,7 +138,7 @@ func (c *Core) bootstrapLog(hooks Hooks) error {
 		return err
 	}
 	if c.Config.Machine.AppliedIndex() > 0 {
-		return nil // a snapshot has replaced the log
+		return nil // the log is empty only because a snapshot has replaced it
 	}
 	if term, err := c.Store.Term(); err != nil {
 		return err

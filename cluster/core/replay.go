@@ -30,7 +30,9 @@ func (c *Core) Replay(ctx context.Context) error {
 	}
 	var last raft.Log
 	if err := c.Store.GetLog(commit.Index, &last); err != nil || last.Term != commit.Term {
-		return err // with another term, the log is not the one that was committed, and only a leader can repair it
+		// If only the term differs, err is nil and nothing is replayed: this log is not the committed one, and
+		// only a leader can repair it.
+		return err
 	}
 	began := time.Now()
 	c.Log.Info("applying the committed log", "from", from, "to", commit.Index)

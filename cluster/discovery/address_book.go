@@ -24,14 +24,14 @@ const (
 // AddressBook holds the addresses at which a node looks for others. It is safe for concurrent use.
 type AddressBook struct {
 	own      string
-	settings []string // distinct and sorted, own among them
+	settings []string // the configured addresses, including this node's own; distinct and sorted
 	names    []name
 	resolver *net.Resolver
 
 	mu    sync.Mutex
-	heard []string // from other nodes
-	found int      // addresses that DNS had at the last lookup
-	err   error    // of the last lookup
+	heard []string // addresses that other nodes have reported
+	found int      // number of addresses that the last DNS lookup returned
+	err   error    // error of the last DNS lookup
 }
 
 // New returns the address book of a node that others reach at own. Each entry of join is a
@@ -121,7 +121,8 @@ func (b *AddressBook) Expected(expect int) (int, error) {
 		return 0, fmt.Errorf("bootstrap-expect is needed with %s: DNS may not have all nodes yet when the first ones start", b.names[0])
 	}
 	expect = cmp.Or(expect, n)
-	// expect may exceed n, because this node also learns the addresses of the nodes that contact it.
+	// Reject a quorum of at most half of the n addresses. A value above n is valid, because this node also
+	// learns the addresses of the nodes that contact it.
 	if 2*expect <= n {
 		return 0, fmt.Errorf("bootstrap-expect %d: with %d addresses, this node's included, it must be at least %d", expect, n, n/2+1)
 	}

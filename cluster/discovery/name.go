@@ -16,7 +16,7 @@ const (
 
 // name is a name in DNS that stands for several nodes.
 type name struct {
-	service string // of an SRV record; "" for a host
+	service string // name of the SRV record to look up; "" if the name is a host name
 	host    string
 	port    string
 }

@@ -32,8 +32,8 @@ type Reserve struct {
 	path   string
 	log    *slog.Logger
 	mu     sync.Mutex
-	off    bool      // the file system cannot hold space
-	next   time.Time // when the node may try to make the file
+	off    bool      // set if the file system cannot preallocate space, so there is no reserve
+	next   time.Time // earliest time for the next attempt to create the file
 	logged string    // the last message of logOnce
 
 	allocate func(*os.File, int64) error // tests replace it
@@ -60,7 +60,8 @@ func (r *Reserve) Measure(free func() (Space, error), minFree int64) (s Space, i
 	s.Free += s.Held
 	size := min(s.watermark(minFree)*3/2, mostReserve)
 	if info, err := os.Stat(r.path); err == nil && uint64(info.Size()) > size && os.Truncate(r.path, int64(size)) == nil {
-		s.Held, inUse = r.heldBytes() // an earlier version or a higher watermark made a larger file
+		// Measure the shrunk file. It was too large, from an earlier version or a higher watermark.
+		s.Held, inUse = r.heldBytes()
 	}
 	if s.Held < size && s.Free >= 2*size && !r.off && !time.Now().Before(r.next) {
 		if err := r.createFile(size); err != nil {
@@ -114,7 +115,7 @@ func (r *Reserve) createFile(size uint64) error {
 		return err
 	}
 	err = errors.Join(r.allocate(f, int64(size)), f.Close())
-	if held, _ := r.heldBytes(); err == nil && held < size { // ZFS allocates nothing, and says that it did
+	if held, _ := r.heldBytes(); err == nil && held < size { // ZFS reports success without allocating any space
 		err = errors.ErrUnsupported
 	}
 	switch {

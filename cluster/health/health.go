@@ -22,7 +22,7 @@ const (
 	Stuck                   // it responds, but its log accepts no entries or lags, so it does not help to commit
 	Full                    // it accepts entries, but has little free space: writes must not depend on it
 	Leaving                 // writes can depend on it, but it must not lead: it is about to stop
-	WrongClock              // writes can depend on it, but it must not lead: the leader's clock dates them
+	WrongClock              // writes can depend on it, but it must not lead: it would give them wrong timestamps
 	Alarmed                 // it has another alarm: it leads only if no healthy voter can
 	Healthy
 )

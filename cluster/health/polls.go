@@ -7,7 +7,7 @@ import (
 
 // Poll holds the leader's latest information about a member.
 type Poll struct {
-	// Applied is the index up to which the member has applied, Match the end of the log that it has
+	// Applied is the last log index that the member has applied. Match is the last log index that it has
 	// acknowledged in the leader's term.
 	Applied, Match uint64
 	// Features is the newest feature level that the member supports, or 0 if it reports none.

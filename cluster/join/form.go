@@ -86,7 +86,7 @@ func (j *Joiner) actOnHellos(responses []helloMessage, silence string) (bool, er
 			continue
 		}
 		if a.Learner {
-			continue // it waits for a cluster, and pledges to no candidate
+			continue // that node only joins clusters, so it does not count towards forming one
 		}
 		if a.Name == own.Name {
 			j.reportWaiting(fmt.Sprintf("another node is named %s too, at %s", a.Name, a.Address))
@@ -269,6 +269,6 @@ type helloMessage struct {
 type pledgeMessage struct {
 	Candidate string `json:"candidate"`
 	Granted   bool   `json:"granted,omitempty"`
-	To        string `json:"to,omitempty"` // the candidate that has the pledge
+	To        string `json:"to,omitempty"` // the candidate that the responding node has promised to let form the cluster
 	By        string `json:"by,omitempty"` // the server that responds; earlier versions do not send it
 }

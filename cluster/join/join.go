@@ -1,7 +1,6 @@
 package join
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -11,9 +10,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/cluster/admission"
-	"github.com/dapple-catalogue/dapple/cluster/alarm"
 	"github.com/dapple-catalogue/dapple/cluster/core"
-	"github.com/dapple-catalogue/dapple/cluster/internal/addressbook"
 	"github.com/dapple-catalogue/dapple/cluster/nodefile"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
@@ -32,7 +29,8 @@ func (j *Joiner) joinCluster(cluster string, members []helloMessage) (bool, erro
 		j.reportWaiting(joining)
 	}
 	slices.SortFunc(members, func(a, b helloMessage) int { return strings.Compare(a.Name, b.Name) })
-	members = slices.CompactFunc(members, func(a, b helloMessage) bool { return a.Name == b.Name }) // at two addresses
+	// Drop duplicates: one member may have responded at two addresses.
+	members = slices.CompactFunc(members, func(a, b helloMessage) bool { return a.Name == b.Name })
 	var reasons []string
 	for _, m := range members {
 		a, err := j.AskJoin(m.Address, false)
@@ -61,7 +59,8 @@ func (j *Joiner) joinCluster(cluster string, members []helloMessage) (bool, erro
 
 // reportWaiting records and logs the reason why this node is not a member yet.
 func (j *Joiner) reportWaiting(phase string) {
-	if j.SetPhase(phase) { // the errors of the other nodes may alternate
+	// Log only changes, and rate-limit them too, because the errors of the other nodes may alternate.
+	if j.SetPhase(phase) {
 		j.Log.Log(j.Ctx, j.repeats.Level(slog.LevelInfo, phase), "not a member yet", "state", phase)
 	}
 }
@@ -78,8 +77,8 @@ func (j *Joiner) permanentRefusal(a Answer) error {
 	return nil
 }
 
-// JoinPause is the time that a refused node waits before it asks again, in addition to the pause
-// between surveys.
+// JoinPause is the extra time that a node waits after the members have refused its join request, in addition
+// to the usual pause between two rounds of contacting them.
 const JoinPause = 300 * time.Millisecond
 
 // AskJoin asks a member to add this node or, with hasState, to update its address. A refusal is a
@@ -88,7 +87,8 @@ func (j *Joiner) AskJoin(address string, hasState bool) (Answer, error) {
 	return j.askJoin(j.Ctx, address, hasState)
 }
 
-// askJoin is AskJoin, and also ends with ctx. Any member will do: it passes the request on to the leader.
+// askJoin asks a member to add this node or update its address, as AskJoin does, but gives up when ctx ends.
+// Any member can be asked, because it forwards the request to the leader.
 func (j *Joiner) askJoin(ctx context.Context, address string, hasState bool) (a Answer, err error) {
 	ctx, cancel := context.WithTimeout(ctx, j.TimeFor("", joinTime))
 	defer cancel()
@@ -97,7 +97,8 @@ func (j *Joiner) askJoin(ctx context.Context, address string, hasState bool) (a 
 		Settings: admission.Digests(j.Config.Settings),
 	}
 	if j.Config.JoinToken != nil && j.isProtected() {
-		if q.Token, err = j.Config.JoinToken(); err != nil && !hasState { // a member rarely needs one
+		// An unreadable token stops only a new node. An existing member rarely needs a token.
+		if q.Token, err = j.Config.JoinToken(); err != nil && !hasState {
 			return a, command.Errorf(command.CodeNotReady, "this node's join token: %v", err)
 		}
 	}
@@ -116,95 +117,6 @@ func (j *Joiner) askJoin(ctx context.Context, address string, hasState bool) (a 
 		return a, fmt.Errorf("answer of %s: %w", address, err)
 	}
 	return a, nil
-}
-
-// announceToLeaders sends this member's address and settings to each new leader, until the node ends. The
-// response says whether the node was removed. Only the leader knows that, because a removed node's own
-// membership still contains it.
-func (j *Joiner) announceToLeaders() {
-	for told := uint64(0); j.Sleep(core.Jitter(j.Config.Heartbeat), nil); {
-		v := j.Leadership.Get()
-		for told > 0 && (v.LeaderID == "" || v.Term == told && !j.hasPlaceholder()) && j.Ctx.Err() == nil {
-			j.Sleep(duplicateCheckPause*j.Config.Heartbeat, v.Changed)
-			v = j.Leadership.Get()
-		}
-		if !v.Leading { // the next leader sees for itself
-			j.Alarms.ClearAll(alarm.Settings)
-		}
-		if j.announceOnce() {
-			told = max(v.Term, 1)
-		}
-	}
-}
-
-// hasPlaceholder reports whether the membership lists this node at a placeholder address, because the leader has
-// given its address to another node.
-func (j *Joiner) hasPlaceholder() bool {
-	listed := j.AddressOf(j.ServerID())
-	return listed != j.Config.ClusterAdvertise && listed != addressbook.Plain(listed)
-}
-
-// announceOnce sends this member's address and settings to the leader, and reports whether a leader has
-// responded.
-func (j *Joiner) announceOnce() bool {
-	v := j.Leadership.Get()
-	if v.Leading {
-		if !v.Ready {
-			return false
-		}
-		_, err := j.TakeIn(j.Ctx, Request{
-			Name: j.Config.NodeID, ServerID: j.ServerID(), Run: j.Run, Address: j.Config.ClusterAdvertise, HasState: true,
-			Proof: admission.Proof{Self: true, Covers: []string{j.Config.ClusterAdvertise}},
-		})
-		j.recordAnnouncement(err)
-		return err == nil
-	}
-	for _, address := range j.peerAddresses(v) {
-		// A new leader ends the attempt, which may be waiting at addresses that members have left.
-		a, err := j.askJoin(v.Epoch, address, true)
-		if err != nil {
-			j.Log.Debug("address not announced", "to", address, "error", err)
-			j.recordAnnouncement(err)
-			// Only a leader that has just been elected refuses without a message. Do not try other members: they would
-			// forward to that leader.
-			if command.CodeOf(err) == command.CodeNotReady && err.Error() == "" {
-				return false
-			}
-			continue
-		}
-		j.recordAnnouncement(nil)
-		j.setMemberHosts(a.Members)
-		if err := j.permanentRefusal(a); err != nil {
-			j.Fail(err)
-		}
-		return true
-	}
-	return false
-}
-
-// recordAnnouncement records the outcome of an announcement. If the leader refuses this member's address, the
-// node's phase says why, and the node serves no requests.
-func (j *Joiner) recordAnnouncement(err error) {
-	phase, refused := "", command.CodeOf(err) == command.CodeAccessDenied
-	if refused {
-		phase = fmt.Sprintf("not accepted at %s: %v (retrying)", j.Config.ClusterAdvertise, err)
-		j.Log.Log(j.Ctx, j.repeats.Level(slog.LevelWarn, phase), "the cluster does not accept this member at its address",
-			"address", j.Config.ClusterAdvertise, "error", err)
-		j.Transport.DropIdle() // new connections may present a renewed certificate
-	}
-	if refused || err == nil {
-		j.SetPhase(phase)
-	}
-}
-
-// peerAddresses returns the addresses at which other members may be, the leader's first.
-func (j *Joiner) peerAddresses(v core.View) []string {
-	all, _ := j.recallAddresses()
-	if v.LeaderAddr == "" {
-		return all
-	}
-	leader := j.Locate(v.LeaderID, cmp.Or(j.AddressOf(v.LeaderID), v.LeaderAddr))
-	return append([]string{leader}, slices.DeleteFunc(all, func(a string) bool { return a == leader })...)
 }
 
 // Request asks a member to add a node to the cluster, or to update the node's address.

@@ -70,3 +70,11 @@ func (j *Joiner) BecomeMember() error {
 
 // JoinAddresses returns the addresses at which this node looks for other nodes, members or not.
 func (j *Joiner) JoinAddresses(ctx context.Context) []string { return j.book.All(ctx) }
+
+// Stay starts the background work of a member: it announces its address, looks for a second process with its
+// id, and saves Memory.
+func (j *Joiner) Stay() {
+	j.Tasks.Go(j.announceToLeaders)
+	j.Tasks.Go(j.watchOwnMembership)
+	j.Tasks.Go(j.keepMemory)
+}

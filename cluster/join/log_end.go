@@ -20,9 +20,9 @@ type EntryMark struct {
 	Seal  []byte `json:"seal"`
 }
 
-// before reports whether a log that ends with m loses an election to one that ends with other. A nil mark
+// isBefore reports whether a log that ends with m loses an election to one that ends with other. A nil mark
 // stands for an empty log.
-func (m *EntryMark) before(other *EntryMark) bool {
+func (m *EntryMark) isBefore(other *EntryMark) bool {
 	return other != nil && (m == nil || m.Term < other.Term || m.Term == other.Term && m.Index < other.Index)
 }
 
@@ -31,7 +31,8 @@ func (m *EntryMark) before(other *EntryMark) bool {
 func (j *Joiner) logEnd() *EntryMark {
 	index, term := j.Config.Machine.Position()
 	end := &EntryMark{Index: index, Term: term}
-	if last, _ := j.lastEntry(); end.before(last) { // a damaged log fails the node by itself
+	// Ignore the error: the store itself fails the node if the log is damaged.
+	if last, _ := j.lastEntry(); end.isBefore(last) {
 		return last
 	}
 	return end
@@ -46,10 +47,10 @@ func (j *Joiner) lastEntry() (*EntryMark, error) {
 	var l raft.Log
 	err = j.Store.GetLog(last, &l)
 	switch {
-	case errors.Is(err, raft.ErrLogNotFound): // it was cut just now
+	case errors.Is(err, raft.ErrLogNotFound): // the log was truncated after LastIndex returned
 		return nil, nil
 	case err != nil:
-		return nil, err // a damaged entry must not count as another history
+		return nil, err // report damage as an error, so that it is not mistaken for a diverged log
 	}
 	return &EntryMark{Index: l.Index, Term: l.Term, Seal: raftlog.Checksum(&l)}, nil
 }

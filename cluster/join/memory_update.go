@@ -22,7 +22,8 @@ const memoryInterval = 2 * time.Second
 // ends.
 func (j *Joiner) keepMemory() {
 	warned := false
-	for running, pause := true, time.Duration(0); running; pause = memoryInterval { // a recovery needs the membership
+	// Save at once in the first round, because a recovery of this folder needs the membership.
+	for running, pause := true, time.Duration(0); running; pause = memoryInterval {
 		running = j.Sleep(pause, nil)
 		j.updateMemory()
 		err := j.Config.Reserve.Write(j.Memory.Save)
@@ -65,7 +66,8 @@ func (j *Joiner) Acknowledged() map[string]replication.Mark {
 	commit := r.CommitIndex()
 	_, still := r.LeaderWithID()
 	term, known := j.termAt(commit)
-	if leader == "" || leader != still || !known { // else the commit may be of the next leader
+	// If the leader changed between the two reads, the commit index may belong to the new leader.
+	if leader == "" || leader != still || !known {
 		return nil
 	}
 	return map[string]replication.Mark{string(leader): {Term: term, Index: commit}}

@@ -8,14 +8,6 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/internal/addressbook"
 )
 
-// Stay starts the background work of a member: it announces its address, looks for a second process with its
-// id, and saves Memory.
-func (j *Joiner) Stay() {
-	j.Tasks.Go(j.announceToLeaders)
-	j.Tasks.Go(j.watchOwnMembership)
-	j.Tasks.Go(j.keepMemory)
-}
-
 // duplicateCheckPause is the time without a leader, in multiples of Config.Heartbeat, after which a node asks
 // the others whether they know it at another address. A shorter pause detects a copy of the node
 // sooner, but sends more requests during each long election.
@@ -31,7 +23,8 @@ func (j *Joiner) Elsewhere(ctx context.Context, id, run string) string {
 	case id == j.ServerID():
 		return address
 	}
-	// The process at the listed address comes first. Otherwise two copies could each be told to end.
+	// Ask at the listed address first. If two copies of a node were checked in different orders, both could be
+	// told to exit.
 	for _, at := range slices.Compact([]string{addressbook.Plain(address), j.Locate(id, address)}) {
 		probe, cancel := context.WithTimeout(ctx, j.TimeFor(id, core.ProbeTime))
 		other, responds := j.RunOf(probe, id, at)
@@ -68,7 +61,7 @@ func (j *Joiner) watchOwnMembership() {
 func (j *Joiner) checkOwnMembership() {
 	q, err := j.RecallQuestion()
 	if err != nil {
-		return // a damaged log fails the node by itself
+		return // the store itself fails the node if the log is damaged
 	}
 	responses := j.AskRecall(q)
 	if err := j.Displaced(responses); err != nil {

@@ -12,7 +12,7 @@ import (
 // raftLogger implements the part of hclog.Logger that Raft uses, and writes to slog.
 type raftLogger struct {
 	to      *slog.Logger
-	level   func(level slog.Level, message string, args []any) slog.Level // at which a message is logged
+	level   func(level slog.Level, message string, args []any) slog.Level // chooses the log level of each message
 	name    string
 	implied []any
 }
@@ -46,7 +46,7 @@ func (l *raftLogger) Log(level hclog.Level, msg string, args ...any) {
 	}
 	for i, a := range args {
 		if f, ok := a.(hclog.Format); ok && len(f) > 0 {
-			args[i] = f[len(f)-1] // the format is for hclog's own writer
+			args[i] = f[len(f)-1] // keep only the value; the format string is meant for hclog's own writer
 		}
 	}
 	l.to.Log(ctx, at, msg, args...)

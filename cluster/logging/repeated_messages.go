@@ -32,8 +32,8 @@ func (r *Repeats) Forget(end string) {
 	}
 }
 
-// Level returns the level at which to log a message: own once per repeatInterval, and otherwise the debug
-// level.
+// Level returns the level at which to log a message. That is own, the message's normal level, at most once per
+// repeatInterval, and the debug level for the repeats in between.
 func (r *Repeats) Level(own slog.Level, message string) slog.Level {
 	r.mu.Lock()
 	defer r.mu.Unlock()

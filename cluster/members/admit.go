@@ -30,7 +30,8 @@ func (m *Members) HandleJoin(ctx context.Context, body []byte) (command.Code, []
 	switch {
 	case !q.Passed:
 		q.Proof = m.join.ProofOf(peer, q)
-		if q.Proof.Self && peer.Covers(q.Address, q.Name) { // also without a leader: it may take this member's vote to elect one
+		// Record a member's new address even if there is no leader: electing one may need that member's vote.
+		if q.Proof.Self && peer.Covers(q.Address, q.Name) {
 			m.Addresses.Told(q.ServerID, m.AddressOf(q.ServerID), q.Address)
 		}
 	case !peer.SameCluster || !m.join.IsMember(peer):
@@ -59,7 +60,8 @@ func (m *Members) HandleJoin(ctx context.Context, body []byte) (command.Code, []
 		return command.CodeInternal, nil
 	}
 	code, body, err := m.CallMember(ctx, v.LeaderID, core.MethodJoin, passed)
-	if err != nil || string(body) == notPassedOn { // which is about this node, not about the one that asks
+	// notPassedOn is the leader's refusal of this node, so do not relay it to the joining node.
+	if err != nil || string(body) == notPassedOn {
 		return command.CodeNoLeader, []byte("the leader cannot be reached")
 	}
 	return code, body
@@ -81,7 +83,7 @@ func (m *Members) TakeIn(ctx context.Context, q join.Request) (join.Answer, erro
 	for _, s := range m.Servers() {
 		switch {
 		case s.ID == id && !q.HasState && m.join.Remembered()[q.ServerID].Index > 0:
-			return join.Answer{Renew: true}, nil // without the cluster's id: there was no consent yet
+			return join.Answer{Renew: true}, nil // omit the cluster id, because the node has not been authorized yet
 		case s.ID == id && s.Address == address:
 			return m.acceptKnownMember(ctx, q)
 		case s.ID == id:
@@ -92,7 +94,7 @@ func (m *Members) TakeIn(ctx context.Context, q join.Request) (join.Answer, erro
 	}
 	if q.HasState {
 		if _, err := m.read.Confirm(ctx); err != nil {
-			return join.Answer{}, err // another leader may have taken it in
+			return join.Answer{}, err // this node may be deposed, and a newer leader may have admitted the member
 		}
 		return join.Answer{Refused: admission.Removed(q.Name, q.ServerID, len(old) > 0)}, nil
 	}
@@ -137,7 +139,8 @@ func (m *Members) acceptKnownMember(ctx context.Context, q join.Request) (join.A
 	if err := m.authorizeRepeatedJoin(q); err != nil {
 		return join.Answer{}, err
 	}
-	if !q.HasState { // the change that took it in may not be committed
+	// The membership change that added this node may not be committed, so confirm the leadership first.
+	if !q.HasState {
 		if _, err := m.read.Confirm(ctx); err != nil {
 			return join.Answer{}, err
 		}

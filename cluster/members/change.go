@@ -127,7 +127,7 @@ func (m *Members) changeMember(ctx context.Context, v core.View, c Change) *comm
 			return m.ifStillLeader(ctx, nil)
 		case s.Stays == watch.StaysByFlag:
 			return refuseByFlag(s)
-		case s.Answers() && !s.CaughtUp: // or this leader does not know yet
+		case s.Answers() && !s.CaughtUp: // the member lags, or this leader has not measured its progress yet
 			return command.Errorf(command.CodeNotReady, "%s is still catching up: promote it when it has", s.Name)
 		}
 	}
@@ -159,7 +159,9 @@ func checkRepeatedChange(c Change, s voters.Server, found bool) *command.Error {
 
 // changeChecked carries out a change that voters.Check has allowed.
 func (m *Members) changeChecked(ctx context.Context, c Change, s voters.Server) *command.Error {
-	if s.ID == m.ServerID() { // the next leader does it, so that writes continue
+	// To change the leader itself, transfer leadership first, so that writes continue. The caller then retries
+	// at the next leader.
+	if s.ID == m.ServerID() {
 		if err := m.MoveLeadership(ctx, voters.Server{}); err != nil {
 			return err
 		}
@@ -219,7 +221,7 @@ func (m *Members) FollowRules(epoch context.Context) (joining bool) {
 		if !due {
 			return slices.ContainsFunc(all, func(s voters.Server) bool { return !s.Voter && s.Stays == "" && s.Answers() })
 		}
-		if s.ID == m.ServerID() { // the next leader takes its vote away
+		if s.ID == m.ServerID() { // the leader must lose its vote: transfer leadership, and let the next leader demote it
 			next, found := voters.Successor(all, s.ID)
 			return found && m.TransferTo(epoch, next.ID) == nil
 		}

@@ -20,7 +20,7 @@ type Members struct {
 	read  *read.Reader
 	write *write.Writer
 
-	membership contextLock // one change at a time
+	membership contextLock // serialises membership changes
 	repeats    logging.Repeats
 }
 

@@ -34,12 +34,12 @@ func (m *Members) TellLearner(ctx context.Context, s voters.Server, learner bool
 	case err != nil:
 		return command.Errorf(command.CodeUnsupportedOperation, "%s cannot be reached: %v", s.Name, err)
 	case code == command.CodeUnknownMethod && !learner:
-		return nil // an earlier version remembers nothing
+		return nil // an earlier version stores no learner mark, so there is nothing to clear
 	case code == command.CodeUnknownMethod:
 		return command.Errorf(command.CodeUnsupportedOperation, "%s runs an earlier version, which cannot stay a learner: upgrade it first", s.Name)
 	case code == command.CodeUnsupportedOperation:
 		return refuseByFlag(s)
-	case code != command.CodeOK: // it may not know yet who leads
+	case code != command.CodeOK: // the member may not know yet that this node is the leader
 		return command.Errorf(command.CodeNotReady, "%s did not hear whether it is to vote (%s): repeat the command", s.Name, code)
 	}
 	return nil

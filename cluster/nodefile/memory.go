@@ -48,7 +48,7 @@ type Memory struct {
 	mu    sync.Mutex
 	now   memoryFile
 	dirty bool
-	kept  bool // there is a file
+	kept  bool // set once memory.json exists
 }
 
 // LoadMemory reads memory.json from a data folder. If the file is missing, it returns an empty Memory, or

@@ -17,10 +17,10 @@ type Admission struct {
 	max Load
 
 	mu      sync.Mutex
-	limiter limiter   // of this node's own clients
+	limiter limiter   // limits the commands of this node's own clients, not forwarded ones
 	refused time.Time // when the leader last refused commands of this node because its queue was full
 
-	all, own pending // commands, and those of this node's own clients alone
+	all, own pending // all pending commands, and only those of this node's own clients
 	accounts accounts
 }
 

@@ -3,9 +3,11 @@ package overload
 import "time"
 
 const (
-	// Responses are measured in windows of windowLength. A window is slow if even the fastest response to small
-	// commands, or to large ones, took slowResponse or more, and slowRatio times their baseline: between far
-	// sites or on slow disks every response takes long. A response of alwaysSlow is slow with any baseline.
+	// Response times are measured in windows of windowLength, separately for small and large commands. A
+	// window is slow if its fastest response of either kind took at least slowResponse, and at least slowRatio
+	// times the baseline, the fastest recent response. The ratio allows for distant sites and slow disks,
+	// where every response takes long. If the fastest response took alwaysSlow, the window is slow whatever
+	// the baseline.
 	windowLength = 100 * time.Millisecond
 	slowResponse = 10 * time.Millisecond
 	slowRatio    = 4
@@ -44,8 +46,8 @@ func (l Load) decreased() Load {
 	}
 }
 
-// reaches reports whether this load has reached a limit, so that no further command fits.
-func (l Load) reaches(limit Load) bool {
+// reachesLimit reports whether this load has reached a limit, so that no further command fits.
+func (l Load) reachesLimit(limit Load) bool {
 	return l.Commands >= limit.Commands || (l.Commands >= minAnySize && l.Bytes >= limit.Bytes)
 }
 
@@ -57,14 +59,14 @@ func (l Load) reaches(limit Load) bool {
 // TCP (Chiu and Jain, Analysis of the increase and decrease algorithms for congestion avoidance,
 // 1989).
 type limiter struct {
-	limit   Load      // counts until calmTime after engaged
-	engaged time.Time // when the limit last began, decreased or refused a command
+	limit   Load      // maximum pending load; applies until calmTime after engaged
+	engaged time.Time // when the limiter last engaged, lowered the limit or refused a command
 
 	windowStart time.Time
-	slowWindows int // consecutive ones
+	slowWindows int // number of consecutive windows with slow responses
 
 	baselineStart time.Time
-	small, large  latencies // of small and large commands, which do not wait for each other
+	small, large  latencies // measured separately, because small and large commands have separate queues
 }
 
 // latencies tracks the fastest response times of commands.
@@ -86,7 +88,7 @@ func (l *limiter) recordResponse(now time.Time, took time.Duration, large bool, 
 		of = &l.large
 	}
 	minimum := Load{minCommands, minBytes}
-	l.rotateBaselines(now, pending.reaches(minimum))
+	l.rotateBaselines(now, pending.reachesLimit(minimum))
 	of.baseline = shorterOf(of.baseline, took)
 	of.fastestInWindow = shorterOf(of.fastestInWindow, took)
 	length := now.Sub(l.windowStart)
@@ -106,12 +108,12 @@ func (l *limiter) recordResponse(now time.Time, took time.Duration, large bool, 
 	switch {
 	case l.isEngaged(now) && slow:
 		l.limit = l.limit.decreased()
-		if pending.reaches(minimum) {
+		if pending.reachesLimit(minimum) {
 			l.engaged = now
 		}
 	case l.isEngaged(now):
 		l.limit = l.limit.Plus(Load{increaseCommands, increaseBytes})
-	case l.slowWindows >= overloadWindows && pending.reaches(minimum.Plus(minimum)):
+	case l.slowWindows >= overloadWindows && pending.reachesLimit(minimum.Plus(minimum)):
 		l.limit, l.engaged = pending.decreased(), now
 	}
 }
@@ -144,7 +146,7 @@ func shorterOf(a, b time.Duration) time.Duration {
 // refusesCommand reports whether the pending commands and request bodies have reached the limit. Only pending
 // commands keep the limiter engaged, because a body may take any time to arrive.
 func (l *limiter) refusesCommand(now time.Time, commands, bodies Load) bool {
-	if !l.isEngaged(now) || !commands.Plus(bodies).reaches(l.limit) {
+	if !l.isEngaged(now) || !commands.Plus(bodies).reachesLimit(l.limit) {
 		return false
 	}
 	if commands.Commands >= minAnySize {
@@ -155,5 +157,5 @@ func (l *limiter) refusesCommand(now time.Time, commands, bodies Load) bool {
 
 func (l *limiter) isEngaged(now time.Time) bool { return now.Sub(l.engaged) < calmTime }
 
-// disengage ends the limit, because responses were slow for another reason than overload.
+// disengage lifts the limit. Call it when slow responses had a cause other than overload.
 func (l *limiter) disengage() { l.engaged, l.slowWindows = time.Time{}, 0 }

@@ -78,7 +78,7 @@ func (s *Store) GetLog(index uint64, l *raft.Log) error {
 	return s.accessBolt(func() error {
 		if _, garbled := slices.BinarySearch(s.garbled, index); garbled {
 			if first, err := s.bolt.FirstIndex(); err == nil && (first == 0 || index < first) {
-				return raft.ErrLogNotFound // it was cut off since
+				return raft.ErrLogNotFound // the garbled entry has been truncated since the store was opened
 			}
 			return fmt.Errorf("%w: entry %d cannot be decoded", halt.ErrLogDamaged, index)
 		}
@@ -97,8 +97,8 @@ func (s *Store) GetLog(index uint64, l *raft.Log) error {
 	})
 }
 
-// Verify reads the entries from one index to another, as far as the log reaches. One that is missing in between counts as
-// damage: Raft would panic at it.
+// Verify checks the checksums of the entries from low to high, as far as the log reaches. An entry that is
+// missing in between counts as damage, because Raft would panic at it.
 func (s *Store) Verify(ctx context.Context, low, high uint64) error {
 	return s.verifyEntries(ctx, low, high, s.errMissing)
 }

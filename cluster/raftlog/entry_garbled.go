@@ -14,7 +14,7 @@ func garbledEntries(db *bbolt.DB) (garbled []uint64, err error) {
 	err = db.View(func(tx *bbolt.Tx) error {
 		entries := tx.Bucket([]byte(entryBucket))
 		if entries == nil {
-			return nil // a crash came before it was made
+			return nil // a crash happened before the bucket of entries was created
 		}
 		return entries.ForEach(func(key, value []byte) error {
 			decoder.ResetBytes(value)

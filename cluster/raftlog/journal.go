@@ -29,13 +29,13 @@ const journalPause = time.Minute
 // needs two (DESIGN.md). Only the holder of Store.writeLock may use it.
 type journal struct {
 	file *os.File    // nil if the store is read-only, or open for a recovery
-	info os.FileInfo // of file
+	info os.FileInfo // identifies the open file, to detect that it was deleted or replaced
 	pass uint64
 	next int // the sector of the next record; journalSectors sends the next append to bbolt
 	// failed is set if a failed write has left the journal's content, or its marker in bbolt, uncertain. The journal
 	// must then be emptied into bbolt and removed before any other write.
 	failed          bool
-	record, sectors []byte // buffers
+	record, sectors []byte // reused buffers for encoding a record
 }
 
 func (s *Store) journalPath() string { return filepath.Join(filepath.Dir(s.path), JournalName) }
@@ -116,7 +116,9 @@ func continuesLog(logs []*raft.Log, last uint64) bool {
 func (s *Store) storeInBolt(logs []*raft.Log) error {
 	j, tail := s.journal, s.tailEntries()
 	if j != nil {
-		j.next = journalSectors // a failed transaction may reach the disk, where it would hide later records
+		// Treat the journal as full until the transaction has succeeded. A failed transaction may still reach
+		// the disk, and would then invalidate any records written to the journal after it.
+		j.next = journalSectors
 	}
 	if logs = slices.Concat(tail, logs); len(logs) > 0 {
 		if err := s.runTransaction(func() error { return s.storeLogs(logs) }); err != nil {
@@ -145,7 +147,9 @@ func (s *Store) writeRecord(logs []*raft.Log) error {
 		return s.noteFailure(fmt.Errorf("%s: %w", s.journalPath(), err), false)
 	}
 	j.next = l.nextRecord()
-	s.noteWrite(2 * time.Since(began)) // a term or a vote takes two syncs
+	// Report twice the time, because the measurement estimates a write of a term or vote, which takes two
+	// syncs.
+	s.noteWrite(2 * time.Since(began))
 	return nil
 }
 
@@ -178,7 +182,7 @@ func (s *Store) deleteInBolt(low, high uint64) error {
 			}
 		}
 		if err = s.runTransaction(func() error { return s.bolt.DeleteRange(low, high) }); err != nil && j != nil {
-			j.next = journalSectors // as in storeInBolt
+			j.next = journalSectors // treat the journal as full, so that the next append goes to bbolt
 		}
 		return err
 	})
@@ -187,7 +191,7 @@ func (s *Store) deleteInBolt(low, high uint64) error {
 // BeginJournal creates the journal now if MayJournal allows it. Otherwise the first append creates it, which
 // takes six more syncs.
 func (s *Store) BeginJournal() {
-	_ = s.withWriteLock(func() error { // WriteFailed gets the errors
+	_ = s.withWriteLock(func() error { // the error has already been reported to WriteFailed
 		if s.MayJournal != nil && s.MayJournal() && s.beginJournal() != nil {
 			s.journalFailed = time.Now()
 		}
@@ -201,7 +205,8 @@ func (s *Store) beginJournal() error {
 		return nil
 	}
 	term, err := s.Term()
-	if err = errors.Join(err, s.checkFiles()); err != nil { // a replaced folder may have a journal of its own
+	// Check the files first: if the folder was replaced, creating the journal would overwrite another store's.
+	if err = errors.Join(err, s.checkFiles()); err != nil {
 		return err
 	}
 	f, err := os.OpenFile(s.journalPath(), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
@@ -258,7 +263,7 @@ func (s *Store) ResetTerm(term uint64) error {
 // file has been replaced, the journal beside it belongs to another store, and stays.
 func (s *Store) removeJournal() error {
 	if s.journal.file != nil {
-		_ = s.journal.file.Close() // its content no longer counts
+		_ = s.journal.file.Close() // a close error does no harm, because the journal's content is obsolete
 	}
 	if s.journal = nil; isGone(s.path, s.info) {
 		return nil
@@ -357,7 +362,8 @@ func (s *Store) takeJournal() error {
 	if err = errors.Join(err, s.sync(f)); err != nil {
 		return errors.Join(halt.Classify(err), f.Close())
 	}
-	s.journal.file, s.journal.failed = f, s.Damage.Harmless != nil // the first write then replaces the file
+	// Mark a journal with harmless damage as failed, so that the first write replaces the file.
+	s.journal.file, s.journal.failed = f, s.Damage.Harmless != nil
 	return nil
 }
 
@@ -366,14 +372,14 @@ func (s *Store) takeJournal() error {
 func (s *Store) closeJournal() error {
 	s.writeLock <- struct{}{}
 	defer func() { <-s.writeLock }()
-	s.journalFailed = time.Now() // a late append must not begin another one
+	s.journalFailed = time.Now() // keeps an append after Close from creating a new journal
 	j := s.journal
 	if j == nil || j.file == nil {
 		return nil
 	}
 	err := s.endJournal()
 	if s.journal != nil {
-		_ = j.file.Close() // every record was synced
+		_ = j.file.Close() // a close error loses nothing, because every record was synced
 		j.file = nil
 	}
 	if errors.Is(err, halt.ErrDiskFull) {

@@ -130,9 +130,9 @@ func fillJournal(f *os.File) error {
 
 // journalContent is the result of parseJournal.
 type journalContent struct {
-	pass uint64      // the latest pass
+	pass uint64      // number of the latest pass of writes through the file, which is reused in a cycle
 	logs []*raft.Log // the entries in the complete records of that pass, up to the first damaged one
-	last uint64      // the index of the last entry in a complete record behind the damage, or 0
+	last uint64      // index of the last entry in a complete record after the damage, or 0
 	// flaw describes the first damage in the file. lost is set if damage may have destroyed an acknowledged record.
 	flaw, lost error
 }
@@ -201,7 +201,7 @@ func mayHideRecord(b []byte, labels []label, at int, pass uint64) bool {
 // lastIndexAt returns the index of the last entry in the record that begins at a sector, or 0 if there is none.
 func lastIndexAt(b []byte, labels []label, at int) uint64 {
 	if record, complete := joinSectors(b, labels, at); complete {
-		if logs, _ := parseRecord(record); len(logs) > 0 { // it returns no entry with an error
+		if logs, _ := parseRecord(record); len(logs) > 0 { // parseRecord returns no entries if it fails
 			return logs[len(logs)-1].Index
 		}
 	}

@@ -31,10 +31,10 @@ var ErrMustRestart = errors.New("the node cannot go on after this write of its l
 // halt.ErrLogDamaged in their chain if a page is damaged. It is safe for concurrent use once its callbacks
 // are set.
 type Store struct {
-	bolt    *raftboltdb.BoltStore // only for use within guard
+	bolt    *raftboltdb.BoltStore // must be used only through accessBolt, which catches bbolt's panics
 	path    string
-	info    os.FileInfo // of the file when it was opened
-	garbled []uint64    // entries that could not be decoded when it was opened, in order
+	info    os.FileInfo // identifies the opened file, to detect that it was deleted or replaced
+	garbled []uint64    // sorted indexes of the entries that could not be decoded when the store was opened
 	seconds prometheus.Observer
 	// Damage is the damage that the journal had when the store was opened.
 	Damage JournalDamage
@@ -56,16 +56,17 @@ type Store struct {
 	MayTruncate func(low, last uint64) error
 	// Leads, if set, reports whether this node leads.
 	Leads func() bool
-	// SnapshotsInRow counts the snapshots installed since the last append that did not reach beyond the end of the log.
+	// SnapshotsInRow counts the snapshots that were installed since the last append, and that ended within the
+	// log, so brought no progress.
 	SnapshotsInRow atomic.Int32
 
 	// Needed, if set, returns the first entry that a member needs to catch up, or 0. The log keeps the
 	// entries from there on, as it does for Hold.
 	Needed func() uint64
 
-	voteTerm   atomic.Uint64 // of the vote whose candidate Raft is about to store
+	voteTerm   atomic.Uint64 // term of a vote, kept here until Raft stores the vote's candidate
 	storedTerm atomic.Uint64 // the current term that this process has stored last
-	held       atomic.Uint64 // the argument of the last call of Hold
+	held       atomic.Uint64 // first index that Hold protects from truncation; 0 for none
 	cut        atomic.Bool   // the end of the log was dropped, and nothing has been appended since
 
 	writeLock     chan struct{}           // holds a token during each write that depends on the journal
@@ -76,10 +77,10 @@ type Store struct {
 
 	mu     sync.Mutex
 	tail   []*raft.Log      // the entries that are only in the journal
-	looked time.Time        // start of the running append, or the last call of Stuck during it; zero if none runs
+	looked time.Time        // start of the running append, or the last call of Stuck during it; zero if no append runs
 	stuck  time.Duration    // duration of the running append up to looked
 	mean   float64          // recent mean size of an entry in bytes
-	writes [2]time.Duration // of the last write transactions, newest first
+	writes [2]time.Duration // durations of the last two write transactions, newest first
 }
 
 // Open verifies and opens the store of a data folder, or creates it. seconds receives the duration of each
@@ -146,7 +147,7 @@ func (s *Store) accessBolt(work func() error) error {
 		err = catchFaults(work)
 	}
 	if err == nil || isBenign(err) {
-		return err // Raft compares these
+		return err // not wrapped, because Raft compares these errors directly
 	}
 	return fmt.Errorf("%s: %w", s.path, err)
 }
@@ -345,8 +346,8 @@ func EntriesFor(limit int, mean float64) uint64 {
 	return uint64(min(max(float64(limit)/2/mean, leastEntries), mostEntries))
 }
 
-// Hold keeps the entries from an index on when Raft truncates the beginning of the log, as long as they are
-// smaller than heldBytes in total. 0 keeps none.
+// Hold protects the entries at index from and later when Raft truncates the beginning of the log, as long as
+// their total size is below heldBytes. If from is 0, no entries are protected.
 func (s *Store) Hold(from uint64) { s.held.Store(from) }
 
 // heldBytes bounds the log that Hold and Needed keep. A higher value rides out longer outages of the archive, but

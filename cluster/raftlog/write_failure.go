@@ -46,7 +46,8 @@ func (s *Store) checkFiles() error {
 		return s.noteFailure(fmt.Errorf("%w: %s was deleted or replaced", halt.ErrFolderIncomplete, s.path), true)
 	}
 	if j := s.journal; j != nil && j.file != nil && isGone(s.journalPath(), j.info) {
-		// Close moves the entries into bbolt, so the folder is complete for the next start.
+		// The error omits ErrFolderIncomplete: Close moves the journal's entries from memory into bbolt, so
+		// the next start finds a complete folder.
 		return s.noteFailure(fmt.Errorf("%s was deleted or replaced", s.journalPath()), true)
 	}
 	return nil

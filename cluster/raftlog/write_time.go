@@ -17,7 +17,9 @@ func (s *Store) runTransaction(transaction func() error) error {
 	if err == nil || isBenign(err) {
 		return err
 	}
-	after, _ := s.boltEnds() // bbolt shows a transaction of which only the last sync has failed
+	// Check whether the failed transaction took effect. bbolt exposes its changes if only the last sync has
+	// failed.
+	after, _ := s.boltEnds()
 	return s.noteFailure(err, after != before)
 }
 

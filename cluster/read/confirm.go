@@ -54,7 +54,7 @@ func (f *confirmer) confirmLeadership() (uint64, *command.Error) {
 	if err := f.askVoters(ctx, c.ID, v.Term); err != nil {
 		return 0, err
 	}
-	// This node's own confirmation comes last.
+	// Check this node's own term and role last, after the other voters have confirmed them.
 	if c.CurrentTerm() != v.Term || c.State() != raft.Leader {
 		return 0, command.Errorf(command.CodeNotLeader, "the leader changed")
 	}

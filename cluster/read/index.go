@@ -9,10 +9,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// ReadIndex returns a log index that includes everything any node had shown to anyone when
-// ReadIndex was called. A state that has applied it is linearizable. ReadIndex retries while
-// leaders change, until ctx ends or, without a deadline, for Config.ProposeTimeout. An error is
-// always a *command.Error.
+// ReadIndex returns a log index that covers every write that any client had seen when ReadIndex was called. A
+// read is linearizable once the state has applied that index. ReadIndex retries while leaders change, until
+// ctx ends or, without a deadline, for Config.ProposeTimeout. An error is always a *command.Error.
 func (r *Reader) ReadIndex(ctx context.Context) (uint64, error) {
 	if err := r.watch.Unable(); err != nil { // refuse cheaply, because clients may retry often
 		return 0, err
@@ -107,7 +106,7 @@ func (r *Reader) HeardWithin(ctx context.Context, limit time.Duration) (uint64, 
 		if err == nil {
 			return index, nil
 		}
-		// A leader that is not confirmed soon steps down.
+		// Retry after a pause. The loop ends soon, because a leader that no majority confirms steps down.
 		if !r.AwaitView(ctx, v, core.Jitter(confirmPause)) {
 			return 0, err
 		}

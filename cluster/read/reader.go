@@ -11,8 +11,8 @@ import (
 type Reader struct {
 	*core.Core
 	watch    *watch.Watcher
-	confirms *rounds // of this node as leader, asking the voters
-	asks     *rounds // of this node as follower, asking the leader
+	confirms *rounds // rounds in which this node, as leader, asks the voters to confirm it
+	asks     *rounds // rounds in which this node, as follower, asks the leader for a read index
 	metrics  *metrics
 }
 

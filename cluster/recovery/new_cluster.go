@@ -75,7 +75,8 @@ func foundCluster(ctx context.Context, dir string, m StateMachine, next nodefile
 	if err := store.DeleteRange(last.Index+1, math.MaxUint64); err != nil {
 		return "", err
 	}
-	if err := store.DropReplaced(m.Position()); err != nil && !errors.Is(err, halt.ErrLogDamaged) { // in an entry that the state has
+	// Damage to the log is harmless here, because it is in an entry that the state has already applied.
+	if err := store.DropReplaced(m.Position()); err != nil && !errors.Is(err, halt.ErrLogDamaged) {
 		return "", err
 	}
 	if err := recoverRaft(store, m, next.ServerID()); err != nil {
@@ -100,7 +101,7 @@ func foundCluster(ctx context.Context, dir string, m StateMachine, next nodefile
 func recoverRaft(store *raftlog.Store, m StateMachine, serverID string) error {
 	config := raft.DefaultConfig()
 	config.LocalID, config.Logger = raft.ServerID(serverID), hclog.NewNullLogger()
-	// The node announces its address when it starts.
+	// A placeholder is enough, because the node announces its real address when it starts.
 	address := raft.ServerAddress("unknown:0")
 	_, transport := raft.NewInmemTransport(address)
 	servers := []raft.Server{{ID: config.LocalID, Address: address, Suffrage: raft.Voter}}

@@ -157,7 +157,8 @@ func (r *Remains) readLog(ctx context.Context, dir string, members *[]raft.Serve
 	}
 	end, err := store.LastIndex()
 	r.Damage, r.Stored = store.Damage.Lost, store.Damage.Stored
-	if term, err := store.Term(); err == nil && term == 0 && end == 0 { // a refused start has created the file
+	// An empty store means that the log was lost, and that a failed start has created a new file since.
+	if term, err := store.Term(); err == nil && term == 0 && end == 0 {
 		r.Damage = errNoLog
 	}
 	for err == nil && r.Last.Index < end {
@@ -166,7 +167,8 @@ func (r *Remains) readLog(ctx context.Context, dir string, members *[]raft.Serve
 		case errors.Is(err, halt.ErrLogDamaged), errors.Is(err, raft.ErrLogNotFound):
 			r.Damage, r.Stored = fmt.Errorf("entry %d: %w", r.Last.Index+1, err), max(r.Stored, end)
 			return nil
-		case err != nil || l.Term < r.Last.Term: // a snapshot has replaced the entries before this one
+		// A falling term means that this entry is left over from a log that a snapshot has replaced.
+		case err != nil || l.Term < r.Last.Term:
 			return err
 		case l.Type == raft.LogConfiguration:
 			*members = raft.DecodeConfiguration(l.Data).Servers

@@ -14,7 +14,7 @@ const catchUpSilence = 2 * time.Minute
 type catchUp struct {
 	term  uint64
 	from  uint64    // the first entry that the member needs; 0 if it is not catching up
-	moved time.Time // when a snapshot ended, or from grew
+	moved time.Time // time of the last progress: a snapshot began or ended, or from increased
 }
 
 // beginSnapshot records that a peer is receiving a snapshot at m, and will need the log entries after it.

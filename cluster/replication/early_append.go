@@ -73,7 +73,7 @@ type earlyPipeline struct {
 	raft      *atomic.Pointer[raft.Raft]
 	offers    chan *raft.AppendEntriesRequest // entries to send early
 	responses chan raft.AppendFuture
-	asked     chan struct{} // holds a token when reached has grown
+	asked     chan struct{} // signals that reached has increased
 	reached   atomic.Uint64 // the last entry that Raft has asked to send: it is in the leader's log
 	done      chan struct{}
 	leave     func()
@@ -82,7 +82,7 @@ type earlyPipeline struct {
 	// sending holds a token while a request is sent, which may wait for the peer. It is no mutex, because a wait for that
 	// stops the clock of simulated clusters (test/world).
 	sending chan struct{}
-	last    *raft.AppendEntriesRequest // under sending
+	last    *raft.AppendEntriesRequest // the last request that was sent; guarded by sending
 }
 
 // lastIndex returns the index up to which a peer has the leader's log if it accepts a request.

@@ -70,7 +70,9 @@ func (b *beat) isPending() bool {
 // sendHeartbeat sends a heartbeat and waits for the response.
 func (t *Transport) sendHeartbeat(id raft.ServerID, a raft.ServerAddress, q *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) error {
 	err := t.NetworkTransport.AppendEntries(id, t.dialTarget(id, a), q, r)
-	if err != nil || r.Term > q.Term { // Raft ignores the term here, but not in the response to the next append
+	// Raft ignores a higher term in a heartbeat's response, but not in the response to an append. So make the
+	// pipeline send an append at once, as after a failure.
+	if err != nil || r.Term > q.Term {
 		t.news.recordFailure(id)
 	}
 	t.noteHeartbeat(id, q.Term, err == nil)

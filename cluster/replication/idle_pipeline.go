@@ -44,7 +44,9 @@ func (p *idlePipeline) AppendEntries(q *raft.AppendEntriesRequest, r *raft.Appen
 		return nil, nil //nolint:nilnil // the only caller ignores the future
 	}
 	f, err := p.AppendPipeline.AppendEntries(q, r)
-	if f != nil { // else the entries went out early, with the commit index of that time
+	// f is nil if the entries were already sent early, with an older commit index. The peer then still lacks
+	// the current one.
+	if f != nil {
 		p.sent, p.commit, p.failures = time.Now(), q.LeaderCommitIndex, failures
 	}
 	return f, err

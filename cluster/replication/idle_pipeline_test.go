@@ -77,7 +77,7 @@ func TestIdlePipelineWaitsForNews(t *testing.T) {
 		p.news.notify() // while Raft makes the request
 		require.Zero(t, idle())
 		hurried := make(chan func(), 1)
-		time.AfterFunc(time.Millisecond, func() { hurried <- p.news.hurry() })
+		time.AfterFunc(time.Millisecond, func() { hurried <- p.news.shortenPauses() })
 		require.Equal(t, time.Millisecond, idle(), "the leadership changes hands")
 		require.Zero(t, idle())
 		require.Equal(t, hurryPause, idle(), "Raft asks without a pause whether it may go on")

@@ -19,7 +19,7 @@ type requests struct {
 	// beat holds a heartbeat that has had its response, and that Raft has not seen yet. One is enough,
 	// because later heartbeats have the same content.
 	beat  chan raft.RPC
-	id    raft.ServerID // of this server; empty if it is not known
+	id    raft.ServerID // this server's id; empty if it is not known
 	owner atomic.Pointer[raft.Raft]
 	heard atomic.Bool // set by each sign of life of the leader
 	skip  func(*raft.AppendEntriesRequest)
@@ -68,14 +68,16 @@ func (q *requests) passToRaft(rpc raft.RPC) {
 			return
 		}
 		q.forgetLeader()
-		own := *asked // a transport in memory gives all voters the same request
+		own := *asked // copy it, because an in-memory transport passes the same request to all voters
 		q.treatAsVoter(&own.RPCHeader)
 		rpc.Command = &own
 	case *raft.RequestVoteRequest:
 		q.forgetLeader()
 		own := *asked
 		nameCandidate(&own.RPCHeader)
-		if !own.LeadershipTransfer { // a late hand-over makes a server stand even if it has lost its vote since
+		// Keep Raft's voter check for leadership transfers: a delayed transfer makes a server stand for
+		// election even if it has been demoted since.
+		if !own.LeadershipTransfer {
 			q.treatAsVoter(&own.RPCHeader)
 		}
 		rpc.Command = &own

@@ -38,8 +38,8 @@ func (n *notifier) recordFailure(id raft.ServerID) {
 	})
 }
 
-// hurry limits the pauses of idle pipelines to hurryPause, until slow is called.
-func (n *notifier) hurry() (slow func()) {
+// shortenPauses limits the pauses of idle pipelines to hurryPause, until slow is called.
+func (n *notifier) shortenPauses() (slow func()) {
 	n.changeAndWake(func() { n.rush++ })
 	return sync.OnceFunc(func() { n.changeAndWake(func() { n.rush-- }) })
 }

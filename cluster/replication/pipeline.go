@@ -44,7 +44,7 @@ func (p *pipeline) passResponses() {
 			case <-p.done:
 				return
 			}
-			if !succeeded(f) {
+			if !wasAccepted(f) {
 				_ = p.cut()
 				return
 			}
@@ -54,9 +54,9 @@ func (p *pipeline) passResponses() {
 	}
 }
 
-// succeeded reports whether a peer has accepted the entries of a completed request. A failed request has an
+// wasAccepted reports whether a peer has accepted the entries of a completed request. A failed request has an
 // empty response, which Raft also treats as a refusal.
-func succeeded(f raft.AppendFuture) bool {
+func wasAccepted(f raft.AppendFuture) bool {
 	r := f.Response()
 	return r.Success && r.Term <= f.Request().Term
 }

@@ -14,7 +14,7 @@ import (
 // index are on that server's disk. Within one term it only grows, but the leader of a later term may remove
 // uncommitted entries.
 type Mark struct {
-	Term  uint64 `json:"term"` // of the leader, which may be later than that of the entry
+	Term  uint64 `json:"term"` // the leader's term, which may be later than the term of the entry
 	Index uint64 `json:"index"`
 }
 
@@ -142,7 +142,7 @@ func (p *Progress) Pipelined(id raft.ServerID, inner raft.AppendPipeline) raft.A
 			p.recordFailure(id, err)
 			return
 		}
-		p.Appended(id, f.Request(), succeeded(f))
+		p.Appended(id, f.Request(), wasAccepted(f))
 	}
 	w := newPipeline(inner, answered, func(w *pipeline) {
 		p.mu.Lock()

@@ -12,7 +12,8 @@ import (
 type Settings struct {
 	raft *raft.Raft
 	mu   sync.Mutex
-	// The timeouts for a follower and for a candidate, and the heartbeat timeout that paces a leader.
+	// follower and election are the timeouts of a follower and a candidate. leader is Raft's heartbeat timeout
+	// while this node leads, from which Raft derives the pause between heartbeats.
 	follower, election, leader time.Duration
 	leads                      int // calls of PaceHeartbeats that have not been stopped
 }
@@ -61,10 +62,10 @@ const beatsPerLease = 3
 func (s *Settings) PaceHeartbeats(timeout, election, lease time.Duration, log *slog.Logger) (stop func()) {
 	pace := func(leads int) {
 		err := s.changeTimeouts(func() {
-			s.leader = max(timeout, 5*lease/beatsPerLease) // Raft's longest pause is a fifth of it
+			s.leader = max(timeout, 5*lease/beatsPerLease) // Raft pauses for at most a fifth of this timeout between heartbeats
 			s.election, s.leads = max(s.election, election), s.leads+leads
 		})
-		if err != nil { // Raft accepted the same when it started
+		if err != nil { // unexpected, because Raft accepted these settings when it started
 			log.Error("the pauses between heartbeats were not changed", "error", err)
 		}
 	}

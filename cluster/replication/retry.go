@@ -8,8 +8,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// After each failed request, Raft doubles its pause before the next one, up to ten seconds, and heartbeats do not end it.
-// A voter that is back would stay behind for that long, and writes that need it would wait. So failures must not add up.
+// After each failed request, Raft doubles its pause before the next one, up to ten seconds. Successful
+// heartbeats do not shorten that pause. A voter that has recovered would lag for that long, and writes that
+// need it would wait. So this file keeps Raft from seeing a long series of failures.
 
 const (
 	// absencePoll is the interval at which a request for an absent peer checks whether the peer is back.
@@ -27,7 +28,7 @@ func (t *Transport) noteHeartbeat(peer raft.ServerID, term uint64, answered bool
 		return
 	}
 	if before, _ := t.absent.Swap(peer, term); before != term {
-		t.progress.Cut(peer) // a large request in flight has a long deadline
+		t.progress.Cut(peer) // close the pipelines, because a large request in flight would take long to time out
 		t.progress.changePeer(peer, func(known *Peer) { known.Snapshots = 0 })
 	}
 }
@@ -42,7 +43,9 @@ func (t *Transport) awaitReturn(peer raft.ServerID, term uint64) {
 		if !slices.ContainsFunc(r.GetConfiguration().Configuration().Servers, func(s raft.Server) bool { return s.ID == peer }) {
 			return
 		}
-		t.progress.recordFailure(peer, errNoHeartbeats) // the peer is at fault, and another leader would change nothing
+		// Record the failure as the peer's, so that the stall is not blamed on this leader: a leadership
+		// transfer would not help.
+		t.progress.recordFailure(peer, errNoHeartbeats)
 	}
 }
 

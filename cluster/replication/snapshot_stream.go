@@ -8,16 +8,18 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// declineSnapshot responds to a late snapshot itself, and returns true. A snapshot is late if this server has
-// its last entry, or has a later leader. Raft would return to the snapshot's membership and index, or wait
-// for the end of its stream.
+// declineSnapshot responds to an obsolete snapshot without passing it to Raft, and reports whether it did so.
+// A snapshot is obsolete if this server already has its last entry, or knows a later term. Raft would
+// otherwise roll its membership and index back to the snapshot's, or block until the stream ends.
 func (q *requests) declineSnapshot(rpc raft.RPC, asked *raft.InstallSnapshotRequest) bool {
-	q.probeSnapshotEnd(asked) // Hooks.Skip sees an earlier snapshot only once Raft has finished with it
+	// Probe twice. The first probe only waits until Raft has finished any earlier snapshot, so that Hooks.Skip
+	// sees that snapshot in the second.
+	q.probeSnapshotEnd(asked)
 	response := q.probeSnapshotEnd(asked)
 	if response == nil || !response.Success && response.Term <= asked.Term {
 		return false
 	}
-	go func() { // it ends with the connection
+	go func() { // drain the stream; the goroutine exits at the latest when the connection closes
 		_, err := io.Copy(io.Discard, rpc.Reader)
 		rpc.Respond(&raft.InstallSnapshotResponse{RPCHeader: response.RPCHeader, Term: response.Term, Success: response.Success}, err)
 	}()
@@ -47,7 +49,9 @@ func (q *requests) watchSnapshot(rpc *raft.RPC) {
 	response, ended := make(chan raft.RPCResponse, 1), make(chan struct{})
 	rpc.Reader, rpc.RespChan = reader, response
 	go func() { writer.CloseWithError(q.awaitSilence(ended)) }()
-	go func() { // it ends with the connection, whose owner reads on once it has the response
+	// Respond only after the stream is drained, because the transport then reads its next request from the
+	// same connection. The goroutine exits at the latest when the connection closes.
+	go func() {
 		_, err := io.Copy(heardWriter{writer, q}, stream)
 		writer.CloseWithError(err)
 		close(ended)

@@ -20,9 +20,9 @@ type Transport struct {
 	hooks    Hooks
 	requests *requests
 	news     *notifier
-	early    *earlyAppends             // nil sends nothing early
+	early    *earlyAppends             // sends entries during the leader's own write; nil if that is disabled
 	refused  atomic.Pointer[time.Time] // when the last write of the log has failed, or nil
-	absent   sync.Map                  // peers whose last heartbeat has failed, with its term
+	absent   sync.Map                  // maps each peer whose last heartbeat failed to the term of that heartbeat
 	beats    sync.Map                  // the *beat in flight to each distant peer
 	log      raft.LogStore             // set by Notifying
 }
@@ -104,7 +104,7 @@ func (l notifyingLog) StoreLogs(entries []*raft.Log) error {
 
 // Hurry keeps idle pipelines from sleeping, until slow is called. Call it during a leadership transfer, and
 // before Raft stops.
-func (t *Transport) Hurry() (slow func()) { return t.news.hurry() }
+func (t *Transport) Hurry() (slow func()) { return t.news.shortenPauses() }
 
 // dialTarget returns the address to dial for a server, which may have moved.
 func (t *Transport) dialTarget(id raft.ServerID, a raft.ServerAddress) raft.ServerAddress {

@@ -52,7 +52,8 @@ func (q *requests) refuseOvertakenPreVote(rpc raft.RPC, asked *raft.RequestPreVo
 		return false
 	}
 	began := time.Now()
-	own := q.injectAppend(&raft.AppendEntriesRequest{RPCHeader: asked.RPCHeader}) // of term 0: Raft refuses it as soon as it is free
+	// Measure how long Raft is busy. It refuses this append, which has term 0, as soon as it is free.
+	own := q.injectAppend(&raft.AppendEntriesRequest{RPCHeader: asked.RPCHeader})
 	if own == nil || time.Since(began) < busyVoting || own.Term != asked.Term || r.State() != raft.Candidate {
 		return false
 	}

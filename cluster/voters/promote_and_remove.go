@@ -10,7 +10,8 @@ type Rules struct {
 	// PromoteAfter is the time that a learner must have kept up before it becomes a voter, if the
 	// promotion makes the number of voters even.
 	PromoteAfter time.Duration
-	// RemoveDeadAfter is the time that a member must have been away before it is removed; 0 for never.
+	// RemoveDeadAfter is the time for which a member must have been unreachable before the leader removes it.
+	// 0 disables the removal.
 	RemoveDeadAfter time.Duration
 	// MinQuorum is the minimum number of voters that the automatic removal of a dead voter must leave.
 	MinQuorum int
@@ -68,9 +69,9 @@ func (r Rules) Waits(servers []Server, s Server, forming bool) string {
 	return ""
 }
 
-// isDead reports whether a member has been away long enough to be removed. A voter is removed
-// only if a majority of the others can write and, with the learners that can take its place, MinQuorum
-// voters are left.
+// isDead reports whether a member has been unreachable for long enough to be removed. A voter is removed only
+// if a majority of the other voters can write, and if at least MinQuorum voters remain, counting the learners
+// that can replace it.
 func (r Rules) isDead(servers []Server, s Server) bool {
 	if r.RemoveDeadAfter <= 0 || s.Answers() || s.Away < r.RemoveDeadAfter {
 		return false

@@ -51,7 +51,8 @@ func (w *Watcher) surveyDials(epoch context.Context, all []voters.Server) dialSu
 	for _, s := range all {
 		limit = max(limit, w.TimeFor(s.ID, core.AskTime))
 	}
-	ctx, cancel := context.WithTimeout(epoch, 3*limit) // for the calls of the voter, and for the one to it
+	// Allow for the call to each voter, and for the calls that the voter then makes to the other voters.
+	ctx, cancel := context.WithTimeout(epoch, 3*limit)
 	defer cancel()
 	survey := dialSurvey{w.ServerID(): nil}
 	var mu sync.Mutex

@@ -13,10 +13,10 @@ type digestComparison struct {
 	mu     sync.Mutex
 	index  uint64
 	own    string
-	others map[string]string // by server id
-	agreed string            // of a majority of voters; empty if it is not known
+	others map[string]string // the other members' digests, by server id
+	agreed string            // the digest that a majority of the voters has; empty if it is not known
 	differ []string          // members that have another digest than the majority, or all if there is no majority
-	last   uint64            // the last index with a majority
+	last   uint64            // the last index at which a majority of the voters had the same digest
 	rounds int               // polls since the comparison began
 }
 
@@ -59,7 +59,7 @@ func (c *digestComparison) evaluateDigests(self string, servers []raft.Server, l
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !leads {
-		c.index = 0 // ask starts over, also at the same index
+		c.index = 0 // makes beginAt start a new comparison, even at the same index
 	}
 	if c.index == 0 {
 		news, c.differ = len(c.differ) > 0, nil
@@ -74,12 +74,12 @@ func (c *digestComparison) evaluateDigests(self string, servers []raft.Server, l
 	several, silent := c.findMajority(servers, known)
 	c.rounds++
 	if c.agreed == "" && silent && (!several || c.rounds <= silentVoterPolls) {
-		return "", c.differ, false // nothing is known of this index yet
+		return "", c.differ, false // no verdict for this index yet, so keep the previous one
 	}
 	for _, s := range servers {
 		member := string(s.ID)
 		digest, answered := known[member]
-		differs := slices.Contains(c.differ, member) // as before, if it is silent
+		differs := slices.Contains(c.differ, member) // a member that sent no digest keeps its previous verdict
 		if answered {
 			differs = digest != c.agreed && (c.agreed != "" || several)
 		}

@@ -10,9 +10,9 @@ import (
 // failure, but it reports the recovery only once, and that event may be dropped.
 const silenceExpiry = time.Minute
 
-// watchHeartbeats tracks which voters the leader's heartbeats fail to reach. While the reached voters are no
-// majority, the dispatcher appends nothing. A command outside the log can be refused with certainty, but a
-// later leader may still commit an appended one.
+// watchHeartbeats tracks which voters the leader's heartbeats fail to reach. While the heartbeats reach no
+// majority, the leader appends no commands. It can then tell clients for certain that their commands had no
+// effect, whereas a later leader might still commit an appended command.
 func (w *Watcher) watchHeartbeats() {
 	events := make(chan raft.Observation, 64)
 	observer := raft.NewObserver(events, false, func(o *raft.Observation) bool {
@@ -77,6 +77,6 @@ func (w *Watcher) updateCut() {
 	case was && !cut:
 		w.Leadership.WakeAll()
 	case cut && !was:
-		w.Wake() // to find out at once
+		w.Wake() // probe the members at once, to learn whether the majority is really lost
 	}
 }

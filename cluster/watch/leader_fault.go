@@ -24,8 +24,8 @@ type faultKind int
 const (
 	noFault      faultKind = iota
 	cannotDial             // this node hears the leader, but its calls to the leader fail
-	notReached             // the leader responds to this node's calls, but does not reach this node
-	apart                  // others follow a leader, and calls between it and this node fail in both directions
+	notReached             // this node can call the leader, but receives no heartbeats from it
+	apart                  // other members have a leader, but calls between that leader and this node fail in both directions
 	neverReached           // this node has joined, and no leader has sent it the membership
 	noWinner               // no member that responds knows a leader
 )
@@ -33,7 +33,7 @@ const (
 // leaderFault describes the fault that keeps this node from using a leader.
 type leaderFault struct {
 	kind   faultKind
-	leader string // its server id, if the kind has one
+	leader string // server id of the leader concerned; empty if the fault involves no particular leader
 }
 
 // confirmedFault is a leaderFault that has lasted for too long to be a part of a start or an election.
@@ -157,11 +157,11 @@ func (w *Watcher) hasLasted(d *diagnosis, v core.View) bool {
 	switch d.kind {
 	case noFault:
 		return false
-	case cannotDial: // calls to a dead leader fail too, but its heartbeats stop
+	case cannotDial: // require that heartbeats still arrive, because calls to a dead leader fail too
 		return w.Peer(d.leader).Failures > 1 && w.LastHeard(v).Sub(d.since) >= quorumPatience
 	case noWinner:
 		return time.Since(d.since) >= max(electionPatience, 10*w.Config.Election)
-	case neverReached: // the distance to the leader is not known
+	case neverReached: // the round-trip time to the leader is unknown, so wait twice as long
 		return time.Since(d.since) >= 2*max(contactPatience, w.Config.Heartbeat)
 	}
 	return time.Since(d.since) >= w.TimeFor(d.leader, contactPatience)

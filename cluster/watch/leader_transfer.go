@@ -33,7 +33,7 @@ func (w *Watcher) transferIfUnhealthy(epoch context.Context) {
 	next, found := voters.Successor(all, w.ServerID())
 	if found && next.Leads() && next.CaughtUp {
 		w.Log.Warn("another voter is to lead", "why", own.Fault, "to", next.ID)
-		_ = w.TransferTo(epoch, next.ID) // which logs it
+		_ = w.TransferTo(epoch, next.ID) // TransferTo logs its error
 		return
 	}
 	const stays = "this node should not lead, but no other voter can take over"
@@ -47,8 +47,8 @@ type transferBackoff struct {
 	until time.Time
 }
 
-// next returns the backoff after a transfer that starts now.
-func (b transferBackoff) next(now time.Time, first, resetAfter time.Duration) transferBackoff {
+// afterTransfer returns the backoff after a transfer that starts now.
+func (b transferBackoff) afterTransfer(now time.Time, first, resetAfter time.Duration) transferBackoff {
 	pause := min(2*b.pause, maxBackoff*first)
 	if b.pause == 0 || now.Sub(b.until) > resetAfter {
 		pause = first
@@ -91,13 +91,13 @@ func (t *Term) transferWithBackoff(reason transferReason, to string, firstPause 
 	if b := t.w.backoffs[reason].Load(); b != nil {
 		last = *b
 	}
-	t.w.backoffs[reason].Store(new(last.next(time.Now(), firstPause, t.w.pollIntervals(backoffResetPolls))))
-	_ = t.w.TransferTo(t.epoch, to) // which logs it
+	t.w.backoffs[reason].Store(new(last.afterTransfer(time.Now(), firstPause, t.w.pollIntervals(backoffResetPolls))))
+	_ = t.w.TransferTo(t.epoch, to) // TransferTo logs its error
 }
 
-// successors returns the other voters that could become the leader at once: they are healthy, caught up, and not
+// readySuccessors returns the other voters that could become the leader at once: they are healthy, caught up, and not
 // due to be demoted.
-func (w *Watcher) successors(all []voters.Server) []voters.Server {
+func (w *Watcher) readySuccessors(all []voters.Server) []voters.Server {
 	return slices.DeleteFunc(slices.Clone(all), func(s voters.Server) bool {
 		return s.ID == w.ServerID() || !s.Voter || !s.Leads() || !s.CaughtUp || s.Stays != ""
 	})

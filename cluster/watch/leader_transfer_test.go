@@ -13,11 +13,11 @@ func TestTransferBackoff(t *testing.T) {
 	var pauses []int
 	now := time.Now()
 	for range 9 {
-		b = b.next(now, time.Second, time.Hour)
+		b = b.afterTransfer(now, time.Second, time.Hour)
 		pauses = append(pauses, int(b.until.Sub(now).Seconds()))
 		now = b.until.Add(time.Minute)
 	}
 	require.Equal(t, []int{1, 2, 4, 8, 16, 32, 64, 64, 64}, pauses)
 	now = now.Add(time.Hour)
-	require.Equal(t, now.Add(time.Second), b.next(now, time.Second, time.Hour).until)
+	require.Equal(t, now.Add(time.Second), b.afterTransfer(now, time.Second, time.Hour).until)
 }

@@ -32,7 +32,7 @@ func (t *Term) checkUnreachable() {
 		}
 	}
 	needed := voters.CountOf(all).Needed()
-	if candidates := w.successors(all); reporting > 0 && dialling < needed && len(candidates) > 0 && t.mayTransfer(forUnreachable) {
+	if candidates := w.readySuccessors(all); reporting > 0 && dialling < needed && len(candidates) > 0 && t.mayTransfer(forUnreachable) {
 		survey := t.runSurvey(all)
 		if next, found := survey.bestConnected(candidates, needed); found && survey.countConnected(w.ServerID()) < needed {
 			w.Log.Warn("another voter is to lead", "to", next.ID,
@@ -47,7 +47,7 @@ func (t *Term) checkUnreachable() {
 
 // updateUnreachableAlarm raises or clears the alarm of one member. A missed poll changes nothing.
 func (t *Term) updateUnreachableAlarm(s voters.Server) {
-	w, m := t.w, t.member(s.ID)
+	w, m := t.w, t.notesOf(s.ID)
 	switch {
 	case t.epoch.Err() != nil || !w.Polls.Get(s.ID).OK && !w.isMissing(s.ID):
 	case !w.cannotDialLeader(s.ID):

@@ -17,22 +17,26 @@ func (w *Watcher) Members() []voters.Server {
 	for i, s := range servers {
 		id := string(s.ID)
 		v := voters.Server{ID: id, Name: core.NameOf(id), Voter: s.Suffrage == raft.Voter, Health: w.HealthOf(id)}
-		v.Preferred = w.prefers(v.Name)
+		v.Preferred = w.isPreferredLeader(v.Name)
 		if id == w.ServerID() {
 			v.CaughtUp, v.Stays = true, w.staysLearner()
 		} else {
 			r, p := w.Peer(id), w.Polls.Get(id)
 			v.Applied, v.CaughtUp, v.Stable, v.Stays = p.Applied, p.OK && p.State.CaughtUp, p.State.Last.Sub(p.State.Steady), p.Stays
-			// A snapshot may fill a slow link so that nothing else gets through. Its sender gives up if it makes no progress.
+			// A member does not count as unreachable while it receives a snapshot, which may saturate a slow
+			// link. The sender aborts a snapshot that makes no progress.
 			if !r.Failing.IsZero() && w.Progress.Get(s.ID).Sending == 0 {
 				v.Away = min(now.Sub(r.Failing), w.silentFor(s.ID))
-				if since := w.LeadSince.Load(); since != nil { // before, there was perhaps no cluster to come back to
+				// Count only the time under this leader. Before that, the whole cluster may have been down.
+				if since := w.LeadSince.Load(); since != nil {
 					v.Away = min(v.Away, now.Sub(*since))
 				}
 			}
 		}
 		if v.Voter && v.Stays == StaysByWord {
-			v.Stays = "" // it is being promoted or demoted; only the flag takes a vote away
+			// An operator's promotion or demotion is in progress. The leader demotes a voter automatically
+			// only if the voter was started with --learner.
+			v.Stays = ""
 		}
 		all[i] = v
 	}

@@ -26,7 +26,7 @@ func (t *Term) pollMembers() {
 	question.Marks = w.join.Acknowledged()
 	var awaited []chan struct{}
 	for _, s := range w.Others() {
-		id, m, done := string(s.ID), t.member(string(s.ID)), make(chan struct{})
+		id, m, done := string(s.ID), t.notesOf(string(s.ID)), make(chan struct{})
 		if m.polling.Swap(true) {
 			continue
 		}
@@ -110,7 +110,7 @@ func (w *Watcher) HandlePoll(ctx context.Context, body []byte) (command.Code, []
 		dialled = w.dialVoters(ctx)
 	}
 	report := w.Own.Report()
-	report.Leaving, report.CannotDial, report.Preferred = w.Stopping.Load(), w.undialledLeader(), w.prefers(w.Config.NodeID)
+	report.Leaving, report.CannotDial, report.Preferred = w.Stopping.Load(), w.undialledLeader(), w.isPreferredLeader(w.Config.NodeID)
 	return core.Answer(PollMessage{
 		ServerID: w.ServerID(), Run: w.Run, Applied: w.Config.Machine.AppliedIndex(), Features: w.Config.Features, Digest: w.ownDigestFor(q),
 		Disk: report, Stays: w.staysLearner(), Clock: w.Config.Now().UnixMicro(),

@@ -13,8 +13,10 @@ import (
 // in multiples of Config.PollInterval: 15 s. A higher value keeps the leadership away from a site whose link flaps.
 const preferredStablePolls = 30
 
-// prefers reports whether this node's settings name a node as a preferred leader.
-func (w *Watcher) prefers(name string) bool { return slices.Contains(w.Config.PreferredLeaders, name) }
+// isPreferredLeader reports whether this node's settings name a node as a preferred leader.
+func (w *Watcher) isPreferredLeader(name string) bool {
+	return slices.Contains(w.Config.PreferredLeaders, name)
+}
 
 // returnToPreferred hands the leadership to a preferred voter, unless this node is one.
 //
@@ -28,17 +30,17 @@ func (t *Term) returnToPreferred() {
 	all, stable := w.Members(), w.pollIntervals(preferredStablePolls)
 	t.warnUnknownPreferred(all)
 	for _, s := range all {
-		if m := t.member(s.ID); s.Grade != health.Healthy {
+		if m := t.notesOf(s.ID); s.Grade != health.Healthy {
 			m.healthy = time.Time{}
 		} else if m.healthy.IsZero() {
 			m.healthy = time.Now()
 		}
 	}
-	candidates := slices.DeleteFunc(w.successors(all), func(s voters.Server) bool {
-		since := t.member(s.ID).healthy
+	candidates := slices.DeleteFunc(w.readySuccessors(all), func(s voters.Server) bool {
+		since := t.notesOf(s.ID).healthy
 		return !s.Preferred || !w.Peer(s.ID).Report.Preferred || since.IsZero() || time.Since(since) < stable || s.Stable < stable
 	})
-	if w.prefers(w.Config.NodeID) || len(candidates) == 0 || !t.mayTransfer(forPreferred) {
+	if w.isPreferredLeader(w.Config.NodeID) || len(candidates) == 0 || !t.mayTransfer(forPreferred) {
 		return
 	}
 	survey := t.runSurvey(all)

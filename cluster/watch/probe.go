@@ -30,12 +30,13 @@ func (w *Watcher) watchReach() {
 			continue
 		}
 		if v.LeaderID != "" && w.trackFault(&cause, w.presentFault(v, true)) {
-			w.setQuorum(!loss.lost) // writes for a new leader need not wait for the probe
+			// The leader or its fault has changed, so let writes proceed without waiting for the probe.
+			w.setQuorum(!loss.lost)
 		}
 		if w.Probe() {
 			w.suspected.Store(false)
 		}
-		w.updateCut() // there may be no member left to probe
+		w.updateCut() // recheck the majority here too, in case Probe had no other member to call
 		has := w.hasQuorum()
 		refuses := w.updateDiagnosis(&cause, has)
 		w.setQuorum(has && !refuses)

@@ -21,7 +21,7 @@ func (w *Watcher) hasQuorum() bool {
 	return have > voters/2 || voters == 0
 }
 
-// quorumLoss records the messages that were logged about a missing majority.
+// quorumLoss tracks since when a majority of the voters has been unreachable, and whether that was logged.
 type quorumLoss struct {
 	since        time.Time
 	lost, warned bool

@@ -19,7 +19,7 @@ const startGrace = 15 * time.Second
 // message is then logged at level, and otherwise at its own level.
 type expectation struct {
 	level    slog.Level
-	expected func(w *Watcher, a logging.Args) bool // nil for always
+	expected func(w *Watcher, a logging.Args) bool // reports whether the message is expected now; nil if it always is
 }
 
 // expectations lists the messages that Raft logs even on a healthy cluster.
@@ -176,7 +176,7 @@ func (w *Watcher) RaftLevelOnce(level slog.Level, message string, args []any) sl
 		return at
 	case campaign && w.electionIsFutile():
 		return slog.LevelDebug
-	case campaign: // the first round after each leader is logged
+	case campaign: // log the first election round after each lost leader, and rate-limit the later rounds
 		return w.Repeats.Level(at, fmt.Sprint(at, message, w.Leadership.Get().LastLeader, " ", w.serverOf(args)))
 	case strings.HasPrefix(message, "rejecting ") && strings.Contains(message, "vote request"):
 		return w.Repeats.Level(at, fmt.Sprint(at, message, logging.Args(args).Get("from"), logging.Args(args).Get("candidate")))

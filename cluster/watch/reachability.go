@@ -25,18 +25,18 @@ const (
 // Reach tracks which other members are reachable, based on this node's own calls. It is safe for
 // concurrent use.
 type Reach struct {
-	kick      chan struct{} // holds a token when the members should be probed
+	kick      chan struct{} // signals that the members should be probed now
 	suspected atomic.Bool   // a call to the leader has failed, and none has succeeded since
 	Cut       atomic.Bool   // this node leads, and heartbeats to so many voters fail that no majority is left
 
 	mu         sync.Mutex
 	peers      map[string]*Peer // by server id
 	quorum     quorum
-	heartbeats map[raft.ServerID]bool // whose heartbeats fail, kept by the leader
+	heartbeats map[raft.ServerID]bool // members to which this leader's heartbeats fail
 	silences   map[raft.ServerID]silence
 }
 
-// silence records the time for which a member had responded to none of Raft's requests when a heartbeat to it last failed.
+// silence records, at a failed heartbeat, for how long the member had not responded to any of Raft's requests.
 type silence struct {
 	length time.Duration
 	seen   time.Time
@@ -57,7 +57,7 @@ type Peer struct {
 	Back     time.Time     // when it returned from an announced stop
 	ahead    time.Duration // how far its clock is ahead of this node's; valid if clock is set
 	clock    bool
-	leader   string // the leader that it named in its last response, with the term
+	leader   string // server id of the leader that the member named in its last response
 	term     uint64
 	// rejected says why the handshake of this node's last call to the member failed, or is "". rejects says the same
 	// for the member's last call to this node, as the member has reported it.
@@ -196,8 +196,8 @@ func (r *Reach) Wake() {
 	}
 }
 
-// Enough returns a context that is cancelled when a majority of the voters is unreachable, or this node is cut
-// off from the leader.
+// Enough returns a context that stays alive while waiting for a leader makes sense. It is cancelled when a
+// majority of the voters is unreachable, or when this node is cut off from the leader.
 func (r *Reach) Enough() context.Context {
 	r.mu.Lock()
 	defer r.mu.Unlock()

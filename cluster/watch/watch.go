@@ -18,12 +18,12 @@ import (
 type Watcher struct {
 	*core.Core
 	*Reach
-	Polls health.Polls // of the members, kept by the leader
+	Polls health.Polls // the latest poll result of each member, while this node leads
 	Own   health.Own   // this node's own health
 
 	Digests   digestComparison
 	Restarts  prometheus.Counter
-	Repeats   logging.Repeats           // of messages about members that do not respond
+	Repeats   logging.Repeats           // rate-limits log messages about members that do not respond
 	LeadSince atomic.Pointer[time.Time] // when this node last began to lead
 
 	join    *join.Joiner
@@ -56,7 +56,7 @@ type Term struct {
 type termNotes struct {
 	members          map[string]*memberNotes // by server id
 	unknownPreferred string                  // the preferred leaders that were logged as unknown
-	preferredCut     bool                    // it was logged that too few voters reach the preferred leaders
+	preferredCut     bool                    // set once the leader has logged that too few voters can reach the preferred leaders
 }
 
 type memberNotes struct {
@@ -65,7 +65,7 @@ type memberNotes struct {
 	cannotDial time.Time   // since when it reports that it cannot dial this leader; zero if it does not
 }
 
-func (t *Term) member(id string) *memberNotes {
+func (t *Term) notesOf(id string) *memberNotes {
 	if t.seen.members[id] == nil {
 		t.seen.members[id] = &memberNotes{}
 	}

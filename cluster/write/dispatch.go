@@ -14,12 +14,12 @@ import (
 // the leader.
 type dispatcher struct {
 	w         *Writer
-	local     chan struct{}   // a token for each group in this node's log
+	local     chan struct{}   // semaphore for the groups being appended to this node's log
 	groupDone chan struct{}   // holds a token when a group in the log has finished
-	remote    chan struct{}   // a token for each group on its way to the leader
+	remote    chan struct{}   // semaphore for the groups being forwarded to the leader
 	large     atomic.Int32    // number of forwarded groups with large commands
 	failures  atomic.Int32    // number of consecutive groups that failed
-	epoch     context.Context // of the leadership during which they failed
+	epoch     context.Context // the leadership (View.Epoch) during which failures were counted
 	sending   sync.WaitGroup
 }
 
@@ -40,7 +40,8 @@ func (d *dispatcher) sendNextGroup() {
 	w := d.w
 	v := w.Leadership.Get()
 	s := w.session.Load()
-	if d.epoch != v.Epoch { // pauses and measurements were those of the old leader
+	// The leader has changed, so reset the retry backoff and the measured response times.
+	if d.epoch != v.Epoch {
 		d.epoch = v.Epoch
 		d.failures.Store(0)
 		w.Queue.Admission.NewLeader()
@@ -163,7 +164,7 @@ func (d *dispatcher) appendGroup(ps []*Proposal, commands []command.Command) {
 	d.sending.Go(func() {
 		defer func() {
 			<-d.local
-			signal(d.groupDone)
+			signalChannel(d.groupDone)
 		}()
 		for _, wait := range waits {
 			wait()
@@ -190,12 +191,12 @@ func (d *dispatcher) forwardGroup(v core.View, ps []*Proposal, commands []comman
 			<-d.remote
 			if large {
 				d.large.Add(-1)
-				signal(w.Queue.wake)
+				signalChannel(w.Queue.wake)
 			}
 		}()
 		ctx, cancel := context.WithTimeout(v.Epoch, timeLeft(ps, w.TimeFor(v.LeaderID, w.Config.ForwardTimeout)))
 		defer cancel()
-		outcomes, sure, failure := w.CallPropose(ctx, v, commands, traceparents(ps))
+		outcomes, sure, failure := w.CallPropose(ctx, v, commands, traceparentsOf(ps))
 		if failure != nil {
 			d.retryOrFail(ps, sure, failure)
 			return
@@ -212,29 +213,4 @@ func (d *dispatcher) forwardGroup(v core.View, ps []*Proposal, commands []comman
 			d.deliverResult(p, outcomes[i].Result)
 		}
 	})
-}
-
-// deliverResult passes a result to its proposal, and requeues the proposal if its session was lost.
-func (d *dispatcher) deliverResult(p *Proposal, r command.Result) {
-	d.failures.Store(0)
-	again, lost := p.handleResult(r)
-	d.w.loseSession(lost)
-	if again {
-		d.w.Queue.requeue([]*Proposal{p})
-	}
-}
-
-// retryOrFail requeues proposals whose attempt has failed, or fails those that must not be retried. sure says
-// that the attempt had no effect.
-func (d *dispatcher) retryOrFail(ps []*Proposal, sure bool, why *command.Error) {
-	var again []*Proposal
-	for _, p := range ps {
-		if p.handleFailure(sure, why) {
-			again = append(again, p)
-		}
-	}
-	if len(again) > 0 {
-		d.failures.Add(1)
-	}
-	d.w.Queue.requeue(again)
 }

@@ -14,7 +14,7 @@ func refuseForwarded(c *command.Command) *command.Result {
 	case c.Type.LeaderOnly():
 		return newRefusal(command.CodeAccessDenied, "%s: only the leader itself makes this command", c.Type)
 	case c.Type == command.TypeRegisterSession:
-		return nil // its node has no session yet
+		return nil // this command creates the sender's session, so it cannot belong to one
 	case c.Session == command.SessionID{}:
 		return newRefusal(command.CodeInvalidValue, "%s: a command of another node belongs to a session", c.Type)
 	case c.Issuer == "" && !isOpenToAllNodes(c):
@@ -25,8 +25,9 @@ func refuseForwarded(c *command.Command) *command.Result {
 	return nil
 }
 
-// isOpenToAllNodes reports whether a follower may forward a command that no account has issued. Nodes do so to
-// finish requests that delete or restore named DIDs.
+// isOpenToAllNodes reports whether a follower may forward a command although no account has issued it. That
+// holds only for an ExpireDIDs command that names its DIDs, with which a node completes a client's request to
+// delete or restore them.
 func isOpenToAllNodes(c *command.Command) bool {
 	var expire command.ExpireDIDs
 	return c.Type == command.TypeExpireDIDs && proto.Unmarshal(c.Payload, &expire) == nil && len(expire.Dids) > 0

@@ -11,11 +11,11 @@ import (
 // Proposal is a pending command, from a client of this node or from another node, until it has a result or
 // fails. It is safe for concurrent use once it is in a Queue.
 type Proposal struct {
-	issuer    string // account that the command is of, "" for the cluster
+	issuer    string // account that issued the command; "" for the cluster's internal commands
 	size      int
 	deadline  time.Time
 	checked   bool          // the leader has checked the command
-	forwarded bool          // another node's: its session and number came with it, and it is not sent again from here
+	forwarded bool          // came from another node with its session and sequence number; that node does any retries
 	added     time.Time     // when it last entered the queue; guarded by Queue.mu
 	done      chan struct{} // closed when finished
 	onFinish  func(*Proposal)
@@ -24,11 +24,11 @@ type Proposal struct {
 	mu       sync.Mutex
 	cmd      command.Command
 	session  *Session // nil until a command of this node has its sequence number
-	copies   int      // number of sent copies that may have taken effect
+	copies   int      // number of times that the command was sent and may have taken effect
 	finished bool
 	result   command.Result
 	err      *command.Error
-	hint     *command.Error // why it still waits
+	hint     *command.Error // error of the last failed attempt, which giveUp reports to the caller
 }
 
 // newProposal returns a proposal for a command of this node. Its caller waits until the deadline of ctx.
@@ -116,7 +116,8 @@ func (p *Proposal) handleResult(r command.Result) (again bool, lost *Session) {
 		p.finish(command.Result{}, command.Errorf(command.CodeUnknownOutcome, "the command had been declared answered"))
 		return false, nil
 	}
-	if r.Index == 0 && p.copies > 1 { // an earlier leader may have appended the refused command
+	// This leader has refused the command, but an earlier leader may have appended an earlier copy of it.
+	if r.Index == 0 && p.copies > 1 {
 		p.finish(command.Result{}, command.Errorf(command.CodeUnknownOutcome, "an earlier copy of the command is on its way, and the leader refuses it: %s", r.Message))
 		return false, nil
 	}

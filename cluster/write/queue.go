@@ -26,12 +26,12 @@ type Queue struct {
 
 	maxCommands int
 	wake        chan struct{} // holds a token when something was added
-	filled      chan struct{} // holds a token when the queued proposals are worth an entry
+	filled      chan struct{} // signals that enough proposals are queued to start another log entry
 
 	mu           sync.Mutex
 	small, large lanes
 	tookSmall    bool // the last group was of small proposals
-	count        int  // of the queued proposals
+	count        int  // number of queued proposals
 	bytes        int
 }
 
@@ -70,7 +70,8 @@ func (q *Queue) add(p *Proposal) *command.Error {
 	q.Admission.Accept(p.issuer, p.size, p.forwarded)
 	p.onFinish = q.releaseProposal
 	l := q.lanesOf(p).laneOf(p)
-	if l.count > 2*q.maxCommands { // given up while nothing could be sent
+	// Purge the proposals whose callers have given up. They pile up while nothing can be sent.
+	if l.count > 2*q.maxCommands {
 		for _, gone := range l.removeIf((*Proposal).isFinished) {
 			q.adjustTotals(gone, -1)
 		}
@@ -78,9 +79,9 @@ func (q *Queue) add(p *Proposal) *command.Error {
 	enterStage(queued, p)
 	l.add(p)
 	q.adjustTotals(p, 1)
-	signal(q.wake)
+	signalChannel(q.wake)
 	if q.isWorth() {
-		signal(q.filled)
+		signalChannel(q.filled)
 	}
 	return nil
 }
@@ -139,11 +140,11 @@ func (q *Queue) requeue(ps []*Proposal) {
 		p.added = time.Now() // the failed attempt does not count as time in the queue
 		q.adjustTotals(p, 1)
 	}
-	signal(q.wake)
+	signalChannel(q.wake)
 }
 
-// signal sends a token unless c holds one.
-func signal(c chan struct{}) {
+// signalChannel sends a token unless c holds one.
+func signalChannel(c chan struct{}) {
 	select {
 	case c <- struct{}{}:
 	default:

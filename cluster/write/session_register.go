@@ -36,9 +36,9 @@ func (w *Writer) keepSession() {
 	}
 }
 
-// registerSession registers a new session for this node through the log. Each attempt uses a new id. If an
-// earlier attempt is applied late, it therefore closes the session in use, which later commands detect, instead
-// of silently clearing that session's stored results.
+// registerSession registers a new session for this node through the log. Each attempt uses a new session id,
+// in case an earlier attempt is applied late. The late attempt then closes the session in use, which later
+// commands detect. With the same id, it would silently clear that session's stored results.
 func (w *Writer) registerSession(v core.View) (*Session, error) {
 	s, err := newSession()
 	if err != nil {

@@ -26,7 +26,7 @@ const (
 type stages struct {
 	tracer trace.Tracer
 	parent trace.SpanContext
-	span   trace.Span // of the present stage, nil between two; under the proposal's mu
+	span   trace.Span // span of the current stage, or nil between stages; guarded by Proposal.mu
 }
 
 // startTrace makes the proposal record its stages as children of the span in ctx, if that span is sampled.

@@ -35,7 +35,7 @@ func TestStages(t *testing.T) {
 		return ps
 	}
 	ps := send(forwarded)
-	parents := traceparents(ps)
+	parents := traceparentsOf(ps)
 	require.Len(t, parents, 2)
 	require.Empty(t, parents[1])
 	require.True(t, p.handleFailure(true, command.Errorf(command.CodeNotLeader, "no")))
@@ -45,7 +45,7 @@ func TestStages(t *testing.T) {
 	p.enterApplyStage(begun)
 	p.handleResult(command.Result{})
 	p.enterApplyStage(begun) // late
-	require.Nil(t, traceparents([]*Proposal{plain}))
+	require.Nil(t, traceparentsOf([]*Proposal{plain}))
 
 	var names []string
 	for _, span := range recorder.Ended() {
@@ -73,7 +73,7 @@ func TestUntracedStagesAllocateNothing(t *testing.T) {
 		enterStage(queued, p)
 		enterStage(committing, ps...)
 		p.enterApplyStage(time.Time{})
-		if traceparents(ps) != nil || anyTraced(ps) {
+		if traceparentsOf(ps) != nil || anyTraced(ps) {
 			t.Fail()
 		}
 	}))

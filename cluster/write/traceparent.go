@@ -14,9 +14,9 @@ import (
 // traceparent is the name of the W3C Trace Context header, whose values MethodTraced carries.
 const traceparent = "traceparent"
 
-// traceparents returns the traceparent of each proposal's current stage, or "" for a proposal that is not
+// traceparentsOf returns the traceparent of each proposal's current stage, or "" for a proposal that is not
 // traced. It returns nil if none is traced.
-func traceparents(ps []*Proposal) []string {
+func traceparentsOf(ps []*Proposal) []string {
 	if !anyTraced(ps) {
 		return nil
 	}

@@ -32,9 +32,9 @@ type Book struct {
 // member holds the information gathered about one member since its listed address last changed.
 type member struct {
 	listed string
-	found  string // replaces listed; empty for none
-	state  state  // of the address in use
-	hints  []hint // the latest comes last
+	found  string // address at which the member was found, used instead of listed; empty for none
+	state  state  // outcome of the last contact at the address in use
+	hints  []hint // unverified addresses that peers have reported, oldest first
 }
 
 type state int
@@ -122,7 +122,7 @@ func (b *Book) Failed(id, listed, address string, dial bool) {
 	}
 	if m.state != failing {
 		m.state = failing
-		b.signal()
+		b.signalNews()
 	}
 	if dial {
 		m.found = ""
@@ -156,7 +156,7 @@ func (b *Book) Told(id, listed, address string) {
 	before := len(m.hints)
 	m.hints = slices.DeleteFunc(m.hints, func(h hint) bool { return h.address == address })
 	if isNew := len(m.hints) == before; isNew && (address != m.address() || m.state != working) {
-		b.signal()
+		b.signalNews()
 	}
 	m.hints = append(m.hints[max(0, len(m.hints)+1-maxHints):], hint{address, time.Now()})
 }
@@ -177,7 +177,7 @@ func (b *Book) Hints(id, listed string) (addresses []string) {
 // a new address, or another cluster has appeared.
 func (b *Book) News() <-chan struct{} { return b.news }
 
-func (b *Book) signal() {
+func (b *Book) signalNews() {
 	select {
 	case b.news <- struct{}{}:
 	default:
@@ -205,7 +205,7 @@ func (b *Book) SawOtherCluster(where string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.otherCluster.where == "" {
-		b.signal()
+		b.signalNews()
 	}
 	b.otherCluster = sighting{where, time.Now()}
 }

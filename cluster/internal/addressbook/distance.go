@@ -20,9 +20,9 @@ type samples struct {
 	at     time.Time
 }
 
-// shortest returns the shortest of the samples, or 0 if there are none. Stalls only add time, and an
+// shortestSample returns the shortest of the samples, or 0 if there are none. Stalls only add time, and an
 // overestimated distance would delay the detection of a dead member.
-func (s *samples) shortest() time.Duration {
+func (s *samples) shortestSample() time.Duration {
 	if s == nil {
 		return 0
 	}
@@ -47,7 +47,7 @@ func (b *Book) Measured(id, address string, roundTrip time.Duration) {
 func (b *Book) RoundTrip(id string) time.Duration {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.trips[id].shortest()
+	return b.trips[id].shortestSample()
 }
 
 // Distance returns the round-trip time that timeouts must allow for a member. It is LongestRoundTrip if the
@@ -59,7 +59,7 @@ func (b *Book) Distance(id string) time.Duration {
 	if m := b.members[id]; b.trips[id] == nil && (m == nil || m.state != failing) {
 		return LongestRoundTrip
 	}
-	return b.trips[id].shortest()
+	return b.trips[id].shortestSample()
 }
 
 // Farthest returns the longest round trip that was measured to any of some addresses.
@@ -67,7 +67,7 @@ func (b *Book) Farthest(addresses []string) (roundTrip time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, address := range addresses {
-		roundTrip = max(roundTrip, b.trips[address].shortest())
+		roundTrip = max(roundTrip, b.trips[address].shortestSample())
 	}
 	return roundTrip
 }

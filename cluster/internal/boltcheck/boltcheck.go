@@ -69,8 +69,8 @@ func newDamageError(format string, args ...any) error {
 type file struct {
 	r        io.ReaderAt
 	pageSize int64
-	pages    uint64 // all pages in use are below this one
-	seen     []bool // by page
+	pages    uint64 // number of pages in use; every valid page id is lower
+	seen     []bool // whether each page has been visited, by page id
 	buckets  []string
 }
 
@@ -218,7 +218,7 @@ func hasElements(content []byte, kind uint16, count int) bool {
 	}
 	at := headerBytes
 	if kind == leafPage {
-		at += 4 // flags
+		at += 4 // skip the flags field of a leaf element
 	}
 	return uint64(order.Uint32(content[at:])) == uint64(count)*elementBytes
 }
@@ -258,7 +258,9 @@ func (f *file) verifyBucket(id uint64, name, value []byte) error {
 		return newDamageError("a bucket in page %d is no page", id)
 	}
 	count := int(order.Uint16(inline[10:]))
-	for i := range count { // bbolt nests no bucket here, and nested ones could double the work at each level
+	// Reject nested buckets. bbolt never nests one in an inline bucket, and verifying them could double the
+	// work at each level.
+	for i := range count {
 		if at := headerBytes + i*elementBytes; at+elementBytes > len(inline) || order.Uint32(inline[at:])&bucketEntry != 0 {
 			return newDamageError("element %d of a bucket in page %d is no value", i, id)
 		}

@@ -53,8 +53,8 @@ type Keeper struct {
 
 // state holds the Keeper's latest decision about which time to trust. It is never modified once it is published.
 type state struct {
-	origin time.Time // of the trusted time; zero until there is one
-	own    time.Time // origin of the wall clock at the last decision
+	origin time.Time // the trusted time as of the Keeper's creation; zero until there is a trusted time
+	own    time.Time // the wall clock as of the Keeper's creation, computed at the last decision
 	// alone is set if there is no other voter to ask.
 	alone bool
 	// held is set while the cluster's only voter ignores an implausible jump of its wall clock. heldAt is the age of
@@ -100,7 +100,7 @@ func (r Reading) Sure() bool { return r.Known && !r.Undecided && r.Doubt == 0 }
 // Read returns the time. It does not block.
 func (k *Keeper) Read() Reading {
 	s := k.state.Load()
-	wall := k.wall().Round(0) // a clock of tests may shift the monotonic reading too
+	wall := k.wall().Round(0) // strip the monotonic reading, which a test's fake clock may have shifted too
 	r := Reading{Now: wall, Wall: wall, Known: !s.origin.IsZero(), Held: s.held, Doubt: s.spread}
 	if !r.Known {
 		r.Wrong = !k.isPlausible(wall)
@@ -110,7 +110,7 @@ func (k *Keeper) Read() Reading {
 		return r
 	}
 	elapsed := time.Since(k.started)
-	if r.Undecided = !agree(wall, s.own.Add(elapsed)); r.Undecided {
+	if r.Undecided = !clocksAgree(wall, s.own.Add(elapsed)); r.Undecided {
 		select {
 		case k.jumped <- struct{}{}:
 		default:
@@ -120,7 +120,7 @@ func (k *Keeper) Read() Reading {
 	if s.alone {
 		r.Held = !s.followsClock(wall.Add(-elapsed), elapsed)
 	} else {
-		r.Wrong = !agree(wall, trusted)
+		r.Wrong = !clocksAgree(wall, trusted)
 	}
 	if r.Held || r.Wrong {
 		r.Now = trusted
@@ -164,16 +164,16 @@ func (k *Keeper) Remembered() time.Time { return k.saved.Time }
 // isPlausible reports whether a time is at most JumpLimit before the saved time, and at most DowntimeLimit
 // plus the uptime after it.
 func (k *Keeper) isPlausible(t time.Time) bool {
-	return k.saved.Time.IsZero() || within(t, k.saved.Time, DowntimeLimit+time.Since(k.started))
+	return k.saved.Time.IsZero() || isWithinSlack(t, k.saved.Time, DowntimeLimit+time.Since(k.started))
 }
 
-// within reports whether t is at most JumpLimit before from, and at most slack after it.
-func within(t, from time.Time, slack time.Duration) bool {
+// isWithinSlack reports whether t is at most JumpLimit before from, and at most slack after it.
+func isWithinSlack(t, from time.Time, slack time.Duration) bool {
 	d := t.Sub(from)
 	return d >= -JumpLimit && d <= slack
 }
 
-func agree(a, b time.Time) bool { return a.Sub(b).Abs() <= Limit }
+func clocksAgree(a, b time.Time) bool { return a.Sub(b).Abs() <= Limit }
 
 // Describe says how far a clock is from another one, as in "2h0m0s ahead of".
 func Describe(ahead time.Duration) string {

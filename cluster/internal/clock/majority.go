@@ -45,7 +45,9 @@ func (k *Keeper) Weigh(p Poll) {
 		if p.Voter || v.Trusted.IsZero() {
 			clocks = append(clocks, v.Wall)
 		} else if v.Sure {
-			clocks = append(clocks, v.Trusted) // a learner must not follow the jump of a single voter
+			// A learner uses the voter's trusted time instead of its wall clock, so that it does not follow a
+			// clock jump of the only voter.
+			clocks = append(clocks, v.Trusted)
 		}
 	}
 	next := *k.state.Load()
@@ -57,7 +59,7 @@ func (k *Keeper) Weigh(p Poll) {
 	case !p.Complete:
 		return
 	case !next.origin.IsZero():
-		if !slices.ContainsFunc(append(clocks, own), func(c time.Time) bool { return agree(c, next.origin) }) {
+		if !slices.ContainsFunc(append(clocks, own), func(c time.Time) bool { return clocksAgree(c, next.origin) }) {
 			next.spread = own.Sub(next.origin).Abs()
 		}
 	case len(sure) > 0:
@@ -75,7 +77,7 @@ func findMajorityTime(own time.Time, clocks []time.Time, voters int) (time.Time,
 	for _, candidate := range slices.Concat([]time.Time{own}, clocks) {
 		agreeing := 0
 		for _, c := range clocks {
-			if agree(c, candidate) {
+			if clocksAgree(c, candidate) {
 				agreeing++
 			}
 		}

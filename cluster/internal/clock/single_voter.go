@@ -14,7 +14,7 @@ func (k *Keeper) WeighAlone(logTime time.Time) {
 		next.origin = k.timeBeforeStart(own, logged)
 	}
 	// If the trusted time is behind the log, a jump to the time of the log is a correction.
-	corrected := logged.Sub(next.origin) > JumpLimit && within(own, logged, DowntimeLimit)
+	corrected := logged.Sub(next.origin) > JumpLimit && isWithinSlack(own, logged, DowntimeLimit)
 	switch {
 	case next.followsClock(own, elapsed) || corrected:
 		next = state{origin: own}
@@ -25,16 +25,17 @@ func (k *Keeper) WeighAlone(logTime time.Time) {
 	k.state.Store(&next)
 }
 
-// followsClock reports whether the cluster's only voter accepts a wall clock, given as its origin
-// (Keeper.Origin). The clock must be at most DowntimeLimit ahead of the trusted time, and not before the time
-// that the node had reached at the jump. So a clock that was set back by at most catchUpLimit is accepted once
-// it has caught up.
+// followsClock reports whether the cluster's only voter accepts its wall clock. own is the time that this
+// clock would have shown when the Keeper was created.
+//
+// The clock must be at most DowntimeLimit ahead of the trusted time. After a backward jump, it must have
+// caught up with the trusted time at which the jump happened. That works for jumps of up to catchUpLimit.
 func (s *state) followsClock(own time.Time, elapsed time.Duration) bool {
 	var waited time.Duration
 	if s.held {
 		waited = min(elapsed-s.heldAt, catchUpLimit-JumpLimit)
 	}
-	return within(own, s.origin.Add(-waited), DowntimeLimit+waited)
+	return isWithinSlack(own, s.origin.Add(-waited), DowntimeLimit+waited)
 }
 
 // timeBeforeStart returns the last time that the node knew before it started: the saved time, or the time of the
@@ -44,7 +45,8 @@ func (k *Keeper) timeBeforeStart(own, logged time.Time) time.Time {
 	switch {
 	case k.saved.Time.IsZero():
 		return own
-	case logged.After(k.saved.Time) && own.After(logged): // an earlier release may have run since the time was saved
+	// The log can be later than the saved time if an earlier release, which saves no time, has run since.
+	case logged.After(k.saved.Time) && own.After(logged):
 		return logged
 	}
 	return k.saved.Time
@@ -56,7 +58,7 @@ func (k *Keeper) Confirm(now time.Time) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	own := k.ownOrigin()
-	if !within(own, k.Origin(now), JumpLimit) {
+	if !isWithinSlack(own, k.Origin(now), JumpLimit) {
 		return false
 	}
 	if k.Read().Held {

@@ -85,7 +85,8 @@ func (r *Reach) findWrongClocks(own string, servers []raft.Server) map[string]st
 func (w *Watcher) WeighClocks(epoch context.Context) {
 	servers := w.Servers()
 	wrong := w.findWrongClocks(w.ServerID(), servers)
-	if w.Alarms.Count(alarm.ClockJump) > 0 { // this node's clock is no measure for its learners
+	// This node's own clock has jumped, so it cannot be used to judge the clocks of its learners.
+	if w.Alarms.Count(alarm.ClockJump) > 0 {
 		clear(wrong)
 	}
 	for _, id := range core.ServerIDs(servers) {

@@ -10,8 +10,8 @@ import (
 // does not delay the others. Forwarded proposals keep their order, because their node has already interleaved
 // its accounts.
 type lane struct {
-	from     command.SessionID // zero for this node's own
-	accounts []*accountQueue   // those that have proposals
+	from     command.SessionID // session of the node that forwarded the proposals; zero for this node's own lane
+	accounts []*accountQueue   // the queues of the accounts that have proposals
 	cursor   int               // index of the account that is served next
 	count    int
 }
@@ -66,7 +66,7 @@ func (l *lane) removeNext() {
 	l.count--
 	if len(from.list) == 0 {
 		l.accounts = slices.Delete(l.accounts, l.cursor, l.cursor+1)
-		return // the next one has moved here
+		return // keep the cursor, because the next account has shifted to its position
 	}
 	l.cursor++
 }

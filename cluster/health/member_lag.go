@@ -18,14 +18,14 @@ type Pace struct {
 	Target uint64
 	// CaughtUp is set if the member had reached the previous Target at the last call of Look.
 	CaughtUp bool
-	// Steady is the time since which the member has caught up without a break longer than Patience. Last is
-	// the time at which it last caught up.
+	// Steady is the start of the current period in which the member has never lagged for longer than Patience.
+	// Last is the most recent time at which it was caught up.
 	Steady, Last time.Time
 
 	targeted time.Time // when Target was set
 }
 
-// Look updates the pace from the member's current index and the leader's.
+// Look records the member's current index and the leader's, and updates CaughtUp and Target.
 func (p *Pace) Look(member, leader uint64, now time.Time) {
 	p.CaughtUp = p.Target > 0 && member >= p.Target
 	if p.CaughtUp || p.Target == 0 || now.Sub(p.targeted) >= followTime {

@@ -86,7 +86,8 @@ func (j *Joiner) searchRound(busy *sync.Map) (allFound bool) {
 			taken = append(taken, at)
 		} else {
 			candidates = append(candidates, j.Addresses.Hints(id, listed)...)
-			candidates = append(candidates, j.Config.ClusterAdvertise) // this node's name may still point to the member
+			// Try this node's own address too, because its DNS name may still resolve to the missing member.
+			candidates = append(candidates, j.Config.ClusterAdvertise)
 		}
 		allFound = allFound && slices.Contains(taken, at) && at == listed
 		candidates = append(candidates, listed)
@@ -99,7 +100,8 @@ func (j *Joiner) searchRound(busy *sync.Map) (allFound bool) {
 		}
 	}
 	ask(candidates)
-	once(target{}, func() { ask(j.book.LookUp(j.Ctx)) }) // DNS may be slow
+	// Look up the names in the background, because DNS may be slow.
+	once(target{}, func() { ask(j.book.LookUp(j.Ctx)) })
 	return allFound
 }
 
@@ -127,7 +129,8 @@ func (j *Joiner) probeAddress(address string) {
 	if address == j.Locate(id, listed) || address != listed && j.Addresses.Works(id, listed) {
 		return
 	}
-	p, err := j.Transport.Meet(j.Ctx, id, address) // at the listed address, the dial alone corrects the book
+	// If address is the member's listed address, a successful dial already updates the address book.
+	p, err := j.Transport.Meet(j.Ctx, id, address)
 	if err != nil {
 		return
 	}
@@ -175,7 +178,7 @@ func (j *Joiner) HandleLocate(ctx context.Context, body []byte) (command.Code, [
 	case j.IsMember(p):
 		j.noteAddresses(q)
 		return core.Answer(j.knownAddresses())
-	case j.hasMoved(p): // it may only say where it is itself, as its certificate may be of a host that it has left
+	case j.hasMoved(p): // the peer may report only its own address, because its certificate may be for a host that it has left
 		if address := q.Addresses[q.ServerID]; p.Covers(address, core.NameOf(q.ServerID)) {
 			j.Addresses.Told(q.ServerID, j.AddressOf(q.ServerID), address)
 		}

@@ -16,19 +16,19 @@ func (m *Members) JoinFlags() []string {
 	return admission.Flags(m.Config.Settings, m.Config.TLS, m.Config.Key, m.Config.Insecure)
 }
 
-// security returns the method by which the nodes of this cluster authenticate each other.
-func (m *Members) security() admission.Security {
+// securityMode returns the method by which the nodes of this cluster authenticate each other.
+func (m *Members) securityMode() admission.Security {
 	return admission.Security{Key: m.Config.Key != nil, Certificates: m.Config.TLS != nil}
 }
 
-// authorizeJoin returns why a node may not become a member in place of its old incarnations, and whether it
-// must spend a join token. The caller holds m.membership.
+// authorizeJoin returns an error if a node may not become a member in place of old, its earlier incarnations.
+// It also reports whether the join uses up a join token. The caller holds m.membership.
 func (m *Members) authorizeJoin(q join.Request, old []raft.Server) (token bool, err *command.Error) {
 	var replaces []string
 	for _, s := range old {
 		replaces = append(replaces, string(s.Address))
 	}
-	token, err = m.security().Join(q.Asker(), replaces, m.votersToBe() < m.FirstVoters())
+	token, err = m.securityMode().Join(q.Asker(), replaces, m.votersToBe() < m.FirstVoters())
 	if token {
 		err = m.checkToken(q)
 	}
@@ -51,13 +51,13 @@ func (m *Members) authorizeRepeatedJoin(q join.Request) *command.Error {
 	if q.Proof.Self {
 		return nil
 	}
-	return m.security().Certificate(q.Asker())
+	return m.securityMode().Certificate(q.Asker())
 }
 
-// authorizeMove returns why a member may not move to a new address. It spends the request's join token if the
-// move needs one.
+// authorizeMove returns an error if a member may not change its address. It uses up the request's join token
+// if the change needs one.
 func (m *Members) authorizeMove(q join.Request) *command.Error {
-	token, err := m.security().Move(q.Asker())
+	token, err := m.securityMode().Move(q.Asker())
 	if !token {
 		return err
 	}

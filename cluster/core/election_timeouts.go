@@ -25,7 +25,7 @@ const (
 // conditions are the measurements from which Raft's timeouts are computed.
 type conditions struct {
 	toLeader, toFarthest time.Duration // round-trip times to the leader, and to the farthest voter
-	write                time.Duration // one transaction of Raft's store
+	write                time.Duration // duration of one write transaction in Raft's store
 	hasLeader            bool
 	leaderAge            time.Duration // for how long this node has known the leader
 	elections            int           // number of elections since this node last knew a leader
@@ -41,7 +41,7 @@ func (t *Timing) computeTimeouts(c conditions) (follower, election time.Duration
 	}
 	roundTrips := followerRoundTrips * c.toLeader
 	switch {
-	case !c.hasLeader: // the candidate that got this node's vote needs time to get the others
+	case !c.hasLeader: // the candidate that this node voted for needs time to collect the other votes
 		return t.Heartbeat + election - t.Election, election
 	case c.leaderAge < election: // a new leader has yet to open its connections
 		roundTrips = electionRoundTrips * c.toLeader
@@ -56,7 +56,8 @@ func (c *Core) adaptTimeouts() {
 	term, leader, since, elections := r.CurrentTerm(), "", time.Now(), 0
 	for {
 		v := c.Leadership.Get()
-		if current := r.CurrentTerm(); current != term { // a view does not change while a candidate stands again
+		// Read the term from Raft, because the View is not updated when a candidate starts another election.
+		if current := r.CurrentTerm(); current != term {
 			term, since, elections = current, time.Now(), elections+1
 		}
 		if v.LeaderID != leader {
@@ -68,7 +69,8 @@ func (c *Core) adaptTimeouts() {
 		now := c.measureConditions(leader)
 		now.leaderAge, now.elections = time.Since(since), elections
 		nextFollower, nextElection := c.Config.computeTimeouts(now)
-		if r.State() == raft.Candidate && nextElection > election/2 { // a shorter timeout restarts the candidate's timer
+		// Lowering the timeout restarts a candidate's election timer, so lower it only if it at least halves.
+		if r.State() == raft.Candidate && nextElection > election/2 {
 			nextFollower, nextElection = max(nextFollower, follower), max(nextElection, election)
 		}
 		if nextFollower != follower || nextElection != election {
@@ -99,7 +101,8 @@ func (c *Core) measureConditions(leader string) conditions {
 			now.toLeader = roundTrip
 		}
 	}
-	if now.hasLeader && now.toLeader == 0 && leader != c.ServerID() { // this node may be unable to dial the leader
+	// The round trip to the leader is unmeasured if this node cannot dial it. Assume the longest one.
+	if now.hasLeader && now.toLeader == 0 && leader != c.ServerID() {
 		now.toLeader = now.toFarthest
 	}
 	return now

@@ -8,9 +8,10 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// A voter must not be the only one to learn that it loses its vote. If the leader died then, that voter would not stand
-// for election, and would refuse its vote to the others, whose logs are shorter and who still count on it. So it gets
-// the entry only once that is committed, for which it is not needed.
+// A voter must not be the only server that has the entry which demotes or removes it. If the leader died then,
+// no server could be elected: that voter would not stand, and would refuse its vote to the other servers,
+// which have shorter logs but still need that vote. So the leader sends it the entry only after the entry is
+// committed. The commit does not need that voter.
 
 const (
 	// commitWait is the maximum time that a request waits for the commit of a membership change that takes its

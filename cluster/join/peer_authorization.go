@@ -50,7 +50,7 @@ type LaterMembership struct {
 // listed address, for which the member has a certificate.
 func (j *Joiner) keepLaterMembership(responses []RecallAnswer) {
 	for _, a := range responses {
-		if kept := j.later.Load(); a.Later != nil && a.at == addressbook.Plain(j.AddressOf(a.ServerID)) && (kept == nil || kept.Last.before(a.Later.Last)) {
+		if kept := j.later.Load(); a.Later != nil && a.at == addressbook.Plain(j.AddressOf(a.ServerID)) && (kept == nil || kept.Last.isBefore(a.Later.Last)) {
 			j.later.Store(a.Later)
 		}
 	}
@@ -60,7 +60,7 @@ func (j *Joiner) keepLaterMembership(responses []RecallAnswer) {
 // ahead of this node's.
 func (j *Joiner) isVouchedFor(p transport.Peer) bool {
 	later := j.later.Load()
-	return later != nil && isAmong(p, later.Servers) && j.logEnd().before(later.Last)
+	return later != nil && isAmong(p, later.Servers) && j.logEnd().isBefore(later.Last)
 }
 
 // hasMoved reports whether a peer's certificate names a member, even if it is not for that member's host.
@@ -74,14 +74,17 @@ func (j *Joiner) hasMoved(p transport.Peer) bool {
 // of its settings. Without TLS every peer is listed.
 func (j *Joiner) isListed(p transport.Peer) bool {
 	j.mu.Lock()
-	known := append(j.book.Settings(), j.hosts...) // not those from DNS, which proves nothing
+	// Addresses from DNS lookups are left out, because DNS is not authenticated.
+	known := append(j.book.Settings(), j.hosts...)
 	j.mu.Unlock()
 	for _, s := range j.KnownServers() {
 		known = append(known, string(s.Address))
 	}
 	node := core.NameOf(p.Name)
 	if strings.Contains(node, ".") {
-		node = "" // the peer has chosen it: {node} must not stand for more parts of a name than a star does
+		// The peer chooses its own name. In a certificate name pattern, {node} must not match a dot, just as a
+		// star does not.
+		node = ""
 	}
 	return slices.ContainsFunc(known, func(address string) bool { return p.Covers(address, node) })
 }
@@ -92,7 +95,7 @@ func (j *Joiner) setMemberHosts(addresses []string) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.hosts = addresses
-	j.later.Store(nil) // the leader knows better
+	j.later.Store(nil) // the leader's list supersedes the membership that other members have reported
 }
 
 // ProofOf returns the facts that a connection proves about the node that asks to join.

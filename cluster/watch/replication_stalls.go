@@ -27,7 +27,7 @@ type Stall struct {
 	Match    uint64
 	advanced time.Time // when Match last grew, or no entry was pending
 	Moved    time.Time // when a request to the member last ended
-	acted    time.Time // when the replication was restarted, or the leadership was to be moved
+	acted    time.Time // when this leader last restarted the replication, or tried to transfer leadership
 	Restarts int       // number of restarts since Moved
 }
 
@@ -45,9 +45,10 @@ func NewStalls(w *Watcher, term uint64) *Stalls {
 
 // checkMembers checks the replication to all members. The leader calls it after each round of polls.
 //
-// A member that accepts no entries gets an alarm. If it refuses requests, the fault is with the member, whose log has
-// the reason. If requests fail, it is with the network. If no request goes out or comes back, the replication of this node is stuck: it is restarted, and if
-// that does not help, another voter has to lead.
+// A member that accepts no entries gets an alarm. If it refuses requests, the member is at fault, and its own
+// log messages give the reason. If requests fail, the network is at fault. If no request completes at all,
+// this node's replication is stuck. The leader then restarts it and, if that does not help, transfers
+// leadership.
 func (s *Stalls) checkMembers(ctx context.Context, last uint64) {
 	now := time.Now()
 	for _, server := range s.w.Others() {
@@ -107,7 +108,7 @@ func (s *Stalls) LookAt(ctx context.Context, now time.Time, server raft.Server, 
 	w.Log.Warn("restarting the replication did not help: another voter is to lead", "member", server.ID)
 	others := slices.DeleteFunc(w.Members(), func(s voters.Server) bool { return s.ID == string(server.ID) })
 	if next, found := voters.Successor(others, w.ServerID()); found && next.Leads() {
-		_ = w.TransferTo(ctx, next.ID) // which logs it
+		_ = w.TransferTo(ctx, next.ID) // TransferTo logs its error
 	}
 }
 

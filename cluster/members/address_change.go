@@ -30,7 +30,8 @@ func (m *Members) checkMove(ctx context.Context, q join.Request) *checkedMove {
 	if listed == "" || listed == q.Address {
 		return nil
 	}
-	if token, err := m.security().Move(q.Asker()); token || err != nil { // a token is spent under the lock
+	// A move that needs a join token is checked later, because tokens are used up under the membership lock.
+	if token, err := m.securityMode().Move(q.Asker()); token || err != nil {
 		return nil
 	}
 	return m.callForMove(ctx, q, listed)

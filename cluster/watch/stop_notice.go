@@ -22,11 +22,11 @@ const noticeTime = 300 * time.Millisecond
 // Notify tells all other members that this node is stopping or has started, and reports whether all have
 // responded. Members that are down or run an earlier version miss the notice, and find out by themselves.
 func (w *Watcher) Notify(ctx context.Context, stopping bool) bool {
-	limit := core.AskTime // nothing waits for the notice of a start
+	limit := core.AskTime // a start notice may take longer than a stop notice, because no caller waits for it
 	message := noticeMessage{ServerID: w.ServerID(), Stopping: stopping}
 	if stopping {
 		limit = noticeTime
-		w.leaving.Store(true) // a response to a poll would say that this node is back
+		w.leaving.Store(true) // refuse polls from now on, because a response would make this node look restarted
 		message.Alarm, message.Message = w.lastAlarm()
 	}
 	var telling sync.WaitGroup
@@ -108,7 +108,7 @@ func (w *Watcher) someoneLeft() bool {
 // noticeMessage is the request of MethodNotice. The response is an empty object.
 type noticeMessage struct {
 	ServerID string `json:"server_id"`
-	Stopping bool   `json:"stopping,omitempty"` // else: started
+	Stopping bool   `json:"stopping,omitempty"` // true if the member is stopping, false if it has started
 	// Alarm and Message are set if the member stops for a reason that needs an operator.
 	Alarm   string `json:"alarm,omitempty"`
 	Message string `json:"message,omitempty"`

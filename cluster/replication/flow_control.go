@@ -48,14 +48,15 @@ func (t *Transport) resizeRequest(peer raft.ServerID, q *raft.AppendEntriesReque
 		}
 	}
 	r := t.requests.owner.Load()
-	// Until the peer has accepted a request, Raft searches backwards for where the logs match.
+	// Do not enlarge a request before the peer has accepted one in this term. Until then, Raft is still
+	// searching backwards for the index at which the logs match.
 	if len(q.Entries) < RaftEntries || r == nil || t.log == nil || t.progress.Get(peer).Match.Term != q.Term {
 		return
 	}
 	for last := r.LastIndex(); bytes < requestBytes && lastIndex(q) < last; {
 		e := &raft.Log{}
 		if t.log.GetLog(lastIndex(q)+1, e) != nil {
-			return // Raft meets the same error with its next request
+			return // Raft will hit the same error when it builds its next request
 		}
 		q.Entries, bytes = append(q.Entries, e), bytes+sizeOf(e)
 	}
@@ -75,7 +76,7 @@ type window struct {
 	mu       sync.Mutex
 	requests int
 	bytes    int
-	answered time.Time     // of the last response
+	answered time.Time     // time of the last response
 	service  time.Duration // the peer's time per request with entries, without the round trip; 0 until measured
 }
 

@@ -4,8 +4,8 @@ import "slices"
 
 // lanes holds the queued proposals by node, and serves the nodes round-robin.
 type lanes struct {
-	all    []*lane // own proposals, then those of each other node that has some here
-	cursor int     // the lane that is next
+	all    []*lane // this node's own lane, then a lane for each other node that has queued proposals
+	cursor int     // index of the lane that is served next
 }
 
 func newLanes() lanes { return lanes{all: []*lane{{}}} }

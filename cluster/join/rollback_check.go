@@ -115,17 +115,17 @@ func (j *Joiner) AskRecall(q RecallQuestion) (all []RecallAnswer) {
 		})
 	}
 	endAfter(j.Config.RecallTime, recallTrips)
-	members := map[string]bool{} // that have responded
+	members := map[string]bool{} // server ids of the members that have responded
 	defer func() { j.keepLaterMembership(all) }()
 	for range addresses {
 		select {
 		case a := <-responses:
 			if a.Run == j.Run {
-				continue // this process has another address too
+				continue // this process has reached itself under another address
 			}
 			all = append(all, a)
 			if a.replacedBy != "" {
-				continue // it is no member, and the cluster may go on without it
+				continue // the responder belongs to a recovered cluster, so it does not count towards the majority
 			}
 			j.Addresses.Told(a.ServerID, j.AddressOf(a.ServerID), a.at)
 			if members[a.ServerID] = true; len(members) == enough {
@@ -212,7 +212,7 @@ func (j *Joiner) HandleRecall(ctx context.Context, body []byte) (command.Code, [
 		a.Led, a.Contradicts = true, j.logContradicts(q.Last)
 		a.Last, _ = j.lastEntry()
 	}
-	if last := j.logEnd(); j.Raft() != nil && q.Last.before(last) {
+	if last := j.logEnd(); j.Raft() != nil && q.Last.isBefore(last) {
 		a.Later = &LaterMembership{last, j.Servers()}
 	}
 	if a.Elsewhere == "" && !q.Running && nodefile.IsLost(q.Held, a.Had, a.Voters) {
@@ -265,7 +265,8 @@ func (j *Joiner) rejoinCluster() error {
 	for j.Ctx.Err() == nil {
 		var members []helloMessage
 		responses, _ := j.greetAll()
-		for _, a := range responses { // of this node too, at an address from DNS
+		// The responses may include this node's own, from an address that DNS has returned.
+		for _, a := range responses {
 			if a.Cluster != "" && nodefile.PublicNameOf(a.Cluster) == own && a.Name != j.Config.NodeID {
 				members = append(members, a)
 			}

@@ -1,0 +1,95 @@
+package raftlog
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"runtime/debug"
+	"time"
+
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
+	"go.etcd.io/bbolt"
+	bbolterrors "go.etcd.io/bbolt/errors"
+
+	"github.com/dapple-catalogue/dapple/cluster/internal/boltcheck"
+	"github.com/dapple-catalogue/dapple/internal/process/halt"
+)
+
+// lockTimeout is the maximum time that a starting node waits for another process to release the store.
+const lockTimeout = 2 * time.Second
+
+// openBolt opens or creates the bbolt file. It returns halt.ErrLogDamaged for a torn or corrupt file, and
+// halt.ErrInUse if another process has the file open.
+func openBolt(path string) (*raftboltdb.BoltStore, error) {
+	var bolt *raftboltdb.BoltStore
+	err := catchFaults(func() (err error) {
+		bolt, err = raftboltdb.New(raftboltdb.Options{
+			Path: path,
+			// Without NoFreelistSync each append writes the whole list of free pages, which is
+			// megabytes after a burst.
+			BoltOptions: &bbolt.Options{NoFreelistSync: true, FreelistType: bbolt.FreelistMapType, Timeout: lockTimeout},
+		})
+		return err
+	})
+	return bolt, classifyOpenError(err)
+}
+
+// verifyBolt verifies the pages of an existing file, and returns its garbled entries. It locks the file, because
+// concurrent writes would look like damage.
+func verifyBolt(path string) (garbled []uint64, err error) {
+	if isMissing(path) {
+		return nil, nil
+	}
+	err = catchFaults(func() error {
+		db, err := bbolt.Open(path, 0o600, &bbolt.Options{ReadOnly: true, Timeout: lockTimeout})
+		if err != nil {
+			return err
+		}
+		if err = boltcheck.Verify(path, numberBucket, entryBucket); err == nil {
+			garbled, err = garbledEntries(db)
+		}
+		return errors.Join(err, db.Close())
+	})
+	return garbled, classifyOpenError(err)
+}
+
+// The buckets of raft-boltdb.
+const numberBucket, entryBucket = "conf", "logs"
+
+// isMissing reports whether a file does not exist or is empty, as a new file may be after a crash.
+func isMissing(path string) bool {
+	info, err := os.Stat(path)
+	return errors.Is(err, os.ErrNotExist) || err == nil && info.Size() == 0
+}
+
+// openStoppedBolt opens the file of a stopped node read-only.
+func openStoppedBolt(path string) (bolt *raftboltdb.BoltStore, err error) {
+	if isMissing(path) {
+		return nil, fmt.Errorf("%w: it is missing or empty", halt.ErrFolderIncomplete)
+	}
+	err = catchFaults(func() error {
+		bolt, err = raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: &bbolt.Options{ReadOnly: true, Timeout: lockTimeout}})
+		return err
+	})
+	return bolt, classifyOpenError(err)
+}
+
+// classifyOpenError adds halt.ErrInUse or halt.ErrLogDamaged to an error from opening the store.
+func classifyOpenError(err error) error {
+	if errors.Is(err, bbolterrors.ErrTimeout) {
+		return fmt.Errorf("%w: %w", halt.ErrInUse, err)
+	}
+	return halt.Damaged(halt.ErrLogDamaged, err)
+}
+
+// catchFaults runs work, and converts a bbolt panic or a fault of the mapped memory into halt.ErrLogDamaged.
+// It converts a full disk into halt.ErrDiskFull.
+func catchFaults(work func() error) (err error) {
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
+	defer func() {
+		if p := recover(); p != nil {
+			err = fmt.Errorf("%w: %v", halt.ErrLogDamaged, p)
+		}
+	}()
+	return halt.Classify(work())
+}

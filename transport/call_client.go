@@ -150,9 +150,9 @@ func (t *Transport) releaseConn(p *pool, c pooledConn, reusable bool) {
 	}
 }
 
-// exchangeFrames sends one request and reads its response. The connection is reusable unless ctx has ended or
-// the peer has responded with CodeNotReady: the next handshake may show another name or certificate, which
-// the peer accepts.
+// exchangeFrames sends one request and reads its response. It also reports whether the connection can be
+// reused, which it cannot if ctx has ended or the peer has responded with CodeNotReady. In the latter case, a
+// new handshake may present a new server id or certificate, which the peer may accept.
 func (t *Transport) exchangeFrames(ctx context.Context, c net.Conn, method byte, body []byte) (command.Code, []byte, bool, error) {
 	deadline, _ := ctx.Deadline()
 	_ = c.SetDeadline(deadline)

@@ -70,8 +70,8 @@ func (p *pools) closeIdle() {
 }
 
 type pool struct {
-	slots chan struct{} // one for each connection that is in use or being dialled
-	used  time.Time     // under the lock of pools
+	slots chan struct{} // semaphore for the connections that are in use or being dialled
+	used  time.Time     // time of the last use; guarded by the mutex of pools
 
 	mu   sync.Mutex
 	idle []pooledConn
@@ -79,8 +79,8 @@ type pool struct {
 
 type pooledConn struct {
 	net.Conn
-	generation uint64    // of pools, when the dial began
-	expires    time.Time // zero for never
+	generation uint64    // value of pools.generation when the dial began
+	expires    time.Time // time after which the connection is not reused; zero for no limit
 	idleSince  time.Time
 }
 

@@ -88,7 +88,7 @@ func (t *Transport) respondToHello(c *trackedConn, h hello, peer Peer) (*RaftLay
 			a.message = h.to
 		case member:
 			a.code, a.message = command.CodeNotReady, wrongServerMessage(own, h.to)
-		default: // only members learn a server id
+		default: // do not reveal this node's server id to a non-member
 			a.code, a.message = command.CodeNotReady, wrongServerMessage("another server", h.to)
 		}
 	}
@@ -140,7 +140,8 @@ func (t *Transport) serveCalls(secure net.Conn, c *trackedConn, h hello) {
 	for {
 		_ = secure.SetDeadline(time.Now().Add(t.idleLimit(c)))
 		q, err := readRequest(secure, func() int { return t.frameLimit(t.describePeer(h, secure)) })
-		if err != nil || h.to != "" && h.to != t.ownID() { // this node may be a new incarnation by now
+		// Also close the connection if this node's server id has changed since the handshake.
+		if err != nil || h.to != "" && h.to != t.ownID() {
 			return
 		}
 		// Identify the peer again for each call, because either side may have joined a cluster since the hello.

@@ -67,7 +67,9 @@ func (k *KeyFile) reload() (bool, error) {
 	if err != nil {
 		return false, fmt.Errorf("cluster key: %w", err)
 	}
-	keys, err := parseKeys(b) // earlier releases use these bytes, also with a byte order mark
+	// Try the raw bytes first. Earlier releases treat a byte order mark as part of the key, and keys must
+	// match theirs.
+	keys, err := parseKeys(b)
 	if err != nil {
 		keys, err = parseKeys(textfile.Decode(b))
 	}

@@ -40,7 +40,7 @@ type Connector interface {
 // isProtected reports whether peers must authenticate with a cluster key or a certificate.
 func (c *Config) isProtected() bool { return c.TLS != nil || c.Key != nil }
 
-// Config says how a Transport listens, dials and limits. Zero limits mean the defaults given.
+// Config holds the address, security settings and limits of a Transport. A zero limit takes its default.
 type Config struct {
 	// Listen is the address to listen on, host:port. Ignored where Listener is given.
 	Listen string
@@ -73,14 +73,14 @@ type Config struct {
 	// Resolver looks up the hosts of addresses; nil is the system's.
 	Resolver *net.Resolver
 
-	MaxConns         int           // connections of members accepted at a time: 512
-	MaxFrame         int           // largest request and response in bytes: 16 MiB
-	MaxPerPeer       int           // connections of calls to one peer at a time: 32
-	MaxIdle          int           // of those, kept open while idle: 8
-	DialTimeout      time.Duration // 4 s; a dial takes up to four round trips and a lookup in DNS
-	HandshakeTimeout time.Duration // 4 s
-	IdleTimeout      time.Duration // after which an idle connection of calls is closed: 60 s
-	CallTimeout      time.Duration // longest call, and the deadline of one without: 60 s
+	MaxConns         int           // maximum number of connections accepted from members; default 512
+	MaxFrame         int           // maximum size of a request or response in bytes; default 16 MiB
+	MaxPerPeer       int           // maximum number of concurrent call connections to one peer; default 32
+	MaxIdle          int           // maximum number of idle call connections kept per peer; default 8
+	DialTimeout      time.Duration // limit of a dial, which takes up to four round trips and a DNS lookup; default 4 s
+	HandshakeTimeout time.Duration // limit of a connection's handshake; default 4 s
+	IdleTimeout      time.Duration // time after which an idle call connection is closed; default 60 s
+	CallTimeout      time.Duration // maximum duration of a call, even if its context has no deadline; default 60 s
 
 	Hook   Hook
 	Logger *slog.Logger

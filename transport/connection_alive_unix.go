@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// isOpen reports whether the peer has not closed an idle connection. A request that is written to a closed
-// one counts as sent, and then its outcome is unknown.
+// isOpen reports whether an idle connection is still open at the peer's end. The check matters because a
+// request written to a closed connection counts as sent, so its outcome would be unknown.
 func isOpen(c net.Conn) bool {
 	if secure, ok := c.(*tls.Conn); ok {
 		c = secure.NetConn()

@@ -40,7 +40,7 @@ func (t *Transport) secureClient(ctx context.Context, c *trackedConn, address, s
 	}
 }
 
-// certificateOf returns the certificate that the peer has shown, nil if it needed none.
+// certificateOf returns the certificate that the peer has presented, or nil if the connection requires none.
 func certificateOf(c net.Conn) *x509.Certificate {
 	secure, ok := c.(*tls.Conn)
 	if !ok {
@@ -85,7 +85,7 @@ const strangerInterval = time.Minute
 // strangers limits the rate of warnings about peers that fail to authenticate.
 type strangers struct {
 	mu     sync.Mutex
-	warned map[string]time.Time // by source
+	warned map[string]time.Time // time of the last warning, by the peer's IP address
 }
 
 // warn logs that a source failed to authenticate: as a warning once per strangerInterval, and otherwise at

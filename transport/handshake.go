@@ -42,7 +42,7 @@ type helloResponse struct {
 	version byte
 	code    command.Code
 	cluster ClusterID
-	message string // why it refuses; with CodeOK, the wanted server id, which earlier versions leave out
+	message string // the reason for a refusal; with CodeOK, the requested server id, which earlier versions omit
 }
 
 // Refusal is a handshake or a call that the peer refused before it did anything.

@@ -34,7 +34,7 @@ func nodeOf(serverID string) string {
 // Covers reports whether the peer's certificate is for the host of an address, or matches a configured name
 // for the node. Without TLS it returns true.
 func (p Peer) Covers(address, node string) bool {
-	return p.files == nil || p.files.covers(p.cert, address, node)
+	return p.files == nil || p.files.coversNode(p.cert, address, node)
 }
 
 // IsNamed reports whether the common name of the peer's certificate is the node name in the server id that the

@@ -23,13 +23,14 @@ const (
 	longestDrain = 3 * time.Minute
 )
 
-// raftDialled is a connection of this node's Raft to a peer.
+// raftDialled is a connection that this node's Raft has dialled to a peer. It adapts Raft's deadlines to the
+// size of each request.
 //
-// Raft gives each request the same time, whatever its size. Here that time starts again with each
-// chunk that is written, and once more for the response, and it grows with the bytes in flight.
+// Raft gives each request the same timeout, whatever its size. Here the timeout restarts with each chunk that
+// is written, and once more for the response. It also grows with the bytes in flight.
 //
-// Raft calls SetDeadline before a single request. In a pipeline, it calls SetWriteDeadline before
-// each request and SetReadDeadline before each response.
+// Raft calls SetDeadline before a single request. In a pipeline, it calls SetWriteDeadline before each request
+// and SetReadDeadline before each response.
 type raftDialled struct {
 	net.Conn
 	closed atomic.Bool
@@ -38,7 +39,7 @@ type raftDialled struct {
 	mu       sync.Mutex
 	limit    time.Duration // the time that Raft gives a request
 	requests []int         // bytes of each pending request, oldest first
-	awaited  bool          // the oldest request's response has its deadline
+	awaited  bool          // set once the read deadline for the oldest request's response is in place
 }
 
 func (c *raftDialled) SetDeadline(t time.Time) error {

@@ -29,7 +29,7 @@ type RaftLayer struct {
 	done     chan struct{}
 	once     sync.Once
 	lost     func(serverID string)
-	waiting  context.Context // of Dial for a peer that is about to take part; ends with StopWaiting
+	waiting  context.Context // bounds the wait of Dial for a peer that does not run Raft yet; StopWaiting cancels it
 	stopWait context.CancelFunc
 }
 

@@ -23,13 +23,14 @@ import (
 // the last usable contents stay in effect.
 type TLSFiles struct {
 	Cert, Key, CA string
-	// Names are patterns of the names in the nodes' certificates, if these are not for the hosts of their
-	// addresses. A star stands for any text without a dot, {node} for the name of the node.
+	// Names are patterns for the names in the nodes' certificates. They are needed if the certificates are not
+	// issued for the hosts in the nodes' addresses. A star matches any text without a dot, and {node} matches
+	// the node's name.
 	Names []string
 
 	log     *slog.Logger
 	mu      sync.Mutex
-	last    *credentials // the last that could be used
+	last    *credentials // the most recent credentials that loaded successfully
 	problem string       // the last logged error about the files
 }
 
@@ -148,7 +149,7 @@ func (f *TLSFiles) secureClient(ctx context.Context, c net.Conn, address, node s
 	return secure, secure.HandshakeContext(ctx)
 }
 
-// verifyPeer checks the certificates that the node at address has shown.
+// verifyPeer checks the certificate chain that the node at address has presented.
 func (f *TLSFiles) verifyPeer(shown []*x509.Certificate, pool *x509.CertPool, address, node string) error {
 	if len(shown) == 0 {
 		return errors.New("the peer has no certificate")
@@ -160,15 +161,15 @@ func (f *TLSFiles) verifyPeer(shown []*x509.Certificate, pool *x509.CertPool, ad
 	if _, err := shown[0].Verify(options); err != nil {
 		return err
 	}
-	if !f.covers(shown[0], address, cmp.Or(node, "*")) {
+	if !f.coversNode(shown[0], address, cmp.Or(node, "*")) {
 		return fmt.Errorf("the certificate of %s at %s is for %s, not for that host or for %s", cmp.Or(node, "the node"),
 			address, strings.Join(namesOf(shown[0]), ", "), strings.Join(f.Names, ", "))
 	}
 	return nil
 }
 
-// covers reports whether a certificate is for the host of an address, or matches one of the names for the node.
-func (f *TLSFiles) covers(cert *x509.Certificate, address, node string) bool {
+// coversNode reports whether a certificate is for the host of an address, or matches one of the names for the node.
+func (f *TLSFiles) coversNode(cert *x509.Certificate, address, node string) bool {
 	if cert == nil {
 		return false
 	}
@@ -192,7 +193,7 @@ func (t *Transport) CheckAddress(address string) error {
 	f.mu.Lock()
 	own := f.last
 	f.mu.Unlock()
-	if own == nil || own.cert.Leaf == nil || f.covers(own.cert.Leaf, address, t.cfg.Name) {
+	if own == nil || own.cert.Leaf == nil || f.coversNode(own.cert.Leaf, address, t.cfg.Name) {
 		return nil
 	}
 	return errors.New("this node's certificate is not valid for the host of --cluster-advertise, so other nodes refuse it: " +
@@ -201,7 +202,7 @@ func (t *Transport) CheckAddress(address string) error {
 
 // matchName reports whether a name matches a pattern for the node.
 func matchName(pattern, node, name string) (bool, error) {
-	// path.Match's star stops at slashes.
+	// Replace the separators with slashes, because the star of path.Match stops only at a slash.
 	parts := strings.NewReplacer(".", "/", ":", "/")
 	pattern = strings.ToLower(strings.ReplaceAll(pattern, "{node}", node))
 	return path.Match(parts.Replace(pattern), parts.Replace(strings.ToLower(name)))

@@ -42,9 +42,9 @@ type Transport struct {
 	identity string
 	raft     *RaftLayer            // nil until OpenRaft
 	conns    map[net.Conn]struct{} // every open connection, accepted or dialled
-	inbound  int                   // accepted ones
-	members  int                   // accepted ones of members
-	guests   guests                // the other accepted ones
+	inbound  int                   // number of accepted connections
+	members  int                   // number of accepted connections from members
+	guests   guests                // accepted connections from peers that have not proved to be members
 	closed   bool
 }
 

@@ -51,14 +51,14 @@ func (n *Network) Set(from, to string, f Fault) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, pair := range [][2]string{{from, to}, {to, from}} {
-		l := n.link(pair)
+		l := n.linkOf(pair)
 		for c := range l.conns {
 			if f.Cut || (!f.Drop && c.holed) {
 				_ = c.Conn.Close()
 			}
 		}
 	}
-	n.link([2]string{from, to}).fault = f
+	n.linkOf([2]string{from, to}).fault = f
 }
 
 // Cut disconnects two nodes in both directions.
@@ -74,12 +74,12 @@ func (n *Network) Heal(a, b string) {
 }
 
 // Isolate cuts a node from all the others that have a name.
-func (n *Network) Isolate(name string) { n.each(name, n.Cut) }
+func (n *Network) Isolate(name string) { n.forEachOther(name, n.Cut) }
 
 // Rejoin removes the faults between a node and all other named nodes, which undoes Isolate.
-func (n *Network) Rejoin(name string) { n.each(name, n.Heal) }
+func (n *Network) Rejoin(name string) { n.forEachOther(name, n.Heal) }
 
-func (n *Network) each(name string, do func(a, b string)) {
+func (n *Network) forEachOther(name string, do func(a, b string)) {
 	n.mu.Lock()
 	others := map[string]bool{}
 	for _, other := range n.names {
@@ -93,18 +93,18 @@ func (n *Network) each(name string, do func(a, b string)) {
 	}
 }
 
-// link returns the link of a pair; the caller holds the lock.
-func (n *Network) link(pair [2]string) *link {
+// linkOf returns the link of a pair; the caller holds the lock.
+func (n *Network) linkOf(pair [2]string) *link {
 	if n.links[pair] == nil {
 		n.links[pair] = &link{conns: map[*conn]struct{}{}}
 	}
 	return n.links[pair]
 }
 
-func (n *Network) fault(from, to string) Fault {
+func (n *Network) faultOf(from, to string) Fault {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.link([2]string{from, to}).fault
+	return n.linkOf([2]string{from, to}).fault
 }
 
 func (n *Network) nameOf(address string) string {
@@ -118,7 +118,7 @@ var errCut = errors.New("link is cut")
 // Dial implements transport.Hook.
 func (n *Network) Dial(ctx context.Context, from, to string) error {
 	peer := n.nameOf(to)
-	if n.fault(from, peer).Cut || n.fault(peer, from).Cut {
+	if n.faultOf(from, peer).Cut || n.faultOf(peer, from).Cut {
 		return errCut
 	}
 	return nil
@@ -130,8 +130,9 @@ func (n *Network) Wrap(from, to string, raw net.Conn) net.Conn {
 	c := &conn{Conn: raw, n: n, from: from, to: peer}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.link([2]string{from, peer}).conns[c] = struct{}{}
-	if n.link([2]string{from, peer}).fault.Cut || n.link([2]string{peer, from}).fault.Cut { // since Dial
+	n.linkOf([2]string{from, peer}).conns[c] = struct{}{}
+	// A test may have cut the link after Dial allowed this connection.
+	if n.linkOf([2]string{from, peer}).fault.Cut || n.linkOf([2]string{peer, from}).fault.Cut {
 		_ = raw.Close()
 	}
 	return c
@@ -145,7 +146,7 @@ type conn struct {
 	holed    bool // bytes were dropped; under the network's lock
 }
 
-func (c *conn) swallow(f Fault) bool {
+func (c *conn) dropIfFaulty(f Fault) bool {
 	if f.Delay > 0 {
 		time.Sleep(f.Delay)
 	}
@@ -159,7 +160,7 @@ func (c *conn) swallow(f Fault) bool {
 }
 
 func (c *conn) Write(b []byte) (int, error) {
-	if c.swallow(c.n.fault(c.from, c.to)) {
+	if c.dropIfFaulty(c.n.faultOf(c.from, c.to)) {
 		return len(b), nil
 	}
 	return c.Conn.Write(b)
@@ -169,7 +170,7 @@ func (c *conn) Write(b []byte) (int, error) {
 func (c *conn) Read(b []byte) (int, error) {
 	for {
 		k, err := c.Conn.Read(b)
-		if err != nil || !c.swallow(c.n.fault(c.to, c.from)) {
+		if err != nil || !c.dropIfFaulty(c.n.faultOf(c.to, c.from)) {
 			return k, err
 		}
 	}
@@ -177,7 +178,7 @@ func (c *conn) Read(b []byte) (int, error) {
 
 func (c *conn) Close() error {
 	c.n.mu.Lock()
-	delete(c.n.link([2]string{c.from, c.to}).conns, c)
+	delete(c.n.linkOf([2]string{c.from, c.to}).conns, c)
 	c.n.mu.Unlock()
 	return c.Conn.Close()
 }

@@ -6,8 +6,9 @@ import (
 )
 
 const (
-	// maxGuests and maxGuestsPerSource bound the connections whose peers have not shown that they are
-	// members. Beyond them the oldest is closed, so that silent connections cannot keep a member out.
+	// maxGuests and maxGuestsPerSource bound the connections whose peers have not proved that they are
+	// members, in total and per IP address. Beyond a limit, the oldest such connection is closed, so that idle
+	// connections cannot lock out a member.
 	maxGuests          = 256
 	maxGuestsPerSource = 64
 )

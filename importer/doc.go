@@ -9,7 +9,7 @@
 // storage_listing.go. prepare.go checks each file against its scope and RSEs.
 //
 // window.go imports one window: register.go adds the replicas, metadata.go sets metadata, and
-// attach.go attaches the files to their datasets. A dry run uses rehearsal.go instead.
+// attach.go attaches the files to their datasets. A dry run uses dry_run_checks.go instead.
 // checkpoint.go records the progress, so that an import can resume.
 //
 // Memory does not grow with the input. Refused items are reported and counted, and the import

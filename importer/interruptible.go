@@ -25,7 +25,7 @@ func newInterruptible(ctx context.Context, source io.Reader) *interruptible {
 
 func (r *interruptible) Read(b []byte) (n int, err error) {
 	if len(r.rest) == 0 && r.err == nil {
-		r.fill()
+		r.fillBuffer()
 	}
 	n = copy(b, r.rest)
 	if r.rest = r.rest[n:]; len(r.rest) > 0 {
@@ -34,8 +34,8 @@ func (r *interruptible) Read(b []byte) (n int, err error) {
 	return n, r.err
 }
 
-// fill reads once from the source into the buffer. It stops waiting when ctx ends.
-func (r *interruptible) fill() {
+// fillBuffer reads once from the source into the buffer. It stops waiting when ctx ends.
+func (r *interruptible) fillBuffer() {
 	type answer struct {
 		n   int
 		err error

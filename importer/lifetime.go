@@ -73,7 +73,7 @@ func (r *importRun) announceLifetimes(ctx context.Context, items []*item) error 
 	var all []Expiry
 	for _, i := range items {
 		if seconds, found := i.meta[lifetimeKey].(int64); found {
-			all = append(all, Expiry{i.name(), seconds})
+			all = append(all, Expiry{i.didName(), seconds})
 		}
 	}
 	if len(all) == 0 || r.cfg.Expiring == nil {

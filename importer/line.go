@@ -111,7 +111,9 @@ type replica struct {
 // formatDID returns SCOPE:NAME for messages.
 func (i *item) formatDID() string { return i.file.Scope + ":" + i.file.Name }
 
-func (i *item) name() client.DIDName { return client.DIDName{Scope: i.file.Scope, Name: i.file.Name} }
+func (i *item) didName() client.DIDName {
+	return client.DIDName{Scope: i.file.Scope, Name: i.file.Name}
+}
 
 // parseLine parses a line of JSON or of a replica dump.
 func (o parseOptions) parseLine(text []byte) (*item, error) {

@@ -90,7 +90,7 @@ func (r *importRun) completeFromCatalogue(ctx context.Context, items []*item, ac
 	var dids []client.DIDName
 	for _, i := range items {
 		if depends(i) {
-			dids = append(append(dids, i.name()), otherUnicodeForms(i.name())...)
+			dids = append(append(dids, i.didName()), otherUnicodeForms(i.didName())...)
 		}
 	}
 	known, err := r.lookUpDIDs(ctx, dids)
@@ -101,7 +101,7 @@ func (r *importRun) completeFromCatalogue(ctx context.Context, items []*item, ac
 		if !depends(i) {
 			return false
 		}
-		d, found := known[i.name()]
+		d, found := known[i.didName()]
 		var err error
 		switch {
 		case found:
@@ -109,7 +109,7 @@ func (r *importRun) completeFromCatalogue(ctx context.Context, items []*item, ac
 				i.file.Bytes = d.Bytes
 			}
 			err = d.checkAgrees(&i.file)
-		case slices.ContainsFunc(otherUnicodeForms(i.name()), func(other client.DIDName) bool { return known[other].Type != "" }):
+		case slices.ContainsFunc(otherUnicodeForms(i.didName()), func(other client.DIDName) bool { return known[other].Type != "" }):
 			err = fmt.Errorf("the catalogue has this name only in another Unicode form: the list has %+q. "+
 				"Accents can be composed (NFC) or, as often on macOS, decomposed (NFD): copy the name from dapple did list", i.file.Name)
 		case len(i.replicas) > 0:

@@ -153,9 +153,9 @@ func (r *importRun) mergeMetadata(items []*item, accepted map[*item]bool) (all [
 		if len(i.meta) == 0 || !accepted[i] {
 			continue
 		}
-		n, found := index[i.name()]
+		n, found := index[i.didName()]
 		if !found {
-			index[i.name()], all = len(all), append(all, fileMetadata{i, i.meta})
+			index[i.didName()], all = len(all), append(all, fileMetadata{i, i.meta})
 			continue
 		}
 		if key := findConflictingKey(all[n].meta, i.meta); key != "" {

@@ -45,7 +45,7 @@ func (r *importRun) prepareItem(ctx context.Context, i *item) error {
 	if err := r.checkNewRSEs(ctx, i); err != nil {
 		return err
 	}
-	for _, d := range append([]client.DIDName{i.name()}, i.datasets...) {
+	for _, d := range append([]client.DIDName{i.didName()}, i.datasets...) {
 		if err := r.destinations.ensureScope(ctx, d.Scope, r.cfg.PathNames || slices.Contains(i.pathScopes, d.Scope)); err != nil {
 			return err
 		}

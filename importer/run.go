@@ -131,7 +131,7 @@ func (r *importRun) run(ctx context.Context) (Summary, error) {
 	if err == nil {
 		err = r.checkpoint.finish()
 	}
-	return r.tally.summary(), err
+	return r.tally.buildSummary(), err
 }
 
 // reportProgress reports the progress until ctx ends.
@@ -143,7 +143,7 @@ func (r *importRun) reportProgress(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
-			r.cfg.Progress(r.tally.summary())
+			r.cfg.Progress(r.tally.buildSummary())
 		}
 	}
 }

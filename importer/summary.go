@@ -82,7 +82,7 @@ func (t *tally) countRefusal(r Refusal) {
 	}
 }
 
-func (t *tally) summary() Summary {
+func (t *tally) buildSummary() Summary {
 	return Summary{
 		Read: t.read.Load(), Lines: t.lines.Load(), Files: t.files.Load(), Replicas: t.replicas.Load(), Datasets: t.datasets.Load(),
 		Attached: t.attached.Load(), Refused: t.refused.Load(), WithoutChecksum: t.withoutChecksum.Load(), Described: t.described.Load(),

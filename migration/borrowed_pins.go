@@ -27,7 +27,7 @@ func (g *reaperGuard) requestPinsForBorrowed(ctx context.Context) error {
 		if err != nil {
 			return sourceError(err)
 		}
-		if !outlasts(end, outlives) {
+		if !lastsAsLongAs(end, outlives) {
 			g.noteInexact(kindReplica, at.String(), whyBorrowed)
 			g.pinRequests.add(at)
 		}

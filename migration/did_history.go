@@ -47,7 +47,7 @@ func (r *run) compareHistory(from, to fields) map[string]any {
 	if at := from.text(keyAccessed); isSafelyPast(at) && parseTime(at).Sub(parseTime(to.text(keyAccessed))) >= timeTolerance {
 		past[keyAccessed] = at
 	}
-	if n := from.count(keyAccesses); n > to.count(keyAccesses) {
+	if n := from.countOf(keyAccesses); n > to.countOf(keyAccesses) {
 		past[keyAccesses] = n
 	}
 	maps.DeleteFunc(past, func(key string, _ any) bool { return !slices.Contains(r.system.historyKeys, key) })
@@ -58,8 +58,8 @@ func (r *run) compareHistory(from, to fields) map[string]any {
 // does not refuse it as a future time. More recent items get the target's current time, which counts as equal.
 func isSafelyPast(at string) bool { return at != "" && time.Since(parseTime(at)) > timeTolerance/2 }
 
-// count returns the integer value of a key, or 0 if there is none.
-func (f fields) count(key string) (n int64) {
+// countOf returns the integer value of a key, or 0 if there is none.
+func (f fields) countOf(key string) (n int64) {
 	if json.Unmarshal(f[key], &n) != nil {
 		return 0
 	}

@@ -47,7 +47,7 @@ func (r *run) eachBatch(
 ) error {
 	g, working := errgroup.WithContext(ctx)
 	g.SetLimit(r.cfg.Clients)
-	for names, err := range list.batches(size) {
+	for names, err := range list.inBatches(size) {
 		g.Go(func() error {
 			if err != nil {
 				return err

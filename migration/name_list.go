@@ -30,7 +30,7 @@ func listNames(ctx context.Context, api *client.Client, scope, kind string) (*na
 		return nil, err
 	}
 	l := &nameList{file: file, seed: maphash.MakeSeed()}
-	if err := errors.Join(os.Remove(file.Name()), l.fill(ctx, api, scope, kind)); err != nil {
+	if err := errors.Join(os.Remove(file.Name()), l.fetchNames(ctx, api, scope, kind)); err != nil {
 		l.close()
 		return nil, err
 	}
@@ -38,7 +38,7 @@ func listNames(ctx context.Context, api *client.Client, scope, kind string) (*na
 	return l, nil
 }
 
-func (l *nameList) fill(ctx context.Context, api *client.Client, scope, kind string) error {
+func (l *nameList) fetchNames(ctx context.Context, api *client.Client, scope, kind string) error {
 	w := bufio.NewWriter(l.file)
 	lines := json.NewEncoder(w)
 	for found, err := range api.SearchDIDs(ctx, client.DIDSearch{Scope: scope, Type: kind}) {
@@ -61,8 +61,8 @@ func (l *nameList) has(name string) bool {
 	return found
 }
 
-// batches yields the names, size at a time.
-func (l *nameList) batches(size int) iter.Seq2[[]string, error] {
+// inBatches yields the names, size at a time.
+func (l *nameList) inBatches(size int) iter.Seq2[[]string, error] {
 	return func(yield func([]string, error) bool) {
 		if _, err := l.file.Seek(0, io.SeekStart); err != nil {
 			yield(nil, err)

@@ -187,7 +187,7 @@ func (g *reaperGuard) addPin(ctx context.Context, at replicaID) error {
 	pin := ruleOptions{account: key.account, expression: key.expression, copies: 1, priority: 3, notify: "N", comment: pinComment, ignoresAvailability: true}
 	var ids []string
 	add := func() error {
-		return g.target.Call(ctx, http.MethodPost, []string{"rules"}, pin.body([]client.DIDName{at.file}), &ids)
+		return g.target.Call(ctx, http.MethodPost, []string{"rules"}, pin.requestBody([]client.DIDName{at.file}), &ids)
 	}
 	err := add()
 	if pin.waits = hasClass(err, "InsufficientAccountLimit"); pin.waits {

@@ -162,7 +162,7 @@ func (r *ruleCopier) changesOf(p rulePair) (changes []ruleChange) {
 	change(want.Activity != is.Activity, "activity", "activity", want.Activity)
 	change(want.PurgeReplicas != is.PurgeReplicas, "purge_replicas", "purge_replicas", want.PurgeReplicas)
 	change(want.Priority != is.Priority, "priority", "priority", want.Priority)
-	change(canonicalJSON(want.meta()) != canonicalJSON(is.meta()), "meta", "meta", want.meta())
+	change(canonicalJSON(want.metaJSON()) != canonicalJSON(is.metaJSON()), "meta", "meta", want.metaJSON())
 	// A server clears a rule's source expression while it replaces a bad replica, so do not restore it during a
 	// repair.
 	change(stringOrEmpty(want.SourceExpression) != stringOrEmpty(is.SourceExpression) && (is.SourceExpression != nil || !r.repairing.has(is.ID)),
@@ -176,8 +176,8 @@ func (r *ruleCopier) changesOf(p rulePair) (changes []ruleChange) {
 	return append(changes, p.expiryChanges()...)
 }
 
-// meta returns the metadata of a rule as JSON.
-func (r *rule) meta() json.RawMessage {
+// metaJSON returns the metadata of a rule as JSON.
+func (r *rule) metaJSON() json.RawMessage {
 	if json.Valid([]byte(r.Meta)) {
 		return json.RawMessage(r.Meta)
 	}

@@ -224,7 +224,7 @@ func optionsOf(want *rule) ruleOptions {
 // staging area.
 const afterChild = "2100-01-01T00:00:00"
 
-func (n *ruleOptions) body(dids []client.DIDName) map[string]any {
+func (n *ruleOptions) requestBody(dids []client.DIDName) map[string]any {
 	body := map[string]any{
 		"dids": dids, "account": n.account, "copies": n.copies, "rse_expression": n.expression, "priority": n.priority, "notify": n.notify,
 		"locked": n.locked, "purge_replicas": n.purges, "ignore_availability": n.ignoresAvailability, "ask_approval": n.waits,
@@ -290,7 +290,7 @@ func (n *ruleOptions) key(did client.DIDName) string {
 func (r *ruleCopier) addRules(ctx context.Context, options ruleOptions, dids []client.DIDName) error {
 	return sendBisecting(dids, func(some []client.DIDName) error {
 		add := func(n ruleOptions) error {
-			body := n.body(some)
+			body := n.requestBody(some)
 			if !r.system.rucio {
 				body["imported"], body["ignore_account_limit"] = true, n.ignoresQuota
 			}

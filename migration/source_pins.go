@@ -144,7 +144,7 @@ func (g *reaperGuard) requestPinsForSources(ctx context.Context) error {
 		if !from.until.Before(needed) {
 			needed, why = from.until, whyLastGood
 		}
-		lasts := func(rse string) bool { return outlasts(locked[rse], needed) }
+		lasts := func(rse string) bool { return lastsAsLongAs(locked[rse], needed) }
 		if from.good && slices.ContainsFunc(from.rses, lasts) {
 			continue
 		}
@@ -161,7 +161,7 @@ func (g *reaperGuard) requestPinsForSources(ctx context.Context) error {
 // lockedLongEnough reports whether the rules of Rucio lock a replica for as long as the source would keep it.
 func (g *reaperGuard) lockedLongEnough(ctx context.Context, at replicaID) (bool, error) {
 	if outlives, borrowed := g.borrowed.get(at); borrowed {
-		if end, err := g.targetEnds.lockEndOfReplica(ctx, at); err != nil || !outlasts(end, outlives) {
+		if end, err := g.targetEnds.lockEndOfReplica(ctx, at); err != nil || !lastsAsLongAs(end, outlives) {
 			return false, targetError(err)
 		}
 	}
@@ -179,7 +179,7 @@ func (g *reaperGuard) lockedLongEnough(ctx context.Context, at replicaID) (bool,
 			needed = never
 		}
 	}
-	return outlasts(here[at.rse], needed), nil
+	return lastsAsLongAs(here[at.rse], needed), nil
 }
 
-func outlasts(end, other time.Time) bool { return end.Add(timeTolerance).After(other) }
+func lastsAsLongAs(end, other time.Time) bool { return end.Add(timeTolerance).After(other) }

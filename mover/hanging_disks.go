@@ -2,7 +2,6 @@ package mover
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -52,17 +51,6 @@ func (w *worker) awaitWork(ctx context.Context, work func() error, files ...stor
 	})
 }
 
-// awaitWithin is awaitWork with a time limit, after which the error is errStalled.
-func (w *worker) awaitWithin(ctx context.Context, limit time.Duration, work func(context.Context) error, files ...storage.Replica) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("%w for %s", errStalled, limit))
-	defer cancel()
-	err := w.awaitWork(ctx, func() error { return work(ctx) }, files...)
-	if cause := context.Cause(ctx); err != nil && cause != nil && !errors.Is(err, cause) && !errors.Is(err, errHanging) {
-		return fmt.Errorf("%w: %w", cause, err)
-	}
-	return err
-}
-
 // mayStillEnd reports whether the mover keeps waiting for work on files whose context has ended.
 func (w *worker) mayStillEnd(ctx context.Context, files []storage.Replica) bool {
 	select {
@@ -77,18 +65,4 @@ func (w *worker) mayStillEnd(ctx context.Context, files []storage.Replica) bool 
 // limitStopTime makes awaitWork give up all work that still runs stopTime after the context has ended.
 func (w *worker) limitStopTime(ctx context.Context) {
 	context.AfterFunc(ctx, func() { time.AfterFunc(stopTime, func() { close(w.overdue) }) })
-}
-
-// errStalled is the error for work on a file that makes no progress.
-var errStalled = errors.New("no progress")
-
-// cancelWhenStalled returns a context that ends unless the function moved is called within each Config.Stall.
-// moved returns the cause once the context has ended, because reads of local files ignore contexts.
-func (w *worker) cancelWhenStalled(ctx context.Context) (_ context.Context, moved func() error, stop func()) {
-	ctx, dog := watchdog.Start(ctx, w.cfg.Stall, fmt.Errorf("%w for %s", errStalled, w.cfg.Stall))
-	return ctx, func() error {
-		dog.Step()
-		noteProgress(ctx)
-		return dog.Err()
-	}, dog.Stop
 }

@@ -127,7 +127,7 @@ func (r *bucketReplica) copyFrom(ctx context.Context, from *bucketReplica, objec
 			if exclusive {
 				header["If-None-Match"] = "*"
 			}
-			_, err := r.core().CopyObject(ctx, from.name, from.key, r.name, r.key, header, minio.CopySrcOptions{}, minio.PutObjectOptions{})
+			_, err := r.coreClient().CopyObject(ctx, from.name, from.key, r.name, r.key, header, minio.CopySrcOptions{}, minio.PutObjectOptions{})
 			return err
 		})
 	}
@@ -135,7 +135,7 @@ func (r *bucketReplica) copyFrom(ctx context.Context, from *bucketReplica, objec
 	return r.inParts(ctx, c, options, func(upload string) (all []minio.CompletePart, err error) {
 		each := partSize(size, r.store.wholeCopy)
 		for at := int64(0); at < size; at += each {
-			part, err := r.core().CopyObjectPart(ctx, from.name, from.key, r.name, r.key, upload, len(all)+1, at, min(each, size-at), nil)
+			part, err := r.coreClient().CopyObjectPart(ctx, from.name, from.key, r.name, r.key, upload, len(all)+1, at, min(each, size-at), nil)
 			if err != nil {
 				return nil, err
 			}

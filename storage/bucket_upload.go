@@ -49,7 +49,7 @@ func (r *bucketReplica) Write(ctx context.Context, c Content) error {
 	return r.explainError(r.key, err)
 }
 
-func (r *bucketReplica) core() minio.Core { return minio.Core{Client: r.client} }
+func (r *bucketReplica) coreClient() minio.Core { return minio.Core{Client: r.client} }
 
 func objectOptions(exclusive bool) minio.PutObjectOptions {
 	options := minio.PutObjectOptions{ContentType: "application/octet-stream"}
@@ -64,7 +64,7 @@ func (r *bucketReplica) putWhole(ctx context.Context, c *Content, parts *partRea
 		return err
 	}
 	return r.publishObject(ctx, c, func(exclusive bool) error {
-		_, err := r.core().PutObject(ctx, r.name, r.key, parts.partBody(), c.Size, parts.md5, "", objectOptions(exclusive))
+		_, err := r.coreClient().PutObject(ctx, r.name, r.key, parts.partBody(), c.Size, parts.md5, "", objectOptions(exclusive))
 		return err
 	})
 }
@@ -75,7 +75,7 @@ func (r *bucketReplica) putParts(ctx context.Context, c *Content, parts *partRea
 			if err := parts.readNextPart(); err != nil {
 				return nil, err
 			}
-			part, err := r.core().PutObjectPart(ctx, r.name, r.key, upload, len(all)+1, parts.partBody(), int64(len(parts.buffer)),
+			part, err := r.coreClient().PutObjectPart(ctx, r.name, r.key, upload, len(all)+1, parts.partBody(), int64(len(parts.buffer)),
 				minio.PutObjectPartOptions{Md5Base64: parts.md5})
 			if err != nil {
 				return nil, err
@@ -89,21 +89,21 @@ func (r *bucketReplica) putParts(ctx context.Context, c *Content, parts *partRea
 // inParts makes the object from the parts that send adds to an upload. After an error, the store
 // drops the parts.
 func (r *bucketReplica) inParts(ctx context.Context, c *Content, options minio.PutObjectOptions, send func(upload string) ([]minio.CompletePart, error)) error {
-	upload, err := r.core().NewMultipartUpload(ctx, r.name, r.key, options)
+	upload, err := r.coreClient().NewMultipartUpload(ctx, r.name, r.key, options)
 	if err != nil {
 		return err
 	}
 	parts, err := send(upload)
 	if err == nil {
 		err = r.publishObject(ctx, c, func(exclusive bool) error {
-			_, err := r.core().CompleteMultipartUpload(ctx, r.name, r.key, upload, parts, objectOptions(exclusive))
+			_, err := r.coreClient().CompleteMultipartUpload(ctx, r.name, r.key, upload, parts, objectOptions(exclusive))
 			return err
 		})
 	}
 	if err != nil {
 		after, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 		defer cancel()
-		_ = r.core().AbortMultipartUpload(after, r.name, r.key, upload) // the first error is the cause
+		_ = r.coreClient().AbortMultipartUpload(after, r.name, r.key, upload) // the first error is the cause
 	}
 	return err
 }

@@ -97,7 +97,7 @@ func (r *folderReplica) Write(ctx context.Context, c Content) error {
 		r.removeParts()
 	}
 	part := path.Join(folder, c.partName(r.name))
-	mode, modified := c.attributes()
+	mode, modified := c.modeAndTime()
 	return replaceFile(r.root, part, mode, func(file *os.File) error {
 		_, err := Copy(file, source)
 		r.root.SetModified(file, part, modified)
@@ -127,10 +127,10 @@ func (r *folderReplica) takeName(ctx context.Context, part string) error {
 	return err
 }
 
-// attributes returns the mode and the modification time (or the zero time) for a new local copy. A copy of a local
+// modeAndTime returns the mode and the modification time (or the zero time) for a new local copy. A copy of a local
 // original keeps its restricted permissions and its time. A time in the future is dropped, because it would make
 // damage to the copy look like an edit.
-func (c *Content) attributes() (mode fs.FileMode, modified time.Time) {
+func (c *Content) modeAndTime() (mode fs.FileMode, modified time.Time) {
 	mode, original := 0o644, c.Original
 	if from, local := c.From.(*folderReplica); local {
 		// If the original has disappeared since it was opened, assume that it was private.

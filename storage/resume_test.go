@@ -101,7 +101,7 @@ func TestRemoveParts(t *testing.T) {
 	}
 
 	object := objectAt(t, fakeBucket(t), "/disk/file").(*bucketReplica)
-	_, err := object.core().NewMultipartUpload(t.Context(), "disk", "file", minio.PutObjectOptions{})
+	_, err := object.coreClient().NewMultipartUpload(t.Context(), "disk", "file", minio.PutObjectOptions{})
 	require.NoError(t, err)
 	require.NoError(t, RemoveParts(t.Context(), []Replica{object}, func() {}))
 	for upload := range object.client.ListIncompleteUploads(t.Context(), "disk", "", true) {

@@ -34,14 +34,14 @@ func ThirdParties(from, to Replica) (ways []ThirdParty) {
 		return nil
 	}
 	for _, way := range []string{"pull", "push"} {
-		if t := (ThirdParty{way, source, destination}); !destination.failures.many(t.route()) {
+		if t := (ThirdParty{way, source, destination}); !destination.failures.isBackingOff(t.routeKey()) {
 			ways = append(ways, t)
 		}
 	}
 	return ways
 }
 
-func (t *ThirdParty) route() string { return t.Way + " " + t.from.url.Host + " " + t.to.url.Host }
+func (t *ThirdParty) routeKey() string { return t.Way + " " + t.from.url.Host + " " + t.to.url.Host }
 
 // ErrWayGivenUp marks the failed server-to-server copy after which ThirdParties omits that mode (pull or push) for a
 // while. Only the first such failure after a success carries it.
@@ -54,7 +54,7 @@ func (t *ThirdParty) Write(ctx context.Context, c Content) error {
 		return err
 	}
 	err := t.to.writeBeside(ctx, &c, true, func(part *webReplica) error { return t.copyTo(ctx, part, &c) })
-	if t.to.failures.note(t.route(), err) == manyFailures {
+	if t.to.failures.noteResult(t.routeKey(), err) == manyFailures {
 		err = fmt.Errorf("%w; %w", err, ErrWayGivenUp)
 	}
 	return err
@@ -161,14 +161,14 @@ type wayFailures struct {
 	last  map[string]time.Time
 }
 
-func (f *wayFailures) many(route string) bool {
+func (f *wayFailures) isBackingOff(route string) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.count[route] >= manyFailures && time.Since(f.last[route]) < failureBackoff
 }
 
-// note records the result of an attempt on a route, and returns the route's number of consecutive failures.
-func (f *wayFailures) note(route string, err error) int {
+// noteResult records the result of an attempt on a route, and returns the route's number of consecutive failures.
+func (f *wayFailures) noteResult(route string, err error) int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if err == nil {

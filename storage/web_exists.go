@@ -138,8 +138,8 @@ func (p *properties) isFolder() bool {
 	return slices.ContainsFunc(p.Stat, func(s propertyStat) bool { return s.Folder != nil })
 }
 
-// modified returns when the file was written, or the zero time if the server does not say.
-func (p *properties) modified() (t time.Time) {
+// modifiedTime returns when the file was written, or the zero time if the server does not say.
+func (p *properties) modifiedTime() (t time.Time) {
 	for _, s := range p.Stat {
 		if at, err := http.ParseTime(s.Modified); err == nil {
 			t = at

@@ -234,7 +234,7 @@ func (r *webReplica) checkRenamed(ctx context.Context, c *Content, err error) er
 	if err == nil {
 		err = r.checkUpload(ctx, c, false)
 	}
-	r.failures.note(r.renameFailureKey(), err)
+	r.failures.noteResult(r.renameFailureKey(), err)
 	return asNotRenamed(err)
 }
 

@@ -49,7 +49,7 @@ func (t *webTransport) sendRetrying(by http.RoundTripper, request *http.Request)
 		if timing.Sleep(ctx, time.Duration(attempt-1)*resendPause) != nil {
 			return nil, err
 		}
-		if by, request = t.single, rewound(request); request == nil {
+		if by, request = t.single, rewindRequest(request); request == nil {
 			return nil, err
 		}
 	}
@@ -63,8 +63,8 @@ func isDropped(err error) bool {
 	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
 }
 
-// rewound returns a copy of a request with an unread body, or nil if the body cannot be read again.
-func rewound(request *http.Request) *http.Request {
+// rewindRequest returns a copy of a request with an unread body, or nil if the body cannot be read again.
+func rewindRequest(request *http.Request) *http.Request {
 	again := request.Clone(request.Context())
 	if request.Body == nil || request.Body == http.NoBody {
 		return again

@@ -36,7 +36,7 @@ func (r *webReplica) Stat(ctx context.Context) (Info, error) {
 	info.Clock, _ = http.ParseTime(response.Header.Get("Date"))
 	info.Modified, _ = http.ParseTime(response.Header.Get("Last-Modified"))
 	if info.Modified.IsZero() && len(found) == 1 {
-		info.Modified = found[0].modified()
+		info.Modified = found[0].modifiedTime()
 	}
 	if info.Size < 0 {
 		read, err := readFingerprint(ctx, r)

@@ -100,5 +100,5 @@ func (l *webListing) checkDeleted(ctx context.Context, name string, missing erro
 func (l *webListing) visitFile(entry *properties) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.visit(File{Path: strings.TrimPrefix(entry.Href, l.root), Modified: entry.modified()})
+	return l.visit(File{Path: strings.TrimPrefix(entry.Href, l.root), Modified: entry.modifiedTime()})
 }

@@ -22,7 +22,7 @@ func (r *webReplica) Write(ctx context.Context, c Content) error {
 	if err := r.checkName(ctx); err != nil {
 		return err
 	}
-	if r.isRenamable() && !r.failures.many(r.renameFailureKey()) {
+	if r.isRenamable() && !r.failures.isBackingOff(r.renameFailureKey()) {
 		err := r.writeBeside(ctx, &c, false, func(part *webReplica) error { return part.uploadPart(ctx, &c) })
 		if !errors.Is(err, errNotRenamed) {
 			return err

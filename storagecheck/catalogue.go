@@ -50,7 +50,7 @@ func (r *dumpReader) recordOf(replica *dump.Replica) record {
 // state.
 func (r *dumpReader) addReplica(replica *dump.Replica, add func(record) error) error {
 	if r.measures {
-		if err := add(knownMeasure(replica.Bytes, replica.Checksum).record(cleanPath(replica.Path), catalogued)); err != nil {
+		if err := add(knownMeasure(replica.Bytes, replica.Checksum).toRecord(cleanPath(replica.Path), catalogued)); err != nil {
 			return err
 		}
 	}

@@ -22,12 +22,12 @@ type changedFiles struct {
 	all bool
 }
 
-func (c *changedFiles) hash(scope, name string) uint64 {
+func (c *changedFiles) hashDID(scope, name string) uint64 {
 	return maphash.String(c.seed, scope+"\t"+name)
 }
 
 func (c *changedFiles) has(scope, name string) bool {
-	_, found := c.files[c.hash(scope, name)]
+	_, found := c.files[c.hashDID(scope, name)]
 	return c.all || found
 }
 
@@ -47,7 +47,7 @@ func readChanges(ctx context.Context, c *client.Client, rse string, since time.T
 			return changed, ctx.Err()
 		}
 		if !change.Time.Before(since) && (change.Old != change.New || change.Path != "") {
-			changed.files[changed.hash(change.Scope, change.Name)] = struct{}{}
+			changed.files[changed.hashDID(change.Scope, change.Name)] = struct{}{}
 		}
 	}
 	return changed, nil

@@ -37,7 +37,7 @@ func knownMeasure(bytes uint64, checksums ...string) measure {
 	return m
 }
 
-func (m measure) record(path string, from source) record {
+func (m measure) toRecord(path string, from source) record {
 	return record(path + "\x00" + string(rune(from)) + m.bytes + "\t" + m.adler32 + "\t" + m.md5)
 }
 
@@ -47,8 +47,8 @@ func parseMeasure(text string) (m measure) {
 	return m
 }
 
-// difference says how a listed file differs from the known one, or returns "".
-func (m measure) difference(known measure) string {
+// describeDifference says how a listed file differs from the known one, or returns "".
+func (m measure) describeDifference(known measure) string {
 	for _, part := range [...][3]string{{"size", m.bytes, known.bytes}, {"Adler-32", m.adler32, known.adler32}, {"MD5", m.md5, known.md5}} {
 		if part[1] != "" && part[2] != "" && part[1] != part[2] {
 			return fmt.Sprintf("its %s is %s in the listing and %s in the catalogue", part[0], part[1], part[2])
@@ -79,7 +79,7 @@ func (c *check) compareMeasures(e *entry) error {
 }
 
 func (c *check) reportDifference(e *entry) bool {
-	why := e.listed.difference(e.known)
+	why := e.listed.describeDifference(e.known)
 	if why != "" {
 		c.summary.Differing++
 		if c.Differs != nil {

@@ -45,9 +45,9 @@ func newFolders(names []string) folders {
 	return slices.Compact(all)
 }
 
-// relative returns the path of a file relative to the folder that contains it, or false if none
+// relativePath returns the path of a file relative to the folder that contains it, or false if none
 // does. The result relative is cleaned by cleanPath, and own keeps the listing's spelling.
-func (f folders) relative(file string) (relative, own string, found bool) {
+func (f folders) relativePath(file string) (relative, own string, found bool) {
 	if !strings.HasPrefix(file, "/") {
 		return cleanPath(file), strings.TrimPrefix(file, "./"), true
 	}

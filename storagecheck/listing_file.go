@@ -128,7 +128,7 @@ func (c *check) addListed(e *listing.Entry, add func(record) error) error {
 		path = "./" + rest
 	}
 	if trimmed := trimPadding(path); trimmed != path {
-		if relative, _, _ := c.folders.relative(path); !c.mapping.padded[relative] {
+		if relative, _, _ := c.folders.relativePath(path); !c.mapping.padded[relative] {
 			path = trimmed
 		}
 	}
@@ -140,7 +140,7 @@ func (c *check) addListed(e *listing.Entry, add func(record) error) error {
 		c.summary.Uncompared++
 	}
 	if m := measureOf(e); m != (measure{}) {
-		return add(m.record(relative, listedMeasure))
+		return add(m.toRecord(relative, listedMeasure))
 	}
 	return nil
 }

@@ -64,7 +64,7 @@ func FuzzPaths(f *testing.F) {
 		line := pathLine(path)
 		require.False(t, strings.ContainsAny(line, "\r\n\x00"), line)
 		require.Equal(t, path, pathOfLine(line))
-		if relative, own, found := roots.relative(path); found {
+		if relative, own, found := roots.relativePath(path); found {
 			require.NotContains(t, strings.Split(relative, "/"), "..")
 			require.Equal(t, relative, cleanPath(own))
 		}

@@ -163,19 +163,19 @@ func TestFolders(t *testing.T) {
 	for file, want := range map[string]string{
 		"data/a": "data/a", "./data/a": "data/a", "/eos/atlas/data/a": "data/a", "//eos/atlas/data/a": "data/a", "/eos/atlas/scratch/a": "a",
 	} {
-		got, own, found := f.relative(file)
+		got, own, found := f.relativePath(file)
 		require.True(t, found, file)
 		require.Equal(t, []string{want, want}, []string{got, own})
 	}
-	_, _, found := f.relative("/eos/atlas2/a")
+	_, _, found := f.relativePath("/eos/atlas2/a")
 	require.False(t, found)
-	got, _, found := newFolders([]string{"/"}).relative("/a")
+	got, _, found := newFolders([]string{"/"}).relativePath("/a")
 	require.True(t, found)
 	require.Equal(t, "a", got)
 	for file, want := range map[string][]string{
 		"t//a": {"t/a", "t//a"}, ".//a": {"a", "/a"}, "/eos/atlas/t//a": {"t/a", "t//a"}, "/eos//atlas/t//a": {"t/a", "t/a"}, "/eos/atlas//scratch/a": {"a", "a"},
 	} {
-		got, own, found := f.relative(file)
+		got, own, found := f.relativePath(file)
 		require.True(t, found, file)
 		require.Equal(t, want, []string{got, own}, file)
 	}

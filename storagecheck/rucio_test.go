@@ -71,7 +71,7 @@ func TestCompareLikeRucio(t *testing.T) {
 	}
 	folders := newFolders([]string{"/eos/site/rucio"})
 	for _, line := range listed {
-		relative, own, found := folders.relative(strings.TrimSpace(line))
+		relative, own, found := folders.relativePath(strings.TrimSpace(line))
 		require.True(t, found)
 		records = append(records, storageRecord(relative, own, true))
 	}

@@ -293,7 +293,7 @@ func (c *check) addStored(f storage.File, add func(record) error) (string, error
 	if c.summary.Listed < exampleAfter {
 		c.listedPath = f.Path
 	}
-	relative, own, found := c.folders.relative(f.Path)
+	relative, own, found := c.folders.relativePath(f.Path)
 	switch {
 	case !found:
 		c.summary.Elsewhere++

@@ -37,16 +37,16 @@ func ListingStorage(location string, access Access) (Listing, error) {
 		}
 		return storage.ListBucket(store, u.Host, strings.Trim(u.Path, "/")), nil
 	}
-	tree, err := storage.OpenTree(location, storage.Access{Web: storage.WebAccess{HTTP: access.HTTP, Token: access.token}})
+	tree, err := storage.OpenTree(location, storage.Access{Web: storage.WebAccess{HTTP: access.HTTP, Token: access.tokenFor}})
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrConfig, err)
 	}
 	return tree.List, nil
 }
 
-// token implements storage.WebAccess.Token. It returns the default token for the host "", and no per-host
+// tokenFor implements storage.WebAccess.Token. It returns the default token for the host "", and no per-host
 // tokens.
-func (a Access) token(host string) (string, error) {
+func (a Access) tokenFor(host string) (string, error) {
 	if host != "" {
 		return "", nil
 	}

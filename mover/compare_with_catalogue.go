@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/files/checksum"
@@ -53,4 +54,17 @@ func corruptError(m *checksum.Mismatch) error {
 		return fmt.Errorf("%w: it has %d bytes, the catalogue says %d", errCorrupt, m.Bytes, m.WantBytes)
 	}
 	return fmt.Errorf("%w: its checksum is %s, the catalogue says %s", errCorrupt, m.Sum, m.WantSum)
+}
+
+// checkDescription returns storage.ErrDamaged if a storage gives a file another size or checksum than the catalogue does.
+func checkDescription(info storage.Info, want *client.DeletionJob) error {
+	if uint64(info.Size) != want.Bytes {
+		return fmt.Errorf("%w: it has %d bytes, the catalogue says %d", storage.ErrDamaged, info.Size, want.Bytes)
+	}
+	for _, sum := range [...][2]string{{info.Adler32, want.Adler32}, {info.MD5, want.MD5}} {
+		if sum[0] != "" && sum[1] != "" && !strings.EqualFold(strings.TrimLeft(sum[0], "0"), strings.TrimLeft(sum[1], "0")) {
+			return fmt.Errorf("%w: its checksum is %s, the catalogue says %s", storage.ErrDamaged, sum[0], sum[1])
+		}
+	}
+	return nil
 }

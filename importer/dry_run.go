@@ -36,7 +36,7 @@ func Preview(ctx context.Context, cfg Config, visit func(File), sources ...Sourc
 		return Summary{}, err
 	}
 	r.canSetDates = true
-	return r.rehearse(ctx)
+	return r.runRehearsal(ctx)
 }
 
 // Rehearse is like Preview, but also compares the files with the catalogue. It writes nothing, and refuses the items that
@@ -59,7 +59,7 @@ func Rehearse(ctx context.Context, cfg Config, visit func(File), sources ...Sour
 		return Summary{}, fmt.Errorf("%w: %w", ErrUnreached, err)
 	}
 	r.destinations.rehearsal = r.rehearsal
-	return r.rehearse(ctx)
+	return r.runRehearsal(ctx)
 }
 
 func newRehearsingRun(cfg Config, visit func(File), sources []Source) (*importRun, error) {
@@ -71,7 +71,7 @@ func newRehearsingRun(cfg Config, visit func(File), sources []Source) (*importRu
 	return r, err
 }
 
-func (r *importRun) rehearse(ctx context.Context) (Summary, error) {
+func (r *importRun) runRehearsal(ctx context.Context) (Summary, error) {
 	if err := r.rehearsal.readSchemas(); err != nil {
 		return Summary{}, err
 	}

@@ -151,8 +151,8 @@ func (h *rehearsal) lookUpItems(ctx context.Context, items []*item) error {
 	var dids []client.DIDName
 	pfns := map[string][]string{}
 	for _, i := range items {
-		for _, d := range append([]client.DIDName{i.name()}, i.datasets...) {
-			if !h.added[d.Scope] && !h.earlier.Contains(d) && (d == i.name() || !slices.Contains(dids[max(0, len(dids)-8):], d)) {
+		for _, d := range append([]client.DIDName{i.didName()}, i.datasets...) {
+			if !h.added[d.Scope] && !h.earlier.Contains(d) && (d == i.didName() || !slices.Contains(dids[max(0, len(dids)-8):], d)) {
 				dids = append(dids, d)
 			}
 		}
@@ -214,10 +214,10 @@ func (h *rehearsal) checkRegistration(ctx context.Context, items []*item, accept
 			}
 			accepted[i] = true
 			h.run.tally.replicas.Add(1)
-			d, _ := h.earlier.Get(i.name())
-			h.earlier.Add(i.name(), knownDID{Type: "FILE", Bytes: i.file.Bytes, Adler32: cmp.Or(d.Adler32, i.file.Adler32), MD5: cmp.Or(d.MD5, i.file.MD5)})
+			d, _ := h.earlier.Get(i.didName())
+			h.earlier.Add(i.didName(), knownDID{Type: "FILE", Bytes: i.file.Bytes, Adler32: cmp.Or(d.Adler32, i.file.Adler32), MD5: cmp.Or(d.MD5, i.file.MD5)})
 			if path, ok := storedPath(one); ok {
-				h.paths.Add([2]string{one.rse, path}, i.name())
+				h.paths.Add([2]string{one.rse, path}, i.didName())
 			}
 		}
 	}
@@ -234,10 +234,10 @@ func (h *rehearsal) checkFile(ctx context.Context, i *item) error {
 			return itemError{fmt.Errorf("created_at must be after 1970 and not in the future: %s", text)}
 		}
 	}
-	if known, found := h.earlier.Get(i.name()); found {
+	if known, found := h.earlier.Get(i.didName()); found {
 		return asItemError(known.checkAgrees(f))
 	}
-	return cmp.Or(h.checkName(i, command.TypeFile, i.name()), h.checkPermission(ctx, "add_dids", f.Scope))
+	return cmp.Or(h.checkName(i, command.TypeFile, i.didName()), h.checkPermission(ctx, "add_dids", f.Scope))
 }
 
 // checkName checks the name of a new DID.
@@ -279,7 +279,7 @@ func (h *rehearsal) checkReplica(i *item, one *replica) error {
 	if !ok {
 		return itemError{fmt.Errorf("the PFN %s belongs to no protocol of %s", one.pfn, at.Name)}
 	}
-	if owner, taken := h.paths.Get([2]string{one.rse, path}); taken && owner != i.name() {
+	if owner, taken := h.paths.Get([2]string{one.rse, path}); taken && owner != i.didName() {
 		return itemError{fmt.Errorf("the path %s belongs to another file, %s:%s", path, owner.Scope, owner.Name)}
 	}
 	return asItemError(h.schemas[0].CheckPath(path))

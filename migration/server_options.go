@@ -1,0 +1,59 @@
+package migration
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/rseattr"
+)
+
+const kindOption = "option"
+
+// clusterSections are the configuration sections that belong to one cluster and are not copied, with the reason.
+var clusterSections = map[string]string{
+	"policy": "the policy is a setting of each installation",
+	"scrub":  "the progress of a mover",
+	"check":  "the progress of a mover",
+}
+
+// listOptions lists the configuration options. Options are never removed from a Rucio, because its daemons need them.
+func listOptions(ctx context.Context, r *run, api *client.Client, _ string) (list []reference, err error) {
+	var sections map[string]map[string]any
+	err = api.Call(ctx, http.MethodGet, []string{"config"}, nil, &sections)
+	for section, options := range sections {
+		for option, value := range options {
+			set := request{http.MethodPost, []string{"config"}, map[string]any{section: map[string]any{option: value}}}
+			one := reference{name: section + "/" + option, value: optionText(value), add: set, update: set, leftOut: clusterSections[section], sensitive: true}
+			if value == nil {
+				one.leftOut = whyNoValue
+			}
+			if why, ignored := rseattr.OptionNoEffect(section, option); ignored {
+				one.noEffect = []string{why}
+			}
+			if !r.system.rucio {
+				one.remove = request{http.MethodDelete, []string{"config", section, option}, nil}
+			}
+			list = append(list, one)
+		}
+	}
+	return list, err
+}
+
+// optionText normalizes an option's value, so that values that servers treat as equal have the same text.
+func optionText(value any) string {
+	text := fmt.Sprint(value)
+	switch strings.ToLower(text) {
+	case "true", "yes", "on":
+		return "true"
+	case "false", "no", "off":
+		return "false"
+	}
+	if number, err := strconv.ParseFloat(text, 64); err == nil {
+		return fmt.Sprint(number)
+	}
+	return text
+}

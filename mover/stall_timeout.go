@@ -1,0 +1,36 @@
+package mover
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/internal/files/watchdog"
+	"github.com/dapple-catalogue/dapple/storage"
+)
+
+// awaitWithin is awaitWork with a time limit, after which the error is errStalled.
+func (w *worker) awaitWithin(ctx context.Context, limit time.Duration, work func(context.Context) error, files ...storage.Replica) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("%w for %s", errStalled, limit))
+	defer cancel()
+	err := w.awaitWork(ctx, func() error { return work(ctx) }, files...)
+	if cause := context.Cause(ctx); err != nil && cause != nil && !errors.Is(err, cause) && !errors.Is(err, errHanging) {
+		return fmt.Errorf("%w: %w", cause, err)
+	}
+	return err
+}
+
+// errStalled is the error for work on a file that makes no progress.
+var errStalled = errors.New("no progress")
+
+// cancelWhenStalled returns a context that ends unless the function moved is called within each Config.Stall.
+// moved returns the cause once the context has ended, because reads of local files ignore contexts.
+func (w *worker) cancelWhenStalled(ctx context.Context) (_ context.Context, moved func() error, stop func()) {
+	ctx, dog := watchdog.Start(ctx, w.cfg.Stall, fmt.Errorf("%w for %s", errStalled, w.cfg.Stall))
+	return ctx, func() error {
+		dog.Step()
+		noteProgress(ctx)
+		return dog.Err()
+	}, dog.Stop
+}

@@ -127,7 +127,7 @@ type accountAddCmd struct {
 // Run adds the account.
 func (a *accountAddCmd) Run(ctx context.Context, s *Streams) error {
 	return a.Do(s, func(api *client.Client) error {
-		return s.done(api.AddAccount(ctx, a.Name, a.Type, a.Email), "added the account %s; to let someone log in to it: dapple account identity %s USER", a.Name, a.Name)
+		return s.confirmSuccess(api.AddAccount(ctx, a.Name, a.Type, a.Email), "added the account %s; to let someone log in to it: dapple account identity %s USER", a.Name, a.Name)
 	})
 }
 
@@ -139,7 +139,7 @@ type accountDeleteCmd struct {
 // Run deletes the account.
 func (d *accountDeleteCmd) Run(ctx context.Context, s *Streams) error {
 	return d.Do(s, func(api *client.Client) error {
-		return s.done(api.DeleteAccount(ctx, d.Name), "deleted the account %s", d.Name)
+		return s.confirmSuccess(api.DeleteAccount(ctx, d.Name), "deleted the account %s", d.Name)
 	})
 }
 

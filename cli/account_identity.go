@@ -67,7 +67,7 @@ func (a *addIdentityCmd) Run(ctx context.Context, s *Streams) error {
 			}
 		}
 		err = api.AddIdentity(ctx, a.Name, client.Identity{Identity: a.Identity, Type: a.Type, Email: a.Email}, password)
-		return s.done(err, "%s can log in to %s", a.Identity, a.Name)
+		return s.confirmSuccess(err, "%s can log in to %s", a.Identity, a.Name)
 	})
 }
 
@@ -91,6 +91,6 @@ func (d *deleteIdentityCmd) Run(ctx context.Context, s *Streams) error {
 			}
 		}
 		err := api.DeleteIdentity(ctx, d.Name, client.Identity{Identity: d.Identity, Type: d.Type})
-		return s.done(err, "%s can no longer log in to %s", d.Identity, d.Name)
+		return s.confirmSuccess(err, "%s can no longer log in to %s", d.Identity, d.Name)
 	})
 }

@@ -81,7 +81,7 @@ func (m *moverAccount) ensureAccount(ctx context.Context, api *client.Client) (n
 	return needsLogin, nil
 }
 
-// addToMovers adds the account to the movers of an RSE, and keeps the others.
+// addToMovers appends the account to the RSE's attribute mover_accounts, unless it is listed there already.
 func (m *moverAccount) addToMovers(ctx context.Context, api *client.Client, rse string) error {
 	attributes, err := api.Reading(client.Reads{Level: client.Linearizable}).RSEAttributes(ctx, rse)
 	if err != nil {
@@ -108,7 +108,7 @@ type addMoverCmd struct {
 	RSEs            string `arg:"" name:"rses" help:"RSE expression, such as site=NORTH. It is evaluated once, now."`
 }
 
-// Run adds the account, and prints the password if it has made one.
+// Run adds the mover's account. If it has generated a password, it prints that password.
 func (c *addMoverCmd) Run(ctx context.Context, s *Streams) (err error) {
 	s = c.Text(s)
 	m := moverAccount{Name: c.Name, Existing: c.Existing, Login: client.Identity{Identity: cmp.Or(c.Identity, c.Name), Type: c.Type}}
@@ -139,7 +139,7 @@ func (c *addMoverCmd) Run(ctx context.Context, s *Streams) (err error) {
 				fmt.Fprintln(s.Out, m.Password)
 			}
 		}
-		err = s.done(err, "%s may run a mover at %s: dapple mover --account %[1]s --rses %[3]q", c.Name, strings.Join(m.RSEs, ", "), c.RSEs)
+		err = s.confirmSuccess(err, "%s may run a mover at %s: dapple mover --account %[1]s --rses %[3]q", c.Name, strings.Join(m.RSEs, ", "), c.RSEs)
 		return c.Print(err, result)
 	})
 }

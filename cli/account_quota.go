@@ -82,9 +82,9 @@ func setQuota(ctx context.Context, s *Streams, api *client.Client, account, rse,
 	case err != nil:
 		return err
 	case text == "none":
-		return s.done(api.DeleteAccountLimit(ctx, account, rse), "%s can have no rules at %s", account, rse)
+		return s.confirmSuccess(api.DeleteAccountLimit(ctx, account, rse), "%s can have no rules at %s", account, rse)
 	}
-	return s.done(api.SetAccountLimit(ctx, account, rse, limit), "%s may use %s at %s", account, stored, rse)
+	return s.confirmSuccess(api.SetAccountLimit(ctx, account, rse, limit), "%s may use %s at %s", account, stored, rse)
 }
 
 // usageCmd shows the space that an account's rules use at each RSE.

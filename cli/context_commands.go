@@ -106,5 +106,5 @@ func (d *contextDeleteCmd) Run(s *Streams) error {
 	if all.Current == name {
 		all.Current = ""
 	}
-	return s.done(all.write(), "deleted the saved login %s", name)
+	return s.confirmSuccess(all.write(), "deleted the saved login %s", name)
 }

@@ -27,7 +27,7 @@ func (a *didAddCmd) Run(ctx context.Context, s *Streams) error {
 		err := api.AddDIDs(ctx, []client.NewDID{{
 			Scope: a.DID.Scope, Name: a.DID.Name, Type: kind, Lifetime: time.Duration(a.Lifetime), Monotonic: a.Monotonic, Children: clientNames(a.Children),
 		}})
-		return s.done(err, "added the %s %s", a.Type, a.DID)
+		return s.confirmSuccess(err, "added the %s %s", a.Type, a.DID)
 	})
 }
 
@@ -40,7 +40,7 @@ type didAttachCmd struct {
 // Run attaches the DIDs to the collection, atomically.
 func (a *didAttachCmd) Run(ctx context.Context, s *Streams) error {
 	return a.Do(s, func(api *client.Client) error {
-		return s.done(api.Attach(ctx, client.DIDName(a.DID), clientNames(a.Children)), "attached %s to %s", describeDIDs(a.Children), a.DID)
+		return s.confirmSuccess(api.Attach(ctx, client.DIDName(a.DID), clientNames(a.Children)), "attached %s to %s", describeDIDs(a.Children), a.DID)
 	})
 }
 
@@ -53,7 +53,7 @@ type didDetachCmd struct {
 // Run detaches the DIDs from the collection, atomically.
 func (d *didDetachCmd) Run(ctx context.Context, s *Streams) error {
 	return d.Do(s, func(api *client.Client) error {
-		return s.done(api.Detach(ctx, client.DIDName(d.DID), clientNames(d.Children)), "detached %s from %s", describeDIDs(d.Children), d.DID)
+		return s.confirmSuccess(api.Detach(ctx, client.DIDName(d.DID), clientNames(d.Children)), "detached %s from %s", describeDIDs(d.Children), d.DID)
 	})
 }
 
@@ -65,7 +65,7 @@ type didCloseCmd struct {
 // Run closes the collection.
 func (c *didCloseCmd) Run(ctx context.Context, s *Streams) error {
 	return c.Do(s, func(api *client.Client) error {
-		return s.done(api.SetOpen(ctx, client.DIDName(c.DID), false), "closed %s", c.DID)
+		return s.confirmSuccess(api.SetOpen(ctx, client.DIDName(c.DID), false), "closed %s", c.DID)
 	})
 }
 
@@ -77,7 +77,7 @@ type didReopenCmd struct {
 // Run reopens the collection.
 func (r *didReopenCmd) Run(ctx context.Context, s *Streams) error {
 	return r.Do(s, func(api *client.Client) error {
-		return s.done(api.SetOpen(ctx, client.DIDName(r.DID), true), "%s is open", r.DID)
+		return s.confirmSuccess(api.SetOpen(ctx, client.DIDName(r.DID), true), "%s is open", r.DID)
 	})
 }
 
@@ -87,8 +87,8 @@ type didDeleteCmd struct {
 	DIDs    []didName `arg:"" name:"scope:name" help:"The files, datasets and containers."`
 }
 
-// Run deletes the named files, and deletes collections by making them expire. Expiry also removes a lost
-// file without replicas; for any other file, it would only detach the file from its datasets.
+// Run deletes the DIDs. It deletes a collection, or a lost file without replicas, by giving it a lifetime. It
+// removes other files directly, because expiry would only detach them from their datasets.
 func (d *didDeleteCmd) Run(ctx context.Context, s *Streams) error {
 	return d.Do(s, func(api *client.Client) error {
 		var files, ending []didName
@@ -121,9 +121,9 @@ func (d *didDeleteCmd) Run(ctx context.Context, s *Streams) error {
 			}
 		}
 		if d.After > 0 {
-			return s.done(nil, "%s will be deleted after %s", describeDIDs(ending), time.Duration(d.After))
+			return s.confirmSuccess(nil, "%s will be deleted after %s", describeDIDs(ending), time.Duration(d.After))
 		}
-		return s.done(nil, "deleted %s; dapple did restore brings datasets and containers back", describeDIDs(ending))
+		return s.confirmSuccess(nil, "deleted %s; dapple did restore brings datasets and containers back", describeDIDs(ending))
 	})
 }
 
@@ -139,7 +139,7 @@ func deleteFiles(ctx context.Context, s *Streams, api *client.Client, files []di
 	if len(left) > 0 {
 		fmt.Fprintln(s.Err, "a name stays in use until a mover has moved its copies to the trash, at", strings.Join(left, ", "))
 	}
-	return s.done(err, "deleted %s; originals in catalogued folders stay, and dapple trash restore brings other copies back", describeDIDs(files))
+	return s.confirmSuccess(err, "deleted %s; originals in catalogued folders stay, and dapple trash restore brings other copies back", describeDIDs(files))
 }
 
 // isGone reports whether a file is lost and has no replica in any state.

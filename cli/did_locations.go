@@ -47,7 +47,7 @@ func locationsOf(ctx context.Context, api *client.Client, name client.DIDName) (
 	if err != nil {
 		return nil, err
 	}
-	all := uint64(1) // a file
+	all := uint64(1) // the number of files; a DID without a length is a single file
 	if did.Length != nil {
 		all = uint64(*did.Length)
 	}

@@ -48,7 +48,8 @@ func printMD5Sums(ctx context.Context, s *Streams, api *client.Client, did clien
 	return fmt.Errorf("the list is incomplete: the catalogue has no MD5 for %d of the files, first %s; dapple verify checks them by their other checksum", len(unknown), escapeControls(unknown[0]))
 }
 
-// md5sumLine returns the line of a file, with the path that dapple get gives it.
+// md5sumLine formats one line of input for md5sum -c. The line has the path under which dapple get stores the
+// file.
 func md5sumLine(md5, name string) string {
 	if name = path.Clean("/" + name)[1:]; name == "-" { // md5sum would read its standard input
 		name = "./-"

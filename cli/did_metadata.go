@@ -46,7 +46,8 @@ func (m *didMetaCmd) Run(ctx context.Context, s *Streams) error {
 		}
 		for _, key := range m.Delete {
 			err := api.DeleteMetadata(ctx, did, key)
-			if answered, ok := errors.AsType[*client.Error](err); ok && answered.Message == key { // all that the API says, as Rucio's
+			// Like Rucio, the API reports an unknown key with a message that consists only of the key.
+			if answered, ok := errors.AsType[*client.Error](err); ok && answered.Message == key {
 				return &exitError{ExitNotFound, fmt.Errorf("%s has no metadata key %s", m.DID, key)}
 			}
 			if err != nil {
@@ -54,9 +55,9 @@ func (m *didMetaCmd) Run(ctx context.Context, s *Streams) error {
 			}
 		}
 		if len(m.Set) == 0 {
-			return s.done(nil, "changed the metadata of %s", m.DID)
+			return s.confirmSuccess(nil, "changed the metadata of %s", m.DID)
 		}
-		return s.done(api.SetMetadata(ctx, did, values), "changed the metadata of %s", m.DID)
+		return s.confirmSuccess(api.SetMetadata(ctx, did, values), "changed the metadata of %s", m.DID)
 	})
 }
 
@@ -79,7 +80,7 @@ func (m *didMetaCmd) convertAndConfirmLifetime(ctx context.Context, s *Streams, 
 	if found.Type == "FILE" {
 		effect = "it leaves its datasets and loses its metadata"
 	}
-	s.warn([]string{fmt.Sprintf("the %s %s will be deleted %s: %s, and movers delete the copies that no other rule keeps",
+	s.printWarnings([]string{fmt.Sprintf("the %s %s will be deleted %s: %s, and movers delete the copies that no other rule keeps",
 		strings.ToLower(found.Type), m.DID, units.FormatExpiry(seconds), effect)})
 	if m.Yes {
 		return nil

@@ -21,9 +21,9 @@ type didRestoreCmd struct {
 	DIDs    []didName                `arg:"" name:"scope:name" help:"The datasets and containers."`
 }
 
-// Run restores the collections atomically, and then their files. With --wait, it can be repeated until the
-// files are back. Without --wait, files that stay missing are only a warning, so that a script continues
-// and adds the rules.
+// Run restores the collections atomically, and then their files. With --wait, the command can be repeated until
+// all files are restored. Without --wait, missing files cause only a warning, so that a script can continue and
+// add the rules again.
 func (c *didRestoreCmd) Run(ctx context.Context, s *Streams) error {
 	return c.Do(s, func(api *client.Client) error {
 		deletion, err := undo.Begin(ctx, api, clientNames(c.DIDs), c.Waiting.Wait)
@@ -54,12 +54,12 @@ func (c *didRestoreCmd) Run(ctx context.Context, s *Streams) error {
 		} else if err == nil && shortfall != nil {
 			fmt.Fprintln(s.Err, "warning:", filetree.Printable(shortfall.Error()))
 		}
-		return s.done(err, "restored %s", describeDIDs(c.DIDs))
+		return s.confirmSuccess(err, "restored %s", describeDIDs(c.DIDs))
 	})
 }
 
-// ruleAddCommand returns the command that adds a rule again. Options without a flag follow
-// in a comment.
+// ruleAddCommand returns the dapple rule add command line that recreates a rule. If the rule has options that no
+// flag can set, the line ends with a shell comment that says so.
 func ruleAddCommand(r *client.Rule) string {
 	words := []string{"dapple", "rule", "add", r.Scope + ":" + r.Name, fmt.Sprint(r.Copies), r.RSEExpression, "--owner=" + r.Account}
 	addFlag := func(flag, value, usual string) {

@@ -80,7 +80,8 @@ func (l *didListCmd) buildSearch(s *Streams) (client.DIDSearch, error) {
 	if l.Sort != "size" {
 		search.Limit = l.Limit
 	}
-	search.Current = l.Type != "file" || len(l.Where) > 0 || l.UnreadFor > 0 || l.Sort == "size" // open datasets have a size then
+	// Ask for current sizes and times where they are needed. Otherwise an open dataset would have no size.
+	search.Current = l.Type != "file" || len(l.Where) > 0 || l.UnreadFor > 0 || l.Sort == "size"
 	return search, nil
 }
 

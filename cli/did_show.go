@@ -43,7 +43,8 @@ func (c *didShowCmd) Run(ctx context.Context, s *Streams) error {
 			get = api.CountDID
 		}
 		d, err := get(ctx, client.DIDName(c.DID))
-		if err == nil && d.Type == "DATASET" && d.Length == nil && !c.ForPrograms() { // it was never closed
+		// The catalogue stores no size for a dataset that was never closed, so count its files.
+		if err == nil && d.Type == "DATASET" && d.Length == nil && !c.ForPrograms() {
 			d, err = api.CountDID(ctx, client.DIDName(c.DID))
 		}
 		if err != nil {
@@ -68,7 +69,9 @@ func (c *didShowCmd) Run(ctx context.Context, s *Streams) error {
 			fields = append(fields, field{"complete", shown.Completeness.String()})
 		}
 		var more []field
-		if d.Type != "CONTAINER" || c.Verification { // the node says why it cannot count a container
+		// Nodes cannot count the verifications of a container. If the user has asked for them, send the request
+		// anyway, so that the user sees the node's explanation.
+		if d.Type != "CONTAINER" || c.Verification {
 			more, err = c.readFacts(ctx, s, api, &c.Format, &shown.safetyFacts, client.VerificationQuery{Scope: c.DID.Scope, Name: c.DID.Name}, d.Type == "FILE")
 		}
 		if err != nil {
@@ -142,7 +145,7 @@ func (c *didContentCmd) Run(ctx context.Context, s *Streams) error {
 	})
 }
 
-// countedDatasets is the maximum number of datasets of a list whose files are counted.
+// countedDatasets is the maximum number of datasets for which dapple did content requests the size.
 const countedDatasets = 100
 
 // sizeOfChild returns the formatter of the SIZE column. The API lists sizes only for files, so it queries

@@ -8,7 +8,7 @@
 //
 // Start with commands.go, which lists the commands. session.go chooses the nodes and the login,
 // saved_logins.go stores logins, and output.go prints lists and single items. The other files are
-// named after a command group and a topic, such as rule_list.go and rule_change.go.
+// named after a command group and a topic, such as rule_list_and_show.go and rule_change.go.
 //
 // Lists are streamed, so a long list needs no more memory than a short one.
 package cli

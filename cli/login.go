@@ -139,7 +139,8 @@ func (l *logoutCmd) Run(ctx context.Context, s *Streams) error {
 	if err := all.write(); err != nil {
 		return err
 	}
-	if exit, ok := errors.AsType[*exitError](err); ok && exit.code == ExitLogin { // it was worthless already
+	// The nodes reject the token already, so it needs no revocation.
+	if exit, ok := errors.AsType[*exitError](err); ok && exit.code == ExitLogin {
 		err = nil
 	}
 	if err != nil {

@@ -3,13 +3,11 @@ package cli
 import (
 	"bytes"
 	"cmp"
-	"encoding/csv"
 	"encoding/json"
 	"fmt"
 	"io"
 	"iter"
 	"os"
-	"regexp"
 	"strconv"
 	"strings"
 	"text/tabwriter"
@@ -28,9 +26,9 @@ func (s *Streams) wantsColours() bool {
 	return os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb" && isTerminal(s.Out)
 }
 
-// done returns err. If err is nil and standard error is a terminal, it first prints a confirmation there.
+// confirmSuccess returns err. If err is nil and standard error is a terminal, it first prints a confirmation there.
 // Scripts rely on the exit code instead.
-func (s *Streams) done(err error, format string, args ...any) error {
+func (s *Streams) confirmSuccess(err error, format string, args ...any) error {
 	if err == nil && isTerminal(s.Err) {
 		fmt.Fprintf(s.Err, format+"\n", args...)
 	}
@@ -40,7 +38,7 @@ func (s *Streams) done(err error, format string, args ...any) error {
 // Done returns err. If err is nil and standard error is a terminal, it first prints the formatted
 // confirmation there.
 func Done(s *Streams, err error, format string, args ...any) error {
-	return s.done(err, format, args...)
+	return s.confirmSuccess(err, format, args...)
 }
 
 func isTerminal(w io.Writer) bool {
@@ -126,7 +124,7 @@ func PrintList[T any](s *Streams, f *Format, items iter.Seq2[T, error], columns 
 	if err := done(); err != nil || !empty || f.ForPrograms() {
 		return err
 	}
-	return s.done(nil, "%s", cmp.Or(f.none, "nothing found"))
+	return s.confirmSuccess(nil, "%s", cmp.Or(f.none, "nothing found"))
 }
 
 // newLinePrinter returns two functions: line prints one item, and done flushes the buffered rows.
@@ -165,7 +163,8 @@ func (f *Format) newItemPrinter(w io.Writer) (func(any) error, error) {
 		encoder.SetEscapeHTML(false)
 		return encoder.Encode, nil
 	}
-	if !strings.Contains(f.Output, "{{") { // "json" would be printed for each item
+	// Refuse a value such as "json": as a template, it would print that word once per item.
+	if !strings.Contains(f.Output, "{{") {
 		return nil, usageError("--output %q names no key: it must be a template such as '{{.name}}'; for JSON, give --json", f.Output)
 	}
 	shape, err := template.New("--output").Option("missingkey=error").Parse(f.Output + "\n")
@@ -218,8 +217,8 @@ func printItem(s *Streams, f *Format, item any, fields ...field) error {
 	return w.Flush()
 }
 
-// PrintIndented prints one item through the --output template, or else as indented JSON, which
-// scripts may read line by line.
+// PrintIndented prints one item through the --output template, or else as indented JSON. The indentation must
+// stay, because scripts may parse it line by line.
 func PrintIndented(s *Streams, f *Format, item any) error {
 	if f.Output != "" {
 		return printItem(s, f, item)
@@ -228,68 +227,6 @@ func PrintIndented(s *Streams, f *Format, item any) error {
 	encoder.SetIndent("", "  ")
 	return encoder.Encode(item)
 }
-
-// printCSV prints items for spreadsheets: a heading with the keys of their JSON, and a line for each.
-func printCSV[T any](s *Streams, items iter.Seq2[T, error]) error {
-	w, heading := csv.NewWriter(s.Out), false
-	for item, err := range items {
-		if err != nil {
-			return err
-		}
-		keys, cells, err := csvCells(item)
-		if err != nil {
-			return err
-		}
-		if !heading {
-			heading = true
-			_ = w.Write(keys) // Error returns what fails
-		}
-		_ = w.Write(cells)
-	}
-	w.Flush()
-	return w.Error()
-}
-
-// csvCells returns the keys and values of an item, in the order of its JSON.
-func csvCells(item any) (keys, cells []string, err error) {
-	object, err := json.Marshal(item)
-	if err != nil {
-		return nil, nil, err
-	}
-	decoder := json.NewDecoder(bytes.NewReader(object))
-	decoder.UseNumber()
-	if _, err := decoder.Token(); err != nil {
-		return nil, nil, err
-	}
-	for decoder.More() {
-		key, err := decoder.Token()
-		if err != nil {
-			return nil, nil, err
-		}
-		var value json.RawMessage
-		if err := decoder.Decode(&value); err != nil {
-			return nil, nil, err
-		}
-		keys, cells = append(keys, key.(string)), append(cells, csvCell(value))
-	}
-	return keys, cells, nil
-}
-
-// csvCell formats a JSON value as a CSV cell. Names are untrusted, so it escapes control characters and
-// puts an apostrophe before text that a spreadsheet would run as a formula. It does the same after a
-// semicolon, where some spreadsheets begin a new cell.
-func csvCell(value json.RawMessage) string {
-	var text string
-	switch {
-	case string(value) == "null":
-		return ""
-	case json.Unmarshal(value, &text) != nil:
-		return escapeControls(string(value))
-	}
-	return formulaStart.ReplaceAllString(escapeControls(text), "$1'$2")
-}
-
-var formulaStart = regexp.MustCompile(`(^|;)([ "]*[=+@-])`)
 
 // escapeControls escapes untrusted text for a terminal. Characters that would move the cursor, or
 // change colours or text direction, are escaped as in Go: \n, \x1b.
@@ -312,8 +249,8 @@ func escapeControls(text string) string {
 // isControl reports whether r is a control character, including those that change text direction.
 func isControl(r rune) bool { return unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) }
 
-// warn prints each sentence as a warning to standard error, so that piped output does not change.
-func (s *Streams) warn(sentences []string) {
+// printWarnings prints each sentence as a warning to standard error, so that piped output does not change.
+func (s *Streams) printWarnings(sentences []string) {
 	for _, sentence := range sentences {
 		fmt.Fprintln(s.Err, "dapple: warning:", escapeControls(sentence))
 	}

@@ -92,7 +92,7 @@ func (a *replicaAddCmd) Run(ctx context.Context, s *Streams) error {
 		if answered, ok := errors.AsType[*client.Error](err); a.PFN == "" && ok && answered.Class == "UnsupportedOperation" {
 			return explainError(&rewordedError{a.RSE + " is not deterministic: say where the file is with --pfn URL", err})
 		}
-		return s.done(err, "registered %s at %s", a.DID, a.RSE)
+		return s.confirmSuccess(err, "registered %s at %s", a.DID, a.RSE)
 	})
 }
 
@@ -112,7 +112,7 @@ var stateLetters = map[string]string{
 func (c *replicaStateCmd) Run(ctx context.Context, s *Streams) error {
 	return c.Do(s, func(api *client.Client) error {
 		err := api.UpdateStates(ctx, c.RSE, []client.NewState{{Scope: c.DID.Scope, Name: c.DID.Name, State: stateLetters[string(c.State)]}})
-		return s.done(err, "%s at %s is %s", c.DID, c.RSE, c.State)
+		return s.confirmSuccess(err, "%s at %s is %s", c.DID, c.RSE, c.State)
 	})
 }
 
@@ -125,6 +125,6 @@ type replicaDeleteCmd struct {
 // Run deletes the replicas from the catalogue, atomically.
 func (d *replicaDeleteCmd) Run(ctx context.Context, s *Streams) error {
 	return d.Do(s, func(api *client.Client) error {
-		return s.done(api.DeleteReplicas(ctx, d.RSE, clientNames(d.DIDs)), "deleted %s at %s from the catalogue", describeDIDs(d.DIDs), d.RSE)
+		return s.confirmSuccess(api.DeleteReplicas(ctx, d.RSE, clientNames(d.DIDs)), "deleted %s at %s from the catalogue", describeDIDs(d.DIDs), d.RSE)
 	})
 }

@@ -63,7 +63,7 @@ func (d *declaredReplicas) declareReplicas(ctx context.Context, s *Streams, api 
 	if n > 0 {
 		return &exitError{ExitConflict, fmt.Errorf("%d of %d replicas were not declared %s", n, len(replicas), as)}
 	}
-	return s.done(nil, "%d declared %s", len(replicas), as)
+	return s.confirmSuccess(nil, "%d declared %s", len(replicas), as)
 }
 
 type replicaBadCmd struct {
@@ -97,7 +97,8 @@ type replicaListBadCmd struct {
 
 // Run lists the declarations.
 func (l *replicaListBadCmd) Run(ctx context.Context, s *Streams) error {
-	query := client.DeclarationQuery{State: string(l.State[:1]), RSE: l.RSE, Details: true} // the states begin with different letters
+	// The API identifies a state by its first letter.
+	query := client.DeclarationQuery{State: string(l.State[:1]), RSE: l.RSE, Details: true}
 	if l.Younger > 0 {
 		query.Since = time.Now().Add(-time.Duration(l.Younger))
 	}

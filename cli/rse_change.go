@@ -62,9 +62,9 @@ func (a *rseAddCmd) Run(ctx context.Context, s *Streams) error {
 			return a.printRSE(ctx, s, api)
 		}
 		if len(protocols) == 0 {
-			return s.done(nil, "added the RSE %s; to tell clients how to reach it: dapple rse protocol %s ADDRESS", a.RSE, a.RSE)
+			return s.confirmSuccess(nil, "added the RSE %s; to tell clients how to reach it: dapple rse protocol %s ADDRESS", a.RSE, a.RSE)
 		}
-		return s.done(nil, "added the RSE %s", a.RSE)
+		return s.confirmSuccess(nil, "added the RSE %s", a.RSE)
 	})
 }
 
@@ -128,7 +128,7 @@ func (a *rseAttributeCmd) Run(ctx context.Context, s *Streams) error {
 			if err != nil {
 				return err
 			}
-			defer s.warn(rseattr.Notes(all))
+			defer s.printWarnings(rseattr.Notes(all))
 			return printItem(s, &a.Format, all, valueFields(all)...)
 		}
 		for _, key := range a.Delete {
@@ -140,9 +140,9 @@ func (a *rseAttributeCmd) Run(ctx context.Context, s *Streams) error {
 			if err := api.SetRSEAttribute(ctx, a.RSE, set.key, set.value); err != nil {
 				return err
 			}
-			s.warn(rseattr.Notes(map[string]any{set.key: set.value}))
+			s.printWarnings(rseattr.Notes(map[string]any{set.key: set.value}))
 		}
-		return s.done(nil, "changed the attributes of %s", a.RSE)
+		return s.confirmSuccess(nil, "changed the attributes of %s", a.RSE)
 	})
 }
 
@@ -165,7 +165,7 @@ func (u *rseUpdateCmd) Run(ctx context.Context, s *Streams) error {
 			return err
 		}
 		changed, err := api.GetRSE(ctx, u.RSE)
-		return s.done(err, "%s is available for %s", u.RSE, availableFor(&changed.RSE))
+		return s.confirmSuccess(err, "%s is available for %s", u.RSE, availableFor(&changed.RSE))
 	})
 }
 
@@ -215,7 +215,7 @@ func (l *rseLimitCmd) Run(ctx context.Context, s *Streams) error {
 				return err
 			}
 		}
-		return s.done(nil, "changed the limits of %s%s", l.RSE, stored)
+		return s.confirmSuccess(nil, "changed the limits of %s%s", l.RSE, stored)
 	})
 }
 
@@ -241,9 +241,9 @@ func (i *rseImportCmd) Run(ctx context.Context, s *Streams) error {
 		return err
 	}
 	return i.Do(s, func(api *client.Client) error {
-		s.warn(rseattr.DocumentNotes(document))
+		s.printWarnings(rseattr.DocumentNotes(document))
 		if !i.DryRun {
-			return s.done(api.ImportData(ctx, document), "imported %s", i.File)
+			return s.confirmSuccess(api.ImportData(ctx, document), "imported %s", i.File)
 		}
 		planned, err := api.PlanImport(ctx, document)
 		if err != nil {
@@ -297,6 +297,6 @@ func (d *rseDeleteCmd) Run(ctx context.Context, s *Streams) error {
 		if err == nil && usage != nil && usage.Files > 0 {
 			fmt.Fprintf(s.Err, "%d deleted files stay in the folder .dapple-trash on the storage of %s, and no mover purges them\n", usage.Files, d.RSE)
 		}
-		return s.done(err, "deleted the RSE %s", d.RSE)
+		return s.confirmSuccess(err, "deleted the RSE %s", d.RSE)
 	})
 }

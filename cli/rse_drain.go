@@ -18,8 +18,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
-// rseDrainCmd moves the rules off an RSE. It keeps no state of its own: a rule that moves names its
-// successor, so the next run resumes where the last one stopped.
+// rseDrainCmd moves the rules off an RSE. It keeps no state of its own: the catalogue records the successor of
+// each moving rule, so the next run resumes where the last one stopped.
 type rseDrainCmd struct {
 	Session  `embed:""`
 	Format   `embed:""`
@@ -82,12 +82,14 @@ func (c *rseDrainCmd) Run(ctx context.Context, s *Streams) error {
 	}
 	d := &drain{rseDrainCmd: c, progress: s.Err, report: line, before: map[string]rseSet{}, began: time.Now()}
 	d.drainForecast = drainForecast{streams: s, asked: map[string]bool{}, planned: map[[2]string]float64{}}
-	atEnd := !c.ForPrograms() && !c.DryRun // people only want to know which rules have stayed
+	// For people, print only the rules that could not move, and only when the drain has finished.
+	atEnd := !c.ForPrograms() && !c.DryRun
 	if atEnd {
 		d.report = func(*drainedRule) error { return nil }
 	}
 	return c.Do(s, func(api *client.Client) error {
-		d.api = api.Reading(client.Reads{Level: client.Linearizable}) // operators switch sites off based on the result
+		// Read linearizably, because operators switch sites off based on the result.
+		d.api = api.Reading(client.Reads{Level: client.Linearizable})
 		err := d.run(ctx)
 		if atEnd {
 			for _, id := range slices.Sorted(maps.Keys(d.stays)) {
@@ -150,12 +152,15 @@ func (d *drain) startMoves(ctx context.Context) (moving, waiting int, err error)
 		case r.ChildID != nil:
 			moving++
 			continue
-		case !d.DryRun && !dids[did] && (files >= maxFilesMoving || !d.isWithinRate()): // rules of one DID move together, to the same copies
+		case !d.DryRun && !dids[did] && (files >= maxFilesMoving || !d.isWithinRate()):
+			// This rule must wait. Rules on a DID that is already moving are exempt from the limits, because
+			// they share the new copies.
 			waiting++
 			continue
 		}
 		moves, err := d.moveRule(ctx, r)
-		if err != nil && !errors.Is(err, client.ErrNotFound) { // else the rule or its DID has just ended
+		// ErrNotFound means that the rule or its DID has just been deleted.
+		if err != nil && !errors.Is(err, client.ErrNotFound) {
 			return 0, 0, err
 		}
 		if moves {
@@ -232,7 +237,8 @@ func (d *drain) moveRule(ctx context.Context, r *client.Rule) (moves bool, err e
 	}
 	expression, err := d.chooseExpression(ctx, r)
 	var refused *client.Error
-	if errors.As(err, &refused) && refused.Status == http.StatusRequestEntityTooLarge { // too many rules share its files
+	// The node refuses to list the locks if too many rules cover the same files.
+	if errors.As(err, &refused) && refused.Status == http.StatusRequestEntityTooLarge {
 		return false, d.markStaying(r, refused.Message)
 	}
 	if err != nil {
@@ -251,7 +257,7 @@ func (d *drain) moveRule(ctx context.Context, r *client.Rule) (moves bool, err e
 	moved.Successor, err = d.api.MoveRule(ctx, r.ID, expression)
 	if err != nil {
 		if errors.As(err, &refused) && !errors.Is(err, client.ErrNotFound) && !errors.Is(err, client.ErrBusy) {
-			if refused.Class == "RuleReplaceFailed" { // another run has just moved it
+			if refused.Class == "RuleReplaceFailed" { // a concurrent drain has just moved the rule
 				return true, nil
 			}
 			return false, d.markStaying(r, refused.Message)
@@ -386,9 +392,9 @@ func (d *drain) rsesIn(ctx context.Context, expression string) ([]string, error)
 	return rses, err
 }
 
-// findOccupiedRSEs returns the RSEs where other rules keep copies of the files of r. If r moved
-// there, the files would have fewer copies than before. RSEs that r already uses do not count, nor
-// do the new RSEs of rules that have left the drained RSE too.
+// findOccupiedRSEs returns the RSEs where other rules keep copies of the files of r. If r moved there, the files
+// would have fewer copies than before. It leaves out the RSEs that r already uses, and those to which other
+// rules have moved from the drained RSE.
 func (d *drain) findOccupiedRSEs(ctx context.Context, r *client.Rule) (rseSet, error) {
 	all, err := d.findRSEsByRule(ctx, r)
 	if err != nil {
@@ -397,7 +403,8 @@ func (d *drain) findOccupiedRSEs(ctx context.Context, r *client.Rule) (rseSet, e
 	taken := rseSet{}
 	for id, at := range all {
 		before, moved := d.before[id]
-		if left := all[d.predecessors[id]]; !moved && left[d.RSE] { // an earlier run has moved it
+		// An earlier drain has created this rule as the successor of a rule at the drained RSE.
+		if left := all[d.predecessors[id]]; !moved && left[d.RSE] {
 			before, moved = left, true
 		}
 		for rse := range at {

@@ -83,9 +83,9 @@ func (c *rseSetProtocolCmd) Run(ctx context.Context, s *Streams) error {
 			c.setPriorities(&wanted.WAN)
 		}
 		if known != nil {
-			return s.done(api.UpdateProtocol(ctx, c.RSE, wanted), "changed %s of %s", addressOf(&wanted), c.RSE)
+			return s.confirmSuccess(api.UpdateProtocol(ctx, c.RSE, wanted), "changed %s of %s", addressOf(&wanted), c.RSE)
 		}
-		return s.done(api.AddProtocol(ctx, c.RSE, wanted), "added %s to %s", addressOf(&wanted), c.RSE)
+		return s.confirmSuccess(api.AddProtocol(ctx, c.RSE, wanted), "added %s to %s", addressOf(&wanted), c.RSE)
 	})
 }
 
@@ -129,7 +129,7 @@ func (d *rseDeleteProtocolCmd) Run(ctx context.Context, s *Streams) error {
 		if err := d.checkPrefix(ctx, api, protocol); err != nil {
 			return err
 		}
-		return s.done(deleteProtocol(ctx, api, d.RSE, protocol), "deleted %s of %s", d.Address, d.RSE)
+		return s.confirmSuccess(deleteProtocol(ctx, api, d.RSE, protocol), "deleted %s of %s", d.Address, d.RSE)
 	})
 }
 

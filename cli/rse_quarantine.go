@@ -62,6 +62,6 @@ func (r *rseReleaseCmd) Run(ctx context.Context, s *Streams) error {
 				return err
 			}
 		}
-		return s.done(nil, "released %d files of %s", len(r.Paths), r.RSE)
+		return s.confirmSuccess(nil, "released %d files of %s", len(r.Paths), r.RSE)
 	})
 }

@@ -44,7 +44,7 @@ func (d *rseDistanceCmd) Run(ctx context.Context, s *Streams) error {
 		if err == nil && d.Both {
 			err = d.changeDistance(ctx, api, d.Destination, d.Source)
 		}
-		return s.done(err, "changed the distance from %s to %s", d.Source, d.Destination)
+		return s.confirmSuccess(err, "changed the distance from %s to %s", d.Source, d.Destination)
 	})
 }
 
@@ -105,13 +105,13 @@ func (t *rseTransfersCmd) Run(ctx context.Context, s *Streams) error {
 	return t.Do(s, func(api *client.Client) error {
 		switch {
 		case t.Delete:
-			return s.done(api.DeleteTransferLimit(ctx, limit), "deleted the limit of %s", t.Expression)
+			return s.confirmSuccess(api.DeleteTransferLimit(ctx, limit), "deleted the limit of %s", t.Expression)
 		case sets:
 			speed := ""
 			if t.Speed != nil && *t.Speed > 0 {
 				speed = ": " + t.Speed.String() + " per second"
 			}
-			return s.done(api.SetTransferLimit(ctx, limit), "set the limit of %s%s", t.Expression, speed)
+			return s.confirmSuccess(api.SetTransferLimit(ctx, limit), "set the limit of %s%s", t.Expression, speed)
 		}
 		return PrintList(s, &t.Format, t.listLimits(ctx, api),
 			Col("RSES", func(l *client.TransferLimit) string {
@@ -189,7 +189,7 @@ func (a *rseSharesCmd) Run(ctx context.Context, s *Streams) error {
 			}
 		}
 		if len(a.Set)+len(a.Delete) > 0 {
-			return s.done(nil, "changed the shares")
+			return s.confirmSuccess(nil, "changed the shares")
 		}
 		known, err := api.ActivityShares(ctx)
 		if err != nil {

@@ -78,7 +78,7 @@ func (a *ruleAddCmd) printRules(ctx context.Context, s *Streams, api *client.Cli
 			}
 		} else if isTerminal(s.Err) {
 			if made, err := api.GetRule(ctx, id); err == nil {
-				_ = s.done(nil, "added the rule: %d files in place, %d to copy", made.LocksOK, made.LocksReplicating+made.LocksStuck)
+				_ = s.confirmSuccess(nil, "added the rule: %d files in place, %d to copy", made.LocksOK, made.LocksReplicating+made.LocksStuck)
 			}
 		}
 	}
@@ -160,7 +160,7 @@ func (u *ruleUpdateCmd) Run(ctx context.Context, s *Streams) error {
 		} else if undoes {
 			update.PurgeReplicas = new(false)
 		}
-		return s.done(api.UpdateRule(ctx, id, update), "changed the rule %s", u.ID)
+		return s.confirmSuccess(api.UpdateRule(ctx, id, update), "changed the rule %s", u.ID)
 	})
 }
 
@@ -204,7 +204,7 @@ type ruleApproveCmd struct {
 // Run approves the rule.
 func (a *ruleApproveCmd) Run(ctx context.Context, s *Streams) error {
 	return a.doRule(ctx, s, func(api *client.Client, id string) error {
-		return s.done(api.JudgeRule(ctx, id, true, ""), "approved the rule %s", a.ID)
+		return s.confirmSuccess(api.JudgeRule(ctx, id, true, ""), "approved the rule %s", a.ID)
 	})
 }
 
@@ -216,7 +216,7 @@ type ruleDenyCmd struct {
 // Run denies the rule.
 func (d *ruleDenyCmd) Run(ctx context.Context, s *Streams) error {
 	return d.doRule(ctx, s, func(api *client.Client, id string) error {
-		return s.done(api.JudgeRule(ctx, id, false, d.Reason), "denied the rule %s", d.ID)
+		return s.confirmSuccess(api.JudgeRule(ctx, id, false, d.Reason), "denied the rule %s", d.ID)
 	})
 }
 

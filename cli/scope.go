@@ -66,6 +66,6 @@ func (a *scopeAddCmd) Run(ctx context.Context, s *Streams) error {
 		if a.PathNames {
 			add = api.AddPathScope
 		}
-		return s.done(add(ctx, owner, a.Scope), "added the scope %s of %s", a.Scope, owner)
+		return s.confirmSuccess(add(ctx, owner, a.Scope), "added the scope %s of %s", a.Scope, owner)
 	})
 }

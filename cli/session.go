@@ -103,7 +103,8 @@ func (c *Connection) ClientConfig(s *Streams, account string) (client.Config, er
 		}
 		cfg.Account = saved.Account
 		if cfg.Token, err = c.savedToken(saved, account); err == nil && c.canLogInAgain(saved) {
-			if password, readErr := c.ReadPassword(s, saved.User); readErr == nil { // else the token may suffice
+			// If the password is unreadable, continue with the saved token alone.
+			if password, readErr := c.ReadPassword(s, saved.User); readErr == nil {
 				cfg.User, cfg.Password = saved.User, password
 			}
 		}

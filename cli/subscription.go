@@ -133,7 +133,7 @@ func (a *subscriptionAddCmd) Run(ctx context.Context, s *Streams) error {
 		err = api.AddSubscription(ctx, owner, a.Name, client.SubscriptionOptions{
 			Filter: json.RawMessage(a.Filter), Rules: json.RawMessage(a.Rules), Comment: a.Comment, Priority: a.Priority, Lifetime: (*time.Duration)(a.Lifetime),
 		})
-		return s.done(err, "added the subscription %s", a.Name)
+		return s.confirmSuccess(err, "added the subscription %s", a.Name)
 	})
 }
 
@@ -162,7 +162,7 @@ func (u *subscriptionUpdateCmd) Run(ctx context.Context, s *Streams) error {
 			Filter: json.RawMessage(u.Filter), Rules: json.RawMessage(u.Rules), Comment: u.Comment, Priority: u.Priority,
 			Lifetime: (*time.Duration)(u.Lifetime), Endless: u.Endless,
 		})
-		return s.done(err, "changed the subscription %s", u.Name)
+		return s.confirmSuccess(err, "changed the subscription %s", u.Name)
 	})
 }
 
@@ -178,7 +178,7 @@ func (e *subscriptionEndCmd) Run(ctx context.Context, s *Streams) error {
 		if err != nil {
 			return err
 		}
-		return s.done(api.EndSubscription(ctx, owner, e.Name), "%s has ended; the rules that it has made stay", e.Name)
+		return s.confirmSuccess(api.EndSubscription(ctx, owner, e.Name), "%s has ended; the rules that it has made stay", e.Name)
 	})
 }
 
@@ -194,6 +194,6 @@ func (c *subscriptionTouchCmd) Run(ctx context.Context, s *Streams) error {
 		dids[i] = client.DIDMetadata{Scope: d.Scope, Name: d.Name, Meta: map[string]any{"is_new": true}}
 	}
 	return c.Do(s, func(api *client.Client) error {
-		return s.done(api.SetMetadataOfMany(ctx, dids), "subscriptions will look at %s again", describeDIDs(c.DIDs))
+		return s.confirmSuccess(api.SetMetadataOfMany(ctx, dids), "subscriptions will look at %s again", describeDIDs(c.DIDs))
 	})
 }

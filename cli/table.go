@@ -78,7 +78,7 @@ func (t *table) flush() error {
 // cells to keep the columns aligned.
 type trimmer struct {
 	to     io.Writer
-	spaces int // written since the last other byte
+	spaces int // number of spaces held back since the last other byte
 }
 
 // Write implements io.Writer.

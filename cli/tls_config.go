@@ -47,8 +47,9 @@ func readKeyPair(certFile, keyFile string) (tls.Certificate, error) {
 	return tls.X509KeyPair(cert, key)
 }
 
-// readAuthorities returns a file, or all files of a folder such as /etc/grid-security/certificates.
-// The folder's other files, such as revocation lists, have no certificates and do no harm.
+// readAuthorities returns the content of a CA file, or the concatenated files of a folder such as
+// /etc/grid-security/certificates. Files without certificates, such as revocation lists, are included and do no
+// harm.
 func readAuthorities(name string) (pem []byte, err error) {
 	if info, err := os.Stat(name); err != nil || !info.IsDir() {
 		return textfile.Read(name)
@@ -59,7 +60,7 @@ func readAuthorities(name string) (pem []byte, err error) {
 	}
 	for _, entry := range entries {
 		file := filepath.Join(name, entry.Name())
-		if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() { // a link may lead nowhere
+		if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() { // skip subfolders and broken symbolic links
 			continue
 		}
 		text, err := textfile.Read(file)
@@ -70,3 +71,6 @@ func readAuthorities(name string) (pem []byte, err error) {
 	}
 	return pem, nil
 }
+
+// TrustCA is TLSConfig without a client certificate. It remains for programs written against 0.1.0.
+func TrustCA(file string) (*tls.Config, error) { return TLSConfig("", file, "", "") }

@@ -147,7 +147,7 @@ func attemptsOf(ctx context.Context, api *client.Client, file client.DIDName) it
 			}
 			for _, rse := range slices.Sorted(maps.Keys(r.States)) {
 				last, err := api.LastCopy(ctx, client.DIDName{Scope: r.Scope, Name: r.Name}, rse)
-				if errors.Is(err, client.ErrNotFound) { // it was uploaded or registered there
+				if errors.Is(err, client.ErrNotFound) { // the replica was uploaded or registered at this RSE, not copied
 					continue
 				}
 				if !yield(last, err) || err != nil {

@@ -33,7 +33,8 @@ func (c *clusterStatusCmd) Run(ctx context.Context, s *cli.Streams) error {
 		}
 		fmt.Fprintln(s.Out, formatWriteState(status.Writes, clusterName(status, c.Target())))
 		err = printStatus(s, status)
-		if status.Writes.Accepted { // otherwise the settings may take long to read
+		// Reading the pause setting could block for a long time in a cluster that refuses writes.
+		if status.Writes.Accepted {
 			if paused, _ := api.DeletionsPaused(ctx); paused {
 				fmt.Fprintln(s.Err, client.DeletionsPausedHelp)
 			}
@@ -58,7 +59,7 @@ func formatWriteState(w client.Writes, cluster string) string {
 	switch {
 	case w.Accepted:
 		return fmt.Sprintf("writes are accepted (%s)", cluster)
-	case w.Cause == "no_member": // the members may accept them
+	case w.Cause == "no_member": // the responding node is not a member, so it cannot know
 		return fmt.Sprintf("whether writes are accepted is not known (%s): %s", cluster, w.Reason)
 	}
 	return fmt.Sprintf("writes are refused (%s): %s", cluster, w.Reason)

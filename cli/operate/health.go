@@ -38,7 +38,8 @@ func (h *healthCmd) Run(ctx context.Context, s *cli.Streams) error {
 	if transport.TLSClientConfig, err = cli.TLSConfig("", h.CA, "", ""); err != nil {
 		return err
 	}
-	if h.CA != "" { // a node with a private authority is seldom behind a proxy
+	// Ignore the proxy environment variables: a node with a private CA is rarely reached through a proxy.
+	if h.CA != "" {
 		transport.Proxy = nil
 	}
 	response, err := (&http.Client{Transport: transport}).Do(request)

@@ -84,7 +84,7 @@ func (j *joinCmd) Run(ctx context.Context, s *cli.Streams) error {
 	})
 }
 
-// settingLines returns the lines of dapple.yml that equal the printed command.
+// settingLines returns the dapple.yml lines that are equivalent to the given join addresses and flags.
 func settingLines(addresses, flags []string) []string {
 	lines := []string{"node-id: NAME", "join: " + strconv.Quote(strings.Join(addresses, ",")), "join-token-file: /etc/dapple/join-token"}
 	for _, flag := range flags {
@@ -92,7 +92,8 @@ func settingLines(addresses, flags []string) []string {
 		switch {
 		case !hasValue:
 			value = "true"
-		case strings.HasPrefix(value, "NAME"): // the service has no working directory of its own
+		case strings.HasPrefix(value, "NAME"):
+			// Make the file name absolute, because the service does not run in /etc/dapple.
 			value = strconv.Quote("/etc/dapple/" + value)
 		default:
 			value = strconv.Quote(value)

@@ -40,7 +40,8 @@ func (c *clusterSettingCmd) Run(ctx context.Context, s *cli.Streams) error {
 		}
 		value, err := units.ClusterSetting(name, value)
 		if err != nil {
-			return fmt.Errorf("%s: %w", name, err) // with the exit code of any other value that a node refuses
+			// Not ExitUsage: the exit code must be the same as for an invalid value that a node refuses.
+			return fmt.Errorf("%s: %w", name, err)
 		}
 		changes = append(changes, setting{name, value})
 	}

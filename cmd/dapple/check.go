@@ -88,8 +88,8 @@ type checkResult struct {
 	witnesses storagecheck.Witnesses
 }
 
-// warn prints a warning, and keeps it for the JSON output.
-func (r *checkResult) warn(w io.Writer, format string, args ...any) {
+// addWarning prints a warning, and keeps it for the JSON output.
+func (r *checkResult) addWarning(w io.Writer, format string, args ...any) {
 	line := maskControls(fmt.Sprintf(format, args...))
 	r.Warnings = append(r.Warnings, strings.TrimPrefix(line, "warning: "))
 	fmt.Fprintln(w, line)
@@ -98,13 +98,13 @@ func (r *checkResult) warn(w io.Writer, format string, args ...any) {
 // warnOfSummary prints warnings about figures in the summary that make the result doubtful.
 func (r *checkResult) warnOfSummary(w io.Writer) {
 	if r.Lost > 0 && r.Lost == r.Replicas || r.Dark > 0 && r.Dark == r.Listed {
-		r.warn(w, "warning: all replicas look lost, or all files dark: make sure that the listing and the dumps are complete and of this RSE, and that --storage or --prefix names its folder")
+		r.addWarning(w, "warning: all replicas look lost, or all files dark: make sure that the listing and the dumps are complete and of this RSE, and that --storage or --prefix names its folder")
 	}
 	if r.Uncompared > 0 {
-		r.warn(w, "warning: the checksums or sizes of %d listed files were not used: the catalogue has no checksum of that kind, or the size is rounded", r.Uncompared)
+		r.addWarning(w, "warning: the checksums or sizes of %d listed files were not used: the catalogue has no checksum of that kind, or the size is rounded", r.Uncompared)
 	}
 	if r.Pathless > 0 {
-		r.warn(w, "warning: %d replicas have no path in the catalogue or its dump, so their files look dark", r.Pathless)
+		r.addWarning(w, "warning: %d replicas have no path in the catalogue or its dump, so their files look dark", r.Pathless)
 	}
 }
 
@@ -151,7 +151,7 @@ func (k *checkCmd) checkStorage(ctx context.Context, s *cli.Streams, c *client.C
 	}
 	result.RSE = k.RSE
 	result.LostFile, result.DarkFile = k.listPaths()
-	doubts := unconfirmedLosses{warn: func(format string, args ...any) { result.warn(s.Err, format, args...) }}
+	doubts := unconfirmedLosses{warn: func(format string, args ...any) { result.addWarning(s.Err, format, args...) }}
 	if result.Summary, err = k.writeLists(ctx, s.Err, c, tree, &result, doubts.add); err != nil {
 		return result, err
 	}
@@ -265,7 +265,7 @@ func (k *checkCmd) writeLists(
 	differing := 0
 	differs := func(file client.DIDName, why string) {
 		if differing++; differing <= shownRefusals {
-			files.warn(terminal, "differs: %s:%s: %s", file.Scope, file.Name, why)
+			files.addWarning(terminal, "differs: %s:%s: %s", file.Scope, file.Name, why)
 		}
 	}
 	show, done := startProgress(terminal)
@@ -322,7 +322,7 @@ func (k *checkCmd) declareLost(ctx context.Context, s *cli.Streams, c *client.Cl
 		refused := 0
 		result.Declared, err = storagecheck.DeclareLost(ctx, c, k.RSE, reason, from, exists, result.witnesses, func(why string) {
 			if refused++; refused <= shownRefusals {
-				result.warn(s.Err, "not declared: %s", why)
+				result.addWarning(s.Err, "not declared: %s", why)
 			}
 		})
 		return err
@@ -337,7 +337,7 @@ func (k *checkCmd) quarantineDark(ctx context.Context, s *cli.Streams, c *client
 		refused := 0
 		result.Quarantined, err = storagecheck.QuarantineDark(ctx, c, k.RSE, from, exists, func(path string, why error) {
 			if refused++; refused <= shownRefusals {
-				result.warn(s.Err, "not quarantined: %q: %s", path, why)
+				result.addWarning(s.Err, "not quarantined: %q: %s", path, why)
 			}
 		})
 		return err

@@ -56,7 +56,7 @@ func (d *devCmd) closeListeners() {
 	for _, p := range d.addresses {
 		for _, l := range []net.Listener{p.httpListener, p.clusterListener} {
 			if l != nil {
-				_ = l.Close() // its node has closed it, if it had one
+				_ = l.Close() // a node that was started has closed its listeners already
 			}
 		}
 	}

@@ -36,7 +36,7 @@ func (d *dumpCmd) Run(ctx context.Context, s *cli.Streams) error {
 		return cli.WithCode(exitUsage, fmt.Errorf("%s can only hold replicas: name their RSEs with --rse, or write --rse '*'", d.To))
 	case d.Meta && d.RSE != "":
 		return cli.WithCode(exitUsage, errors.New("a replica dump cannot hold metadata: leave out --rse or --meta"))
-	case perRSE && isParquet: // each would need memory for many rows
+	case perRSE && isParquet: // one Parquet writer per RSE would buffer too many rows in memory
 		return cli.WithCode(exitUsage, fmt.Errorf("%s: a Parquet file has all RSEs; leave out %s", d.To, dump.Placeholder))
 	}
 	return d.Session.Do(s, func(c *client.Client) error {

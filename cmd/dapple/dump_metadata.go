@@ -104,7 +104,8 @@ func writeWithMetadata(ctx context.Context, api *client.Client, lines [][]byte, 
 			delete(found, dataset.DIDName)
 		}
 		head, _, _ := bytes.Cut(bytes.TrimSuffix(bytes.TrimSpace(lines[i]), []byte("}")), []byte(datasetsKey))
-		if datasets, _ := json.Marshal(f.Datasets); len(f.Datasets) > 0 { // their values were JSON
+		// Marshal cannot fail, because the values were decoded from JSON.
+		if datasets, _ := json.Marshal(f.Datasets); len(f.Datasets) > 0 {
 			head = fmt.Appendf(nil, "%s%s%s", head, datasetsKey, datasets[1:])
 		}
 		more, _ := json.Marshal(found[f.DIDName])

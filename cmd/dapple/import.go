@@ -33,7 +33,7 @@ type importCmd struct {
 	JSON        bool     `name:"json" env:"-" help:"Print the summary as JSON."`
 	DryRun      bool     `env:"-" help:"Check the input and show how the first items are parsed, but import nothing. If you are logged in, also compare the input with the catalogue."`
 	Yes         bool     `env:"-" help:"With --meta lifetime, which deletes files: do not ask on a terminal."`
-	// Checkpoint and Rejects are for long imports.
+	// Checkpoint makes an interrupted import resumable. Rejects keeps the refused items of all its runs.
 	Checkpoint string   `help:"File that records the import's progress. If it exists, the import resumes from it. A complete import removes the file." placeholder:"FILE"`
 	Rejects    string   `help:"File to which every refused item is appended, with its line and the reason." placeholder:"FILE"`
 	Files      []string `arg:"" optional:"" name:"file" help:"Files to import: tables, .xlsx workbooks, JSON, replica dumps, or listings such as those of md5sum and rclone lsjson; - or none is standard input."`
@@ -53,7 +53,7 @@ func (i *importCmd) Run(ctx context.Context, s *cli.Streams) error {
 		return offline
 	}
 	result := &importResult{DryRun: i.DryRun, stderr: s.Err}
-	sources, size, closeAll, err := openSources(ctx, i.Files, i.Meta, result.warn)
+	sources, size, closeAll, err := openSources(ctx, i.Files, i.Meta, result.addWarning)
 	if err != nil {
 		return err
 	}
@@ -69,17 +69,18 @@ func (i *importCmd) Run(ctx context.Context, s *cli.Streams) error {
 		Scope: i.Scope, RSE: i.RSE, PathNames: i.PathNames, Meta: i.Meta, Folder: i.Folder,
 		Resuming: func(source string, line int) { fmt.Fprintf(s.Err, "resuming at %s:%d\n", source, line) },
 		Ignored: func(t importer.Ignored) {
-			result.warn(fmt.Sprintf("%s:%d: columns that are not imported: %s", t.Source, t.Line, strings.Join(t.Columns, ", ")))
+			result.addWarning(fmt.Sprintf("%s:%d: columns that are not imported: %s", t.Source, t.Line, strings.Join(t.Columns, ", ")))
 		},
-		Warning: func(text string) { result.warn("warning: " + text) },
+		Warning: func(text string) { result.addWarning("warning: " + text) },
 		Refused: func(r importer.Refusal) {
 			rejects.add(r)
 			result.addRefusal(r)
 		},
 	}
 	show, done := startProgress(s.Err)
-	cfg.Expiring = i.confirmLifetimes(s, result.warn)
-	if !slices.Contains(i.Meta, "lifetime") { // the bar would overwrite the question
+	cfg.Expiring = i.confirmLifetimes(s, result.addWarning)
+	// With lifetimes, show no progress bar, because it would overwrite the confirmation prompt.
+	if !slices.Contains(i.Meta, "lifetime") {
 		cfg.Progress = importProgress(show, size)
 	}
 	var summary importer.Summary

@@ -50,7 +50,7 @@ type refusal struct {
 	Reason string `json:"reason"`
 }
 
-func (r *importResult) warn(text string) {
+func (r *importResult) addWarning(text string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.Warnings = append(r.Warnings, strings.TrimPrefix(text, "warning: "))
@@ -82,7 +82,7 @@ func (r *importResult) runDry(ctx context.Context, cfg importer.Config, sources 
 		offline = err
 	}
 	r.Offline = true
-	r.warn(fmt.Sprintf("warning: scopes, RSEs and conflicts with the catalogue are not checked: %v", offline))
+	r.addWarning(fmt.Sprintf("warning: scopes, RSEs and conflicts with the catalogue are not checked: %v", offline))
 	return importer.Preview(ctx, cfg, keep, sources...)
 }
 
@@ -105,7 +105,7 @@ func (r *importResult) printSummary(w io.Writer, s importer.Summary, asJSON bool
 		fmt.Fprintf(w, "%.1f s: %.0f files/s, %.0f replicas/s\n", s.Elapsed.Seconds(), s.Rate(s.Files), s.Rate(s.Replicas))
 	}
 	if s.WithoutChecksum > 0 {
-		r.warn(fmt.Sprintf("%d of %d files have no checksum in the input, so damage to them can go unnoticed. "+
+		r.addWarning(fmt.Sprintf("%d of %d files have no checksum in the input, so damage to them can go unnoticed. "+
 			"Import them again with adler32 or md5, or let a mover copy or scrub them.", s.WithoutChecksum, s.Files))
 	}
 	if !asJSON {
@@ -141,7 +141,7 @@ func (r *importResult) printFiles(out io.Writer) error {
 			datasets = append(datasets, d.Scope+":"+d.Name)
 		}
 		for key, value := range f.Meta {
-			text, _ := json.Marshal(value) // it will be sent as JSON
+			text, _ := json.Marshal(value) // show the value as the import would send it
 			meta = append(meta, key+"="+string(text))
 		}
 		slices.Sort(meta)

@@ -69,7 +69,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (code int
 	output, streams := newServiceOutput(stdout, stderr), &cli.Streams{Out: stdout, Err: stderr}
 	defer output.close()
 	if isService(args) {
-		streams, stderr = output.streams(), output.err
+		streams, stderr = output.queuedStreams(), output.err
 	}
 	var c commandLine
 	done := false
@@ -104,7 +104,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (code int
 		}
 	}
 	if err != nil {
-		message := strings.Replace(err.Error(), `,"" but got`, " but got", 1) // "" is a flag that is not given
+		// Remove "" from the allowed values that kong lists: it only stands for an unset flag.
+		message := strings.Replace(err.Error(), `,"" but got`, " but got", 1)
 		if commandOf(err) == "dapple rule add" && strings.HasPrefix(message, "unexpected argument") {
 			message += "; if the shell has replaced a * by names of files, put it in quotes: '*'"
 		}
@@ -120,10 +121,10 @@ func runCommand(ctx context.Context, parsed *kong.Context, stderr io.Writer) int
 		var exit kong.ExitCoder
 		coded := errors.As(err, &exit)
 		if !coded && ctx.Err() != nil && errors.Is(err, context.Canceled) {
-			err = errors.New("interrupted") // which request that ended is of no interest
+			err = errors.New("interrupted") // the user need not know which request was cancelled
 		}
 		lines := strings.Split(err.Error(), "\n")
-		for i, line := range lines { // they may have names that other accounts have chosen
+		for i, line := range lines { // escape control characters: errors may contain untrusted names
 			lines[i] = filetree.Printable(line)
 		}
 		fmt.Fprintln(stderr, "dapple:", strings.Join(lines, "\n"))

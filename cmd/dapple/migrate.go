@@ -89,7 +89,8 @@ func (m *migrateCmd) copyAndCompare(ctx context.Context, s *cli.Streams, cfg mig
 		switch {
 		case errors.Is(err, migration.ErrTooManyRemovals):
 			return fmt.Errorf("%w; look at them with --verify, and raise --max-delete if they are right", err)
-		case errors.Is(err, migration.ErrConfig) || errors.Is(err, client.ErrUnauthenticated): // the same would happen again
+		case errors.Is(err, migration.ErrConfig) || errors.Is(err, client.ErrUnauthenticated):
+			// Do not advise running the command again, because it would fail in the same way.
 			return err
 		case err != nil:
 			return fmt.Errorf("%w; run the command again: it resumes where it stopped", err)
@@ -130,7 +131,8 @@ func (m *migrateCmd) runPass(ctx context.Context, s *cli.Streams, cfg migration.
 func (m *migrateCmd) newDifferencePrinter(s *cli.Streams) func(migration.Difference) {
 	if m.JSON {
 		lines := json.NewEncoder(s.Out)
-		return func(d migration.Difference) { _ = lines.Encode(d) } // if this fails, so does the report
+		// Ignore write errors: the final report goes to the same output, and reports them.
+		return func(d migration.Difference) { _ = lines.Encode(d) }
 	}
 	if m.Verify {
 		return func(d migration.Difference) { fmt.Fprintln(s.Out, d) }

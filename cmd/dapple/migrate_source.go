@@ -93,7 +93,7 @@ func (m *migrationSource) databaseConnector(requests *float64, clients int) (con
 		return nil, errors.New("--from-token-file and --from-ca are for servers: the URL of a database can have sslmode=verify-full&sslrootcert=FILE")
 	}
 	cfg := ruciodb.Config{
-		URL:  strings.Join(m.URL, ","), // which the command line has split if the URL names several hosts
+		URL:  strings.Join(m.URL, ","), // kong splits a URL with several hosts at its commas
 		User: m.User, Connections: clients, PathAlgorithm: m.PathAlgorithm,
 	}
 	if m.PasswordFile != "" {

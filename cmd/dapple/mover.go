@@ -95,7 +95,8 @@ func (m *moverCmd) runMover(ctx context.Context, v *serviceOutput, log *slog.Log
 	if err != nil {
 		return err
 	}
-	if paused, _ := catalogue.DeletionsPaused(ctx); paused && (m.Delete || m.Dark > 0) { // the mover reports a failure of the nodes
+	// Ignore the error: if the nodes are unavailable, the mover itself reports that.
+	if paused, _ := catalogue.DeletionsPaused(ctx); paused && (m.Delete || m.Dark > 0) {
 		log.Warn(client.DeletionsPausedHelp)
 	}
 	ended := make(chan struct{})

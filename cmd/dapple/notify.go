@@ -39,8 +39,8 @@ type notifyCmd struct {
 	SMTPAccess targetAccess `embed:"" prefix:"smtp-" set:"secret=the password of --smtp-user at the mail server"`
 }
 
-// targetAccess holds the flags with the credentials and certificates of a notification target. Each target sets
-// the variable ${secret} in their help text.
+// targetAccess holds the flags with the credentials and certificates of a notification target. Each target that
+// embeds it defines the kong variable ${secret}, which names the secret in the help of --password-file.
 type targetAccess struct {
 	User         string `help:"User name to log in with."`
 	PasswordFile string `help:"File with ${secret}." placeholder:"FILE"`
@@ -102,7 +102,8 @@ func (c *notifyCmd) openTargets() (all []notify.Target, err error) {
 		}
 		address := notify.Address{User: t.access.User, Plain: c.PlainLogin}
 		if address.URL, err = url.Parse(t.url); err != nil {
-			return nil, fmt.Errorf("--%s is no URL", t.flag) // the error would repeat it, and it may have a secret
+			// Do not wrap the parse error: it quotes the URL, which may contain a secret.
+			return nil, fmt.Errorf("--%s is no URL", t.flag)
 		}
 		if t.access.PasswordFile != "" {
 			if address.Password, err = cli.ReadSecret(t.access.PasswordFile); err != nil {

@@ -40,7 +40,7 @@ func (c *serveCmd) Run(ctx context.Context, v *serviceOutput) error {
 	c.Version = version.String()
 	n, err := node.Start(ctx, c.Config)
 	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
-		return nil // it was stopped while it applied its log
+		return nil // the node was stopped during startup, while it replayed its log
 	}
 	if err != nil {
 		return withExitCode(err, c.DataDir)
@@ -75,7 +75,8 @@ func rootPassword(file string) (string, error) {
 	}
 	password, err := cli.ReadSecret(file)
 	if errors.Is(err, cli.ErrNoSecret) {
-		return "", nil // only a node that forms a cluster needs it, and says so
+		// Only a node that forms a new cluster needs the password, and that node reports a missing one itself.
+		return "", nil
 	}
 	if err != nil {
 		return "", fmt.Errorf("cannot read root's password (--root-password-file): %w", err)

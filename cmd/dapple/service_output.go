@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"os"
 	"os/signal"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -30,19 +29,10 @@ const (
 	metricsConnections = 32
 )
 
-// isService reports whether the arguments name a command that runs until it is stopped. It does
-// not parse them, so that signals are handled before any file is read.
-func isService(args []string) bool {
-	return len(args) > 0 && slices.Contains([]string{"serve", "dev", "mover", "notify", "shadow"}, args[0])
-}
-
-// surviveSignals keeps SIGPIPE and SIGHUP from ending the process, from now until it exits.
-func surviveSignals() { signal.Ignore(syscall.SIGPIPE, syscall.SIGHUP) }
-
 // serviceOutput is the output of a long-running command. Everything goes through queues, so a reader
 // that stalls or exits cannot stop the command.
 type serviceOutput struct {
-	stderr   io.Writer // without the queue
+	stderr   io.Writer // the real standard error, which bypasses the queue
 	out, err *logqueue.Queue
 	handler  atomic.Pointer[slog.Handler] // formats the log for stderr; nil before startLog
 
@@ -76,9 +66,9 @@ func sameOutput(a, b io.Writer) bool {
 	return errA == nil && errB == nil && os.SameFile(infoA, infoB)
 }
 
-// streams returns the queued streams. If standard error is a terminal, it bypasses the queue, so
+// queuedStreams returns the queued streams. If standard error is a terminal, it bypasses the queue, so
 // that the password prompt works.
-func (v *serviceOutput) streams() *cli.Streams {
+func (v *serviceOutput) queuedStreams() *cli.Streams {
 	if isTerminal(v.stderr) {
 		return &cli.Streams{Out: v.out, Err: v.stderr}
 	}
@@ -95,7 +85,8 @@ func (v *serviceOutput) startLog(level slog.Level, format string) *slog.Logger {
 	}
 	v.handler.Store(&handler)
 	logger := slog.New(v.err.Handler(handler))
-	if v.stderr == os.Stderr { // net/http and other libraries write there through package log
+	// Route package log through the queue too: net/http and other libraries use it to write to os.Stderr.
+	if v.stderr == os.Stderr {
 		slog.SetDefault(logger)
 		slog.SetLogLoggerLevel(slog.LevelWarn)
 	}

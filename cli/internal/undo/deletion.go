@@ -18,26 +18,28 @@ import (
 
 // Deletion holds the state of undoing the deletion of some collections.
 type Deletion struct {
-	// MissingRules are the rules that ended with the collections, and have not been added again.
+	// MissingRules are the rules that were deleted with the collections, and have not been added again.
 	MissingRules []client.Rule
 
 	api *client.Client
-	// rules are all rules that ended with the collections.
+	// rules are all rules that were deleted with the collections.
 	rules []client.Rule
 	// absent holds the files that the datasets had when they were deleted, and that neither have a
 	// replica nor are being restored.
 	absent map[client.DIDName]bool
-	// unfinished says why replicas may still be deleted.
+	// unfinished is the reason why the deletion of some replicas could not be cancelled, or nil.
 	unfinished error
 }
 
-// Begin restores the collections atomically. If resume is set, and the collections exist again but
-// have ended rules, it continues an earlier attempt instead of failing.
+// Begin restores the collections atomically. If resume is set, and an earlier attempt has restored the
+// collections but not their rules, Begin continues that attempt instead of failing.
 func Begin(ctx context.Context, api *client.Client, collections []client.DIDName, resume bool) (*Deletion, error) {
 	d := &Deletion{api: api, absent: map[client.DIDName]bool{}}
 	for _, c := range collections {
 		for child, err := range client.Lines[client.Child](ctx, api, []string{"dids", c.Scope, c.Name, "dids", "history"}, nil, nil) {
-			if err != nil && !errors.Is(err, client.ErrNotFound) { // Resurrect explains a node that lacks the route
+			// Ignore ErrNotFound from an older node that lacks this route. The Resurrect call below returns a
+			// clearer error.
+			if err != nil && !errors.Is(err, client.ErrNotFound) {
 				return nil, err
 			}
 			if child.Type == "FILE" {
@@ -58,8 +60,8 @@ func Begin(ctx context.Context, api *client.Client, collections []client.DIDName
 	return d, nil
 }
 
-// readRules adds the rules that ended with a collection. It waits until they have released all their replicas,
-// because a replica gets its tombstone only then.
+// readRules records the rules that were deleted with a collection. It waits until they have released all their
+// replicas, because a replica gets its tombstone only then.
 func (d *Deletion) readRules(ctx context.Context, c client.DIDName) error {
 	for {
 		ended, err := client.Collect(client.Lines[client.Rule](ctx, d.api, []string{"dids", c.Scope, c.Name, "rules"}, url.Values{"ended": {"true"}}, nil))

@@ -50,8 +50,8 @@ func (d *Deletion) RestoreFiles(ctx context.Context, restore *localcopies.Restor
 	return restore.Request(ctx, entries)
 }
 
-// keepReplicas removes the tombstones that the end of a rule has set. A deletion that a mover has begun cannot be
-// cancelled, so keepReplicas waits until that file is in the trash.
+// keepReplicas removes the tombstones that the deletion of a rule has set. If a mover has begun to delete a
+// replica, that cannot be cancelled, so keepReplicas waits until the file is in the trash.
 func (d *Deletion) keepReplicas(ctx context.Context, r *client.Rule) error {
 	var end time.Time
 	for {
@@ -64,14 +64,16 @@ func (d *Deletion) keepReplicas(ctx context.Context, r *client.Rule) error {
 				err = d.api.Call(ctx, http.MethodPut, []string{"replicas", "tombstone"}, map[string]any{"replicas": some}, nil)
 			}
 		}
-		if end.IsZero() { // the first round may take long
+		if end.IsZero() { // start the timeout only now, because the first pass may take long
 			end = time.Now().Add(deletionTimeout)
 		}
 		switch {
 		case errors.Is(err, client.ErrDenied):
 			d.unfinished = errors.New("only an administrator can cancel the deletion of the replicas: add the rules at once, or movers will delete them")
 			return nil
-		case err != nil && !errors.Is(err, client.ErrNotFound) && !errors.Is(err, client.ErrConflict): // else a mover or a rule came first
+		case err != nil && !errors.Is(err, client.ErrNotFound) && !errors.Is(err, client.ErrConflict):
+			// ErrNotFound and ErrConflict are tolerated: they mean that a mover or a rule has changed the
+			// replica meanwhile.
 			return err
 		case time.Now().After(end):
 			d.unfinished = fmt.Errorf("movers are still deleting %d replicas: run the command again with --wait when they have finished", len(doomed)+deleting)
@@ -127,8 +129,9 @@ func (d *Deletion) findTombstoned(ctx context.Context, r *client.Rule) (doomed [
 	return doomed, deleting, nil
 }
 
-// selectEntries returns the replicas in the trash that the ended rules released. If another rule released the last
-// replica of a file, it returns the replicas of that rule. Copies that were given up earlier stay in the trash.
+// selectEntries returns the trash entries to restore: the replicas that the deleted rules had locked. For a
+// missing file without such an entry, it returns the entries of the rule that released the file last. Older
+// entries stay in the trash.
 func (d *Deletion) selectEntries(ctx context.Context) (selected []client.TrashEntry, err error) {
 	var ofAbsent []client.TrashEntry
 	lastRule := map[client.DIDName]string{}

@@ -129,7 +129,9 @@ func (a *acceptance) registerAgain(ctx context.Context) error {
 	for batch := range slices.Chunk(a.replaced, removal.Batch) {
 		for i := range batch {
 			f := &batch[i]
-			if !f.content.Unchanged(ctx, a.localPath(f.Path)) { // else the edit would look like damage
+			// Read a file again if it was edited meanwhile. With the old checksums, the edit would look like
+			// damage.
+			if !f.content.Unchanged(ctx, a.localPath(f.Path)) {
 				if again, err := filetree.Read(ctx, a.localPath(f.Path), nil); err == nil {
 					f.content = again
 				}

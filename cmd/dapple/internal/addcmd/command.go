@@ -1,7 +1,8 @@
 // Package addcmd has the command that catalogues a folder in place.
 //
-// Start with command.go. target.go finds or creates the RSE, scan.go and unfinished.go decide which files to read,
-// and register.go sends them to the catalogue. accept.go and verdict.go handle the files that are changed or missing.
+// Start with command.go. target_rse.go finds or creates the RSE. scan.go, unchanged_cache.go and still_written.go
+// decide which files to read, and register.go sends them to the catalogue. accept.go and accept_decisions.go handle
+// the files that are changed or missing.
 package addcmd
 
 import (

@@ -51,7 +51,7 @@ func (r *run) registerAll(ctx context.Context, ready <-chan readFile) error {
 // reportDryRun reports the files that a real run would add.
 func (r *run) reportDryRun(batch []readFile) {
 	for _, f := range batch {
-		if f.InDataset { // it would only get its MD5
+		if f.InDataset { // a real run would only add the MD5 to the known file
 			r.unchanged.Add(1)
 			continue
 		}
@@ -108,7 +108,8 @@ func (r *run) registerFiles(ctx context.Context, batch []readFile) error {
 	results, err := r.api.AddExistingReplicas(ctx, r.place.Name, files)
 	answer := (*client.Error)(nil)
 	switch {
-	case errors.Is(err, client.ErrInvalid) && len(batch) > 1: // one name spoils the request, or it is too large
+	case errors.Is(err, client.ErrInvalid) && len(batch) > 1:
+		// One name is invalid, or the request is too large. Retry each half separately.
 		if err := r.registerFiles(ctx, batch[:len(batch)/2]); err != nil {
 			return err
 		}
@@ -142,7 +143,7 @@ func (r *run) attachFiles(ctx context.Context, batch []readFile, results []clien
 			r.addFinding(notAdded, f.Path, reasonOf(&result))
 		case unkept[f.DID] != nil:
 			r.addFinding(notAdded, f.Path, unkept[f.DID].Error())
-		case f.InDataset: // it has got its MD5
+		case f.InDataset: // the file was registered again only to add its MD5
 			r.unchanged.Add(1)
 		default:
 			children, bytes = append(children, f.DID), bytes+f.content.Bytes

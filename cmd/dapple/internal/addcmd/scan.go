@@ -228,7 +228,8 @@ func (r *run) findKnownFiles(ctx context.Context, paths []string) (map[string]fi
 func (r *run) findKnownInHalves(ctx context.Context, paths []string) (map[string]file, error) {
 	known := map[string]file{}
 	for half := range slices.Chunk(paths, (len(paths)+1)/2) {
-		if len(paths) == 1 { // its registration says what is wrong with it
+		// Treat a single invalid path as unknown. Registering it later reports the error.
+		if len(paths) == 1 {
 			break
 		}
 		some, err := r.findKnownFiles(ctx, half)
@@ -241,7 +242,8 @@ func (r *run) findKnownInHalves(ctx context.Context, paths []string) (map[string
 }
 
 func (r *run) addFinding(result, path, reason string) {
-	if r.differences == nil || result == notAdded { // otherwise the second pass reports it
+	// The first pass of --accept reports only failures. Its second pass reports the other findings.
+	if r.differences == nil || result == notAdded {
 		r.report.Add(findings.Finding{Result: result, Path: path, Reason: reason})
 	}
 }
@@ -300,7 +302,7 @@ func (r *run) compareFile(ctx context.Context, f *file) (content filetree.File, 
 	info, err := filetree.Await(ctx, local, func() (fs.FileInfo, error) { return os.Lstat(local) })
 	switch {
 	case errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR):
-		if f.Available { // otherwise it is a copy that has not arrived
+		if f.Available { // an unavailable replica has not been copied yet, so it is not missing
 			r.addFinding(missing, f.Path, "")
 			r.differences.add(f, missing)
 		}

@@ -112,7 +112,8 @@ func (d *download) downloadDIDs(ctx context.Context, dids []client.DIDName, fold
 	if err := d.openTarget(folder); err != nil {
 		return err
 	}
-	defer func() { _ = d.target.Close() }() // the files in it are closed one by one
+	// Closing the folder cannot lose data: each downloaded file is closed and checked separately.
+	defer func() { _ = d.target.Close() }()
 
 	return d.fetchAll(ctx, list)
 }
@@ -171,7 +172,7 @@ func replicasOf(ctx context.Context, api *client.Client, q client.ReplicaQuery) 
 	q.OnlyOwn = true
 	found := make(map[client.DIDName]*client.Replicas, len(q.DIDs))
 	for f, err := range api.ListReplicas(ctx, q) {
-		if hasClass(err, "DataIdentifierNotFound") { // none exists
+		if hasClass(err, "DataIdentifierNotFound") { // none of the files exists
 			break
 		} else if err != nil {
 			return nil, err

@@ -50,7 +50,7 @@ type subfolder struct {
 
 func (s *subfolder) close() {
 	if s.root != nil {
-		_ = s.root.Close() // it was only looked into
+		_ = s.root.Close() // closing a folder handle cannot lose data
 	}
 }
 
@@ -200,8 +200,9 @@ func (d *download) readAny(ctx context.Context, f *client.Replicas, sources []so
 	return checksum.Sums{}, errors.Join(failures...)
 }
 
-// isKnownAbsent reports whether all failures are files that this host lacks, and an earlier file of the RSE was missing too.
-// The folder may be on another computer, which needs only one warning.
+// isKnownAbsent reports whether the warning for a failed download can be skipped: all failures say that the file
+// is missing on this host, and an earlier file of the same RSE was missing too. The RSE's folder may be on
+// another computer, so one warning per RSE is enough.
 func (d *download) isKnownAbsent(rse string, failures []error) bool {
 	if slices.ContainsFunc(failures, func(err error) bool { return !errors.Is(err, errNotHere) }) {
 		return false
@@ -210,8 +211,8 @@ func (d *download) isKnownAbsent(rse string, failures []error) bool {
 	return known
 }
 
-// findReplica returns the replica of a PFN. The catalogue could name any file of this host, so find allows a file outside
-// the user's named folders only if the catalogue has a checksum to verify it with.
+// findReplica returns the replica of a PFN. The catalogue could name any file of this host, so findReplica
+// allows a file outside the user's named folders only if the catalogue has a checksum to verify it with.
 func (d *download) findReplica(f *client.Replicas, pfn string) (storage.Replica, error) {
 	replica, err := d.named.Find([]string{pfn})
 	switch {
@@ -278,7 +279,8 @@ func (d *download) readReplica(ctx context.Context, w *watchdog.Watchdog, replic
 		return err
 	}
 	defer body.Close()
-	if err := w.Err(); err != nil { // the disk may have hung, and another source may be filling the part
+	// If the open hung, the caller may have moved on to another source, which now writes the temporary file.
+	if err := w.Err(); err != nil {
 		return err
 	}
 	p.takeAttributes(body)

@@ -140,7 +140,7 @@ func (p pathOwners) reservePath(name client.DIDName) (again bool, err error) {
 	if err = p.reserveNewPath(name.Name, did); errors.Is(err, errOwnPath) {
 		return true, nil
 	} else if err != nil {
-		p.owners[did] = did // another dataset may have the file too
+		p.owners[did] = did // mark the file as seen, so that its error is reported only once
 	}
 	return false, err
 }

@@ -51,13 +51,14 @@ func (o *options) checkFlags() (web storage.WebAccess, err error) {
 	return web, nil
 }
 
-// guardDisks runs work and returns its error. If a local disk hangs, guard stops waiting and returns an error that
-// names the path.
+// guardDisks runs work and returns its error. If a local disk hangs, guardDisks stops waiting and returns an
+// error that names the path.
 func (o *options) guardDisks(ctx context.Context, work func(context.Context) error) error {
 	return filetree.Guard(ctx, max(o.Stall, leastDiskTime), work)
 }
 
-// openReplicas opens the folders that the user has named, now or earlier.
+// openReplicas gives access to storage servers, and to the local folders that the user has named in this command
+// or an earlier one.
 func (o *options) openReplicas(api *client.Client, web storage.WebAccess) (*storage.Replicas, error) {
 	named, err := locations.Named(api)
 	if err != nil {

@@ -51,8 +51,8 @@ type upload struct {
 	ruled []string
 
 	batch []*localFile
-	names map[string]bool // of the batch
-	bytes int64           // of the batch
+	names map[string]bool // names of the files in the current batch
+	bytes int64           // total size of the current batch
 }
 
 // input is a file or folder that the user has named.

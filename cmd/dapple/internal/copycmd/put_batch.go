@@ -142,7 +142,8 @@ func (u *upload) lookUpFiles(ctx context.Context, batch []*localFile) error {
 		if err != nil {
 			return err
 		}
-		if one.Exists && one.Type == "FILE" { // the list of a dataset would have all its files
+		// Skip collections: listing their replicas would return all their files.
+		if one.Exists && one.Type == "FILE" {
 			names = append(names, client.DIDName{Scope: one.Scope, Name: one.Name})
 		}
 	}

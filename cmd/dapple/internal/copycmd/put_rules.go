@@ -91,14 +91,16 @@ func (u *upload) keepFiles(ctx context.Context, batch []*localFile) error {
 		case hasClass(err, "DuplicateRule") && len(some) == 1:
 			return u.keepKnown(ctx, some[0])
 		case hasClass(err, "InsufficientAccountLimit") && u.to.attributes["tombstone_delay"] == nil:
-			// The account may register files without a quota, and such replicas get no tombstone.
+			// The account has no quota for a rule, but the files are safe without one: at an RSE without
+			// tombstone_delay, new replicas get no tombstone.
 			return nil
 		}
 		return err
 	})
 }
 
-// keepKnown gives a rule to a replica that was at the destination before, and so may have a tombstone or temporary rules.
+// keepKnown adds a rule that protects a replica which was at the destination before this run. Such a replica may
+// have a tombstone, or only rules that expire. A refusal is no error if the replica is safe anyway.
 func (u *upload) keepKnown(ctx context.Context, f *localFile) error {
 	err := keeping.Keep(ctx, u.api, f.did, u.keepingRule())
 	if isRefusal(err) && (f.held[u.to.RSE.RSE].Stays() || !u.to.Deletable) {

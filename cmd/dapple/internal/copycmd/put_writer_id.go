@@ -40,7 +40,8 @@ func readWriter(file *os.File) string {
 		text = []byte(rand.Text())
 		_, err = file.Write(text)
 	}
-	host, unknown := os.Hostname() // hosts may share a home, but not its locks
+	// Include the host name: hosts may share a home folder without seeing each other's file locks.
+	host, unknown := os.Hostname()
 	if err != nil || unknown != nil {
 		return ""
 	}

@@ -132,7 +132,7 @@ func (r *report) addFailure(file string, err error) {
 // printSummary prints the summary, and returns the error with which the command ends. where names the destination.
 func (r *report) printSummary(asJSON bool, where string, err error) error {
 	r.line.Stop()
-	r.mu.Lock() // work on a disk that hangs may still be running
+	r.mu.Lock() // a goroutine that was abandoned on a hung disk may still update the report
 	s, conflicts := r.sum, r.conflicts
 	r.mu.Unlock()
 	if err != nil && s.Copied+s.Present+s.Failed == 0 {

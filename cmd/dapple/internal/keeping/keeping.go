@@ -16,8 +16,9 @@ import (
 // Replica holds the fields that decide whether a replica is safe.
 type Replica struct {
 	RSE, State string
-	// Returns is the tombstone that the replica gets back when its last rule is removed. It applies only if
-	// Borrowed is set, which means that removing the rules restores the replica's earlier tombstone.
+	// Tombstone is the replica's current tombstone. If Borrowed is set, removing the replica's last rule
+	// restores the tombstone that it had before it was locked. Returns is that earlier tombstone, or "" for
+	// none.
 	Tombstone, Returns     string
 	Locked, Borrowed, Good bool
 }

@@ -78,7 +78,9 @@ func (c *restoreCmd) replaceFiles(ctx context.Context, s *cli.Streams, r *localc
 			continue
 		}
 		name := client.DIDName{Scope: e.Scope, Name: e.Name}
-		if locations.IsWithdrawn(ctx, r.Client, name) { // its latest entries may have the content that was to go
+		// After an unfinished replacement, the file's latest trash entries may hold the unwanted content, so the
+		// user must choose the entries.
+		if locations.IsWithdrawn(ctx, r.Client, name) {
 			return removal.Refusal("%s is withdrawn by a run that has not finished. Run dapple did meta %[1]s availability=AVAILABLE, "+
 				"and then name the entries to restore by their ids", locations.Quote(e.Scope+":"+e.Name))
 		}

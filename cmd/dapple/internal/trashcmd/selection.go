@@ -71,7 +71,8 @@ func (s *selection) buildQuery(t target) client.TrashQuery {
 	return q
 }
 
-// listCandidates lists at least the entries of the targets: by name if all targets are in one scope, else the oldest first.
+// listCandidates lists the trash entries that may match the targets, so the caller must still filter them. They
+// are sorted by name if all targets are in one scope, and otherwise oldest first.
 func (s *selection) listCandidates(ctx context.Context, api *client.Client, targets []target) (iter.Seq2[client.TrashEntry, error], error) {
 	if len(targets) == 0 {
 		return api.ListTrash(ctx, s.buildQuery(target{})), nil
@@ -164,8 +165,8 @@ func explainOldNode(ctx context.Context, api *client.Client, err error) error {
 	return err
 }
 
-// collectEntries returns the entries that restore or empty is to change. all is the flag --all, which an empty
-// selection needs.
+// collectEntries returns the entries that dapple trash restore or dapple trash empty should change. all is the
+// flag --all. The user must give either that flag or a selection, but not both.
 func (s *selection) collectEntries(ctx context.Context, api *client.Client, all bool) ([]client.TrashEntry, error) {
 	if s.isEverything() != all {
 		return nil, usageError("either select entries, by name or with --rse, --since, --by or --rule, or give --all")

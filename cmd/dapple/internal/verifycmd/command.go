@@ -98,7 +98,7 @@ type summary struct {
 	Changed         int64 `json:"changed"`
 	Missing         int64 `json:"missing"`
 	Unreadable      int64 `json:"unreadable"`
-	Away            int64 `json:"away"` // these also count as Unreadable
+	Away            int64 `json:"away"` // copies on unmounted storage; included in Unreadable
 	NotCopied       int64 `json:"not_copied"`
 	WithoutChecksum int64 `json:"without_checksum"`
 	Recorded        int64 `json:"recorded"`

@@ -41,7 +41,8 @@ type run struct {
 	away    map[string]error
 	unnamed map[string]string
 	closed  map[string]bool
-	// skipped counts the copies whose storage is away, and reportedAway has a key for each of their RSEs.
+	// skipped counts the copies that were not read because their storage is not mounted. reportedAway has a key
+	// for each of their RSEs.
 	skipped      atomic.Int64
 	reportedAway sync.Map
 	// claims has a copyAt key for each unvouched copy: one that an untrusted account has registered, and no mover
@@ -56,10 +57,11 @@ type run struct {
 	unrecorded atomic.Value
 }
 
-// surveyFolders returns the folders of this host that have copies of the DID. Reading needs no permission from the user, but
-// another host may have other files at the same path. So only the results in named folders are recorded.
+// surveyFolders returns the local folders that hold copies of the DID. more are the folders of --folder. All of
+// these folders are read, but results are recorded in the catalogue only for folders that the user has named,
+// because this host may have unrelated files at an RSE's path.
 func (r *run) surveyFolders(ctx context.Context, more []string) (folders []string, err error) {
-	found, err := r.api.GetDID(ctx, r.did) // a list of replicas may skip a DID that does not exist
+	found, err := r.api.GetDID(ctx, r.did) // fails for an unknown DID, which a replica list would skip
 	if err != nil {
 		return nil, err
 	}

@@ -152,7 +152,8 @@ func (a *acceptance) judgeChanged(ctx context.Context, f *difference, known *rem
 		a.printMessage("leave %s: %s", f.Path, unfinished)
 	case f.wrongAt != "":
 		a.printMessage("leave %s: its copy at %s differs too; first give that up with dapple replica bad", f.Path, f.wrongAt)
-	case len(kept) == 0 && !a.named && !locations.IsWithdrawn(ctx, a.api, f.DID): // else an earlier run has trashed the copies
+	case len(kept) == 0 && !a.named && !locations.IsWithdrawn(ctx, a.api, f.DID):
+		// A withdrawn file is exempt, because an earlier run has already moved its copies to the trash.
 		a.printMessage("leave %s: no trash would have its old content; %s", f.Path, lastCopy)
 	default:
 		content, err := filetree.Read(ctx, local, nil)
@@ -221,7 +222,8 @@ func (a *acceptance) adviseRule(ctx context.Context, rule *client.Rule) (wantsHe
 	}
 	end, err := time.Parse(time.RFC1123, *cmp.Or(rule.ExpiresAt, new("")))
 	switch move := "dapple rule move " + rule.ID; {
-	case !wantsHere, err == nil && time.Until(end) < time.Minute && rule.ChildID == nil: // the nodes are about to end such a rule
+	case !wantsHere, err == nil && time.Until(end) < time.Minute && rule.ChildID == nil:
+		// Ignore a rule that does not use this RSE, or that expires within a minute.
 		return false, nil
 	case rule.ChildID != nil:
 		a.printMessage("to keep the files only elsewhere, first run: dapple rule wait %s", *rule.ChildID)

@@ -115,7 +115,7 @@ func promptUser(w io.Writer) (string, error) {
 	return strings.TrimSpace(line), nil
 }
 
-// Ask puts a question to the user, and returns the line that is typed. It fails without a terminal.
+// Ask prints a question and returns the line that the user types. It fails without a terminal.
 func Ask(ctx context.Context, s *Streams, question string) (string, error) {
 	tty, err := openTerminal(s.Err)
 	if err != nil {

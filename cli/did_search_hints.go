@@ -17,7 +17,7 @@ import (
 // scope.
 const explainTimeout = 3 * time.Second
 
-// onEmpty wraps a list, and calls the callback if the list ends without an item or an error.
+// onEmpty wraps a list, and calls the function then if the list yields neither an item nor an error.
 func onEmpty[T any](list iter.Seq2[T, error], then func()) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		none := true
@@ -40,7 +40,9 @@ func explainEmpty(ctx context.Context, api *client.Client, search client.DIDSear
 	for _, text := range conditions {
 		c, err := where.Parse(text)
 		if c = c.Plain(); err != nil || c.Value == "None" || c.Key == "guid" || c.Key == "created_after" || c.Key == "created_before" {
-			continue // a GUID is looked up without reading the scope, and the other two are no keys
+			// A search by GUID is cheap, and explaining it would scan the scope. created_after and
+			// created_before are search options, not metadata keys.
+			continue
 		}
 		var warning string
 		switch holder, err := findDIDWithKey(ctx, api, search, c.Key); {

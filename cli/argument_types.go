@@ -76,7 +76,7 @@ type byteSize uint64
 // UnmarshalText reads the argument for kong.
 func (b *byteSize) UnmarshalText(text []byte) error {
 	n, err := units.ParseSize(string(text))
-	if n > math.MaxInt64 { // the API takes a negative limit for none
+	if n > math.MaxInt64 { // the API uses int64, where a negative limit means no limit
 		return fmt.Errorf("%q is too large for a size in bytes", text)
 	}
 	*b = byteSize(n)

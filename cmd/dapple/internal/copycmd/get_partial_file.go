@@ -69,7 +69,8 @@ func (d *download) lockPart(ctx context.Context, folder *storage.Root, final str
 // lockFile opens or creates the temporary file, and reports whether this process got the lock on it.
 func (p *part) lockFile() (locked bool, err error) {
 	defer p.busy()()
-	p.file, err = p.folder.OpenFile(p.name, os.O_RDWR|os.O_CREATE|os.O_EXCL|syscall.O_NONBLOCK, partMode) // O_NONBLOCK saves package os four calls
+	// With O_NONBLOCK, package os needs four fewer system calls to open the file.
+	p.file, err = p.folder.OpenFile(p.name, os.O_RDWR|os.O_CREATE|os.O_EXCL|syscall.O_NONBLOCK, partMode)
 	if errors.Is(err, fs.ErrExist) {
 		if info, err := p.folder.Lstat(p.name); err == nil && !info.Mode().IsRegular() { // a link would lead to another file
 			return false, p.folder.Remove(p.name)
@@ -81,7 +82,8 @@ func (p *part) lockFile() (locked bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	if tryLock(p.file) { // the last owner may have renamed the file before it let go
+	// The previous holder of the lock may have renamed the file, so check that the name still refers to it.
+	if tryLock(p.file) {
 		opened, err := p.file.Stat()
 		named, gone := p.folder.Lstat(p.name)
 		if err == nil && gone == nil && os.SameFile(opened, named) {
@@ -172,7 +174,7 @@ func (p *part) updateSize(damaged bool) error {
 func (p *part) abandonFile(resumable bool) {
 	defer p.busy()()
 	if !resumable || p.size < keptPart {
-		_ = p.folder.Remove(p.name) // the next run tries again
+		_ = p.folder.Remove(p.name) // if this fails, the next run removes or reuses the file
 	}
 	_ = p.file.Close()
 }

@@ -28,7 +28,7 @@ type storages struct {
 
 type health struct {
 	answers, silences int
-	cause             error // of the last silence
+	cause             error // the error of the last transfer that got no response
 }
 
 func newStorages(stall time.Duration) *storages {
@@ -65,8 +65,8 @@ func (s *storages) noteResult(rse string, before health, err error) {
 	s.rses[rse] = h
 }
 
-// runTransfer runs work, which accesses a file at an RSE, and cancels it if it stalls. For a file on a local disk, work
-// may still be running after use has returned an error.
+// runTransfer runs work, which accesses a file at an RSE, and cancels it if it stalls. For a file on a local
+// disk, work may still be running after runTransfer has returned an error.
 func (s *storages) runTransfer(ctx context.Context, rse string, file storage.Replica, work func(context.Context, *watchdog.Watchdog) error) error {
 	if err := s.checkResponsive(rse); err != nil {
 		return err

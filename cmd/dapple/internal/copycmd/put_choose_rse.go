@@ -43,7 +43,7 @@ func (d *destination) keepsCutUploads() bool {
 type candidate struct {
 	name                                      string
 	hasQuota, hasRoom, inRule, inPlace, short bool
-	files                                     uint64 // of the dataset
+	files                                     uint64 // number of the dataset's files that are available at the RSE
 }
 
 // chooseRSE returns the RSE of --rse, or the best one that this host can write to. The choice has no
@@ -221,7 +221,8 @@ func (u *upload) whyUnusable(ctx context.Context, rse string, p *client.Protocol
 		u.passedOver = append(u.passedOver, err)
 		return err.Error()
 	}
-	for _, in := range u.inputs { // the walk would find the uploads
+	// Refuse a destination inside an input folder: the walk would find the uploaded files and upload them again.
+	for _, in := range u.inputs {
 		if in.folder != "" && locations.Within(place.RealFolder(), in.folder) {
 			return fmt.Sprintf("its folder is within %s: to catalogue files in place, use dapple add", in.path)
 		}

@@ -136,7 +136,7 @@ func (c *rseShowCmd) Run(ctx context.Context, s *Streams) error {
 		if r.Attributes, err = api.RSEAttributes(ctx, c.RSE); err != nil {
 			return err
 		}
-		defer s.warn(append(rseattr.Notes(r.Attributes), rseattr.ProtocolNotes(r.ExtendedAttributes)...))
+		defer s.printWarnings(append(rseattr.Notes(r.Attributes), rseattr.ProtocolNotes(r.ExtendedAttributes)...))
 		fields := []field{
 			{"rse", c.RSE},
 			{"type", r.Type},
@@ -152,7 +152,8 @@ func (c *rseShowCmd) Run(ctx context.Context, s *Streams) error {
 				fields = append(fields, field{"attribute", attribute.name + "=" + attribute.value})
 			}
 		}
-		if isTerminal(s.Out) && !c.ForPrograms() { // scripts have dapple rse limit
+		// Show the limits only to people. Scripts get them from dapple rse limit.
+		if isTerminal(s.Out) && !c.ForPrograms() {
 			limits, err := api.RSELimits(ctx, c.RSE)
 			if err != nil {
 				return err
@@ -166,7 +167,8 @@ func (c *rseShowCmd) Run(ctx context.Context, s *Streams) error {
 				return err
 			}
 			r.Usage = append(r.Usage, usage)
-			if usage.Source == "rucio" && isTerminal(s.Out) { // people take it for what the storage says
+			// Rename the source "rucio", because people mistake its figure for a report from the storage.
+			if usage.Source == "rucio" && isTerminal(s.Out) {
 				usage.Source = "in the catalogue"
 			}
 			fields = append(fields, field{"usage", usageText(&usage)})

@@ -92,7 +92,7 @@ func (m *moverCmd) checkStorages(ctx context.Context, c *client.Client, log *slo
 // continues in the background while the next one starts.
 type taskQueue struct {
 	foregroundTime time.Duration
-	busy           sync.Map // by name
+	busy           sync.Map // has a key for the name of each running task
 	work           sync.WaitGroup
 }
 
@@ -111,15 +111,15 @@ func (t *taskQueue) runTask(ctx context.Context, name string, do func()) {
 	<-turn.Done()
 }
 
-// wait waits for all tasks, and reports whether they finished. Once ctx is done or the time longest has elapsed,
-// it waits only for the grace period end, because a context cannot interrupt a system call on a hung disk.
-func (t *taskQueue) wait(ctx context.Context, longest, end time.Duration) bool {
+// wait waits for all tasks, and reports whether they finished. Once ctx is done or the timeout has passed, it
+// waits only for the grace period, because a context cannot interrupt a system call on a hung disk.
+func (t *taskQueue) wait(ctx context.Context, timeout, grace time.Duration) bool {
 	ended := make(chan struct{})
 	go func() {
 		t.work.Wait()
 		close(ended)
 	}()
-	working, stop := context.WithTimeout(ctx, longest)
+	working, stop := context.WithTimeout(ctx, timeout)
 	defer stop()
 	select {
 	case <-ended:
@@ -129,7 +129,7 @@ func (t *taskQueue) wait(ctx context.Context, longest, end time.Duration) bool {
 	select {
 	case <-ended:
 		return true
-	case <-time.After(end):
+	case <-time.After(grace):
 		return false
 	}
 }
@@ -139,7 +139,8 @@ func (t *taskQueue) wait(ctx context.Context, longest, end time.Duration) bool {
 func (m *moverCmd) checkIfDue(ctx context.Context, c *client.Client, log *slog.Logger, rse string, totals *checkTotals) error {
 	var last time.Time
 	err := c.GetOption(ctx, checkSection, rse, &last)
-	if errors.Is(err, client.ErrDenied) && m.RSEs == "" { // the RSE of another site
+	// Without --rses, the mover sees all RSEs. Skip those for which its account has no permission.
+	if errors.Is(err, client.ErrDenied) && m.RSEs == "" {
 		return nil
 	}
 	// A time far in the future comes from a wrong clock, and must not postpone the checks.

@@ -30,15 +30,16 @@ func (d *drain) warnIfRefused(ctx context.Context, r *client.Rule, expression st
 			return err
 		}
 		may, err := d.api.May(ctx, me.Account, "move_rule", r.Account, d.RSE)
-		if err == nil && !may.Allowed { // an older node cannot say
-			d.streams.warn([]string{fmt.Sprintf("the rules of %s would stay: %s lacks the permission move_rule", r.Account, me.Account)})
+		// Ignore errors, because older nodes lack the permission query.
+		if err == nil && !may.Allowed {
+			d.streams.printWarnings([]string{fmt.Sprintf("the rules of %s would stay: %s lacks the permission move_rule", r.Account, me.Account)})
 		}
 	}
 	lack, err := d.lackOfQuota(ctx, r, expression)
 	if lack != "" {
-		d.streams.warn([]string{fmt.Sprintf("the rule %s would stay, unless it is exempt from quotas: %s", r.ID, lack)})
+		d.streams.printWarnings([]string{fmt.Sprintf("the rule %s would stay, unless it is exempt from quotas: %s", r.ID, lack)})
 	}
-	if errors.Is(err, client.ErrDenied) { // the quotas of other accounts are not for everyone
+	if errors.Is(err, client.ErrDenied) { // the user may not read the quotas of the rule's owner
 		return nil
 	}
 	return err

@@ -72,10 +72,12 @@ func (r *run) prepareTarget(ctx context.Context, name string, protocol client.Pr
 	return r.setAddress()
 }
 
-// prepareDryRun is the rest of prepareTarget for a run that creates nothing. name is that of a new RSE.
+// prepareDryRun finishes prepareTarget for a dry run: it prints what a real run would create. name is the name
+// that a new RSE would get.
 func (r *run) prepareDryRun(ctx context.Context, name string, say func(string)) error {
 	dataset, err := r.api.GetDID(ctx, r.dataset)
-	r.lacksDataset = errors.Is(err, client.ErrNotFound) || errors.Is(err, client.ErrInvalid) // a new scope allows more names
+	// ErrInvalid counts as missing too: the name may become valid in the new scope, which allows more names.
+	r.lacksDataset = errors.Is(err, client.ErrNotFound) || errors.Is(err, client.ErrInvalid)
 	switch did := r.dataset.Scope + ":" + r.dataset.Name; {
 	case r.lacksDataset:
 		say("would create the dataset " + did)
@@ -103,7 +105,8 @@ func (r *run) findRSE(ctx context.Context, name string, say func(string)) ([]loc
 		return nil, err
 	}
 	if r.locateFolder(all); r.root != "" {
-		if err := r.place.CheckMounted(ctx, r.api); !errors.Is(err, marker.ErrEmpty) { // else the scan lists the missing files
+		// Tolerate a folder that only looks like an empty mount point: the scan reports its files as missing.
+		if err := r.place.CheckMounted(ctx, r.api); !errors.Is(err, marker.ErrEmpty) {
 			return all, err
 		}
 		return all, nil
@@ -151,7 +154,8 @@ func (r *run) locateFolder(all []locations.Place) {
 	}
 }
 
-// checkExisting refuses an RSE at which the files would not be safe, or would need other paths.
+// checkExisting returns an error if files cannot be catalogued in place at the folder's existing RSE: it is
+// deterministic, movers may delete its files, or it is not the RSE called name.
 func (r *run) checkExisting(ctx context.Context, name string, say func(string)) error {
 	p := &r.place
 	refuse := func(format string, args ...any) error {

@@ -135,7 +135,7 @@ func explainUnreachable(err error, nodes []string) error {
 	var network net.Error
 	var name *net.DNSError
 	noHost := errors.As(request.Err, &name) && name.IsNotFound
-	if errors.As(request.Err, &network) && !noHost { // also a timeout
+	if errors.As(request.Err, &network) && !noHost { // net.Error includes timeouts
 		return &exitError{ExitBusy, err}
 	}
 	return err

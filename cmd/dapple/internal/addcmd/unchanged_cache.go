@@ -45,7 +45,7 @@ type stamps struct {
 	known keys
 
 	mu     sync.Mutex
-	file   *os.File // nil if there is none
+	file   *os.File // the cache file, or nil if it could not be opened
 	buffer *bufio.Writer
 }
 
@@ -66,7 +66,7 @@ func openStamps(rseID string) *stamps {
 	one := new(key)
 	for from := bufio.NewReader(file); ; s.known = append(s.known, *one) {
 		if n, err := io.ReadFull(from, one[:]); err != nil {
-			if n > 0 { // a full disk has cut the last one
+			if n > 0 { // drop a partly written last stamp, as a full disk leaves it
 				_ = file.Truncate(int64(len(s.known) * len(one)))
 			}
 			break

@@ -26,8 +26,9 @@ func (a *ruleAddCmd) explainRefusal(ctx context.Context, api *client.Client, err
 	return err
 }
 
-// missingQuota says how much the owner may use at the RSE that the last copy would go to, and how to set a
-// limit that suffices. It returns "" if the cause is not a quota at an RSE.
+// missingQuota returns a message that gives the owner's quota and the command that raises it enough. For a rule
+// with n copies, it examines the RSE with the n-th largest remaining quota. It returns "" if that quota
+// suffices.
 func (a *ruleAddCmd) missingQuota(ctx context.Context, api *client.Client) (string, error) {
 	owner := a.Owner
 	if owner == "" {
@@ -61,7 +62,8 @@ func (a *ruleAddCmd) missingQuota(ctx context.Context, api *client.Client) (stri
 	slices.SortStableFunc(rses, func(a, b string) int { return cmp.Compare(left(b), left(a)) })
 	best := rses[min(max(int(a.Copies), 1), len(rses))-1]
 	most := left(best)
-	if most >= int64(min(*did.Bytes, math.MaxInt64)) { // a limit over several RSEs is in the way
+	// This RSE has enough quota, so the cause is a limit that spans several RSEs.
+	if most >= int64(min(*did.Bytes, math.MaxInt64)) {
 		return "", nil
 	}
 	used := limits[best]

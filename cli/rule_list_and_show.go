@@ -129,7 +129,8 @@ func rulesAt(ctx context.Context, api *client.Client, rules iter.Seq2[client.Rul
 			at, known := possible[r.RSEExpression]
 			if err == nil && !known {
 				var all []string
-				if all, err = rsesOf(ctx, api, r.RSEExpression); errors.Is(err, client.ErrInvalid) { // its RSEs are gone
+				// ErrInvalid means that the rule's expression matches no RSE any more.
+				if all, err = rsesOf(ctx, api, r.RSEExpression); errors.Is(err, client.ErrInvalid) {
 					err = nil
 				}
 				at = slices.ContainsFunc(all, func(rse string) bool { return slices.Contains(wanted, rse) })

@@ -128,7 +128,7 @@ func TestBackupStaysAlive(t *testing.T) {
 		return file.Write(b)
 	})
 	digest := func(context.Context) (string, error) { <-grows; return "abc", nil }
-	require.NoError(t, write(t.Context(), w, Header{StateBytes: 2}, bytes.NewReader([]byte("ab")), digest, time.Millisecond))
+	require.NoError(t, writeWithKeepAlive(t.Context(), w, Header{StateBytes: 2}, bytes.NewReader([]byte("ab")), digest, time.Millisecond))
 	got, err := Verify(t.Context(), &file)
 	require.NoError(t, err)
 	require.Equal(t, "abc", got.Trailer.Digest)

@@ -18,8 +18,8 @@ import (
 //	a zstd stream of: the state (Header.StateBytes), length of the trailer (4), the trailer as JSON
 //	a skippable frame of zstd with SHA-256 of all before
 //
-// The header is readable without tools: head -c 500 FILE. The trailer has what is known only at the
-// end. The last frame tells a whole file with a changed bit from one that ends early.
+// The header is readable without tools: head -c 500 FILE. The trailer holds the values that are known only
+// after the state has been read. The last frame distinguishes a complete but corrupt file from a truncated one.
 const (
 	magic         = "DAPPLEBK"
 	formatVersion = 1
@@ -53,7 +53,7 @@ type Header struct {
 	// support them cannot open it.
 	Schema   uint64 `json:"schema"`
 	Features uint64 `json:"features"`
-	// Time is the start time of the backup. Written is the log time of the last entry.
+	// Time is when the backup started. Written is the time at which a leader appended the last log entry.
 	Time    time.Time `json:"time"`
 	Written time.Time `json:"written"`
 	// Node is the name of the node that made the backup, and Version the version of its program.
@@ -99,7 +99,7 @@ func readHeader(r io.Reader) (h Header, err error) {
 	}
 	version, length := binary.BigEndian.Uint32(b[len(magic):]), binary.BigEndian.Uint32(b[len(magic)+4:])
 	switch {
-	case version > formatVersion && version < 1<<16: // a larger number is damage
+	case version > formatVersion && version < 1<<16: // an implausibly large version means a damaged file
 		return h, fmt.Errorf("%w: %d, this program reads %d", ErrNewerFormat, version, formatVersion)
 	case length > maxText:
 		return h, fmt.Errorf("%w: the header has a length of %d bytes", ErrDamaged, length)

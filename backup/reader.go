@@ -30,7 +30,7 @@ type Reader struct {
 	err     error
 }
 
-// NewReader reads the header of a backup. Call Close when done. Reading ends with ctx.
+// NewReader reads the header of a backup. Reads fail once ctx is done. The caller must call Close.
 func NewReader(ctx context.Context, r io.Reader) (*Reader, error) {
 	buffered := bufio.NewReaderSize(contextReader{ctx, r}, 256<<10)
 	first, err := buffered.Peek(len(magic))
@@ -158,8 +158,8 @@ type sealReader struct {
 	r     io.Reader
 	sum   hash.Hash
 	tail  []byte // the latest bytes, up to sealBytes, which may be the seal
-	bytes int64  // of the file, so far
-	err   error  // other than io.EOF
+	bytes int64  // number of bytes read from the file so far
+	err   error  // the error of the underlying reader, unless it is io.EOF
 }
 
 func (s *sealReader) Read(p []byte) (int, error) {

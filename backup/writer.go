@@ -16,13 +16,13 @@ import (
 // state is pending. A proxy would close a connection that is silent for a minute.
 const keepAlive = 10 * time.Second
 
-// Write writes a backup of the state that it reads from state. digest computes the state's digest concurrently,
-// and has returned when Write returns. Its context ends if writing fails.
+// Write writes a backup of the bytes in state to w. It calls digest concurrently to compute the state's digest,
+// and waits for that call before it returns. If writing fails, it cancels the context of digest.
 func Write(ctx context.Context, w io.Writer, h Header, state io.Reader, digest func(context.Context) (string, error)) error {
-	return write(ctx, w, h, state, digest, keepAlive)
+	return writeWithKeepAlive(ctx, w, h, state, digest, keepAlive)
 }
 
-func write(
+func writeWithKeepAlive(
 	ctx context.Context, w io.Writer, h Header, state io.Reader, digest func(context.Context) (string, error), keepAlive time.Duration,
 ) error {
 	var (
@@ -46,7 +46,7 @@ func write(
 	if _, err := out.Write(first); err != nil {
 		return err
 	}
-	if err := compress(out, func(to io.Writer) error {
+	if err := writeZstdFrame(out, func(to io.Writer) error {
 		n, err := io.Copy(to, contextReader{ctx, state})
 		if err == nil && n != h.StateBytes {
 			err = fmt.Errorf("the state has %d bytes and was announced with %d", n, h.StateBytes)
@@ -72,7 +72,7 @@ func write(
 	if err != nil {
 		return err
 	}
-	if err := compress(out, func(to io.Writer) error {
+	if err := writeZstdFrame(out, func(to io.Writer) error {
 		_, err := to.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(text))), text...))
 		return err
 	}); err != nil {
@@ -82,8 +82,8 @@ func write(
 	return err
 }
 
-// compress writes one zstd frame. It uses one goroutine, to leave processors for the node's other work.
-func compress(w io.Writer, content func(to io.Writer) error) error {
+// writeZstdFrame writes one zstd frame. It uses one goroutine, to leave processors for the node's other work.
+func writeZstdFrame(w io.Writer, content func(to io.Writer) error) error {
 	encoder, err := zstd.NewWriter(w, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1))
 	if err != nil {
 		return err

@@ -15,7 +15,7 @@ import (
 type Config struct {
 	// Targets are base URLs, such as http://host:port. The clients are assigned to them in turn.
 	Targets []string
-	// User and Password log in for Account.
+	// User and Password are the credentials for logging in to Account.
 	User, Password, Account string
 	// Token is used instead of a login. It must last as long as the run.
 	Token string
@@ -46,7 +46,7 @@ type Config struct {
 	Progress func(stage string, part float64)
 }
 
-// maxDuration bounds a run that is bounded by a number of requests.
+// maxDuration is the time limit of a run for which only Config.Requests is set.
 const maxDuration = time.Hour
 
 // withDefaults returns the configuration with its defaults filled in, and its workload, or an error if it is invalid.
@@ -78,10 +78,10 @@ func (c Config) withDefaults() (Config, workload, error) {
 	if w.files == 0 {
 		c.Files = 0
 	}
-	return c, w, c.check(w)
+	return c, w, c.checkValues(w)
 }
 
-func (c Config) check(w workload) error {
+func (c Config) checkValues(w workload) error {
 	switch {
 	case len(c.Targets) == 0:
 		return fmt.Errorf("no target")

@@ -69,7 +69,9 @@ func runDatasetRule(ctx context.Context, p *plan, c *client.Client) ([]Step, err
 	if err := c.UpdateRule(ctx, ids[0], client.RuleUpdate{Lifetime: &now}); err != nil {
 		return nil, fmt.Errorf("end the rule: %w", err)
 	}
-	err = pollUntil(ctx, func() (bool, error) { // the rule is deleted at once, its locks in steps
+	// The server deletes the rule at once, but its locks in batches. Wait until the account's usage shows that
+	// all locks are gone.
+	err = pollUntil(ctx, func() (bool, error) {
 		files := int64(0)
 		for usage, err := range c.AccountUsage(ctx, p.Account, rse) {
 			if err != nil {

@@ -136,15 +136,15 @@ func (p *plan) addDataset(ctx context.Context, c *client.Client, n, size int) er
 	return nil
 }
 
-// marker returns the last DID that setup adds. A target that has it has all of setup's data.
-func (p *plan) marker() client.DIDName {
+// markerDID returns the last DID that setup adds. A target that has it has all of setup's data.
+func (p *plan) markerDID() client.DIDName {
 	return client.DIDName{Scope: scope, Name: p.run + ".ready"}
 }
 
 // awaitTargets adds a final marker dataset, and waits until every target node has it. The load clients may read from
 // any node, and must find all of setup's data there.
 func (p *plan) awaitTargets(ctx context.Context, c *client.Client) error {
-	if err := ignoreConflict(c.AddDID(ctx, p.marker(), "DATASET")); err != nil {
+	if err := ignoreConflict(c.AddDID(ctx, p.markerDID(), "DATASET")); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, settleTime)
@@ -164,7 +164,7 @@ func (p *plan) awaitMarker(ctx context.Context, target string) error {
 	}
 	defer c.Close()
 	for {
-		_, err := c.GetDID(ctx, p.marker())
+		_, err := c.GetDID(ctx, p.markerDID())
 		if !errors.Is(err, client.ErrNotFound) {
 			return err
 		}
@@ -176,7 +176,7 @@ func (p *plan) awaitMarker(ctx context.Context, target string) error {
 
 // checkDappleRoute returns a clear error if the server lacks POST /replicas/exists, which only Dapple has.
 func (p *plan) checkDappleRoute(ctx context.Context, c *client.Client) error {
-	for _, err := range c.Exists(ctx, []client.DIDName{p.marker()}, "") {
+	for _, err := range c.Exists(ctx, []client.DIDName{p.markerDID()}, "") {
 		if answer, ok := errors.AsType[*client.Error](err); ok && (answer.Status == http.StatusNotFound || answer.Status == http.StatusMethodNotAllowed) {
 			return fmt.Errorf("the server has no POST %s, which is Dapple's own: workload %s cannot be run against it", existsPath, p.Workload)
 		}

@@ -58,7 +58,7 @@ func (p *credentials) get(ctx context.Context, target string) (*credential, erro
 		p.mu.Lock()
 	}
 	defer p.mu.Unlock()
-	if again := p.current.Load(); again != now { // another goroutine was faster
+	if again := p.current.Load(); again != now { // another goroutine has renewed the token meanwhile
 		return again, nil
 	}
 	fresh, err := p.logIn(ctx, target)

@@ -62,7 +62,7 @@ type plan struct {
 	workload workload
 	run      string
 	over     atomic.Bool  // set when the background function has returned
-	used     atomic.Int64 // batches of files that clients have taken, each once
+	used     atomic.Int64 // number of batches of setup's files that clients have consumed
 }
 
 // chunkSize returns the number of files that setup registers at one RSE before it moves to the next, in whole

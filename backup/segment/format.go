@@ -75,7 +75,8 @@ func Write(w io.Writer, h Header, entries []Entry) error {
 	b := binary.BigEndian.AppendUint32([]byte(magic), formatVersion)
 	b = binary.BigEndian.AppendUint32(b, uint32(len(about)))
 	file := bytes.NewBuffer(append(b, about...))
-	encoder, err := zstd.NewWriter(file, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1)) // a node has other work
+	// Use one goroutine, to leave processors for the node's other work.
+	encoder, err := zstd.NewWriter(file, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1))
 	if err != nil {
 		return err
 	}
@@ -104,7 +105,7 @@ func Read(r io.Reader) (h Header, entries []Entry, err error) {
 		return h, nil, err
 	}
 	if len(b) >= headBytes && string(b[:len(magic)]) == magic {
-		if v := binary.BigEndian.Uint32(b[len(magic):]); v > formatVersion && v < 1<<16 { // a larger number is damage
+		if v := binary.BigEndian.Uint32(b[len(magic):]); v > formatVersion && v < 1<<16 { // an implausibly large version means a damaged file
 			return h, nil, fmt.Errorf("%w: %d, this program reads %d", ErrNewerFormat, v, formatVersion)
 		}
 	}

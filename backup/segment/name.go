@@ -16,7 +16,7 @@ type Named struct {
 	First, Last uint64
 }
 
-// Suffix ends the name of each segment.
+// Suffix is the file name extension of a segment.
 const Suffix = ".log"
 
 var validName = regexp.MustCompile(`^dapple-([0-9a-f]{8})-([0-9]{12,20})-([0-9]{12,20})\` + Suffix + `$`)

@@ -14,9 +14,11 @@ import (
 
 const (
 	dialTimeout     = 30 * time.Second
-	responseTimeout = 60 * time.Second // until a response begins
-	idleTimeout     = time.Second      // servers close idle connections, some after two seconds
-	bufferSize      = 64 << 10
+	responseTimeout = 60 * time.Second // maximum wait for the start of a response
+	// idleTimeout is the idle time after which a client reconnects. Some servers close an idle connection after
+	// two seconds.
+	idleTimeout = time.Second
+	bufferSize  = 64 << 10
 )
 
 // connection is one connection to a server with one request at a time, without a pool and without

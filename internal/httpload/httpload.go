@@ -129,7 +129,7 @@ func (c *runner) sendRequests(ctx context.Context, s *schedule) {
 		if !at.Before(s.measured) {
 			c.record.addOutcome(at, done, r.Items, o)
 		}
-		if s.rate == 0 && timing.Sleep(ctx, min(o.backoff(), s.end.Sub(done))) != nil {
+		if s.rate == 0 && timing.Sleep(ctx, min(o.backoffTime(), s.end.Sub(done))) != nil {
 			return
 		}
 	}

@@ -14,8 +14,8 @@ const maxLatency = 10 * time.Minute
 
 // record holds one client's results during the measured time.
 type record struct {
-	latency         *hdrhistogram.Histogram // of successes, in microseconds
-	requests, items int64                   // successful ones only
+	latency         *hdrhistogram.Histogram // latencies of successful requests, in microseconds
+	requests, items int64                   // counts of successful requests and their items
 	rejected        int64
 	failed          map[string]int64 // counts by failureKind
 	example         string           // description of the first failure
@@ -84,13 +84,13 @@ func (r *record) mergeRecord(other *record) {
 	}
 }
 
-// backoff returns how long a client without a fixed rate waits after this outcome.
-func (o outcome) backoff() time.Duration {
+// backoffTime returns how long a client without a fixed rate waits after this outcome.
+func (o outcome) backoffTime() time.Duration {
 	switch {
 	case o.isRejected():
 		return o.retryAfter
 	case o.status == 0:
-		return failurePause // no server: do not spin
+		return failurePause // the server is unreachable, so avoid a busy loop
 	default:
 		return 0
 	}

@@ -15,7 +15,9 @@ type schedule struct {
 	rate                 float64 // requests per second, 0 for a closed loop
 	limit                int64   // number of requests, 0 for no limit
 	lateness             time.Duration
-	taken, missed        atomic.Int64 // missed are measured turns for which no client was free in time
+	// taken counts the scheduled requests that clients have claimed. missed counts the requests after the
+	// warm-up for which no client was free in time.
+	taken, missed atomic.Int64
 }
 
 func newSchedule(now time.Time, l Load) *schedule {
@@ -24,8 +26,8 @@ func newSchedule(now time.Time, l Load) *schedule {
 	}
 }
 
-// awaitStart waits for the next turn, and returns the request's scheduled start. Latency counts from
-// that time, so that a slow server cannot hide its backlog. It returns false when the run is over.
+// awaitStart waits until the next request is due, and returns its scheduled start. Latency counts from that
+// time, so that a slow server cannot hide its backlog. It returns false when the run is over.
 func (s *schedule) awaitStart(ctx context.Context) (time.Time, bool) {
 	for {
 		at, ok := s.takeTurn(ctx)
@@ -38,7 +40,7 @@ func (s *schedule) awaitStart(ctx context.Context) (time.Time, bool) {
 	}
 }
 
-// takeTurn claims the next turn and waits until it is due. It returns false when the run is over.
+// takeTurn claims the next start time in the schedule and waits for it. It returns false when the run is over.
 func (s *schedule) takeTurn(ctx context.Context) (time.Time, bool) {
 	k := s.taken.Add(1) - 1
 	now := time.Now()
@@ -61,7 +63,7 @@ func (s *schedule) countUnsent() int64 {
 	return max(s.turnsBefore(s.end)-max(s.taken.Load(), s.turnsBefore(s.measured)), 0) + s.missed.Load()
 }
 
-// turnsBefore returns the number of turns that are scheduled before a time.
+// turnsBefore returns the number of requests that are scheduled to start before a time.
 func (s *schedule) turnsBefore(before time.Time) int64 {
 	turns := int64(math.Ceil(before.Sub(s.start).Seconds() * s.rate))
 	if s.limit > 0 {

@@ -25,11 +25,11 @@ func String() string {
 	if info, ok := debug.ReadBuildInfo(); ok {
 		settings = info.Settings
 	}
-	return number(recorded(settings), stamped, strings.TrimSpace(archived))
+	return formatVersion(recordedCommit(settings), stamped, strings.TrimSpace(archived))
 }
 
-// recorded returns the commit that the Go toolchain has recorded in the binary.
-func recorded(settings []debug.BuildSetting) string {
+// recordedCommit returns the commit that the Go toolchain has recorded in the binary.
+func recordedCommit(settings []debug.BuildSetting) string {
 	var revision, dirty string
 	for _, s := range settings {
 		switch {
@@ -45,8 +45,8 @@ func recorded(settings []debug.BuildSetting) string {
 	return revision + dirty
 }
 
-// number returns Number, followed by the first of the commits that is known.
-func number(commits ...string) string {
+// formatVersion returns Number, followed by the first of the commits that is known.
+func formatVersion(commits ...string) string {
 	for _, commit := range commits {
 		revision, dirty, changed := strings.Cut(commit, ".")
 		if revision == "" || strings.HasPrefix(revision, "$") {

@@ -79,8 +79,8 @@ func Union(sets ...Set) Set {
 	}
 }
 
-// Records is like kv.Records for the keys that consist of a prefix and a number, but reads only the numbers that are
-// in all sets. The cursors of pages do not depend on the sets.
+// Records is like kv.Records for the keys that consist of a prefix and a number, but reads only the numbers that
+// are in all sets. A pagination cursor is a record key, so it is valid with any sets.
 func Records[T any](v kv.View, prefix []byte, sets []Set, parse func(key, value []byte) (T, error)) iter.Seq2[T, error] {
 	if len(sets) == 0 {
 		return kv.Records(v, prefix, kv.PrefixEnd(prefix), parse)
@@ -94,7 +94,7 @@ func Records[T any](v kv.View, prefix []byte, sets []Set, parse func(key, value 
 				return err
 			}
 			key := kv.AppendNumber(bytes.Clone(prefix), number)
-			if bytes.Compare(key, low) < 0 { // the previous page ended with it
+			if bytes.Compare(key, low) < 0 { // the previous page has already returned this key
 				continue
 			}
 			if more, err := kv.VisitRecord(v, key, visit); err != nil || !more {

@@ -34,8 +34,8 @@ func listSources(files *fileEntries) []source {
 	}
 }
 
-// Build counts a record once more against its limit for each bytesPerRecord bytes, because a file with many
-// replicas has many index entries.
+// bytesPerRecord weights large records: Build counts a record as one, plus one per bytesPerRecord bytes of its
+// value, because a file with many replicas has many index entries.
 const bytesPerRecord = 64
 
 // countIndexed names the stored counter of the replicas that Build has indexed.
@@ -63,8 +63,8 @@ func Percent(v kv.View) (*int, error) {
 	return new(int(min(100*read/max(all, 1), 99))), err
 }
 
-// Build executes command.IndexLifetimes. It continues the indexes of earlier levels, and reads up to c.Limit
-// more records for those of kv.Level11.
+// Build executes command.IndexLifetimes. It first continues to backfill the indexes of earlier feature levels.
+// It then adds up to c.Limit more records to the indexes of kv.Level11.
 func Build(tx changes.Tx, at kv.Stamp, c *command.IndexLifetimes) ([]byte, error) {
 	if _, err := catalogue.IndexLifetimes(tx, at, c); err != nil {
 		return nil, err

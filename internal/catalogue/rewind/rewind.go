@@ -127,7 +127,8 @@ func (r rewinder) rewindChange(key, value []byte) error {
 
 func (r rewinder) rewindSpaceReport(key, value []byte) error {
 	s, err := rse.ParseSpaceReport(value)
-	if err == nil && s.Reported > r.now { // its age is unknown, and movers report again within minutes
+	// Delete a report from the future, because its real age is unknown. Movers report again within minutes.
+	if err == nil && s.Reported > r.now {
 		r.tx.Delete(key)
 	}
 	return err
@@ -143,7 +144,8 @@ func (r rewinder) rewindDID(key, value []byte) error {
 		is := &d.Replicas[i]
 		was := *is
 		changed = capTimes(r.now, &is.Created, &is.Updated, &is.Written, &is.Verified, &is.Accessed) || changed
-		if !is.Leased || !capTimes(r.now+longestLease, &is.Tombstone) { // the end of the lease of its deletion
+		// While a mover has leased the deletion of a replica, Tombstone holds the end of that lease.
+		if !is.Leased || !capTimes(r.now+longestLease, &is.Tombstone) {
 			continue
 		}
 		changed = true
@@ -179,7 +181,8 @@ func (r rewinder) rewindRule(key, value []byte) error {
 	if err != nil {
 		return err
 	}
-	if x.State == command.RuleInject { // its delay must not end early
+	// Leave a rule that has not started yet unchanged, so that it does not start before its delay has passed.
+	if x.State == command.RuleInject {
 		return nil
 	}
 	if x.Wake > r.now {

@@ -72,7 +72,7 @@ func addEntries(tx kv.Writer, entries []string) error {
 				tx.Put(kv.TextKey(kv.TableRSEFile, entry), nil)
 			}
 		} else {
-			held, err := r.entries()
+			held, err := r.decodeEntries()
 			if err != nil {
 				return err
 			}
@@ -92,7 +92,7 @@ func removeEntries(tx kv.Writer, entries []string) error {
 		if err != nil {
 			return err
 		}
-		held, err := r.entries()
+		held, err := r.decodeEntries()
 		if err != nil {
 			return err
 		}

@@ -62,8 +62,8 @@ func appendEntry(b []byte, previous, entry string) []byte {
 	return append(binary.AppendUvarint(b, uint64(2*len(own))), own...)
 }
 
-// entries returns the entries of a run in order.
-func (r run) entries() (entries []string, err error) {
+// decodeEntries returns the entries of a run in order.
+func (r run) decodeEntries() (entries []string, err error) {
 	if r.end == "" {
 		return nil, nil
 	}

@@ -89,7 +89,7 @@ func Entries(key, value []byte) ([]string, error) {
 	if key[0] == kv.TableRSEFile {
 		return []string{string(key[1:])}, nil
 	}
-	return run{string(key[1:]), value}.entries()
+	return run{string(key[1:]), value}.decodeEntries()
 }
 
 // Has reports whether the index has a file at an RSE.
@@ -102,6 +102,6 @@ func Has(v kv.View, rse uint32, file kv.Ref) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	held, err := r.entries()
+	held, err := r.decodeEntries()
 	return slices.Contains(held, entry), err
 }

@@ -23,7 +23,7 @@ type Limit struct {
 	standard, least int
 }
 
-// The shares of one account. The comments are rows of docs/reference/cluster-settings.md.
+// The per-account limits. The comments are rows of docs/reference/cluster-settings.md.
 var (
 	// CollectionsAbove limits the number of the account's collections above one DID. The attachments
 	// that lead from them to the DID may be twice as many.

@@ -149,7 +149,7 @@ func loadRoots(v kv.View) (map[string][]root, error) {
 }
 
 func (f *finder) answerQuestion(q *Question) error {
-	var asked []root // with the rest of the path
+	var asked []root // the RSEs and relative paths that were already looked up
 	for _, pfn := range q.PFNs {
 		p := locationOf(pfn)
 		for _, r := range f.roots[p.server] {
@@ -181,7 +181,9 @@ func (f *finder) lookUpPath(l lookup) (err error) {
 		case err != nil || slices.Contains(asked, one):
 		case name != "":
 			err = f.lookInScopes(l, one)
-		case !own: // digests of two names differ
+		case !own:
+			// The path contains only a digest of the name, so it needs a scan. Skip that if the path is the
+			// known file's own, because no other name has the same digest.
 			if f.opaque[l.rse] == nil {
 				f.opaque[l.rse] = map[string][]lookup{}
 			}

@@ -25,7 +25,7 @@ const (
 	TaskNone    Task = 0
 	TaskConfirm Task = 'C' // no mover has confirmed that the file is in the trash
 	TaskRestore Task = 'R'
-	TaskPurge   Task = 'P' // since kv.Level11, only for entries that an account has emptied
+	TaskPurge   Task = 'P' // delete permanently; since kv.Level11, only if an account has emptied the entry
 	TaskExpire  Task = 'E' // a purge because of age or space, which the catalogue checks again at each lease
 )
 
@@ -40,7 +40,8 @@ type Entry struct {
 	// Path is the file's original path, and TrashPath its current path, in the form that rse.Protocol.PFN takes.
 	// They are equal if the storage could not move the file.
 	Path, TrashPath string
-	// Bytes is the size on the storage. The checksums are empty if the file may have other content.
+	// Bytes is the size on the storage. Adler32 and MD5 are empty if the stored content may differ from the
+	// catalogue's record.
 	Bytes        uint64
 	Adler32, MD5 string
 	Release      did.Release
@@ -48,8 +49,8 @@ type Entry struct {
 	// long the file stays in the trash. All are in microseconds.
 	Deleted, MoverTime, Keep int64
 	Task                     Task
-	// Lease is the number of the last lease if its mover has not reported, else 0. No mover gets the entry
-	// before the log time Until.
+	// Lease is the number of the latest lease on the entry's task, or 0 once its mover has reported a result.
+	// Until is the log time before which no mover can lease the task.
 	Lease uint64
 	Until int64
 	// Permanent is set if the restored replica gets no tombstone.
@@ -129,34 +130,6 @@ func CheckOutside(v kv.View, path string) error {
 		return err
 	}
 	return command.Errorf(command.CodeInvalidPath, "Path %.512s lies in the trash, from which only a purge removes files", path)
-}
-
-// Key returns the key of an entry.
-func Key(id uint64) []byte { return kv.AppendNumber([]byte{kv.TableTrash}, id) }
-
-func duePrefix(element uint32, purge bool) []byte {
-	return kv.AppendBool(kv.IDKey(kv.TableTrashDue, element), purge)
-}
-
-func namePrefix(file kv.Ref) []byte { return kv.AppendRef0([]byte{kv.TableTrashName}, file) }
-
-func pathPrefix(element uint32, path string) []byte {
-	return append(append(kv.IDKey(kv.TableTrashPath, element), names.PlainPath(path)...), 0)
-}
-
-// IndexKeys returns the entry's keys in the indexes by age, name, path and due time. Each key ends with the
-// entry's ID.
-func (e *Entry) IndexKeys() [4][]byte {
-	due := e.Until
-	if e.Task == TaskNone {
-		due = max(due, e.Expires())
-	}
-	return [...][]byte{
-		kv.AppendNumber(kv.IDKey(kv.TableTrashAge, e.RSE), e.ID),
-		kv.AppendNumber(namePrefix(e.File), e.ID),
-		kv.AppendNumber(pathPrefix(e.RSE, e.Path), e.ID),
-		kv.AppendNumber(kv.AppendNumber(duePrefix(e.RSE, e.Task == TaskNone || e.IsPurging()), uint64(max(due, 0))), e.ID),
-	}
 }
 
 // Count adds the entry n times to the size of a trash. n is 1 or -1.

@@ -5,17 +5,15 @@ import (
 	"fmt"
 	"iter"
 
-	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/idset"
 )
 
 const idBytes = 8
 
-// indexed returns the entries of a range of an index.
-func indexed(v kv.View, low, high []byte) iter.Seq2[*Entry, error] {
+// entriesInRange returns the entries whose index keys are between low and high.
+func entriesInRange(v kv.View, low, high []byte) iter.Seq2[*Entry, error] {
 	return kv.Records(v, low, high, entryLoader(v))
 }
 
@@ -47,7 +45,7 @@ func At(v kv.View, element uint32, sets ...idset.Set) iter.Seq2[*Entry, error] {
 // WithPrefix returns the entries of a scope whose names begin with a text, in the order of their names.
 func WithPrefix(v kv.View, start kv.Ref) iter.Seq2[*Entry, error] {
 	prefix := kv.AppendRef([]byte{kv.TableTrashName}, start)
-	return indexed(v, prefix, kv.PrefixEnd(prefix))
+	return entriesInRange(v, prefix, kv.PrefixEnd(prefix))
 }
 
 // Named returns the entries of a file whose ID is at least from, the oldest first. If file has no name, Named
@@ -56,26 +54,26 @@ func Named(v kv.View, file kv.Ref, from uint64) iter.Seq2[*Entry, error] {
 	if file.Name == "" {
 		return WithPrefix(v, file)
 	}
-	return indexed(v, kv.AppendNumber(namePrefix(file), from), kv.PrefixEnd(namePrefix(file)))
+	return entriesInRange(v, kv.AppendNumber(namePrefix(file), from), kv.PrefixEnd(namePrefix(file)))
 }
 
 // From returns the entries whose files were at a path of an RSE, however it is spelled, the oldest first.
 func From(v kv.View, element uint32, path string) iter.Seq2[*Entry, error] {
 	prefix := pathPrefix(element, path)
-	return indexed(v, prefix, kv.PrefixEnd(prefix))
+	return entriesInRange(v, prefix, kv.PrefixEnd(prefix))
 }
 
 // Due returns the entries at an RSE that are ready to be leased at a log time. purge selects the entries
 // to purge; otherwise it returns those with other tasks.
 func Due(v kv.View, element uint32, purge bool, now int64) iter.Seq2[*Entry, error] {
-	return indexed(v, duePrefix(element, purge), kv.AppendNumber(duePrefix(element, purge), uint64(now+1)))
+	return entriesInRange(v, duePrefix(element, purge), kv.AppendNumber(duePrefix(element, purge), uint64(now+1)))
 }
 
 // RestoringBytes returns the total size of the replicas that movers are restoring at an RSE at a log time, keyed
 // by the account that registered each replica.
 func RestoringBytes(v kv.View, element uint32, now int64) (map[uint32]uint64, error) {
 	bytes, prefix := map[uint32]uint64{}, duePrefix(element, false)
-	for e, err := range indexed(v, kv.AppendNumber(duePrefix(element, false), uint64(now+1)), kv.PrefixEnd(prefix)) {
+	for e, err := range entriesInRange(v, kv.AppendNumber(duePrefix(element, false), uint64(now+1)), kv.PrefixEnd(prefix)) {
 		if err != nil {
 			return nil, err
 		}
@@ -89,23 +87,6 @@ func RestoringBytes(v kv.View, element uint32, now int64) (map[uint32]uint64, er
 		bytes[s.DID.Replicas[0].Registrant] += s.DID.Bytes
 	}
 	return bytes, nil
-}
-
-// Manages reports whether an account may list, restore and empty the whole trash of an RSE.
-func Manages(v kv.View, issuer string, element *rse.RSE) (bool, error) {
-	return account.May(v, issuer, account.ActionDeleteReplicas, element, element.Name)
-}
-
-// IsOwnedBy reports whether an active account owned the DID of the entry, or owns its scope.
-func (e *Entry) IsOwnedBy(v kv.View, issuer *account.Account) (bool, error) {
-	if e.File.Name == "" || e.Owner == issuer.ID {
-		return e.File.Name != "", nil
-	}
-	scope, err := kv.ScopeName(v, e.File.Scope)
-	if err != nil {
-		return false, err
-	}
-	return account.OwnsScope(v, issuer.Name, scope)
 }
 
 // State returns the API's name of the entry's state.

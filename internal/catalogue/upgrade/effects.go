@@ -45,8 +45,9 @@ type survey struct {
 	looks int
 }
 
-// finders has a row for each kind of setting that a level brings into force. A new level that makes
-// stored data delete or declare anything, or lose its effect, needs a row here.
+// finders lists the functions that find effects, each with the feature level at which its effects begin. A new
+// level needs a row here if existing settings then start to delete data, start to declare replicas bad, or stop
+// working.
 var finders = []struct {
 	level uint64
 	find  func(*survey) ([]Effect, error)

@@ -90,7 +90,8 @@ func (s *survey) countOldDeclarations() ([]Effect, error) {
 	return dropEmptyEffects(e), err
 }
 
-// listWidenedSubscriptions lists the active subscriptions whose filter starts to match a field that is not set.
+// listWidenedSubscriptions lists the active subscriptions that match more DIDs from kv.Level9 on, because their
+// filter then also matches a metadata field that is not set.
 func (s *survey) listWidenedSubscriptions() (found []Effect, err error) {
 	for one, err := range subscription.All(s.v) {
 		if err != nil {
@@ -112,9 +113,9 @@ func (s *survey) listWidenedSubscriptions() (found []Effect, err error) {
 	return found, nil
 }
 
-// countStrangerLocks counts the files that are kept only by rules of accounts that may not delete them. These
-// files still lose their last copy when the rules end, which does not happen with locks that are created after the
-// upgrade.
+// countStrangerLocks counts the files that are protected only by rules of accounts that may not delete them.
+// Such a file loses its last copy when those rules are deleted. The upgrade prevents that only for locks that
+// are created after it.
 func (s *survey) countStrangerLocks() ([]Effect, error) {
 	e := Effect{Setting: "rules of other accounts", Action: "these files still lose their last copy when the rules end, " +
 		"although the accounts may not delete them; add a rule of the owner"}

@@ -103,7 +103,7 @@ func (w *waiter) printFailure(ctx context.Context, rule, rse string) {
 	w.printedFailures[[2]string{rule, rse}] = true
 	left := searchedCopies
 	for lock, err := range w.Client.LocksOf(ctx, rule) {
-		if err != nil || left == 0 { // the wait goes on without the cause
+		if err != nil || left == 0 { // give up silently: the caller keeps waiting without the explanation
 			return
 		}
 		if lock.RSE != rse || lock.State != "REPLICATING" {
@@ -143,7 +143,7 @@ func (w *waiter) explainWaiting(ctx context.Context) error {
 			return w.explainLost(files[rse])
 		}
 		for file, err := range w.Client.Exists(ctx, []client.DIDName{files[rse]}, "") {
-			if err == nil { // the advice is of use without the sources
+			if err == nil { // on error, the advice just omits the source RSEs
 				involved = append(involved, file.RSEs...)
 			}
 		}

@@ -25,7 +25,7 @@ type host struct {
 	places map[string]*locations.Place
 	// named are the folders that the user has named, and usable those of RSEs that are within them and mounted.
 	named, usable []string
-	// away has the cause for each RSE whose folder is named but not usable.
+	// away maps each RSE whose folder the user has named, but which is unusable, to the reason.
 	away map[string]error
 	// own are the RSEs of the rules to which this command itself copies. denied are those where the catalogue has
 	// denied that to its account.
@@ -34,8 +34,8 @@ type host struct {
 	failed []client.DIDName
 }
 
-// surveyFolders finds out which of the named folders can be used. It records in the catalogue which
-// of them have gone away or come back.
+// surveyFolders finds out which of the user's named folders can be used. If a folder has been unmounted or
+// mounted again, it records that in the catalogue.
 func (w *waiter) surveyFolders(ctx context.Context) (err error) {
 	if w.named, err = locations.Named(w.Client); err != nil {
 		return err
@@ -126,7 +126,9 @@ const shownFailures = 20
 type failureLog struct {
 	print func(string)
 	attrs []slog.Attr
-	top   *failureLog // nil for the handler that has the fields below
+	// top is the handler from which WithAttrs derived this one, or nil. Only the root handler uses the fields
+	// below.
+	top *failureLog
 
 	mu    sync.Mutex
 	first string

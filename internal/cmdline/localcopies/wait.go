@@ -100,7 +100,9 @@ func Wait(ctx context.Context, cfg Config, ids []string) ([]client.Rule, error) 
 		return w.rules, nil
 	}
 	for _, r := range w.open {
-		if r.State == "STUCK" { // the cause may be gone; an account that may not retry learns the cause below
+		// Retry a stuck rule, because the cause may be fixed. Ignore a refusal: waitForRules then reports why
+		// the rule is stuck.
+		if r.State == "STUCK" {
 			_ = w.Client.UpdateRule(ctx, r.ID, client.RuleUpdate{Boost: true})
 		}
 	}
@@ -191,7 +193,9 @@ func (w *waiter) checkWorthWaiting(ctx context.Context, failure string) error {
 	}
 	w.showNote("waiting for a mover")
 	idle, waits := time.Since(w.lastProgress), slices.ContainsFunc(w.open, func(r client.Rule) bool { return r.LocksReplicating > 0 })
-	if waits && w.OnlyOwn || idle >= w.Patience || idle >= w.Patience/10 && (len(w.away) > 0 || w.hasNoMover(ctx)) { // a mover may just be starting
+	// Even if no mover seems able to make the copies, wait a tenth of Patience, because a mover may just be
+	// starting.
+	if waits && w.OnlyOwn || idle >= w.Patience || idle >= w.Patience/10 && (len(w.away) > 0 || w.hasNoMover(ctx)) {
 		return w.explainWaiting(ctx)
 	}
 	return nil
@@ -208,7 +212,7 @@ func (w *waiter) describeActivity(ctx context.Context) (note string, err error) 
 		for at, err := range w.Client.ReportTransfers(ctx, r.RSEExpression) {
 			own := slices.Contains(w.own, at.RSE)
 			switch {
-			case errors.Is(err, client.ErrNotFound): // an earlier version does not tell
+			case errors.Is(err, client.ErrNotFound): // older nodes lack this report
 				return "the nodes do not report whether a mover works; dapple rule show " + r.ID, nil
 			case err != nil:
 				return "", err
@@ -226,7 +230,7 @@ func (w *waiter) describeActivity(ctx context.Context) (note string, err error) 
 // hasNoMover reports whether the catalogue gives a reason why no mover takes the copies of an unfinished rule.
 func (w *waiter) hasNoMover(ctx context.Context) bool {
 	return slices.ContainsFunc(w.open, func(r client.Rule) bool {
-		obstacles, _ := w.Client.RuleObstacles(ctx, r.ID) // without them, Patience ends the wait
+		obstacles, _ := w.Client.RuleObstacles(ctx, r.ID) // on error, the wait simply times out after Patience
 		return len(obstacles) > 0
 	})
 }

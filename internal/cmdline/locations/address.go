@@ -19,7 +19,8 @@ const defaultImpl = "rucio.rse.protocols.gfal.Default"
 // deletions from both LAN and WAN.
 func ParseAddress(address string) (client.Protocol, error) {
 	u, err := url.Parse(address)
-	if err == nil && u.User != nil || err != nil && strings.Contains(address, "@") { // the message must not repeat it
+	// The address contains credentials, so the error must not quote it.
+	if err == nil && u.User != nil || err != nil && strings.Contains(address, "@") {
 		return client.Protocol{}, client.ErrLoginInAddress
 	}
 	if err != nil || u.Scheme == "" || u.Opaque != "" {
@@ -27,7 +28,7 @@ func ParseAddress(address string) (client.Protocol, error) {
 	}
 	service, prefix := "", u.Path
 	if u.RawQuery != "" {
-		const file = "SFN=" // of an SRM
+		const file = "SFN=" // the query parameter that holds the path in an SRM URL
 		after, found := strings.CutPrefix(u.RawQuery, file)
 		if !found || u.Scheme != "srm" {
 			return client.Protocol{}, fmt.Errorf("%q is not SCHEME://HOST:PORT/PREFIX", address)

@@ -18,7 +18,8 @@ func EnsureDataset(ctx context.Context, api *client.Client, dataset client.DIDNa
 	switch {
 	case err == nil && found.Type != "DATASET":
 		return fmt.Errorf("%s is a %s, not a dataset: choose another name", name, strings.ToLower(found.Type))
-	case !errors.Is(err, client.ErrNotFound) && !errors.Is(err, client.ErrInvalid): // a new scope allows more names
+	case !errors.Is(err, client.ErrNotFound) && !errors.Is(err, client.ErrInvalid):
+		// ErrInvalid counts as missing: the name may become valid in the new scope, which allows more names.
 		return err
 	}
 	if err := ensureScope(ctx, api, dataset.Scope, say); err != nil {

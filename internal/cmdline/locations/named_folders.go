@@ -19,7 +19,6 @@ import (
 // write only below these folders, because the catalogue may name any path. Each line has the URL of
 // a node, a tab, and a folder. It is a separate file because earlier versions refuse new keys in
 // config.yaml.
-
 func namedFile() (string, error) {
 	folder, err := os.UserConfigDir()
 	return filepath.Join(folder, "dapple", "folders"), err
@@ -37,7 +36,8 @@ func Named(api *client.Client) (folders []string, err error) {
 	}
 	for line := range strings.Lines(string(text)) {
 		node, folder, _ := strings.Cut(line, "\t")
-		folder, whole := strings.CutSuffix(folder, "\n") // a part of a line would name a folder above
+		// Ignore a truncated last line, whose path could be that of a parent folder.
+		folder, whole := strings.CutSuffix(folder, "\n")
 		if whole && filepath.IsAbs(folder) && slices.Contains(api.URLs(), node) && !slices.Contains(folders, folder) {
 			folders = append(folders, folder)
 		}
@@ -88,7 +88,8 @@ func resolvePath(path string) (string, error) {
 	if path == "" {
 		return "", errors.New("the path is empty")
 	}
-	resolved, err := filepath.EvalSymlinks(path) // before Abs, which would drop link/..
+	// Resolve links before calling filepath.Abs, which would simplify "link/.." without following the link.
+	resolved, err := filepath.EvalSymlinks(path)
 	if parent, base := filepath.Split(strings.TrimRight(path, "/")); errors.Is(err, fs.ErrNotExist) && base != "" && base != "." {
 		if _, broken := os.Lstat(path); broken == nil {
 			return "", fmt.Errorf("%s is a symbolic link that leads nowhere", path)

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	redrawInterval = 250 * time.Millisecond // on a terminal
-	logInterval    = 10 * time.Second       // elsewhere
+	redrawInterval = 250 * time.Millisecond // time between updates on a terminal
+	logInterval    = 10 * time.Second       // time between lines on other output
 	eraseLine      = "\r\x1b[K"
 )
 
@@ -62,7 +62,7 @@ func (l *Line) draw(text string) {
 		fmt.Fprintln(l.w, text)
 		return
 	}
-	runes := []rune(text) // a line that wraps cannot be erased
+	runes := []rune(text) // truncate to the terminal's width: a wrapped line cannot be erased
 	fmt.Fprint(l.w, eraseLine+string(runes[:min(len(runes), l.width-1)]))
 	l.drawn = true
 }

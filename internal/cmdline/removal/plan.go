@@ -61,12 +61,12 @@ func (p *Plan) IsInPlace(rse string) bool { return p.originals[rse] != nil }
 
 // Refusal returns an error that has the exit code of a conflict.
 func Refusal(format string, args ...any) error {
-	return refuse(&client.Error{Status: http.StatusConflict}, fmt.Sprintf(format, args...))
+	return newRefusal(&client.Error{Status: http.StatusConflict}, fmt.Sprintf(format, args...))
 }
 
-// refuse returns kind with a message that gives the cause. It wraps kind, so that the command line prints only
+// newRefusal returns kind with a message that gives the cause. It wraps kind, so that the command line prints only
 // that message.
-func refuse(kind *client.Error, cause string) error {
+func newRefusal(kind *client.Error, cause string) error {
 	kind.Message = "nothing was changed, because " + cause
 	return fmt.Errorf("%w", kind)
 }
@@ -146,15 +146,15 @@ func (h Host) Prepare(ctx context.Context, files []client.DIDName) (*Plan, error
 			}
 		}
 	}
-	return p, p.check(ctx)
+	return p, p.checkAllowed(ctx)
 }
 
-func (p *Plan) check(ctx context.Context) error {
+func (p *Plan) checkAllowed(ctx context.Context) error {
 	// Only administrators may read the status. By default, the permissions below refuse all other accounts.
 	if status, err := p.API.ClusterStatus(ctx); err == nil && status.FeatureLevel < neededLevel {
 		return Refusal("this needs feature level %d, and the cluster has %d: finish the upgrade of all nodes", neededLevel, status.FeatureLevel)
 	}
-	var needs [][]string // actions with their objects
+	var needs [][]string // the required permissions: each is an action followed by its arguments
 	for rse := range p.originals {
 		needs = append(needs, []string{"delete_replicas", rse})
 	}
@@ -186,7 +186,7 @@ func (p *Plan) check(ctx context.Context) error {
 		if may, err := p.API.May(ctx, me.Account, need[0], need[1:]...); err != nil {
 			return err
 		} else if !may.Allowed {
-			return refuse(&client.Error{Status: http.StatusUnauthorized, Class: "AccessDenied"}, "your account lacks the permission "+need[0])
+			return newRefusal(&client.Error{Status: http.StatusUnauthorized, Class: "AccessDenied"}, "your account lacks the permission "+need[0])
 		}
 	}
 	return nil
@@ -199,8 +199,10 @@ func (h Host) PrepareReplacement(ctx context.Context, files []client.DIDName) (*
 	if err != nil {
 		return nil, err
 	}
-	if _, err := h.API.ClusterStatus(ctx); errors.Is(err, client.ErrDenied) && len(files) > 0 { // the status needs an administrator too
-		return nil, refuse(&client.Error{Status: http.StatusUnauthorized, Class: "AccessDenied"}, "only an administrator may replace the content of a file")
+	// A replacement needs an administrator. So does reading the cluster status, which therefore serves as the
+	// test.
+	if _, err := h.API.ClusterStatus(ctx); errors.Is(err, client.ErrDenied) && len(files) > 0 {
+		return nil, newRefusal(&client.Error{Status: http.StatusUnauthorized, Class: "AccessDenied"}, "only an administrator may replace the content of a file")
 	}
 	for rse, err := range p.Unreached {
 		if p.copies[rse] != nil {

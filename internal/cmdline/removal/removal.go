@@ -27,7 +27,7 @@ const (
 // whose copies are left to movers. After a failure, the same files can be removed again.
 func (p *Plan) Remove(ctx context.Context) (left []string, err error) {
 	local := slices.DeleteFunc(slices.Sorted(maps.Keys(p.copies)), func(rse string) bool { return !slices.Contains(p.Folders, p.places[rse].Folder) })
-	if err := p.release(ctx); err != nil {
+	if err := p.releaseLocks(ctx); err != nil {
 		return nil, err
 	}
 	if err := DropRecords(ctx, p.API, p.originals); err != nil {
@@ -41,7 +41,8 @@ func (p *Plan) Remove(ctx context.Context) (left []string, err error) {
 	}
 	left, err = p.findCopies(ctx)
 	for i := 0; i < len(p.Files) && err == nil && len(left) == 0; i++ {
-		if file := NameOf(&p.Files[i]); locations.IsLost(ctx, p.API, file) { // only the end of its lifetime frees such a name
+		// A lost file has no replica to delete, so only expiry can remove it from the catalogue.
+		if file := NameOf(&p.Files[i]); locations.IsLost(ctx, p.API, file) {
 			err = p.API.SetLifetime(ctx, file, new(time.Duration))
 		}
 	}
@@ -80,7 +81,7 @@ func (p *Plan) Replace(ctx context.Context, restore func(context.Context) error)
 	err := p.setAvailability(ctx, "AVAILABLE")
 	// Attach the files again. A file without a replica in an in-place folder has left the catalogue, and the
 	// restore has put it back only into the datasets of its former content.
-	return errors.Join(err, inBatches(p.members, func(dataset client.DIDName, files []client.DIDName) error { return p.attach(ctx, dataset, files) }))
+	return errors.Join(err, inBatches(p.members, func(dataset client.DIDName, files []client.DIDName) error { return p.attachFiles(ctx, dataset, files) }))
 }
 
 func (p *Plan) setAvailability(ctx context.Context, value string) (err error) {
@@ -94,11 +95,11 @@ func (p *Plan) setAvailability(ctx context.Context, value string) (err error) {
 	return err
 }
 
-// attach attaches files to a dataset. If some files do not exist, it attaches the others and returns an error.
-func (p *Plan) attach(ctx context.Context, dataset client.DIDName, files []client.DIDName) error {
+// attachFiles attaches files to a dataset. If some files do not exist, it attaches the others and returns an error.
+func (p *Plan) attachFiles(ctx context.Context, dataset client.DIDName, files []client.DIDName) error {
 	err := p.API.AttachMany(ctx, []client.Attachment{{Scope: dataset.Scope, Name: dataset.Name, Children: files}}, true)
 	if half := len(files) / 2; errors.Is(err, client.ErrNotFound) && half > 0 {
-		return errors.Join(p.attach(ctx, dataset, files[:half]), p.attach(ctx, dataset, files[half:]))
+		return errors.Join(p.attachFiles(ctx, dataset, files[:half]), p.attachFiles(ctx, dataset, files[half:]))
 	}
 	if err != nil {
 		return fmt.Errorf("%s:%s lacks files that it had: %w", dataset.Scope, dataset.Name, err)
@@ -117,8 +118,8 @@ func inBatches[K comparable](all map[K][]client.DIDName, do func(K, []client.DID
 	return err
 }
 
-// release ends the rules of the files, and detaches the files, so that no rule locks them.
-func (p *Plan) release(ctx context.Context) error {
+// releaseLocks ends the rules of the files, and detaches the files, so that no rule locks them.
+func (p *Plan) releaseLocks(ctx context.Context) error {
 	for i := range p.rules {
 		if err := p.API.UpdateRule(ctx, p.rules[i].ID, client.RuleUpdate{Lifetime: new(time.Second)}); err != nil {
 			return err
@@ -177,7 +178,7 @@ func (p *Plan) findCopies(ctx context.Context) ([]string, error) {
 	found := map[string]bool{}
 	err := inBatches(p.copies, func(rse string, some []client.DIDName) error {
 		for f, err := range p.API.ListReplicas(ctx, client.ReplicaQuery{DIDs: some, AllStates: true, IgnoreAvailability: true, OnlyOwn: true}) {
-			if err != nil && !errors.Is(err, client.ErrNotFound) { // which says that all files are gone
+			if err != nil && !errors.Is(err, client.ErrNotFound) { // ErrNotFound means that all the files are gone
 				return err
 			}
 			if f.States[rse] != "" {

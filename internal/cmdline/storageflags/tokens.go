@@ -14,8 +14,8 @@ import (
 // storageTokens reads bearer tokens from files. It rereads the files, because grid tokens last only
 // some hours. It is safe for concurrent use.
 type storageTokens struct {
-	file   string // for hosts without a file of their own, "" for none
-	folder string // has files that are named after hosts, "" for none
+	file   string // token file for hosts without a file of their own, or ""
+	folder string // folder with one token file per host, or ""
 	secret SecretReader
 
 	mu    sync.Mutex
@@ -24,7 +24,7 @@ type storageTokens struct {
 
 type cachedToken struct {
 	token string
-	err   error // why there is none, although there is a file
+	err   error // why the host's token file could not be read
 	at    time.Time
 }
 
@@ -76,7 +76,7 @@ func (s *storageTokens) tokenOf(host string) (string, error) {
 	if name := s.fileOf(host); name != "" {
 		token, err := s.secret(name)
 		if host != "" && errors.Is(err, fs.ErrNotExist) {
-			err = nil // it has none of its own
+			err = nil // the host has no token file of its own
 		}
 		if token != "" || known.token == "" {
 			known.token, known.err = token, err

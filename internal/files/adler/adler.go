@@ -6,8 +6,8 @@ import "encoding/binary"
 // Sum computes the same checksum as hash/adler32, several times as fast. Instead of one byte at a
 // time, it adds eight bytes at once, in the four 16-bit lanes of a word.
 type Sum struct {
-	sum  uint64 // of the bytes, plus one
-	sums uint64 // of all values that sum has had
+	sum  uint64 // Adler-32's A: one plus the sum of all bytes
+	sums uint64 // Adler-32's B: the sum of the values of A after each byte
 }
 
 // New returns an Adler-32 hash in its initial state.

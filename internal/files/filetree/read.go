@@ -48,7 +48,8 @@ func Read(ctx context.Context, path string, progress func(bytes int)) (File, err
 		}
 		return ctx.Err()
 	}), uint64(before.Size()))
-	if err := cmp.Or(err, ctx.Err()); err != nil { // an empty file is not read
+	// Check ctx here too, because an empty file causes no read that would notice a cancellation.
+	if err := cmp.Or(err, ctx.Err()); err != nil {
 		return File{}, err
 	}
 	f := File{sums, before.ModTime()}

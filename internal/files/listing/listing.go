@@ -72,7 +72,8 @@ type Form struct {
 	Name string
 	// Ambiguous is set if the lines can also be bare paths that begin with a number.
 	Ambiguous bool
-	// pattern has the groups path and, if the form has them, size, sum, kind and more.
+	// pattern matches one line. It has the named group "path" and, depending on the format, "size", "sum",
+	// "kind" and "more".
 	pattern *regexp.Regexp
 	// finish, if set, completes an entry from the pattern's other groups.
 	finish func(e *Entry, group func(string) string)

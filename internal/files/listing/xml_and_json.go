@@ -76,7 +76,7 @@ func readObjects(from *bufio.Reader, visit func(Entry) error) error {
 	limited := &io.LimitedReader{R: from, N: maxEntry}
 	decoder := json.NewDecoder(limited)
 	if inArray {
-		_, _ = decoder.Token() // it was peeked
+		_, _ = decoder.Token() // consume the "[", which was already peeked, so this cannot fail
 	}
 	for number := 1; decoder.More(); number++ {
 		limited.N = maxEntry
@@ -115,7 +115,7 @@ func ParseObject(text []byte) (e Entry, err error) {
 		return e, fmt.Errorf("%.200s is not an object of rclone lsjson, with a Path and a Size", text)
 	}
 	e.Path, e.IsDir = given.Path, given.IsDir
-	if given.Size != "-1" { // unknown
+	if given.Size != "-1" { // rclone writes -1 for an unknown size
 		e.setSize(strings.TrimSuffix(string(given.Size), ".0"))
 	}
 	for kind, sum := range given.Hashes {

@@ -188,8 +188,8 @@ func (s *Storage) writeMarker(ctx context.Context, id string, displace func(cont
 	return id, nil
 }
 
-// makeTrash creates a missing trash folder with the owner and the mode of its parent, so that a mover under another
-// account can use both.
+// makeTrash creates the trash folder if it is missing. The folder gets the owner and the mode of its parent, so
+// that a mover that runs as another user has the same access to both.
 func makeTrash(root *os.Root) error {
 	parent, err := root.Stat(".")
 	if err != nil {

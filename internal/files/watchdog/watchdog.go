@@ -51,9 +51,9 @@ func (w *Watchdog) Step() {
 	w.timer.Reset(w.limit)
 }
 
-// Pause suspends the timeout while run, which must not wait for the storage, is running. An error
-// from run cancels the context. Once the context has ended, Pause only returns Err, so abandoned
-// work cannot reach the caller.
+// Pause calls run and suspends the timeout meanwhile, so run must not wait for the storage. An error from run
+// cancels the context. If the context is already done, Pause returns Err without calling run, so that abandoned
+// work cannot call back into the caller.
 func (w *Watchdog) Pause(run func() error) error {
 	w.paused.Lock()
 	defer w.paused.Unlock()

@@ -146,7 +146,7 @@ func (s *stream) Write(p []byte) (n int, err error) {
 		}
 	}
 	if n, err = s.file.Write(p); err != nil {
-		_ = s.Close() // the next reader may come with a new pipe
+		_ = s.Close() // reopen on the next write, because a new reader may have recreated the pipe
 	}
 	return n, err
 }

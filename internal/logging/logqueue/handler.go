@@ -28,7 +28,7 @@ func Logger(to *slog.Logger) (logger *slog.Logger, q *Queue, created bool) {
 func ReportDropped(to slog.Handler, lines int) {
 	r := slog.NewRecord(time.Now(), slog.LevelWarn, "log lines were dropped because the reader of the log was slow or gone", 0)
 	r.AddAttrs(slog.Int("lines", lines))
-	_ = to.Handle(context.Background(), r) // the metric still has the count
+	_ = to.Handle(context.Background(), r) // if this fails too, the metric still counts the dropped lines
 }
 
 // Handler returns a handler that queues records for another one, in order with the writes to q.
@@ -119,6 +119,6 @@ func formatValue(v any) (f formatted) {
 	if err, ok := v.(error); ok {
 		v = err.Error()
 	}
-	f.json, _ = json.Marshal(v) // without it, MarshalJSON uses the text
+	f.json, _ = json.Marshal(v) // if this fails, MarshalJSON falls back to f.text
 	return f
 }

@@ -15,7 +15,8 @@ func Nearest(name string, names []string) string {
 	length := utf8.RuneCountInString(name)
 	nearest, limit := "", length/3
 	for _, other := range names {
-		if length-len(other) > limit { // the distance is at least this, so a long text costs no comparison
+		// The edit distance is at least the difference in length, so a very long input needs no comparison.
+		if length-len(other) > limit {
 			continue
 		}
 		if distance := levenshtein.Distance(name, strings.ToLower(other), nil); distance <= limit {

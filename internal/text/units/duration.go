@@ -84,8 +84,9 @@ func ParseDuration(text string) (time.Duration, error) {
 	return time.Duration(nanoseconds.Int64()), nil
 }
 
-// ParseLifetime returns the seconds of the metadata key lifetime, which are written as a number or as a duration.
-// It refuses fractions of a second: such a value is a measurement, not a time after which to delete data.
+// ParseLifetime parses the value of the metadata key lifetime, a number of seconds or a duration, and returns
+// seconds. It refuses fractions of a second: such a value is probably measured data, such as a particle's
+// lifetime, and not a time after which to delete the DID.
 func ParseLifetime(text string) (int64, error) {
 	seconds, err := strconv.ParseFloat(text, 64)
 	fraction := seconds != math.Trunc(seconds)

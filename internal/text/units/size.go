@@ -105,12 +105,14 @@ func splitSize(text string, measured bool) (*size, error) {
 func (s *size) readAsEnglish() bool {
 	comma := strings.Contains(s.number, ",")
 	switch {
-	case s.e != "" || s.power > 0: // 1.500GB
+	case s.e != "" || s.power > 0: // before a unit or exponent, only a point can separate decimals, as in 1.500GB
 		return !comma
 	case comma && thousandOrOne.MatchString(s.number): // 1,500 bytes cannot mean 1.5 bytes
 		s.whole, s.decimals = s.whole+s.decimals, ""
 		return true
-	case !comma && len(s.whole) > 3: // 1234567.89 is a computed number of bytes, not a number without its unit
+	case !comma && len(s.whole) > 3:
+		// A number such as 1234567.89 is too long to be a size that lacks its unit. It is a computed number of
+		// bytes, so drop the fraction.
 		s.decimals = ""
 		return true
 	}

@@ -48,7 +48,8 @@ func (c Condition) Doubt() string {
 	return ""
 }
 
-// Mismatch returns a warning if the condition skips a stored value because its type differs, and otherwise "".
+// Mismatch returns a warning if the condition can never match the metadata value stored, because the two values
+// have different types. Otherwise it returns "".
 func (c Condition) Mismatch(stored string) string {
 	kind := kindOf(c.Value)
 	if kind == "" || kind == kindOf(stored) {

@@ -21,7 +21,7 @@ type Pace struct {
 	mu      sync.Mutex
 	running string // the issuer of the running command
 	started time.Time
-	alone   string // the issuer of the last command, until another account writes
+	alone   string // the issuer of the last command, or "" once another account has written
 	until   map[string]time.Time
 }
 

@@ -25,7 +25,7 @@ func Ask[T any](path string, question func() (T, error)) (T, error) {
 		answer, err = question()
 		return err
 	})
-	if err != nil { // question may still write to answer
+	if err != nil { // do not read answer: an abandoned call may still write it
 		return *new(T), err
 	}
 	return answer, nil

@@ -9,12 +9,12 @@ import (
 // EndingTime is the time that a call on a disk may continue after its context has ended.
 const EndingTime = 2 * time.Second
 
-// Await runs work and returns its error. Once ctx has ended, Await calls hangs after each interval,
-// with the time since that end. If hangs returns an error, Await returns that error, and the work
-// keeps running.
+// Await runs work and returns its error. Once ctx is done, Await calls the function hangs after each interval,
+// and passes the time since ctx was done. If hangs returns an error, Await returns that error, and leaves work
+// running.
 func Await(ctx context.Context, work func() error, interval time.Duration, hangs func(waited time.Duration) error) error {
 	done := make(chan error, 1)
-	go func() { done <- work() }() // ends when the disk answers
+	go func() { done <- work() }() // this goroutine outlives Await while the disk hangs
 	select {
 	case err := <-done:
 		return err
@@ -59,7 +59,8 @@ func Guard(ctx context.Context, limit time.Duration, work func(context.Context) 
 	working, cancel := context.WithCancel(context.WithValue(ctx, guardKey{}, g))
 	defer cancel()
 	atOnce, begin := context.WithCancel(ctx)
-	begin() // so Await checks the calls from the start
+	// Await starts its periodic checks only once its context is done, so cancel that context now.
+	begin()
 	var suspect *call
 	return Await(atOnce, func() error { return work(working) }, min(limit/4+1, EndingTime/4), func(time.Duration) error {
 		if ctx.Err() != nil {

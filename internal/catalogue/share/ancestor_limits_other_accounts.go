@@ -48,7 +48,7 @@ func (c *Census) loadParents(n *node, d *did.DID) error {
 	for from := prefix; from != nil; {
 		low := from
 		from = nil
-		scope, passed := uint32(0), 0 // the scope that it skips, and how many parents it has passed there
+		scope, passed := uint32(0), 0 // the scope being skipped, and the number of its parents seen so far
 		err := c.tx.Scan(low, kv.PrefixEnd(prefix), func(key, _ []byte) (bool, error) {
 			parent, err := kv.ParseRef(key[len(prefix):])
 			if err != nil {
@@ -84,7 +84,9 @@ func (c *Census) addParent(n *node, parent kv.Ref) (added bool, err error) {
 		return false, err
 	}
 	above := c.nodeOf(parent)
-	if n.parents = append(n.parents, above); !above.own { // the account must not end the census early with collections of its own
+	// Only other accounts' collections count towards maxRead. Otherwise an account could cut its own census
+	// short by creating many collections.
+	if n.parents = append(n.parents, above); !above.own {
 		c.read++
 	}
 	return true, nil

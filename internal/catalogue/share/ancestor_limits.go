@@ -36,14 +36,14 @@ type Census struct {
 	// ownsScope. workScopes are the scopes in which the census has found a collection of the account.
 	usedScopes, ownedScopes, workScopes map[uint32]bool
 
-	ahead         did.Ancestors // knows which of the named DIDs have only one parent
+	ahead         did.Ancestors // filled by lookAhead: which of the checked DIDs have only one parent
 	nodes         map[kv.Ref]*node
 	skipped       map[kv.Ref]bool // parents that skipsParent has found to belong to other accounts
 	next, reached []*node         // buffers that countAbove reuses
 	round         int
 	read, steps   int
 	foreign       int                     // records counted towards maxForeign
-	below         map[command.DIDType]int // how many more children of containers and of datasets it may visit
+	below         map[command.DIDType]int // by parent type, how many more children the census may visit
 }
 
 // RuleCounter returns how many rules an account has directly on a DID, and how many rules of other accounts it has
@@ -54,7 +54,7 @@ type RuleCounter func(ref kv.Ref, account uint32, mostOthers int) (own, others i
 type node struct {
 	ref     kv.Ref
 	loaded  bool
-	visited bool            // on the way down
+	visited bool            // checkDescendants has visited this DID
 	kind    command.DIDType // 0 if the DID is gone
 	own     bool
 	rules   int
@@ -98,7 +98,9 @@ func (c *Census) Check(refs []kv.Ref, now int64) error {
 	if err != nil {
 		return err
 	}
-	most := all // one of the DIDs may be above another one
+	// most is an upper bound for each DID in refs. It includes the account's collections among refs, because one
+	// of them may be an ancestor of another.
+	most := all
 	for _, n := range named {
 		if n.own && n.kind != command.TypeFile {
 			most.collections++
@@ -133,9 +135,9 @@ func (c *Census) lookAhead(refs []kv.Ref) error {
 	return c.ahead.LookAhead(children)
 }
 
-// checkDescendants checks the account's limits for all descendants of refs. It checks refs too, unless pass says
-// that they are known to be within the limits. It reports whether it has reached every collection. It need not
-// reach every file, because a separate limit applies when a rule locks a file.
+// checkDescendants checks the account's limits for all descendants of refs. It checks refs too, unless pass is
+// set, which means that they are known to be within the limits. It reports whether it has reached every
+// collection. It need not reach every file, because a separate limit applies when a rule locks a file.
 func (c *Census) checkDescendants(refs []kv.Ref, pass bool) (complete bool, err error) {
 	complete = true
 	for i, named := 0, len(refs); i < len(refs); i++ {
@@ -173,9 +175,10 @@ func (c *Census) checkDescendants(refs []kv.Ref, pass bool) (complete bool, err 
 	return complete, nil
 }
 
-// allowUnchecked rate-limits the rules or collections that the account may have put above collections that the
-// census did not reach. It charges n of them, and returns an error if the account exceeds most per day. The stored
-// value is the log time at which all earlier charges have expired.
+// allowUnchecked handles a command whose census was incomplete. It adds n, the number of rules or collections
+// that could not be checked against the limit l, to the account's daily allowance of most, and returns an error
+// if the allowance is used up. The allowance refills continuously: the stored value is the log time at which it
+// is full again.
 func (c *Census) allowUnchecked(l Limit, most, n int, now int64) error {
 	if n == 0 {
 		return nil
@@ -246,9 +249,9 @@ func (c *Census) countAbove(from ...*node) (t tally, err error) {
 	return t, kv.Spend(c.tx, (c.steps-before)/stepsPerRecord)
 }
 
-// ownAttachments counts the attachments from the collections that countAbove last reached to parents of the
-// account. Every command that walks up from a DID reads all of these attachments, so two of them count as one
-// collection.
+// ownAttachments counts the links between the DIDs that the last countAbove reached and those of their parents
+// that count for the account. Every command that walks up from a DID reads all these links, so the limit counts
+// two links as one collection.
 func (c *Census) ownAttachments() (n int) {
 	for _, child := range c.reached {
 		for _, parent := range child.parents {

@@ -13,8 +13,8 @@ import (
 
 const (
 	second = 1_000_000 // microseconds
-	// freeWork is the number of records that a command may read and write without being charged, so that small
-	// writes store no debt record.
+	// freeWork is the number of records that a command may read and write without counting against its account's
+	// Work rate. Small writes therefore need no extra record in Debts.
 	freeWork = 100
 	// credit is the time, in microseconds, by which an account may run ahead of its Work rate. Other accounts wait
 	// for at most that much of its work, and for one more command.
@@ -86,8 +86,8 @@ func Wait(details []byte) time.Duration {
 	return time.Duration(min(max(micros, 0), maxDebt)) * time.Microsecond
 }
 
-// Charge adds the records that a command has read and written to its issuer's debt, even if the command was
-// refused. The cluster's own commands and those of admins are not charged.
+// Charge counts work, the number of records that a command has read and written, against its issuer's Work rate,
+// even if the command was refused. The cluster's own commands and those of admins are exempt.
 func (d Debts) Charge(tx kv.Writer, at kv.Stamp, work int) error {
 	if work <= freeWork || at.Issuer == "" || at.Issuer == account.Root {
 		return nil

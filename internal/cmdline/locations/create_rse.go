@@ -137,7 +137,8 @@ func CheckMayCreate(ctx context.Context, api *client.Client, name string, p clie
 	if err != nil {
 		return err
 	}
-	if may, err := api.May(ctx, me.Account, "add_rse"); err == nil && !may.Allowed { // otherwise the request itself decides
+	// If the permission query fails, continue: the node checks the permission again when the RSE is added.
+	if may, err := api.May(ctx, me.Account, "add_rse"); err == nil && !may.Allowed {
 		return newRefusal(&client.Error{Status: http.StatusUnauthorized, Class: "AccessDenied"},
 			"%s needs the new RSE %s, and %s may not add RSEs: ask an administrator to run this command", p.Prefix, name, me.Account)
 	}

@@ -1,0 +1,34 @@
+package trash
+
+import (
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/names"
+)
+
+// Key returns the key of an entry.
+func Key(id uint64) []byte { return kv.AppendNumber([]byte{kv.TableTrash}, id) }
+
+func duePrefix(element uint32, purge bool) []byte {
+	return kv.AppendBool(kv.IDKey(kv.TableTrashDue, element), purge)
+}
+
+func namePrefix(file kv.Ref) []byte { return kv.AppendRef0([]byte{kv.TableTrashName}, file) }
+
+func pathPrefix(element uint32, path string) []byte {
+	return append(append(kv.IDKey(kv.TableTrashPath, element), names.PlainPath(path)...), 0)
+}
+
+// IndexKeys returns the entry's keys in the indexes by age, name, path and due time. Each key ends with the
+// entry's ID.
+func (e *Entry) IndexKeys() [4][]byte {
+	due := e.Until
+	if e.Task == TaskNone {
+		due = max(due, e.Expires())
+	}
+	return [...][]byte{
+		kv.AppendNumber(kv.IDKey(kv.TableTrashAge, e.RSE), e.ID),
+		kv.AppendNumber(namePrefix(e.File), e.ID),
+		kv.AppendNumber(pathPrefix(e.RSE, e.Path), e.ID),
+		kv.AppendNumber(kv.AppendNumber(duePrefix(e.RSE, e.Task == TaskNone || e.IsPurging()), uint64(max(due, 0))), e.ID),
+	}
+}

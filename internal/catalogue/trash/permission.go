@@ -1,0 +1,24 @@
+package trash
+
+import (
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+)
+
+// Manages reports whether an account may list, restore and empty the whole trash of an RSE.
+func Manages(v kv.View, issuer string, element *rse.RSE) (bool, error) {
+	return account.May(v, issuer, account.ActionDeleteReplicas, element, element.Name)
+}
+
+// IsOwnedBy reports whether an active account owned the DID of the entry, or owns its scope.
+func (e *Entry) IsOwnedBy(v kv.View, issuer *account.Account) (bool, error) {
+	if e.File.Name == "" || e.Owner == issuer.ID {
+		return e.File.Name != "", nil
+	}
+	scope, err := kv.ScopeName(v, e.File.Scope)
+	if err != nil {
+		return false, err
+	}
+	return account.OwnsScope(v, issuer.Name, scope)
+}

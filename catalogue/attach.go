@@ -19,7 +19,8 @@ type attacher struct {
 	ignoreDuplicate bool
 	// intoClosed also attaches to closed collections, if the issuer may reopen them.
 	intoClosed bool
-	// named holds the kinds of change that the issuer is already authorized to make to the collections that the request names.
+	// named holds the kinds of change for which the issuer's permission has already been checked. It applies
+	// only to the collections that the request names.
 	named    didEffect
 	rses     []*filesAtRSE // in the order of the request
 	atRSEs   map[string]*filesAtRSE
@@ -172,14 +173,16 @@ func (a *attacher) checkLost(child *command.Child, d *did.DID) error {
 	return command.Errorf(command.CodeUnsupportedOperation, "File %s:%s is LOST and cannot be attached", child.File.Scope, child.File.Name)
 }
 
-// attachOnce attaches a DID. If the DID is already attached, it is skipped, or refused with the error code
-// in the parameter twice.
+// attachOnce attaches child to parent. If child is already attached, attachOnce does nothing if the command
+// ignores duplicates, and otherwise returns a refusal. The parameter twice is that refusal's error code.
 func (a *attacher) attachOnce(parent, child *changedDID, twice command.Code, name did.FullName) error {
 	there, err := a.isAttached(parent, child.ref)
 	switch {
 	case err != nil:
 		return err
-	case !there && child.did.Withdrawn: // the dataset would look complete without a copy
+	case !there && child.did.Withdrawn:
+		// A withdrawn file gets no copies, so the dataset would look complete although it lacks the file's
+		// data.
 		return command.Errorf(command.CodeUnsupportedOperation, "File '%s' is withdrawn and cannot be attached", child.ref.Name)
 	case !there:
 		return a.attachChild(parent, child)
@@ -229,7 +232,8 @@ func (a *attacher) attachToContainer(parent *changedDID, name did.FullName, chil
 	return nil
 }
 
-// archiveName matches the names of archives. It is part of the behaviour of AttachDIDs.
+// archiveName matches the file names of archives. Changing it would change the results of replicated AttachDIDs
+// commands.
 var archiveName = regexp.MustCompile(`(?i)\A.*\.(zip|zipx|tar.gz|tgz|tar.Z|tar.bz2|tbz2)(\.[0-9]+)*\z`)
 
 // IsArchiveName reports whether a file with the name may contain other files.
@@ -360,4 +364,62 @@ func (a *attacher) markArchive(archive *changedDID) error {
 		}
 	}
 	return nil
+}
+
+// AttachDIDs executes command.AttachDIDs: it attaches DIDs to collections and puts files into archives, all or none.
+func AttachDIDs(tx changes.Tx, at kv.Stamp, c *command.AttachDIDs) ([]byte, error) {
+	for _, a := range c.Attachments {
+		action := account.ActionAttach
+		if c.Bulk {
+			action = account.ActionAttachMany
+		}
+		if err := account.Authorize(tx, at.Issuer, action, a.Scope, a.Name); err != nil {
+			return nil, err
+		}
+	}
+	return nil, attachDIDs(tx, at, c, effectAttach)
+}
+
+// Attach is like AttachDIDs, but is called by other commands that create DIDs and attach them. Since
+// kv.Level10, the issuer must be allowed either to attach to each collection or to create DIDs in the
+// collection's scope.
+func Attach(tx changes.Tx, at kv.Stamp, c *command.AttachDIDs) error { return attachDIDs(tx, at, c, 0) }
+
+func attachDIDs(tx changes.Tx, at kv.Stamp, c *command.AttachDIDs, named didEffect) error {
+	changes, err := newDIDChanges(tx, at)
+	if err != nil {
+		return err
+	}
+	changes.work.Allow(len(c.Attachments))
+	changes.creatorsAttach = named == 0
+	plan := attacher{didChanges: changes, ignoreDuplicate: c.IgnoreDuplicate, named: named}
+	if c.IntoClosed {
+		if plan.intoClosed, err = kv.Reached(tx, kv.Level9); err != nil {
+			return err
+		}
+	}
+	for _, a := range c.Attachments {
+		if a.Rse == "" {
+			continue
+		}
+		parent, err := changes.findDID(a.Scope, a.Name)
+		if err != nil {
+			return err
+		}
+		if parent != nil && parent.did.Type == command.TypeDataset && (parent.did.Open || plan.intoClosed) {
+			plan.queueReplicas(a.Rse, a.Children)
+		}
+	}
+	if err := plan.planReplicas(); err != nil {
+		return err
+	}
+	for _, a := range c.Attachments {
+		if err := plan.attachTo(a); err != nil {
+			return err
+		}
+	}
+	if err := plan.checkResult(); err != nil {
+		return err
+	}
+	return plan.write(tx)
 }

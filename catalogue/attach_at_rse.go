@@ -11,8 +11,8 @@ import (
 type filesAtRSE struct {
 	rse   string
 	files []*command.NewFile
-	// sizeless[i] is set if the request gave no size for files[i]. sized is set if the request gave a size the first
-	// time that it named each file.
+	// sizeless[i] is set if the request gave no size for files[i]. sized is set if the first mention of every
+	// file in the request included its size.
 	sizeless []bool
 	sized    bool
 	indexes  map[did.FullName]int // indexes in files
@@ -114,7 +114,7 @@ func (a *attacher) planReplicasAt(r *filesAtRSE, known bool) error {
 	}
 	for i := range plan.files {
 		f := &plan.files[i]
-		if attached.registered(f.ref) == nil {
+		if attached.changedRecord(f.ref) == nil {
 			a.cacheDID(&changedDID{ref: f.ref, did: f.d, planned: f.meta})
 		}
 	}

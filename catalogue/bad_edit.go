@@ -43,7 +43,7 @@ func (e *badEdits) move(rse *rse.RSE, ref kv.Ref, from, to command.BadState) {
 	e.list = append(e.list, badEdit{key: did.BadKey{RSE: rse.ID, Ref: ref}, rse: rse, from: from, to: to})
 }
 
-// write stores the changes in order. An error is a failure of the store.
+// write stores the collected changes to declarations, in order. It returns an error only if the store fails.
 func (e *badEdits) write(tx changes.Tx, at kv.Stamp) error {
 	// looked caches whether the last RSE has any declaration in a state. Most have none, so one lookup covers many replicas.
 	var looked struct {

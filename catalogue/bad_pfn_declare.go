@@ -13,7 +13,7 @@ import (
 const maxUnavailable = 30 * 24 * 3600 * 1_000_000
 
 // DeclareBadPFNs executes command.DeclareBadPFNs: it declares the replicas at PFNs bad, suspicious or
-// temporarily unavailable. PFNs without a known replica are stored as PFNs.
+// temporarily unavailable. If a PFN matches no known replica, the declaration is stored under the PFN itself.
 func DeclareBadPFNs(tx changes.Tx, at kv.Stamp, c *command.DeclareBadPFNs) ([]byte, error) {
 	if err := account.Authorize(tx, at.Issuer, account.ActionDeclareBadPFNs); err != nil {
 		return nil, err
@@ -64,7 +64,8 @@ func DeclareBadPFNs(tx changes.Tx, at kv.Stamp, c *command.DeclareBadPFNs) ([]by
 	return nil, edits.Write(tx)
 }
 
-// checkBadPFNs checks everything that does not depend on the replicas.
+// checkBadPFNs validates the parts of a DeclareBadPFNs command that can be checked without looking up its
+// replicas.
 func checkBadPFNs(v kv.View, at kv.Stamp, c *command.DeclareBadPFNs) error {
 	state := command.BadState(c.State)
 	imports, err := importsLoss(v, at, c)
@@ -138,7 +139,7 @@ func declarePFN(edits *ReplicaEdits, m did.PFNMatch, declaration did.BadReplica)
 		edits.SetState(r, command.StateTemporarilyUnavailable)
 		return true, edits.declareUnavailable(r, declaration)
 	case command.StateBad, command.StateBeingDeleted:
-		return true, nil // already worse than unavailable
+		return true, nil // the replica keeps its state, which is more severe than a temporary unavailability
 	default:
 		return false, nil
 	}

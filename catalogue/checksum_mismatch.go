@@ -21,8 +21,9 @@ func checkAttachedFile(child *command.Child, d *did.DID) error {
 	return nil
 }
 
-// checkKnown returns CodeFileMismatch if a registration contradicts what the catalogue knows about the file. A file
-// without a size (unsized) takes the known one. Checksums are compared only if both sides have them.
+// checkKnown returns CodeFileMismatch if the size or a checksum in the registration f differs from the file's
+// record d. If unsized is set, the request gave no size, and sizes are not compared. A checksum is compared
+// only if both f and d have it.
 func checkKnown(f *command.NewFile, d *did.DID, unsized bool) error {
 	differs := func(known, given string) bool { return known != "" && given != "" && !strings.EqualFold(known, given) }
 	switch {

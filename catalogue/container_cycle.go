@@ -7,16 +7,17 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// checkCycles refuses attachments of containers that form a cycle. It first searches above the parents of
-// the new attachments and, if that exceeds the work limit, below their children: so a small container can
-// always be attached.
+// checkCycles refuses new attachments between containers if they form a cycle. It first searches upwards from
+// the parents of the new attachments. If that exceeds the work limit, it searches downwards from their
+// children. A container with few descendants can therefore always be attached.
 func (c *didChanges) checkCycles() error {
 	edges, up, down := c.newContainerEdges()
 	if len(edges) == 0 {
 		return nil
 	}
 	work := c.work
-	work.Left += 2 * did.ScanWork * len(c.written) // for the collections that the command names
+	// Raise the work limit by the cost of scanning the parent and the child of each new attachment.
+	work.Left += 2 * did.ScanWork * len(c.written)
 	above := graph.NewCycleSearch(c.storedParents, up, work)
 	below := graph.NewCycleSearch(c.storedChildren, down, work)
 	told := true

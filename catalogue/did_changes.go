@@ -21,17 +21,17 @@ type didChanges struct {
 
 	dids    map[kv.Ref]*changedDID
 	order   []*changedDID // in the order in which the DIDs were first read
-	edges   map[edge]bool // of collections: true to attach, false to detach
+	edges   map[edge]bool // pending attachments to collections: true to attach, false to detach
 	written []edge        // the keys of edges in the order of the request
 	packed  map[edge]bool
-	archive []edge    // the keys of packed in the order of the request
+	archive []edge    // the keys of packed (files added to archives), in the order of the request
 	parents parentMap // built from edges; nil until first needed
-	holders parentMap // built from packed; nil until first needed
+	holders parentMap // the archives that each file is added to; built from packed when first needed
 	names   kv.ScopeNames
 	scopes  map[string]uint32
 	rses    map[string]bool // RSEs that are known to exist
 	work    did.WorkLimit
-	foreign int // how many datasets of other accounts parentsOf has not counted as work
+	foreign int // the number of other accounts' datasets that parentsOf has read without charging the work limit
 
 	allowed map[scopeEffect]bool // cache of the permissions that authorizeChanges has granted
 	// creatorsAttach lets an issuer that may create DIDs in a scope also attach to its collections.
@@ -43,14 +43,14 @@ type changedDID struct {
 	did     *did.DID
 	changed bool
 	isNew   bool
-	foreign bool                // parentsOf has not counted the dataset as work
+	foreign bool                // set for another account's dataset that parentsOf read without charging the work limit
 	allowed didEffect           // effects whose permission the command has checked already
 	empty   bool                // the stored collection has no children
 	stored  []did.MetadataEntry // loaded by storedMetadata
-	read    bool                // stored is valid
-	meta    did.MetadataEdits   // changes by the command
-	planned []did.MetadataEntry // set when the command registers the new file
-	events  did.WideInt         // to add to the events of a dataset
+	read    bool                // set once the field stored has been loaded
+	meta    did.MetadataEdits   // the command's changes to the DID's metadata
+	planned []did.MetadataEntry // the initial metadata, if the command registers the DID as a new file
+	events  did.WideInt         // the change to a dataset's sum of its files' "events" metadata
 
 	corrected custody.Checksums // replacements for the file's checksums
 	rejoins   bool              // the command withdraws or reinstates the file
@@ -197,7 +197,8 @@ func (c *didChanges) attachChild(parent, child *changedDID) error {
 	return nil
 }
 
-// removeChild removes a child from a collection. As in Rucio, the totals of the last close shrink too.
+// removeChild detaches a child from a collection. As in Rucio, it also subtracts the child from the length and
+// size that were stored when the collection was last closed.
 func (c *didChanges) removeChild(parent, child *changedDID) error {
 	events, err := c.eventsOf(child)
 	if err != nil {
@@ -232,11 +233,13 @@ func (c *didChanges) eventsOf(d *changedDID) (int64, error) {
 	return c.storedEvents(d)
 }
 
-// maxForeignParents is the number of other accounts' datasets that a command may read in addition to its work
-// limit, since kv.Level10. It is the default of share.CollectionsAbove, so one account cannot block another's file.
+// maxForeignParents is the number of other accounts' datasets that a command may read without charging its work
+// limit, since kv.Level10. It equals the default of share.CollectionsAbove, so an account cannot block changes
+// to another account's file by attaching the file to many datasets.
 const maxForeignParents = 10_000
 
-// parentsOf returns the datasets that the stored file is attached to, and counts them as work.
+// parentsOf returns the datasets that a file was attached to before the command. It charges them to the
+// command's work limit, except for up to maxForeignParents datasets of other accounts.
 func (c *didChanges) parentsOf(d *changedDID) (parents []kv.Ref, err error) {
 	level10, err := kv.Reached(c.v, kv.Level10)
 	if err != nil {
@@ -246,8 +249,8 @@ func (c *didChanges) parentsOf(d *changedDID) (parents []kv.Ref, err error) {
 	if level10 {
 		spare = maxForeignParents - c.foreign
 	}
-	// The owners of the datasets are known only after the scan, so grant the whole allowance for other
-	// accounts' datasets up front.
+	// The owners of the datasets are known only after the scan. So raise the work limit beforehand by the
+	// number of other accounts' datasets that may still be read free of charge.
 	c.work.Left += spare
 	what := "the datasets of '" + d.ref.Name + "'"
 	err = did.ScanParentRefs(c.v, d.ref, d.did, func(parent kv.Ref) (bool, error) {
@@ -296,7 +299,8 @@ func (c *didChanges) addToArchive(e edge) {
 	c.holders.add(e)
 }
 
-// archivesAbove returns every archive that contains a file, also through others, after the changes so far.
+// archivesAbove returns every archive that contains a file, directly or through nested archives. It includes
+// the command's changes so far.
 func (c *didChanges) archivesAbove(ref kv.Ref) (map[kv.Ref]bool, error) {
 	if c.holders == nil {
 		c.holders = newParentMap(c.archive, c.packed)
@@ -314,8 +318,8 @@ func (c *didChanges) write(tx changes.Tx) error {
 	return c.writeAuthorized(tx)
 }
 
-// writeAuthorized stores the changes: the DIDs and their metadata, then their contents, and last the records, which
-// contain counts and revisions that depend on the contents.
+// writeAuthorized stores the changes without checking permissions. It writes the DIDs' events and metadata
+// first, then the attachments, and last the DID records, whose counts and revisions depend on the attachments.
 func (c *didChanges) writeAuthorized(tx changes.Tx) error {
 	for _, d := range c.order {
 		if d.isNew {
@@ -348,7 +352,8 @@ func (c *didChanges) writeAuthorized(tx changes.Tx) error {
 			d.putRecord(tx)
 		}
 	}
-	for _, d := range c.order { // last, because it changes the stored datasets
+	// This loop runs last, because did.Rejoin modifies dataset records that must already be stored.
+	for _, d := range c.order {
 		if d.rejoins {
 			if err := did.Rejoin(tx, c.at, d.ref, d.did, d.did.Bytes); err != nil {
 				return err

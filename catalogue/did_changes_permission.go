@@ -99,8 +99,9 @@ func (c *didChanges) authorizeEffect(d *changedDID, effect didEffect) error {
 		c.at.Issuer, name, actions[0].Name(), name.Scope)
 }
 
-// isSharedRoot reports whether a container is a top-level directory to which every account may attach its own collections, as
-// in Rucio. The account root must own its scope. It must have no rule and no parent, so that no rule locks the new contents.
+// isSharedRoot reports whether a container is a top-level directory to which every account may attach its own
+// collections, as in Rucio. The container's scope must belong to the account "root". The container must have no
+// rule and no parent, so that no rule locks the newly attached collections.
 func (c *didChanges) isSharedRoot(d *changedDID, scope string) (bool, error) {
 	if ofRoot, err := account.OwnsScope(c.v, account.Root, scope); err != nil || !ofRoot || d.did.Type != command.TypeContainer {
 		return false, err

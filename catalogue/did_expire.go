@@ -60,8 +60,8 @@ type didWork struct {
 	// level9 is set since kv.Level9. From that level on, the command's limit is divided among the pending DIDs, and a
 	// lost file keeps its record.
 	level9 bool
-	// looks is the remaining number of datasets that the command may examine without removing the expired
-	// file from them.
+	// looks is the remaining number of datasets that the command may read and skip, because the expired file
+	// stays in them (for example, monotonic datasets).
 	looks int
 	// orphans are files that existed only inside a removed archive, and so must be removed too.
 	orphans []kv.Ref
@@ -94,8 +94,8 @@ func (w *didWork) findNamedRefs(names []*command.DIDName) (refs []kv.Ref, err er
 // maxLimitParts is the maximum number of parts into which a command's limit is divided among pending DIDs.
 const maxLimitParts = 4
 
-// hashMultiplier is a multiplicative hash constant. It scatters revisions, which may grow by a fixed step, so that
-// successive commands start with different DIDs.
+// hashMultiplier is the multiplier of the hash that picks the DID with which a command starts. The command's
+// revision is hashed because revisions may grow by a fixed step, and could then always select the same DID.
 const hashMultiplier = 0x9e3779b97f4a7c15
 
 // forEachDID calls do for every DID until the command has used up its limit. Since kv.Level9, a large collection
@@ -121,7 +121,8 @@ func (w *didWork) forEachDID(refs []kv.Ref, do func(kv.Ref) error) error {
 	return nil
 }
 
-// expireOrResume removes a DID whose lifetime has ended, or continues if an earlier command has begun.
+// expireOrResume removes a DID whose lifetime has ended, or resumes the work that an earlier command began on
+// the DID.
 func (w *didWork) expireOrResume(ref kv.Ref) error {
 	e, kept, err := did.LoadEnded(w.tx, ref)
 	if err != nil {
@@ -141,11 +142,12 @@ func (w *didWork) expireOrResume(ref kv.Ref) error {
 	if err := w.expireRules(ref, d); err != nil {
 		return err
 	}
-	defer func() { w.left-- }() // only afterwards, so that a limit of 1 makes progress too
+	// Charge the DID to the command's limit only afterwards, so that a limit of 1 still makes progress.
+	defer func() { w.left-- }()
 	if d.Type == command.TypeFile {
 		return w.expireFile(ref, d)
 	}
-	if kept { // an earlier collection with the same name
+	if kept { // first delete the restore data saved for an earlier collection with the same name
 		if forgotten, err := w.forgetCollection(ref, e); err != nil || !forgotten {
 			return err
 		}
@@ -320,7 +322,7 @@ func (w *didWork) finishRemoval(ref kv.Ref, d *did.DID) error {
 	return nil
 }
 
-// expireFile expires a file, or continues if an earlier command has begun.
+// expireFile expires a file, or resumes the expiry or removal that an earlier command began.
 func (w *didWork) expireFile(ref kv.Ref, d *did.DID) error {
 	step, _, err := LoadFileStep(w.tx, ref)
 	if err != nil {

@@ -37,8 +37,9 @@ func resurrectWindow(v kv.View) (int64, error) {
 	return durationSetting(v, SettingResurrectWindow, DefaultResurrectWindow)
 }
 
-// restoreCutoff returns the log time at or before which removed collections can no longer be restored. It is at least
-// 0, because that time marks the collections whose saved data is partly deleted.
+// restoreCutoff returns a log time: collections removed at or before it can no longer be restored. The result
+// is never negative, because the removal time 0 marks collections whose restore data is partly deleted, and
+// these must stay unrestorable.
 func restoreCutoff(now, window int64) int64 { return max(now-window, 0) }
 
 // LifetimeWork says which commands the leader must propose: IndexLifetimes, ExpireDIDs, ForgetExpired and
@@ -141,8 +142,8 @@ func IndexLifetimes(tx changes.Tx, at kv.Stamp, c *command.IndexLifetimes) ([]by
 	return nil, continueIndexing(tx, c.Limit-read)
 }
 
-// IndexQueue returns the range [head, end) of the numbers of the queued chunks of entries that IndexLifetimes has yet
-// to move into the metadata index.
+// IndexQueue returns the bounds of the queue of metadata index updates that IndexLifetimes has yet to apply.
+// The queue consists of numbered chunks, and the pending chunks have the numbers [head, end).
 func IndexQueue(v kv.View) (head, end uint64, err error) {
 	q, err := metaindex.GetQueue(v)
 	return q.Head, q.End, err

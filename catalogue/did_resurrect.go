@@ -201,7 +201,7 @@ func (w *didWork) restoreChildren(ref kv.Ref, d *did.DID) (whole bool, err error
 		}
 		with := sum
 		if with.Add(n); !with.Fits() {
-			continue // dropped like a file whose bytes no longer fit
+			continue // the dataset's sum of "events" would overflow, so the file is not reattached
 		}
 		attached, err := w.restoreAttachment(ref, d, row.Other, child, row.Attachment)
 		if err != nil {
@@ -262,11 +262,12 @@ func (w *didWork) restoreParents(ref kv.Ref, d *did.DID) (whole bool, err error)
 	return whole, nil
 }
 
-// saveAttachment saves an attachment under key, which belongs to the expired collection at its other end, if that
-// collection is restorable and still has type t.
+// saveAttachment saves an attachment to another expired collection (row.Other) under key, so that restoring
+// that collection restores the attachment. It does nothing unless that collection is restorable and still has
+// type t.
 func (w *didWork) saveAttachment(row did.KeptAttachment, key []byte, t command.DIDType) error {
 	if t == command.TypeFile {
-		return nil // a deleted file returns only from the trash
+		return nil // a deleted file has no restore data here; it can be restored only from the trash
 	}
 	comes, err := did.ComesBack(w.tx, row.Other, t)
 	if err == nil && comes {
@@ -275,9 +276,9 @@ func (w *didWork) saveAttachment(row did.KeptAttachment, key []byte, t command.D
 	return err
 }
 
-// saveAttachmentInTrash adds a restored dataset to the trash entries of one of its former files, since kv.Level11.
-// Restoring the file from the trash then reattaches it. This applies to a file that still exists too, because a mover
-// may be about to report its deletion.
+// saveAttachmentInTrash records a restored dataset in the trash entries of one of its former files, so that
+// restoring the file from the trash reattaches it. It does so even if the file's record still exists, because a
+// mover may be about to report the file's deletion. It does nothing below kv.Level11.
 func (w *didWork) saveAttachmentInTrash(dataset kv.Ref, row did.KeptAttachment) error {
 	if reached, err := kv.Reached(w.tx, kv.Level11); err != nil || !reached || row.Attachment.Child != command.TypeFile {
 		return err
@@ -305,7 +306,8 @@ func (w *didWork) restoreAttachment(parent kv.Ref, p *did.DID, child kv.Ref, d *
 	return true, nil
 }
 
-// ancestorSearch checks whether the collection of is an ancestor of other collections. none caches the negative results.
+// ancestorSearch checks whether one collection, held in the field "of", is an ancestor of other collections.
+// The field "none" caches the collections for which it is not.
 type ancestorSearch struct {
 	of   kv.Ref
 	work did.WorkLimit
@@ -341,7 +343,7 @@ func (w *didWork) canAttachWithoutCycle(s *ancestorSearch, parent kv.Ref, d *did
 	}
 	if !fits {
 		for _, ref := range seen {
-			delete(s.none, ref) // the search was not completed
+			delete(s.none, ref) // the search stopped early, so it has not ruled out these collections
 		}
 	}
 	return fits, nil

@@ -19,5 +19,5 @@
 //   - transfer: requests for copies, and their assignment to movers
 //   - txtest: runs commands in memory, for tests
 //
-// Start with did_commands.go and replica_add.go.
+// Start with did_add.go and replica_add.go.
 package catalogue

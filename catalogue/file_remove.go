@@ -10,10 +10,10 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Since kv.Level8 files are removed and expire in steps, because a file may be in any
-// number of datasets and contain any number of constituents. The progress is stored in a table, and
-// ExpireDIDs continues the work. Until a file that has lost its last replica is removed, it is a
-// file without replicas, and registering a replica keeps it.
+// Since kv.Level8, the removal or expiry of a file may span several commands, because a file may be in any
+// number of datasets and contain any number of constituents. A fileStep stores the progress, and ExpireDIDs
+// continues the work. A file whose last replica was deleted stays in the catalogue until its removal is
+// complete. Registering a new replica in that time cancels the removal.
 
 type fileStep struct {
 	// Gone is set if the file's record is deleted. Otherwise the file only leaves its datasets.
@@ -89,13 +89,14 @@ func (w *didWork) resumeFiles() error {
 	return w.forEachDID(begun, func(ref kv.Ref) error {
 		step, found, err := LoadFileStep(w.tx, ref)
 		if err != nil || !found {
-			return err // it was removed together with an archive
+			return err // no progress record: this command has already removed the file together with an archive
 		}
 		d, err := did.MustLoad(w.tx, ref)
 		if err != nil {
 			return err
 		}
-		defer func() { w.left-- }() // only afterwards, so that a limit of 1 makes progress too
+		// Charge the file to the command's limit only afterwards, so that a limit of 1 still makes progress.
+		defer func() { w.left-- }()
 		return w.resumeFile(ref, d, step)
 	})
 }
@@ -107,7 +108,7 @@ func (w *didWork) resumeFile(ref kv.Ref, d *did.DID, step fileStep) error {
 			defer func() { w.endsEmptied = false }()
 			return w.removeFiles(ref, d)
 		}
-		w.tx.Delete(fileStepKey(ref)) // it was registered again or put into an archive
+		w.tx.Delete(fileStepKey(ref)) // cancel the removal: the file has a replica again, or is in an archive
 		return nil
 	}
 	over, err := w.hasExpired(ref, d)
@@ -120,7 +121,7 @@ func (w *didWork) resumeFile(ref kv.Ref, d *did.DID, step fileStep) error {
 	}
 	if w.keepsRecord(d) && len(d.Replicas) == 0 && !d.Constituent {
 		w.ended++
-		d.Lost = false // nothing keeps the name any more
+		d.Lost = false // the lost file has expired, so its record no longer needs to reserve the name
 		return w.removeFiles(ref, d)
 	}
 	return w.expireFileFrom(ref, d, step.after)
@@ -130,11 +131,11 @@ func (w *didWork) resumeFile(ref kv.Ref, d *did.DID, step fileStep) error {
 // its record until its lifetime ends, so that its name is not reused for other data.
 func (w *didWork) keepsRecord(d *did.DID) bool { return w.level9 && d.Lost }
 
-// leaveDatasets removes a file from the datasets that sort after the key after. Unless all is set, it
-// stays in monotonic and hidden ones. It returns the last dataset that it has examined, and whether that
-// was the last one of the file.
+// leaveDatasets detaches a file from its datasets, resuming after the dataset in the parameter after. Unless
+// all is set, the file stays in monotonic and hidden datasets. last is the last dataset examined, and out is
+// true if no datasets remain to be examined.
 func (w *didWork) leaveDatasets(ref kv.Ref, d *did.DID, after kv.Ref, all bool) (last kv.Ref, out bool, err error) {
-	limit := 1 // one extra parent shows whether more are left
+	limit := 1 // read one extra parent to find out whether more remain
 	switch {
 	case all:
 		limit += max(w.left, 0)
@@ -295,8 +296,8 @@ func (w *didWork) emptyArchive(archive kv.Ref) (all bool, err error) {
 	return true, nil
 }
 
-// expireFileFrom expires a file, starting with the datasets that sort after the key after. The file stays,
-// but leaves its datasets, except for monotonic ones.
+// expireFileFrom expires a file: the file keeps its record, but is detached from its datasets, except for
+// monotonic ones. The parameter after is the last dataset that an earlier command has handled.
 func (w *didWork) expireFileFrom(ref kv.Ref, d *did.DID, after kv.Ref) error {
 	after, out, err := w.leaveDatasets(ref, d, after, false)
 	if err != nil {

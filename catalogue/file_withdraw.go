@@ -103,8 +103,8 @@ func (c *planCheck) planReplacement(p *plannedFile, f *command.NewFile) error {
 	return names.CheckChecksums(f)
 }
 
-// ReplaceContent removes the replicas of a withdrawn file's old content, which the record former lists. d is the record
-// with the new content, which the caller stores.
+// ReplaceContent removes the replicas that hold a withdrawn file's old content. former is the file's old
+// record, which lists these replicas. d is the record with the new content, which the caller stores.
 func ReplaceContent(tx changes.Tx, at kv.Stamp, ref kv.Ref, former, d *did.DID) error {
 	var dropped droppedReplicas
 	for _, r := range slices.Clone(former.Replicas) {

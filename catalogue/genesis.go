@@ -77,26 +77,3 @@ func validateGenesis(c *command.Genesis) error {
 	}
 	return account.ValidateIdentity(c.RootIdentity)
 }
-
-// RaiseFeatures executes command.RaiseFeatures: commands follow the behaviour of the new feature level from this entry
-// on. An error without a code means that this program does not know the level and must stop.
-func RaiseFeatures(tx changes.Tx, at kv.Stamp, c *command.RaiseFeatures) ([]byte, error) {
-	if at.Issuer != "" {
-		return nil, command.Errorf(command.CodeAccessDenied, "the feature level is raised by the cluster itself, not by %s", at.Issuer)
-	}
-	if c.Level > kv.NewestFeatureLevel {
-		return nil, fmt.Errorf("feature level %d: this program knows %d", c.Level, kv.NewestFeatureLevel)
-	}
-	level, err := kv.FeatureLevel(tx)
-	if err != nil || uint64(c.Level) <= level {
-		return nil, err
-	}
-	if level < kv.Level9 && c.Level >= kv.Level10 {
-		kv.PutFirstReport(tx, at.Revision)
-	}
-	if level < kv.Level11 && c.Level >= kv.Level11 {
-		kv.PutLevel11Time(tx, at.Time)
-	}
-	kv.PutFeatureLevel(tx, uint64(c.Level))
-	return nil, nil
-}

@@ -22,8 +22,8 @@ const SettingHistory = "history"
 // DefaultHistory is the default value of SettingHistory.
 const DefaultHistory = 90 * 24 * time.Hour
 
-// looksPerRecord is the number of history records that a command examines for expiry per record that it adds. With two,
-// at most about half of a table's records are overdue for deletion.
+// looksPerRecord is the number of history records that a command checks for expiry per record that it adds. The
+// value 2 keeps the expired but undeleted records below about half of a table.
 const looksPerRecord = 2
 
 func checkHistory(_, value string) error {
@@ -56,7 +56,7 @@ func ForgetOld(tx changes.Tx, at kv.Stamp, table byte, added int, forget func(ke
 		from = low
 	}
 	var keys, values [][]byte
-	next := low // after the last record, the first one is next
+	next := low // the next scan restarts at the table's first record if this scan reaches the end
 	err = tx.Scan(from, kv.PrefixEnd(low), func(key, value []byte) (bool, error) {
 		if len(keys) == added*looksPerRecord {
 			next = bytes.Clone(key)

@@ -15,8 +15,9 @@ const (
 	datasetsPerAccess = 10
 )
 
-// NoteAccess executes command.NoteAccess: it stores when replicas and datasets were last read. A file that is
-// read counts for its datasets too. Unknown items are skipped, because clients' reports are not checked.
+// NoteAccess executes command.NoteAccess: it stores when replicas and datasets were last read. Reading a file
+// also marks its datasets as read. Unknown DIDs and replicas are skipped, because clients' access reports are
+// not validated beforehand.
 func NoteAccess(tx changes.Tx, at kv.Stamp, c *command.NoteAccess) ([]byte, error) {
 	if at.Issuer != "" {
 		return nil, command.Errorf(command.CodeAccessDenied, "the cluster itself notes accesses, not %s", at.Issuer)

@@ -32,7 +32,7 @@ func checkLostGrace(_, value string) error {
 	return nil
 }
 
-// durationSetting returns a duration setting in microseconds, or usual if it is not set.
+// durationSetting returns the value of a duration setting in microseconds. The parameter usual is the default.
 func durationSetting(v kv.View, name string, usual time.Duration) (int64, error) {
 	value, err := kv.GetSetting(v, name)
 	if err != nil || value == "" {
@@ -129,12 +129,13 @@ func (c *planCheck) checkBadCopy(p *plannedFile, r *did.Replica, lost bool) erro
 	}
 }
 
-// checkComparableChecksum refuses a new replica of a lost file without a checksum to compare. Once the
-// file counts as recovered, movers delete copies that may have been declared bad by mistake.
+// checkComparableChecksum refuses a new replica of a lost file unless the request gives a checksum that the
+// catalogue can compare with its own. The new replica would make the file count as recovered, and movers would
+// then delete the old copies, which may have been declared bad by mistake.
 func checkComparableChecksum(f *command.NewFile, d *did.DID) error {
 	var known []string
 	for _, sum := range [...]struct{ name, known, given string }{{"adler32", d.Adler32, f.Adler32}, {"md5", d.MD5, f.Md5}} {
-		if sum.known != "" && sum.given != "" { // they are equal (checkKnown)
+		if sum.known != "" && sum.given != "" { // checkKnown has already verified that the two checksums are equal
 			return nil
 		}
 		if sum.known != "" {

@@ -3,7 +3,6 @@ package catalogue
 import (
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
-	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
@@ -66,8 +65,9 @@ func planReplicas(v kv.View, at kv.Stamp, name string, files []*command.NewFile,
 	return plan, plan.applyLimits(at, needsRoom)
 }
 
-// checkBlocked handles an operation for which the RSE is closed. It returns CodeRSEBlocked with the message format
-// refusal, unless ignore is set and the issuer may skip the availability check.
+// checkBlocked returns CodeRSEBlocked, unless ignore is set and the issuer may skip the availability check.
+// Call it only if the RSE is closed for the requested operation. refusal is the format of the error message,
+// and takes the RSE's name.
 func checkBlocked(v kv.View, at kv.Stamp, rse *rse.RSE, ignore bool, refusal string) error {
 	if ignore {
 		err := account.AuthorizeOn(v, at.Issuer, account.ActionSkipAvailability, rse, rse.Name)
@@ -76,16 +76,4 @@ func checkBlocked(v kv.View, at kv.Stamp, rse *rse.RSE, ignore bool, refusal str
 		}
 	}
 	return command.Errorf(command.CodeRSEBlocked, refusal, rse.Name)
-}
-
-// defaultTombstone returns the tombstone of new replicas at an RSE for which the client sets none.
-func defaultTombstone(at kv.Stamp, rse *rse.RSE) int64 {
-	switch seconds := rse.TombstoneDelay(); {
-	case seconds == 0:
-		return 0
-	case seconds < 0:
-		return did.Obsolete
-	default:
-		return at.Time + seconds*1_000_000
-	}
 }

@@ -152,7 +152,9 @@ func deleteReplicas(tx changes.Tx, at kv.Stamp, element *rse.RSE, files []doomed
 		if err := dropped.drop(tx, at, element, f.ref, f.d); err != nil {
 			return err
 		}
-		if len(f.d.Replicas) == 0 && f.d.BadSince != 0 { // without an archive, the file is lost now
+		// The file was waiting for a good copy and has no replica left, so it is lost unless an archive
+		// contains it.
+		if len(f.d.Replicas) == 0 && f.d.BadSince != 0 {
 			did.SetBadSince(tx, f.ref, f.d, 0)
 			f.d.Lost = !f.d.Constituent
 		}

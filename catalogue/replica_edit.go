@@ -29,7 +29,7 @@ type ReplicaEdits struct {
 // editedFile is the record of a file. d is nil if there is no such file.
 type editedFile struct {
 	d       *did.DID
-	was     []did.Replica // before the command
+	was     []did.Replica // the file's replicas before the command
 	changed bool
 	bad     bool              // the command has made a replica BAD
 	filled  custody.Checksums // checksums that the command has added to the file
@@ -101,8 +101,9 @@ func (e *ReplicaEdits) Touch(r EditedReplica) {
 	e.markForWrite(r)
 }
 
-// ClearChanged removes the mark that the replica's file was modified after it arrived. The replica keeps its version,
-// so that the mover that has read it can still declare it damaged.
+// ClearChanged clears the replica's Changed flag, which says that the stored file was modified after it
+// arrived. The replica keeps its version number, so a mover that has read this version can still declare it
+// damaged.
 func (e *ReplicaEdits) ClearChanged(r EditedReplica) {
 	if r.Replica.Changed {
 		r.Replica.Changed = false
@@ -118,7 +119,8 @@ func (e *ReplicaEdits) markForWrite(r EditedReplica) {
 	}
 }
 
-// mayBecome reports whether a replica may change to a state. Only AVAILABLE becomes TEMPORARY_UNAVAILABLE.
+// mayBecome reports whether a replica may change to a state. The only restriction is that a replica must be
+// available to become TEMPORARY_UNAVAILABLE.
 func (r EditedReplica) mayBecome(state command.ReplicaState) bool {
 	return state != command.StateTemporarilyUnavailable ||
 		r.Replica.State == command.StateAvailable || r.Replica.State == command.StateTemporarilyUnavailable
@@ -157,7 +159,7 @@ func (e *ReplicaEdits) setPath(r EditedReplica, path string) {
 
 // Write stores the changed replicas and emits their events. An error is a failure of the store.
 func (e *ReplicaEdits) Write(tx changes.Tx) error {
-	slices.SortFunc(e.changed, did.CompareRefs) // fast, because most commands name files in this order
+	slices.SortFunc(e.changed, did.CompareRefs) // the sort is fast, because most commands already name files in key order
 	var key, value []byte
 	for _, ref := range e.changed {
 		f := e.files[ref]

@@ -97,7 +97,8 @@ func replicaVersion(v kv.View, scopes *did.ScopeIDs, d *did.DID, rse *rse.RSE, n
 	return 0, nil
 }
 
-// refuseVersionMismatch returns the refusal, or nil if all versions match.
+// refuseVersionMismatch returns a CodeVersionMismatch error that lists the mismatches in other, or nil if there
+// are none.
 func refuseVersionMismatch(rse string, other *command.VersionMismatch) error {
 	if other.Count == 0 {
 		return nil

@@ -116,7 +116,8 @@ func (c *pathCheck) claimMade(v kv.View, ref kv.Ref, scope string) error {
 
 // releasePath undoes reservePath for a path that a file does not use after all.
 func (c *pathCheck) releasePath(ref kv.Ref, path string) {
-	for _, taken := range [...]string{path, names.PlainPath(path), names.LiteralPath(path)} { // the forms of did.CommonPath
+	// reservePath may have stored the path in any of the forms that did.CommonPath returns.
+	for _, taken := range [...]string{path, names.PlainPath(path), names.LiteralPath(path)} {
 		if c.taken[taken] == ref {
 			delete(c.taken, taken)
 		}
@@ -132,10 +133,10 @@ type attachedFiles struct {
 	elsewhere map[kv.Ref]*changedDID
 }
 
-func (a *attachedFiles) unsized(item int) bool { return a != nil && a.sizeless[item] }
+func (a *attachedFiles) lacksSize(item int) bool { return a != nil && a.sizeless[item] }
 
-// registered returns the record of a file that the command has changed, or nil.
-func (a *attachedFiles) registered(ref kv.Ref) *did.DID {
+// changedRecord returns the record of a file that the command has changed, or nil.
+func (a *attachedFiles) changedRecord(ref kv.Ref) *did.DID {
 	if a == nil || a.elsewhere[ref] == nil {
 		return nil
 	}
@@ -150,9 +151,10 @@ func (c *planCheck) needPFN(f *command.NewFile) error {
 	return nil
 }
 
-// path returns and reserves the path that a registration gives for a file. If another file has the path, conflict holds the
-// refusal. The caller ignores that conflict if the replica exists and keeps its own path. Below kv.Level8, err holds it too.
-func (c *planCheck) path(n namedFile) (path string, conflict, err error) {
+// reserveGivenPath returns and reserves the path that a registration gives for a file. If another file already uses the
+// path, the refusal is returned in conflict, and below kv.Level8 also in err. The caller ignores conflict if
+// the replica exists and keeps its own path.
+func (c *planCheck) reserveGivenPath(n namedFile) (path string, conflict, err error) {
 	path, err = c.paths.storedPath(c.v, n.file)
 	if err != nil || path == "" {
 		return "", nil, err
@@ -171,8 +173,9 @@ func (c *planCheck) path(n namedFile) (path string, conflict, err error) {
 	return path, conflict, err
 }
 
-// keepPath lets an existing replica keep its path has, although the client registers it with the path named, or with
-// none. Below kv.Level8, it refuses the registration instead.
+// keepPath handles the registration of an existing replica with a different path, or with none. The replica
+// keeps its stored path (has), and the path in the request (named) is released. Below kv.Level8, keepPath
+// refuses the registration instead.
 func (c *planCheck) keepPath(p *plannedFile, f *command.NewFile, has, named string) error {
 	keeps, err := kv.Reached(c.v, kv.Level8)
 	if err != nil {

@@ -43,11 +43,14 @@ type plannedFile struct {
 	pathKept bool
 	// item is the index of the file in the command.
 	item int
-	// claim is an untrusted account's replica that this registration replaces, or nil. adopts is set if the registration
-	// confirms a replica that was verified only by a forgeable checksum (did.Replica.Adopted). lends is set if the rule of the
-	// untrusted account that first registered the replica loses the right to make it deletable (did.Replica.Borrowed).
-	claim         *did.Replica
-	adopts, lends bool
+	// claim is the replica, registered by an untrusted account, that this registration replaces, or nil.
+	claim *did.Replica
+	// adopts is set if the registration makes an existing replica trusted that was so far verified only by a
+	// forgeable checksum (did.Replica.Adopted).
+	adopts bool
+	// lends is set if an untrusted account registered the replica first, and removing that account's rule must
+	// no longer make the replica deletable (did.Replica.Borrowed).
+	lends bool
 	// filled holds the missing checksums that the registration adds to an existing file.
 	filled custody.Checksums
 	// former is the record of a withdrawn file whose content the registration replaces, or nil.
@@ -94,7 +97,7 @@ func checkNewReplicas(v kv.View, at kv.Stamp, rse *rse.RSE, files []*command.New
 		return nil, err
 	}
 	for i := range named {
-		if err := report.take(named[i].item, c.next(i, named)); err != nil {
+		if err := report.recordRefusal(named[i].item, c.planNextFile(i, named)); err != nil {
 			return nil, err
 		}
 	}
@@ -104,11 +107,11 @@ func checkNewReplicas(v kv.View, at kv.Stamp, rse *rse.RSE, files []*command.New
 	return c.plan, c.checkSum()
 }
 
-func (c *planCheck) next(i int, named []namedFile) error {
+func (c *planCheck) planNextFile(i int, named []namedFile) error {
 	if i > 0 && named[i].ref == named[i-1].ref {
 		return command.Errorf(command.CodeInvalidValue, "File %s:%s is named twice", named[i].file.Scope, named[i].file.Name)
 	}
-	return c.skipBad(c.add(i, named[i]))
+	return c.skipBad(c.planFile(i, named[i]))
 }
 
 type namedFile struct {
@@ -121,10 +124,10 @@ func (c *planCheck) sortFiles(files []*command.NewFile, report *refusals) ([]nam
 	named := make([]namedFile, 0, len(files))
 	var scopes did.ScopeIDs
 	for i, f := range files {
-		ref, err := c.find(f, &scopes)
+		ref, err := c.resolveRef(f, &scopes)
 		if err == nil {
 			named = append(named, namedFile{ref, f, i})
-		} else if err := report.take(i, err); err != nil {
+		} else if err := report.recordRefusal(i, err); err != nil {
 			return nil, err
 		}
 	}
@@ -135,7 +138,7 @@ func (c *planCheck) sortFiles(files []*command.NewFile, report *refusals) ([]nam
 	return named, nil
 }
 
-func (c *planCheck) find(f *command.NewFile, scopes *did.ScopeIDs) (kv.Ref, error) {
+func (c *planCheck) resolveRef(f *command.NewFile, scopes *did.ScopeIDs) (kv.Ref, error) {
 	if c.attached == nil {
 		if err := c.needPFN(f); err != nil {
 			return kv.Ref{}, err
@@ -170,7 +173,7 @@ type planCheck struct {
 	skipped error
 }
 
-func (c *planCheck) add(i int, n namedFile) error {
+func (c *planCheck) planFile(i int, n namedFile) error {
 	f := n.file
 	if f.Bytes > did.MaxFileBytes {
 		return command.Errorf(command.CodeInvalidValue, "File %s:%s: %d bytes are too many", f.Scope, f.Name, f.Bytes)
@@ -178,19 +181,19 @@ func (c *planCheck) add(i int, n namedFile) error {
 	if f.State != 0 && !command.IsReplicaState(f.State) {
 		return command.Errorf(command.CodeInvalidValue, "File %s:%s: no such state of replicas: %d", f.Scope, f.Name, f.State)
 	}
-	path, conflict, err := c.path(n)
+	path, conflict, err := c.reserveGivenPath(n)
 	if err != nil {
 		return err
 	}
 	planned := plannedFile{ref: n.ref, scope: f.Scope, d: &c.records[i], item: n.item}
-	found, err := c.load(&planned)
+	found, err := c.loadRecord(&planned)
 	if err != nil {
 		return err
 	}
 	if found {
-		err = c.known(&planned, f, path)
+		err = c.planKnownFile(&planned, f, path)
 	} else {
-		err = c.unknown(&planned, f, i)
+		err = c.planNewFile(&planned, f, i)
 	}
 	if planned.claim != nil && f.Pfn == "" {
 		path = planned.claim.Path
@@ -201,12 +204,13 @@ func (c *planCheck) add(i int, n namedFile) error {
 		return err
 	}
 	if !planned.isKept {
-		if err := c.insert(&planned, f, path); err != nil {
+		if err := c.insertReplica(&planned, f, path); err != nil {
 			return err
 		}
 	}
-	if found && planned.vouches && c.attached == nil { // an attachment must agree with the catalogue
-		if err := c.fill(&planned, f); err != nil {
+	// A registration may add missing checksums to a known file, but an attachment must not change the file.
+	if found && planned.vouches && c.attached == nil {
+		if err := c.fillChecksums(&planned, f); err != nil {
 			return err
 		}
 	}
@@ -214,8 +218,8 @@ func (c *planCheck) add(i int, n namedFile) error {
 	return nil
 }
 
-func (c *planCheck) load(p *plannedFile) (bool, error) {
-	if d := c.attached.registered(p.ref); d != nil {
+func (c *planCheck) loadRecord(p *plannedFile) (bool, error) {
+	if d := c.attached.changedRecord(p.ref); d != nil {
 		p.d = d
 		return true, nil
 	}
@@ -230,18 +234,18 @@ func (c *planCheck) load(p *plannedFile) (bool, error) {
 	return true, nil
 }
 
-func (c *planCheck) known(p *plannedFile, f *command.NewFile, path string) (err error) {
+func (c *planCheck) planKnownFile(p *plannedFile, f *command.NewFile, path string) (err error) {
 	if p.d.Type != command.TypeFile {
 		return command.Errorf(command.CodeDIDExists, "Data identifier '%s:%s' already exists as a %s", f.Scope, f.Name, p.d.Type)
 	}
 	if err := c.planReplacement(p, f); err != nil {
 		return err
 	}
-	if err := checkKnown(f, p.d, c.attached.unsized(p.item)); err != nil {
+	if err := checkKnown(f, p.d, c.attached.lacksSize(p.item)); err != nil {
 		return err
 	}
 	if p.vouches, err = c.plan.witness.Vouches(p.ref, p.d); err == nil && p.vouches {
-		err = c.vouch(p, f)
+		err = c.planTrustedReplica(p, f)
 	}
 	if err != nil {
 		return err
@@ -258,7 +262,7 @@ func (c *planCheck) known(p *plannedFile, f *command.NewFile, path string) (err 
 	return nil
 }
 
-func (c *planCheck) unknown(p *plannedFile, f *command.NewFile, i int) (err error) {
+func (c *planCheck) planNewFile(p *plannedFile, f *command.NewFile, i int) (err error) {
 	schema, err := c.paths.schemaIn(c.v, f.Scope)
 	if err != nil {
 		return err
@@ -266,7 +270,7 @@ func (c *planCheck) unknown(p *plannedFile, f *command.NewFile, i int) (err erro
 	if err := schema.CheckNewFile(f); err != nil {
 		return err
 	}
-	if c.attached.unsized(p.item) {
+	if c.attached.lacksSize(p.item) {
 		return command.Errorf(command.CodeInvalidObject, "file %s:%s is not registered: to be registered at %s it needs its size in bytes",
 			f.Scope, f.Name, c.plan.rse.Name)
 	}
@@ -288,7 +292,7 @@ func (c *planCheck) unknown(p *plannedFile, f *command.NewFile, i int) (err erro
 	return nil
 }
 
-func (c *planCheck) insert(p *plannedFile, f *command.NewFile, path string) error {
+func (c *planCheck) insertReplica(p *plannedFile, f *command.NewFile, path string) error {
 	witness := &c.plan.witness
 	if err := cmp.Or(witness.CheckFile(f, p.d.Bytes), witness.CheckTombstone(f, p.vouches)); err != nil {
 		return err
@@ -307,7 +311,9 @@ func (c *planCheck) insert(p *plannedFile, f *command.NewFile, path string) erro
 	if f.State != 0 {
 		r.State = command.ReplicaState(f.State)
 	}
-	if created != c.at.Time { // a file is written after its creation, so only a later modification is an edit
+	// The request backdates the replica. Its file may have been written after that creation time, so record the
+	// registration as the arrival time: only a later modification counts as an edit.
+	if created != c.at.Time {
 		level, err := kv.FeatureLevel(c.v)
 		if err != nil {
 			return err
@@ -367,7 +373,7 @@ func (p *replicaPlan) authorizeNewFiles(v kv.View, at kv.Stamp) error {
 	return nil
 }
 
-// write stores the plan. An error is a failure of the store.
+// write stores the planned files and replicas. It returns an error only if the store fails.
 func (p *replicaPlan) write(tx changes.Tx, at kv.Stamp) error {
 	var key, value []byte
 	var delta rse.CounterChanges

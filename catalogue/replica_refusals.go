@@ -23,8 +23,9 @@ type refusals struct {
 	pathKept []uint32
 }
 
-// take records err and returns nil if err is the refusal of one item. It returns err if that is another error, or if r is nil.
-func (r *refusals) take(item int, err error) error {
+// recordRefusal records err as the refusal of one item and returns nil, so that the command continues. It returns err
+// unchanged if err is not a *command.Error, or if r is nil.
+func (r *refusals) recordRefusal(item int, err error) error {
 	if err == nil || r == nil {
 		return err
 	}
@@ -71,7 +72,7 @@ func (p *replicaPlan) dropUnauthorized(v kv.View, at kv.Stamp, report *refusals)
 		}
 		if refusal == nil {
 			kept = append(kept, f)
-		} else if err := report.take(f.item, refusal); err != nil {
+		} else if err := report.recordRefusal(f.item, refusal); err != nil {
 			return err
 		}
 	}

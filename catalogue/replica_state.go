@@ -1,11 +1,8 @@
 package catalogue
 
 import (
-	"cmp"
-	"slices"
 	"strings"
 
-	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
@@ -89,22 +86,6 @@ func changeState(edits *ReplicaEdits, paths *pathCheck, witness *custody.Witness
 	return nil
 }
 
-// clearTombstone removes the tombstone of a replica that is about to become available, if the replica was to be deleted only
-// because it was bad or had not arrived.
-func clearTombstone(v kv.View, r *did.Replica) (err error) {
-	stays := false
-	switch {
-	case r.State == command.StateUnavailable && r.Tombstone == did.Obsolete:
-		stays, err = kv.Reached(v, kv.Level9)
-	case r.State == command.StateBeingDeleted && r.Unproven && r.Claimant == 0: // a mover has read it and refused to delete it
-		stays, err = kv.Reached(v, kv.Level10)
-	}
-	if stays {
-		r.Tombstone = 0
-	}
-	return err
-}
-
 // checkState refuses a state that a replica may not get.
 func checkState(edits *ReplicaEdits, r EditedReplica, name did.FullName, state command.ReplicaState) error {
 	if err := r.Replica.CheckNoReaper(edits.at.Time, name, r.rse.Name); err != nil {
@@ -122,7 +103,8 @@ func checkState(edits *ReplicaEdits, r EditedReplica, name did.FullName, state c
 	return nil
 }
 
-// changePath gives a replica at a non-deterministic RSE another path. At others, the path is only checked.
+// changePath sets a new path for a replica at a non-deterministic RSE. At a deterministic RSE, it only
+// validates the path.
 func changePath(edits *ReplicaEdits, paths *pathCheck, r EditedReplica, scope, path string) error {
 	if err := paths.schema.CheckPath(path); err != nil {
 		return err
@@ -145,61 +127,4 @@ func changePath(edits *ReplicaEdits, paths *pathCheck, r EditedReplica, scope, p
 	}
 	edits.setPath(r, path)
 	return nil
-}
-
-// SetTombstones executes command.SetTombstones: it marks replicas as obsolete, so that they may be deleted at once.
-func SetTombstones(tx changes.Tx, at kv.Stamp, c *command.SetTombstones) ([]byte, error) {
-	if err := account.Authorize(tx, at.Issuer, account.ActionSetTombstones); err != nil {
-		return nil, err
-	}
-	times, err := tombstoneTimes(tx, at, c)
-	if err != nil {
-		return nil, err
-	}
-	edits, rses := NewReplicaEdits(tx, at), rseCache{v: tx}
-	for i, named := range c.Replicas {
-		rse, err := rses.findRSE(named.Rse, named.RseId)
-		if err != nil {
-			return nil, err
-		}
-		r, found, err := edits.Find(rse, named.Scope, named.Name)
-		if err != nil {
-			return nil, err
-		}
-		if !found {
-			return nil, command.Errorf(command.CodeReplicaNotFound, "Replica %s:%s on RSE %s could not be found.", named.Scope, named.Name, rse.Name)
-		}
-		if err := r.Replica.CheckUnlocked(tx, named.Scope, named.Name, rse.Name); err != nil {
-			return nil, err
-		}
-		if !r.Replica.HasReaper(at.Time) { // otherwise a second mover could lease the deletion
-			r.Replica.Tombstone = did.Obsolete
-			if times != nil && r.Replica.State != command.StateBeingDeleted {
-				r.Replica.Tombstone = times[i]
-			}
-			edits.Touch(r)
-			if err := r.Replica.NoteTombstone(tx, at); err != nil {
-				return nil, err
-			}
-		}
-	}
-	return nil, edits.Write(tx)
-}
-
-// tombstoneTimes returns the explicit tombstone times in a command, one per replica, or nil if it has none. Only admins
-// may give such times, since kv.Level10.
-func tombstoneTimes(v kv.View, at kv.Stamp, c *command.SetTombstones) ([]int64, error) {
-	if len(c.Times) == 0 {
-		return nil, nil
-	}
-	if reached, err := kv.Reached(v, kv.Level10); err != nil || !reached {
-		return nil, cmp.Or[error](err, command.Errorf(command.CodeInvalidValue, "tombstones with a time need feature level %d", kv.Level10))
-	}
-	if may, err := did.MayImport(v, at); err != nil || !may {
-		return nil, cmp.Or[error](err, command.Errorf(command.CodeAccessDenied, "Account %s can not change the time of tombstones.", at.Issuer))
-	}
-	if len(c.Times) != len(c.Replicas) || slices.Min(c.Times) < 0 {
-		return nil, command.Errorf(command.CodeInvalidValue, "each of %d replicas needs a tombstone that is not before 1970", len(c.Replicas))
-	}
-	return c.Times, nil
 }

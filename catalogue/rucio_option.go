@@ -92,7 +92,8 @@ func setOptions(tx changes.Tx, at kv.Stamp, options []*command.Setting) ([]byte,
 	}
 	for _, o := range changed {
 		kv.PutOption(tx, o.Name, o.Value)
-		tx.Note(at, changes.Change{Kind: changes.SettingChanged, Key: "config/" + o.Name}) // without values: all accounts read the feed
+		// The event omits the option's value, because every account can read the change feed.
+		tx.Note(at, changes.Change{Kind: changes.SettingChanged, Key: "config/" + o.Name})
 	}
 	return nil, nil
 }

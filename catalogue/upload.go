@@ -21,9 +21,9 @@ const (
 	// uploadTime is the maximum time that an upload may take, in microseconds. After that, package rule
 	// handles the upload as timed out (rule.EndTemporary).
 	uploadTime = 24 * 3600 * 1_000_000
-	// unlockedLifetime is the lifetime, in microseconds, of an unlocked replica whose registration was
-	// permitted only by the account's free quota. In its last hour, the replica gets a rule if the quota
-	// still allows one.
+	// unlockedLifetime is the lifetime, in microseconds, of an unlocked replica that the account was allowed to
+	// register only because it had free quota. An hour before the lifetime ends, the leader creates a rule for
+	// the replica if the account still has the quota.
 	unlockedLifetime = uploadTime + 3600*1_000_000
 )
 
@@ -51,8 +51,9 @@ type Upload struct {
 // IsOf reports whether the replica is still the one that was registered with the upload.
 func (u *Upload) IsOf(r *did.Replica) bool { return r.Created <= u.at-uploadTime }
 
-// NeedsLock reports whether the replica will be deleted at the end of unlockedLifetime unless the uploader gets a rule
-// for it. That is so if only free quota permitted its registration, and no rule has removed its tombstone for good.
+// NeedsLock reports whether the replica needs a rule of the uploader to outlive unlockedLifetime. That is the
+// case if the replica still has the tombstone from its registration, or will get that tombstone back when its
+// locks are released.
 func (u *Upload) NeedsLock(r *did.Replica) bool {
 	end := u.at - uploadTime + unlockedLifetime
 	return len(r.Locks) == 0 && r.Tombstone == end || r.Borrowed && r.Returns == end
@@ -151,9 +152,10 @@ func ownsScopes[F fileNamed](v kv.View, name string, files []F) (bool, error) {
 	return len(files) > 0, nil
 }
 
-// HaveRoom reports whether the files fit into the account's free quota at the RSE. It counts only files
-// that the RSE does not have, so that a client can repeat a request, and uses the stored size of known
-// files. It returns false at an RSE where the path could belong to another account's file.
+// HaveRoom reports whether the files fit into the account's free quota at the RSE. It counts only files that
+// the RSE does not have, so that a client can repeat a request, and uses the stored size of known files. It
+// returns false if the RSE's paths do not identify the scope, because a new path could then belong to another
+// account's file.
 func (n *newReplicas) HaveRoom(v kv.View, name string) (bool, error) {
 	if !n.TellsScope() {
 		return false, nil

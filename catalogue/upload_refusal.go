@@ -32,12 +32,13 @@ func (n *newReplicas) explainRefusal(v kv.View, issuer string, refusal error) er
 		cause, err = n.describeForeignScope(v, issuer)
 	}
 	if err != nil {
-		return err // the same refusal, unless the store has failed
+		return err // the policy refuses for a reason other than quota or scope, or the store has failed
 	}
 	return command.Errorf(command.CodeAccessDenied, "%s%s", refusal.Error(), cause)
 }
 
-// assumedQuota is a registration that claims to fit the quota, used to find out why a policy refused it.
+// assumedQuota wraps a registration and pretends that it fits the quota. If the permission check then passes,
+// lack of quota was the reason for the refusal.
 type assumedQuota struct{ *newReplicas }
 
 func (assumedQuota) HaveRoom(kv.View, string) (bool, error) { return true, nil }

@@ -29,9 +29,9 @@ func noteVouched(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID, before, aft
 	}
 }
 
-// vouch plans the registration of a known file by a trusted account or the file's owner. If an untrusted account has
+// planTrustedReplica plans the registration of a known file by a trusted account or the file's owner. If an untrusted account has
 // registered a replica at the RSE, the new replica replaces it, unless it was declared bad or a mover is deleting it.
-func (c *planCheck) vouch(p *plannedFile, f *command.NewFile) error {
+func (c *planCheck) planTrustedReplica(p *plannedFile, f *command.NewFile) error {
 	i, there := p.d.Replica(c.plan.rse.ID)
 	if !there {
 		return nil
@@ -43,7 +43,8 @@ func (c *planCheck) vouch(p *plannedFile, f *command.NewFile) error {
 		return nil
 	}
 	bad, err := did.IsDeclaredBad(c.v, r.RSE, p.ref)
-	// If rules lock the untrusted account's replica, its replacement must be present or being copied.
+	// If rules lock the untrusted account's replica, it may be replaced only by a replica in a state that does
+	// not make these locks stuck.
 	suits := len(r.Locks) == 0 || f.State == 0 || command.LockOf(command.ReplicaState(f.State)) != command.LockStuck
 	if err == nil && !bad && !r.IsLeased() && suits {
 		claim := *r
@@ -52,8 +53,8 @@ func (c *planCheck) vouch(p *plannedFile, f *command.NewFile) error {
 	return err
 }
 
-// fill gives a known file the checksums that it lacks, if the account may add them.
-func (c *planCheck) fill(p *plannedFile, f *command.NewFile) error {
+// fillChecksums gives a known file the checksums that it lacks, if the account may add them.
+func (c *planCheck) fillChecksums(p *plannedFile, f *command.NewFile) error {
 	missing := custody.Checksums{Adler32: f.Adler32, MD5: f.Md5}.Missing(p.d)
 	if missing == (custody.Checksums{}) {
 		return nil
@@ -69,8 +70,8 @@ func (c *planCheck) fill(p *plannedFile, f *command.NewFile) error {
 	return nil
 }
 
-// writeKept stores the effects of registering an existing replica again: the trust in it, its saved tombstone, and
-// added checksums.
+// writeKept stores the effects of registering an existing replica again. The replica may become trusted
+// (adopts) or protected from its first registrant's rules (lends), and the file may gain checksums (filled).
 func (p *plannedFile) writeKept(tx changes.Tx, element uint32) {
 	i, _ := p.d.Replica(element)
 	r := &p.d.Replicas[i]
@@ -85,8 +86,9 @@ func (p *plannedFile) writeKept(tx changes.Tx, element uint32) {
 	}
 }
 
-// replaceClaim removes an untrusted account's replica from the counters and the path index, and moves its locks to the
-// new replica r. The rules did not create r, so it is marked Borrowed: their end will not make it deletable.
+// replaceClaim removes an untrusted account's replica from the counters and the path index, and moves its locks
+// to the new replica r. The rules that hold these locks did not create r, so r is marked Borrowed: deleting the
+// rules will not make r deletable.
 func (p *plannedFile) replaceClaim(tx changes.Tx, at kv.Stamp, r *did.Replica, counters *rse.CounterChanges) error {
 	if r.Locks = p.claim.Locks; len(r.Locks) > 0 {
 		r.Borrowed, r.Returns, r.Tombstone = true, r.Tombstone, 0

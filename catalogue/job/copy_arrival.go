@@ -69,7 +69,9 @@ func (a arrivals) write(tx changes.Tx, at kv.Stamp) error {
 			if err != nil {
 				return err
 			}
-			if !found || checksumsOf(report).Contradict(r.File()) { // another report of the command has given it a checksum
+			// Skip the report if the replica is gone, or if an earlier report in this command has given the
+			// file a different checksum.
+			if !found || checksumsOf(report).Contradict(r.File()) {
 				continue
 			}
 			reading, err := readingOf(tx, at, report, r)
@@ -85,9 +87,9 @@ func (a arrivals) write(tx changes.Tx, at kv.Stamp) error {
 	return nil
 }
 
-// readingOf returns the evidence that a completed copy gives about the new replica, which is trusted only
-// as much as its source. If the report has a checksum that the catalogue knows, it also verifies the
-// source, provided that the reporter is a mover there too.
+// readingOf returns the evidence (checksums and origin) that a completed copy gives about the new replica. The
+// new replica is trusted only as much as its source. If the report has a checksum that the catalogue knows, and
+// the reporter is also a mover of the source RSE, the copy verifies the source replica too.
 func readingOf(v kv.View, at kv.Stamp, report *command.JobReport, r catalogue.EditedReplica) (*custody.Reading, error) {
 	reading := &custody.Reading{Checksums: checksumsOf(report)}
 	source, err := rse.GetShared(v, report.Source)
@@ -100,7 +102,7 @@ func readingOf(v kv.View, at kv.Stamp, report *command.JobReport, r catalogue.Ed
 	reporter := at.Issuer
 	if level11, err := kv.Reached(v, kv.Level11); err != nil {
 		return nil, err
-	} else if !level11 && r.File().Adler32 == "" && r.File().MD5 == "" { // the mover of the destination gave the first checksum
+	} else if !level11 && r.File().Adler32 == "" && r.File().MD5 == "" { // the file's first checksum comes from the destination's mover
 		reporter = ""
 	}
 	if err := reading.NoteOrigin(v, reporter, source.ID, r.File()); err != nil {

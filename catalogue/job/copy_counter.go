@@ -30,7 +30,7 @@ func checkSources(v kv.View, reports []*command.JobReport) error {
 // copyCounter counts the copies that a command reports, since kv.Level9.
 type copyCounter struct {
 	tx      changes.Tx
-	counted map[string]bool // by the key of the request, because a report may be there twice
+	counted map[string]bool // the keys of the requests already counted, because a command may repeat a report
 	traffic transfer.TrafficChanges
 }
 

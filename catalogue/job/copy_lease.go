@@ -69,9 +69,9 @@ type copyLease struct {
 	neighbours *transfer.Neighbours
 }
 
-// leaseAtRSE leases copies to one RSE, using at most half of the remaining scan budget. If it skips too many
-// copies, it stores a cursor from which the next command for such a mover resumes. The cursor is kept
-// while a limit blocks all copies after it.
+// leaseAtRSE leases copies whose destination is one RSE, using at most half of the remaining scan budget. If it
+// skips too many copies, it stores a cursor, from which the next command of a mover with the same abilities
+// resumes. The cursor is kept while a transfer limit blocks all copies after it.
 func (l *copyLease) leaseAtRSE(element *rse.RSE, lease uint64) error {
 	place := scanCursor{key: l.mover.PlaceKey(element.ID)}
 	if err := place.load(l.tx, l.now); err != nil {

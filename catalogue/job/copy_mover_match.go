@@ -9,9 +9,10 @@ import (
 )
 
 const (
-	// replicasPerLook is the number of replicas of a file that can be compared with a mover in the time of one lookup.
+	// replicasPerLook is the number of source replicas whose check against a mover's abilities costs one unit
+	// of the scan budget (copyLease.looks).
 	replicasPerLook = 16
-	// rulesPerLook is the number of rules that can be read in the time of one lookup.
+	// rulesPerLook is the number of rules whose reading costs one unit of the scan budget (copyLease.looks).
 	rulesPerLook = 2
 	// headStart is the time, in microseconds, for which a copy is reserved for movers that have its source or
 	// destination in a local folder. After that, any mover may make the copy.

@@ -5,20 +5,10 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
-	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
-	"github.com/dapple-catalogue/dapple/catalogue/rule"
 	"github.com/dapple-catalogue/dapple/catalogue/transfer"
 	"github.com/dapple-catalogue/dapple/command"
-)
-
-const (
-	// maxAttempts is the number of attempts that movers make before the copy counts as failed. Its rules are
-	// stuck then, and try again after a longer pause.
-	maxAttempts = 3
-	// firstRetryDelay is the delay after a copy's first failure, in microseconds. It doubles with each further one.
-	firstRetryDelay int64 = 60 * 1_000_000
 )
 
 // ReportCopies executes command.ReportTransfers. A completed copy makes its replica AVAILABLE. A failed copy is retried
@@ -42,7 +32,8 @@ func ReportCopies(tx changes.Tx, at kv.Stamp, c *command.ReportTransfers) ([]byt
 		if r == nil || r.Lease != report.Job.GetLease() {
 			continue
 		}
-		if r.IsUnwanted() { // the mover no longer writes the file, so that a reaper may delete it
+		// The mover has stopped writing this canceled copy. Ending the request allows the file to be deleted.
+		if r.IsUnwanted() {
 			if err := transfer.End(tx, r.File, r.RSE); err != nil {
 				return nil, err
 			}
@@ -111,35 +102,6 @@ func checkCopyReports(tx changes.Tx, at kv.Stamp, reports []*command.JobReport) 
 		return false, err
 	}
 	return true, checkChecksums(reports)
-}
-
-// recordFailure keeps a failed attempt in the history of requests, and counts it, from kv.Level9 on.
-func (j *jobFinder) recordFailure(tx changes.Tx, at kv.Stamp, r *transfer.Request, report *command.JobReport, counter *copyCounter) error {
-	if reached, err := kv.Reached(tx, kv.Level9); err != nil || !reached {
-		return err
-	}
-	file, err := did.MustLoad(tx, r.File)
-	if err != nil {
-		return err
-	}
-	failed := &transfer.Try{Request: *r, Cause: command.FailureCause(report.Cause).Known()}
-	failed.Error = shorten(report.Reason)
-	if err := rule.KeepTry(tx, at, j.loadRule, failed, file); err != nil {
-		return err
-	}
-	counter.traffic.Fail(transfer.Link{Source: failed.Source, Destination: r.RSE}, failed.Cause)
-	return nil
-}
-
-// releaseLease releases the lease on a request that failed or that the mover did not attempt. After a failure,
-// the retry is delayed with exponential backoff.
-func releaseLease(r *transfer.Request, at kv.Stamp, outcome command.JobOutcome, reason string) {
-	r.Lease, r.Ready = 0, r.Created
-	if outcome == command.JobFailed {
-		r.Ready = at.Time + firstRetryDelay<<min(r.Attempts, maxAttempts)
-		r.Attempts++
-		r.Error = shorten(reason)
-	}
 }
 
 // stateChanges collects new states of replicas by RSE, in the order in which they are reported.

@@ -79,7 +79,7 @@ func LeaseDeletions(tx changes.Tx, at kv.Stamp, c *command.LeaseDeletions) ([]by
 
 type deletionLease struct {
 	mover *transfer.Mover
-	v     kv.View // before the command
+	v     kv.View // the catalogue as it was before the command
 	now   int64
 	edits *catalogue.ReplicaEdits
 	names kv.ScopeNames
@@ -93,8 +93,9 @@ type deletionLease struct {
 	// level9 is set since kv.Level9. From that level on, a file keeps its last good copy if its other copies are
 	// unreachable or damaged.
 	level9 bool
-	// level10 is set since kv.Level10, where each deletion reserves another copy of the file that must remain. eviction
-	// is the cause recorded for replicas that are deleted only to empty the cache.
+	// level10 and level11 are set if the cluster has reached these feature levels. Since kv.Level10, each
+	// deletion reserves another copy of the file that must remain. eviction is the deletion cause recorded for
+	// replicas that are deleted only because they are cached.
 	level10, level11 bool
 	eviction         command.DeletionCause
 	pending          *rule.PendingLocks
@@ -124,8 +125,8 @@ const (
 // isBudgetSpent reports whether the command has used up its budget for examining replicas.
 func (l *deletionLease) isBudgetSpent() bool { return l.looks <= 0 || l.copies.Looks <= 0 }
 
-// leaseAtRSE leases the deletion of replicas at an RSE. mustGo selects those to delete at once; otherwise it
-// selects the cached replicas.
+// leaseAtRSE leases the deletion of replicas at an RSE. If mustGo is set, it scans the replicas that must be
+// deleted at once. Otherwise it scans the cached replicas, which are unlocked but may stay.
 func (l *deletionLease) leaseAtRSE(element *rse.RSE, mustGo bool) error {
 	if !element.AvailableDelete || !l.mover.Uses(element, rse.OperationDelete) || l.isBudgetSpent() {
 		return nil
@@ -168,7 +169,7 @@ func (l *deletionLease) leaseAfter(element *rse.RSE, mustGo bool, after []byte) 
 		if err != nil {
 			return nil, err
 		}
-		if !found || !bytes.Equal(entry.Key, did.ObsoleteKey(entry.File, r.Replica)) { // leased by this command
+		if !found || !bytes.Equal(entry.Key, did.ObsoleteKey(entry.File, r.Replica)) { // this command has already leased the replica
 			continue
 		}
 		if _, err := l.leaseReplica(element, entry.File, r); err != nil {
@@ -191,7 +192,8 @@ func (l *deletionLease) leaseReplica(element *rse.RSE, file kv.Ref, r catalogue.
 	if wanted, err := l.pending.Concern(file, r.File()); err != nil || wanted {
 		return false, err
 	}
-	if l.level9 && r.Replica.State != command.StateAvailable { // its rule may have ended while a mover was making the copy
+	// A mover may still be writing this replica, if its rule was deleted during the copy.
+	if l.level9 && r.Replica.State != command.StateAvailable {
 		if written, err := transfer.IsBeingWritten(l.v, l.now, file, element.ID); err != nil || written {
 			return false, err
 		}
@@ -221,14 +223,16 @@ func (l *deletionLease) leaseReplica(element *rse.RSE, file kv.Ref, r catalogue.
 	return true, nil
 }
 
-// isShared reports whether the stored file of a replica belongs to another replica at the RSE as well. If
-// so, only its record is removed, unless the command also removes the other replica: the stored file is
-// deleted with the last one.
+// isShared reports whether another replica at the RSE uses the same stored file as r. If so, it schedules r for
+// removal from the catalogue only, without deleting the file. If the command already removes the other replica
+// in this way, r is left for a later command, which deletes the stored file.
 func (l *deletionLease) isShared(element *rse.RSE, file kv.Ref, r catalogue.EditedReplica, job *command.Job) (bool, error) {
 	if !l.level9 || !element.SharesPaths() {
 		return false, nil
 	}
-	if l.level10 && r.File().Lost { // a mover reads it first, and leaves a file that is shared
+	// Lease a lost file's replica as usual: the mover checks the stored file first, and keeps it if it is
+	// shared.
+	if l.level10 && r.File().Lost {
 		return false, nil
 	}
 	path := r.Replica.Path
@@ -242,7 +246,7 @@ func (l *deletionLease) isShared(element *rse.RSE, file kv.Ref, r catalogue.Edit
 	name, err := did.NameOf(l.v, l.names, other)
 	if err == nil && !l.shared.has(&command.Job{Scope: name.Scope, Name: name.Name, Rse: element.Name}) {
 		l.shared.add(job)
-		l.edits.SetState(r, command.StateBeingDeleted) // so that other replicas of the file do not count on it
+		l.edits.SetState(r, command.StateBeingDeleted) // so that r no longer counts as a remaining copy of the file
 	}
 	return true, err
 }
@@ -255,14 +259,15 @@ func (l *deletionLease) mustStay(file kv.Ref, r catalogue.EditedReplica) (bool, 
 		return true, nil
 	case !l.level9:
 		return state == command.StateAvailable && isLastSource(r), nil
-	case r.File().BadSince != 0: // the file waits for a copy that turns out good
+	case r.File().BadSince != 0: // the file has no good copy, and any of its replicas may yet turn out to be good
 		return true, nil
-	case needsCopy(r) && l.level10: // chooseSurvivor looks for that copy
+	case needsCopy(r) && l.level10: // chooseSurvivor checks later that another good copy remains
 		return false, nil
 	case needsCopy(r):
 		good, err := l.copies.HasOther(file, r.File(), r.Replica.RSE)
 		return !good, err
-	case r.File().Constituent && r.Replica.State == command.StateAvailable: // its name stays, for the copy in an archive
+	case r.File().Constituent && r.Replica.State == command.StateAvailable:
+		// The file is also in an archive, so its DID outlives this replica and needs another good copy.
 		good, err := l.copies.HasOther(file, r.File(), r.Replica.RSE)
 		if err == nil && !good {
 			l.copies.Looks -= archiveLooks
@@ -274,15 +279,16 @@ func (l *deletionLease) mustStay(file kv.Ref, r catalogue.EditedReplica) (bool, 
 	}
 }
 
-// needsCopy reports whether the file must keep a good copy when r is deleted, because another of its replicas is to be
-// kept. If r is available, the other replica may need it as a source. Otherwise, r may hold the only intact data if the
-// other replica proves unreadable. Deletable replicas do not count, so that an unreachable RSE does not keep an
-// unwanted file on another disk.
+// needsCopy reports whether r may be deleted only if the file has another good copy. That is the case if the
+// file has another replica that is to be kept: it may need an available r as its source, or it may prove
+// unreadable, so that r holds the only intact data. Deletable replicas are ignored, so that an unreachable RSE
+// does not keep an unwanted file on another disk.
 func needsCopy(r catalogue.EditedReplica) bool {
 	all := r.File().Replicas
 	for i := range all {
 		other := &all[i]
-		foreign := other.Claimant != 0 || other.Adopted && r.Replica.State == command.StateAvailable // untrusted replicas do not keep this one
+		// An unlocked replica that came from an untrusted account is no reason to keep r.
+		foreign := other.Claimant != 0 || other.Adopted && r.Replica.State == command.StateAvailable
 		mayGo := other.MustGo() || (other.Tombstone != 0 || foreign) && len(other.Locks) == 0
 		if other == r.Replica || mayGo {
 			continue

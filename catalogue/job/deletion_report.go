@@ -11,9 +11,6 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// deletionRetryDelay is the delay before a failed deletion is retried, in microseconds.
-const deletionRetryDelay int64 = 10 * 60 * 1_000_000
-
 // ReportDeletions executes command.ReportDeletions. A replica whose file was deleted is removed from the catalogue, as
 // by catalogue.DeleteReplicas. A failed deletion may be leased again later. Only the report for the latest lease
 // counts, even if that lease has expired: no new copy may be made while another mover may be about to delete the file.
@@ -56,30 +53,6 @@ func ReportDeletions(tx changes.Tx, at kv.Stamp, c *command.ReportDeletions) ([]
 		return nil, err
 	}
 	return nil, gone.deleteAll(tx, at)
-}
-
-// failDeletion schedules the retry of a failed deletion. If rules lock the file and it has no other good copy any more,
-// the replica becomes available again as their source. It stays obsolete, and is deleted once another copy is good.
-// That applies only to deletions that reserved a remaining copy (Survivor), as they do since kv.Level10.
-func failDeletion(edits *catalogue.ReplicaEdits, copies *did.CopySearch, job *command.Job, r catalogue.EditedReplica) error {
-	if r.Replica.Survivor != 0 && !r.Replica.Unproven && r.Replica.Claimant == 0 && r.File().IsLocked() && copies.Looks > 0 {
-		scope, _, err := new(did.ScopeIDs).Find(copies.View, job.Scope)
-		if err != nil {
-			return err
-		}
-		good, err := copies.HasOther(kv.Ref{Scope: scope, Name: job.Name}, r.File(), r.Replica.RSE)
-		if err != nil {
-			return err
-		}
-		if !good && copies.Looks > 0 {
-			edits.SetState(r, command.StateAvailable)
-			r.Replica.Tombstone, r.Replica.Survivor = did.Obsolete, 0
-			return nil
-		}
-	}
-	r.Replica.Tombstone, r.Replica.Leased = copies.Now+deletionRetryDelay, false
-	edits.Touch(r)
-	return nil
 }
 
 // goneReplicas collects the replicas to remove from the catalogue, each once, by RSE.

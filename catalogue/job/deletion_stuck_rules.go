@@ -11,12 +11,12 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// A stuck rule may have no lock on a file: its account lacks quota, the path is taken, or the replica at its RSE is
-// being deleted. Since kv.Level10, the file keeps its last copy for such a rule too. No quota limits how much a rule
-// without locks could keep. So a rule counts only if it has the right to make the replica deletable, and is on the file
-// or on a collection in the file's scope.
+// A stuck rule may have no lock on a file: its account lacks quota, the path is taken, or the replica at its
+// RSE is being deleted. Since kv.Level10, the file's last copy is kept for such a rule too. A rule without
+// locks uses no quota, so it could keep any amount of data alive. To prevent that, a rule counts only if it has
+// the right to make the replica deletable, and is on the file or on a collection in the file's scope.
 
-// maxCollectionsAbove is the maximum number of collections above a file for which their rules are still considered.
+// maxCollectionsAbove is the maximum number of a file's ancestor collections that are searched for stuck rules.
 const maxCollectionsAbove = 1000
 
 // unmetRules finds stuck rules that cover a file but hold no lock on it. The zero value is ready for use
@@ -24,7 +24,7 @@ const maxCollectionsAbove = 1000
 type unmetRules struct {
 	above  did.Ancestors
 	rights custody.Rights
-	known  map[kv.Ref][]*rule.Rule // by their DID
+	known  map[kv.Ref][]*rule.Rule // cache of the stuck rules on each DID
 	// looked is the number of collections and rules read so far.
 	looked int
 }
@@ -37,7 +37,9 @@ func (u *unmetRules) needReplica(v kv.View, file kv.Ref, r catalogue.EditedRepli
 	}
 	u.above.View = v
 	parents, err := u.above.AboveUpTo(file, r.File(), maxCollectionsAbove)
-	if errors.Is(err, did.ErrCrowded) { // other accounts can attach a file to any number of collections
+	// Too many ancestors is not an error, because other accounts can attach a file to any number of
+	// collections.
+	if errors.Is(err, did.ErrCrowded) {
 		u.looked += maxCollectionsAbove
 	} else if err != nil {
 		return false, err

@@ -14,8 +14,9 @@ import (
 // the lease, no other deletion and no client may delete the survivor (did.DID.HeldUntil). So two deletions never rely
 // on each other's copy.
 
-// survivorOf returns the RSE of the best good copy that can remain when r is deleted, or 0. If all replicas of the file
-// are deletable, only a verified copy that need not be deleted at once qualifies.
+// survivorOf returns the RSE of the best good copy that can remain when r is deleted, or 0 if there is none. If
+// the file need not be kept (see isKept), a copy qualifies only if it is verified and is not marked for
+// immediate deletion.
 func (l *deletionLease) survivorOf(file kv.Ref, r catalogue.EditedReplica) (survivor uint32, err error) {
 	needed, best := l.isKept(r), -1
 	for i := range r.File().Replicas {
@@ -43,8 +44,8 @@ func (l *deletionLease) survivorOf(file kv.Ref, r catalogue.EditedReplica) (surv
 	return survivor, nil
 }
 
-// rankOf packs qualities into the bits of a rank, the first as the most significant. A higher rank is
-// better.
+// rankOf packs boolean criteria into the bits of an integer, with the first criterion as the most significant
+// bit. Comparing two results compares the criteria in order, and the higher result is better.
 func rankOf(qualities ...bool) (rank int) {
 	for _, has := range qualities {
 		if rank *= 2; has {
@@ -100,7 +101,9 @@ func (l *deletionLease) recordCause(r *did.Replica) {
 	case r.State == command.StateUnavailable:
 		r.Release.Cause = command.DeletedAsBad
 	case !r.MustGo() && r.Release.Cause == command.DeletedByDetaching && l.level11:
-		r.Release = did.Release{Cause: l.eviction} // undoing a later end of that rule must not restore the file
+		// Drop the reference to the rule, from which the file was detached earlier. If that rule is deleted
+		// later, undoing the deletion must not restore this file.
+		r.Release = did.Release{Cause: l.eviction}
 	case !r.MustGo():
 		r.Release.Cause = l.eviction
 	case r.Release.Cause == 0:
@@ -108,8 +111,9 @@ func (l *deletionLease) recordCause(r *did.Replica) {
 	}
 }
 
-// UnchangedSince returns the log time at which a replica's file arrived or was last verified. A later modification time
-// means that the file has changed. For a replica that is already marked as changed, it returns 1.
+// UnchangedSince returns the log time at which a replica's file arrived or was last verified. If the stored
+// file has a later modification time, it has been changed. For a replica that is already marked as changed,
+// UnchangedSince returns 1, so that every modification time counts as later.
 func UnchangedSince(r *did.Replica) int64 {
 	if r.Changed {
 		return 1

@@ -67,8 +67,8 @@ type Deletion struct {
 	// Others lists the locations of the file's remaining replicas. The mover compares them with PFNs, because two RSEs
 	// may point to the same storage by mistake.
 	Others []transfer.Source
-	// Unproven is set if the replica was UNAVAILABLE when its deletion was first leased, so the file at its path may
-	// belong to another replica.
+	// Unproven is set if the replica was UNAVAILABLE or BAD when its deletion was first leased. The file at its
+	// path may then not be this replica's data, and may belong to another replica.
 	Unproven bool
 }
 
@@ -202,7 +202,8 @@ func (d *GuardedDeletion) findSurvivor(v kv.View) error {
 	}
 	d.Survivor = &Survivor{Source: transfer.Source{RSE: element.Name}, Replica: &did.Replica{}}
 	i, there := d.File.Replica(element.ID)
-	if !there || d.File.Replicas[i].State != command.StateAvailable { // it was declared bad since
+	// The survivor has become unavailable since the lease, for example because it was declared bad.
+	if !there || d.File.Replicas[i].State != command.StateAvailable {
 		return nil
 	}
 	d.Survivor.Replica, d.Survivor.Proven = &d.File.Replicas[i], d.File.Replicas[i].IsProven()
@@ -212,9 +213,10 @@ func (d *GuardedDeletion) findSurvivor(v kv.View) error {
 	return nil
 }
 
-// decidePurge sets Purge if the file may be deleted permanently without passing through the trash. It always may below
-// kv.Level10, which has no trash. Below kv.Level11, the catalogue cannot tell whether the disk of another copy is still
-// mounted, so an evicted copy of a file that is to be kept goes to the trash too.
+// decidePurge sets Purge if the file may be deleted permanently without passing through the trash. Below
+// kv.Level10 there is no trash, so Purge is always set. At kv.Level10, an evicted copy of a file that is still
+// needed goes to the trash, because the catalogue cannot tell whether the disk of another copy is still
+// mounted.
 func (d *GuardedDeletion) decidePurge(v kv.View, ref kv.Ref, now int64) error {
 	level, err := kv.FeatureLevel(v)
 	if d.Purge = level < kv.Level10; err != nil || d.Purge {
@@ -223,7 +225,7 @@ func (d *GuardedDeletion) decidePurge(v kv.View, ref kv.Ref, now int64) error {
 	if level < kv.Level11 && d.Element.TrashDays() != 0 && isWanted(d.File) || !isDueAtOnce(d.Element, d.Replica.Release.Cause) {
 		return nil
 	}
-	kept, err := newPurgeGuard(v, now).keeps(ref, d.File)
+	kept, err := newPurgeGuard(v, now).keepsFile(ref, d.File)
 	d.Purge = !kept
 	return err
 }
@@ -231,7 +233,7 @@ func (d *GuardedDeletion) decidePurge(v kv.View, ref kv.Ref, now int64) error {
 // addSharingReplicas adds the replicas that share the deletion's stored file to SharedWith and Others. A mover never
 // deletes a file whose PFN is in Others.
 func (d *GuardedDeletion) addSharingReplicas(q *storedpath.Question, mover *transfer.Mover) {
-	if trash.Holds(d.Path) { // registered below kv.Level11
+	if trash.Holds(d.Path) { // the path lies inside a trash folder, which could be registered only below kv.Level11
 		d.SharedWith, d.Others = "the trash", append(d.Others, transfer.Source{RSE: d.Element.Name, PFNs: d.PFNs})
 	}
 	for _, other := range q.Found {
@@ -240,7 +242,8 @@ func (d *GuardedDeletion) addSharingReplicas(q *storedpath.Question, mover *tran
 			d.SharedWith = other.String() + " at " + other.RSE.Name
 		case other.State == command.StateBeingDeleted: // the stored file is deleted with its last replica
 			continue
-		case strings.HasPrefix(other.PFN, "file:") && !mover.Reaches(other.RSE, other.PFN): // another site has the same folders
+		case strings.HasPrefix(other.PFN, "file:") && !mover.Reaches(other.RSE, other.PFN):
+			// The file:// path is equal, but belongs to another site's disk, so the stored file is not shared.
 			continue
 		}
 		d.Others = append(d.Others, transfer.Source{RSE: other.RSE.Name, PFNs: d.PFNs})

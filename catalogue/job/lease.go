@@ -12,7 +12,8 @@ import (
 )
 
 const (
-	// maxJobs is the maximum number of jobs that one command leases. All other commands wait for it.
+	// maxJobs is the maximum number of jobs that one command leases. A higher value delays other commands for
+	// longer, because commands are applied one at a time.
 	maxJobs = 1000
 	// maxLeaseSeconds is the maximum duration of a lease. If a mover dies, its jobs stay locked for this long.
 	maxLeaseSeconds = 24 * 60 * 60
@@ -78,8 +79,8 @@ func authorizeReports(v kv.View, at kv.Stamp, what string, reports []*command.Jo
 	return authorizeJobs(v, at, what, jobs)
 }
 
-// shorten returns the reason of a failure as it is stored: short, and in one line.
-func shorten(reason string) string {
+// shortenReason returns the reason of a failure as it is stored: short, and in one line.
+func shortenReason(reason string) string {
 	reason = strings.Join(strings.FieldsFunc(reason, unicode.IsControl), " ")
 	return strings.ToValidUTF8(reason[:min(len(reason), maxReason)], "")
 }

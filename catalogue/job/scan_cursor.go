@@ -11,7 +11,7 @@ import (
 // start after cursorLifetime without use.
 type scanCursor struct {
 	key   []byte
-	after []byte // nil for the beginning
+	after []byte // the position after which to resume, or nil to start at the beginning
 }
 
 // cursorLifetime is how long an unused scanCursor stays valid, in microseconds.

@@ -15,7 +15,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
-// oneDay is in microseconds.
+// oneDay is the length of a day in microseconds.
 const oneDay = 24 * 60 * 60 * 1_000_000
 
 // AddTrash executes command.AddTrash: it records a file that a mover is about to move to the trash, and
@@ -65,11 +65,12 @@ func AddTrash(tx changes.Tx, at kv.Stamp, c *command.AddTrash) ([]byte, error) {
 			return nil, err
 		}
 	}
-	// A quarantined file passes through the trash even if that is off: a client may register it at any moment.
+	// A quarantined file goes to the trash even if the RSE has its trash disabled, because a client may
+	// register the file at any moment.
 	if element.TrashDays() == 0 && c.Path == "" && !kept {
 		return nil, nil
 	}
-	if kept { // it waits only for another copy
+	if kept { // the entry may be purged as soon as the file has another good copy
 		e.Keep = 0
 	}
 	folder := trashParent(e, element, mover)
@@ -127,7 +128,7 @@ func describeReplica(v kv.View, e *trash.Entry, element *rse.RSE, c *command.Add
 		e.Adler32, e.MD5 = d.Adler32, d.MD5
 	}
 	switch mover := e.Release.Account; r.Release.Cause {
-	case 0: // it was leased below kv.Level10
+	case 0: // no cause is recorded if the deletion was leased below kv.Level10
 		e.Release = did.Release{Cause: command.DeletedByTombstone}
 	case command.DeletedForSpace, command.DeletedFromCache, command.DeletedAsBad:
 		e.Release = did.Release{Cause: r.Release.Cause, Account: mover, Rule: r.Release.Rule}

@@ -49,17 +49,17 @@ func (g *purgeGuard) lacksCopy(ref kv.Ref, d *did.DID) (bool, error) {
 	return true, nil
 }
 
-// keeps reports whether a file's copies must not be purged, because the file is still needed and has no other good copy.
-func (g *purgeGuard) keeps(ref kv.Ref, d *did.DID) (bool, error) {
+// keepsFile reports whether a file's copies must not be purged, because the file is still needed and has no other good copy.
+func (g *purgeGuard) keepsFile(ref kv.Ref, d *did.DID) (bool, error) {
 	if !isWanted(d) {
 		return false, nil
 	}
 	return g.lacksCopy(ref, d)
 }
 
-// keepsEntry reports whether a file in the trash must not be purged, because it is still needed and has no good copy. A
-// lost file has no locks any more, but its copies that were trashed before the loss stay too: even a replica that was
-// not available may be the last intact copy.
+// keepsEntry reports whether a file in the trash must not be purged, because the file is still needed and has
+// no good copy. It also keeps the copies of a lost file that were trashed before the loss, although a lost file
+// has no locks. Any of these copies may be the last intact one, even if it was not available.
 func (g *purgeGuard) keepsEntry(e *trash.Entry) (bool, error) {
 	if e.File.Name == "" {
 		return false, nil
@@ -70,7 +70,7 @@ func (g *purgeGuard) keepsEntry(e *trash.Entry) (bool, error) {
 	}
 	isBad := e.Release.Cause == command.DeletedAsBad
 	if !d.Lost || !e.IsReplica() || isBad && e.Task == trash.TaskConfirm { // a new entry has no snapshot yet
-		return g.keeps(e.File, d)
+		return g.keepsFile(e.File, d)
 	}
 	if isBad {
 		if was, err := trash.LoadSnapshot(g.View, e.ID); err != nil || was.DID.Lost {

@@ -20,8 +20,8 @@ const (
 	// restoresAtOnce is the maximum number of restores in one lease or one report. Each restore may attach a
 	// file to trash.MaxDatasets datasets.
 	restoresAtOnce = 50
-	// reportWork is the work limit of one report, in records. Restores beyond it stay unfinished, and
-	// movers lease them again.
+	// reportWork is the work limit of one ReportTrash command, in record reads. Restores that exceed it stay
+	// unfinished, and movers lease them again.
 	reportWork = 20_000
 	// minTimeInTrash is the minimum time that a file stays in the trash, even if its storage lacks space.
 	minTimeInTrash = oneDay
@@ -83,8 +83,8 @@ type trashLease struct {
 	mover                  *transfer.Mover
 	limit, looks, restores int
 	leased                 *command.TrashJobs
-	changed                []*trash.Entry // not stored yet
-	guard                  *purgeGuard    // nil below kv.Level11
+	changed                []*trash.Entry // the entries that the command has changed but not stored yet
+	guard                  *purgeGuard    // protects last copies from being purged; nil below kv.Level11
 	// restoring holds, by account, the bytes that are being restored at the current RSE, including those of this lease.
 	// It is nil until needed.
 	restoring map[uint32]uint64
@@ -248,13 +248,15 @@ func endTrashLease(tx changes.Tx, at kv.Stamp, e *trash.Entry, report *command.T
 	case outcome == command.JobReturned:
 		e.Until = 0
 	case outcome == command.JobFailed && e.Task == trash.TaskRestore:
-		e.Task, e.Until, e.Error = trash.TaskNone, 0, shorten(report.Reason)
+		e.Task, e.Until, e.Error = trash.TaskNone, 0, shortenReason(report.Reason)
 	case outcome == command.JobFailed:
-		e.Until, e.Error = at.Time+deletionRetryDelay, shorten(report.Reason)
+		e.Until, e.Error = at.Time+deletionRetryDelay, shortenReason(report.Reason)
 	case outcome != command.JobDone:
 		return nil
 	case e.Task == trash.TaskRestore && *work >= reportWork:
-		e.Until = 0 // the lease number stays, because the file is back already
+		// Let a mover lease the entry again. Keep the lease number, which shows that the file may already have
+		// been moved back.
+		e.Until = 0
 		return trash.Put(tx, e)
 	case e.Task == trash.TaskRestore:
 		return finishRestore(tx, at, e, work)

@@ -108,8 +108,9 @@ func RestoreTrash(tx changes.Tx, at kv.Stamp, c *command.RestoreTrash) ([]byte, 
 	return nil, nil
 }
 
-// wasGivenUp reports whether an ordinary account could have caused the file's deletion: by ending a rule, or by
-// registering the replica with a tombstone. An owner must not exceed its quota by deleting and restoring such files.
+// wasGivenUp reports whether an ordinary account could have caused the file's deletion, by deleting a rule or
+// by registering the replica with a tombstone. The owner's restore of such a file is not permanent, or the
+// owner could exceed its quota by deleting and restoring files.
 func (p *restore) wasGivenUp() bool {
 	if p.Release.Cause == command.DeletedByTombstone {
 		return p.Release.Account == 0 && p.snapshot.DID.Replicas[0].Registrant != 0
@@ -148,8 +149,9 @@ func EmptyTrash(tx changes.Tx, at kv.Stamp, c *command.EmptyTrash) ([]byte, erro
 	return nil, nil
 }
 
-// assignTask sets the task, such as restore or purge, that a mover must do for a trash entry. If a mover holds a lease
-// for another task, no other mover gets the entry until that lease ends, but the mover's report is ignored.
+// assignTask sets the task, such as restore or purge, that a mover must do for a trash entry. If a mover holds
+// a lease for a different task, that mover's report will be ignored, and no other mover gets the entry until
+// the lease expires.
 func assignTask(tx kv.Writer, e *trash.Entry, task trash.Task) error {
 	if e.Lease == 0 && (e.Task == trash.TaskNone || e.Error != "") {
 		e.Until = 0

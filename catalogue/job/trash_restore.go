@@ -17,7 +17,8 @@ import (
 )
 
 const (
-	// restoredKeep is the time that a replica is kept without a rule if its owner restores it after a rule has ended.
+	// restoredKeep is the lifetime, in microseconds, of an unlocked replica that its owner has restored after
+	// the replica's rule was deleted or expired.
 	restoredKeep = 7 * oneDay
 	// laterSnapshots is the maximum number of newer trash entries of the same file that a restore examines.
 	laterSnapshots = 20
@@ -110,7 +111,7 @@ func failRestore(e *trash.Entry, err error) error {
 	if !errors.As(err, &refusal) || refusal.Code == command.CodeTooManyItems {
 		return err
 	}
-	e.Task, e.Lease, e.Until, e.Error = trash.TaskNone, 0, 0, shorten(refusal.Message)
+	e.Task, e.Lease, e.Until, e.Error = trash.TaskNone, 0, 0, shortenReason(refusal.Message)
 	return nil
 }
 
@@ -122,11 +123,11 @@ func finishRestore(tx changes.Tx, at kv.Stamp, e *trash.Entry, work *int) error 
 		if err := failRestore(e, err); err != nil {
 			return err
 		}
-		e.Error = shorten("the file is back at its path, but " + e.Error)
+		e.Error = shortenReason("the file is back at its path, but " + e.Error)
 		return trash.Put(tx, e)
 	}
 	if p.snapshot != nil {
-		if err := p.register(tx, at); err != nil {
+		if err := p.registerFile(tx, at); err != nil {
 			return err
 		}
 	}
@@ -134,11 +135,12 @@ func finishRestore(tx changes.Tx, at kv.Stamp, e *trash.Entry, work *int) error 
 	return trash.Delete(tx, e)
 }
 
-func (p *restore) register(tx changes.Tx, at kv.Stamp) error {
+func (p *restore) registerFile(tx changes.Tx, at kv.Stamp) error {
 	if p.replaces {
 		return p.replaceContent(tx, at)
 	}
-	// A file without replicas may have begun to leave its datasets, and a lost one has left them.
+	// If the file still exists and has data, it is still in its datasets, so only the replica is added. A lost
+	// file, or one without replicas, may have been detached and must be reattached.
 	if p.file != nil && !p.file.Lost && (len(p.file.Replicas) > 0 || p.file.Constituent) {
 		return p.addReplica(tx, at)
 	}
@@ -154,7 +156,7 @@ func (p *restore) register(tx changes.Tx, at kv.Stamp) error {
 	if err := p.addReplica(tx, at); err != nil {
 		return err
 	}
-	return p.attach(tx, at, last.Datasets)
+	return p.reattachFile(tx, at, last.Datasets)
 }
 
 // replaceContent replaces the content of a withdrawn file with that of the trash entry. The file keeps its metadata and
@@ -182,7 +184,7 @@ func (p *restore) lastSnapshot(v kv.View) (*trash.Snapshot, error) {
 		if err != nil {
 			return nil, err
 		}
-		if isSameFile(s.DID, last.DID) && !s.DID.Lost { // a lost file has left its datasets
+		if isSameFile(s.DID, last.DID) && !s.DID.Lost { // skip a lost file's snapshot, which lists no datasets
 			last, p.seen = s, e.Deleted
 		}
 	}
@@ -235,7 +237,9 @@ func (p *restore) addReplica(tx changes.Tx, at kv.Stamp) error {
 	if err := rse.AdjustCounters(tx, at, &counters); err != nil || !p.file.Lost && p.file.BadSince == 0 {
 		return err
 	}
-	edits := catalogue.NewReplicaEdits(tx, at) // they notice that the file has a good copy again
+	// Write the replica through ReplicaEdits, which clears the file's Lost and BadSince marks if the copy is
+	// good.
+	edits := catalogue.NewReplicaEdits(tx, at)
 	found, _, err := edits.FindRef(p.element, p.File)
 	if err != nil {
 		return err
@@ -244,8 +248,8 @@ func (p *restore) addReplica(tx changes.Tx, at kv.Stamp) error {
 	return edits.Write(tx)
 }
 
-// attach puts the file into those of its former datasets that still exist, also if they are closed.
-func (p *restore) attach(tx changes.Tx, at kv.Stamp, datasets []kv.Ref) error {
+// reattachFile puts the file into those of its former datasets that still exist, also if they are closed.
+func (p *restore) reattachFile(tx changes.Tx, at kv.Stamp, datasets []kv.Ref) error {
 	file, err := did.MustLoad(tx, p.File)
 	if err != nil || file.Lost {
 		return err
@@ -261,7 +265,7 @@ func (p *restore) attach(tx changes.Tx, at kv.Stamp, datasets []kv.Ref) error {
 		}
 		d, fits, err := p.fitsInto(tx, ref, events)
 		if fits {
-			fits, err = p.affords(&ancestors, ref, d)
+			fits, err = p.chargeAttachment(&ancestors, ref, d)
 		}
 		if err != nil {
 			return err
@@ -296,9 +300,9 @@ func (p *restore) awaitDataset(tx changes.Tx, at kv.Stamp, ref kv.Ref) error {
 	return err
 }
 
-// affords charges the work of reattaching the file to a dataset, and reports whether that fits within
+// chargeAttachment charges the work of reattaching the file to a dataset, and reports whether that fits within
 // mostRestoreWork. Datasets in the file's own scope always fit.
-func (p *restore) affords(ancestors *did.Ancestors, ref kv.Ref, d *did.DID) (bool, error) {
+func (p *restore) chargeAttachment(ancestors *did.Ancestors, ref kv.Ref, d *did.DID) (bool, error) {
 	if p.work += datasetWork; ref.Scope == p.File.Scope {
 		return true, nil
 	}

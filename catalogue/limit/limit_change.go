@@ -13,7 +13,8 @@ import (
 const (
 	// maxGlobals is the maximum number of global quotas per account. Each is evaluated for each new rule.
 	maxGlobals = 100
-	// maxExpression is the length of an RSE expression in bytes, which is part of a key.
+	// maxExpression is the maximum length in bytes of a global limit's RSE expression, which is stored in the
+	// limit's key.
 	maxExpression = 3000
 )
 

@@ -16,13 +16,13 @@ type Allowance struct {
 	v       kv.View
 	account uint32
 	pending *UsageChanges
-	byRSE   map[uint32]*rseQuota // the RSEs that have been asked about
+	byRSE   map[uint32]*rseQuota // cache of the account's quota at each RSE looked up so far
 	globals []*globalQuota
 	cost    int
 }
 
-// Cost returns the work of computing the allowance since the last call, in record reads. It includes the evaluation of
-// RSE expressions, converted as for kv.Spend.
+// Cost returns the work that the Allowance has done since the previous call of Cost, in record reads. The
+// evaluation of RSE expressions is included, in the units of kv.Spend.
 func (a *Allowance) Cost() int {
 	cost := a.cost
 	a.cost = 0
@@ -48,8 +48,9 @@ func (r *quota) addUsage(bytes int64) {
 	r.used += bytes
 }
 
-// budget is a limit with two measures of usage. The embedded quota counts the bytes that the account's rules lock. held
-// also counts the unlocked replicas that the account has registered, since kv.Level10.
+// budget tracks two measures of usage against one limit. The embedded quota counts the bytes that the account's
+// rules lock. The field held counts these bytes plus, since kv.Level10, the unlocked replicas that the account
+// has registered.
 type budget struct {
 	quota
 	held quota
@@ -230,7 +231,7 @@ func (a *Allowance) quotaAt(element uint32) (*rseQuota, error) {
 	if p := a.byRSE[element]; p != nil {
 		return p, nil
 	}
-	a.cost += 2 // the limits of the account and of the RSE
+	a.cost += 2 // two record reads: the account's limit and the RSE's limit
 	bytes, _, err := GetLocal(a.v, a.account, element)
 	if err != nil {
 		return nil, err

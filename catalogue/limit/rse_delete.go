@@ -41,12 +41,12 @@ func DeleteRSE(tx changes.Tx, at kv.Stamp, c *command.DeleteRSE) ([]byte, error)
 	return nil, nil
 }
 
-// maxForgotten is the maximum number of trash entries that one command removes from the catalogue. All writes
-// wait for it.
+// maxForgotten is the maximum number of trash entries that deleting an RSE removes from the catalogue. The
+// limit bounds how long that one command blocks all other writes.
 const maxForgotten = 10_000
 
-// forgetTrash forgets the trash of an RSE that is about to be deleted. The files stay on the storage, which may be dead.
-// It writes nothing if rse.Delete will refuse the command.
+// forgetTrash removes the trash entries of an RSE that is about to be deleted from the catalogue. The files
+// stay on the storage, which may be unreachable. It writes nothing if rse.Delete will refuse the command.
 func forgetTrash(tx changes.Tx, at kv.Stamp, r *rse.RSE) error {
 	size, err := rse.TrashSizeOf(tx, r.ID)
 	if err != nil || size.Files == 0 || size.Files > maxForgotten {

@@ -79,7 +79,7 @@ type usageID struct{ account, rse uint32 }
 type UsageChanges struct {
 	changes    map[usageID]*usageDelta
 	unlocked   map[usageID]int64
-	allowances map[uint32]*Allowance // by account
+	allowances map[uint32]*Allowance // the Allowances created so far, by account number
 }
 
 type usageDelta struct{ files, bytes int64 }
@@ -100,8 +100,9 @@ func (c *UsageChanges) Add(account, rse uint32, files, bytes int64) {
 	}
 }
 
-// NoteUnlocked tells the cached allowances that the bytes which an account has registered at an RSE, and which no rule
-// locks, have changed. The caller stores that change later (rse.Claims.Unlocked).
+// NoteUnlocked updates the cached Allowances after a change in an account's unlocked bytes at an RSE: the size
+// of the replicas that the account has registered and no rule locks. It stores nothing; the caller stores the
+// change in rse.Claims.Unlocked.
 func (c *UsageChanges) NoteUnlocked(account, rse uint32, bytes int64) {
 	if c.unlocked == nil {
 		c.unlocked = map[usageID]int64{}

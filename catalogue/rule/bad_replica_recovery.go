@@ -82,7 +82,7 @@ func (f *lockedFile) replaceBadReplica(i int) error {
 // It returns nil if none of them exists any more; a later pass over the file releases their locks.
 func (b *ruleBook) allowAnySource(replica *did.Replica) (first *Rule, err error) {
 	for _, number := range replica.Locks {
-		r, err := b.rule(number)
+		r, err := b.loadRule(number)
 		if err != nil {
 			return nil, err
 		}
@@ -111,7 +111,8 @@ func (f *lockedFile) markLost() error {
 		}
 		before := *replica
 		was := before.State
-		if was == command.StateBad || f.d.BadSince != 0 { // awaitGoodCopy has changed the state
+		// During the grace time (BadSince), a bad replica may be COPYING instead of BAD: see awaitGoodCopy.
+		if was == command.StateBad || f.d.BadSince != 0 {
 			element, err := rse.SharedByID(f.tx, replica.RSE)
 			if err != nil {
 				return err

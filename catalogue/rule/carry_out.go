@@ -42,7 +42,7 @@ func CarryOut(tx changes.Tx, at kv.Stamp, c *command.CarryOutRules) ([]byte, err
 		return nil, err
 	}
 	if s.level9 {
-		s.queue.queued = nil // the remaining entries get their turns in later commands
+		s.queue.queued = nil // leave the remaining queue entries to later commands, so that finish skips them
 	}
 	return nil, s.finish()
 }

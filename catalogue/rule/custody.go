@@ -28,54 +28,16 @@ func (f *lockedFile) countClaim(replica *did.Replica, n int64) {
 	}
 }
 
-// checkQuotaForLock returns CodeInsufficientAccountLimit if the rule's account lacks the quota to lock the file
-// at an RSE. Since kv.Level10, the unlocked replicas that the account has registered count too, unless this
-// replica is one of them.
-func (f *lockedFile) checkQuotaForLock(r *Rule, element *rse.RSE) error {
-	if err := f.selector.checkQuota(r, element, f.d.Bytes); err != nil || !f.level10 || f.d.Bytes == 0 {
-		return err
-	}
-	if i, found := f.d.Replica(element.ID); found && f.d.Replicas[i].Registrant == r.Account && len(f.d.Replicas[i].Locks) == 0 {
-		return nil
-	}
-	a, err := f.selector.allowance(r)
-	if err != nil || a == nil {
-		return err
-	}
-	if allowed, err := a.AllowsNew(element, f.d.Bytes); err != nil || allowed {
-		return err
-	}
-	return command.Errorf(command.CodeInsufficientAccountLimit, "%s Replicas that the account has registered, and that no rule locks, count against it.", quotaError().Error())
-}
-
-// withQuotaForNewReplicas drops each candidate RSE that holds none of the files, if the files exceed the account's
-// quota there once its unlocked replicas are counted. If too few candidates would remain, it returns all, and
-// checkQuotaForLock decides for each file.
-func (c *chooser) withQuotaForNewReplicas(candidates []candidate, u *fileGroup) ([]candidate, error) {
-	if c.allowance == nil {
-		return candidates, nil
-	}
-	roomy, err := filterCandidates(candidates, func(one *rse.RSE) (bool, error) {
-		if u.present[one.ID] > 0 {
-			return true, nil
-		}
-		return c.allowance.AllowsNew(one, u.size)
-	})
-	if len(roomy) < c.copies {
-		return candidates, err
-	}
-	return roomy, err
-}
-
-// borrow runs before a rule locks an existing replica. It saves the replica's tombstone if the rule's end must not make
-// the replica deletable, since kv.Level10.
-func (f *lockedFile) borrow(r *Rule, replica *did.Replica) error {
+// saveTombstone must be called before a rule locks an existing replica. If removing the rule later must not make the
+// replica deletable, it saves the replica's current tombstone, which is restored after the last lock. It
+// does nothing below kv.Level10.
+func (f *lockedFile) saveTombstone(r *Rule, replica *did.Replica) error {
 	if !f.level10 {
 		return nil
 	}
 	var first uint32
 	if len(replica.Locks) > 0 {
-		if other, err := f.rule(replica.Locks[0]); err != nil {
+		if other, err := f.loadRule(replica.Locks[0]); err != nil {
 			return err
 		} else if other != nil {
 			first = other.Account
@@ -102,9 +64,10 @@ func (f *lockedFile) giveUpBorrowed(r *Rule, replica *did.Replica) error {
 	return err
 }
 
-// restoreBorrowed gives a replica the state and tombstone that it had before rules locked it, after its last lock was
-// removed. was is the replica with that lock. It returns false if no tombstone was saved (Borrowed), or if the replica
-// has no data and was already deletable.
+// restoreBorrowed runs after a replica's last lock was removed, and restores the state and tombstone that were
+// saved when rules first locked it. The parameter was is the replica as it was while still locked. The result
+// is false if no tombstone was saved (Borrowed is not set), or if the replica has no data and was already
+// deletable.
 func (f *lockedFile) restoreBorrowed(i int, was *did.Replica, r *Rule, next command.ReplicaState) (given bool, err error) {
 	if !was.Borrowed {
 		return false, nil
@@ -116,7 +79,8 @@ func (f *lockedFile) restoreBorrowed(i int, was *did.Replica, r *Rule, next comm
 		return false, err
 	case was.Offered:
 		next = command.StateAvailable
-	case was.IsPresent(), was.State == command.StateCopying && !requested && next != command.StateBad: // the second case is an upload
+	case was.IsPresent(), was.State == command.StateCopying && !requested && next != command.StateBad:
+		// A replica that is COPYING without a transfer request is being uploaded by a client.
 		next = was.State
 	case was.Returns != 0 && was.Returns <= f.at.Time:
 		return false, nil
@@ -143,7 +107,7 @@ func (b *ruleBook) nonClaimantRule(replica *did.Replica) (*Rule, error) {
 		return nil, nil
 	}
 	for _, number := range replica.Locks {
-		if r, err := b.rule(number); err != nil || r != nil && r.Account != replica.Claimant {
+		if r, err := b.loadRule(number); err != nil || r != nil && r.Account != replica.Claimant {
 			return r, err
 		}
 	}
@@ -210,7 +174,7 @@ func (f *lockedFile) requestVerificationAt(i int) error {
 func (f *lockedFile) unlockAndKeep(i int) error {
 	replica := &f.d.Replicas[i]
 	replica.Borrowed, replica.Returns = len(replica.Locks) > 0, 0
-	for _, number := range replica.Locks { // unlock makes a new slice
+	for _, number := range replica.Locks { // safe to iterate: removing a lock allocates a new slice
 		if err := f.releaseLock(i, number, nil); err != nil {
 			return err
 		}

@@ -13,7 +13,7 @@ type DatasetLock struct {
 	// Dataset and Rule are in the key.
 	Dataset kv.Ref
 	Rule    uint64
-	// Created is the log time in microseconds.
+	// Created is the log time at which the lock was created, in microseconds.
 	Created int64
 	// RSEs are the numbers of the RSEs in the order in which they were chosen.
 	RSEs []uint32

@@ -38,7 +38,7 @@ func EndedWithDID(v kv.View, scope, name string) iter.Seq2[*Rule, error] {
 			last = max(last, r.Updated)
 		}
 		for _, r := range rules {
-			r.Child = 0 // that rule has ended too
+			r.Child = 0 // the child rule that r waited for has ended too
 			if r.Updated == last && !yield(r) {
 				break
 			}

@@ -50,7 +50,7 @@ func (s *settler) requestWaitingCopies(ref kv.Ref) error {
 // requestWaitingCopy starts the copy to replica i if one of the rules that lock it has just got its first source.
 func (f *lockedFile) requestWaitingCopy(i int) error {
 	for _, number := range f.d.Replicas[i].Locks {
-		r, err := f.rule(number)
+		r, err := f.loadRule(number)
 		if err != nil {
 			return err
 		}

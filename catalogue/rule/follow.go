@@ -219,7 +219,7 @@ func (s *settler) endRequest(ref kv.Ref, file *did.DID, replica *did.Replica) er
 		return transfer.Cancel(s.tx, s.at, ref, replica.RSE)
 	}
 	if s.level9 {
-		if err := KeepTry(s.tx, s.at, s.rule, &transfer.Try{Request: *request, Done: true}, file); err != nil {
+		if err := KeepTry(s.tx, s.at, s.loadRule, &transfer.Try{Request: *request, Done: true}, file); err != nil {
 			return err
 		}
 	}
@@ -232,7 +232,7 @@ const uploadFailed = "the upload of a file has not arrived: upload it again"
 // setLockErrors sets the error message of every rule that locks a replica.
 func (s *settler) setLockErrors(replica *did.Replica, failure string) error {
 	for _, number := range replica.Locks {
-		r, err := s.rule(number)
+		r, err := s.loadRule(number)
 		if err != nil {
 			return err
 		}

@@ -15,9 +15,10 @@ func (s *rseSelector) isInPlace(element *rse.RSE) bool {
 	return s.level10 && value == "true"
 }
 
-// reservedFor returns the scopes, each as SCOPE:*, whose files alone may be copied to an RSE that is a folder
-// catalogued in place. It returns nil if the RSE has no such restriction or the rule names it. Paths in such a folder
-// omit the scope, so files of other scopes would mix with its own.
+// reservedFor returns the only scopes, each as SCOPE:*, whose files a rule may copy to an RSE that is a folder
+// catalogued in place. Paths in such a folder omit the scope, so files of other scopes would mix with the
+// folder's own files. It returns nil if the RSE has no such restriction, or if the rule's expression names the
+// RSE explicitly.
 func (s *rseSelector) reservedFor(r *Rule, element *rse.RSE) []string {
 	scopes, found := element.Attribute("in_place_for")
 	if !found || !s.isInPlace(element) {
@@ -29,8 +30,9 @@ func (s *rseSelector) reservedFor(r *Rule, element *rse.RSE) []string {
 	return strings.Split(scopes, ",")
 }
 
-// withoutReserved drops the candidate RSEs that accept only other scopes than that of the files, unless they already
-// hold all the files. It returns CodeInsufficientTargetRSEs if fewer candidates than copies remain.
+// withoutReserved drops the candidate RSEs that are reserved for scopes other than the files' scope, unless
+// they already hold all the files. It returns CodeInsufficientTargetRSEs if fewer candidates than copies
+// remain.
 func (c *chooser) withoutReserved(candidates []candidate, u *fileGroup) ([]candidate, error) {
 	if !slices.ContainsFunc(candidates, func(one candidate) bool { return one.reserved != nil }) {
 		return candidates, nil

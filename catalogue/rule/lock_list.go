@@ -177,12 +177,13 @@ func (n *Names) Lock(l *DatasetLock) (*ListedLock, error) {
 	return listed, err
 }
 
-// StrangerLocks finds files that are locked only by rules without the right to make them deletable, such as rules of
-// accounts that do not own the files. The zero value is ready for use with one view.
+// StrangerLocks finds files that are kept only by strangers' rules. A stranger's rule has no right to make a
+// file's replicas deletable, typically because its account does not own the file. The zero value is ready for
+// use with one view.
 type StrangerLocks struct{ rights custody.Rights }
 
-// KeepAlone reports whether a file has replicas that are present, and each of them is locked, but only by rules without
-// the right to make it deletable.
+// KeepAlone reports whether only strangers' rules keep a file: the file has at least one replica with data,
+// every such replica is locked, and none of the locking rules has the right to make the replica deletable.
 func (s *StrangerLocks) KeepAlone(v kv.View, ref kv.Ref, d *did.DID) (kept bool, err error) {
 	for i := range d.Replicas {
 		replica := &d.Replicas[i]

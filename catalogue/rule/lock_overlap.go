@@ -10,8 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Neighbour is a pair of a rule number and an RSE number. That rule locks, at that RSE, some files of the rule passed
-// to Neighbours.
+// Neighbour identifies a rule and an RSE, by number, in the result of Neighbours. The rule has locks at the RSE
+// on some of the files that Neighbours examined.
 type Neighbour struct {
 	Rule uint64
 	RSE  uint32

@@ -115,7 +115,8 @@ func (s *settler) endGraceTime(ref kv.Ref) error {
 	if err != nil {
 		return err
 	}
-	if packed { // the grace time may be 0, so it does not say when to look again
+	// Check again after archivePause. The grace time alone cannot schedule that check, because it may be 0.
+	if packed {
 		did.SetBadSince(s.tx, ref, d, s.at.Time+archivePause)
 		did.Put(s.tx, ref, d)
 		return nil

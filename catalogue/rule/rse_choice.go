@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/limit"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
@@ -18,12 +17,12 @@ import (
 // surveys where collections are stored. It writes nothing, and caches its results for one command.
 type rseSelector struct {
 	*commandState
-	choosers   map[uint64]*chooser            // by rule
-	refusals   map[uint64]error               // by rule: why it has no chooser, since kv.Level9
-	selections map[string][]*rse.RSE          // by RSE expression
-	sources    map[string]func(*rse.RSE) bool // by source expression
-	allowances map[uint32]*limit.Allowance    // by account; nil for an account that needs no quota
-	surveys    map[kv.Ref]*fileGroup          // by collection, since kv.Level9
+	choosers   map[uint64]*chooser            // cached choosers, by rule number
+	refusals   map[uint64]error               // cached errors of newChooser, by rule number; used since kv.Level9
+	selections map[string][]*rse.RSE          // cached results of RSE expressions
+	sources    map[string]func(*rse.RSE) bool // cached filters of source expressions
+	allowances map[uint32]*limit.Allowance    // remaining quota by account; nil if the account needs none
+	surveys    map[kv.Ref]*fileGroup          // cached results of surveyCollection; used since kv.Level9
 	crowded    map[uint32]bool                // whether an RSE is below its minimum free space, since kv.Level9
 }
 
@@ -88,8 +87,9 @@ const (
 	// comparisonsPerFile is the number of characters of an expression that can be compared with an RSE in the time that
 	// it takes to update one file's locks.
 	comparisonsPerFile = 10_000
-	// maxEvaluationCost is the most that evaluating one RSE expression is charged to the command's budget of files, so
-	// that a rule with a long expression still makes progress.
+	// maxEvaluationCost caps the cost of evaluating one RSE expression, in units of the command's budget of
+	// files. The cap leaves budget for locking files, so that a rule with a long expression still makes
+	// progress.
 	maxEvaluationCost = 100
 	// recordsPerFile is the number of records that can be read in the time that it takes to update one file's locks.
 	recordsPerFile = 50
@@ -107,7 +107,9 @@ func (s *rseSelector) resolveExpression(expression string) ([]*rse.RSE, error) {
 		}
 		price := len(expression) * int(next)
 		s.budget -= min(price/comparisonsPerFile, maxEvaluationCost)
-		if s.strict { // other commands are bounded by the budget
+		// A command that creates rules also charges its work limit. For other commands, the budget of files is
+		// the only bound.
+		if s.strict {
 			if err := kv.Spend(s.tx, price/rse.EvaluationSpeed); err != nil {
 				return nil, err
 			}
@@ -118,49 +120,6 @@ func (s *rseSelector) resolveExpression(expression string) ([]*rse.RSE, error) {
 		s.selections[expression] = all
 	}
 	return all, err
-}
-
-// allowance returns the remaining quota of a rule's account, or nil if the rule needs no quota.
-func (s *rseSelector) allowance(r *Rule) (*limit.Allowance, error) {
-	if r.IgnoreAccountLimit || r.State == command.RuleWaitingApproval {
-		return nil, nil
-	}
-	if a, known := s.allowances[r.Account]; known {
-		return a, nil
-	}
-	holder, err := kv.AccountName(s.tx, r.Account)
-	if err != nil {
-		return nil, err
-	}
-	free, err := account.NeedsNoRoom(s.tx, holder)
-	if err != nil {
-		return nil, err
-	}
-	var a *limit.Allowance
-	if !free {
-		a, err = s.usage.Allowance(s.tx, r.Account)
-	}
-	if err == nil {
-		s.allowances[r.Account] = a
-	}
-	return a, err
-}
-
-// checkQuota returns CodeInsufficientAccountLimit if the rule's account may not lock that many more bytes at an RSE.
-func (s *rseSelector) checkQuota(r *Rule, element *rse.RSE, bytes uint64) error {
-	a, err := s.allowance(r)
-	if err != nil || a == nil {
-		return err
-	}
-	allowed, err := a.Allows(element, bytes)
-	if err == nil && !allowed {
-		err = quotaError()
-	}
-	return err
-}
-
-func quotaError() error {
-	return command.Errorf(command.CodeInsufficientAccountLimit, "There is insufficient quota on any of the target RSE's to fulfill the operation.")
 }
 
 // newChooser returns a chooser among the RSEs that a rule's expression selects, without reading any DID. It
@@ -190,7 +149,7 @@ func (s *rseSelector) newChooser(r *Rule, selected []*rse.RSE) (*chooser, error)
 			"Target RSE set not sufficient for number of copies. (%d copies requested, RSE set size %d)", c.copies, len(c.candidates))
 	}
 	var err error
-	if c.allowance, err = s.allowance(r); err != nil {
+	if c.allowance, err = s.remainingQuota(r); err != nil {
 		return nil, err
 	}
 	_, err = c.withQuota(c.candidates, 0)
@@ -231,19 +190,6 @@ func weightOf(element *rse.RSE, attribute string) (weight float64, usable bool, 
 			"The RSE '%s' has a non-number specified for the weight '%s'", element.Name, attribute)
 	}
 	return weight, true, nil
-}
-
-// withQuota returns the candidates where the account may lock size more bytes. It returns
-// CodeInsufficientAccountLimit if fewer candidates than copies remain.
-func (c *chooser) withQuota(candidates []candidate, size uint64) ([]candidate, error) {
-	if c.allowance == nil {
-		return candidates, nil
-	}
-	roomy, err := filterCandidates(candidates, func(one *rse.RSE) (bool, error) { return c.allowance.Allows(one, size) })
-	if err == nil && len(roomy) < c.copies {
-		err = quotaError()
-	}
-	return roomy, err
 }
 
 // withSpace returns the candidates that have space for the bytes of the group that they lack. It returns

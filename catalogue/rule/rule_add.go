@@ -189,12 +189,13 @@ func newRule(at kv.Stamp, holder uint32, o *command.RuleOptions) *Rule {
 	case o.DelayInjection > 0:
 		r.State = command.RuleInject
 		r.Wake = timeAfter(at, o.DelayInjection)
-		r.Created = r.Wake // as in Rucio
+		r.Created = r.Wake // as in Rucio, a delayed rule counts as created when it starts
 	}
 	return r
 }
 
-// maxTextBytes is the length of the longest text of a rule in bytes. Some expressions list many RSEs.
+// maxTextBytes is the maximum length of each text field of a rule, in bytes. It is large because some RSE
+// expressions list many RSEs.
 const maxTextBytes = 4096
 
 // checkTexts returns CodeInvalidObject if a text field is too long or has control characters. Comment, Meta and

@@ -35,7 +35,7 @@ func Judge(tx changes.Tx, at kv.Stamp, c *command.JudgeRule) ([]byte, error) {
 		r.IgnoreAccountLimit = true
 		err = s.injectRule(r)
 	} else {
-		r.Comment = cmp.Or(c.Reason, r.Comment) // for the history
+		r.Comment = cmp.Or(c.Reason, r.Comment) // the reason is stored as the comment, so that the rule's history shows it
 		err = s.endRule(r)
 	}
 	if err == nil {

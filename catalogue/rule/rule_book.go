@@ -44,8 +44,8 @@ func newRuleBook(tx changes.Tx, at kv.Stamp) *ruleBook {
 	}
 }
 
-// rule returns the rule with a number, including this command's changes, or nil if the rule no longer exists.
-func (b *ruleBook) rule(number uint64) (*Rule, error) {
+// loadRule returns the rule with a number, including this command's changes, or nil if the rule no longer exists.
+func (b *ruleBook) loadRule(number uint64) (*Rule, error) {
 	if r, known := b.rules[number]; known {
 		return r, nil
 	}
@@ -106,7 +106,7 @@ func (b *ruleBook) rulesOn(ref kv.Ref, t command.DIDType) ([]*Rule, error) {
 		if err != nil {
 			return false, err
 		}
-		r, err := b.rule(number)
+		r, err := b.loadRule(number)
 		if r != nil {
 			rules = append(rules, r)
 		}
@@ -133,7 +133,7 @@ func (b *ruleBook) rulesFor(ref kv.Ref, d *did.DID, most int) (rules []*Rule, co
 		return nil, most, err
 	}
 	for _, parent := range parents {
-		if parent == ref { // a cycle from before kv.Level8
+		if parent == ref { // containers could form a cycle below kv.Level8
 			continue
 		}
 		above, err := b.rulesOn(parent, 0)
@@ -156,7 +156,8 @@ func (b *ruleBook) collectionRules(ref kv.Ref, d *did.DID) ([]*Rule, error) {
 	rules, collections, err := b.rulesFor(ref, d, 0)
 	if err == nil && b.level10 {
 		err = kv.Spend(b.tx, (len(rules)+collections)/rulesPerFile)
-		rules = slices.DeleteFunc(rules, func(r *Rule) bool { return r.State == command.RuleWaitingApproval }) // they lock nothing
+		// Rules that wait for approval lock nothing.
+		rules = slices.DeleteFunc(rules, func(r *Rule) bool { return r.State == command.RuleWaitingApproval })
 	}
 	if err == nil {
 		b.applying[ref] = rules

@@ -126,9 +126,6 @@ func putRule(tx changes.Tx, r *Rule) {
 	}
 }
 
-// canExpire reports whether a rule has an expiry time that takes effect: it is not locked, has no child and is not yet ending.
-func (r *Rule) canExpire() bool { return r.Expires != 0 && !r.Locked && r.Child == 0 && !r.Ending }
-
 // timeKeys returns a rule's keys in kv.TableRuleEnd and kv.TableRuleWake.
 func (r *Rule) timeKeys() (keys [][]byte) {
 	if r.canExpire() {

@@ -13,7 +13,7 @@ import (
 // Past is a snapshot of a rule at the time that it was applied or ended.
 type Past struct {
 	*Rule
-	// At is the log time in microseconds.
+	// At is the log time at which the snapshot was taken, in microseconds.
 	At int64
 }
 

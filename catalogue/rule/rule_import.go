@@ -101,7 +101,9 @@ func (s *settler) setLocksOn(r *Rule, chosen *command.ChosenRSEs) error {
 	if slices.ContainsFunc(chosen.Stuck, func(name string) bool { return d.Type != command.TypeFile || !slices.Contains(chosen.Rses, name) }) {
 		return command.Errorf(command.CodeInvalidValue, "%s:%s: only the chosen RSEs of a file can be stuck", chosen.Scope, chosen.Name)
 	}
-	r.Surplus = r.Surplus || len(elements) > int(r.Copies) // Rucio adds locks when the expression comes to select other RSEs
+	// An imported rule may have more locks than copies: Rucio adds locks when the set of RSEs that a rule's
+	// expression selects changes.
+	r.Surplus = r.Surplus || len(elements) > int(r.Copies)
 	if d.Type == command.TypeDataset {
 		return s.setDatasetLock(r, ref, elements)
 	}
@@ -140,12 +142,14 @@ func (s *settler) setDatasetLock(r *Rule, ref kv.Ref, elements []*rse.RSE) error
 	return ignoreRefusal(err)
 }
 
-// setFileLocks makes a rule lock the file at exactly these RSEs. It requests a copy for each that lacks the data, unless stuck names it.
+// setFileLocks makes a rule lock the file at exactly the RSEs in elements. It requests a copy to each of them
+// that lacks the data, except for the RSEs named in stuck.
 func (f *lockedFile) setFileLocks(r *Rule, elements []*rse.RSE, stuck []string) error {
 	for i := range f.d.Replicas {
 		replica := &f.d.Replicas[i]
 		if replica.LockedBy(r.Number) && !slices.ContainsFunc(elements, func(one *rse.RSE) bool { return one.ID == replica.RSE }) {
-			if err := f.releaseLock(i, r.Number, nil); err != nil { // nil, so that the rule purges nothing
+			// Pass no rule, so that the rule's PurgeReplicas option does not apply to the released replica.
+			if err := f.releaseLock(i, r.Number, nil); err != nil {
 				return err
 			}
 		}
@@ -168,8 +172,9 @@ func (f *lockedFile) setFileLocks(r *Rule, elements []*rse.RSE, stuck []string) 
 	return nil
 }
 
-// setRequest requests the copy to a locked replica without data, even if its RSE is closed for writing. If stuck is
-// set, it cancels the copy instead, unless another rule locks the replica too.
+// setRequest requests a copy to the file's locked replica at an RSE if the replica has no data, even if the RSE
+// is closed for writing. If stuck is set, it cancels the copy instead, unless another rule locks the replica
+// too.
 func (f *lockedFile) setRequest(r *Rule, element uint32, stuck bool) (err error) {
 	i, _ := f.d.Replica(element)
 	was := f.d.Replicas[i].State

@@ -1,13 +1,12 @@
 package rule
 
 import (
-	"google.golang.org/protobuf/reflect/protoreflect"
-
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
+	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
 // Move executes command.MoveRule: it creates a copy of a rule with another expression or other options, and
@@ -161,16 +160,6 @@ func (s *settler) addSuccessor(found *Rule, o *command.RuleOptions, id []byte) (
 	if err != nil {
 		return nil, nil, err
 	}
-	old, err = s.rule(found.Number)
+	old, err = s.loadRule(found.Number)
 	return old, successor, err
-}
-
-// expireWhenSatisfied makes r expire as soon as other is satisfied.
-func (s *settler) expireWhenSatisfied(r, other *Rule) error {
-	s.markEdited(r)
-	r.Expires = s.at.Time
-	if other.addsLocks() && other.stateOfLocks() == command.RuleOK { // a rule that has not started has no locks, and only looks OK
-		return nil
-	}
-	return s.setChild(r, other)
 }

@@ -1,8 +1,10 @@
 package rule
 
 import (
+	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/limit"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
 )
@@ -57,4 +59,99 @@ func (s *rseSelector) checkCollectionQuota(ref kv.Ref, d *did.DID, r *Rule, c *c
 		err = quotaError()
 	}
 	return err
+}
+
+// remainingQuota returns the remaining quota of a rule's account, or nil if the rule needs no quota.
+func (s *rseSelector) remainingQuota(r *Rule) (*limit.Allowance, error) {
+	if r.IgnoreAccountLimit || r.State == command.RuleWaitingApproval {
+		return nil, nil
+	}
+	if a, known := s.allowances[r.Account]; known {
+		return a, nil
+	}
+	holder, err := kv.AccountName(s.tx, r.Account)
+	if err != nil {
+		return nil, err
+	}
+	free, err := account.NeedsNoRoom(s.tx, holder)
+	if err != nil {
+		return nil, err
+	}
+	var a *limit.Allowance
+	if !free {
+		a, err = s.usage.Allowance(s.tx, r.Account)
+	}
+	if err == nil {
+		s.allowances[r.Account] = a
+	}
+	return a, err
+}
+
+// checkQuota returns CodeInsufficientAccountLimit if the rule's account may not lock that many more bytes at an RSE.
+func (s *rseSelector) checkQuota(r *Rule, element *rse.RSE, bytes uint64) error {
+	a, err := s.remainingQuota(r)
+	if err != nil || a == nil {
+		return err
+	}
+	allowed, err := a.Allows(element, bytes)
+	if err == nil && !allowed {
+		err = quotaError()
+	}
+	return err
+}
+
+func quotaError() error {
+	return command.Errorf(command.CodeInsufficientAccountLimit, "There is insufficient quota on any of the target RSE's to fulfill the operation.")
+}
+
+// withQuota returns the candidates where the account may lock size more bytes. It returns
+// CodeInsufficientAccountLimit if fewer candidates than copies remain.
+func (c *chooser) withQuota(candidates []candidate, size uint64) ([]candidate, error) {
+	if c.allowance == nil {
+		return candidates, nil
+	}
+	roomy, err := filterCandidates(candidates, func(one *rse.RSE) (bool, error) { return c.allowance.Allows(one, size) })
+	if err == nil && len(roomy) < c.copies {
+		err = quotaError()
+	}
+	return roomy, err
+}
+
+// withQuotaForNewReplicas drops each candidate RSE that holds none of the files, if the files exceed the account's
+// quota there once its unlocked replicas are counted. If too few candidates would remain, it returns all, and
+// checkQuotaForLock decides for each file.
+func (c *chooser) withQuotaForNewReplicas(candidates []candidate, u *fileGroup) ([]candidate, error) {
+	if c.allowance == nil {
+		return candidates, nil
+	}
+	roomy, err := filterCandidates(candidates, func(one *rse.RSE) (bool, error) {
+		if u.present[one.ID] > 0 {
+			return true, nil
+		}
+		return c.allowance.AllowsNew(one, u.size)
+	})
+	if len(roomy) < c.copies {
+		return candidates, err
+	}
+	return roomy, err
+}
+
+// checkQuotaForLock returns CodeInsufficientAccountLimit if the rule's account lacks the quota to lock the file
+// at an RSE. Since kv.Level10, the unlocked replicas that the account has registered count too, unless this
+// replica is one of them.
+func (f *lockedFile) checkQuotaForLock(r *Rule, element *rse.RSE) error {
+	if err := f.selector.checkQuota(r, element, f.d.Bytes); err != nil || !f.level10 || f.d.Bytes == 0 {
+		return err
+	}
+	if i, found := f.d.Replica(element.ID); found && f.d.Replicas[i].Registrant == r.Account && len(f.d.Replicas[i].Locks) == 0 {
+		return nil
+	}
+	a, err := f.selector.remainingQuota(r)
+	if err != nil || a == nil {
+		return err
+	}
+	if allowed, err := a.AllowsNew(element, f.d.Bytes); err != nil || allowed {
+		return err
+	}
+	return command.Errorf(command.CodeInsufficientAccountLimit, "%s Replicas that the account has registered, and that no rule locks, count against it.", quotaError().Error())
 }

@@ -84,8 +84,8 @@ type Held struct {
 
 const ruleFormat = 1
 
-// ruleLacks is the flag of a record that ends with Rule.Lacks, and ruleSurplus the flag for Rule.Surplus. Their bits
-// follow those of flagFields.
+// ruleLacks and ruleSurplus are flag bits of a stored rule, after the bits of flagFields. ruleLacks says that
+// the record ends with the field Rule.Lacks. ruleSurplus stores Rule.Surplus.
 const ruleLacks, ruleSurplus = 1 << 9, 1 << 10
 
 func (r *Rule) flagFields() [9]*bool {

@@ -8,8 +8,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// splitOntoDataset gives the queued dataset u a rule of its own for each rule on a container above it that is being
-// split (taskSplit). The new rules wait for the same queue entry. It returns the dataset's updated record.
+// splitOntoDataset creates rules on the dataset of the queue entry u: one for each container rule above it that
+// is being split into dataset rules (taskSplit). The same queue entry then creates the new rules' locks. It
+// returns the dataset's updated record.
 func (s *settler) splitOntoDataset(u *Unsettled, d *did.DID) (*did.DID, error) {
 	rules, _, err := s.rulesToSettle(u.DID, d, u.Rules)
 	if err != nil {

@@ -8,13 +8,6 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// repairPause is the minimum delay before a stuck rule is retried, in microseconds. It doubles with each
-// attempt, up to repairPauseMax.
-const (
-	repairPause    int64 = 10 * 60 * 1_000_000
-	repairPauseMax int64 = 24 * 60 * 60 * 1_000_000
-)
-
 // setState changes the state of a rule, and schedules a retry if the rule is stuck.
 func (b *ruleBook) setState(r *Rule, state command.RuleState) error {
 	if state == command.RuleStuck {
@@ -38,15 +31,12 @@ func (b *ruleBook) setState(r *Rule, state command.RuleState) error {
 	return nil
 }
 
-// repairPause returns how long the rule waits for its next retry after it has failed.
-func (r *Rule) repairPause() int64 { return min(repairPause<<min(r.Retries, 16), repairPauseMax) }
-
 // releaseParents lets the rules that waited for the satisfied rule r expire, such as the rule that r replaces.
 func (b *ruleBook) releaseParents(r *Rule) error {
 	parents := r.Parents
 	r.Parents = nil
 	for _, number := range parents {
-		parent, err := b.rule(number)
+		parent, err := b.loadRule(number)
 		if err != nil {
 			return err
 		}
@@ -57,24 +47,10 @@ func (b *ruleBook) releaseParents(r *Rule) error {
 	return nil
 }
 
-// endRule starts to remove a rule. This command or later ones release its locks.
-func (s *settler) endRule(r *Rule) error {
-	if r.Ending {
-		return nil
-	}
-	r.Ending, r.Updated, r.Wake, r.Tasks = true, s.at.Time, 0, 0
-	if r.Locked {
-		if err := s.updateDIDFlags(r.DID); err != nil {
-			return err
-		}
-	}
-	return s.queue.enqueue(r.DID, r.Number)
-}
-
 // deleteRule deletes a rule that has no locks left. Rules that waited for it then no longer expire.
 func (b *ruleBook) deleteRule(r *Rule) error {
 	for _, number := range r.Parents {
-		parent, err := b.rule(number)
+		parent, err := b.loadRule(number)
 		if err != nil {
 			return err
 		}
@@ -83,7 +59,7 @@ func (b *ruleBook) deleteRule(r *Rule) error {
 		}
 	}
 	if r.Child != 0 {
-		child, err := b.rule(r.Child)
+		child, err := b.loadRule(r.Child)
 		if err != nil {
 			return err
 		}

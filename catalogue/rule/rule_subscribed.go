@@ -141,7 +141,9 @@ func (s *rseSelector) missingCopies(o *command.RuleOptions, covered *fileGroup) 
 	switch {
 	case there >= o.Copies:
 		return 0, nil
-	case uint32(len(selected)) < o.Copies || open == 0: // uncheckedModel refuses these
+	case uint32(len(selected)) < o.Copies || open == 0:
+		// Too few RSEs are selected, or none is writable. Return the full number, so that uncheckedModel
+		// refuses the rule.
 		return o.Copies, nil
 	default:
 		return min(o.Copies, open), nil

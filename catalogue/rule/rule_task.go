@@ -28,13 +28,6 @@ func (s *settler) startTask(r *Rule, task Tasks) error {
 	return s.queue.enqueue(r.DID, r.Number)
 }
 
-// retryRule retries a rule's stuck locks, and the files that it could not lock.
-func (s *settler) retryRule(r *Rule) error {
-	r.Error, r.Unmet, r.Halted, r.Lacks, r.Wake = "", false, false, 0, 0
-	r.Retries++
-	return s.startTask(r, taskRetry)
-}
-
 // runTasks applies a rule's tasks to its locks on the file.
 func (f *lockedFile) runTasks(r *Rule) error {
 	if r.Tasks&taskRetry != 0 && r.Grouping == command.GroupNone {

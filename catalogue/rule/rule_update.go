@@ -9,8 +9,8 @@ import (
 )
 
 // Update executes command.UpdateRule: it changes the options that the command names. If the rule moves to
-// another account, that account's quota is not checked. Only the states STUCK and SUSPENDED can be set, unless
-// the command has locks. Then Update may refuse after it has written.
+// another account, that account's quota is not checked. An ordinary update can set only the states STUCK and
+// SUSPENDED. An update that imports locks can set other states too, and may be refused after it has written.
 func Update(tx changes.Tx, at kv.Stamp, c *command.UpdateRule) ([]byte, error) {
 	found, err := authorizedRule(tx, at, c.Id, updateAction(c))
 	if err != nil {
@@ -154,7 +154,7 @@ func (b *ruleBook) setChild(r, found *Rule) error {
 		return nil
 	}
 	if r.Child != 0 {
-		old, err := b.rule(r.Child)
+		old, err := b.loadRule(r.Child)
 		if err != nil {
 			return err
 		}
@@ -167,7 +167,7 @@ func (b *ruleBook) setChild(r, found *Rule) error {
 		r.Expires = 0
 		return nil
 	}
-	child, err := b.rule(found.Number)
+	child, err := b.loadRule(found.Number)
 	if err != nil {
 		return err
 	}

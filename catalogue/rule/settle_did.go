@@ -136,8 +136,9 @@ func (s *settler) settleQueued() error {
 	return nil
 }
 
-// settleBacklog updates the locks of the DIDs that any command has queued, until none is left or the budget is spent. Below
-// kv.Level9, it takes the DIDs in key order. Since then, it calls settleInTurns, which explains the parameter only.
+// settleBacklog updates the locks of the DIDs that any command has queued, until none is left or the budget is
+// spent. Below kv.Level9, it takes the DIDs in key order. Since kv.Level9, it serves the rules round-robin: see
+// settleInTurns, which also documents the parameter named "only".
 func (s *settler) settleBacklog(only int) error {
 	if s.level9 {
 		return s.settleInTurns(only)
@@ -287,7 +288,7 @@ func (q *settleQueue) completeEntry(u *Unsettled) error {
 			}
 			q.tx.Delete(key)
 		}
-		r, err := q.rule(number)
+		r, err := q.loadRule(number)
 		if err != nil {
 			return err
 		}
@@ -313,7 +314,7 @@ func (s *settler) settleDataset(ref kv.Ref, d *did.DID, waiting []uint64) error 
 		if !all && !applies(l.Rule) {
 			continue
 		}
-		r, err := s.rule(l.Rule)
+		r, err := s.loadRule(l.Rule)
 		if err != nil {
 			return err
 		}
@@ -339,7 +340,7 @@ func (s *settler) unlockDataset(l *DatasetLock) error {
 	s.tx.Delete(key)
 	s.reindexDatasetLock(key, l.RSEs, nil)
 	s.lastTargets = datasetTargets{}
-	r, err := s.rule(l.Rule)
+	r, err := s.loadRule(l.Rule)
 	if err == nil && r != nil {
 		r.DatasetLocks--
 	}

@@ -77,11 +77,11 @@ type lockedFile struct {
 func (f *lockedFile) releaseUnwanted(rules []*Rule, all bool) error {
 	applies, released := ruleSet(rules), 0
 	for i := range f.d.Replicas {
-		for _, number := range f.d.Replicas[i].Locks { // unlock makes a new slice
+		for _, number := range f.d.Replicas[i].Locks { // safe to iterate: removing a lock allocates a new slice
 			if !all && !applies(number) {
 				continue
 			}
-			r, err := f.rule(number)
+			r, err := f.loadRule(number)
 			if err != nil {
 				return err
 			}
@@ -154,7 +154,7 @@ func (f *lockedFile) unlock(i int, number uint64) error {
 	replica.Unlock(number)
 	f.countClaim(replica, 1)
 	f.changed = true
-	r, err := f.rule(number)
+	r, err := f.loadRule(number)
 	if err == nil && r != nil {
 		r.countLocks(command.LockOf(replica.State), -1)
 		f.addUsage(r, replica.RSE, -1)
@@ -217,7 +217,7 @@ func (f *lockedFile) addMissingLocks(r *Rule, dataset kv.Ref) error {
 // obstacleAt returns why no rule can lock the file at an RSE, or "".
 func (f *lockedFile) obstacleAt(element *rse.RSE) (string, error) {
 	i, found := f.d.Replica(element.ID)
-	if found && f.d.Replicas[i].BlocksRules() { // a new copy would be deleted too
+	if found && f.d.Replicas[i].BlocksRules() { // the pending deletion would also delete a new copy
 		return "the replica of a file at " + element.Name + " is being deleted", nil
 	}
 	if found {
@@ -266,7 +266,7 @@ func (f *lockedFile) lockReplica(r *Rule, element *rse.RSE) error {
 	was := replica.State
 	f.countClaim(replica, -1)
 	if found {
-		if err := f.borrow(r, replica); err != nil {
+		if err := f.saveTombstone(r, replica); err != nil {
 			return err
 		}
 	}
@@ -379,7 +379,7 @@ func (s *rseSelector) sourceFilter(r *Rule) (allowed func(*rse.RSE) bool) {
 		allowed = func(*rse.RSE) bool { return true }
 	} else if from, err := rse.ParseExpression(r.SourceExpression); err == nil {
 		allowed = from.In
-	} else { // an attribute or RSE in the expression has changed since the rule was created
+	} else { // the stored expression is no longer valid, so no RSE is allowed as a source
 		allowed = func(*rse.RSE) bool { return false }
 	}
 	s.sources[r.SourceExpression] = allowed
@@ -447,7 +447,7 @@ func (b *ruleBook) moveLockCounts(rules []uint64, from, to command.ReplicaState)
 		return nil
 	}
 	for _, number := range rules {
-		r, err := b.rule(number)
+		r, err := b.loadRule(number)
 		if err != nil {
 			return err
 		}

@@ -63,7 +63,7 @@ func editRule(tx changes.Tx, at kv.Stamp, number uint64) (*settler, *Rule, error
 	if err != nil {
 		return nil, nil, err
 	}
-	r, err := s.rule(number)
+	r, err := s.loadRule(number)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -105,25 +105,11 @@ func (s *settler) finish() error {
 	return requestSweep(s.tx, s.retryCause)
 }
 
-// endExpiredRules ends the cached rules that have expired, and reports whether there were any. Either this
-// command set their expiry time, or it satisfied their child rule.
-func (s *settler) endExpiredRules() (found bool, err error) {
-	for _, r := range s.order {
-		if s.rules[r.Number] == nil || !r.canExpire() || r.Expires > s.at.Time {
-			continue
-		}
-		if err := s.endRule(r); err != nil {
-			return false, err
-		}
-		found = true
-	}
-	return found, s.settleQueued()
-}
-
 // finishRule derives the state of a rule from its locks, or deletes the rule if it is ending and has none.
 func (s *settler) finishRule(r *Rule) error {
 	if r.Unsettled == 0 {
-		r.Ending = r.Ending || r.Tasks&taskSplit != 0 && r.Wake == 0 // its datasets have rules of their own now
+		// A container rule ends once it has been split, because each of its datasets then has its own rule.
+		r.Ending = r.Ending || r.Tasks&taskSplit != 0 && r.Wake == 0
 		r.Tasks = 0
 	}
 	if r.Ending {

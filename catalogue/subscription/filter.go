@@ -38,7 +38,8 @@ func ParseFilter(text string, level9 bool) (*Filter, error) {
 		return nil, command.Errorf(command.CodeInvalidObject, "filter should be a dict")
 	}
 	f := &Filter{meta: map[string][]pattern{}, split: string(fields[splitRule]) == "true", level9: level9}
-	for _, key := range slices.Sorted(maps.Keys(fields)) { // so that every node refuses it for the same reason
+	// Sort the keys, so that every node reports the same error for an invalid filter.
+	for _, key := range slices.Sorted(maps.Keys(fields)) {
 		if err := f.parseKey(key, fields[key]); err != nil {
 			return nil, err
 		}

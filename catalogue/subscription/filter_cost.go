@@ -108,7 +108,9 @@ func (f *Filter) namesPrice(c *collection) int {
 // metadataPrice returns the worst-case cost of matching a collection's metadata with the filter's patterns. The unit is
 // the time of one record read.
 func (f *Filter) metadataPrice(c *collection) int {
-	const shortText, decoding = 32, 2 // the assumed length of a built-in field; the steps to decode a byte of JSON
+	// shortText is the assumed length of a built-in field in bytes. decoding is the cost of decoding one byte
+	// of JSON, in regular expression steps.
+	const shortText, decoding = 32, 2
 	steps := 0
 	for key, patterns := range f.meta {
 		text, _ := did.FindMetadata(c.meta, key)

@@ -69,7 +69,8 @@ var possibleValues = map[string][]string{
 	"adler32": {pythonNone}, "complete": {pythonNone}, "deleted_at": {pythonNone}, "guid": {pythonNone}, "md5": {pythonNone},
 }
 
-// These expressions match the plain filter values that could match a number or a time: a prefix of such a value, or of None.
+// numberLiteral and timeLiteral recognize the literal filter values that can match a numeric field or a time
+// field. Filters match prefixes, so these are the prefixes of a number, of a time, or of "None".
 var (
 	numberLiteral = regexp.MustCompile(`^(-?[0-9]*|N|No|Non|None)$`)
 	timeLiteral   = regexp.MustCompile(`^([0-9][-0-9: ]*|N|No|Non|None)?$`)

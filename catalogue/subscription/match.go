@@ -123,7 +123,7 @@ func (m *matching) compareWith(subscriptions []matcher, ref kv.Ref, c *collectio
 				record = did.AppendMetadata(nil, edited.earlier)
 			}
 			m.tx.Put(queued, record)
-			m.tx.Put(resumeKey(queued), s.position())
+			m.tx.Put(resumeKey(queued), s.sortKey())
 			m.budget = 0
 			return nil
 		}
@@ -158,7 +158,8 @@ func activeMatchers(v kv.View, at kv.Stamp, level uint64) (active []matcher, err
 			continue
 		}
 		var filter *Filter
-		if level >= kv.Level10 { // below that level, nothing bounds the size of a compiled pattern
+		// Below kv.Level10, filters are not cached, because nothing limits the size of their compiled patterns.
+		if level >= kv.Level10 {
 			filter, err = cachedFilter(s.Filter)
 		} else {
 			filter, err = ParseFilter(s.Filter, level >= kv.Level9)
@@ -199,7 +200,8 @@ func (m *matching) addRules(s matcher, ref kv.Ref) (tried int, err error) {
 			rules, err = s.addRule(m.tx, m.at, ref, s.ruleID(m.at, ref, i), o, maxSplit-tried)
 		}
 		tried += rules
-		if err == nil || m.level9 && command.CodeOf(err) == command.CodeDuplicateRule { // the rule is there
+		// The rule was created, or an equal rule already exists.
+		if err == nil || m.level9 && command.CodeOf(err) == command.CodeDuplicateRule {
 			continue
 		}
 		if command.CodeOf(err) == command.CodeInternal {
@@ -268,7 +270,7 @@ func (m *matcher) completeOptions(v kv.View, o *command.RuleOptions) error {
 		}
 		o.Account = owner
 	}
-	if o.Copies == 0 { // one at each RSE
+	if o.Copies == 0 { // the default is one copy at each RSE that the expression selects
 		selected, err := rse.ResolveExpression(v, o.RseExpression)
 		if err != nil {
 			return err

@@ -7,15 +7,16 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// pausePrice is the cost, in records, at which a command stops comparing a collection, since kv.Level10. The collection
-// stays queued, and kv.TableComparing stores the subscription with which the next command continues.
+// pausePrice is the cost, in record reads, after which a command suspends the comparison of one collection with
+// the subscriptions, since kv.Level10. The collection stays queued, and kv.TableComparing stores the
+// subscription at which the next command resumes.
 const pausePrice = 25_000
 
 // resumeKey returns the key in kv.TableComparing for a key of kv.TableUnmatched or kv.TableEdited.
 func resumeKey(queued []byte) []byte { return append([]byte{kv.TableComparing}, queued...) }
 
-// position returns a key that sorts subscriptions in the order of activeMatchers.
-func (s matcher) position() []byte {
+// sortKey returns a key that sorts subscriptions in the order of activeMatchers.
+func (s matcher) sortKey() []byte {
 	return append(kv.AppendID(kv.AppendID(nil, s.Priority), s.Account), s.Name...)
 }
 
@@ -28,7 +29,7 @@ func (m *matching) remainingMatchers(queued []byte) (rest []matcher, resumed boo
 	if err != nil || !found {
 		return m.active, false, err
 	}
-	first, _ := slices.BinarySearchFunc(m.active, from, func(s matcher, from []byte) int { return bytes.Compare(s.position(), from) })
+	first, _ := slices.BinarySearchFunc(m.active, from, func(s matcher, from []byte) int { return bytes.Compare(s.sortKey(), from) })
 	m.tx.Delete(resumeKey(queued))
 	return m.active[first:], true, nil
 }

@@ -98,7 +98,7 @@ func newBranch(flags, text string, left *int) (b branch, ok bool) {
 		if !ok {
 			return b, false
 		}
-		before += "(?:)" // keeps the parts on both sides from merging
+		before += "(?:)" // an empty group replaces the look-ahead, so that the text before and after it cannot merge
 	}
 	ok = add(&b.must, before)
 	return b, ok

@@ -11,7 +11,8 @@ import (
 )
 
 const (
-	// maxName is the length of a name in bytes, and maxText that of the other texts.
+	// maxName is the maximum length of a subscription's name, and maxText that of each other text field, in
+	// bytes.
 	maxName = 64
 	maxText = 4096
 	second  = 1_000_000 // microseconds

@@ -23,7 +23,7 @@ type Try struct {
 	RuleID  [16]byte
 	Account uint32
 	Bytes   uint64
-	// Ended is the log time in microseconds.
+	// Ended is the log time at which the attempt finished, in microseconds.
 	Ended int64
 }
 

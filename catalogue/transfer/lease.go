@@ -23,8 +23,8 @@ const (
 	maxMovedPerCommand = 2000
 	// maxQueuesPerCommand is the maximum number of queues that a command reads. Each command starts at a different RSE.
 	maxQueuesPerCommand = 5000
-	// limitCost is the number of bytes of the limits' RSE expressions that can be compared with an RSE in the
-	// time that it takes to read a queue.
+	// limitCost converts the evaluation of transfer limits into work: matching an RSE against this many bytes
+	// of the limits' RSE expressions costs as much as reading one queue.
 	limitCost = 5 * rse.EvaluationSpeed
 )
 
@@ -34,12 +34,12 @@ type Leases struct {
 	at     kv.Stamp
 	until  int64
 	mover  *Mover
-	sorted bool // set since kv.Level9, when each activity got its own queue
+	sorted bool // set since kv.Level9: each activity has its own queue
 	limits *limits
 	shares map[activityID]uint64
 	draws  uint64
 	queues int // the number of queues that the command may still read
-	old    int // the number of old requests that it may still move
+	old    int // the number of requests that the command may still move out of the pre-kv.Level9 queue
 	// full caches which counters of running copies are at their limits. links caches the limits of each pair of source
 	// and destination. Many copies need the same ones.
 	full  map[counterKey]bool
@@ -91,7 +91,7 @@ func (w *Waiting) Give(file kv.Ref, job *command.Job) (given bool, err error) {
 	is := *was
 	is.Lease, is.Ready, is.Running, is.Source = l.at.Revision, l.until, true, 0
 	if len(l.limits.all) == 0 {
-		return true, replace(l.tx, was, &is)
+		return true, replaceRequest(l.tx, was, &is)
 	}
 	d, err := did.MustLoad(l.tx, file)
 	if err != nil {
@@ -102,7 +102,7 @@ func (w *Waiting) Give(file kv.Ref, job *command.Job) (given bool, err error) {
 		return false, err
 	}
 	is.Bytes, is.Source = d.Bytes, source.rse
-	if err := replace(l.tx, was, &is); err != nil {
+	if err := replaceRequest(l.tx, was, &is); err != nil {
 		return false, err
 	}
 	activity := activityIDOf(was.Activity)
@@ -135,11 +135,11 @@ func (w *Waiting) closeFullQueues(activity activityID) error {
 	return nil
 }
 
-// chosenSource is the RSE from which a copy is made. It is the zero value if no limit concerns sources, or if
-// the file has no source, which the mover then reports.
+// chosenSource is the source RSE that a leased copy counts against. It is the zero value if no transfer limit
+// applies to sources or links, or if the file has no source. In the latter case, the mover reports the failure.
 type chosenSource struct {
 	rse  uint32
-	ends []endpoint // the source RSE and the link, where the copy also counts
+	ends []endpoint // the source RSE and the link, against whose limits the copy also counts
 }
 
 // chooseSource returns the nearest source that the mover can read and that is below its limits. free is false
@@ -156,7 +156,7 @@ func (w *Waiting) chooseSource(r *Request, file *did.DID, job *command.Job) (s c
 	l.Compared += len(route.from) + route.Rules
 	origins := slices.DeleteFunc(route.from, func(o origin) bool { return !l.mover.canRead(route, o) })
 	for _, o := range origins {
-		if o.penalty > origins[0].penalty { // the copy waits for a disk rather than use a tape
+		if o.penalty > origins[0].penalty { // wait for a disk that is at its limit, rather than read from a tape
 			break
 		}
 		if !l.sources[o.element.ID] {

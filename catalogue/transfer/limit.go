@@ -121,7 +121,7 @@ func loadLimits(v kv.View) (*limits, error) {
 				parsed.sources, err = rse.ParseExpression(l.Sources)
 			}
 			if command.CodeOf(err) == command.CodeInvalidRSEExpression || command.CodeOf(err) == command.CodeInvalidObject {
-				continue // the expression was valid once, but now selects nothing
+				continue // the stored expression is no longer valid, so the limit applies to no RSE
 			}
 			if err != nil {
 				return nil, err

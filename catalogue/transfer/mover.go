@@ -38,10 +38,11 @@ type Mover struct {
 const (
 	// MaxAbilities is the maximum number of schemes, hosts and folders that a mover may name in total.
 	MaxAbilities = 100
-	// maxAbilitySize is the maximum total size of those names, in bytes. A lease may read the abilities of all movers.
+	// maxAbilitySize is the maximum total size, in bytes, of the schemes, hosts and folders that a mover names.
+	// It bounds the cost of a lease command, which may read the records of all movers.
 	maxAbilitySize = 32 << 10
-	// maxExpression is the maximum length of an expression that is stored. A mover with a longer one counts
-	// as one that makes copies everywhere.
+	// maxExpression is the maximum length of a mover's RSE expression that is stored. A mover with a longer
+	// expression is recorded as copying to all RSEs.
 	maxExpression = 250
 )
 

@@ -25,7 +25,8 @@ const (
 
 const moverFormat = 1
 
-// moverKeySize is the length of a mover's key. The keys of its queue positions (PlaceKey) are longer, because an RSE follows.
+// moverKeySize is the length of the key of a mover's record. The keys of the mover's queue positions (PlaceKey)
+// are longer, because they append an RSE number to it.
 const moverKeySize = 17
 
 // AppendMover appends the record of a mover, which ParseMover reads.

@@ -22,7 +22,7 @@ type Request struct {
 	SourceExpression string
 	// Priority is higher for more urgent copies.
 	Priority uint32
-	// Created is the log time in microseconds.
+	// Created is the log time at which the request was queued, in microseconds.
 	Created int64
 	// Ready is the log time from which a mover may lease the request: the end of its current lease, or of the pause
 	// after a failure.

@@ -16,10 +16,12 @@ func Queue(tx changes.Tx, at kv.Stamp, r *Request) error {
 		return err
 	}
 	r.Created, r.Ready = at.Time, at.Time
-	if found && old.isBeingWritten(at.Time) { // count it as running, under a lease number that no mover has
+	// A mover may still be writing the canceled copy. Count the new request as running until that lease
+	// expires, under a lease number that no mover holds.
+	if found && old.isBeingWritten(at.Time) {
 		r.Ready, r.Lease, r.Running, r.Source, r.Bytes = old.Ready, at.Revision, true, old.Source, old.Bytes
 	}
-	return replace(tx, old, r)
+	return replaceRequest(tx, old, r)
 }
 
 // Edit changes the request for a copy of a file at an RSE, if there is one.
@@ -30,7 +32,7 @@ func Edit(tx changes.Tx, file kv.Ref, rse uint32, change func(r *Request)) error
 	}
 	is := *was
 	change(&is)
-	return replace(tx, was, &is)
+	return replaceRequest(tx, was, &is)
 }
 
 // Reprioritize gives the request for a copy of a file at an RSE, if there is one, another activity and
@@ -63,7 +65,7 @@ func End(tx changes.Tx, file kv.Ref, rse uint32) error {
 	if err != nil || !found {
 		return err
 	}
-	return replace(tx, r, nil)
+	return replaceRequest(tx, r, nil)
 }
 
 // Cancel deletes the request for a copy of a file at an RSE, if there is one, because the copy is no longer
@@ -79,11 +81,11 @@ func Cancel(tx changes.Tx, at kv.Stamp, file kv.Ref, rse uint32) error {
 		return err
 	}
 	if !stays || !r.isBeingWritten(at.Time) {
-		return replace(tx, r, nil)
+		return replaceRequest(tx, r, nil)
 	}
 	unwanted := *r
 	unwanted.Rule = 0
-	return replace(tx, r, &unwanted)
+	return replaceRequest(tx, r, &unwanted)
 }
 
 // IsBeingWritten reports whether a mover may still write a copy of a file at an RSE, wanted or not.
@@ -92,9 +94,9 @@ func IsBeingWritten(v kv.View, now int64, file kv.Ref, rse uint32) (bool, error)
 	return found && r.isBeingWritten(now), err
 }
 
-// replace stores a new, changed or deleted request, and updates the queue and the counters. before is nil for a new
+// replaceRequest stores a new, changed or deleted request, and updates the queue and the counters. before is nil for a new
 // request, and after is nil for a deleted one.
-func replace(tx changes.Tx, before, after *Request) error {
+func replaceRequest(tx changes.Tx, before, after *Request) error {
 	if before != nil {
 		tx.Delete(before.QueueKey())
 	}
@@ -124,11 +126,11 @@ func replace(tx changes.Tx, before, after *Request) error {
 func (r *Request) QueueKey() []byte {
 	switch {
 	case !r.sorted:
-		return kv.AppendRef(kv.AppendNumber(urgencyKey(r.RSE, urgency(r.Priority)), uint64(r.Ready)), r.File)
+		return kv.AppendRef(kv.AppendNumber(urgencyKey(r.RSE, priorityByte(r.Priority)), uint64(r.Ready)), r.File)
 	case r.Running:
 		return kv.AppendRef(kv.AppendID(kv.TimeKey(kv.TableCopyLease, r.Ready), r.RSE), r.File)
 	default:
-		key := append(activityKey(kv.TableActivityQueue, r.RSE, activityIDOf(r.Activity)), urgency(r.Priority))
+		key := append(activityKey(kv.TableActivityQueue, r.RSE, activityIDOf(r.Activity)), priorityByte(r.Priority))
 		return kv.AppendRef(kv.AppendNumber(key, uint64(r.Ready)), r.File)
 	}
 }
@@ -137,7 +139,7 @@ func urgencyKey(rse uint32, urgency byte) []byte {
 	return append(kv.IDKey(kv.TableTransferQueue, rse), urgency)
 }
 
-func urgency(priority uint32) byte { return 255 - byte(min(priority, 255)) }
+func priorityByte(priority uint32) byte { return 255 - byte(min(priority, 255)) }
 
 // Counts says how many copies of an activity an RSE waits for.
 type Counts struct {

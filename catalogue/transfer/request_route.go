@@ -35,7 +35,7 @@ func (r *Request) Route(v kv.View, file *did.DID, job *command.Job) (*Route, err
 	if route.operations, err = CopyOperations(v); err != nil {
 		return nil, err
 	}
-	if route.from, err = r.origins(v, file, route.operations.Read); err != nil {
+	if route.from, err = r.sourceReplicas(v, file, route.operations.Read); err != nil {
 		return nil, err
 	}
 	if reached, err := kv.Reached(v, kv.Level10); err != nil || !reached {

@@ -58,8 +58,8 @@ type origin struct {
 	penalty int
 }
 
-// origins returns the replicas from which the copy can be made, disks before tapes, and then the nearest first.
-func (r *Request) origins(v kv.View, file *did.DID, read string) (all []origin, err error) {
+// sourceReplicas returns the replicas from which the copy can be made, disks before tapes, and then the nearest first.
+func (r *Request) sourceReplicas(v kv.View, file *did.DID, read string) (all []origin, err error) {
 	level10, err := kv.Reached(v, kv.Level10)
 	if err != nil {
 		return nil, err
@@ -111,8 +111,8 @@ func (r *Request) origins(v kv.View, file *did.DID, read string) (all []origin, 
 	return all, nil
 }
 
-// adoptedRank returns 1 for an untrusted account's file that was verified only by its forgeable adler32, and 0 for
-// other sources.
+// adoptedRank returns a sort key for sources: 1 if the replica came from an untrusted account and was verified
+// only by its adler32, which can be forged, and otherwise 0.
 func (o *origin) adoptedRank() int {
 	if o.replica.Adopted {
 		return 1

@@ -77,7 +77,7 @@ func ruleAccount(v kv.View, number uint64) (name string, found bool, err error) 
 	}
 	d := kv.NewRecordReader(b, format)
 	d.Take(idAndLetters)
-	_, _ = d.Uint32(), d.Text() // the DID
+	_, _ = d.Uint32(), d.Text() // skip the rule's DID
 	id := d.Uint32()
 	if err := d.Err(); err != nil {
 		return "", false, fmt.Errorf("rule %d: %w", number, err)

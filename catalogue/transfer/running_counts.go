@@ -11,7 +11,7 @@ import (
 // Direction says whether an RSE is the source or the destination of a copy. The letters are Rucio's, and are stored.
 type Direction byte
 
-// The directions.
+// FromRSE counts an RSE as the source of copies, and ToRSE as their destination.
 const (
 	FromRSE Direction = 'S'
 	ToRSE   Direction = 'D'

@@ -40,7 +40,7 @@ type TrafficWeek struct {
 
 // TrafficHour holds the totals copied in one hour, and the failures.
 type TrafficHour struct {
-	// Start is in microseconds.
+	// Start is the beginning of the hour, in microseconds.
 	Start int64
 	rse.Tally
 	Failed Failures
@@ -96,7 +96,7 @@ func LastDays(v kv.View, now int64) iter.Seq2[Day, error] {
 			day := Day{Link: Link{binary.BigEndian.Uint32(key[1:]), binary.BigEndian.Uint32(key[5:])}}
 			r := kv.NewRecordReader(value, trafficFormat)
 			tried := false
-			for n := r.Uvarint(); n > 0; n-- { // the latest first
+			for n := r.Uvarint(); n > 0; n-- { // the record lists the latest hour first
 				h := readHour(r)
 				if r.Err() != nil {
 					return false, kv.RecordError(r.Err(), "traffic between", "two RSEs")

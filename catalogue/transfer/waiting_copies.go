@@ -39,7 +39,7 @@ type queue struct {
 	prefix   []byte // the prefix of its keys
 	from     []byte // the key at which to continue reading
 	ready    []readyCopy
-	ended    bool // no ready copy follows those in ready
+	ended    bool // set if the queue has no ready copies beyond those buffered in the field ready
 	closed   bool // the activity is at its limit
 }
 

@@ -19,14 +19,14 @@ func endLeases(tx changes.Tx, now int64) error {
 	}
 	for _, r := range over {
 		if r.IsUnwanted() {
-			if err := replace(tx, r, nil); err != nil {
+			if err := replaceRequest(tx, r, nil); err != nil {
 				return err
 			}
 			continue
 		}
 		is := *r
 		is.Running = false
-		if err := replace(tx, r, &is); err != nil {
+		if err := replaceRequest(tx, r, &is); err != nil {
 			return err
 		}
 	}

@@ -108,8 +108,9 @@ func requestSweep(tx changes.Tx, what retryCause) error {
 	return nil
 }
 
-// sweepStuck continues the scan that retries stuck rules early, or starts the next scan if it is due. turn is the field
-// Turn of command.CarryOutRules, which is not 0 after a refused command (see sweepRules).
+// sweepStuck continues the scan that retries stuck rules early, or starts the next scan if it is due. turn is
+// command.CarryOutRules.Turn, which is 0 unless the previous such command was refused. sweepRules describes its
+// effect.
 func (s *settler) sweepStuck(turn int) error {
 	w, err := loadSweep(s.tx)
 	if err != nil || !w.isDue(s.at.Time) {
@@ -190,7 +191,7 @@ func (s *settler) retryEarly(number uint64, w *sweep) (bool, error) {
 	}
 	pause := r.repairPause()
 	failed, least := r.Wake-pause, pause/earlyRetryDivisor
-	if failed >= w.Began || r.Wake <= s.at.Time+least { // it has been retried since, or soon will be
+	if failed >= w.Began || r.Wake <= s.at.Time+least { // the rule was retried after this scan began, or its retry is due soon
 		return false, nil
 	}
 	if r.Unmet {
@@ -198,7 +199,7 @@ func (s *settler) retryEarly(number uint64, w *sweep) (bool, error) {
 			return false, err
 		}
 	}
-	if r, err = s.rule(number); err != nil {
+	if r, err = s.loadRule(number); err != nil {
 		return false, err
 	}
 	if r.Wake = failed + least; r.Wake > s.at.Time {
@@ -214,4 +215,21 @@ func (s *rseSelector) canLockMore(r *Rule) (bool, error) {
 		_, err = c.withQuota(c.candidates, r.Lacks)
 	}
 	return err == nil, ignoreRefusal(err)
+}
+
+// repairPause is the minimum delay before a stuck rule is retried, in microseconds. It doubles with each
+// attempt, up to repairPauseMax.
+const (
+	repairPause    int64 = 10 * 60 * 1_000_000
+	repairPauseMax int64 = 24 * 60 * 60 * 1_000_000
+)
+
+// repairPause returns how long the rule waits for its next retry after it has failed.
+func (r *Rule) repairPause() int64 { return min(repairPause<<min(r.Retries, 16), repairPauseMax) }
+
+// retryRule retries a rule's stuck locks, and the files that it could not lock.
+func (s *settler) retryRule(r *Rule) error {
+	r.Error, r.Unmet, r.Halted, r.Lacks, r.Wake = "", false, false, 0, 0
+	r.Retries++
+	return s.startTask(r, taskRetry)
 }

@@ -22,7 +22,7 @@ func admitRestores(tx changes.Tx, at kv.Stamp, entries []namedEntry) error {
 	if checks, err := kv.Reached(tx, kv.Level11); err != nil || !checks {
 		return err
 	}
-	bytes := map[uint32]uint64{} // by RSE
+	bytes := map[uint32]uint64{} // the bytes to restore at each RSE
 	for _, e := range entries {
 		switch {
 		case e.managed:
@@ -91,7 +91,9 @@ func (l *trashLease) checkRestore(e *trash.Entry) error {
 	err = witness.CheckRoom(p.element, l.restoring[witness.ID]+p.snapshot.DID.Bytes)
 	if err == nil {
 		l.restoring[witness.ID] += p.snapshot.DID.Bytes
-	} else if command.CodeOf(err) == command.CodeTooManyItems { // with that code, failRestore would refuse the whole lease
+	} else if command.CodeOf(err) == command.CodeTooManyItems {
+		// Do not return CodeTooManyItems: failRestore would pass it on, which would fail the whole lease
+		// command.
 		err = command.Errorf(command.CodeInsufficientAccountLimit, "%v", err)
 	}
 	return err

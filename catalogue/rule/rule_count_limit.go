@@ -14,18 +14,20 @@ import (
 )
 
 const (
-	// crowdedLimit is the number of collections, or of rules, above a DID beyond which a lock update handles only the
-	// rules that wait for it, instead of reading all rules above the DID.
+	// crowdedLimit is the maximum number of collections, and of rules, above a DID that a lock update reads. If
+	// a DID has more, the update handles only the rules that queued it.
 	crowdedLimit = 64
 	// crowdedLimitForAll replaces crowdedLimit when a DID's locks must be checked against all rules, as after a
 	// detachment. It is many times the per-account limit on the rules and collections above a DID.
 	crowdedLimitForAll = 30_000
 )
 
-// rulesToSettle returns the rules whose locks on a DID must be updated. If all is true, the locks of every other rule
-// must be released. waiting lists the rules that wait for this update. Since kv.Level10, a DID with very many rules or
-// collections above it is updated only for those rules, so that one account's rules do not slow another's. If waiting
-// is nil or contains noRule, as after a detachment, all is always true.
+// rulesToSettle returns the rules whose locks on a DID must be updated. waiting lists the rules that queued
+// this update. If the result all is true, the list is complete, and the caller must release the locks of every
+// other rule. all is always true if waiting is nil or contains noRule, as after a detachment.
+//
+// Since kv.Level10, if very many rules or collections are above the DID, it does not read them all and starts
+// from the rules in waiting instead, so that one account's rules do not slow down another account's.
 func (s *settler) rulesToSettle(ref kv.Ref, d *did.DID, waiting []uint64) (rules []*Rule, all bool, err error) {
 	s.through = nil // the cache belongs to the previous DID
 	most := crowdedLimit
@@ -85,7 +87,7 @@ func lockNumbers(d *did.DID) (numbers []uint64) {
 // rulesByNumber returns the rules with the given numbers, skipping those that no longer exist.
 func (b *ruleBook) rulesByNumber(numbers []uint64) (rules []*Rule, err error) {
 	for _, number := range numbers {
-		r, err := b.rule(number)
+		r, err := b.loadRule(number)
 		if err != nil {
 			return nil, err
 		}
@@ -110,8 +112,9 @@ func ruleSet(rules []*Rule) func(number uint64) bool {
 	return func(number uint64) bool { return set[number] }
 }
 
-// checkShareAbove refuses a command that leaves the account holder with more rules or collections above one of the DIDs
-// than the per-account limits allow. scopes are the scopes of the collections to which the command attached the DIDs.
+// checkShareAbove refuses a command if one of the DIDs in refs would have more rules or ancestor collections of
+// one account than the per-account limits allow. holder is that account's name. scopes are the scopes of the
+// collections to which the command attached the DIDs.
 func checkShareAbove(tx changes.Tx, at kv.Stamp, holder string, refs []kv.Ref, scopes ...uint32) error {
 	if len(refs) == 0 {
 		return nil

@@ -17,7 +17,8 @@ const turnsPerStep = 4
 // remove locks, and so must be processed even if their rules are gone.
 const noRule = 0
 
-// turn identifies the rule, and its account, whose queued lock updates the round robin processes next.
+// turn identifies one rule, and its account, in the round robin that shares the work of updating locks among
+// rules.
 type turn struct {
 	account uint32
 	rule    uint64
@@ -33,7 +34,7 @@ func systemTurnOf(account uint32) string { return fmt.Sprint(systemTurn, "/", ac
 
 // turnKey returns the key in kv.TableTurn that schedules a DID's entry for a rule, or for noRule.
 func (q *settleQueue) turnKey(number uint64, ref kv.Ref) ([]byte, error) {
-	r, err := q.rule(number)
+	r, err := q.loadRule(number)
 	if err != nil {
 		return nil, err
 	}
@@ -46,7 +47,7 @@ func (q *settleQueue) turnKey(number uint64, ref kv.Ref) ([]byte, error) {
 
 // addWaitingRule makes a rule, or noRule, wait for an entry. The caller stores the entry.
 func (q *settleQueue) addWaitingRule(u *Unsettled, number uint64) error {
-	r, err := q.rule(number)
+	r, err := q.loadRule(number)
 	if err != nil || r == nil && (number != noRule || !q.level9) {
 		return err
 	}
@@ -64,12 +65,13 @@ func (q *settleQueue) addWaitingRule(u *Unsettled, number uint64) error {
 	return err
 }
 
-// maxSkippedTurns bounds the number of rules in the round robin that a command skips to reach the one that its field
-// Turn selects.
+// maxSkippedTurns is the maximum number of rules that a command skips in the round robin of lock updates. The
+// field command.CarryOutRules.Turn requests such skipping after a refused command.
 const maxSkippedTurns = 1000
 
-// settleInTurns processes the queued lock updates round-robin, one rule per turn, until none is left or the budget is
-// spent. If the parameter only is not 0, it takes just one turn: the next for 1, the one after that for 2, and so on.
+// settleInTurns processes the queued lock updates round-robin, one rule at a time, until none is left or the
+// budget is spent. If the parameter "only" is n > 0, it serves a single rule: the nth next one in the round
+// robin.
 func (s *settler) settleInTurns(only int) error {
 	if err := s.queue.backfillTurns(s.budget); err != nil {
 		return err
@@ -149,7 +151,9 @@ func (s *settler) takeTurn(t turn) error {
 		if err != nil || key == nil {
 			return err
 		}
-		if s.level10 { // a scan from the beginning steps over every deleted key that the store has not compacted yet
+		// Resume at this key. A scan from the beginning would have to skip every deleted key that the store has
+		// not compacted yet.
+		if s.level10 {
 			from = key[len(prefix):]
 		}
 		ref, err := kv.ParseRef(key[len(prefix):])
@@ -160,7 +164,7 @@ func (s *settler) takeTurn(t turn) error {
 		if err != nil {
 			return err
 		}
-		if !found { // the rule belonged to another account when it began to wait
+		if !found { // a stale key, left behind because the rule changed its account while it was queued
 			s.tx.Delete(key)
 			continue
 		}
@@ -183,7 +187,7 @@ func (s *settler) takeTurn(t turn) error {
 // then be dropped, because a retry starts again at the rule's DID.
 func (q *settleQueue) allHalted(rules []uint64) (bool, error) {
 	for _, number := range rules {
-		r, err := q.rule(number)
+		r, err := q.loadRule(number)
 		if err != nil || r == nil || !r.Halted || r.Ending || r.Tasks != 0 {
 			return false, err
 		}

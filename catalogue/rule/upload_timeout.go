@@ -72,7 +72,9 @@ func endUploads(tx changes.Tx, at kv.Stamp, due []catalogue.Upload) (unlocked []
 			continue
 		}
 		edits.SetState(r, command.StateUnavailable)
-		if needsLock && !r.Replica.Borrowed { // otherwise a program may still be writing the replica, which keeps its tombstone
+		// Make the replica deletable at once only if free quota alone permitted its registration. Any other
+		// replica keeps its tombstone, because a program may still be writing it.
+		if needsLock && !r.Replica.Borrowed {
 			r.Replica.Tombstone = did.Obsolete
 		}
 	}

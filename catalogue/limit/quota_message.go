@@ -45,7 +45,7 @@ func (a *Allowance) DescribeQuotas(name string, at []*rse.RSE) (string, error) {
 	if len(globals) > 0 {
 		ways = append(ways, fmt.Sprintf("POST /accounts/%s/limits/global/EXPRESSION", name))
 	}
-	if len(ways) == 0 { // a reader sees a quota that was raised after the refusal
+	if len(ways) == 0 { // no quota limits the account any more: it was raised between the refusal and this read
 		return "", nil
 	}
 	return fmt.Sprintf("Quotas of %s: %s. An admin can raise them: %s",

@@ -225,7 +225,7 @@ func (u *fileGroup) addFile(d *did.DID) {
 		case command.StateBeingDeleted:
 			u.blocked[r.RSE] = true
 		case command.StateBad:
-			if d.BadSince != 0 { // it may be good after all
+			if d.BadSince != 0 { // during the file's grace time, a BAD replica may still turn out to be good
 				u.present[r.RSE] += max(d.Bytes, 1)
 			}
 		case command.StateAvailable, command.StateCopying, command.StateTemporarilyUnavailable:

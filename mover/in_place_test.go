@@ -14,7 +14,7 @@ import (
 // take its declarations for a person's, and replace files in a folder that was catalogued in place.
 func TestEveryDeclaringToolIsKnown(t *testing.T) {
 	known := map[string]string{
-		"catalogue/damage/search.go":                   "TestSuspiciousReplicasAreDeclared checks its reason",
+		"catalogue/damage/suspicious_search.go":        "TestSuspiciousReplicasAreDeclared checks its reason",
 		"mover/damage.go":                              "TestDamageIsMended checks its reason",
 		"mover/verify_repair.go":                       "it gives command.ReasonReadTwice, and TestNoAllClearWhileAFindingStays has a catalogued folder",
 		"storagecheck/declare_and_quarantine.go":       "only dapple check calls it",

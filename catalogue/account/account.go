@@ -56,7 +56,8 @@ func nameAt(names []string, i int) string {
 // indexOf returns the index of a name in names, or 0 if it is missing; index 0 is never used.
 func indexOf(names []string, name string) int { return 1 + slices.Index(names[1:], name) }
 
-// Account is a user of the catalogue. ID is its number in records, which never changes.
+// Account is a user of the catalogue. ID is the number by which other records refer to the account. It never
+// changes.
 type Account struct {
 	Name     string
 	ID       uint32

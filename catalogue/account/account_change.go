@@ -97,7 +97,8 @@ func (a *Account) setStatus(text string, now int64) error {
 	return nil
 }
 
-// checkAccountChanges validates the e-mail address, and returns the name of the changed property for an access error's message.
+// checkAccountChanges validates the e-mail address in c. It returns the name of the property that c changes,
+// which the caller puts into the error message if permission is denied.
 func checkAccountChanges(c *command.UpdateAccount) (string, error) {
 	property := "properties"
 	if c.Email != nil {

@@ -13,11 +13,12 @@ type action struct {
 	permission *permission
 	// refusal is the format of the access error's message: %[1]s is the account, and the names of the action's targets follow.
 	refusal string
-	// since is the feature level that introduced the action. Below it, only root may perform the action, and it has no setting.
+	// since is the feature level that introduced the action. Below that level, only root may perform the
+	// action, and no setting can override its permission.
 	since uint64
 }
 
-// Permissions that several actions have.
+// Default permissions that several actions share.
 var (
 	onlyRoot     = mustParse("root")
 	admins       = mustParse("admin")
@@ -48,8 +49,8 @@ func fixedAction(permission *permission, refusal string) Action {
 	return &action{permission: permission, refusal: refusal}
 }
 
-// The actions. With each, pass Authorize the names that its error message formats, or else those in the comment at the
-// end of its line. For an action on a rule, pass the rule's account.
+// The actions that need permission. Pass Authorize the names that the action's error message formats as %[2]s
+// and later arguments. For an action on a rule, pass the rule's account. Other exceptions have a comment.
 var (
 	ActionAddAccount             = settableAction("add_account", 0, onlyRoot, "Account %[1]s can not add account. ")
 	ActionDeleteAccount          = settableAction("del_account", 0, onlyRoot, "Account %[1]s can not delete account. ")
@@ -75,9 +76,9 @@ var (
 	ActionSetRSELimit            = settableAction("set_rse_limits", AboutRSE, admins, "Account %[1]s can not update RSE limits for RSE %[2]s. ")
 	ActionSetScopeOwner          = settableAction("update_scope", AboutScope, ownersSince8, "Account %[1]s can not change ownership of scope %[2]s. ")
 	ActionAddDID                 = settableAction("add_did", AboutScope, ownersOrMock, "Account %[1]s can not add data identifier to scope %[2]s. ")
-	ActionAddDIDs                = settableAction("add_dids", AboutScope, ownersOrMock, "Account %[1]s can not bulk add data identifier. ") // scope
+	ActionAddDIDs                = settableAction("add_dids", AboutScope, ownersOrMock, "Account %[1]s can not bulk add data identifier. ") // pass Authorize the scope
 	ActionAttach                 = settableAction("attach_dids", AboutScope, ownersOrMock, "Account %[1]s can not add data identifiers to %[2]s:%[3]s. ")
-	ActionAttachMany             = settableAction("attach_dids_to_dids", AboutScope, owners, "Account %[1]s can not add data identifiers. ") // scope
+	ActionAttachMany             = settableAction("attach_dids_to_dids", AboutScope, owners, "Account %[1]s can not add data identifiers. ") // pass Authorize the scope
 	ActionDetach                 = settableAction("detach_dids", AboutScope, ownersOrMock, "Account %[1]s can not detach data identifiers from %[2]s:%[3]s. ")
 	ActionSetMetadata            = settableAction("set_metadata", AboutScope, owners, "Account %[1]s can not add metadata to data identifier %[2]s:%[3]s. ")
 	ActionCloseDID               = settableAction("set_status", AboutScope, owners, "Account %[1]s can not set status on data identifier %[2]s:%[3]s. ")
@@ -98,7 +99,7 @@ var (
 	ActionAddLockedRule          = settableAction("add_locked_rule", AboutAccount, admins, "Account %[1]s can not add replication rule. ")
 	ActionDeleteRule             = settableAction("del_rule", AboutAccount|AboutRSE, admins, "Account %[1]s can not remove this replication rule. ")
 	ActionUpdateRule             = settableAction("update_rule", AboutAccount|AboutRSE, admins, "Account %[1]s can not update this replication rule. ")
-	ActionManageRule             = settableAction("manage_rule", AboutAccount|AboutRSE, admins, "Account %[1]s can not update this replication rule. ") // its account, state, priority, child, lock
+	ActionManageRule             = settableAction("manage_rule", AboutAccount|AboutRSE, admins, "Account %[1]s can not update this replication rule. ") // covers changes to a rule's account, state, priority, child rule and locked flag
 	ActionReduceRule             = settableAction("reduce_rule", AboutAccount|AboutRSE, admins, "Account %[1]s can not reduce this replication rule. ")
 	ActionMoveRule               = settableAction("move_rule", AboutAccount|AboutRSE, admins, "Account %[1]s can not move this replication rule. ")
 	ActionApproveRule            = settableAction("approve_rule", AboutAccount|AboutRSE, admins, "Account %[1]s can not approve or deny this replication rule. ")
@@ -109,7 +110,7 @@ var (
 	ActionListTransferLimits     = settableAction("list_transfer_limits", 0, admins, "Account %[1]s can not list transfer limits. ")
 	ActionSetTransferLimit       = settableAction("set_transfer_limit", 0, admins, "Account %[1]s can not set transfer limits. ")
 	ActionDeleteTransferLimit    = settableAction("delete_transfer_limit", 0, admins, "Account %[1]s can not delete transfer limits. ")
-	ActionReadAccountUsage       = settableAction("get_account_usage", AboutAccount, mustParse("admin or self or attribute:country-*=admin"), "Account %[1]s can not list account usage. ") // whose usage
+	ActionReadAccountUsage       = settableAction("get_account_usage", AboutAccount, mustParse("admin or self or attribute:country-*=admin"), "Account %[1]s can not list account usage. ") // pass Authorize the account whose usage is read
 	ActionSignURL                = settableAction("get_signed_url", AboutRSE, mustParse("attribute:sign-url"), "Account %[1]s can not get signed URLs. ")
 	ActionExport                 = settableAction("export", 0, onlyRoot, "Account %[1]s can not export data. ")
 	ActionOperate                = settableAction("operate", 0, admins, "Account %[1]s can not %[2]s. ")
@@ -117,7 +118,8 @@ var (
 
 // The actions since kv.Level10.
 var (
-	// ActionMove is the work of a mover at an RSE. Check it with MayMove or rse.AuthorizeMover, which also accept ActionOperate.
+	// ActionMove lets an account work as a mover at an RSE. Check it with MayMove or rse.AuthorizeMover, which
+	// also accept accounts that have ActionOperate.
 	ActionMove = settableActionSince(kv.Level10, "move_files", AboutRSE, mustParse("listed:"+AttributeMoverAccounts), "Account %[1]s can not move files at %[2]s. ")
 	// ActionVouch makes an account trusted at an RSE: the catalogue believes it when it says that a replica is there.
 	// Administrators, the RSE's movers and the owner of the file need no such permission.

@@ -19,14 +19,16 @@ type Place struct {
 	}
 }
 
-// Files is the object of an action on files at an RSE. Each method reports whether a condition holds for all the files.
+// Files is the target of an action on files at an RSE, as a permission check sees it. Each method reports
+// whether a condition holds for all the files.
 type Files interface {
 	Object
 	// AreOwnedBy reports whether an account owns the scopes of the files.
 	AreOwnedBy(v kv.View, account string) (bool, error)
 	// HaveRoom reports whether an account has the quota to lock the files at the RSE.
 	HaveRoom(v kv.View, account string) (bool, error)
-	// AreUploadsOf reports whether the action only completes uploads of the account.
+	// AreUploadsOf reports whether the action does nothing but complete uploads that the account itself has
+	// started.
 	AreUploadsOf(v kv.View, account string) (bool, error)
 }
 
@@ -38,20 +40,29 @@ func Authorize(v kv.View, issuer string, action Action, objects ...string) error
 
 // AuthorizeOn is like Authorize, for an action whose permission can also test an object, such as the attributes of its RSEs.
 func AuthorizeOn(v kv.View, issuer string, action Action, object Object, objects ...string) error {
-	_, err := authorize(v, issuer, action, object, objects)
+	_, err := requirePermission(v, issuer, action, object, objects)
 	return err
+}
+
+// May is like AuthorizeOn, but returns false instead of a refusal.
+func May(v kv.View, account string, action Action, object Object, objects ...string) (bool, error) {
+	if account == Root || account == "" {
+		return account == Root, nil
+	}
+	allowedBy, err := findAllowing(&accessRequest{v: v, account: account, objects: objects, object: object}, action)
+	return allowedBy != nil, err
 }
 
 // AuthorizeNew is like AuthorizeOn, for new files at an RSE. needsRoom is true if the issuer may register the files
 // only because they fit into its free quota.
 func AuthorizeNew(v kv.View, issuer string, action Action, files Files, rse string) (needsRoom bool, err error) {
-	allowedBy, err := authorize(v, issuer, action, files, []string{rse})
+	allowedBy, err := requirePermission(v, issuer, action, files, []string{rse})
 	return allowedBy != nil && allowedBy.quotaConditions() > 0, err
 }
 
-// authorize returns the alternative (the "or" branch) of the action's permission that allows the request, or
+// requirePermission returns the alternative (the "or" branch) of the action's permission that allows the request, or
 // CodeAccessDenied. For root, both results are nil.
-func authorize(v kv.View, issuer string, action Action, object Object, objects []string) (*alternative, error) {
+func requirePermission(v kv.View, issuer string, action Action, object Object, objects []string) (*alternative, error) {
 	if issuer == Root {
 		return nil, nil
 	}

@@ -12,21 +12,22 @@ import (
 
 // Answer is the stored response to a request with an idempotency key. A repeated request gets the same response.
 type Answer struct {
-	// Fingerprint identifies the content of the request, to notice another request with the same key.
+	// Fingerprint identifies the content of the request. It detects a different request that reuses the key.
 	Fingerprint []byte
-	// Expires is the log time in microseconds from which the answer may be forgotten.
+	// Expires is the log time, in microseconds, from which the stored response may be deleted.
 	Expires int64
-	// Result is the encoded answer. Only the caller of PutAnswer knows the encoding.
+	// Result is the encoded response. Only the caller of PutAnswer knows the encoding.
 	Result []byte
 }
 
-// maxExpiredPerCommand is the maximum number of expired answers that one command removes. It exceeds the number
-// that a command adds, so they do not pile up.
+// maxExpiredPerCommand is the maximum number of expired responses (Answer) that one command deletes. It is more
+// than a command stores, so expired responses do not pile up.
 const maxExpiredPerCommand = 4
 
 const answerFormat = 1
 
-// FindAnswer returns the answer to an account's request with a key, or false if none is valid at the log time now.
+// FindAnswer returns the stored response to an account's request with an idempotency key. It returns false if
+// there is none, or if it has expired at the log time now.
 func FindAnswer(v kv.View, account string, key []byte, now int64) (Answer, bool, error) {
 	b, found, err := v.Get(answerKey(account, key))
 	if err != nil || !found {
@@ -39,7 +40,8 @@ func FindAnswer(v kv.View, account string, key []byte, now int64) (Answer, bool,
 	return a, a.Expires > now, nil
 }
 
-// PutAnswer stores the answer to an account's request with a key and replaces an expired one.
+// PutAnswer stores the response to an account's request with an idempotency key. It replaces an expired
+// response with the same key.
 func PutAnswer(tx changes.Tx, account string, key []byte, a Answer) error {
 	place := answerKey(account, key)
 	b, found, err := tx.Get(place)

@@ -43,7 +43,8 @@ func ParseIdentityType(text string) (IdentityType, error) {
 // IdentityTypes returns the API's names of all types.
 func IdentityTypes() []string { return slices.Clone(identityTypes[1:]) }
 
-// asciiUpper converts only the letters a to z, so that no other letter can turn into one of a known name.
+// asciiUpper converts only the letters a to z to upper case. Unlike strings.ToUpper, it cannot turn a non-ASCII
+// letter into an ASCII one, and so make an invalid name match a valid one.
 func asciiUpper(text string) string {
 	return strings.Map(func(r rune) rune {
 		if 'a' <= r && r <= 'z' {
@@ -53,8 +54,8 @@ func asciiUpper(text string) string {
 	}, text)
 }
 
-// Identity is a name that a client can prove: a user name with the hash of its password, or the
-// distinguished name of a certificate. It exists as long as it is granted an account.
+// Identity is a credential with which a client logs in: a user name with the hash of its password, or the
+// distinguished name of a certificate. It exists as long as it may act as at least one account.
 type Identity struct {
 	Type IdentityType
 	Name string
@@ -96,7 +97,7 @@ func appendIdentity(b []byte, i *Identity) []byte {
 func parseIdentity(t IdentityType, name string, b []byte) (*Identity, error) {
 	r := kv.NewRecordReader(b, identityFormat)
 	i := &Identity{Type: t, Name: name, Created: r.Varint(), Email: r.Text(), PasswordHash: r.Text()}
-	i.selfChosen = len(r.Rest) > 0 && r.Rest[0] == 1 && r.Bool() // stored only if it is set
+	i.selfChosen = len(r.Rest) > 0 && r.Rest[0] == 1 && r.Bool() // this last byte is optional: it is stored only if selfChosen is true
 	return i, kv.RecordError(r.Done(), "identity", name)
 }
 
@@ -216,7 +217,8 @@ func AddIdentity(tx changes.Tx, at kv.Stamp, c *command.AddIdentity) ([]byte, er
 	return addIdentity(tx, at, c, false)
 }
 
-// checkNewGrant checks the syntax, the permission and the account of a grant, and returns the type of its identity.
+// checkNewGrant validates a request to let an identity act as an account: its syntax, the issuer's permission,
+// and the account. It returns the type of the identity.
 func checkNewGrant(tx changes.Tx, at kv.Stamp, c *command.AddIdentity) (IdentityType, error) {
 	t, err := ParseIdentityType(c.Type)
 	if err != nil {
@@ -284,8 +286,9 @@ func addIdentity(tx changes.Tx, at kv.Stamp, c *command.AddIdentity, imported bo
 	return nil, nil
 }
 
-// DeleteIdentity executes command.DeleteIdentity: it revokes an identity's grant of an account. The
-// identity is deleted with its last grant, so that its password does not return with its name.
+// DeleteIdentity executes command.DeleteIdentity: it stops an identity from acting as an account. If that was
+// its last account, the identity is deleted too, so a later identity with the same name does not inherit the
+// old password.
 func DeleteIdentity(tx changes.Tx, at kv.Stamp, c *command.DeleteIdentity) ([]byte, error) {
 	t, err := ParseIdentityType(c.Type)
 	if err != nil {

@@ -30,7 +30,7 @@ const (
 // JoinToken is the stored record of a token that lets one node join the cluster. It does not contain the token itself.
 type JoinToken struct {
 	expires int64  // log time
-	server  string // the server that has used it, or ""
+	server  string // ID of the server that has joined with the token, or "" if it is unused
 }
 
 func joinTokenKey(digest []byte) []byte {

@@ -34,12 +34,13 @@ func SetPassword(tx changes.Tx, at kv.Stamp, c *command.SetPassword) ([]byte, er
 	return nil, nil
 }
 
-// ownPassword allows the accounts that are granted to the user name in the first object.
+// ownPassword is the permission to change one's own password: the user name (the first object passed to
+// Authorize) must be able to act as the requesting account.
 var ownPassword = customPermission("the user name belongs to the account", func(q *accessRequest, _ condition) (bool, error) {
 	return IdentityHasAccount(q.v, IdentityUserpass, q.objects[0], q.account)
 })
 
-// resetPassword allows admins, except for a user name that may act as root.
+// resetPassword is the permission to reset a password. Admins have it, unless the user name may act as root.
 var resetPassword = customPermission("an admin, and the user name is not one of root", func(q *accessRequest, _ condition) (bool, error) {
 	grants, err := Grants(q.v, IdentityUserpass, q.objects[0])
 	if err != nil || slices.ContainsFunc(grants, func(g *Grant) bool { return g.Account == Root }) {
@@ -48,8 +49,9 @@ var resetPassword = customPermission("an admin, and the user name is not one of 
 	return IsAdmin(q.v, q.account)
 })
 
-// checkGrantedPassword refuses to grant an existing identity with a password other than its own, since
-// kv.Level8. A node that has verified the password sends the stored hash.
+// checkGrantedPassword refuses to add an existing identity to an account if the request has a different
+// password, since kv.Level8. It can compare hashes, because a node that has verified the password puts the
+// stored hash into the command.
 func checkGrantedPassword(v kv.View, i *Identity, hash string) error {
 	if hash == "" || hash == i.PasswordHash {
 		return nil

@@ -93,13 +93,13 @@ func CheckPermissionAt(level uint64, name, value string) error {
 	return nil
 }
 
-// canGainRoot reports whether an account could become root by an action.
+// canGainRoot reports whether an account that may perform this action could use it to act as root.
 func (a *action) canGainRoot() bool {
 	return a == ActionAddIdentity || a == ActionAddAccountAttribute || a == ActionBackUp
 }
 
-// MayChangePermission refuses a permission that no account but root could satisfy, because none has the
-// attributes that it needs.
+// MayChangePermission refuses a new value for a permission setting if only root could satisfy it, because no
+// account has the attributes that it requires.
 func MayChangePermission(v kv.View, name, value string) error {
 	if name == namedPolicy || value == "" {
 		return nil
@@ -137,7 +137,7 @@ func (p *permission) missingAttributes(v kv.View) (map[string]bool, error) {
 	err := v.Scan(low, kv.PrefixEnd(low), func(key, value []byte) (bool, error) {
 		_, rest, err := kv.ParseText0(key[1:])
 		for _, c := range asked {
-			if missing[c.text] && c.mayReferTo(string(rest)) && c.accepts(string(value)) {
+			if missing[c.text] && c.mayReferTo(string(rest)) && c.acceptsValue(string(value)) {
 				delete(missing, c.text)
 			}
 		}

@@ -146,7 +146,7 @@ func AddScope(tx changes.Tx, at kv.Stamp, c *command.AddScope) ([]byte, error) {
 	if err := schema.CheckSegments("scope", c.Name); err != nil {
 		return nil, err
 	}
-	paths := c.PathNames && schema.KnowsPathScopes() // an earlier release ignores the field
+	paths := c.PathNames && schema.KnowsPathScopes() // below kv.Level10, ignore the field, as older members do
 	if err := Authorize(tx, at.Issuer, ActionAddScope, c.Account); err != nil {
 		return nil, err
 	}

@@ -38,7 +38,8 @@ func parseTime(name string, b []byte) (int64, error) {
 	return time, kv.RecordError(r.Done(), "revocation", name)
 }
 
-// expiredAtRevocation is the number of revocations that one command examines to delete expired ones.
+// expiredAtRevocation is the number of stored revocations that a RevokeToken command examines in order to
+// delete those of expired tokens.
 const expiredAtRevocation = 64
 
 // expiredTokens returns the keys of revocations whose tokens have expired. Since kv.Level8, it examines only the few

@@ -18,42 +18,42 @@ const (
 	ReplicaDeleted Kind = 3
 
 	DIDAdded   Kind = 10
-	DIDChanged Kind = 11 // its status from Old to New, or the metadata under Key
-	DIDDeleted Kind = 12 // including its metadata; attachments and constituents have their own events
+	DIDChanged Kind = 11 // the status changed from Old to New, or the metadata under Key changed
+	DIDDeleted Kind = 12 // also covers the DID's metadata; attachments and constituents get their own events
 
 	AttachmentAdded    Kind = 20
 	AttachmentRemoved  Kind = 21
 	ConstituentAdded   Kind = 22
 	ConstituentRemoved Kind = 23
 
-	BadAdded        Kind = 30 // a declaration about a replica, with its reason as Value
+	BadAdded        Kind = 30 // a replica was declared bad, suspicious or unavailable; Value is the reason
 	BadChanged      Kind = 31
 	BadDeleted      Kind = 32
-	BadPFNAdded     Kind = 33 // a declaration about the PFN in Path, which has no known replica
+	BadPFNAdded     Kind = 33 // the PFN in Path, which has no known replica, was declared bad, suspicious or unavailable
 	QuarantineAdded Kind = 34
-	// QuarantineRemoved is a quarantined file that was deleted or released.
+	// QuarantineRemoved means that a quarantined file was deleted, or released from quarantine.
 	QuarantineRemoved Kind = 35
 
 	RSEAdded   Kind = 40
-	RSEChanged Kind = 41 // Type is the aspect, such as ChangedAttribute, and Key the item; a rename has Old and New
+	RSEChanged Kind = 41 // Type says what changed, such as ChangedAttribute, and Key names the item; a rename sets Old and New
 	RSEDeleted Kind = 42
 
-	ScopeAdded   Kind = 50 // New is the owner; Type may be PathScope
-	ScopeChanged Kind = 51 // the owner from Old to New
+	ScopeAdded   Kind = 50 // New is the owner's name; Type is PathScope if the scope's DID names are paths
+	ScopeChanged Kind = 51 // the scope's owner changed from Old to New
 
 	AccountAdded   Kind = 60
-	AccountChanged Kind = 61 // Type is the aspect, such as ChangedAttribute, and Key the item
+	AccountChanged Kind = 61 // Type says what changed, such as ChangedAttribute, and Key names the item
 	AccountDeleted Kind = 62
 
-	SettingChanged Kind = 70 // the cluster setting under Key, from Old to New
+	SettingChanged Kind = 70 // the cluster setting named Key changed from Old to New
 
-	RuleAdded   Kind = 80 // Ref is its DID, Key its id, Value its RSE expression
-	RuleChanged Kind = 81 // its state or its options, not its locks alone
+	RuleAdded   Kind = 80 // Ref is the rule's DID, Key its id, and Value its RSE expression
+	RuleChanged Kind = 81 // the rule's state or options changed; not emitted if only its locks changed
 	RuleDeleted Kind = 82
 
-	SubscriptionAdded   Kind = 90 // Key is its name, OwnerID its account, Value its filter
+	SubscriptionAdded   Kind = 90 // Key is the subscription's name, OwnerID its account, and Value its filter
 	SubscriptionChanged Kind = 91
-	SubscriptionFailed  Kind = 92 // a rule for the DID could not be created; Value says why
+	SubscriptionFailed  Kind = 92 // a subscription could not create its rule for the DID; Value says why
 )
 
 var changeKinds = map[Kind]string{
@@ -134,7 +134,8 @@ func EdgeChange(kind Kind, parent, child kv.Ref, t command.DIDType) Change {
 	return Change{Kind: kind, Ref: parent, child: child, DID: t}
 }
 
-// BadChange returns the event for a declaration about a replica that moves from one state to another. 0 stands for no state.
+// BadChange returns the event for a change in the state of a declaration that a replica is bad. from is 0 for a
+// new declaration, and to is 0 for a deleted one.
 func BadChange(kind Kind, ref kv.Ref, rse string, from, to command.BadState) Change {
 	return Change{Kind: kind, Ref: ref, RSE: rse, Old: StateText(byte(from)), New: StateText(byte(to))}
 }

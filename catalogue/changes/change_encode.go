@@ -6,23 +6,24 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// changeNames holds the names of earlier events in the same record, relative to which later ones are encoded.
+// changeNames remembers the names in the earlier events of a feed record. Later events are encoded as
+// differences from them, to save space.
 type changeNames struct {
 	ref, child kv.Ref
 	path       string
 	rses       []string
-	rse        int // index in rses, or -1 before the first
+	rse        int // index in rses of the previous event's RSE, or -1 if no event has named an RSE yet
 }
 
 func (n *changeNames) reset() { *n = changeNames{rses: n.rses[:0], rse: -1} }
 
 // The flags of an encoded event say which fields follow, in this order. The first seven flags fit into one byte.
 const (
-	changeSame    = 1 << iota // about the same DID as the event before
-	changeRef                 // bytes shared with the name before, the rest of the name
-	changeScope               // number of the scope, if it differs
-	changeSameRSE             // the same RSE as the event before
-	changeRSE                 // index among the RSEs of the record; a name follows if it is new
+	changeSame    = 1 << iota // no field: the DID is that of the previous event
+	changeRef                 // the DID's name: length of the prefix shared with the previous name, then the rest
+	changeScope               // the scope's number, if it differs from that of the previous event
+	changeSameRSE             // no field: the RSE is that of the previous event
+	changeRSE                 // the RSE's index among the record's RSEs, then its name if this is its first use
 	changeOld
 	changeNew
 	changeType
@@ -32,11 +33,11 @@ const (
 	changeMD5
 	changeMD5Text
 	changeMonotonic
-	changeChild // number of the scope, bytes shared with the child before, the rest of the name
+	changeChild // the child's scope number, then its name, prefix-compressed against the previous child
 	changeWhat
 	changeKeyed
 	changeValue
-	changePath // bytes shared with the path before, the rest
+	changePath // the path: length of the prefix shared with the previous path, then the rest
 	changeTombstone
 	changeOwner
 )
@@ -152,7 +153,8 @@ func (n *changeNames) appendRSE(b []byte, name string) []byte {
 	return kv.AppendString(binary.AppendUvarint(b, uint64(n.rse)), name)
 }
 
-// appendShared appends a text as the number of bytes that it shares with the text before, and the rest.
+// appendShared appends text with prefix compression: the length of the prefix that it shares with before, then
+// the remaining bytes.
 func appendShared(b []byte, before, text string) []byte {
 	shared := 0
 	for shared < len(before) && shared < len(text) && before[shared] == text[shared] {

@@ -128,8 +128,9 @@ func (n *changeResolver) scopeName(id uint32) (string, error) {
 	return n.scopes.Name(n.v, id)
 }
 
-// FindTrim returns the revision up to which the feed should be trimmed, or 0. It selects all events that are older than the log
-// time before, and then the oldest remaining ones until the feed's size in bytes does not exceed the parameter most.
+// FindTrim returns the revision up to which the feed should be trimmed, or 0 if nothing is due. Trimming to it
+// removes the events from before the given log time, and enough of the oldest events to bring the feed down to
+// most bytes.
 func FindTrim(v kv.View, before int64, most uint64) (through uint64, err error) {
 	f, err := GetFeed(v)
 	if err != nil {
@@ -139,7 +140,7 @@ func FindTrim(v kv.View, before int64, most uint64) (through uint64, err error) 
 	if err != nil {
 		return 0, err
 	}
-	low, high := f.Through, newest // records up to low are due, those after high are not
+	low, high := f.Through, newest // binary search: records up to low must be trimmed, records after high must stay
 	for low < high {
 		middle := low + (high-low+1)/2
 		c, err := changeAt(v, middle)

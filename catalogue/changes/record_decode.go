@@ -172,8 +172,8 @@ func readShared(r *kv.RecordReader, before string) string {
 	return b.String()
 }
 
-// Encode decodes the record's events and encodes them again. For a canonical record, the result equals the
-// stored value. It can be called only once.
+// Encode decodes the record's events and encodes them again. If the stored record is in the canonical encoding,
+// the result equals it. Encode consumes the events, so call it only once.
 func (c *Record) Encode() ([]byte, error) {
 	var names changeNames
 	names.reset()

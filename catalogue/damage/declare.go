@@ -50,7 +50,7 @@ func Declare(tx changes.Tx, at kv.Stamp, c *command.DeclareDamaged) ([]byte, err
 	}
 	declaration := did.BadReplica{State: command.BadStateBad, Account: holder.ID, Reason: c.Reason}
 	undamaged := did.CopySearch{View: tx, Now: at.Time, Trusts: func(s *did.Suspicion) bool { return !s.Damaged }, Looks: otherLooks}
-	undamaged.Adopted = true // an adopted copy is better than a damaged one
+	undamaged.Adopted = true // a copy verified only by a forgeable adler32 is still better than this damaged one
 	other, err := undamaged.HasOther(r.Ref(), r.File(), element.ID)
 	if err != nil {
 		return nil, err

@@ -25,7 +25,8 @@ type declaredHour struct {
 
 func hourKey(element *rse.RSE) []byte { return kv.SystemKey(fmt.Sprintf("damaged/%d", element.ID)) }
 
-// loadHour returns the RSE's window at the log time now. It starts a new window if the stored one has ended.
+// loadHour returns the count of an RSE's declarations in the one-hour window that contains the log time now. It
+// starts a new window if the stored one has ended.
 func loadHour(v kv.View, now int64, element *rse.RSE) (declaredHour, error) {
 	hour := declaredHour{began: now, left: positiveAttribute(element, attributePerHour, defaultPerHour)}
 	b, found, err := v.Get(hourKey(element))

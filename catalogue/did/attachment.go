@@ -55,8 +55,9 @@ func detachFile(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID) error {
 	return nil
 }
 
-// Detach removes the DID child from the collection parent. It does not change the totals that the collection recorded when it
-// was last closed. events is the child's value of MetaEvents if the child is a file. The caller stores d, the child's record.
+// Detach removes the DID child from the collection parent. It does not change the totals that the collection
+// recorded when it was last closed. If the child is a file, events is its number of physics events
+// (MetaEvents). The caller stores d, the child's record.
 func Detach(tx changes.Tx, at kv.Stamp, parent, child kv.Ref, d *DID, events int64) error {
 	p, err := MustLoad(tx, parent)
 	if err != nil {

@@ -27,7 +27,7 @@ type BadReplica struct {
 
 const (
 	badFormat = 1
-	// badFormatStranger is the format of a declaration with ByStranger. It has the same fields.
+	// badFormatStranger is the record format that marks a declaration as ByStranger. It adds no fields.
 	badFormatStranger = 2
 )
 

@@ -73,12 +73,13 @@ func FirstRefs(v kv.View, prefix []byte, limit int) (refs []kv.Ref, err error) {
 	return refs, err
 }
 
-// Constituents returns the files in an archive in order. There are none if the DID is unknown or no archive.
+// Constituents returns the files in an archive, in order. The list is empty if the DID is unknown or is not an
+// archive.
 func Constituents(v kv.View, scope, name string) iter.Seq2[Named, error] {
 	return kv.Rows(func(yield func(Named) bool) error {
 		id, found, err := account.FindScopeID(v, scope)
 		if err != nil || !found || !names.ValidName(name, names.MaxNameBytes) {
-			return err // an invalid name could be the beginning of another key
+			return err // do not scan with an invalid name: it could match the keys of another archive
 		}
 		names := kv.ScopeNames{id: scope}
 		return ScanConstituentRefs(v, kv.Ref{Scope: id, Name: name}, func(file kv.Ref) (bool, error) {
@@ -115,7 +116,7 @@ func releaseConstituents(tx changes.Tx, at kv.Stamp, archive kv.Ref) (orphans []
 			return nil, err
 		}
 		if !found {
-			continue // an archive that contained itself is already deleted
+			continue // the file is the deleted archive itself, which was its own constituent
 		}
 		if len(d.Replicas) == 0 {
 			orphans = append(orphans, file)

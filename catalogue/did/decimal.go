@@ -75,7 +75,8 @@ func (d Decimal) sign() int {
 	}
 }
 
-// parseWholeNumber returns the integer that a text represents, or false if it is none of 64 bits.
+// parseWholeNumber parses a decimal number such as 5, 5.0 or 5e9. It returns false unless the value is an
+// integer that fits into an int64.
 func parseWholeNumber(text string) (int64, bool) {
 	const mostDigits = 19 // digits of the largest 64-bit number
 	d, ok := ParseDecimal(text)

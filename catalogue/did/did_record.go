@@ -72,8 +72,9 @@ const (
 	didFormat = 1
 	// didFormatUploads is the format of the record of a file that an account is uploading, or a mover is deleting.
 	didFormatUploads = 2
-	// didFormatCustody is the format of a record in which a replica has flags beyond the first eight. The flags of
-	// each replica are a uvarint. It is also the format of a dataset that holds its events.
+	// didFormatCustody is the record format that stores each replica's flags as a uvarint instead of one byte.
+	// It is used if a replica has a flag beyond the first eight, or if a dataset stores MetaEvents in its DID
+	// record.
 	didFormatCustody = 3
 )
 
@@ -82,24 +83,24 @@ const MaxFileBytes = 1<<63 - 1
 
 // Flags of a DID record.
 const (
-	didAdler32 = 1 << iota // four bytes, lower-case hexadecimal
+	didAdler32 = 1 << iota // the adler32 was lower-case hexadecimal, and is stored as 4 bytes
 	didAdler32Text
-	didMD5 // sixteen bytes, lower-case hexadecimal
+	didMD5 // the MD5 was lower-case hexadecimal, and is stored as 16 bytes
 	didMD5Text
 	didArchive
 	didConstituent
 	didOpen
 	didMonotonic
 	didMetadata
-	didHome // the last field of the record
+	didHome // the record ends with DID.Home
 	didHidden
 	didRuled
-	didAccessed // of a collection
+	didAccessed // a collection's record has DID.Accessed
 	didKept
 	didLost
-	didBadSince  // of a file
-	didEvents    // of a dataset, since didFormatCustody
-	didWithdrawn // of a file, since kv.Level11
+	didBadSince  // a file's record has DID.BadSince
+	didEvents    // a dataset's record has DID.events; needs didFormatCustody
+	didWithdrawn // a file has DID.Withdrawn set, since kv.Level11
 )
 
 // AppendRecord appends the record of d, which ParseRecord reads. Replicas must be in order of RSE.
@@ -169,7 +170,7 @@ func AppendRecord(b []byte, d *DID) []byte {
 	return appendHome(b, d)
 }
 
-// oldestFormat returns the oldest format that has everything in the record.
+// oldestFormat returns the oldest record format that can represent all fields that are set in d.
 func (d *DID) oldestFormat() byte {
 	if d.HoldsEvents() {
 		return didFormatCustody

@@ -104,8 +104,8 @@ func childrenOf(v kv.View, names kv.ScopeNames, ref kv.Ref, parent FullName) ite
 	})
 }
 
-// HoldsFew reports whether the remaining work limit is enough to visit all collections under a DID. It charges the
-// visits to work.
+// HoldsFew reports whether a DID has so few collections below it that a command can visit them all within its
+// work limit. It walks the collections to find out, and subtracts that cost from work.
 func HoldsFew(v kv.View, ref kv.Ref, d *DID, work *WorkLimit) (bool, error) {
 	if d.Type != command.TypeContainer || !work.Limited {
 		return true, nil
@@ -123,8 +123,8 @@ func HoldsFew(v kv.View, ref kv.Ref, d *DID, work *WorkLimit) (bool, error) {
 	return few, nil
 }
 
-// Datasets returns every dataset under a collection once, depth first, or the dataset itself. Its memory
-// grows with the number of collections on the way, not with that of files.
+// Datasets returns every dataset under a collection once, depth first. For a dataset, it returns that dataset.
+// Its memory use grows with the number of collections visited, not with the number of files.
 func Datasets(v kv.View, ref kv.Ref, t command.DIDType) iter.Seq2[kv.Ref, error] {
 	return datasetsWithin(v, ref, t, func() bool { return true })
 }
@@ -153,7 +153,7 @@ func datasetsWithin(v kv.View, ref kv.Ref, t command.DIDType, within func() bool
 			if err != nil || !more {
 				return err
 			}
-			slices.Reverse(work[first:]) // the last one is visited first
+			slices.Reverse(work[first:]) // work is a stack, so reverse the children to visit them in ascending order
 		}
 		return nil
 	})

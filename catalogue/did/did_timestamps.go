@@ -43,8 +43,8 @@ func convertOwnTime(v kv.View, at kv.Stamp, t command.DIDType, e *MetadataEntry)
 	return true, nil
 }
 
-// MayImport reports whether the issuer may say when DIDs, replicas and rules were made. Admins may, because
-// they can copy a whole catalogue.
+// MayImport reports whether the issuer may set the creation times of DIDs, replicas and rules. Admins may,
+// because they need that to import a whole catalogue.
 func MayImport(v kv.View, at kv.Stamp) (bool, error) {
 	if reached, err := kv.Reached(v, kv.Level9); err != nil || !reached {
 		return false, err
@@ -82,7 +82,7 @@ func (d *DID) takeOwnTimes(changes []MetadataEntry) []MetadataEntry {
 	}
 	rest := make([]MetadataEntry, 0, len(changes))
 	for _, e := range changes {
-		micros, _ := strconv.ParseInt(e.Value, 10, 64) // as convertOwnTime wrote it
+		micros, _ := strconv.ParseInt(e.Value, 10, 64) // cannot fail: convertOwnTime has written the value as an integer
 		switch e.Key {
 		case MetaCreated:
 			d.Created = micros

@@ -6,8 +6,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// HasGoodCopy reports whether a file has a replica that a trusted account has vouched for, and that is available or
-// only temporarily unavailable.
+// HasGoodCopy reports whether a file has a replica that a trusted account has confirmed, and that is available
+// or only temporarily unavailable.
 func (d *DID) HasGoodCopy() bool {
 	return slices.ContainsFunc(d.Replicas, func(r Replica) bool { return r.IsPresent() && r.Claimant == 0 })
 }

@@ -15,8 +15,8 @@ type Verdict string
 // The verdicts, as the API names them.
 const (
 	Good Verdict = "good"
-	// Unvouched is a replica that no trusted account has vouched for. It counts neither for nor against
-	// its file.
+	// Unvouched is the verdict on a replica that an untrusted account registered and no trusted account has
+	// confirmed. It is no evidence that the file is safe, nor that it is damaged.
 	Unvouched Verdict = "unvouched"
 	// Unavailable is a replica in any state but AVAILABLE.
 	Unavailable Verdict = "unavailable"
@@ -47,9 +47,9 @@ type CopySearch struct {
 	Adopted bool
 }
 
-// VerdictOn returns whether a replica is a good copy, or why not, for a query. It examines any number of declarations,
-// so that a flood of untrusted reports cannot hide the others. It does not hold Replica.Adopted against the replica.
-// Apply must use a CopySearch instead, whose work is limited.
+// VerdictOn returns whether a replica is a good copy, or why not. It accepts replicas that have Adopted set. It
+// reads all reports about the replica, so that a flood of untrusted reports cannot hide a trusted one. Because
+// that work is unbounded, VerdictOn is only for queries: commands must use a CopySearch.
 func VerdictOn(v kv.View, ref kv.Ref, r *Replica) (Verdict, error) {
 	return (&CopySearch{View: v, Trusts: Unsuspected, Looks: math.MaxInt, Adopted: true}).computeVerdict(ref, r)
 }
@@ -88,7 +88,7 @@ func (c *CopySearch) IsGood(ref kv.Ref, r *Replica) (bool, error) {
 func (c *CopySearch) computeVerdict(ref kv.Ref, r *Replica) (Verdict, error) {
 	c.Looks--
 	element, err := rse.SharedByID(c.View, r.RSE)
-	awaited := !r.IsPresent() && len(r.Locks) > 0 // a rule waits for this copy, even if a stranger has registered it
+	awaited := !r.IsPresent() && len(r.Locks) > 0 // if a rule waits for this copy, call it Unavailable even if an untrusted account registered it
 	switch {
 	case err != nil:
 		return "", err
@@ -105,7 +105,7 @@ func (c *CopySearch) computeVerdict(ref kv.Ref, r *Replica) (Verdict, error) {
 			return Away, err
 		}
 	}
-	if r.Verified != 0 { // after the last report that counts
+	if r.Verified != 0 { // a later report that counts would have cleared Verified
 		return Good, nil
 	}
 	reported, err := kv.HasPrefix(c.View, kv.AppendRef0(BadStatePrefix(byte(command.BadStateSuspicious), r.RSE), ref))
@@ -140,7 +140,7 @@ func (d *DID) CheckDeletable(v kv.View, now int64, ref kv.Ref, element *rse.RSE,
 		return err
 	}
 	isGood := func(r *Replica) (bool, error) {
-		const looks = 100 // per copy, so that many reports about one copy cannot hide that the next is good
+		const looks = 100 // each copy gets its own read budget, so many reports about one cannot hide that another is good
 		copies := CopySearch{View: v, Now: now, Trusts: Unsuspected, Looks: looks}
 		return copies.IsGood(ref, r)
 	}

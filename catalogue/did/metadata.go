@@ -33,7 +33,7 @@ func AppendMetadata(b []byte, entries []MetadataEntry) []byte {
 // ParseMetadata decodes a metadata record. The entries do not alias b.
 func ParseMetadata(b []byte) ([]MetadataEntry, error) {
 	r, all := kv.NewRecordReader(b, metadataFormat), string(b)
-	text := func() string { // slices of all, so that thousands of strings need one allocation
+	text := func() string { // returns substrings of one copy of the record, to avoid an allocation per string
 		size := len(r.Take(r.Uvarint()))
 		end := len(all) - len(r.Rest)
 		return all[end-size : end]
@@ -116,7 +116,7 @@ func ValidateMetadata(v kv.View, at kv.Stamp, t command.DIDType, values map[stri
 			return nil, err
 		}
 	}
-	slices.SortFunc(entries, byKey) // a lifetime has turned into an expiry time
+	slices.SortFunc(entries, byKey) // sort again: checkMetadata may have renamed the key lifetime to expired_at
 	return entries, nil
 }
 
@@ -156,7 +156,7 @@ func MergeMetadata(old, changes []MetadataEntry) []MetadataEntry {
 // in later wins.
 func LayMetadata(earlier, later []MetadataEntry) []MetadataEntry {
 	laid := make([]MetadataEntry, 0, len(earlier)+len(later))
-	for _, e := range later { // usually few changes to many entries
+	for _, e := range later { // later is usually much shorter than earlier, so search instead of stepping through both
 		at, found := searchMetadata(earlier, e.Key)
 		laid = append(append(laid, earlier[:at]...), e)
 		if found {
@@ -187,8 +187,8 @@ func PutMetadataBatched(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, changes 
 // maxEditsInPlace is the maximum number of changes that EditMetadata applies one by one.
 const maxEditsInPlace = 8
 
-// EditMetadata does the same as MergeMetadata, but may modify entries: for a few changes it copies only
-// those after the changed keys.
+// EditMetadata is like MergeMetadata, but may modify entries in place. If there are few changes, that avoids
+// copying the whole list.
 func EditMetadata(entries, changes []MetadataEntry) []MetadataEntry {
 	if len(changes) > maxEditsInPlace {
 		return MergeMetadata(entries, changes)
@@ -244,25 +244,6 @@ func putMetadata(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, old, delta []Me
 	return nil
 }
 
-// updateMetadataIndex updates the entries in the index of a DID whose metadata changes.
-func updateMetadataIndex(tx kv.Writer, ref kv.Ref, d *DID, old, delta []MetadataEntry, batch *metaindex.Batch) error {
-	keys, err := batch.Keys(tx)
-	for _, key := range keys {
-		value, changed := FindMetadata(delta, key)
-		before, _ := FindMetadata(old, key)
-		if !changed || value == before {
-			continue
-		}
-		if before != "" {
-			tx.Delete(storedTerm(key, before, d.Type).Entry(ref))
-		}
-		if value != "" {
-			batch.Add(tx, storedTerm(key, value, d.Type), ref)
-		}
-	}
-	return err
-}
-
 // DeleteMetadata deletes the metadata record of a DID that is removed, and its entries in the index.
 func DeleteMetadata(tx kv.Writer, ref kv.Ref, d *DID) error {
 	keys, err := metaindex.Keys(tx)
@@ -282,8 +263,8 @@ func DeleteMetadata(tx kv.Writer, ref kv.Ref, d *DID) error {
 	return nil
 }
 
-// chargeKeys charges the command's work limit for a metadata record with more than 64 keys, since
-// kv.Level10.
+// chargeKeys counts the cost of handling a metadata record with more than 64 keys against the command's work
+// limit, since kv.Level10.
 func chargeKeys(v kv.View, keys int) error {
 	const freeKeys, keysPerRecord = 64, 4
 	if keys <= freeKeys {

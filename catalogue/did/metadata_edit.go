@@ -11,11 +11,11 @@ import (
 // key writes all of it.
 const MaxMetadataBytes = 64 << 10
 
-// MetadataEdits collects changes to the metadata of a DID, of which later ones win. The cost of changing
-// one key does not depend on the number of earlier changes.
+// MetadataEdits collects changes to the metadata of a DID. If a key is changed twice, the later change wins.
+// The cost of changing one key does not depend on the number of earlier changes.
 type MetadataEdits struct {
-	Sorted []MetadataEntry   // the first changes, in ascending order of key
-	later  map[string]string // the changes after them
+	Sorted []MetadataEntry   // the first batch of changes, in ascending order of key
+	later  map[string]string // all later changes, by key; they override Sorted
 }
 
 // Lay adds changes on top of the earlier ones. They must be in ascending order of key.

@@ -2,7 +2,6 @@ package did
 
 import (
 	"encoding/json"
-	"fmt"
 	"math"
 	"slices"
 	"strconv"
@@ -10,9 +9,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/dapple-catalogue/dapple/catalogue/internal/metaindex"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -42,15 +39,15 @@ func Inherited(entries []MetadataEntry) []MetadataEntry {
 
 type metadataKind byte
 
-// The types of fixed keys.
+// The value types of the metadata keys that the API defines.
 const (
 	MetaText metadataKind = iota
 	MetaInteger
 	MetaBoolean
 	MetaTime
 	MetaGUID
-	metaLifetime // seconds from now, stored as expired_at
-	metaRefused  // shown, but clients cannot set it
+	metaLifetime // a number of seconds from now, which is stored as a time under the key expired_at
+	metaRefused  // a read-only key: the API shows it, but clients cannot set it
 )
 
 // MetadataField is a metadata key that the API defines, with its type.
@@ -193,8 +190,8 @@ func (f MetadataField) Stored(at kv.Stamp, value string) (string, bool) {
 	}
 }
 
-// TextOf returns the text that a JSON value represents, or false. Most values need no JSON decoder. null is
-// the empty text, as in encoding/json.
+// TextOf decodes a JSON string, or returns false if value is not one. null decodes as "", as in encoding/json.
+// For speed, TextOf avoids the JSON decoder where it can.
 func TextOf(value string) (text string, ok bool) {
 	if value != "" && (value[0] == '-' || value[0] >= '0' && value[0] <= '9') {
 		return "", false
@@ -230,7 +227,8 @@ func (f MetadataField) storedWideInteger(v kv.View, value string) (string, bool,
 	return strconv.FormatInt(n, 10), ok, nil
 }
 
-// expiryAfter returns when a lifetime in seconds ends, or false if it is no number or exceeds a thousand years.
+// expiryAfter returns the expiry time for a lifetime in seconds that starts at the command's log time. It
+// returns false if seconds is not a number, or exceeds a thousand years.
 func expiryAfter(at kv.Stamp, seconds string) (int64, bool) {
 	const limit = 1000 * 366 * 24 * 3600
 	s, err := strconv.ParseFloat(seconds, 64)
@@ -253,32 +251,4 @@ func ParseTime(text string) (micros int64, ok bool) {
 		}
 	}
 	return 0, false
-}
-
-// maxIndexedKeys is the maximum number of indexed metadata keys. It bounds the index entries that a command writes per DID.
-const maxIndexedKeys = 8
-
-// CheckIndexedKeys refuses an invalid value of the setting that lists the metadata keys with an index.
-func CheckIndexedKeys(_, value string) error {
-	refuse := func(format string, args ...any) error {
-		return command.Errorf(command.CodeInvalidValue, "setting '%s': %s", metaindex.Setting, fmt.Sprintf(format, args...))
-	}
-	keys := metaindex.SplitKeys(value)
-	if len(keys) > maxIndexedKeys {
-		return refuse("at most %d keys can have an index, not %d", maxIndexedKeys, len(keys))
-	}
-	for i, key := range keys {
-		field, fixed := FindMetadataField(key)
-		switch {
-		case key == "" || len(key) > names.MaxMetadataKey || strings.Contains(key, "."):
-			return refuse("'%.64s' is not a metadata key: list keys of 1 to %d bytes without dots, separated by commas", key, names.MaxMetadataKey)
-		case key == metaindex.GUID:
-			return refuse("guid always has an index, so leave it out")
-		case IsReserved(key) || key == MetaEvents || fixed && field.Kind != MetaText && field.Kind != MetaInteger:
-			return refuse("'%s' cannot have an index: only your own keys can, and Rucio's keys for texts and numbers that clients set", key)
-		case slices.Contains(keys[:i], key):
-			return refuse("'%s' is listed twice", key)
-		}
-	}
-	return nil
 }

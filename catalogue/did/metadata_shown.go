@@ -4,15 +4,12 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
-	"github.com/dapple-catalogue/dapple/catalogue/internal/metaindex"
-	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// shownMetadata are the keys that the API shows of every DID, apart from its account, scope and name, in
-// ascending order.
+// shownMetadata lists the metadata keys that the API returns for every DID, in ascending order. It omits
+// account, scope and name.
 var shownMetadata = [...]ShownField{
 	{"access_cnt", MetaInteger, false},
 	{MetaAccessedAt, MetaTime, false},
@@ -55,8 +52,8 @@ var shownMetadata = [...]ShownField{
 	{"version", MetaText, false},
 }
 
-// ShownField is a key that the API shows of every DID, with the kind of its values: MetaText, MetaInteger,
-// MetaBoolean or MetaTime.
+// ShownField is a metadata key that the API returns for every DID, with the kind of its values: MetaText,
+// MetaInteger, MetaBoolean or MetaTime.
 type ShownField struct {
 	Key  string
 	Kind metadataKind
@@ -68,7 +65,8 @@ type ShownField struct {
 // not modify the slice.
 func ShownFields() []ShownField { return shownMetadata[:] }
 
-// FindShown returns the field with a key, or false if the API does not show such a key of every DID.
+// FindShown looks up a metadata key among those that the API returns for every DID. It returns false for any
+// other key.
 func FindShown(key string) (ShownField, bool) {
 	i, found := slices.BinarySearchFunc(shownMetadata[:], key, func(f ShownField, key string) int { return strings.Compare(f.Key, key) })
 	if !found {
@@ -86,7 +84,7 @@ func (f ShownField) Value(d *DID, meta []MetadataEntry) (text string, has bool) 
 	stored, found := FindMetadata(meta, f.Key)
 	switch f.Key {
 	case MetaAccessedAt:
-		set, _ := strconv.ParseInt(stored, 10, 64) // 0 if there is none
+		set, _ := strconv.ParseInt(stored, 10, 64) // the access time that a client has set, or 0 if there is none
 		last := max(set, d.LastAccess())
 		return strconv.FormatInt(last, 10), found || last != 0
 	case MetaEvents:
@@ -144,77 +142,7 @@ func recordedValue(d *DID, key string) (text string, has bool) {
 	case "length":
 		n, has := d.KnownLength()
 		return strconv.FormatUint(n, 10), has
-	default: // complete and deleted_at
+	default: // the keys "complete" and "deleted_at" never have a value
 		return "", false
 	}
-}
-
-// SearchTerm returns the lookup key in the metadata index for a value in a search: a text without quotes, a number or a
-// boolean.
-func SearchTerm(key, text string, t command.DIDType) metaindex.Term {
-	if key == metaindex.GUID {
-		return metaindex.NewTerm(key, text, true)
-	}
-	return metaindex.NewTerm(key, normalizeValue(text), t == command.TypeFile)
-}
-
-// storedTerm returns the lookup key in the metadata index for a stored JSON value.
-func storedTerm(key, value string, t command.DIDType) metaindex.Term {
-	if strings.HasPrefix(value, `"`) {
-		value, _ = TextOf(value)
-	}
-	return SearchTerm(key, value, t)
-}
-
-// TermsOf decodes the metadata record of a DID, and returns the lookup keys in the metadata index for its values of keys.
-func TermsOf(v kv.View, ref kv.Ref, record []byte, keys []string) (terms []metaindex.Term, err error) {
-	meta, err := ParseMetadata(record)
-	if err != nil {
-		return nil, kv.RecordError(err, "metadata", ref.Name)
-	}
-	t, typed := command.TypeFile, false
-	for _, key := range keys {
-		value, found := FindMetadata(meta, key)
-		if !found {
-			continue
-		}
-		if !typed && key != metaindex.GUID {
-			own, _, err := v.Get(Key(ref))
-			if err != nil {
-				return nil, err
-			}
-			t, typed = TypeOf(own), true
-		}
-		terms = append(terms, storedTerm(key, value, t))
-	}
-	return terms, nil
-}
-
-// normalizeValue returns the same text for all values that a search takes as equal, such as 5 and 5.0. The stored entries
-// depend on it, so it must not change.
-func normalizeValue(text string) string {
-	if n, ok := ParseDecimal(text); ok {
-		return strconv.Itoa(n.sign()) + n.digits + "e" + strconv.FormatInt(n.point, 10)
-	}
-	if len(text) >= len(time.DateOnly) && (text[4] == '-' || text[3] == ',') { // parsing is slow, and most texts are no times
-		if micros, ok := ParseSearchTime(text); ok {
-			return strconv.FormatInt(micros, 10)
-		}
-	}
-	for _, boolean := range [...]string{"true", "false"} {
-		if strings.EqualFold(text, boolean) {
-			return boolean
-		}
-	}
-	return text
-}
-
-// ParseSearchTime reads a time in any form that clients write, in UTC if it names no zone.
-func ParseSearchTime(text string) (micros int64, ok bool) {
-	for _, layout := range [...]string{time.RFC3339Nano, "2006-01-02 15:04:05.999999999Z07:00"} {
-		if t, err := time.Parse(layout, text); err == nil {
-			return t.UnixMicro(), true
-		}
-	}
-	return ParseTime(text)
 }

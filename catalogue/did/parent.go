@@ -101,12 +101,12 @@ func ScanParentRefs(v kv.View, child kv.Ref, d *DID, visit func(parent kv.Ref) (
 	return err
 }
 
-// Ancestors finds the collections above DIDs. It caches the parents of collections, because the files of
-// one dataset all have the same. It is not safe for concurrent use.
+// Ancestors finds the collections above DIDs. It caches the parents of collections, because all files of one
+// dataset share that dataset's ancestors. It is not safe for concurrent use.
 type Ancestors struct {
 	View    kv.View
-	hiding  *HiddenCollections  // nil until first needed
-	parents map[kv.Ref][]kv.Ref // nil until the first is found
+	hiding  *HiddenCollections  // filters out hidden collections; loaded on first use
+	parents map[kv.Ref][]kv.Ref // cached parents by collection; allocated on first use
 	// first and last bound the files that LookAhead scanned. several holds those that are in more than one
 	// dataset.
 	first, last kv.Ref
@@ -125,7 +125,7 @@ func (l *Ancestors) LookAhead(files []ChildRef) error {
 	err := l.View.Scan(ParentsPrefix(first), kv.PrefixEnd(ParentsPrefix(last)), func(key, _ []byte) (bool, error) {
 		child, _, err := kv.ParseRef0(key[1:])
 		several[child] = true
-		left-- // the range may hold other files, and scanning too many costs more than it saves
+		left-- // give up after as many entries as files: the range may cover other files too, and a long scan saves nothing
 		return left > 0, err
 	})
 	if err == nil && left > 0 {

@@ -23,7 +23,8 @@ type PFNFinder struct {
 	schema *names.Schema
 	scopes ScopeIDs
 	d      DID
-	// steps counts the steps spent so far on splitting paths into scopes and names. A command may spend only a limited number.
+	// steps counts the search steps spent so far on splitting paths into scopes and names. A command may spend
+	// at most rse.MaxMatchSteps.
 	steps int
 	level uint64
 }
@@ -42,7 +43,8 @@ type PFNMatch struct {
 	// the file's name.
 	whole       string
 	Scope, Name string
-	// Ref is set if the scope exists, Exists if the replica does.
+	// Ref identifies the file, and is set if its scope exists. Exists is set if the file has a replica at the
+	// RSE.
 	Ref    kv.Ref
 	Exists bool
 }
@@ -127,7 +129,7 @@ func (f *PFNFinder) findCandidates(pfn string) ([]PFNMatch, error) {
 		if f.schema.KnowsPathScopes() && strings.Contains(pfn, "?") {
 			m.whole, _ = r.WholePathOfPFN(pfn)
 		}
-		if m.whole == m.path { // the ? belongs to the service of an SRM
+		if m.whole == m.path { // the "?" is part of an SRM web service path, so there is no query
 			m.whole = ""
 		}
 		if m.path = cmp.Or(m.path, m.whole); m.path != "" {
@@ -207,7 +209,7 @@ func (f *PFNFinder) resolvePath(m *PFNMatch) error {
 	var failed error
 	looks := 0
 	steps, err := m.RSE.FilesAt(m.path, splitsIdentity, func(scope, name string) bool {
-		f.steps += looks // the first lookup is free: the PFN asks for it
+		f.steps += looks // charge every lookup except the first, which any PFN needs
 		looks = rse.LookSteps
 		at := PFNMatch{RSE: m.RSE, path: m.path, Scope: scope, Name: name}
 		failed = f.lookUp(&at)
@@ -218,7 +220,7 @@ func (f *PFNFinder) resolvePath(m *PFNMatch) error {
 	})
 	if f.steps += steps; f.level >= kv.Level8 && f.steps > rse.MaxMatchSteps && err == nil && failed == nil {
 		refusal := command.Errorf(command.CodeTooManyItems, "the paths of so many PFNs take too long to be taken apart: name fewer at once, or files by scope and name")
-		if f.level >= kv.Level10 { // the message is part of the replicated state
+		if f.level >= kv.Level10 { // the message is replicated state, so only a new feature level may change it
 			refusal.Message += fmt.Sprintf(" (the limit is %d steps)", rse.MaxMatchSteps)
 		}
 		return refusal

@@ -62,27 +62,29 @@ type Replica struct {
 	// Offered is set if the untrusted account in Claimant registered the replica as available, but the replica is
 	// treated as absent because rules of other accounts wait for a mover to verify or replace it.
 	Offered bool
-	// Borrowed is set while the replica is locked by a rule whose end must not make it deletable, such as a rule on
-	// another account's file. When the last lock is removed, the replica's tombstone is set to Returns, which may be 0.
+	// Borrowed is set while the replica is locked by a rule that has no right to make it deletable, such as a
+	// rule on another account's file. Returns is the tombstone, or 0 for none, that the replica then gets when
+	// its last lock is removed.
 	Borrowed bool
 	Returns  int64
-	// Registrant is the number of the unprivileged account that registered the replica. While no rule locks the replica, it
-	// counts against that account's quota. Registrant becomes 0 when a rule with the right to make the replica deletable locks
-	// it. If that rule belongs to Claimant, Registrant becomes 0 only when the rule releases the replica.
+	// Registrant is the number of the unprivileged account that registered the replica. While no rule locks the
+	// replica, it counts against that account's quota. The field is cleared when a rule that has the right to
+	// make the replica deletable locks it. If that rule belongs to Claimant, it is cleared only when the rule
+	// releases the replica.
 	Registrant uint32
 }
 
 // Flags of a replica in a DID record.
 const (
 	replicaTombstone = 1 << iota
-	replicaUnproven  // since didFormatUploads
+	replicaUnproven  // this flag needs the record format didFormatUploads or later
 	replicaPath
 	replicaUpdated
 	replicaLocks
 	replicaAccessed
-	replicaUploader // since didFormatUploads
-	replicaLeased   // since didFormatUploads
-	replicaClaimant // since didFormatCustody, as all later flags
+	replicaUploader // this flag needs the record format didFormatUploads or later
+	replicaLeased   // this flag needs the record format didFormatUploads or later
+	replicaClaimant // this and all later flags need the record format didFormatCustody
 	replicaVerified
 	replicaAdopted
 	replicaOffered

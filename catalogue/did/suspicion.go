@@ -31,7 +31,8 @@ type Suspicion struct {
 	// the latest report.
 	Reports uint64
 	Last    string
-	// Damaged is set if a mover has read the file and found it damaged. That does not expire, as reports do.
+	// Damaged is set if a mover has read the file and found it damaged. Unlike Reports, this finding does not
+	// expire.
 	Damaged bool
 	// ByStrangers counts the Reports from accounts that are not trusted at the RSE and own neither the file nor its scope.
 	ByStrangers uint64
@@ -79,7 +80,7 @@ func SuspicionOf(v kv.View, ref kv.Ref, r *Replica, now int64, looks *int) (s Su
 			s.Count(&d.BadReplica, now)
 		}
 	}
-	if s.found && !s.Damaged { // a finding does not expire
+	if s.found && !s.Damaged { // since kv.Level11, a file that a tool found damaged or missing stays suspect after the report expires
 		s.Damaged, err = kv.Reached(v, kv.Level11)
 	}
 	return s, err

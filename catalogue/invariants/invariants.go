@@ -100,8 +100,8 @@ func Check(v kv.View) error {
 		{kv.TableRSELock, c.checkRSELock},
 		{kv.TableTurn, c.checkTurn},
 		{kv.TableWaitingRule, c.checkWaitingRule},
-		{kv.TableUnsettled, c.checkUnsettled}, // after the turns
-		{kv.TableRule, c.checkRuleRecord},     // after everything that counts locks
+		{kv.TableUnsettled, c.checkUnsettled}, // must follow kv.TableTurn, whose check fills c.turns
+		{kv.TableRule, c.checkRuleRecord},     // must follow all tables whose checks count locks
 		{kv.TableRuleHistory, c.checkRuleHistory},
 		{kv.TableTransfer, c.checkTransfer},
 		{kv.TableTransferQueue, c.checkTransferQueue},
@@ -142,23 +142,23 @@ func Check(v kv.View) error {
 
 type invariants struct {
 	v       kv.View
-	now     int64                        // the log time, 0 in a store without one
-	tallies map[uint32]*rse.Counters     // recounted, by RSE
+	now     int64                        // the log time, or 0 if the store has no clock yet
+	tallies map[uint32]*rse.Counters     // replica counters recomputed from the DID records, by RSE number
 	changes struct{ last, total uint64 } // last revision and total bytes of the feed's records checked so far
 	found   []error
 	index   *metaindex.Check
 
-	hasRules bool                     // there are rules
-	settled  bool                     // no command has left locks to settle
-	locks    map[uint64]*lockTally    // recounted, by rule
-	used     map[[2]uint32]rse.Tally  // recounted, by account and RSE
-	claims   map[[2]uint32]rse.Claims // recounted, by account and RSE
+	hasRules bool                     // set if the catalogue has any rule
+	settled  bool                     // set if no work on locks is pending, so locks must match the rules
+	locks    map[uint64]*lockTally    // locks counted from the DID records, by rule number
+	used     map[[2]uint32]rse.Tally  // locked files and bytes recomputed from the DID records, by account and RSE
+	claims   map[[2]uint32]rse.Claims // unlocked and unverified bytes recomputed from the DID records, by account and RSE
 
-	transfers map[string]*transfer.Counts // recounted, by key
-	running   map[string]uint64           // recounted running copies, by key
+	transfers map[string]*transfer.Counts // counts recomputed from the transfer requests, by the key of their counter record
+	running   map[string]uint64           // running copies recomputed from the transfer requests, by the key of their counter record
 
-	allHaveTurns bool            // all unsettled entries have turns
-	turns        map[string]bool // the keys in kv.TableUnsettled that have turns
+	allHaveTurns bool            // set if every entry of kv.TableUnsettled must be scheduled in kv.TableTurn
+	turns        map[string]bool // the keys of kv.TableUnsettled that are scheduled in kv.TableTurn
 }
 
 var errEnough = errors.New("enough violations")
@@ -225,7 +225,8 @@ func (c *invariants) checkAnswer(key, value []byte) {
 	c.requireValue(account.OnceExpiryKey(a.Expires, place), nil, "the index of expiries of answers")
 }
 
-// checkAnswerExpiry checks that the index of expiries refers to an answer that expires at that time.
+// checkAnswerExpiry checks that an entry in kv.TableAnswerExpiry refers to a stored idempotent response that
+// expires at the entry's time.
 func (c *invariants) checkAnswerExpiry(key, value []byte) {
 	at, rest := mustGet2(kv.ParseNumber(key))
 	b, found := mustGet2(c.v.Get(append([]byte{kv.TableAnswer}, rest...)))

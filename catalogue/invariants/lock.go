@@ -64,8 +64,9 @@ func (c *invariants) countLock(number uint64, d *did.DID, r *did.Replica) {
 	c.used[at] = add(c.used[at])
 }
 
-// checkWantedLocks checks that a file or a dataset has exactly the locks that its rules want. has
-// returns the number of copies that a rule locks, and all is the number of rules that have locks on it.
+// checkWantedLocks checks that a file or dataset has exactly the locks that its rules require. The function has
+// returns the number of copies that a given rule locks. The parameter all is the number of rules that lock the
+// DID.
 func (c *invariants) checkWantedLocks(ref kv.Ref, d *did.DID, has func(r *rule.Rule) uint32, all int) {
 	above := c.appendAncestors(ref, d, nil)
 	if d.Lost {
@@ -100,7 +101,7 @@ func checkLockCount(r *rule.Rule, locks uint32) {
 	case r.Ending, r.State == command.RuleWaitingApproval, r.State == command.RuleInject:
 		want = 0
 	case locks < want && (r.Unmet || r.State == command.RuleSuspended):
-		return // the rule lacked quota or space, or is suspended
+		return // too few locks are valid if the rule lacked quota or space, or is suspended
 	case locks > want && r.Surplus:
 		return
 	}

@@ -54,7 +54,7 @@ func (c *invariants) checkBadState(key, value []byte) {
 	requireCanonical(value, nil)
 }
 
-// splitFirstByte splits the type or state off a key that begins with one.
+// splitFirstByte returns the first byte of a key, which is a type or a state, and the rest of the key.
 func splitFirstByte(key []byte) (byte, []byte) {
 	if len(key) == 0 {
 		must(kv.ErrKey)
@@ -145,7 +145,8 @@ func (c *invariants) checkObsolete(key, value []byte) {
 	requireCanonical(value, nil)
 }
 
-// parseQueueKey parses a key that consists of an RSE, a byte and a time that order the queue, and a file.
+// parseQueueKey parses the key of a queue entry: an RSE's number, a byte and a time that determine the order,
+// and a file. It returns the RSE's number and the file.
 func parseQueueKey(key []byte) (at uint32, file kv.Ref) {
 	at, rest := mustGet2(kv.ParseID(key))
 	if len(rest) < 9 {

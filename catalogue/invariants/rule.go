@@ -98,7 +98,7 @@ func (c *invariants) checkDIDRule(key, value []byte) {
 	require(r.DID == ref, "rule %d is about %d:%s", number, r.DID.Scope, r.DID.Name)
 	requireCanonical(value, nil)
 	if r.Ending {
-		return // a new DID may have the name of the old one
+		return // the DID of an ending rule may be gone, or replaced by a new one with the same name
 	}
 	d, found := mustGet2(did.Load(c.v, ref))
 	require(found, "rule %d does not end, and its DID is gone", number)

@@ -10,8 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// checkTransfer checks that a rule waits for a request's copy or, if the copy is unwanted, that a mover
-// is making it.
+// checkTransfer checks the record of a transfer request. Either a rule must be waiting for the copy, or a mover
+// must still be making it.
 func (c *invariants) checkTransfer(key, value []byte) {
 	r := mustGet(transfer.ParseRecord(append([]byte{kv.TableTransfer}, key...), value))
 	requireCanonical(value, transfer.AppendRecord(nil, r))
@@ -113,7 +113,7 @@ func (c *invariants) checkLinkLoad(key, value []byte) {
 }
 
 func (c *invariants) checkMover(key, value []byte) {
-	if len(key) == 20 { // the key of a mover followed by an RSE's number
+	if len(key) == 20 { // a key with an RSE's number appended stores the mover's position in that RSE's queues
 		_, found := mustGet2(c.v.Get(append([]byte{kv.TableMover}, key[:16]...)))
 		require(found, "the place belongs to no mover")
 		return

@@ -13,9 +13,9 @@ const keptBytes = 1 << 20
 // dataset, and the key ranges that are empty.
 type view struct {
 	store     kv.View
-	gaps      [256]gap          // by table, the gap that a read last fell into
-	recent    map[string][]byte // records that were found
-	bytes     int               // size of recent
+	gaps      [256]gap          // for each table, the empty key range that a read last hit
+	recent    map[string][]byte // cached records, by key
+	bytes     int               // size of the cached records
 	reference kv.ReferenceCache
 }
 
@@ -24,7 +24,8 @@ type gap struct{ low, high []byte }
 
 func newView(store kv.View) *view { return &view{store: store, recent: map[string][]byte{}} }
 
-// ReferenceCache returns the view's own cache to kv.CacheOf. The check trusts no cache that others have filled.
+// ReferenceCache returns the view's private cache, which kv.CacheOf uses. The check must read the stored
+// records, not values that other code has cached.
 func (v *view) ReferenceCache() *kv.ReferenceCache { return &v.reference }
 
 // Get implements kv.View.

@@ -37,7 +37,8 @@ func ParseHex(sum []byte, text string) bool {
 	return err == nil
 }
 
-// Checksum reads what AppendChecksum wrote: size bytes if canonical is set, else the text if text is set.
+// Checksum reads a checksum that AppendChecksum wrote. If canonical is set, it reads size bytes and returns
+// them in hexadecimal. Otherwise, if text is set, it reads a string. Otherwise it returns "".
 func (r *RecordReader) Checksum(canonical, text bool, size uint64) string {
 	switch {
 	case canonical:

@@ -8,5 +8,5 @@
 // Keys and records are the same on every node, byte for byte. Table bytes and format numbers never
 // change, every value has exactly one encoding, and old formats stay readable.
 //
-// Start with view.go, then read key.go for the list of all tables.
+// Start with view.go, then read table_layout.go for the list of all tables.
 package kv

@@ -17,18 +17,18 @@ type CacheTable int
 const (
 	CacheRSEIDs           CacheTable = iota // numbers of RSEs by name
 	CacheRSEs                               // RSEs by number
-	CacheListedRSEs                         // how lists show RSEs
-	CacheNameSchema                         // the one name schema
-	CacheSelections                         // the one rse.selections
-	CachePermissions                        // who may apply an action, by action
+	CacheListedRSEs                         // the details of RSEs that replica lists need
+	CacheNameSchema                         // a single entry: the cluster's name schema
+	CacheSelections                         // a single entry: the RSEs that expressions select (rse.selections)
+	CachePermissions                        // the permission that applies to an action, by action
 	CacheInactiveAccounts                   // whether an account is suspended or deleted, by name
-	CacheCopyLimits                         // the one list of limits of running copies
-	CacheCopyBounds                         // the bounds that these limits set at an RSE, by number
+	CacheCopyLimits                         // a single entry: all limits on running copies
+	CacheCopyBounds                         // the limits on running copies that apply at an RSE, by RSE number
 	CacheScopeIDs                           // scopes by name
 	CacheScopeNames                         // names of scopes by number
-	CacheTrust                              // whether an account may vouch at an RSE
-	CacheOverlaps                           // the RSEs that share storage with an RSE, for an account
-	CacheVouchers                           // whether an account may vouch anywhere, by name
+	CacheTrust                              // whether an account is trusted to confirm replicas at an RSE
+	CacheOverlaps                           // the RSEs that share storage with an RSE, by account and RSE
+	CacheVouchers                           // whether an account is trusted to confirm replicas at some RSE, by account name
 	cacheTables
 )
 

@@ -97,7 +97,8 @@ func PutClock(tx Writer, revision uint64, time int64) {
 	tx.Put(SystemKey(systemClock), binary.AppendVarint(b, time))
 }
 
-// IDKind names a sequence of the small numbers that stand for long names in keys. It is stored.
+// IDKind names a sequence of numeric ids, such as those of accounts. Keys contain these ids instead of long
+// names. The values of IDKind are stored.
 type IDKind string
 
 // The sequences of numbers.

@@ -134,7 +134,7 @@ func (s *Schema) CheckQuarantined(f *command.Quarantine_File) error {
 	return nil
 }
 
-// CheckPath returns CodeInvalidPath for a path of a file at an RSE that no PFN could name, since kv.Level8.
+// CheckPath returns CodeInvalidPath if a file's path at an RSE cannot be part of a valid PFN, since kv.Level8.
 func (s *Schema) CheckPath(path string) error {
 	if s.enforced && (!ValidName(path, MaxPFN) || strings.HasSuffix(path, "/")) {
 		return command.Errorf(command.CodeInvalidPath, "'%.256s' is no path of a file of at most %d bytes", path, MaxPFN)

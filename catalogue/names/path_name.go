@@ -39,7 +39,7 @@ func whyNotAPath(name string) string {
 	case strings.Contains(name, TrashFolder) && strings.Contains("/"+name+"/", "/"+TrashFolder+"/"):
 		return "the name " + TrashFolder + " is reserved for the trash"
 	}
-	if i := strings.IndexFunc(name, func(r rune) bool { return r == 0xfffe || r == 0xffff }); i >= 0 { // XML cannot hold them
+	if i := strings.IndexFunc(name, func(r rune) bool { return r == 0xfffe || r == 0xffff }); i >= 0 { // these two code points are not allowed in XML
 		r, _ := utf8.DecodeRuneInString(name[i:])
 		return "it contains " + describeRune(r)
 	}

@@ -8,8 +8,8 @@ import (
 
 // Completeness counts the files below a DID. In a container, a file counts once for each of its datasets.
 type Completeness struct {
-	// Missing counts the Files that have neither a good nor a suspect copy, of their own or in an archive. Both numbers
-	// include the lost files that have left the datasets.
+	// Files is the number of files. Missing counts those with neither a good nor a suspect copy, of their own
+	// or in an archive. Both numbers include the lost files that were detached from the datasets.
 	Files, Missing uint64
 	// SuspectReplicas counts the available replicas that are not good, except those that only an untrusted account has
 	// registered. Suspect counts the Files whose best copy is suspect or changed.
@@ -18,7 +18,8 @@ type Completeness struct {
 	CompleteAt uint64
 	// Lost is the first file found that is lost or whose content is being replaced, or the zero value.
 	Lost did.FullName
-	// MayLackLost is set if the counts may omit lost files, because datasets did not record those below kv.Level11.
+	// MayLackLost is set if the counts may omit lost files, because datasets did not record their lost files
+	// below kv.Level11.
 	MayLackLost bool
 	// Partial is set if not all files were examined.
 	Partial bool
@@ -85,7 +86,7 @@ func (c *missingCount) addCollection(ref kv.Ref) (err error) {
 // the first one.
 func (c *missingCount) addLostFiles(dataset kv.Ref) error {
 	return did.ScanLostChildren(c.v, dataset, func(file kv.Ref, d *did.DID) (more bool, err error) {
-		if d.Lost { // addFile counts a withdrawn file
+		if d.Lost { // otherwise the file is only withdrawn: it is still attached, so addFile counts it
 			c.Files++
 			c.Missing++
 		}

@@ -39,7 +39,7 @@ func InScope(v kv.View, scope string, recursive bool) iter.Seq2[ListedDID, error
 			if err != nil {
 				return err
 			}
-			if !hiding.Any && bytes.HasPrefix(d.Home, low[1:]) { // saves a scan of the parents for most files
+			if !hiding.Any && bytes.HasPrefix(d.Home, low[1:]) { // fast path: the parent named in the DID's own record is in this scope, so skip the scan
 				continue
 			}
 			top := true
@@ -60,7 +60,7 @@ func InScope(v kv.View, scope string, recursive bool) iter.Seq2[ListedDID, error
 			if !recursive {
 				continue
 			}
-			for row, err := range descendants(v, names, d.ref, row, true) {
+			for row, err := range listDescendants(v, names, d.ref, row, true) {
 				if err != nil || !yield(row) {
 					return err
 				}
@@ -101,7 +101,7 @@ func Under(v kv.View, scope, name string, recursive bool) iter.Seq2[ListedDID, e
 			return err
 		}
 		top := ListedDID{FullName: did.FullName{Scope: scope, Name: name}, Type: d.Type}
-		for row, err := range descendants(v, kv.ScopeNames{ref.Scope: scope}, ref, top, recursive) {
+		for row, err := range listDescendants(v, kv.ScopeNames{ref.Scope: scope}, ref, top, recursive) {
 			if err != nil || !yield(row) {
 				return err
 			}
@@ -110,7 +110,7 @@ func Under(v kv.View, scope, name string, recursive bool) iter.Seq2[ListedDID, e
 	})
 }
 
-func descendants(v kv.View, names kv.ScopeNames, ref kv.Ref, top ListedDID, recursive bool) iter.Seq2[ListedDID, error] {
+func listDescendants(v kv.View, names kv.ScopeNames, ref kv.Ref, top ListedDID, recursive bool) iter.Seq2[ListedDID, error] {
 	type collection struct {
 		ref kv.Ref
 		row ListedDID

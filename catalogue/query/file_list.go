@@ -98,11 +98,11 @@ type parentCursor struct {
 	v      kv.View
 	names  kv.ScopeNames
 	hiding did.HiddenCollections
-	refs   []kv.Ref // of the current DID
+	refs   []kv.Ref // the parents of the current DID
 
 	next func() (childParent, error, bool)
 	stop func()
-	at   childParent // the next unused entry
+	at   childParent // the next entry of kv.TableParent that has not been consumed
 	more bool
 }
 

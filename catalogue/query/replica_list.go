@@ -93,8 +93,9 @@ type ReplicaList struct {
 	v    kv.View
 	q    ReplicaQuery
 	rses map[uint32]*listedRSE
-	only map[uint32]bool // nil if the query has no expression
-	// named contains the DIDs of the query, each once, without the unknown ones before the first that exists.
+	only map[uint32]bool // the RSEs that the query's expression selects, or nil if it has none
+	// named contains the DIDs of the query, each once. Unknown DIDs at the start are dropped, so named[0]
+	// exists.
 	named []kv.Ref
 	// ahead is set while d already holds the record of named[0].
 	ahead bool

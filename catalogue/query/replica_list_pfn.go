@@ -33,7 +33,8 @@ func (l *ReplicaList) newListedRSE(rse *rse.RSE) *listedRSE {
 	if listed.shown {
 		listed.protocols = l.q.selectProtocols(rse)
 	}
-	q := ReplicaQuery{Schemes: slices.Clone(l.q.Schemes), Domain: l.q.Domain, Site: l.q.Site} // listed may outlive the list
+	// Copy the query: the result is cached, and may outlive this list.
+	q := ReplicaQuery{Schemes: slices.Clone(l.q.Schemes), Domain: l.q.Domain, Site: l.q.Site}
 	listed.archives = sync.OnceValue(func() []listedProtocol { return q.selectProtocols(rse, schemeRoot) })
 	return listed
 }

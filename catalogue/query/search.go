@@ -107,7 +107,7 @@ func newConditionGroup(group []Condition, didType string, onlyOwn bool) (conditi
 		operator operator
 	}
 	seen := map[criterion]bool{}
-	own, bare := onlyOwn, false // bare: a DID without metadata may satisfy the conditions on user-defined keys
+	own, bare := onlyOwn, false // bare is set if a DID without any metadata could satisfy the conditions on user-defined keys
 	for _, c := range group {
 		if isType(c.Key) {
 			didType = c.Value
@@ -206,7 +206,7 @@ type searchRun struct {
 
 // visitCandidate yields a DID if it matches. In a recursive search, it then yields the matching DIDs below it.
 func (r *searchRun) visitCandidate(ref kv.Ref, d *did.DID) (more bool, err error) {
-	matched, err := r.matches(ref, d, true)
+	matched, err := r.matchesDID(ref, d, true)
 	if err != nil || !matched || r.seen[ref] {
 		return true, err
 	}
@@ -228,7 +228,7 @@ func (r *searchRun) visitCandidate(ref kv.Ref, d *did.DID) (more bool, err error
 			if err != nil {
 				return false, err
 			}
-			matched, err := r.matches(child.Ref, d, false)
+			matched, err := r.matchesDID(child.Ref, d, false)
 			if err != nil {
 				return false, err
 			}
@@ -267,7 +267,7 @@ func (r *searchRun) yieldFound(ref kv.Ref, d *did.DID) (more bool, err error) {
 	return r.yield(did.Named{FullName: name, DID: d}) && (r.limit == 0 || r.found-r.offset < r.limit), nil
 }
 
-func (r *searchRun) matches(ref kv.Ref, d *did.DID, byName bool) (bool, error) {
+func (r *searchRun) matchesDID(ref kv.Ref, d *did.DID, byName bool) (bool, error) {
 	subject := subject{run: r, ref: ref, did: d}
 	for i := range r.groups {
 		g := &r.groups[i]
@@ -281,7 +281,7 @@ func (r *searchRun) matches(ref kv.Ref, d *did.DID, byName bool) (bool, error) {
 				continue
 			}
 			var err error
-			if holds, err = c.holds(&subject); err != nil {
+			if holds, err = c.holdsFor(&subject); err != nil {
 				return false, err
 			}
 			if !holds {

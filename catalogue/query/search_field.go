@@ -37,10 +37,10 @@ type condition struct {
 	text      string // the value as written; a pattern if wild is set
 	wild      bool
 	wildcards string
-	any       bool // a single wildcard, which matches everything
+	any       bool // the value is a single wildcard, which matches everything
 	none      bool // the condition asks for a missing value
 	number    did.Decimal
-	micros    int64 // the value, if it is a time
+	micros    int64 // the value in microseconds, if it is a time
 }
 
 // searchKind says how the values of a key are compared.
@@ -151,9 +151,9 @@ type subject struct {
 	meta   []did.MetadataEntry
 }
 
-// holds reports whether a DID satisfies the condition. A missing value satisfies only a condition on None, and
-// the operator ne on a built-in key.
-func (c *condition) holds(s *subject) (bool, error) {
+// holdsFor reports whether a DID satisfies the condition. If the DID has no value for the key, it satisfies only a
+// condition that asks for None, or a not-equal (ne) condition on a built-in key.
+func (c *condition) holdsFor(s *subject) (bool, error) {
 	if c.any {
 		return true, nil
 	}
@@ -222,7 +222,7 @@ func (c *condition) holdsJSON(value string) bool {
 		return isTime && c.acceptsOrder(cmp.Compare(t, want))
 	}
 	if strings.EqualFold(c.text, text) && (text == "true" || text == "false") {
-		return c.acceptsOrder(0) // Python clients write True
+		return c.acceptsOrder(0) // treat as equal: Python clients write True and False
 	}
 	return c.acceptsOrder(strings.Compare(text, c.text))
 }

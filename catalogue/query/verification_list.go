@@ -141,8 +141,9 @@ func Verifications(v kv.View, element string, of did.FullName) ([]*Verification,
 	return rows, nil
 }
 
-// eachRecord visits the record of the file named by of, or the records of that dataset's files. If of is empty, it
-// visits all records, and may skip those without a replica at the RSE numbered only, unless only is 0.
+// eachRecord visits the DID records of one file, or of the files in one dataset, as named by the parameter of.
+// If of is empty, it visits all records. In that case, if only is not 0, it may skip files without a replica at
+// that RSE.
 func eachRecord(v kv.View, of did.FullName, only uint32, visit func(*did.DID)) error {
 	if of == (did.FullName{}) {
 		records := recordsFrom(v, kv.View.Scan)

@@ -37,8 +37,8 @@ type Command struct {
 	Undoable bool
 }
 
-// All are the commands of the catalogue, in the order of the numbers. The effect of a row is
-// frozen: if a command is to do anything else to the state, it needs a new number or a feature level.
+// All lists the commands of the catalogue, in the order of their numbers. The effect of a released command must
+// never change: new behaviour needs a new number or a feature level.
 var All = []Command{
 	newCommand(command.TypeGenesis, catalogue.Genesis),
 	newCommand(command.TypeRaiseFeatures, catalogue.RaiseFeatures),
@@ -73,8 +73,8 @@ var All = []Command{
 	newCommand(command.TypeSetRSEUsage, rse.SetUsage),
 	newCommand(command.TypeSetRSELimit, rse.SetLimit),
 	newCommand(command.TypeDeleteRSELimit, rse.DeleteLimit),
-	undoable(newCommand(command.TypeAddDIDs, catalogue.AddDIDs)),
-	undoable(newCommand(command.TypeAttachDIDs, catalogue.AttachDIDs)),
+	markUndoable(newCommand(command.TypeAddDIDs, catalogue.AddDIDs)),
+	markUndoable(newCommand(command.TypeAttachDIDs, catalogue.AttachDIDs)),
 	newCommand(command.TypeDetachDIDs, catalogue.DetachDIDs),
 	newCommand(command.TypeSetDIDStatus, catalogue.SetDIDStatus),
 	newCommand(command.TypeSetMetadata, catalogue.SetMetadata),
@@ -97,31 +97,31 @@ var All = []Command{
 	newCommand(command.TypeReleaseQuarantined, catalogue.ReleaseQuarantined),
 	newCommand(command.TypeLoseFiles, rule.LoseFiles),
 	newCommand(command.TypeDeclareDamaged, damage.Declare),
-	undoable(newCommand(command.TypeAddRules, rule.Add)),
-	undoable(newCommand(command.TypeUpdateRule, rule.Update)),
+	markUndoable(newCommand(command.TypeAddRules, rule.Add)),
+	markUndoable(newCommand(command.TypeUpdateRule, rule.Update)),
 	newCommand(command.TypeDeleteRule, rule.Delete),
-	undoable(newCommand(command.TypeReduceRule, rule.Reduce)),
-	undoable(newCommand(command.TypeMoveRule, rule.Move)),
+	markUndoable(newCommand(command.TypeReduceRule, rule.Reduce)),
+	markUndoable(newCommand(command.TypeMoveRule, rule.Move)),
 	newCommand(command.TypeJudgeRule, rule.Judge),
 	newCommand(command.TypeCarryOutRules, subscription.CarryOut),
-	undoable(newCommand(command.TypeAddDIDsWithRules, rule.AddWithDIDs)),
-	undoable(newCommand(command.TypeAddFilesWithParents, rule.AddFilesWithParents)),
+	markUndoable(newCommand(command.TypeAddDIDsWithRules, rule.AddWithDIDs)),
+	markUndoable(newCommand(command.TypeAddFilesWithParents, rule.AddFilesWithParents)),
 	newCommand(command.TypeSetAccountLimit, limit.Set),
 	newCommand(command.TypeDeleteAccountLimit, limit.Delete),
 	newCommand(command.TypeLeaseTransfers, job.LeaseCopies),
-	undoable(newCommand(command.TypeReportTransfers, job.ReportCopies)),
-	undoable(newCommand(command.TypeLeaseDeletions, job.LeaseDeletions)),
-	undoable(newCommand(command.TypeReportDeletions, job.ReportDeletions)),
+	markUndoable(newCommand(command.TypeReportTransfers, job.ReportCopies)),
+	markUndoable(newCommand(command.TypeLeaseDeletions, job.LeaseDeletions)),
+	markUndoable(newCommand(command.TypeReportDeletions, job.ReportDeletions)),
 	newCommand(command.TypeRenewLeases, job.RenewLeases),
 	newCommand(command.TypeSetTransferLimit, transfer.SetLimit),
 	newCommand(command.TypeDeleteTransferLimit, transfer.DeleteLimit),
 	newCommand(command.TypeAddSubscription, subscription.Add),
 	newCommand(command.TypeUpdateSubscription, subscription.Update),
 	newCommand(command.TypeNoteAccess, catalogue.NoteAccess),
-	undoable(newCommand(command.TypeImport, exchange.Import)),
+	markUndoable(newCommand(command.TypeImport, exchange.Import)),
 	newCommand(command.TypeAddTrash, job.AddTrash),
 	newCommand(command.TypeLeaseTrash, job.LeaseTrash),
-	undoable(newCommand(command.TypeReportTrash, job.ReportTrash)),
+	markUndoable(newCommand(command.TypeReportTrash, job.ReportTrash)),
 	newCommand(command.TypeRestoreTrash, job.RestoreTrash),
 	newCommand(command.TypeEmptyTrash, job.EmptyTrash),
 	newCommand(command.TypeVerifyReplicas, damage.Verify),
@@ -132,8 +132,8 @@ var All = []Command{
 // Deprecated: Use All.
 var Commands = [79]Command(slices.DeleteFunc(slices.Clone(All), func(c Command) bool { return c.Number.Features() > kv.Level9 }))
 
-// undoable returns c with Undoable set.
-func undoable(c Command) Command {
+// markUndoable returns c with Undoable set.
+func markUndoable(c Command) Command {
 	c.Undoable = true
 	return c
 }

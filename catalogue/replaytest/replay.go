@@ -16,14 +16,14 @@ import (
 )
 
 // State is the state of DIDs and replicas according to the change feed, or according to a scan of the
-// catalogue. DIDs are named SCOPE:NAME in keys of two texts.
+// catalogue. In the map keys that are pairs of strings, a DID is written as SCOPE:NAME.
 type State struct {
 	DIDs     map[did.FullName]DID
-	Metadata map[[2]string]string          // DID, key
-	Replicas map[[2]string]Replica         // DID, RSE
-	Attached map[[2]string]command.DIDType // collection, child
-	Packed   map[[2]string]bool            // archive, file
-	Bad      map[[2]string]string          // states of the declarations about a replica, in order of the letters
+	Metadata map[[2]string]string          // values by DID and metadata key
+	Replicas map[[2]string]Replica         // by DID and RSE name
+	Attached map[[2]string]command.DIDType // the child's type, by collection and child
+	Packed   map[[2]string]bool            // the files in archives, by archive and file
+	Bad      map[[2]string]string          // the sorted state letters of the declarations about each replica
 	Scopes   map[string]string
 }
 
@@ -56,19 +56,19 @@ func newState() *State {
 	}
 }
 
-// apply applies an event to the model. An event that does not fit fails the test.
-func (m *State) apply(t require.TestingT, e *changes.Event) {
+// applyEvent applies an event to the model. An event that does not fit fails the test.
+func (m *State) applyEvent(t require.TestingT, e *changes.Event) {
 	did, child := did.FullName{Scope: e.Scope, Name: e.Name}, did.FullName{Scope: e.ChildScope, Name: e.ChildName}.String()
 	at := [2]string{did.String(), e.RSE}
 	edge := [2]string{did.String(), child}
 	switch e.Kind {
 	case changes.DIDAdded:
-		require.False(t, has(m.DIDs, did), "%v is there already", did)
+		require.False(t, hasKey(m.DIDs, did), "%v is there already", did)
 		m.DIDs[did] = DID{Type: e.DID, Bytes: e.Bytes, Adler32: e.Adler32, MD5: e.MD5, Owner: e.Owner, Monotonic: e.Monotonic, Open: e.DID != command.TypeFile}
 	case changes.DIDChanged:
 		m.changeDID(t, did, e)
 	case changes.DIDDeleted:
-		require.True(t, has(m.DIDs, did), "%v is not there", did)
+		require.True(t, hasKey(m.DIDs, did), "%v is not there", did)
 		delete(m.DIDs, did)
 		for key := range m.Metadata {
 			if key[0] == did.String() {
@@ -76,8 +76,8 @@ func (m *State) apply(t require.TestingT, e *changes.Event) {
 			}
 		}
 	case changes.ReplicaAdded:
-		require.True(t, has(m.DIDs, did), "%v is not there", did)
-		require.False(t, has(m.Replicas, at), "%v is there already", at)
+		require.True(t, hasKey(m.DIDs, did), "%v is not there", did)
+		require.False(t, hasKey(m.Replicas, at), "%v is there already", at)
 		m.Replicas[at] = Replica{State: e.New, Path: e.Path, Tombstone: e.Tombstone, Version: e.Revision}
 	case changes.ReplicaChanged:
 		r := m.Replicas[at]
@@ -94,16 +94,16 @@ func (m *State) apply(t require.TestingT, e *changes.Event) {
 		require.Equal(t, m.Replicas[at].State, e.Old)
 		delete(m.Replicas, at)
 	case changes.AttachmentAdded:
-		require.False(t, has(m.Attached, edge), "%v is there already", edge)
+		require.False(t, hasKey(m.Attached, edge), "%v is there already", edge)
 		m.Attached[edge] = e.DID
 	case changes.AttachmentRemoved:
-		require.True(t, has(m.Attached, edge), "%v is not there", edge)
+		require.True(t, hasKey(m.Attached, edge), "%v is not there", edge)
 		delete(m.Attached, edge)
 	case changes.ConstituentAdded:
-		require.False(t, has(m.Packed, edge), "%v is there already", edge)
+		require.False(t, hasKey(m.Packed, edge), "%v is there already", edge)
 		m.Packed[edge] = true
 	case changes.ConstituentRemoved:
-		require.True(t, has(m.Packed, edge), "%v is not there", edge)
+		require.True(t, hasKey(m.Packed, edge), "%v is not there", edge)
 		delete(m.Packed, edge)
 	case changes.BadAdded, changes.BadChanged, changes.BadDeleted:
 		states := m.Bad[at] + e.New
@@ -135,7 +135,7 @@ func (m *State) changeDID(t require.TestingT, did did.FullName, e *changes.Event
 		m.DIDs[did] = d
 		return
 	}
-	if e.Key == "created_at" || e.Key == "updated_at" || e.Key == "closed_at" { // the record of the DID has them
+	if e.Key == "created_at" || e.Key == "updated_at" || e.Key == "closed_at" { // these times are stored in the DID's record, not in its metadata
 		return
 	}
 	key := [2]string{did.String(), e.Key}
@@ -144,8 +144,8 @@ func (m *State) changeDID(t require.TestingT, did did.FullName, e *changes.Event
 	}
 }
 
-// has reports whether m has the key. It replaces require.Contains, which would compare the key with every key of the map.
-func has[K comparable, V any](m map[K]V, key K) bool {
+// hasKey reports whether m has the key. It replaces require.Contains, which would compare the key with every key of the map.
+func hasKey[K comparable, V any](m map[K]V, key K) bool {
 	_, found := m[key]
 	return found
 }
@@ -165,7 +165,7 @@ func Replay(t require.TestingT, v kv.View) *State {
 		require.NoError(t, err)
 		require.Greater(t, e.Revision, last)
 		last = e.Revision
-		m.apply(t, e)
+		m.applyEvent(t, e)
 	}
 	return m
 }

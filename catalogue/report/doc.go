@@ -3,5 +3,5 @@
 // It only reads, and stores nothing. Packages rse and limit keep the histories, and package transfer the traffic. Reports
 // that grow with the number of datasets are read in parts, so that no request reads the whole catalogue.
 //
-// Start with part.go.
+// Start with paging.go.
 package report

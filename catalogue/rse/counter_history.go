@@ -13,7 +13,8 @@ import (
 
 func counterHistoryKey(rse uint32) []byte { return kv.IDKey(kv.TableRSEHistory, rse) }
 
-// addToHistory adds the counters of an RSE to its history before they change, since kv.Level9.
+// addToHistory records the counters of an RSE in its history, since kv.Level9. Call it before the counters
+// change.
 func (c *Counters) addToHistory(tx changes.Tx, at kv.Stamp, rse uint32) error {
 	if c.Updated != 0 && c.Updated/sampleInterval == at.Time/sampleInterval {
 		return nil

@@ -18,7 +18,7 @@ type Expression struct{ terms []term }
 
 // term is an operator and its right operand: a primitive, or an expression in parentheses.
 type term struct {
-	operator  byte // 0 before the first
+	operator  byte // '|', '&' or '\\', or 0 for the first term
 	primitive primitive
 	bracket   []term
 }

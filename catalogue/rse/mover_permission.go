@@ -10,9 +10,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// AuthorizeMover returns CodeAccessDenied unless the issuer may act as the mover at each named RSE (account.MayMove).
-// It ignores names that no RSE has. If no name is left, the issuer must be the mover of some RSE.
-// what completes the refusal "Account X can not ...".
+// AuthorizeMover returns CodeAccessDenied unless the issuer may act as the mover at each named RSE
+// (account.MayMove). It ignores names that no RSE has. If no name is left, the issuer must be the mover of some
+// RSE. The parameter what describes the action, for the message "Account X can not ...".
 func AuthorizeMover(v kv.View, issuer, what string, names ...string) error {
 	if everywhere, err := isMoverEverywhere(v, issuer, what); err != nil || everywhere {
 		return err
@@ -55,7 +55,7 @@ func OfMover(v kv.View, issuer, what, expression string) (own []*RSE, limited bo
 	if everywhere || err != nil && command.CodeOf(err) != command.CodeInvalidRSEExpression {
 		return selected, false, err
 	}
-	if err != nil && expression != "" { // only a mover learns what is wrong with its expression
+	if err != nil && expression != "" { // report an invalid expression only to an account that is the mover of some RSE
 		return nil, false, cmp.Or(AuthorizeMover(v, issuer, what), err)
 	}
 	for _, element := range selected {

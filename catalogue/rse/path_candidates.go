@@ -2,10 +2,10 @@ package rse
 
 import "strings"
 
-// Candidates calls visit with the scopes and names from which this deterministic RSE may have made a path.
-// The path has no empty segments, and the real name may have more slashes. Scope or name is "" if the path
-// does not reveal it. The caller must make the path of each file that it finds, and compare. Commands do
-// not use this search.
+// Candidates calls visit with each scope and name that this deterministic RSE may have mapped to a path. The
+// path must have no empty segments, so the real name may have more slashes than the candidate. Scope or name is
+// "" if the path does not reveal it. The candidates are not verified: the caller must compute the path of each
+// matching file, and compare it. Commands do not use this search.
 func (r *RSE) Candidates(path string, visit func(scope, name string)) {
 	path = strings.TrimLeft(path, "/")
 	each := func(scope, name string) bool {

@@ -7,8 +7,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 )
 
-// matchSteps bounds the steps of the search for the files of one path. Templates with many fields that
-// could contain anything would otherwise take practically forever.
+// matchSteps limits the search that splits one path into a scope and a name by a path template. Without a
+// limit, a template with many unconstrained fields could take practically forever.
 const matchSteps = 1 << 14
 
 // MaxMatchSteps is the maximum number of steps to split all PFNs of one command into scopes and names
@@ -21,7 +21,7 @@ const LookSteps = 64
 // digestSteps is the number of path-matching steps that are charged for computing a digest.
 const digestSteps = 16
 
-// isReversible reports whether the paths reveal scope and name.
+// isReversible reports whether a file's scope and name can be recovered from the path that the template makes.
 func (t *pathTemplate) isReversible() bool {
 	scope, name := false, false
 	for i := range t.pieces {
@@ -61,7 +61,7 @@ type pathMatch struct {
 	template    *pathTemplate
 	path        string
 	visit       func(scope, name string) bool
-	scope, name string // "" while unknown
+	scope, name string // the fields matched so far, or "" while unknown
 	digest      lastDigest
 	digestOf    [2]string // scope and name that the digest belongs to
 	steps       int
@@ -70,8 +70,8 @@ type pathMatch struct {
 	loose bool
 }
 
-// matchPieces matches the pieces from index i with the path from offset p. empty is set if the previous
-// piece was empty. It returns false if the search must end.
+// matchPieces matches the template's pieces from index i on against the path from offset p on. empty is set if
+// the previous piece matched an empty text. It returns false if the whole search must stop.
 func (m *pathMatch) matchPieces(i, p int, empty bool) bool {
 	if m.steps--; m.steps < 0 {
 		return false
@@ -110,7 +110,8 @@ func (m *pathMatch) matchPieces(i, p int, empty bool) bool {
 	return true
 }
 
-// matchComputed matches a piece whose text follows from the known scope and name.
+// matchComputed matches template piece i at path offset p, where the piece's text can be computed from the
+// scope and name that are already matched.
 func (m *pathMatch) matchComputed(i, p int, piece *pathPiece) bool {
 	rest := m.path[p:]
 	if digestSizes[piece.field] > 0 {
@@ -129,7 +130,8 @@ func (m *pathMatch) matchComputed(i, p int, piece *pathPiece) bool {
 	return !strings.HasPrefix(rest, text) || m.matchPieces(i+1, p+len(text), text == "")
 }
 
-// startsWithDigest reports whether a text begins with as many hexadecimal digits as the digest piece takes.
+// startsWithDigest reports whether text begins with as many hexadecimal digits as this digest piece of a path
+// template produces.
 func (p *pathPiece) startsWithDigest(text string) bool {
 	size := digestSizes[p.field]
 	if p.sliced {
@@ -139,8 +141,8 @@ func (p *pathPiece) startsWithDigest(text string) bool {
 	return len(text) >= size && names.IsHex(text[:size], size)
 }
 
-// matchLiteral matches a literal piece. It may lack its leading slash if the piece before is empty, and at the
-// end of the path its trailing slash.
+// matchLiteral matches template piece i, a literal text, at path offset p. The path may lack the literal's
+// leading slash if the previous piece was empty, and its trailing slash at the end of the path.
 func (m *pathMatch) matchLiteral(i, p int, empty bool, literal string) bool {
 	rest := m.path[p:]
 	if strings.HasPrefix(rest, literal) && !m.matchPieces(i+1, p+len(literal), false) {
@@ -155,7 +157,8 @@ func (m *pathMatch) matchLiteral(i, p int, empty bool, literal string) bool {
 	return !found || rest != head || m.matchPieces(i+1, len(m.path), false)
 }
 
-// isComputable reports whether the text of the piece follows from the known scope and name.
+// isComputable reports whether the text of a template piece can be computed from the scope and name that are
+// already matched.
 func (m *pathMatch) isComputable(p *pathPiece) bool {
 	switch of := p.of; {
 	case p.field == fieldOfName || of == fieldOfName:
@@ -167,7 +170,8 @@ func (m *pathMatch) isComputable(p *pathPiece) bool {
 	}
 }
 
-// captureField tries every beginning of the remaining path as the field's value.
+// captureField tries each prefix of the path from offset p as the value of field (the scope or the name), and
+// matches the pieces after i against the rest. It returns false if the whole search must stop.
 func (m *pathMatch) captureField(i, p int, field *string, unjoin func(string) string) bool {
 	defer func() { *field = "" }()
 	longest := templateName
@@ -193,9 +197,9 @@ func (m *pathMatch) captureField(i, p int, field *string, unjoin func(string) st
 	return true
 }
 
-// fieldEnd returns the first offset from end on at which the field before a piece may end: where
-// the piece's literal begins, or the end of the path, which is the only possibility for the last
-// field.
+// fieldEnd returns the first path offset, from end on, at which a field can end if the template piece with the
+// given index follows it. That is where the piece's literal text begins, or else the end of the path. The last
+// field can end only there.
 func (m *pathMatch) fieldEnd(piece, end int) int {
 	if piece == len(m.template.pieces) {
 		return len(m.path)
@@ -206,7 +210,7 @@ func (m *pathMatch) fieldEnd(piece, end int) int {
 	return len(m.path)
 }
 
-// recoverField returns the scope or name from which the piece makes a text.
+// recoverField reverses the template piece: it returns the scope or name that the piece renders as text.
 func (p *pathPiece) recoverField(text string) string {
 	switch {
 	case p.field == fieldOfScopePath:

@@ -23,12 +23,14 @@ type pathTemplate struct{ pieces []pathPiece }
 // pathPiece is one piece of a template: a literal text, or a field or a part of one.
 type pathPiece struct {
 	literal string
-	// field is "" for a literal, and otherwise the name of a field. of is the input of a digest.
+	// field is the name of the template field, or "" for a literal. If the field is a digest, of names the
+	// digest's input.
 	field, of string
-	// separator splits the field into parts, or characters if it is "". join is put between the selected ones.
+	// separator splits the field's value into parts. If it is "", each character is a part. join is the text
+	// that is put between the selected parts.
 	separator, join string
-	// sliced is set if the piece selects parts of the field: the one at from if single is set, otherwise
-	// those up to to. Negative positions count from the end.
+	// sliced is set if the piece selects only some parts of the field: parts[from] if single is set, and
+	// otherwise parts[from:to]. Negative positions count from the end.
 	sliced, single bool
 	from, to       int
 }
@@ -230,7 +232,8 @@ func (t *pathTemplate) appendPath(b []byte, scope, name string) []byte {
 	return b
 }
 
-// lastDigest is the most recent digest of a path: most templates use several parts of the same one.
+// lastDigest caches the digest that was last computed for a path, because most templates use several slices of
+// the same digest.
 type lastDigest struct{ kind, of, digits string }
 
 func (p *pathPiece) renderText(scope, name string, last *lastDigest) string {

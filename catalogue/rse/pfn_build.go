@@ -48,7 +48,8 @@ func (p *Protocol) PFN(path string) string {
 
 // PFNBuilder makes the PFNs of many files by one protocol. It is safe for concurrent use.
 type PFNBuilder struct {
-	// prefix is the PFN up to the path, which may keep its leading slash.
+	// prefix is the part of the PFN before the file's path. If keepSlash is set, the path keeps its leading
+	// slash.
 	prefix    string
 	keepSlash bool
 }

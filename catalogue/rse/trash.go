@@ -53,7 +53,8 @@ const trashSizeFormat = 1
 
 // TrashSizeOf returns the size of the trash of an RSE.
 func TrashSizeOf(v kv.View, rse uint32) (TrashSize, error) {
-	if exists, err := kv.Reached(v, kv.Level10); err != nil || !exists { // a read would count as work of the command
+	// Skip the read below kv.Level10: it would add to the work that old commands are charged.
+	if exists, err := kv.Reached(v, kv.Level10); err != nil || !exists {
 		return TrashSize{}, err
 	}
 	b, found, err := v.Get(kv.IDKey(kv.TableTrashSize, rse))

@@ -97,7 +97,7 @@ func usageReports(v kv.View, rse uint32) iter.Seq2[Usage, error] {
 // source and then from the newest to the oldest. A report is valid until the next iteration.
 func UsageHistory(v kv.View, rse uint32, source string) iter.Seq2[*Usage, error] {
 	return kv.Rows(func(yield func(*Usage) bool) error {
-		var reports []Usage // of one source
+		var reports []Usage // the reports of the current source
 		flush := func() (more bool) {
 			for i := len(reports) - 1; i >= 0; i-- {
 				if !yield(&reports[i]) {
@@ -203,7 +203,7 @@ func checkUsageSources(v kv.View, r *RSE) error {
 		}
 		if sources+1 >= maxUsageSources {
 			refusal := command.Errorf(command.CodeTooManyItems, "RSE '%s' has reports of %d sources already", r.Name, maxUsageSources)
-			explains, err := kv.Reached(v, kv.Level11) // idempotency keys store the message
+			explains, err := kv.Reached(v, kv.Level11) // the message is replicated state, so only a new feature level may change it
 			if explains {
 				refusal.Message += ", which is the limit: use one of these sources"
 			}

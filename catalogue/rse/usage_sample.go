@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// sampleInterval is the time for which a history has one sample, in microseconds.
+	// sampleInterval is the time between two samples of a usage history, in microseconds.
 	sampleInterval = 24 * 3600 * 1_000_000
 	// maxSamples is the maximum number of samples kept. The record of a history is written once per interval.
 	maxSamples = 366
@@ -50,8 +50,8 @@ func GetSamples(v kv.View, key []byte) ([]Sample, error) {
 	return ParseSamples(b)
 }
 
-// AddSample appends last, the usage before the current command, to the history under key if the command
-// runs on a later day. It ignores a sample with the time 0, which was never counted.
+// AddSample appends last, the usage before the current command, to the history under key if the command runs on
+// a later day than last. It does nothing if last.Time is 0, which means that there was no usage yet.
 func AddSample(tx changes.Tx, at kv.Stamp, key []byte, last Sample) error {
 	if last.Time == 0 || last.Time/sampleInterval == at.Time/sampleInterval {
 		return nil

@@ -15,7 +15,7 @@ type Tx struct {
 	// feed is read, or when the next command emits an event.
 	changes changes.Log
 	running kv.Stamp
-	before  uint64 // size of the feed before that command
+	before  uint64 // size of the feed in bytes before the current command
 	through uint64 // last revision that has been trimmed
 }
 

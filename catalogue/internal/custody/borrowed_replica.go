@@ -25,7 +25,7 @@ type Lock struct {
 // zero value is ready to use.
 type Rights struct {
 	deleters map[deleter]bool
-	owners   map[kv.Ref]uint32 // of the DIDs of rules, 0 for one that is gone
+	owners   map[kv.Ref]uint32 // cached owner of each rule's DID, or 0 if the DID no longer exists
 }
 
 type deleter struct{ account, scope, rse uint32 }
@@ -115,14 +115,15 @@ func (r *Rights) Borrow(v kv.View, l *Lock, first uint32) error {
 		return err
 	}
 	replica, cache := l.Replica, max(l.Replica.Created, l.Replica.Accessed)
-	if may && (replica.Claimant == 0 || replica.Claimant != l.Account) { // the rule's quota takes over; see IsStrangers for claims
+	// The replica now counts against the rule's quota, unless the rule is its Claimant's own (see IsStrangers).
+	if may && (replica.Claimant == 0 || replica.Claimant != l.Account) {
 		replica.Registrant = 0
 	}
 	switch {
 	case replica.Borrowed && may:
 		replica.Returns = cache
 	case replica.Borrowed:
-	case len(replica.Locks) > 0 && first != l.Account: // neither of the two accounts may purge the replica of the other
+	case len(replica.Locks) > 0 && first != l.Account: // rules of two accounts lock the replica: neither may cause its immediate deletion
 		replica.Borrowed, replica.Returns = true, cache
 	case len(replica.Locks) == 0 && !may && replica.Tombstone != did.Obsolete:
 		replica.Borrowed, replica.Returns = true, replica.Tombstone

@@ -12,8 +12,9 @@ type accountAt struct {
 	rse     uint32
 }
 
-// IsTrusted reports whether an account may vouch for the replicas of all files at an RSE: it is an administrator or a
-// mover of the RSE, or has account.ActionVouch there. Below kv.Level10, every account may.
+// IsTrusted reports whether the catalogue believes an account about the replicas of all files at an RSE. It
+// does if the account is an administrator, is a mover of the RSE, or has account.ActionVouch there. Below
+// kv.Level10, every account is trusted.
 func IsTrusted(v kv.View, name string, element *rse.RSE) (bool, error) {
 	if name == account.Root {
 		return true, nil
@@ -84,8 +85,9 @@ func (w *Witness) Vouches(file kv.Ref, d *did.DID) (bool, error) {
 	return w.ownsFileOrScope(file, d)
 }
 
-// MayAddChecksum reports whether an account for which Vouches is true may also give the file a missing checksum. Movers
-// check the replicas at all RSEs against that checksum, so since kv.Level11, trust at one RSE is not enough.
+// MayAddChecksum reports whether an account that is trusted with a replica (see Vouches) may also give the file
+// a missing checksum. Movers check the replicas at all RSEs against that checksum, so since kv.Level11, trust
+// at one RSE is not enough.
 func (w *Witness) MayAddChecksum(file kv.Ref, d *did.DID) (bool, error) {
 	if level, err := kv.FeatureLevel(w.v); err != nil || level < kv.Level11 {
 		return level == kv.Level10, err

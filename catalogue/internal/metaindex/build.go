@@ -91,7 +91,7 @@ type work struct {
 	tx      kv.Writer
 	termsOf TermsOf
 	keys    []string
-	left    int64 // in records read
+	left    int64 // remaining budget, in record reads
 }
 
 // Decoding bytesPerRead bytes of metadata costs as much as reading one record. Writing an entry costs

@@ -57,7 +57,7 @@ type queuedEntry struct {
 // Batch collects the entries that a command adds to the metadata index. The zero value is empty.
 type Batch struct {
 	keys    []string
-	read    bool // keys
+	read    bool // set once keys has been loaded
 	entries []queuedEntry
 }
 
@@ -100,7 +100,7 @@ func (b *Batch) Write(tx kv.Writer) error {
 	for _, e := range rest {
 		tx.Put(e.term.Entry(e.ref), nil)
 	}
-	return kv.Spend(tx, len(b.entries)-len(rest)) // the queue is not a way around the share of an account
+	return kv.Spend(tx, len(b.entries)-len(rest)) // charge queued entries too, or an account could use the queue to evade its work limit
 }
 
 // putChunk stores a chunk of queued entries. Each file name is stored without the prefix that it shares with the previous name.

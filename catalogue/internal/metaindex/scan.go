@@ -46,10 +46,10 @@ func Scan(v kv.View, terms []Term, low, high []byte, visit func(key, value []byt
 		if err != nil {
 			return err
 		}
-		if !found { // deleted while it was queued
+		if !found { // the DID was deleted while its index entry waited in the queue
 			continue
 		}
-		if more, err := visit(key, bytes.Clone(record)); err != nil || !more { // visit may call Get
+		if more, err := visit(key, bytes.Clone(record)); err != nil || !more { // clone the record: a Get by visit would invalidate it
 			return err
 		}
 	}
@@ -59,12 +59,12 @@ func Scan(v kv.View, terms []Term, low, high []byte, visit func(key, value []byt
 // is the range of index entries still to read.
 type postings struct {
 	keys      [][]byte
-	low, high []byte // low is nil at the end
-	prefix    int    // the length of an entry before its DID
+	low, high []byte // low is nil once all entries have been read
+	prefix    int    // number of bytes in an index key before the DID's reference
 }
 
 func newPostings(t Term, low, high []byte) *postings {
-	prefix := slices.Clip(t.prefix())
+	prefix := slices.Clip(t.keyPrefix())
 	p := &postings{low: append(prefix, low[1:]...), high: kv.PrefixEnd(prefix), prefix: len(prefix)}
 	if high[0] == kv.TableDID {
 		p.high = append(prefix, high[1:]...)

@@ -55,7 +55,8 @@ func NewTerm(key, value string, files bool) Term {
 	return t
 }
 
-// TermsOf decodes the metadata record of a DID, and returns the index's lookup keys for the DID's values of keys.
+// TermsOf is a function that decodes a DID's metadata record, and returns one index lookup key (Term) for each
+// of the given metadata keys that has a value.
 type TermsOf func(v kv.View, ref kv.Ref, record []byte, keys []string) ([]Term, error)
 
 // loadTerms reads the metadata record of a DID, if it has one, and returns its terms for keys and the record's size in bytes.
@@ -68,13 +69,13 @@ func (of TermsOf) loadTerms(v kv.View, ref kv.Ref, keys []string) (terms []Term,
 	return terms, len(record), err
 }
 
-// prefix returns the key prefix of the index entries of all DIDs with this metadata value.
-func (t Term) prefix() []byte {
+// keyPrefix returns the key prefix of the index entries of all DIDs with this metadata value.
+func (t Term) keyPrefix() []byte {
 	return append(kv.TextKey0(kv.TableMetadataIndex, t.key), t.digest[:]...)
 }
 
 // Entry returns the key of the index entry that records that a DID has this metadata value.
-func (t Term) Entry(ref kv.Ref) []byte { return kv.AppendRef(t.prefix(), ref) }
+func (t Term) Entry(ref kv.Ref) []byte { return kv.AppendRef(t.keyPrefix(), ref) }
 
 // parseEntry decodes a key of kv.TableMetadataIndex.
 func parseEntry(entry []byte) (key string, ref kv.Ref, err error) {

@@ -26,17 +26,17 @@ const (
 	longestReason = 150
 )
 
-// Search finds replicas that were reported as suspicious often enough to be declared bad. The leader
-// keeps one Search between calls, because it holds the position of the scan.
+// Search finds replicas that were reported as suspicious often enough to be declared bad. It holds the position
+// of its scan, so the leader reuses one Search for all calls of Next.
 type Search struct {
 	// from is the key of the declaration at which the next search begins.
 	from  []byte
 	looks int
 }
 
-// Next returns the command that declares the next replica bad. now is in microseconds. Next examines
-// about searchLooks declarations at most, and returns nil if they call for no command. The following
-// call continues after them.
+// Next returns a command that declares the next often-reported replica bad. now is in microseconds. Next
+// returns nil if it finds no such replica within about searchLooks declarations. The following call resumes the
+// scan there.
 func (s *Search) Next(v kv.View, now int64) (*command.DeclareDamaged, error) {
 	if able, err := kv.Reached(v, kv.Level9); err != nil || !able {
 		return nil, err
@@ -124,7 +124,7 @@ func (s *suspect) decideDeclaration(v kv.View, element *rse.RSE, now int64) (*co
 	looks := math.MaxInt
 	own, err := did.SuspicionOf(v, s.ref, &file.Replicas[i], now, &looks)
 	if err != nil || own.Reports < needed {
-		return nil, err // some reports are about an earlier copy
+		return nil, err // too few reports remain without those about an earlier replica at this RSE
 	}
 	if witnesses, err := countReports(v, element, s.ref, file, now); err != nil || witnesses < needed {
 		return nil, err

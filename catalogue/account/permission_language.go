@@ -50,15 +50,20 @@ type About uint8
 
 // The kinds of object that an action applies to.
 const (
-	AboutAccount About = 1 << iota // the name is the first object
-	AboutRSE                       // Object.Places returns the RSEs with their attributes
-	AboutScope                     // the name is the first object
-	AboutNew                       // replicas to register: Object is Files
-	AboutStates                    // states of replicas: Object is Files
+	// AboutAccount marks an action on an account. Pass its name as the first of Authorize's objects.
+	AboutAccount About = 1 << iota
+	// AboutRSE marks an action on RSEs. Object.Places returns them with their attributes.
+	AboutRSE
+	// AboutScope marks an action on a scope. Pass its name as the first of Authorize's objects.
+	AboutScope
+	// AboutNew marks an action that registers replicas. Its Object must implement Files.
+	AboutNew
+	// AboutStates marks an action that changes the states of replicas. Its Object must implement Files.
+	AboutStates
 )
 
 var conditionKinds = map[string]*conditionKind{
-	"root":      {holds: func(*accessRequest, condition) (bool, error) { return false, nil }}, // root may do everything anyway
+	"root":      {holds: func(*accessRequest, condition) (bool, error) { return false, nil }}, // never needs to hold: root is allowed before any condition is evaluated
 	"anyone":    {holds: func(*accessRequest, condition) (bool, error) { return true, nil }},
 	"admin":     {holds: func(q *accessRequest, _ condition) (bool, error) { return IsAdmin(q.v, q.account) }},
 	"self":      {asks: AboutAccount, holds: func(q *accessRequest, _ condition) (bool, error) { return q.objects[0] == q.account, nil }},
@@ -74,7 +79,7 @@ var conditionKinds = map[string]*conditionKind{
 // maxConditions is the maximum number of conditions of a permission. Each may read an attribute.
 const maxConditions = 64
 
-// parsePermission reads conditions that are joined by "or" and "and", which binds tighter.
+// parsePermission parses conditions that are joined by "or" and "and". "and" has the higher precedence.
 func parsePermission(text string) (*permission, error) {
 	p := &permission{text: text}
 	parts := strings.Fields(text)
@@ -101,8 +106,8 @@ func parsePermission(text string) (*permission, error) {
 	return p, nil
 }
 
-// quotaConditions returns the number of "room" conditions, which require free quota. An alternative with such a
-// condition grants less than the others, so it is tried last.
+// quotaConditions returns the number of "room" conditions in the alternative. Such a condition allows an action
+// only within the account's free quota, so alternatives without one are tried first.
 func (a alternative) quotaConditions() (n int) {
 	for _, c := range a.allOf {
 		if c.text == "room" {
@@ -143,7 +148,8 @@ func customPermission(text string, holds func(*accessRequest, condition) (bool, 
 	return &permission{text: text, anyOf: []alternative{{text, []condition{{conditionKind: &conditionKind{holds: holds}}}}}}
 }
 
-// permissionSince returns a permission that has the text now from a feature level on, and equals before below that level.
+// permissionSince returns a permission that depends on the feature level. From level on, the permission parsed
+// from the text now applies. Below level, the permission before applies.
 func permissionSince(level uint64, now string, before *permission) *permission {
 	p := mustParse(now)
 	p.since, p.before = level, before
@@ -189,7 +195,8 @@ type accessRequest struct {
 	placed bool
 }
 
-// ownsScopes reports whether the account owns the scope in the first object, or the scopes of all files.
+// ownsScopes reports whether the requesting account owns the scope that the action concerns. For an action on
+// files, it must own the scopes of all of them.
 func (q *accessRequest) ownsScopes(condition) (bool, error) {
 	if _, ok := q.object.(Files); ok {
 		return q.checkFiles(Files.AreOwnedBy)
@@ -263,15 +270,15 @@ func (q *accessRequest) accountHas(c condition, key string) (bool, error) {
 	prefix, star := strings.CutSuffix(key, "*")
 	if !star {
 		value, found, err := accountAttribute(q.v, q.account, key)
-		return found && c.accepts(value), err
+		return found && c.acceptsValue(value), err
 	}
 	attributes, err := Attributes(q.v, q.account)
 	return slices.ContainsFunc(attributes, func(a Attribute) bool {
-		return strings.HasPrefix(a.Key, prefix) && c.accepts(a.Value)
+		return strings.HasPrefix(a.Key, prefix) && c.acceptsValue(a.Value)
 	}), err
 }
 
-func (c condition) accepts(value string) bool {
+func (c condition) acceptsValue(value string) bool {
 	if c.values == nil {
 		return value != "false"
 	}

@@ -77,11 +77,12 @@ type Reading struct {
 	Foreign bool
 }
 
-// NoteOrigin sets Foreign, which keeps the checksums from being added to the file, unless they come from the file's oldest
-// trusted replica. After a wrong checksum from one site, movers would replace the intact replicas at all other sites.
+// NoteOrigin decides whether the checksums of this reading may be added to the file, and sets Foreign if not.
+// They must come from the file's oldest trusted replica. Otherwise, one site's wrong checksum would make movers
+// replace the intact replicas at all other sites.
 //
-// The account mover must be the mover at that replica's RSE, unless it is "". Since kv.Level11, it must also have read
-// that replica: readAt is the number of the RSE at which it read the file, or 0.
+// Unless mover is "", that account must be the mover at the oldest replica's RSE. Since kv.Level11, it must
+// also have read that replica: readAt is the number of the RSE at which it read the file, or 0.
 func (r *Reading) NoteOrigin(v kv.View, mover string, readAt uint32, d *did.DID) error {
 	if r.Missing(d) == (Checksums{}) {
 		return nil

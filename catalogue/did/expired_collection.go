@@ -124,8 +124,9 @@ func ComesBack(v kv.View, ref kv.Ref, t command.DIDType) (bool, error) {
 	return d != nil && d.Type == t, err
 }
 
-// LoadRestorable returns the record of an expired collection whose saved attachments a restore would bring back: one
-// that is removed, or hidden during its removal or restore. It returns nil for any other DID.
+// LoadRestorable returns the record of an expired collection that is removed, or is hidden while it is being
+// removed or restored. A restore of such a collection recreates its saved attachments. For any other DID, the
+// result is nil.
 func LoadRestorable(v kv.View, ref kv.Ref) (*DID, error) {
 	e, found, err := LoadEnded(v, ref)
 	if err != nil || !found {
@@ -141,8 +142,8 @@ func LoadRestorable(v kv.View, ref kv.Ref) (*DID, error) {
 	return d, nil
 }
 
-// KeepFile records that a file returns to a dataset when the dataset is restored. LoadRestorable must
-// have found the dataset.
+// KeepFile saves a file as a former child of an expired dataset, so that restoring the dataset attaches the
+// file again. LoadRestorable must have found the dataset.
 func KeepFile(tx kv.Writer, at kv.Stamp, dataset, file kv.Ref) {
 	tx.Put(EndedChildKey(dataset, file), AppendAttachment(nil, Attachment{Child: command.TypeFile, created: at.Time}))
 }

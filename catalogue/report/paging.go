@@ -17,7 +17,7 @@ const MaxPart = 20_000
 type Part struct {
 	// Scope is "" for all.
 	Scope string
-	// From is the position at which the previous part ended, or "" for the first part.
+	// From is the cursor at which to continue: Read.Next of the previous request, or "" for the first request.
 	From string
 	// Size is the number of collections to read, up to MaxPart.
 	Size int
@@ -25,14 +25,14 @@ type Part struct {
 
 // Read says how many datasets one request of a report has read, and where the next request continues.
 type Read struct {
-	// Datasets is the number of datasets that the part has read, excluding empty ones.
+	// Datasets is the number of non-empty datasets that the request has read.
 	Datasets int
-	// Next is Part.From of the next part, or "" if there is none.
+	// Next is the cursor to pass as Part.From in the next request, or "" if the report is complete.
 	Next string
 }
 
-// visitDatasets calls visit for each non-empty dataset of the part, until it returns false. It reads no files.
-// The DID is valid only during the call.
+// visitDatasets calls visit for each non-empty dataset in the range that p selects, until visit returns false.
+// It reads no files. The DID is valid only during the call.
 func (p Part) visitDatasets(v kv.View, visit func(ref kv.Ref, d *did.DID) (more bool, err error)) (Read, error) {
 	indexed, err := did.HasCollectionIndex(v)
 	if err != nil {
@@ -113,8 +113,8 @@ func (p Part) visitDatasetsUnindexed(v kv.View, visit func(ref kv.Ref, d *did.DI
 	return read, nil
 }
 
-// keyRange returns the key at which the part starts, and the end of the report's keys, in a table that is
-// ordered by collection.
+// keyRange returns the keys to scan in a table that is ordered by collection. low is where this request starts,
+// and end is where the whole report ends.
 func (p Part) keyRange(v kv.View, table byte) (low, end []byte, err error) {
 	low = []byte{table}
 	if p.Scope != "" {
@@ -136,7 +136,8 @@ func (p Part) keyRange(v kv.View, table byte) (low, end []byte, err error) {
 	return from, end, nil
 }
 
-// firstParent returns the first collection with an attachment from a key on.
+// firstParent returns the collection of the first attachment whose key is in [low, end), or false if there is
+// none.
 func firstParent(v kv.View, low, end []byte) (parent kv.Ref, found bool, err error) {
 	err = v.Scan(low, end, func(key, _ []byte) (bool, error) {
 		found = true

@@ -30,8 +30,8 @@ func TotalsOf(v kv.View, ref kv.Ref, d *DID) (length, size uint64, err error) {
 	return sumDatasets(v, ref, d, func(d *DID) (length, size uint64) { return d.Length, d.Size })
 }
 
-// sumDatasets calls the parameter of for each dataset under a DID, and sums the lengths and sizes. For a file, it
-// returns 1 and the file's size.
+// sumDatasets sums the lengths and sizes of all datasets under a DID. The function of supplies both numbers for
+// one dataset. For a file, sumDatasets returns 1 and the file's size.
 func sumDatasets(v kv.View, ref kv.Ref, d *DID, of func(*DID) (length, size uint64)) (length, size uint64, err error) {
 	switch d.Type {
 	case command.TypeFile:
@@ -50,7 +50,7 @@ func sumDatasets(v kv.View, ref kv.Ref, d *DID, of func(*DID) (length, size uint
 		}
 		files, bytes := of(d)
 		length += files
-		size += min(bytes, MaxFileBytes-size) // a larger sum is capped
+		size += min(bytes, MaxFileBytes-size) // cap the sum at MaxFileBytes
 	}
 	return length, size, nil
 }

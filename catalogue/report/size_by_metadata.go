@@ -57,11 +57,13 @@ func Space(v kv.View, p Part, key string) ([]Group, Read, error) {
 	if none.Datasets > 0 {
 		all = append(all, *none)
 	}
-	slices.SortFunc(all, func(a, b Group) int { return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), cmp.Compare(a.text(), b.text())) })
+	slices.SortFunc(all, func(a, b Group) int {
+		return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), cmp.Compare(a.sortText(), b.sortText()))
+	})
 	return all, read, nil
 }
 
-func (g *Group) text() string {
+func (g *Group) sortText() string {
 	if g.Value == nil {
 		return ""
 	}

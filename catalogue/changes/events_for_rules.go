@@ -42,8 +42,8 @@ const RSEBack Kind = 252
 // registered. The file is locked, and its rules can now copy from that replica.
 const ReplicaVouched Kind = 251
 
-// collectFollowed keeps an event for Followed, Made or Edits if rules or subscriptions react to it. They ignore
-// new files, and replicas of unlocked files.
+// collectFollowed queues an event for rules or subscriptions, which fetch it with Followed, Made or Edits. It
+// drops the events that neither reacts to, such as those of new files and of unlocked files' replicas.
 func (l *Log) collectFollowed(c *Change) {
 	switch c.Kind {
 	case ReplicaAdded, ReplicaChanged:
@@ -56,11 +56,11 @@ func (l *Log) collectFollowed(c *Change) {
 		}
 		return
 	case MetadataEdited:
-		if n := len(l.made); n == 0 || l.made[n-1] != c.Ref { // a new collection has all its metadata when it is compared
+		if n := len(l.made); n == 0 || l.made[n-1] != c.Ref { // skip a collection just created: subscriptions will see its final metadata anyway
 			l.edits = append(l.edits, Edit{c.Ref, c.Key, c.Old})
 		}
 		return
-	case RSEChanged, AccountChanged: // stuck rules may have lacked a limit or an attribute
+	case RSEChanged, AccountChanged: // a changed limit or attribute may unblock stuck rules
 		if c.Type != ChangedLimit && c.Type != ChangedAttribute {
 			return
 		}

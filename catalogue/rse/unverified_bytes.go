@@ -15,9 +15,10 @@ import (
 type Claims struct {
 	// Unlocked are the bytes that the account has registered, and that no rule locks. They count against its quota.
 	Unlocked uint64
-	// Unread are the bytes of replicas that may not exist: no mover has read them, and they are unlocked or no trusted
-	// account has vouched for them. They do not keep other accounts from writing to the RSE, and are evicted first.
-	// Stored is the part of Unread whose state says that the file is at the storage.
+	// Unread are the bytes of replicas whose files may not exist: no mover has read them, and they are either
+	// unlocked or unconfirmed by a trusted account. They do not keep other accounts from writing to the RSE,
+	// and are evicted first. Stored is the part of Unread in replicas whose state says that the file is at the
+	// storage.
 	Unread, Stored uint64
 	// Reported is the value of Stored when the storage last reported its space. It is set only in the sum over all accounts.
 	Reported uint64
@@ -129,8 +130,8 @@ func (c *CounterChanges) writeClaims(tx kv.Writer) error {
 	return nil
 }
 
-// noteClaimsReported sets Claims.Reported to Claims.Stored when the storage reports its space. The storage's figures
-// include those of the unverified files that really exist.
+// noteClaimsReported copies Claims.Stored to Claims.Reported when the storage reports its space. From then on,
+// the storage's own figures account for whichever of these unverified files really exist.
 func noteClaimsReported(tx kv.Writer, rse uint32) error {
 	claims, err := GetClaims(tx, 0, rse)
 	if err == nil && claims.Reported != claims.Stored {

@@ -6,9 +6,9 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 )
 
-// Inherit removes the tombstone of another good replica of a file after bad, a replica without a tombstone, has turned
-// out bad. No account has asked to delete the file, so it must not be left with only deletable replicas. If the other
-// replica is locked, it gets no tombstone when its locks end. The caller stores the file.
+// Inherit keeps a file from being deleted after its permanent replica (bad, which had no tombstone) has turned
+// out bad. No account has asked to delete the file, so Inherit removes the tombstone of another good replica.
+// If that replica is locked, it gets no tombstone when its locks end. The caller stores the file.
 func Inherit(tx kv.Writer, counters *rse.CounterChanges, ref kv.Ref, d *did.DID, bad *did.Replica) error {
 	if bad.Tombstone != 0 || bad.Claimant != 0 || bad.Adopted {
 		return nil

@@ -13,13 +13,16 @@ import (
 )
 
 const (
-	// changedPrefix begins the reason of the declaration about a changed replica.
+	// changedPrefix is the prefix of the reason that is recorded when a replica's file was modified on the
+	// storage.
 	changedPrefix = "changed after its registration: "
-	// reportDelay is the maximum time that a report is expected to take to reach the log. If a storage's
-	// clock seems to be behind by less, it counts as correct.
+	// reportDelay is the longest that a mover's report is expected to take to reach the log. If a storage's
+	// clock seems to be behind by less than this, the difference is put down to that delay and is not
+	// corrected.
 	reportDelay = 10 * time.Second
-	// mostAhead is the largest error that is corrected for a clock that is ahead. A clock that is further ahead
-	// may have jumped since the file was written, and the correction could hide a change.
+	// mostAhead limits the correction of modification times for a storage whose clock runs ahead. A clock that
+	// is further ahead is not corrected: it may have jumped since the file was written, so a correction could
+	// hide an edit.
 	mostAhead = time.Hour
 )
 
@@ -69,9 +72,9 @@ func declareChanged(tx changes.Tx, at kv.Stamp, c *command.DeclareDamaged, eleme
 	return encodeResult(command.BadStateSuspicious)
 }
 
-// isEdited reports whether a person may have edited the stored file of a replica, judging by its modification time. For
-// a replica that is already marked as changed it returns true, unless the mark is a false one from below kv.Level11.
-// The mark is false if the RSE has hashed paths, or if the file is older than its RSE.
+// isEdited reports whether a person may have edited the stored file of a replica, judging by its modification
+// time. A replica that is already marked as changed stays so, unless it was marked wrongly below kv.Level11:
+// its RSE has hashed paths, or its file dates from before the RSE was created.
 func isEdited(v kv.View, now int64, c *command.DeclareDamaged, element *rse.RSE, r *did.Replica) (bool, error) {
 	if level11, err := kv.Reached(v, kv.Level11); err != nil || !level11 {
 		return r.Changed || modifiedAfter(c, now, r.WrittenAt()), err

@@ -24,8 +24,9 @@ func ClaimsOf(r *did.Replica, bytes uint64) (account uint32, c rse.Claims) {
 	return cmp.Or(r.Registrant, r.Claimant), c
 }
 
-// IsUnread reports whether a replica may not exist, because an unprivileged account registered it and no mover has read
-// it. A replica that the file's owner or a trusted account has vouched for counts only while no rule locks it.
+// IsUnread reports whether a replica's file may not really exist, because an unprivileged account registered it
+// and no mover has read it. If the file's owner or a trusted account has confirmed the replica, IsUnread is
+// true only while no rule locks it.
 func IsUnread(r *did.Replica) bool {
 	return r.Claimant != 0 || r.Registrant != 0 && len(r.Locks) == 0 && r.Verified == 0
 }
@@ -39,8 +40,9 @@ func Count(counters *rse.CounterChanges, r *did.Replica, bytes uint64, n int64) 
 	}
 }
 
-// Track updates, for a changed replica, the totals of unlocked and unverified data (rse.Claims) and the index of replicas that
-// no trusted account has vouched for. before is the zero value for a new replica, and after for a deleted one.
+// Track is called when a replica changes. It updates the totals of unlocked and unverified bytes (rse.Claims),
+// and the index of replicas that no trusted account has confirmed. before is the zero value for a new replica,
+// and after is the zero value for a deleted one.
 func Track(tx kv.Writer, counters *rse.CounterChanges, file kv.Ref, bytes uint64, before, after *did.Replica) {
 	Count(counters, before, bytes, -1)
 	Count(counters, after, bytes, 1)

@@ -11,7 +11,8 @@ import (
 // unavailable.
 func (r *Replica) IsPresent() bool { return command.LockOf(r.State) == command.LockOK }
 
-// IsSource reports whether copies may be made from the replica: it is available, and a trusted account has vouched for it.
+// IsSource reports whether copies may be made from the replica: it is available, and a trusted account has
+// registered or confirmed it.
 func (r *Replica) IsSource() bool { return r.State == command.StateAvailable && r.Claimant == 0 }
 
 // IsProven reports whether copies may be made from the replica, and a mover has verified it. For the file of an
@@ -21,7 +22,8 @@ func (r *Replica) IsProven() bool { return r.IsSource() && r.Verified != 0 && !r
 // Vouch marks the replica as confirmed by a trusted account: it clears Claimant, Adopted and Offered.
 func (r *Replica) Vouch() { r.Claimant, r.Adopted, r.Offered = 0, false, false }
 
-// ClaimedKey returns a replica's key in the index of replicas that no trusted account has vouched for.
+// ClaimedKey returns a replica's key in the index of replicas that an untrusted account registered and no
+// trusted account has confirmed.
 func ClaimedKey(rse uint32, file kv.Ref) []byte {
 	return kv.AppendRef(kv.IDKey(kv.TableClaimed, rse), file)
 }
@@ -29,14 +31,15 @@ func ClaimedKey(rse uint32, file kv.Ref) []byte {
 // IsLeased reports whether a mover has leased the deletion of the replica and has not reported yet.
 func (r *Replica) IsLeased() bool { return r.State == command.StateBeingDeleted && r.Leased }
 
-// BlocksRules reports whether rules must not copy the file to this RSE, because the replica is being deleted and a new
-// copy would be deleted too. A replica that no trusted account has vouched for blocks rules only once a mover has
-// leased its deletion.
+// BlocksRules reports whether rules must not copy the file to this RSE, because the replica is being deleted
+// and a new copy would be deleted too. An unconfirmed replica of an untrusted account (see Claimant) blocks
+// rules only once a mover has leased its deletion.
 func (r *Replica) BlocksRules() bool {
 	return r.State == command.StateBeingDeleted && (r.Claimant == 0 || r.Leased)
 }
 
-// custodyFlags returns the flags of a replica that need didFormatCustody.
+// custodyFlags returns the replica's record flags for trust and verification. These need the format
+// didFormatCustody.
 func (r *Replica) custodyFlags() (flags uint64) {
 	flags = r.releaseFlags() | r.changeFlags()
 	if r.Claimant != 0 {

@@ -66,7 +66,7 @@ func PlainPath(name string) string {
 	plain := make([]byte, 0, len(name))
 	for i := range len(name) {
 		plain = append(plain, name[i])
-		for { // a decoded character may complete another code
+		for { // repeat, because decoding can produce a new percent code
 			before := len(plain) - len("%00")
 			if before < 0 || plain[before] != '%' {
 				break

@@ -34,7 +34,7 @@ func (l *Log) Size() int { return len(l.events) }
 // Note adds an event of the command with the given stamp and returns its revision.
 func (l *Log) Note(at kv.Stamp, c *Change) (revision uint64) {
 	l.collectFollowed(c)
-	if c.Kind >= ReplicaVouched { // these kinds are only for Followed and Edits, and are not stored
+	if c.Kind >= ReplicaVouched { // internal kinds: rules and subscriptions see them, but the feed does not store them
 		return at.Revision
 	}
 	l.events = l.names.appendChange(l.events, c)

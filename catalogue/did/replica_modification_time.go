@@ -10,12 +10,13 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// EditsCountFrom returns the log time after which a modification of a stored file counts as a person's edit, since
-// kv.Level11. It returns 0 at an RSE with hashed paths, where people edit no files. written is Replica.WrittenAt, and
-// upgraded is kv.Level11Time.
+// EditsCountFrom returns the log time after which a modification of a stored file counts as a person's edit,
+// since kv.Level11. It returns 0 at an RSE with hashed paths, where people edit no files. written is
+// Replica.WrittenAt, and upgraded is kv.Level11Time.
 //
-// For a replica that was imported below kv.Level11, written is the file's creation date, which may precede its arrival.
-// Such a date has whole seconds or is older than the RSE. The result is then the later of written and upgraded.
+// The result is normally written. But for a replica that was imported below kv.Level11, written is the file's
+// creation date, which may precede its arrival. If written looks like such a date (it has no fraction of a
+// second, or is older than the RSE), the result is the later of written and upgraded.
 func EditsCountFrom(element *rse.RSE, written, upgraded int64) int64 {
 	switch {
 	case !element.SharesPaths():

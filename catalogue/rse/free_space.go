@@ -22,7 +22,7 @@ const (
 const (
 	// reportAge is the time for which a storage's report is trusted, in microseconds.
 	reportAge = 10 * 60 * 1_000_000
-	// measureInterval is the age of the last report at which a new one is due from the movers.
+	// measureInterval is how often movers should report a storage's free space, in microseconds.
 	measureInterval = 50 * 1_000_000
 	// owedTime is the time for which deleted bytes count as free although the storage does not report them as free.
 	owedTime = 3600 * 1_000_000
@@ -88,7 +88,8 @@ func storeSpaceReport(tx changes.Tx, at kv.Stamp, rse uint32, c *command.SetRSEU
 	if err != nil {
 		return err
 	}
-	// Files deleted or added during the query may be missing from the storage's figures. They count as present.
+	// Files that were added or deleted while the mover queried the storage may or may not be in its figures.
+	// Count them as stored, by taking the larger of the totals before and after the query.
 	r.Stored = max(stored, c.GetStored())
 	if !r.isCredible(c) {
 		tx.Delete(spaceKey(rse))
@@ -115,8 +116,8 @@ func (r *SpaceReport) isCredible(c *command.SetRSEUsage) bool {
 	return c.Used == nil || *c.Used >= r.Stored/2
 }
 
-// updateOwedBytes sets Owed to the bytes deleted since the last report that the storage does not yet show as free, if
-// they are more than half of the deleted bytes.
+// updateOwedBytes detects a storage that is slow to free deleted space. If more than half of the bytes deleted
+// since the last report do not show up as free space, it records the shortfall in Owed, for at most owedTime.
 func (r *SpaceReport) updateOwedBytes(last *SpaceReport) {
 	deleted := saturatingAdd(last.Owed, saturatingSubtract(last.Stored, r.Stored))
 	expected := saturatingSubtract(saturatingAdd(saturatingAdd(last.Free, last.Owed), last.Stored), r.Stored)
@@ -222,7 +223,7 @@ func measureSpace(v kv.View, rse uint32, now int64, forPurge bool) (s Space, err
 	if err != nil {
 		return s, err
 	}
-	claims, err := GetClaims(v, 0, rse) // the storage's next report shows which claimed files exist
+	claims, err := GetClaims(v, 0, rse) // unverified replicas may not exist, so leave them out until the storage's next report
 	if err != nil {
 		return s, err
 	}
@@ -239,7 +240,7 @@ func measureSpace(v kv.View, rse uint32, now int64, forPurge bool) (s Space, err
 	if total > 0 && (level >= kv.Level11 || !forPurge) {
 		s.mergeFigures(saturatingSubtract(uint64(total), staying), uint64(total))
 	}
-	if total > 0 && level >= kv.Level11 && !forPurge { // a registration counts unread replicas against the limit too
+	if total > 0 && level >= kv.Level11 && !forPurge { // registrations count unverified replicas against LimitTotal, so subtract them from Free too
 		s.claimed = saturatingSubtract(s.Free, saturatingSubtract(uint64(total), counters.remainingBytes()))
 		s.Free -= s.claimed
 	}
@@ -262,7 +263,7 @@ func StoredBytes(v kv.View, rse uint32) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	trash, err := TrashSizeOf(v, rse) // remainingBytes omits the trash, so SpaceOf counts it as free
+	trash, err := TrashSizeOf(v, rse) // trashed files still occupy the storage, although SpaceOf counts them as free
 	return saturatingAdd(counters.storedBytes(), trash.Bytes), err
 }
 

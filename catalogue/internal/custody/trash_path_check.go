@@ -14,9 +14,9 @@ import (
 // entriesPerPath is the maximum number of trash entries whose paths are compared with that of a new replica.
 const entriesPerPath = 20
 
-// CheckPath refuses the path of a new replica if it lies inside a trash folder. It also refuses the original path of
-// another account's trashed file, because the replica would block that file's restore. At a deterministic RSE, path is
-// "". vouches is the result of Vouches.
+// CheckPath refuses the path of a new replica if it lies inside a trash folder. It also refuses the original
+// path of another account's trashed file, because the replica would block that file's restore. At a
+// deterministic RSE, path is "". vouches says whether the account is trusted with this file (see Vouches).
 func (w *Witness) CheckPath(element *rse.RSE, scope, name, path string, vouches bool) error {
 	exempt := w.Trusted || vouches && !element.SharesPaths()
 	if exempt && !trash.Holds(name) && !trash.Holds(path) {

@@ -15,7 +15,8 @@ func lostChildrenPrefix(dataset kv.Ref) []byte {
 	return kv.AppendRef0([]byte{kv.TableLostChild}, dataset)
 }
 
-// rememberLost records that a DID leaves a dataset, if that DID is a lost or withdrawn file. d is the record of the DID.
+// rememberLost is called when a DID leaves a dataset. If the DID is a file that is lost or whose content is
+// being replaced, it records the file as missing from the dataset. d is the DID's record.
 func rememberLost(tx kv.Writer, at kv.Stamp, dataset, file kv.Ref, d *DID) error {
 	if !d.IsBeyondRules() {
 		return nil
@@ -27,9 +28,10 @@ func rememberLost(tx kv.Writer, at kv.Stamp, dataset, file kv.Ref, d *DID) error
 	return err
 }
 
-// Rejoin updates the size and the lost-file entries of a file's datasets, after the file was withdrawn, was reinstated,
-// or got new content. formerBytes is the file's previous size. Rejoin emits an attachment event for each dataset, so
-// that the rules above the dataset lock or release the file.
+// Rejoin updates a file's datasets after the replacement of its content has begun (DID.Withdrawn), was
+// cancelled or has finished. It corrects their sizes and their lists of missing files. formerBytes is the
+// file's previous size. Rejoin emits an attachment event for each dataset, so that the rules above the dataset
+// lock or release the file.
 func Rejoin(tx changes.Tx, at kv.Stamp, file kv.Ref, d *DID, formerBytes uint64) error {
 	datasets, err := ListParents(tx, file, d)
 	for _, dataset := range datasets {
@@ -48,9 +50,9 @@ func Rejoin(tx changes.Tx, at kv.Stamp, file kv.Ref, d *DID, formerBytes uint64)
 	return err
 }
 
-// ScanLostChildren visits the files that the dataset of lacks: those whose content is being replaced, and those that
-// left it as lost and are still lost. It skips a file if the name of the file or the dataset has been reused since. If
-// of is the zero reference, it visits such files of all datasets.
+// ScanLostChildren visits the files that are missing from a dataset: those whose content is being replaced, and
+// those that were detached as lost and are still lost. The parameter of names the dataset, and the zero
+// reference selects all datasets. A file is skipped if its name, or that of the dataset, has been reused since.
 func ScanLostChildren(v kv.View, of kv.Ref, visit func(file kv.Ref, d *DID) (more bool, err error)) error {
 	prefix := lostChildrenPrefix(of)
 	if of == (kv.Ref{}) {

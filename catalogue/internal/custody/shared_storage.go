@@ -119,7 +119,9 @@ func (all Overlaps) Check(v kv.View, element *rse.RSE, file kv.Ref, scope, path 
 		if !below {
 			continue
 		}
-		// Skip deterministic RSEs with the same prefix: they store each file at the same path, and movers detect that case.
+		// Refuse any path inside the other RSE's folder, unless this RSE's folder is nested in it, or this RSE
+		// is deterministic and has the same folder. In the last case a file has the same path at both, which
+		// movers detect.
 		if o.inner != "" || o.outer == "" && !element.Deterministic {
 			return command.Errorf(command.CodeInvalidPath, "Path %.512s of %s:%s at %s lies below a protocol of %s: choose another path, "+
 				"or ask an administrator to register it", path, scope, file.Name, element.Name, o.other.Name)
@@ -138,8 +140,8 @@ func (all Overlaps) Check(v kv.View, element *rse.RSE, file kv.Ref, scope, path 
 // read a record.
 const overlapsPerRecord = 4
 
-// hasReplicaAt reports whether the other RSE has a replica at a path, or may have one. made is set if a path algorithm
-// computed the path. A replica of file itself then does not count.
+// hasReplicaAt reports whether the overlapping RSE has a replica at a path, or may have one. made is set if a
+// path algorithm computed the path. In that case, a replica of the given file is ignored.
 func (o *overlap) hasReplicaAt(v kv.View, path string, file kv.Ref, made bool) (taken bool, err error) {
 	if !made {
 		file = kv.Ref{}

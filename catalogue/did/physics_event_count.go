@@ -9,14 +9,16 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// MetaEvents is the metadata key for the number of events in a file. A dataset stores the sum of its files,
-// and a container the sum of its datasets as of its last close.
+// MetaEvents is the metadata key for the number of physics events in a file. A dataset stores the sum over its
+// files, and a container the sum over its datasets as of its last close.
 const MetaEvents = "events"
 
-// maxEvents is the maximum number of events in a file below kv.Level8. Since then only sums are limited.
+// maxEvents is the maximum number of physics events in a file below kv.Level8. From that level on, only the
+// sums over files are limited.
 const maxEvents = 1 << 40
 
-// EventsIn returns the number of events in metadata, or 0 if there is none.
+// EventsIn returns the value of the metadata key MetaEvents (the number of physics events), or 0 if meta lacks
+// it.
 func EventsIn(meta []MetadataEntry) (int64, error) {
 	text, found := FindMetadata(meta, MetaEvents)
 	if !found || text == "" {
@@ -32,9 +34,9 @@ func EventsIn(meta []MetadataEntry) (int64, error) {
 // HoldsEvents reports whether StoredEvents and AddEvents need only the DID's record, and not its metadata record.
 func (d *DID) HoldsEvents() bool { return d.holdsEvents && d.HasMetadata }
 
-// takeEvents moves a dataset's MetaEvents value from meta into d if the dataset has other metadata, since kv.Level10.
-// Changing a file then never rewrites the metadata records of its datasets, which any account can make large. It
-// returns the entries for the metadata record, and may modify meta.
+// takeEvents moves a dataset's MetaEvents value from meta into its DID record d if the dataset has other
+// metadata, since kv.Level10. Updating the sum for a changed file then does not rewrite the dataset's metadata
+// record, which any account can make large. takeEvents returns the remaining entries, and may modify meta.
 func (d *DID) takeEvents(v kv.View, meta []MetadataEntry) ([]MetadataEntry, error) {
 	d.holdsEvents, d.events = false, 0
 	if d.Type != command.TypeDataset || len(meta) == 0 || len(meta) == 1 && meta[0].Key == MetaEvents {
@@ -59,7 +61,7 @@ func (d *DID) withEvents(meta []MetadataEntry) []MetadataEntry {
 	return EditMetadata(meta, []MetadataEntry{{Key: MetaEvents, Value: strconv.FormatInt(d.events, 10)}})
 }
 
-// StoredEvents returns the number of events in the stored metadata of a DID.
+// StoredEvents returns a DID's stored number of physics events (the metadata key MetaEvents).
 func StoredEvents(v kv.View, ref kv.Ref, d *DID) (int64, error) {
 	if d.HoldsEvents() {
 		return d.events, nil
@@ -71,7 +73,8 @@ func StoredEvents(v kv.View, ref kv.Ref, d *DID) (int64, error) {
 	return EventsIn(meta)
 }
 
-// AddEvents adds to the number of events that a dataset stores. The caller stores the dataset's record.
+// AddEvents adds more to a dataset's number of physics events (MetaEvents). The caller stores the dataset's
+// record.
 func AddEvents(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, more int64) error {
 	if more == 0 {
 		return nil
@@ -80,15 +83,16 @@ func AddEvents(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, more int64) error
 	if err != nil {
 		return err
 	}
-	// Any account can attach a file to its own datasets, so this write must not count against the byte
-	// limit of the file's owner.
+	// Do not count this write against the command's limit on bytes written. Any account can attach a file to
+	// its own datasets, and could otherwise make the commands of the file's owner exceed that limit.
 	if counting, ok := tx.(interface{ ExemptBytes() (end func()) }); ok {
 		defer counting.ExemptBytes()()
 	}
 	return PutEvents(tx, at, ref, d, n+more)
 }
 
-// PutEvents sets the number of events that a collection stores. The caller stores the collection's record.
+// PutEvents sets a collection's number of physics events (MetaEvents). The caller stores the collection's
+// record.
 func PutEvents(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, n int64) error {
 	e := MetadataEntry{Key: MetaEvents}
 	if n != 0 {
@@ -102,7 +106,8 @@ func PutEvents(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, n int64) error {
 	return PutMetadata(tx, at, ref, d, []MetadataEntry{e})
 }
 
-// SumEvents stores with a container the number of events in the datasets under it, capped to 64 bits.
+// SumEvents sums the physics events (MetaEvents) of the datasets under a container, and stores the sum as the
+// container's own value. The sum is clamped to the range of an int64.
 func SumEvents(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID) error {
 	var sum WideInt
 	for below, err := range Datasets(tx, ref, d.Type) {

@@ -37,9 +37,9 @@ func (w *Witness) CheckFile(f *command.NewFile, bytes uint64) error {
 	return share.FileTerabytes.Refuse(most, fmt.Sprintf("file %s:%s has too many terabytes for the account %s", f.Scope, f.Name, w.name))
 }
 
-// CheckTombstone refuses a new replica with a tombstone, unless the account may vouch for the replica (vouches) or may
-// set tombstones. An untrusted account's tombstone would still delete the replica after a mover has verified it, when
-// the owner of the file may rely on it.
+// CheckTombstone refuses to register a replica with a tombstone, unless the account is trusted with this
+// replica (vouches) or may set tombstones. Otherwise an untrusted account could have the replica deleted later,
+// after a mover has verified it and the file's owner has come to rely on it.
 func (w *Witness) CheckTombstone(f *command.NewFile, vouches bool) error {
 	if f.Tombstone == 0 || vouches {
 		return nil
@@ -76,8 +76,9 @@ func (w *Witness) CheckRoom(element *rse.RSE, bytes uint64) error {
 		return err
 	}
 	if !limited {
-		// Without this limit, an account could register nonexistent files until the RSE's byte counters are full. The
-		// sum cannot overflow, because those counters bound its terms.
+		// Without this limit, an account could register nonexistent files until the RSE's byte counters reach
+		// their maximum. The addition below cannot overflow, because its operands are bounded by those
+		// counters.
 		most, err := w.exceededTerabytes(share.UnlockedTerabytes, max(held.Unlocked, held.Unread)+bytes)
 		if most == 0 {
 			return err

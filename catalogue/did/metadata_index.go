@@ -1,0 +1,132 @@
+package did
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/catalogue/internal/metaindex"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/names"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// maxIndexedKeys is the maximum number of indexed metadata keys. It bounds the index entries that a command writes per DID.
+const maxIndexedKeys = 8
+
+// CheckIndexedKeys refuses an invalid value of the setting that lists the metadata keys with an index.
+func CheckIndexedKeys(_, value string) error {
+	refuse := func(format string, args ...any) error {
+		return command.Errorf(command.CodeInvalidValue, "setting '%s': %s", metaindex.Setting, fmt.Sprintf(format, args...))
+	}
+	keys := metaindex.SplitKeys(value)
+	if len(keys) > maxIndexedKeys {
+		return refuse("at most %d keys can have an index, not %d", maxIndexedKeys, len(keys))
+	}
+	for i, key := range keys {
+		field, fixed := FindMetadataField(key)
+		switch {
+		case key == "" || len(key) > names.MaxMetadataKey || strings.Contains(key, "."):
+			return refuse("'%.64s' is not a metadata key: list keys of 1 to %d bytes without dots, separated by commas", key, names.MaxMetadataKey)
+		case key == metaindex.GUID:
+			return refuse("guid always has an index, so leave it out")
+		case IsReserved(key) || key == MetaEvents || fixed && field.Kind != MetaText && field.Kind != MetaInteger:
+			return refuse("'%s' cannot have an index: only your own keys can, and Rucio's keys for texts and numbers that clients set", key)
+		case slices.Contains(keys[:i], key):
+			return refuse("'%s' is listed twice", key)
+		}
+	}
+	return nil
+}
+
+// updateMetadataIndex updates the entries in the index of a DID whose metadata changes.
+func updateMetadataIndex(tx kv.Writer, ref kv.Ref, d *DID, old, delta []MetadataEntry, batch *metaindex.Batch) error {
+	keys, err := batch.Keys(tx)
+	for _, key := range keys {
+		value, changed := FindMetadata(delta, key)
+		before, _ := FindMetadata(old, key)
+		if !changed || value == before {
+			continue
+		}
+		if before != "" {
+			tx.Delete(storedTerm(key, before, d.Type).Entry(ref))
+		}
+		if value != "" {
+			batch.Add(tx, storedTerm(key, value, d.Type), ref)
+		}
+	}
+	return err
+}
+
+// SearchTerm returns the lookup key in the metadata index for a value in a search: a text without quotes, a number or a
+// boolean.
+func SearchTerm(key, text string, t command.DIDType) metaindex.Term {
+	if key == metaindex.GUID {
+		return metaindex.NewTerm(key, text, true)
+	}
+	return metaindex.NewTerm(key, normalizeValue(text), t == command.TypeFile)
+}
+
+// storedTerm returns the lookup key in the metadata index for a stored JSON value.
+func storedTerm(key, value string, t command.DIDType) metaindex.Term {
+	if strings.HasPrefix(value, `"`) {
+		value, _ = TextOf(value)
+	}
+	return SearchTerm(key, value, t)
+}
+
+// TermsOf decodes a DID's metadata record, and returns one metadata-index lookup key for each of the given keys
+// that has a value.
+func TermsOf(v kv.View, ref kv.Ref, record []byte, keys []string) (terms []metaindex.Term, err error) {
+	meta, err := ParseMetadata(record)
+	if err != nil {
+		return nil, kv.RecordError(err, "metadata", ref.Name)
+	}
+	t, typed := command.TypeFile, false
+	for _, key := range keys {
+		value, found := FindMetadata(meta, key)
+		if !found {
+			continue
+		}
+		if !typed && key != metaindex.GUID {
+			own, _, err := v.Get(Key(ref))
+			if err != nil {
+				return nil, err
+			}
+			t, typed = TypeOf(own), true
+		}
+		terms = append(terms, storedTerm(key, value, t))
+	}
+	return terms, nil
+}
+
+// normalizeValue maps all values that a search treats as equal, such as 5 and 5.0, to the same text. The stored
+// entries of the metadata index depend on the result, so it must never change.
+func normalizeValue(text string) string {
+	if n, ok := ParseDecimal(text); ok {
+		return strconv.Itoa(n.sign()) + n.digits + "e" + strconv.FormatInt(n.point, 10)
+	}
+	if len(text) >= len(time.DateOnly) && (text[4] == '-' || text[3] == ',') { // parsing is slow, so try it only on texts that look like a date
+		if micros, ok := ParseSearchTime(text); ok {
+			return strconv.FormatInt(micros, 10)
+		}
+	}
+	for _, boolean := range [...]string{"true", "false"} {
+		if strings.EqualFold(text, boolean) {
+			return boolean
+		}
+	}
+	return text
+}
+
+// ParseSearchTime reads a time in any form that clients write, in UTC if it names no zone.
+func ParseSearchTime(text string) (micros int64, ok bool) {
+	for _, layout := range [...]string{time.RFC3339Nano, "2006-01-02 15:04:05.999999999Z07:00"} {
+		if t, err := time.Parse(layout, text); err == nil {
+			return t.UnixMicro(), true
+		}
+	}
+	return ParseTime(text)
+}

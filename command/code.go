@@ -52,24 +52,24 @@ const (
 
 // Requests that are malformed in any state of the catalogue.
 const (
-	CodeInvalidJSON      Code = 50 // the body is no JSON
-	CodeInvalidBody      Code = 51 // the body is JSON of a wrong kind, an array where an object belongs
+	CodeInvalidJSON      Code = 50 // the body is not valid JSON
+	CodeInvalidBody      Code = 51 // the body is JSON of the wrong type, such as an array instead of an object
 	CodeMissingKey       Code = 52 // a required key of the body is missing
 	CodeInvalidObject    Code = 53 // a value does not fit the schema: characters, length, type
-	CodeInvalidValue     Code = 54 // a value is of the right kind and out of range or meaningless
-	CodeInvalidType      Code = 55 // a list mixes kinds of items
-	CodeInvalidPath      Code = 56 // a PFN that the RSE would not make
-	CodeInvalidDate      Code = 57 // a time that cannot be read
-	CodeNotAcceptable    Code = 58 // no offered content type is accepted
-	CodeNoRoute          Code = 59 // no such path
-	CodeMethodNotAllowed Code = 60 // the path has no such method
+	CodeInvalidValue     Code = 54 // a value has the right type, but is out of range or meaningless
+	CodeInvalidType      Code = 55 // a list mixes items of different kinds
+	CodeInvalidPath      Code = 56 // a PFN or path is malformed, or does not belong to the RSE
+	CodeInvalidDate      Code = 57 // a date or time cannot be parsed
+	CodeNotAcceptable    Code = 58 // the client accepts none of the content types that the server offers
+	CodeNoRoute          Code = 59 // the API has no such URL path
+	CodeMethodNotAllowed Code = 60 // the URL path does not support the HTTP method
 	CodeBodyTooLarge     Code = 61 // the body is over the limit
 	CodeTooManyItems     Code = 62 // a bulk request names more items than the limit
-	CodeOverloaded       Code = 63 // too many bodies or logins in flight
-	CodeUnsupportedSort  Code = 64 // no such sorting of replicas
-	CodeInputValidation  Code = 65 // a value breaks a rule of the server's configuration
-	CodeUnparsablePath   Code = 66 // the path does not determine scope and name
-	CodeNotServed        Code = 67 // a path that Rucio serves and this program does not
+	CodeOverloaded       Code = 63 // too many request bodies or logins are in flight
+	CodeUnsupportedSort  Code = 64 // the requested sort order for replicas does not exist
+	CodeInputValidation  Code = 65 // a value violates a constraint of the server, such as a maximum duration
+	CodeUnparsablePath   Code = 66 // the URL path cannot be split into a scope and a name
+	CodeNotServed        Code = 67 // Rucio serves this URL path, but Dapple does not
 )
 
 // Accounts, identities, scopes, tokens.
@@ -85,7 +85,7 @@ const (
 	CodeIdentityNotFound         Code = 108
 	CodeScopeNotFound            Code = 109
 	CodeScopeExists              Code = 110
-	CodeInvalidIdentity          Code = 111 // an identity that lacks what its type needs
+	CodeInvalidIdentity          Code = 111 // an identity lacks a field that its type requires
 )
 
 // RSEs.
@@ -113,19 +113,19 @@ const (
 	CodeInvalidMetadata      Code = 165
 	CodeKeyNotFound          Code = 166
 	CodeDuplicateContent     Code = 167
-	CodeInvalidFilter        Code = 168 // a search filter that cannot be understood
-	CodeUnknownPlugin        Code = 169 // no such plugin of metadata
+	CodeInvalidFilter        Code = 168 // a search filter cannot be parsed
+	CodeUnknownPlugin        Code = 169 // the named metadata plugin does not exist
 )
 
 // Replicas.
 const (
 	CodeReplicaNotFound Code = 190
-	CodeReplicaExists   Code = 191 // a replica that exists there with another path
-	CodeFileMismatch    Code = 192 // a known file with another size or checksum
+	CodeReplicaExists   Code = 191 // the file already has a replica at the RSE, with a different path
+	CodeFileMismatch    Code = 192 // the file is already registered with a different size or checksum
 	CodeReplicaLocked   Code = 193
-	CodeStateForbidden  Code = 194 // a change of state that the rules forbid
-	CodeVersionMismatch Code = 195 // a replica that has another version than the one named
-	CodeAmbiguousPFN    Code = 196 // a PFN by which several RSEs have a replica
+	CodeStateForbidden  Code = 194 // the requested change is not allowed in the current state
+	CodeVersionMismatch Code = 195 // the replica's version differs from the one that the request expects
+	CodeAmbiguousPFN    Code = 196 // several RSEs have a replica with this PFN
 )
 
 // The change feed.
@@ -146,7 +146,7 @@ const (
 	CodeStagingAreaRuleLifetime   Code = 247 // a rule at a staging area needs a lifetime
 	CodeManualRuleApprovalBlocked Code = 248
 	CodeInvalidSourceExpression   Code = 249
-	CodeRuleReplaceFailed         Code = 250 // a rule that cannot be moved or reduced as it is
+	CodeRuleReplaceFailed         Code = 250 // the rule cannot be moved or reduced, for example because it has a child rule
 	CodeRequestNotFound           Code = 251
 	CodeSubscriptionNotFound      Code = 252
 	CodeSubscriptionExists        Code = 253

@@ -6,12 +6,12 @@ type DeletionCause byte
 // The causes of deletions.
 const (
 	DeletedByRule      DeletionCause = 'R' // the last rule that locked the replica has ended
-	DeletedByDetaching DeletionCause = 'D' // the file has left the DID of that rule
+	DeletedByDetaching DeletionCause = 'D' // the file was detached from the DID of the last rule that locked the replica
 	DeletedByTombstone DeletionCause = 'T'
 	DeletedForSpace    DeletionCause = 'S'
-	DeletedFromCache   DeletionCause = 'C' // the mover or the RSE is greedy
+	DeletedFromCache   DeletionCause = 'C' // an unlocked replica was evicted because the mover or the RSE deletes greedily
 	DeletedAsBad       DeletionCause = 'B' // the replica was declared bad, or never arrived
-	DeletedByRepair    DeletionCause = 'P' // a copy has replaced the file
+	DeletedByRepair    DeletionCause = 'P' // a repair replaced the stored file with a new copy
 	DeletedAsDark      DeletionCause = 'Q' // the file was quarantined
 )
 

@@ -156,14 +156,14 @@ var (
 	encoder = sync.OnceValue(func() *zstd.Encoder {
 		e, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(2))
 		if err != nil {
-			panic(err) // the options above are constants
+			panic(err) // cannot happen: the options are constant and valid
 		}
 		return e
 	})
 	decoder = sync.OnceValue(func() *zstd.Decoder {
 		d, err := zstd.NewReader(nil, zstd.WithDecoderMaxMemory(MaxDecoded), zstd.WithDecoderConcurrency(2))
 		if err != nil {
-			panic(err) // the options above are constants
+			panic(err) // cannot happen: the options are constant and valid
 		}
 		return d
 	})

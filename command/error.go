@@ -14,7 +14,7 @@ type Error struct {
 	// therefore part of the replicated state: changing the text of a refusal in a command changes the
 	// state that an old log replays to.
 	Message string
-	// Err is the cause, or nil. It stays on the node that found it.
+	// Err is the underlying error, or nil. It is not sent to other nodes.
 	Err error
 	// Details is the encoded result that accompanies some refusals. It is usually empty.
 	Details []byte

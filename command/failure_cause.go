@@ -7,7 +7,7 @@ type FailureCause uint32
 
 // The causes of failures.
 const (
-	// CauseOther is also the cause if the mover does not name one.
+	// CauseOther is any failure without a more specific cause, including one for which the mover names none.
 	CauseOther FailureCause = iota
 	// CauseNoSource means that no RSE that can be read has the file.
 	CauseNoSource

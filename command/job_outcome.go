@@ -10,7 +10,8 @@ const (
 	JobDone JobOutcome = 'D'
 	// JobFailed means that the job failed and will be retried later.
 	JobFailed JobOutcome = 'F'
-	// JobReturned means that the mover has not tried: another one may lease the job at once.
+	// JobReturned means that the mover gave the job back without attempting it. Another mover may lease it at
+	// once.
 	JobReturned JobOutcome = 'R'
 )
 

@@ -1,6 +1,6 @@
 package command
 
-// LeaderOnly reports whether only the leader makes the command. No client's request becomes one,
+// LeaderOnly reports whether only the leader proposes this type of command. No client request results in one,
 // and the leader refuses it from other nodes.
 func (t Type) LeaderOnly() bool {
 	switch t {

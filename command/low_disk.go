@@ -2,9 +2,9 @@ package command
 
 import "google.golang.org/protobuf/proto"
 
-// Frees reports whether the leader appends the command although disks are nearly full. Such a
-// command frees space, protects data or accounts, or keeps the cluster running. A command that is
-// not in the list waits for space.
+// Frees reports whether the leader accepts this type of command even while disks are nearly full. Such a
+// command frees space, protects data or accounts, or keeps the cluster running. All other commands need free
+// space.
 func (t Type) Frees() bool {
 	switch t {
 	case TypeTermStart, TypeRegisterSession, TypeGenesis, TypeDigest, TypeTrimChanges, TypeRaiseFeatures, TypeSetSetting,

@@ -52,14 +52,14 @@ func textLimit(field protoreflect.FieldDescriptor) (longest int, found bool) {
 // Texts finds texts that are too long in the encoding of a message. It skips fields shorter than the
 // lowest limit, so bulk commands cost next to nothing. A Texts never changes and is safe for concurrent use.
 type Texts struct {
-	lowest int // the lowest limit of the message
+	lowest int // the lowest length limit of any field in the message
 	fields []textField
 }
 
 // textField is a string field, or a message field that contains strings.
 type textField struct {
 	name    string
-	longest int // shorter values need no check
+	longest int // the field's length limit: shorter values need no check
 	message *Texts
 }
 

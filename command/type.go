@@ -86,7 +86,8 @@ const (
 	// TypeAddReplicasReporting is like AddReplicas, but skips refused files and reports them instead of
 	// failing.
 	TypeAddReplicasReporting Type = 79
-	// TypeUpdateReplicaStatesIf and TypeDeleteReplicasIf take effect only where the replicas have the versions named.
+	// TypeUpdateReplicaStatesIf and TypeDeleteReplicasIf are conditional writes: they take effect only if the
+	// replicas still have the versions that the command names.
 	TypeUpdateReplicaStatesIf Type = 80
 	TypeDeleteReplicasIf      Type = 81
 	// TypeReleaseQuarantined removes the records that TypeQuarantine has added.

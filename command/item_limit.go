@@ -25,8 +25,8 @@ func Items(c proto.Message) int {
 
 // itemCounts counts the items of a command by kind, for the limit on items per request.
 type itemCounts struct {
-	named       int // files, replicas, children, DIDs, PFNs, jobs; all that an import names
-	collections int // collections that are created or attached to
+	named       int // files, replicas, children, DIDs, PFNs and jobs, and every item of an import
+	collections int // collections that the command creates or attaches DIDs to
 	rules       int // DIDs that get a rule
 	keys        int // metadata keys
 }

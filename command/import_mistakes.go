@@ -9,8 +9,8 @@ import (
 // maxMistakes is the maximum number of mistakes that a refusal names.
 const maxMistakes = 20
 
-// Mistakes collects why parts of a document are refused, so that people can correct all of it at once. The zero
-// value has none.
+// Mistakes collects the reasons why parts of an import document are refused, so that the user can correct them
+// all at once. The zero value is empty.
 type Mistakes struct {
 	code  Code
 	texts []string
@@ -21,7 +21,7 @@ type Mistakes struct {
 // any error.
 func (m *Mistakes) Add(err error, place ...string) error {
 	var refusal *Error
-	if !errors.As(err, &refusal) || len(m.texts) == maxMistakes { // err may be the whole refusal
+	if !errors.As(err, &refusal) || len(m.texts) == maxMistakes { // once the list is full, err may be the combined refusal from an earlier call
 		return err
 	}
 	if len(m.texts) == 0 {

@@ -139,7 +139,7 @@ func deleteFiles(ctx context.Context, s *Streams, api *client.Client, files []di
 	if len(left) > 0 {
 		fmt.Fprintln(s.Err, "a name stays in use until a mover has moved its copies to the trash, at", strings.Join(left, ", "))
 	}
-	return s.confirmSuccess(err, "deleted %s; originals in catalogued folders stay, and dapple trash restore brings other copies back", describeDIDs(files))
+	return s.confirmSuccess(err, "deleted %s; originals in catalogued folders stay, and dapple trash restore and then dapple did attach undo the deletion", describeDIDs(files))
 }
 
 // isGone reports whether a file is lost and has no replica in any state.

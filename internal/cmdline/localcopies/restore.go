@@ -54,6 +54,7 @@ func FileOf(e *client.TrashEntry) string {
 
 // LatestEntries keeps one trash entry for each path at an RSE: the one that the user has chosen, or else the
 // latest one that was a replica. Other entries, such as content that a repair has replaced, rank last.
+// A name can have only one content, so LatestEntries also drops an RSE's entry for an earlier content of the file.
 func LatestEntries(found []client.TrashEntry, isChosen func(*client.TrashEntry) bool) []client.TrashEntry {
 	type rsePath struct{ rse, path string }
 	rank := func(e *client.TrashEntry) int {
@@ -65,16 +66,21 @@ func LatestEntries(found []client.TrashEntry, isChosen func(*client.TrashEntry) 
 		}
 		return 0
 	}
-	best := map[rsePath]*client.TrashEntry{}
+	best, latest := map[rsePath]*client.TrashEntry{}, map[string]client.TrashEntry{}
 	for i := range found {
 		e := &found[i]
 		if other := best[rsePath{e.RSE, e.Path}]; other == nil || cmp.Or(cmp.Compare(rank(e), rank(other)), cmp.Compare(e.ID, other.ID)) > 0 {
 			best[rsePath{e.RSE, e.Path}] = e
 		}
+		if e.Replica && e.MD5 != "" && e.ID > latest[FileOf(e)].ID {
+			latest[FileOf(e)] = *e
+		}
 	}
 	var kept []client.TrashEntry
 	for i := range found {
-		if e := &found[i]; best[rsePath{e.RSE, e.Path}] == e || isChosen(e) {
+		e := &found[i]
+		isOutdated := e.Replica && e.MD5 != "" && e.MD5 != latest[FileOf(e)].MD5
+		if best[rsePath{e.RSE, e.Path}] == e && !isOutdated || isChosen(e) {
 			kept = append(kept, *e)
 		}
 	}

@@ -3,6 +3,7 @@
 // the disk.
 //
 // plan.go finds what a removal would touch, and refuses it before anything is changed. removal.go carries it out.
+// originals.go is the only code that moves an original: it puts restored content in its place.
 package removal
 
 import (

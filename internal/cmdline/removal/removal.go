@@ -63,9 +63,13 @@ func (p *Plan) Withdraw(ctx context.Context) error {
 	return p.trashAll(ctx)
 }
 
-// Replace withdraws the files, and calls restore to bring their former content back from the trash. It returns an
-// error, and changes nothing, if no trash would keep the present content.
+// Replace withdraws the files, calls restore to bring their former content back from the trash, and puts that content
+// into their catalogued folders. It returns an error, and changes nothing, if such a folder is out of reach, or if no
+// trash would keep the present copies.
 func (p *Plan) Replace(ctx context.Context, restore func(context.Context) error) error {
+	for _, err := range p.Unreached {
+		return Refusal("%v", err)
+	}
 	for _, f := range p.Files {
 		copies := slices.DeleteFunc(slices.Collect(maps.Keys(f.States)), func(rse string) bool { return p.IsInPlace(rse) || f.States[rse] != "AVAILABLE" })
 		if len(copies) > 0 && !slices.ContainsFunc(copies, func(rse string) bool { return p.HasTrash[rse] }) {
@@ -78,7 +82,8 @@ func (p *Plan) Replace(ctx context.Context, restore func(context.Context) error)
 	if err := restore(ctx); err != nil {
 		return err
 	}
-	err := p.setAvailability(ctx, "AVAILABLE")
+	// Restore the originals first, so that no rule asks for a copy at a path that still has other content.
+	err := errors.Join(p.restoreOriginals(ctx), p.setAvailability(ctx, "AVAILABLE"))
 	// Attach the files again. A file without a replica in an in-place folder has left the catalogue, and the
 	// restore has put it back only into the datasets of its former content.
 	return errors.Join(err, inBatches(p.members, func(dataset client.DIDName, files []client.DIDName) error { return p.attachFiles(ctx, dataset, files) }))

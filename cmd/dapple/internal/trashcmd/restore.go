@@ -19,7 +19,7 @@ type restoreCmd struct {
 	cli.Session `embed:""`
 	cli.Format  `embed:""`
 	All         bool                     `env:"-" help:"Restore everything that you may see in the trash."`
-	Replace     bool                     `env:"-" help:"If another file has the name, move its copies to the trash, and restore into its datasets. This undoes dapple add --accept, and includes --wait."`
+	Replace     bool                     `env:"-" help:"If another file has the name, move its copies and originals to the trash, and restore into its datasets and folders. This undoes dapple add --accept, and includes --wait."`
 	Storage     storageflags.Flags       `embed:"" prefix:"storage-"`
 	Waiting     localcopies.RestoreFlags `embed:""`
 	Selection   selection                `embed:""`
@@ -40,7 +40,7 @@ func (c *restoreCmd) Run(ctx context.Context, s *cli.Streams) error {
 		outcome := "restored %s; rules that have ended are not restored"
 		switch {
 		case c.Replace:
-			outcome, err = "restored %s; catalogued folders keep their files until you run dapple get --overwrite", c.replaceFiles(ctx, s, &r, found)
+			outcome, err = "restored %s", c.replaceFiles(ctx, s, &r, found)
 		case c.Waiting.Wait:
 			err = restoreNow(ctx, &r, found)
 		default:

@@ -1,0 +1,98 @@
+package removal
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/files/checksum"
+	"github.com/dapple-catalogue/dapple/storage"
+)
+
+// restoreOriginals writes the restored content of the files over their originals in catalogued folders, and registers
+// these again. An original may be the only copy of an edit, so it first moves to the trash folder. It gets no trash
+// entry, because the catalogue makes entries only for the jobs of movers.
+func (p *Plan) restoreOriginals(ctx context.Context) (failures error) {
+	aside := storage.TrashFolder + "/replaced-" + time.Now().UTC().Format("20060102T150405.000Z")
+	before := map[client.DIDName]map[string][]string{}
+	for _, f := range p.Files {
+		before[NameOf(&f)] = f.RSEs
+	}
+	for rse, names := range p.originals {
+		if p.places[rse].Folder == "" {
+			continue
+		}
+		now, err := p.Locate(ctx, names)
+		if err != nil {
+			return err
+		}
+		folder := path.Clean(p.places[rse].Folder)
+		stored, err := storage.OpenReplicas(append(now.Folders, folder), p.Web)
+		if err != nil {
+			return err
+		}
+		for _, f := range now.Files {
+			for _, pfn := range before[NameOf(&f)][rse] {
+				// If the file still has a replica in the folder, its restore has failed.
+				if strings.HasPrefix(pfn, "file://") && f.States[rse] == "" && ctx.Err() == nil {
+					if err := p.writeOriginal(ctx, stored, &f, rse, pfn, strings.Replace(pfn, folder, folder+"/"+aside, 1)); err != nil {
+						failures = errors.Join(failures, fmt.Errorf("%s:%s is restored, but not at %s: %w", f.Scope, f.Name, rse, err))
+					}
+				}
+			}
+		}
+		stored.Close()
+		if _, err := os.Stat(folder + "/" + aside); err == nil {
+			fmt.Fprintf(p.Err, "the replaced files of %s stay in %s/%s until you delete them\n", rse, folder, aside)
+		}
+	}
+	return failures
+}
+
+// writeOriginal copies a file to a PFN of an RSE, and registers it there. A stored file at pfn moves to the PFN aside.
+func (p *Plan) writeOriginal(ctx context.Context, stored *storage.Replicas, f *client.Replicas, rse, pfn, aside string) error {
+	var sources []string
+	for source, at := range f.PFNs {
+		switch {
+		case f.States[at.RSE] != "AVAILABLE":
+		case strings.HasPrefix(source, "file://"): // prefer a folder, which keeps the file's time and mode
+			sources = slices.Insert(sources, 0, source)
+		case len(p.Hosts) == 0 || storage.AtHosts(source, p.Hosts):
+			sources = append(sources, source)
+		}
+	}
+	from, noSource := stored.Find(sources)
+	to, noOriginal := stored.Find([]string{pfn})
+	trashed, noTrash := stored.Find([]string{aside})
+	if err := errors.Join(noSource, noOriginal, noTrash); err != nil {
+		return err
+	}
+	body, err := from.Open(ctx, false)
+	if err != nil {
+		return err
+	}
+	defer body.Close()
+	checked := checksum.NewReader(body, checksum.Sums{Bytes: f.Bytes, Adler32: f.Adler32, MD5: f.MD5}, func(*checksum.Mismatch) error { return storage.ErrDamaged })
+	err = to.Write(ctx, storage.Content{
+		From: from, Resumable: true,
+		Open:     func() (io.ReadCloser, error) { return io.NopCloser(checked), nil },
+		Mine:     func(context.Context) bool { return false },
+		Displace: func(ctx context.Context) error { return to.(storage.Stored).Rename(ctx, trashed.(storage.Stored)) },
+	})
+	if err != nil {
+		return err
+	}
+	added, err := p.API.AddExistingReplicas(ctx, rse, []client.NewFile{{Scope: f.Scope, Name: f.Name, Bytes: f.Bytes, Adler32: f.Adler32, MD5: f.MD5, PFN: pfn}})
+	if len(added) > 0 && added[0].Status != http.StatusCreated {
+		return errors.New(added[0].Message)
+	}
+	return err
+}

@@ -94,7 +94,7 @@ func (l *existenceLines) appendLine(b []byte, did did.FullName) ([]byte, error) 
 			b = l.appendRSEs(append(b, `,"rses":[`...), d.Replicas)
 		}
 		if d.Type == command.TypeFile && l.details != nil {
-			if b, err = l.appendDetails(append(b, `,"replicas":`...), did, d.Replicas); err != nil {
+			if b, err = l.appendDetails(append(b, `,"replicas":`...), did, d); err != nil {
 				return b, err
 			}
 		}
@@ -104,7 +104,7 @@ func (l *existenceLines) appendLine(b []byte, did did.FullName) ([]byte, error) 
 
 // appendDetails appends a file's replicas in all states. It includes their paths even if no protocol
 // can read them.
-func (l *existenceLines) appendDetails(b []byte, file did.FullName, replicas []did.Replica) ([]byte, error) {
+func (l *existenceLines) appendDetails(b []byte, file did.FullName, d *did.DID) ([]byte, error) {
 	type detail struct {
 		RSE       string `json:"rse"`
 		State     string `json:"state"`
@@ -114,10 +114,11 @@ func (l *existenceLines) appendDetails(b []byte, file did.FullName, replicas []d
 		Returns   any    `json:"returns"`
 		Locked    bool   `json:"locked"`
 		Tombstone any    `json:"tombstone"`
+		Copied    bool   `json:"copied,omitempty"`
 	}
-	list := make([]detail, 0, len(replicas))
-	for i := range replicas {
-		r := &replicas[i]
+	list := make([]detail, 0, len(d.Replicas))
+	for i := range d.Replicas {
+		r := &d.Replicas[i]
 		if _, wanted := l.chosen[r.RSE]; !wanted {
 			continue
 		}
@@ -127,7 +128,7 @@ func (l *existenceLines) appendDetails(b []byte, file did.FullName, replicas []d
 		}
 		one := detail{
 			RSE: element.Name, State: r.State.String(), Path: r.Path, Locked: len(r.Locks) > 0, Tombstone: tombstoneText(r.Tombstone),
-			Borrowed: r.Borrowed, Returns: tombstoneText(r.Returns),
+			Borrowed: r.Borrowed, Returns: tombstoneText(r.Returns), Copied: d.Created < r.Created && r.Created < r.WrittenAt(),
 		}
 		if one.Good, err = l.isGood(file, r); err != nil {
 			return b, err

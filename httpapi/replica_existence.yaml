@@ -62,5 +62,6 @@ components:
               borrowed: {type: boolean, description: Whether rules only borrow the replica. Its tombstone is reset to `returns` when the last of these rules is removed.}
               returns: {type: [string, 'null'], description: The tombstone to restore on a borrowed replica. Null means that the replica is kept.}
               locked: {type: boolean}
+              copied: {type: boolean, description: Present if a transfer or an upload has added the replica to an existing file.}
               tombstone: {type: [string, 'null'], description: The earliest time at which the replica may be deleted. The beginning of 1970 means at once.}
       additionalProperties: false

@@ -49,15 +49,27 @@ all 4 copies of the rule exist
 TRASH a:A TRASH sub/c:C a:A2 b:B new:N sub/c:C2
 a
 2
-$ dapple trash restore --replace 'lab:*' --since 1h > said; disk backup; disk data; names lab:all; names lab:other
+$ dapple trash restore --replace 'lab:*' --since 1h > said 2>&1; disk backup; disk data; names lab:all; names lab:other
 TRASH a:A2 TRASH sub/c:C2 a:A b:B new:N sub/c:C
-a:A2 b:B new:N sub/c:C2
+TRASH a:A2 TRASH sub/c:C2 a:A b:B new:N sub/c:C
 a b new sub/c
 a
-$ dapple get lab:all data --overwrite > said; try added add data lab:all; disk data
-added ... 0 changed, 0 missing
+$ try added add data lab:all; try read verify lab:all; date -r data/a +%Y
+added 0 files (0 B) to lab:all, 4 unchanged, 0 changed, 0 missing
 exit 0
-a:A b:B new:N sub/c:C`,
+read 8 copies of 4 files ...
+exit 0
+2019`,
+
+	"a disk is freed with one backup and another folder": `
+$ mkdir other; echo O > other/o; { dapple add other lab:other; dapple rule update $RULE --lifetime 1s; dapple rule add lab:all 2 'DATA|DISK2|OTHER' --wait; } > said 2>&1
+$ rm data/a; try 'dapple rule' $accept; sed -n 's/^or keep fewer copies: //p' said > advice; sh advice > said 2>&1; try 'forget a ' $accept; disk other
+to keep the files only elsewhere, have 2 other RSEs, and run: dapple rule move ... '*\DATA\in_place'
+or keep fewer copies: dapple rule add lab:all 1 '(DATA|DISK2|OTHER)\DATA\in_place' --wait && dapple rule update ... --lifetime 1s
+exit 21
+forget a at DATA: it stays at DISK2
+exit 0
+o:O`,
 
 	"damage and last copies stay": `
 $ echo X > data/a; touch -d 2019-03-02 data/a; edit data/b B2; rm backup/lab/b data/sub/c backup/lab/sub/c

@@ -157,7 +157,8 @@ func TestTheMonth(t *testing.T) {
 		line{"dapple cluster verify catalogue.backup > /dev/null 2>&1; echo $?", "0\n"},
 		line{"dapple did files lab:all --md5sum | (cd backup/lab; md5sum -c --quiet); echo $?", "0\n"},
 		line{"rm backup/lab/notes.txt; " + runByCron + " | grep -c '^missing: lab:notes.txt at DISK2\\|^exit 1'", "2\n"},
-		line{"dapple trash restore --replace lab:notes.txt --rse NAS > said; dapple get lab:notes.txt old --rses NAS > said; cat old/notes.txt", seq(3)})
+		line{"dapple trash restore --replace lab:notes.txt --rse NAS > said 2>&1; dapple get lab:notes.txt old --rses NAS > said; cat old/notes.txt data/notes.txt", seq(3) + seq(3)},
+		line{"{ " + undoOfDeletion(t, string(page)) + "; } > said 2>&1; dapple get lab:all all > said; cat all/draft.txt", seq(3)})
 
 	for i, printed := range play(t, program, []string{"", serveWebDAV(t, nas)}, lines) {
 		checkPrinted(t, lines[i], printed)
@@ -170,6 +171,14 @@ func TestTheMonth(t *testing.T) {
 		assert.Equal(t, after, got)
 	}
 	checkResultsOfTheMonth(t, fmt.Sprintf("%s/%d", kept, len(want)-1), want[1].backup)
+}
+
+// undoOfDeletion returns the commands with which the guide undoes the deletion of a file, as one line for the shell.
+func undoOfDeletion(t *testing.T, page string) string {
+	t.Helper()
+	found := regexp.MustCompile("To undo the deletion, run `(.*?)`, `(.*?)` and `(.*?)`").FindStringSubmatch(page)
+	require.NotNil(t, found)
+	return strings.Join(found[1:], "; ")
 }
 
 // runByCron runs the nightly script in another folder, without a saved login's variables.

@@ -46,6 +46,7 @@ func (c *Command) acceptDifferences(ctx context.Context, s *cli.Streams, r *run)
 		return usageError("%w", err)
 	}
 	a := &acceptance{run: r, host: removal.Host{API: r.api, Servers: locations.Servers{Web: web, Hosts: c.Storage.Hosts}, Err: s.Err}, named: len(c.Paths) > 0, wantsHere: map[string]bool{}}
+	r.accepted = map[client.DIDName]bool{}
 	found := &differences{all: map[client.DIDName]*difference{}}
 	line := progress.Show(s.Err, r.formatProgress)
 	r.differences, r.dryRun, r.report = found, true, findings.New(s.Err, false, line)
@@ -129,6 +130,7 @@ func (a *acceptance) registerAgain(ctx context.Context) error {
 	for batch := range slices.Chunk(a.replaced, removal.Batch) {
 		for i := range batch {
 			f := &batch[i]
+			a.accepted[f.DID] = true
 			// Read a file again if it was edited meanwhile. With the old checksums, the edit would look like
 			// damage.
 			if !f.content.Unchanged(ctx, a.localPath(f.Path)) {

@@ -28,8 +28,8 @@ type difference struct {
 	isMissing bool
 	// isEdited is set if the file was modified after its registration. Otherwise its other content is damage.
 	isEdited bool
-	// rightAt are the other RSEs whose copies were read, and have the catalogue's content.
-	rightAt []string
+	// otherRSEs are the other RSEs that have an available replica, and rightAt those where it has the catalogue's content.
+	otherRSEs, rightAt []string
 	// wrongAt is an RSE whose copy has other content, which movers would refuse to move to the trash.
 	wrongAt string
 }
@@ -103,8 +103,12 @@ func (a *acceptance) readCopies(ctx context.Context, known *removal.Plan, all ma
 	found := func(did client.DIDName, rse string, result mover.Result, cause error) {
 		mu.Lock()
 		defer mu.Unlock()
-		switch f := all[did]; {
-		case result == mover.Unreadable:
+		f := all[did]
+		if rse != a.place.Name {
+			f.otherRSEs = append(f.otherRSEs, rse)
+		}
+		switch {
+		case result == mover.Unreadable, result == mover.Away:
 			unread = cmp.Or(unread, removal.Refusal("the copy of %s at %s cannot be read: %v", f.Path, rse, cmp.Or(known.Unreached[rse], cause)))
 		case rse == a.place.Name:
 			f.isEdited = result == mover.Changed
@@ -129,7 +133,7 @@ func (a *acceptance) readCopies(ctx context.Context, known *removal.Plan, all ma
 		Hosts: a.host.Hosts, Web: a.host.Web, Logger: slog.New(slog.DiscardHandler),
 	})
 	if err == nil && unread == nil {
-		_, err = reader.Verify(ctx, mover.Verification{Files: cli.Each(known.Files), Records: func(string) bool { return false }, Found: found})
+		_, err = reader.Verify(ctx, mover.Verification{Files: cli.Each(known.Files), Records: func(string) bool { return !a.dryRun }, Found: found})
 	}
 	return cmp.Or(err, unread)
 }
@@ -143,6 +147,7 @@ func (a *acceptance) judgeChanged(ctx context.Context, f *difference, known *rem
 		return err
 	}
 	kept := slices.DeleteFunc(slices.Sorted(slices.Values(f.rightAt)), func(rse string) bool { return !known.HasTrash[rse] })
+	shared := slices.IndexFunc(f.otherRSEs, known.IsInPlace)
 	switch unfinished := a.unfinished.explainUnfinished(local, info); {
 	case !f.isEdited, a.stamps.has(f.Path, filetree.File{Sums: f.Sums, Modified: info.ModTime()}):
 		a.printMessage("leave %s: it is damaged, because it differs although it was not modified since it was right", f.Path)
@@ -150,6 +155,8 @@ func (a *acceptance) judgeChanged(ctx context.Context, f *difference, known *rem
 		a.printMessage("leave %s: %s lacks the attribute in_place, so the file counts as a copy", f.Path, a.place.Name)
 	case unfinished != "":
 		a.printMessage("leave %s: %s", f.Path, unfinished)
+	case shared >= 0:
+		a.printMessage("leave %s: the catalogued folder %s has this file too, and would lose it; save the edit under another name, and undo it here", f.Path, f.otherRSEs[shared])
 	case f.wrongAt != "":
 		a.printMessage("leave %s: its copy at %s differs too; first give that up with dapple replica bad", f.Path, f.wrongAt)
 	case len(kept) == 0 && !a.named && !locations.IsWithdrawn(ctx, a.api, f.DID):
@@ -161,10 +168,12 @@ func (a *acceptance) judgeChanged(ctx context.Context, f *difference, known *rem
 			return removal.Refusal("%s cannot be read: %v", f.Path, filetree.Cause(err))
 		}
 		a.replaced = append(a.replaced, readFile{file{Path: f.Path, DID: f.DID}, content})
-		if len(kept) > 0 {
-			a.undoable = append(a.undoable, locations.Quote(f.DID.Scope+":"+f.DID.Name))
+		if len(kept) == 0 {
+			a.printMessage("replace %s: it has no good copy that a trash would keep", f.Path)
+			break
 		}
-		a.printMessage("replace %s: its old content stays in the trash of %s", f.Path, cmp.Or(strings.Join(kept, ", "), "no RSE"))
+		a.undoable = append(a.undoable, locations.Quote(f.DID.Scope+":"+f.DID.Name))
+		a.printMessage("replace %s: its old content stays in the trash of %s", f.Path, strings.Join(kept, ", "))
 	}
 	return nil
 }
@@ -211,16 +220,25 @@ func (a *acceptance) adviseMove(ctx context.Context, did client.DIDName) (wanted
 }
 
 func (a *acceptance) adviseRule(ctx context.Context, rule *client.Rule) (wantsHere bool, _ error) {
+	// The copies must not move to another catalogued folder, which belongs to other data.
+	elsewhere := `\` + a.place.Name + `\` + locations.InPlace
 	others := 0
 	for rse, err := range a.api.ListRSEs(ctx, rule.RSEExpression) {
 		if err != nil {
 			return false, err
 		}
-		if others++; rse.RSE == a.place.Name {
-			wantsHere, others = true, others-1
+		attributes, err := a.api.RSEAttributes(ctx, rse.RSE)
+		switch {
+		case err != nil:
+			return false, err
+		case rse.RSE == a.place.Name:
+			wantsHere = true
+		case attributes[locations.InPlace] != true:
+			others++
 		}
 	}
 	end, err := time.Parse(time.RFC1123, *cmp.Or(rule.ExpiresAt, new("")))
+	narrowed := locations.Quote("(" + rule.RSEExpression + ")" + elsewhere)
 	switch move := "dapple rule move " + rule.ID; {
 	case !wantsHere, err == nil && time.Until(end) < time.Minute && rule.ChildID == nil:
 		// Ignore a rule that does not use this RSE, or that expires within a minute.
@@ -228,9 +246,13 @@ func (a *acceptance) adviseRule(ctx context.Context, rule *client.Rule) (wantsHe
 	case rule.ChildID != nil:
 		a.printMessage("to keep the files only elsewhere, first run: dapple rule wait %s", *rule.ChildID)
 	case others < rule.Copies:
-		a.printMessage("to keep the files only elsewhere, have %d other RSEs, and run: %s %s", rule.Copies, move, locations.Quote(`*\`+a.place.Name))
+		a.printMessage("to keep the files only elsewhere, have %d other RSEs, and run: %s %s", rule.Copies, move, locations.Quote("*"+elsewhere))
+		if others > 0 {
+			a.printMessage("or keep fewer copies: dapple rule add %s %d %s --wait && dapple rule update %s --lifetime 1s",
+				locations.Quote(rule.Scope+":"+rule.Name), others, narrowed, rule.ID)
+		}
 	default:
-		a.printMessage("to keep the files only elsewhere, first run: %s %s", move, locations.Quote("("+rule.RSEExpression+`)\`+a.place.Name))
+		a.printMessage("to keep the files only elsewhere, first run: %s %s", move, narrowed)
 	}
 	return true, nil
 }

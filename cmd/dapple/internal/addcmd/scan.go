@@ -18,6 +18,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/findings"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/keeping"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/spool"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
@@ -39,6 +40,8 @@ type run struct {
 	stamps *stamps
 	// differences collects the changed and missing files during the first pass of --accept. It is nil otherwise.
 	differences *differences
+	// accepted has the files that --accept has registered again. They count as added, and not as unchanged.
+	accepted map[client.DIDName]bool
 	counts
 }
 
@@ -58,6 +61,8 @@ type file struct {
 	Available, InDataset bool
 	// Awaited is set if the replica is still COPYING or UNAVAILABLE.
 	Awaited bool
+	// Copied is set if the file is not in the dataset, and is in the folder only as the copy of a file from another RSE.
+	Copied bool
 }
 
 // lookupSize is the maximum number of paths that one request looks up.
@@ -216,10 +221,15 @@ func (r *run) findKnownFiles(ctx context.Context, paths []string) (map[string]fi
 	if len(dids) == 0 {
 		return known, nil
 	}
+	held, err := keeping.Replicas(ctx, r.api, dids)
+	if err != nil {
+		return nil, err
+	}
 	for f, err := range r.listReplicas(ctx, dids) {
 		if err != nil {
 			return nil, err
 		}
+		f.Copied = f.Available && held[f.DID][r.place.Name].Copied
 		known[f.Path] = f
 	}
 	return known, nil
@@ -255,12 +265,19 @@ func (r *run) examineFile(ctx context.Context, f *file) (one readFile, wanted bo
 		content, ok := r.readNew(ctx, f.Path)
 		return readFile{*f, content}, ok
 	}
+	if f.Copied {
+		r.addFinding(skipped, f.Path, fmt.Sprintf("Dapple has copied it here; to include it: dapple did attach %s %s",
+			locations.Quote(r.dataset.Scope+":"+r.dataset.Name), locations.Quote(f.DID.Scope+":"+f.DID.Name)))
+		return one, false
+	}
 	if r.prefix != "" && f.DID.Name != r.prefix+f.Path {
 		r.unprefixed.Add(1)
 	}
 	content, same := r.compareFile(ctx, f)
 	if same && f.InDataset && (f.MD5 != "" || !f.Available) {
-		r.unchanged.Add(1)
+		if !r.accepted[f.DID] {
+			r.unchanged.Add(1)
+		}
 		return one, false
 	}
 	return readFile{*f, content}, same

@@ -21,6 +21,8 @@ type Replica struct {
 	// none.
 	Tombstone, Returns     string
 	Locked, Borrowed, Good bool
+	// Copied is set if a transfer or an upload has added the replica to a file that already existed.
+	Copied bool
 }
 
 // Stays reports whether the replica is safe from deletion without a new rule: it has no tombstone, and gets none

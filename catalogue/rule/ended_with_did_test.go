@@ -1,11 +1,13 @@
 package rule_test
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/catalogue"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
 	"github.com/dapple-catalogue/dapple/command"
 )
@@ -47,4 +49,28 @@ func TestOnlyTheRulesOfTheLastDeletionEndedWithTheDID(t *testing.T) {
 	remove()
 	s.dataset("set", "a")
 	require.Empty(t, ended(), "rules of an earlier dataset with the name")
+}
+
+// The rules of a large dataset release their locks over several commands. They must keep the time at which they ended,
+// even if one rule waited for the other.
+func TestRulesOfAnUnfinishedMoveEndTogether(t *testing.T) {
+	s := newStore(t)
+	var names []string
+	for i := range 1010 {
+		names = append(names, fmt.Sprint("f", i))
+	}
+	s.files("TWO", names...)
+	s.dataset("set", names...)
+	successor, old := s.must("set", at("ONE")), s.must("set", at("TWO"))
+	s.carryOut(0)
+	done(s, rule.Update, &command.UpdateRule{Id: old.ID[:], Child: successor.ID[:]})
+	s.meta("set", map[string]string{"lifetime": "-1"})
+	s.now += 1_000_000
+	done(s, catalogue.ExpireDIDs, &command.ExpireDIDs{Limit: 1})
+	done(s, catalogue.ExpireDIDs, &command.ExpireDIDs{Limit: 10_000})
+	s.expire()
+	done(s, catalogue.ResurrectDIDs, &command.ResurrectDIDs{Limit: 10_000, Dids: []*command.DIDName{{Scope: "s", Name: "set"}}})
+	ended, err := kv.Collect(rule.EndedWithDID(s.tx, "s", "set"))
+	require.NoError(t, err)
+	require.Len(t, ended, 2)
 }

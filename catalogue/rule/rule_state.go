@@ -55,7 +55,10 @@ func (b *ruleBook) deleteRule(r *Rule) error {
 			return err
 		}
 		if parent != nil && parent.Child == r.Number {
-			parent.Child, parent.Expires, parent.Updated = 0, 0, b.at.Time
+			parent.Child, parent.Expires = 0, 0
+			if !parent.Ending || !b.level11 { // EndedWithDID needs the time at which the parent ended
+				parent.Updated = b.at.Time
+			}
 		}
 	}
 	if r.Child != 0 {

@@ -46,9 +46,6 @@ type cost struct {
 	// most is the issuing account's limit on the sum of the fields work and extra, or 0 for none. It is read before
 	// the command begins, because a later read would invalidate a value that the command holds.
 	most int
-	// explains selects the more detailed message of share.CheckBytes. It is set from feature level 11 on, if the
-	// issuer has a work limit.
-	explains bool
 	// ownBytes counts the written bytes that are subject to the issuer's limit on bytes: all except those under ExemptBytes.
 	ownBytes int
 	exempt   bool
@@ -115,7 +112,7 @@ func (c *cost) chargeWrite(records, size int) {
 // checkBytes marks the command as refused if size, that of its payload or its writes, exceeds the issuing account's limit.
 func (c *cost) checkBytes(size int) {
 	if c.exceeded == nil {
-		c.exceeded = share.CheckBytes(size, c.most, c.explains)
+		c.exceeded = share.CheckBytes(size, c.most)
 	}
 }
 

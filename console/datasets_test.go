@@ -91,6 +91,9 @@ func TestBadFilesOfALongDataset(t *testing.T) {
 	v.logIn("")
 	_, page, _ := v.get("/ui/dids/s/long")
 	require.Contains(t, page, "100 bad</strong> among the files on this page")
+	_, page, _ = v.get("/ui/")
+	require.Contains(t, page, "101 or more bad</span>", "the overview stops reading declarations")
+	require.Contains(t, page, "101 or more</span>")
 }
 
 // TestNamesThatContainATextInParts follows a list of names that contain what was typed.

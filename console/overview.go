@@ -18,10 +18,12 @@ type overview struct {
 	Cluster *client.ClusterStatus
 	Metrics metrics
 	Stuck   []rule
-	// Bad counts the bad, suspect and changed replicas by RSE, the highest count first. Uncounted is set if counting
-	// timed out. hasSuspects is set if Bad includes suspect or changed replicas.
-	Bad                    []rseValue
-	Uncounted, hasSuspects bool
+	// Bad counts the bad, suspect and changed replicas by RSE, the highest count first. MoreBad is set if Bad
+	// omits some, and hasSuspects if it includes suspect or changed replicas.
+	Bad                  []rseValue
+	MoreBad, hasSuspects bool
+	// Uncounted is set if the search for bad replicas or for a lost file timed out.
+	Uncounted bool
 	// Backup is the time of the last backup, and Certificate the earliest expiry of the node's
 	// certificates. Each is zero if there is none. For users who are not admins, only scheduled backups
 	// count.
@@ -124,7 +126,7 @@ func (o overview) Title() string {
 	case len(o.Concerns) > 0:
 		return formatPlural(len(o.Concerns), "thing needs attention", "things need attention")
 	case o.Uncounted:
-		return "There was no time to count the bad replicas"
+		return "There was no time to look for all bad and lost files"
 	case o.Welcome():
 		return "Welcome to Dapple"
 	}
@@ -143,17 +145,28 @@ func (o overview) StuckRules() string {
 	return strconv.Itoa(len(o.Stuck))
 }
 
-// countBad fills o.Bad with the number of bad, suspect and changed replicas per RSE. For bad replicas it takes the
-// larger of two counts, the replicas in the state BAD and the unresolved declarations, because a bad replica whose
-// repair is queued has the state COPYING.
-func (o *overview) countBad(p *page) (err error) {
+// countedDeclarations is the maximum number of declarations per state that the overview reads.
+const countedDeclarations = 100
+
+// findDamage sets o.Lost, and counts the bad, suspect and changed replicas per RSE in o.Bad. It has a time limit,
+// because the node also reads past losses and suspicions. For bad replicas it takes the larger of two counts, the
+// replicas in the state BAD and the unresolved declarations, because a replica that awaits repair is COPYING.
+func (o *overview) findDamage(p *page) (err error) {
 	var declared, reported []badReplica
-	o.Uncounted, err = p.withTimeout(searchTime, func() (err error) {
-		if declared, _, err = readList[badReplica](p, "/replicas/bad/states", url.Values{"state": {"B"}, "page_size": {"1000"}}); err == nil {
-			reported, _, err = readList[badReplica](p, "/replicas/bad/states", url.Values{"state": {"S"}, "open": {"true"}, "page_size": {"1000"}})
+	var nextDeclared, nextReported string
+	o.Uncounted, err = p.withTimeout(searchTime, func() error {
+		anywhere, err := getJSON[client.Completeness](p, "/completeness?scope=*")
+		if err != nil {
+			return err
+		}
+		o.Lost = anywhere.Lost
+		size := url.Values{"page_size": {strconv.Itoa(countedDeclarations)}}
+		if declared, nextDeclared, err = readList[badReplica](p, "/replicas/bad/states", size, url.Values{"state": {"B"}}); err == nil {
+			reported, nextReported, err = readList[badReplica](p, "/replicas/bad/states", size, url.Values{"state": {"S"}, "open": {"true"}})
 		}
 		return err
 	})
+	o.MoreBad = nextDeclared != "" || nextReported != ""
 	counts := map[string]float64{}
 	for _, r := range declared {
 		counts[r.RSE]++
@@ -204,18 +217,13 @@ func showOverview(p *page) (err error) {
 		}
 	}
 	page.Certificate = page.Metrics.earliestTime("dapple_certificate_expiry_timestamp_seconds")
-	if err := page.countBad(p); err != nil {
+	if err := page.findDamage(p); err != nil {
 		return err
 	}
 	settings, err := getJSON[map[string]string](p, "/cluster/settings")
 	if err != nil {
 		return err
 	}
-	anywhere, err := getJSON[client.Completeness](p, "/completeness?scope=*")
-	if err != nil {
-		return err
-	}
-	page.Lost = anywhere.Lost
 	page.Paused = settings["pause-deletions"] == "true"
 	page.Stuck, _, err = readList[rule](p, "/rules", url.Values{"state": {"STUCK"}, "page_size": {strconv.Itoa(countedRules)}})
 	p.explainCauses(page.Stuck, shownConcerns) // only a few, because an open page refreshes every few seconds

@@ -89,9 +89,13 @@ func (o *overview) badReplicas() (found []concern) {
 	if o.hasSuspects {
 		list = "bad?rse="
 	}
+	label := " bad"
+	if o.MoreBad {
+		label, o.More = " or more bad", true
+	}
 	for _, rse := range limitConcerns(o, o.Bad) {
 		found = append(found, concern{
-			Tone: toneNow, Label: formatCount(rse.Value) + " bad", Where: rse.RSE, Text: "has bad replicas",
+			Tone: toneNow, Label: formatCount(rse.Value) + label, Where: rse.RSE, Text: "has bad replicas",
 			Path: Root + list + url.QueryEscape(rse.RSE), Link: "Show files",
 		})
 	}

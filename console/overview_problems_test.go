@@ -2,6 +2,7 @@ package console
 
 import (
 	"fmt"
+	"net/http"
 	"testing"
 	"time"
 
@@ -26,6 +27,18 @@ func TestMoreConcernsThanShown(t *testing.T) {
 	o.findConcerns()
 	require.Len(t, o.Concerns, shownConcerns)
 	require.Equal(t, "5 or more things need attention", o.Title())
+}
+
+// A search that has timed out is no proof that nothing is lost.
+func TestOverviewAdmitsATimeout(t *testing.T) {
+	defer func(usual time.Duration) { searchTime = usual }(searchTime)
+	searchTime = time.Millisecond
+	var o overview
+	require.NoError(t, o.findDamage(pageOn(func(w http.ResponseWriter, r *http.Request) {
+		<-r.Context().Done()
+		w.WriteHeader(http.StatusServiceUnavailable)
+	}, "/ui/")))
+	require.Contains(t, o.Title(), "There was no time")
 }
 
 // A backup that was made by hand need not be followed by another.

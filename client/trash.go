@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // TrashEntry is a file that a mover has moved to the trash of its RSE.
@@ -61,6 +62,8 @@ type TrashQuery struct {
 	// Prefix selects the names in Scope that begin with it, and DeletedBy the entries that one account deleted. Nodes
 	// before 0.4.0 ignore both.
 	Prefix, DeletedBy string
+	// Since selects the files that were deleted at or after that time. Nodes before 0.4.0 ignore it.
+	Since time.Time
 }
 
 func (q TrashQuery) queryParams() url.Values {
@@ -70,11 +73,14 @@ func (q TrashQuery) queryParams() url.Values {
 			query.Set(key, value)
 		}
 	}
+	if !q.Since.IsZero() {
+		query.Set("since", q.Since.UTC().Format(time.RFC3339Nano))
+	}
 	return query
 }
 
-// ListTrash lists the entries that the account may see, the oldest first. With a scope, they are in
-// the order of their names.
+// ListTrash lists the entries that the account may see, the oldest first. With a scope and without Since,
+// they are in the order of their names.
 func (c *Client) ListTrash(ctx context.Context, q TrashQuery) iter.Seq2[TrashEntry, error] {
 	return streamLines[TrashEntry](ctx, c, request{method: http.MethodGet, path: "/trash", query: q.queryParams()})
 }

@@ -53,6 +53,7 @@ func (s *trashStory) change() {
 	s.lastID++
 	one.entry = &trash.Entry{
 		ID: s.lastID, RSE: uint32(element + 1), File: kv.Ref{Scope: scope, Name: fmt.Sprint("f", s.random.IntN(20))}, Owner: idOf(one.owner), Path: "/p",
+		Deleted: int64(s.lastID/3) * 1_000_000, // several entries have the same time, as after a rewind of the log time
 		Release: did.Release{Cause: command.DeletedByRepair, Account: idOf(one.deleter)},
 	}
 	require.NoError(s.T, trash.Put(tx, one.entry))
@@ -74,6 +75,7 @@ func (s *trashStory) listIDs(issuer, query string) (ids []uint64) {
 
 func (s *trashStory) compareLists() {
 	require.NoError(s.T, invariants.Check(s.Store.Tx))
+	isRecent := func(e trashed) bool { return e.entry.Deleted >= 7_000_000 }
 	for query, selects := range map[string]func(trashed) bool{
 		"":                                  func(trashed) bool { return true },
 		"rse_expression=TWO":                func(e trashed) bool { return e.rse == "TWO" },
@@ -84,9 +86,21 @@ func (s *trashStory) compareLists() {
 		"id=9,3,9,999":                      func(e trashed) bool { return e.entry.ID == 3 || e.entry.ID == 9 },
 		"scope=s&prefix=f1":                 func(e trashed) bool { return e.scope == "s" && strings.HasPrefix(e.entry.File.Name, "f1") },
 		"scope=j&deleted_by=root":           func(e trashed) bool { return e.scope == "j" && e.deleter == "root" },
+
+		"since=1969-01-01":                             func(trashed) bool { return true },
+		"since=2999-01-01":                             func(trashed) bool { return false },
+		"since=1970-01-01T00:00:07":                    isRecent,
+		"since=1970-01-01T00:00:07&rse_expression=TWO": func(e trashed) bool { return isRecent(e) && e.rse == "TWO" },
+		"since=1970-01-01T00:00:07&deleted_by=joe":     func(e trashed) bool { return isRecent(e) && e.deleter == "joe" },
+		"since=1970-01-01T00:00:07&id=3,30,31":         func(e trashed) bool { return e.entry.ID == 30 || e.entry.ID == 31 },
+		"since=1970-01-01T00:00:07&scope=j":            func(e trashed) bool { return isRecent(e) && e.scope == "j" },
+		"scope=s&prefix=f1&since=1970-01-01T00:00:07": func(e trashed) bool {
+			return isRecent(e) && e.scope == "s" && strings.HasPrefix(e.entry.File.Name, "f1")
+		},
+		"scope=s&name=f1&since=1970-01-01T00:00:07": func(e trashed) bool { return isRecent(e) && e.scope == "s" && e.entry.File.Name == "f1" },
 	} {
 		entries := slices.Clone(s.entries)
-		if strings.HasPrefix(query, "scope") {
+		if strings.HasPrefix(query, "scope") && !strings.Contains(query, "since") {
 			slices.SortStableFunc(entries, func(a, b trashed) int { return strings.Compare(a.entry.File.Name, b.entry.File.Name) })
 		}
 		for _, issuer := range []string{"root", "joe", "ann"} {
@@ -128,7 +142,8 @@ func TestTrashListsAgreeWithModel(t *testing.T) {
 	complete, err := kv.Indexed(s.Store.Tx)
 	require.NoError(t, err)
 	require.True(t, complete)
-	for _, query := range []string{"id=", "id=1,x", "id=-1", "prefix=f", "scope=s&name=f&prefix=f", "name=f"} {
+	for _, query := range []string{"id=", "id=1,x", "id=-1", "prefix=f", "scope=s&name=f&prefix=f", "name=f", "since=yesterday"} {
 		s.Do("GET", "/trash?"+query, "").Want(t, 400, "ValueError")
 	}
+	s.Do("GET", "/trash?since=2020-01-01&scope=unknown", "").Want(t, 404, "ScopeNotFound")
 }

@@ -165,6 +165,8 @@ func TestTrashCommands(t *testing.T) {
 	require.ElementsMatch(t, []string{"a", "b", "c", "taken"}, names("trash list"))
 	require.Regexp(t, `\d+ s:a NORTH 1 B .* root .* KEPT root set a tombstone\n$`, s.prints("trash list s:a"))
 	require.Equal(t, []string{"taken"}, names("trash list s:t* --by root --since 1h --rse NORTH"))
+	require.Equal(t, []string{"a", "b", "c", "taken"}, names("trash list s:* --since 1h"), "sorted by name")
+	s.fails(cli.ExitNotFound, "", "trash list unknown:* --since 1h")
 	for _, none := range []string{"--rse SOUTH", "--by joe", "--rule 0", "s:none"} {
 		require.Empty(t, names("trash list "+none), none)
 	}

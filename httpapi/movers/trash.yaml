@@ -11,6 +11,7 @@ paths:
         - {name: prefix, in: query, schema: {type: string}, description: Only names that begin with this text. Needs `scope`.}
         - {name: id, in: query, schema: {type: string}, description: 'Only these entries, separated by commas. An id that is not in the trash is skipped.'}
         - {name: deleted_by, in: query, schema: {type: string}, description: Only the files that this account has deleted.}
+        - {name: since, in: query, schema: {type: string}, description: 'Only files deleted at or after this time, such as 2026-12-31T23:59:59.'}
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
         - {$ref: '#/components/parameters/Limit'}
@@ -21,7 +22,7 @@ paths:
         - &minIndex {$ref: '#/components/parameters/MinIndex'}
       responses:
         '200':
-          description: The entries, the oldest first. With a scope, they are sorted by name.
+          description: The entries, the oldest first. With `scope` and without `since`, they are sorted by name.
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/TrashEntry'}}}
         <<: &readRefusals
           '400': {$ref: '#/components/responses/BadRequest'}

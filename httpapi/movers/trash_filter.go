@@ -13,6 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/idset"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
@@ -23,10 +24,13 @@ type trashFilter struct {
 	rses   map[uint32]*rse.RSE
 	// whole holds the RSEs at which the account may see all entries, not only its own.
 	whole map[uint32]bool
-	// The remaining fields are the parameters of the request. ids is sorted.
+	// The remaining fields are the parameters of the request. ids is sorted. since is a log time, or 0 for no limit.
 	expression, scope, name, prefix string
 	ids                             []uint64
 	deleter                         *account.Account
+	since                           int64
+	// scopeID is the number of scope, or 0. listCandidates sets it.
+	scopeID uint32
 }
 
 func newTrashFilter(v kv.View, req *edge.Request) (f trashFilter, err error) {
@@ -77,6 +81,11 @@ func (f *trashFilter) readParameters(v kv.View, req *edge.Request) (err error) {
 		}
 		slices.Sort(f.ids)
 	}
+	if text, given := req.GetQuery("since"); given {
+		if f.since, err = rucio.ParseTime("since", text); err != nil {
+			return err
+		}
+	}
 	if name := req.Query("deleted_by"); name != "" {
 		var found bool
 		if f.deleter, found, err = account.Find(v, name); !found {
@@ -88,6 +97,9 @@ func (f *trashFilter) readParameters(v kv.View, req *edge.Request) (err error) {
 
 func (f *trashFilter) acceptsEntry(v kv.View, e *trash.Entry) (bool, error) {
 	if _, named := slices.BinarySearch(f.ids, e.ID); f.ids != nil && !named || f.deleter != nil && e.Release.Account != f.deleter.ID {
+		return false, nil
+	}
+	if e.Deleted < f.since || f.scopeID != 0 && (e.File.Scope != f.scopeID || !strings.HasPrefix(e.File.Name, f.prefix)) {
 		return false, nil
 	}
 	if f.rses[e.RSE] == nil || f.whole[e.RSE] {
@@ -104,10 +116,13 @@ func (f *trashFilter) listCandidates(v kv.View) (iter.Seq2[*trash.Entry, error],
 		if err != nil {
 			return nil, err
 		}
-		if f.name == "" {
+		f.scopeID = s.ID
+		switch {
+		case f.name != "":
+			return trash.Named(v, kv.Ref{Scope: s.ID, Name: f.name}, 0), nil
+		case f.since == 0:
 			return trash.WithPrefix(v, kv.Ref{Scope: s.ID, Name: f.prefix}), nil
 		}
-		return trash.Named(v, kv.Ref{Scope: s.ID, Name: f.name}, 0), nil
 	}
 	sets, err := f.narrowIDs(v)
 	for id := range f.rses {
@@ -122,6 +137,9 @@ func (f *trashFilter) listCandidates(v kv.View) (iter.Seq2[*trash.Entry, error],
 func (f *trashFilter) narrowIDs(v kv.View) (sets []idset.Set, err error) {
 	if f.ids != nil {
 		return []idset.Set{idset.Of(f.ids)}, nil
+	}
+	if f.since != 0 {
+		sets = append(sets, trash.DeletedSince(f.since))
 	}
 	indexed, err := kv.Indexed(v)
 	if indexed && f.deleter != nil {

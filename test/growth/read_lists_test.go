@@ -21,13 +21,14 @@ var narrowReads = []string{
 	"GET /rules?state=O&account=ann", "GET /rules?account=root&rse=SMALL", "GET /rules?state=S&rse=DISK", "GET /rules?page_size=10",
 	"GET /trash?rse_expression=SMALL", "GET /trash?rse_expression=SMALL|VACANT", "GET /trash?id={entry}", "GET /trash?deleted_by=ann",
 	"GET /trash?scope=s&prefix=z", asAnn + "GET /trash", asAnn + "GET /trash?rse_expression=DISK",
+	"GET /trash?since=2999-01-01", "GET /trash?since=2999-01-01&scope=s", "GET /trash?since=2999-01-01&rse_expression=DISK",
 	"POST /dids/bulkfiles " + smallDIDs, "POST /dids/bulkmeta " + smallDIDs, "POST /replicas/list " + smallDIDs, "POST /replicas/datasets_bulk " + smallDIDs,
 	"POST /locks/bulk_locks_for_dids " + smallDIDs, `POST /replicas/exists {"dids": [{"scope": "s", "name": "z0"}]}`,
 	`POST /replicas/dids {"rse": "SMALL", "pfns": ["file://localhost{folder}/small/s/z0"]}`,
 	`POST /replicas/getdidsfromreplicas {"rse": "SMALL", "pfns": ["file://localhost{folder}/small/s/z0"]}`,
 	`POST /deletions/paths {"rse": "SMALL", "pfns": ["file://localhost{folder}/small/s/z0"]}`,
 
-	"GET /ui/rules", "GET /ui/rules?account=ann", "GET /ui/rules?rse=SMALL", "GET /ui/rules?state=STUCK", "GET /ui/trash", asAnn + "GET /ui/trash",
+	"GET /ui/", "GET /ui/rules", "GET /ui/rules?account=ann", "GET /ui/rules?rse=SMALL", "GET /ui/rules?state=STUCK", "GET /ui/trash", asAnn + "GET /ui/trash",
 	"GET /ui/dids?scope=s&name=zset", "GET /ui/dids/s/z0", "GET /ui/dids/s/zbox", "GET /ui/timelines/s/z0", "GET /ui/bad", "GET /ui/bad?rse=SMALL",
 	"GET /ui/copies", "GET /ui/copies?file=s:z0", "GET /ui/suggest/dids?did=s:z", "GET /ui/reports", "GET /ui/reports?show=growth", "GET /ui/reports?show=moved",
 
@@ -46,6 +47,7 @@ var narrowReads = []string{
 	"dapple report usage", "dapple report growth", "dapple report moved", "dapple report transfers", "dapple report links",
 	"dapple trash list {entry}", "dapple trash list --by ann", "dapple trash list --rse SMALL", "dapple trash list s:z*", "dapple trash list s:z0 s:z1",
 	"dapple trash list ann:zold0 s:z0 {entry}", asAnn + "dapple trash list", "dapple trash restore --wait {next_entry}",
+	"dapple trash list --since 1ms", "dapple trash list s:* --since 1ms", "dapple trash list s:z* --since 30d",
 	"dapple cluster status", "dapple cluster check-upgrade", "dapple cluster members", "dapple cluster setting", "dapple token keys",
 }
 
@@ -68,14 +70,14 @@ var wideReads = map[string]string{
 	"GET /verification": wholeCatalogue, "GET /verification/unvouched": wholeCatalogue, "GET /replicas/bad/summary": wholeCatalogue,
 	"GET /reports/datasets": wholeCatalogue, "GET /reports/space?by=project": wholeCatalogue,
 	"GET /ui/reports?show=datasets": wholeCatalogue, "GET /ui/reports?show=space": wholeCatalogue, "GET /ui/unread": wholeCatalogue,
-	"dapple report datasets": wholeCatalogue, "dapple report space --by project": wholeCatalogue, "GET /ui/": wholeCatalogue,
+	"dapple report datasets": wholeCatalogue, "dapple report space --by project": wholeCatalogue,
 
 	"GET /dids/{scope}": wholeScope, "GET /rules?scope=s": wholeScope,
 
 	"GET /dids/{scope}/dids/search?type=file&name=*z0": noIndex, "GET /dids/{scope}/dids/search?project=none": noIndex,
 	"GET /rules?activity=Debug": noIndex, "GET /ui/search?q=none&whole=true": noIndex,
 	"dapple did list s --where project=none": noIndex, "dapple rule list --rse SMALL": noIndex,
-	"dapple trash list --rule ffffffff": noIndex, "dapple trash list --since 1s": noIndex,
+	"dapple trash list --rule ffffffff": noIndex,
 }
 
 // notMeasured are the read routes and the commands that the test does not run, with the reason.

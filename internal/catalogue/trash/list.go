@@ -4,6 +4,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"iter"
+	"math"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
@@ -42,18 +43,38 @@ func At(v kv.View, element uint32, sets ...idset.Set) iter.Seq2[*Entry, error] {
 	return idset.Records(v, kv.IDKey(kv.TableTrashAge, element), sets, entryLoader(v))
 }
 
+// DeletedSince returns the ids of the entries that were added at or after a log time. Entry.Deleted never decreases
+// from one id to the next, so the set finds its first id by bisection when it is first used.
+func DeletedSince(since int64) idset.Set {
+	all, low, high := idset.Ordered([]byte{kv.TableTrash}), uint64(0), uint64(math.MaxUint64)
+	return func(v kv.View, from uint64) (uint64, error) {
+		for low < high {
+			middle, isOlder := low+(high-low)/2, false
+			for e, err := range entriesInRange(v, Key(middle), Key(high)) {
+				if err != nil {
+					return 0, err
+				}
+				isOlder = e.Deleted < since
+				break
+			}
+			if isOlder {
+				low = middle + 1
+			} else {
+				high = middle
+			}
+		}
+		return all(v, max(from, low))
+	}
+}
+
 // WithPrefix returns the entries of a scope whose names begin with a text, in the order of their names.
 func WithPrefix(v kv.View, start kv.Ref) iter.Seq2[*Entry, error] {
 	prefix := kv.AppendRef([]byte{kv.TableTrashName}, start)
 	return entriesInRange(v, prefix, kv.PrefixEnd(prefix))
 }
 
-// Named returns the entries of a file whose ID is at least from, the oldest first. If file has no name, Named
-// returns the entries of its whole scope.
+// Named returns the entries of a file whose ID is at least from, the oldest first.
 func Named(v kv.View, file kv.Ref, from uint64) iter.Seq2[*Entry, error] {
-	if file.Name == "" {
-		return WithPrefix(v, file)
-	}
 	return entriesInRange(v, kv.AppendNumber(namePrefix(file), from), kv.PrefixEnd(namePrefix(file)))
 }
 

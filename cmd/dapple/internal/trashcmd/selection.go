@@ -62,11 +62,14 @@ func (s *selection) isEverything() bool {
 }
 
 // buildQuery returns the query for the flags and for one argument, t, which must not be an entry id. The zero target
-// selects all files.
+// selects all files. If t has a name or a prefix, the query omits the time, because the name usually narrows it more.
 func (s *selection) buildQuery(t target) client.TrashQuery {
 	q := client.TrashQuery{RSEExpression: s.RSE, DeletedBy: s.By, Scope: t.scope, Name: t.name}
 	if t.isPrefix {
 		q.Name, q.Prefix = "", t.name
+	}
+	if t.name == "" && s.Since != 0 {
+		q.Since = time.Now().Add(-time.Duration(s.Since))
 	}
 	return q
 }
@@ -78,8 +81,8 @@ func (s *selection) listCandidates(ctx context.Context, api *client.Client, targ
 		return api.ListTrash(ctx, s.buildQuery(target{})), nil
 	}
 	inOneScope := !slices.ContainsFunc(targets, func(t target) bool { return t.id != 0 || t.scope != targets[0].scope })
-	if inOneScope && len(targets) == 1 {
-		return api.ListTrash(ctx, s.buildQuery(targets[0])), nil
+	if q := s.buildQuery(targets[0]); inOneScope && len(targets) == 1 && q.Since.IsZero() { // the node sorts by name
+		return api.ListTrash(ctx, q), nil
 	}
 	found, ids := map[uint64]client.TrashEntry{}, []uint64(nil)
 	for _, t := range targets {

@@ -59,7 +59,7 @@ func (w *worker) refreshFolders(ctx context.Context) []string {
 		return there
 	}
 	for folder, err := range missing {
-		if w.missing.all[folder] == nil {
+		if w.missing.all[folder] == nil && !w.cfg.Once { // with Once, Run returns the error
 			w.cfg.Logger.Warn("folder is missing; the mover does the rest of its work, and tries it again later", "folder", folder, "error", err)
 		}
 	}

@@ -150,7 +150,7 @@ func (m *Mover) TrashProgress() TrashProgress {
 
 // Run works until the context ends or, with Once, until nothing is left to do. It returns unfinished jobs to the
 // catalogue. It fails if the catalogue refuses to lease jobs. With Once, it also fails if a folder is missing or a
-// storage lacks its marker file.
+// storage is away.
 func (m *Mover) Run(ctx context.Context) error {
 	defer m.replicas.Close()
 	ctx, stop := context.WithCancel(ctx)
@@ -172,7 +172,7 @@ func (m *Mover) Run(ctx context.Context) error {
 		// fails, the next run writes the marker.
 		_ = m.markers.surveyStorages(ctx)
 	}
-	return cmp.Or(err, m.missing.firstError(), m.markers.awayError(ctx))
+	return cmp.Or(err, m.markers.awayError(ctx), m.missing.firstError())
 }
 
 // runAllWork does all kinds of work at the same time. It calls stop when one of them fails.

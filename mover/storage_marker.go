@@ -175,12 +175,15 @@ func (sv *surveyor) reachableRoots(pfns []string) []string {
 // proves nothing, because the folder may be on another host.
 func (sv *surveyor) surveyStorage(ctx context.Context, s *knownStorage, own bool) error {
 	seen, err := sv.checkMarker(ctx, s, "")
+	if errors.Is(err, errStalled) { // a host that is switched off may not even refuse the connection
+		err = fmt.Errorf("%w: %s does not respond: %w", marker.ErrAway, s.RSE, err)
+	}
 	away := errors.Is(err, marker.ErrAway)
 	if !seen && (!away || !own) {
 		sv.cfg.Logger.Debug("the marker cannot be read", "rse", s.RSE, "error", err)
 		return err
 	}
-	if sv.noteAway(s.RSE, err) && away {
+	if sv.noteAway(s.RSE, err) && away && !sv.cfg.Once { // with Once, Run returns the error
 		sv.cfg.Logger.Warn("the mover takes no jobs at an RSE", "rse", s.RSE, "error", err)
 	}
 	if s.MayReport && (away != s.Away || !away && s.Due) {
@@ -306,7 +309,7 @@ func (sv *surveyor) findWitnesses(ctx context.Context, s *knownStorage) error {
 	return fmt.Errorf("the storage has only %d of the RSE's first %d files", found, len(files))
 }
 
-// awayError returns an error if the storage of one of the mover's RSEs lacks its marker file.
+// awayError returns an error with one line for each of the mover's RSEs whose storage is away.
 func (sv *surveyor) awayError(ctx context.Context) error {
 	away := sv.awayRSEs()
 	if len(away) == 0 {
@@ -316,9 +319,7 @@ func (sv *surveyor) awayError(ctx context.Context) error {
 	sv.mu.Lock()
 	defer sv.mu.Unlock()
 	for _, rse := range slices.Sorted(maps.Keys(own)) {
-		if away := sv.away[rse]; away != nil {
-			return away
-		}
+		err = errors.Join(err, sv.away[rse])
 	}
 	return err
 }

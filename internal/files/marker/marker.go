@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"net"
 	"os"
 	"path"
 	"strings"
@@ -35,7 +36,7 @@ const (
 )
 
 var (
-	// ErrAway is the error for a storage without the marker of its RSE.
+	// ErrAway is the error for a storage without the marker of its RSE, or on a server that is down.
 	ErrAway = errors.New("the storage is away")
 	// ErrEmpty is the error for a storage that has no readable marker and looks like an empty mount point,
 	// although it should have files.
@@ -55,7 +56,7 @@ type Storage struct {
 }
 
 // Check returns an error if the storage must not be used now, and reports whether it has seen the marker.
-// The error is ErrAway if the RSE has a marker and the storage lacks it.
+// The error is ErrAway if the RSE has a marker, and the storage lacks it or its server accepts no connection.
 //
 // If the RSE has no marker, or a server hides it from this login, Check can only guess: the error is ErrEmpty if the
 // storage looks like an empty mount point. missing is the path of a file that should exist and was not found, or "".
@@ -63,12 +64,16 @@ func (s *Storage) Check(ctx context.Context, missing string) (seen bool, err err
 	location := s.Location()
 	if s.ID != "" {
 		found, err := s.Read(ctx)
-		switch {
+		switch network := new(net.OpError); {
 		case err == nil && found == s.ID:
 			return true, nil
 		case err == nil:
 			return false, fmt.Errorf("%w: %s lacks the marker of %s: mount its disk; for a new disk or a deleted marker, run dapple rse mark %[3]s",
 				ErrAway, location, s.RSE)
+		case errors.As(err, &network) && network.Op == "dial" && ctx.Err() == nil:
+			return false, fmt.Errorf("%w: the server of %s cannot be reached: %w", ErrAway, s.RSE, network)
+		case errors.Is(err, ErrAway):
+			return false, fmt.Errorf("%w: mount the disk of %s", err, s.RSE)
 		case LocalPath(s.Root) != "" || !storage.IsRefused(err):
 			return false, fmt.Errorf("the marker of %s cannot be read: %w", s.RSE, err)
 		}

@@ -29,7 +29,7 @@ const (
 	Changed    Result = "changed"
 	Missing    Result = "missing"
 	Unreadable Result = "unreadable"
-	// Away means that the copy's storage lacks its marker file, as an unmounted disk does.
+	// Away means that the copy's storage lacks its marker file, as an unmounted disk does, or that its server is down.
 	Away Result = "away"
 )
 
@@ -40,6 +40,8 @@ type Verification struct {
 	Files iter.Seq2[client.Replicas, error]
 	// Records reports whether the results at an RSE are to be recorded in the catalogue.
 	Records func(rse string) bool
+	// RecordsFaults, if set, selects further RSEs at which only damaged, changed and missing copies are recorded.
+	RecordsFaults func(rse string) bool
 	// Found gets the result of each copy, and the cause unless it is Right. Several goroutines call it.
 	Found func(file client.DIDName, rse string, result Result, cause error)
 }
@@ -211,10 +213,14 @@ func (v *verifier) explainMismatch(ctx context.Context, f *storedFile, replica s
 	return result, errors.New(how)
 }
 
+func (v *verifier) recordsFaultsAt(rse string) bool {
+	return v.Records(rse) || v.RecordsFaults != nil && v.RecordsFaults(rse)
+}
+
 // reportFinding declares a replica suspicious, unless the catalogue has the same finding already. It ignores a
 // failure, because the user gets the finding in any case.
 func (v *verifier) reportFinding(ctx context.Context, f *storedFile, how string) {
-	if !v.Records(f.RSE) {
+	if !v.recordsFaultsAt(f.RSE) {
 		return
 	}
 	reason := f.newDeclaration(command.ReasonVerify + how).Reason
@@ -225,7 +231,7 @@ func (v *verifier) reportFinding(ctx context.Context, f *storedFile, how string)
 }
 
 func (v *verifier) isChanged(ctx context.Context, f *storedFile, replica storage.Replica, how string) bool {
-	if v.Records(f.RSE) {
+	if v.recordsFaultsAt(f.RSE) {
 		return errors.Is(v.checkUnchanged(ctx, f, replica, how), errChanged)
 	}
 	info, err := v.describeFile(ctx, replica)

@@ -242,7 +242,7 @@ var imports = map[string][]string{
 		"internal/files/marker", "cmd/dapple/internal/keeping", "cli", "client", "cmd/dapple/internal/findings", "internal/text/units", "internal/files/filetree", "internal/cmdline/locations", "internal/cmdline/progress", "cmd/dapple/internal/spool",
 	},
 	"cmd/dapple/internal/verifycmd": {
-		"cli", "client", "mover", "storage", "cmd/dapple/internal/findings", "internal/cmdline/locations", "internal/cmdline/progress", "cmd/dapple/internal/spool", "internal/cmdline/storageflags", "internal/files/filetree",
+		"cli", "client", "mover", "storage", "cmd/dapple/internal/findings", "internal/cmdline/locations", "internal/cmdline/progress", "cmd/dapple/internal/spool", "internal/cmdline/storageflags", "internal/files/filetree", "internal/files/marker",
 	},
 
 	"cluster/internal/boltcheck":  {},

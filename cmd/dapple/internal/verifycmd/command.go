@@ -79,13 +79,13 @@ func (r *run) verifyCopies(ctx context.Context, s *cli.Streams, reader *mover.Mo
 	r.report = findings.New(s.Out, asJSON, progress.Show(s.Err, func() string {
 		return fmt.Sprintf("%s right, %s read", findings.Number(r.right.Load(), "copy/copies"), humanize.Bytes(uint64(reader.Findings().Bytes)))
 	}))
-	recorded, err := reader.Verify(ctx, mover.Verification{Files: r.listFiles(ctx), Records: r.recordsAt, Found: r.takeResult})
+	recorded, err := reader.Verify(ctx, mover.Verification{Files: r.listFiles(ctx), Records: r.recordsAt, RecordsFaults: r.hasMarker, Found: r.takeResult})
 	result := r.countResults(recorded, reader.Findings().Bytes)
 	if err = errors.Join(err, r.report.Close(result)); err != nil {
 		return err
 	}
 	r.printAdvice(ctx, s, result)
-	return result.checkAllRight(r.expression)
+	return result.checkAllRight(r.expression, r.listAway())
 }
 
 // summary is the result of a run. Files and WithoutChecksum count files, Bytes counts the bytes read, and the
@@ -98,7 +98,7 @@ type summary struct {
 	Changed         int64 `json:"changed"`
 	Missing         int64 `json:"missing"`
 	Unreadable      int64 `json:"unreadable"`
-	Away            int64 `json:"away"` // copies on unmounted storage; included in Unreadable
+	Away            int64 `json:"away"` // copies on an unmounted disk or a server that is down; included in Unreadable
 	NotCopied       int64 `json:"not_copied"`
 	WithoutChecksum int64 `json:"without_checksum"`
 	Recorded        int64 `json:"recorded"`
@@ -117,8 +117,11 @@ func (r *run) countResults(recorded, bytes int64) *summary {
 func (s *summary) String() string {
 	text := fmt.Sprintf("read %s of %s (%s), %d damaged, %d changed, %d missing", findings.Number(s.Read, "copy/copies"),
 		findings.Number(s.Files, "file/files"), humanize.Bytes(uint64(s.Bytes)), s.Damaged, s.Changed, s.Missing)
-	if s.Unreadable > 0 {
-		text += fmt.Sprintf(", %d unreadable", s.Unreadable)
+	if s.Unreadable > s.Away {
+		text += fmt.Sprintf(", %d unreadable", s.Unreadable-s.Away)
+	}
+	if s.Away > 0 {
+		text += fmt.Sprintf(", %d away", s.Away)
 	}
 	if s.NotCopied > 0 {
 		text += fmt.Sprintf(", %d not copied yet", s.NotCopied)
@@ -127,17 +130,17 @@ func (s *summary) String() string {
 }
 
 // checkAllRight returns the command's error for the worst kind of finding, or nil if there is none. expression is
-// the value of --rses.
-func (s *summary) checkAllRight(expression string) error {
+// the value of --rses, and away names the RSEs that are away.
+func (s *summary) checkAllRight(expression, away string) error {
 	switch {
 	case s.Damaged+s.Changed+s.Missing > 0:
 		return cli.WithCode(findings.ExitCode, fmt.Errorf("%d damaged, %d changed, %d missing", s.Damaged, s.Changed, s.Missing))
 	case s.Unreadable > s.Away:
-		return cli.WithCode(findings.ExitCode, fmt.Errorf("%s could not be read", findings.Number(s.Unreadable, "copy/copies")))
+		return cli.WithCode(findings.ExitCode, fmt.Errorf("%s could not be read", findings.Number(s.Unreadable-s.Away, "copy/copies")))
 	case s.NotCopied > 0:
 		return cli.WithCode(findings.ExitCode, fmt.Errorf("rules still wait for %s", findings.Number(s.NotCopied, "copy/copies")))
 	case s.Away > 0:
-		return cli.WithCode(findings.ExitCode, fmt.Errorf("no damage was found, but %s not read, because a storage is away", findings.Number(s.Away, "copy was/copies were")))
+		return cli.WithCode(findings.ExitCode, fmt.Errorf("no damage was found, but %s away, at %s", findings.Number(s.Away, "copy is/copies are"), away))
 	case s.Read == 0 && expression != "":
 		return cli.WithCode(cli.ExitNotFound, fmt.Errorf("there is no copy at %s, so nothing was verified", expression))
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/findings"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
+	"github.com/dapple-catalogue/dapple/internal/files/marker"
 	"github.com/dapple-catalogue/dapple/mover"
 )
 
@@ -33,14 +34,19 @@ type run struct {
 	did        client.DIDName
 	expression string
 	report     *findings.Report
-	// isFile is set if the DID is a file.
-	isFile bool
+	// isFile and isDataset give the type of the DID.
+	isFile, isDataset bool
 
 	// These maps are keyed by RSE. away has the error for a folder that is not mounted. unnamed has the path of a
 	// folder that the user has not named. closed is true for an RSE that is closed for reading.
 	away    map[string]error
 	unnamed map[string]string
 	closed  map[string]bool
+	// attributes has the attributes of each RSE with a mounted folder, and folders has its path.
+	attributes map[string]map[string]any
+	folders    map[string]string
+	// edited holds the path of one catalogued folder with a changed or missing original.
+	edited atomic.Value
 	// skipped counts the copies that were not read because their storage is not mounted. reportedAway has a key
 	// for each of their RSEs.
 	skipped      atomic.Int64
@@ -60,12 +66,12 @@ type run struct {
 // surveyFolders returns the local folders that hold copies of the DID. more are the folders of --folder. All of
 // these folders are read, but results are recorded in the catalogue only for folders that the user has named,
 // because this host may have unrelated files at an RSE's path.
-func (r *run) surveyFolders(ctx context.Context, more []string) (folders []string, err error) {
+func (r *run) surveyFolders(ctx context.Context, more []string) ([]string, error) {
 	found, err := r.api.GetDID(ctx, r.did) // fails for an unknown DID, which a replica list would skip
 	if err != nil {
 		return nil, err
 	}
-	r.isFile = found.Type == "FILE"
+	r.isFile, r.isDataset = found.Type == "FILE", found.Type == "DATASET"
 	named, err := locations.Named(r.api)
 	if err != nil {
 		return nil, err
@@ -78,6 +84,7 @@ func (r *run) surveyFolders(ctx context.Context, more []string) (folders []strin
 		named = append(named, resolved)
 	}
 	r.away, r.unnamed, r.closed = map[string]error{}, map[string]string{}, map[string]bool{}
+	r.attributes, r.folders = map[string]map[string]any{}, map[string]string{}
 	holders := map[string]string{}
 	for file, err := range r.api.ListReplicas(ctx, r.replicaQuery(r.did)) {
 		if err != nil {
@@ -91,18 +98,35 @@ func (r *run) surveyFolders(ctx context.Context, more []string) (folders []strin
 			continue
 		}
 		if err := p.CheckMounted(ctx, r.api); err == nil {
-			if folders = append(folders, p.Folder); !p.IsWithin(named) {
+			if r.folders[p.Name] = p.Folder; !p.IsWithin(named) {
 				r.unnamed[p.Name] = p.Folder
+			}
+			if r.attributes[p.Name], err = r.api.RSEAttributes(ctx, p.Name); err != nil {
+				return nil, err
 			}
 		} else if !slices.ContainsFunc(p.Protocols, func(other client.Protocol) bool { return other.Scheme != "file" }) {
 			r.away[p.Name] = err
 		}
 	}
-	return folders, err
+	return slices.Sorted(maps.Values(r.folders)), err
 }
 
 // recordsAt reports whether the results at an RSE are recorded in the catalogue.
 func (r *run) recordsAt(rse string) bool { return r.unnamed[rse] == "" }
+
+// hasMarker reports whether the folder of an RSE has the RSE's marker file. Its faults are then recorded even if the
+// user has not named it. Its intact copies are not, because the folder may be a clone on another host.
+func (r *run) hasMarker(rse string) bool { return r.attributes[rse][marker.Attribute] != nil }
+
+// listAway returns the names of the RSEs that were reported as away.
+func (r *run) listAway() string {
+	var names []string
+	for rse := range r.reportedAway.Range {
+		names = append(names, rse.(string))
+	}
+	slices.Sort(names)
+	return strings.Join(names, ", ")
+}
 
 // addFinding prints what is wrong with a copy. It prints an unmounted storage only once. A finding about an
 // unvouched copy (see run.claims) is only counted, and does not change the exit code.
@@ -130,6 +154,9 @@ func (r *run) takeResult(file client.DIDName, rse string, result mover.Result, c
 	if folder := r.unnamed[rse]; folder != "" {
 		r.unrecorded.Store(folder)
 	}
+	if (result == mover.Changed || result == mover.Missing) && r.attributes[rse][locations.InPlace] == true {
+		r.edited.Store(r.folders[rse])
+	}
 	if result == mover.Right {
 		r.right.Add(1)
 	} else {
@@ -150,6 +177,14 @@ func (r *run) hasOldNodes(ctx context.Context) bool {
 // printAdvice says what the run could not do, and what to do about its findings.
 func (r *run) printAdvice(ctx context.Context, s *cli.Streams, result *summary) {
 	wait := "dapple rule wait " + filetree.Printable(locations.Quote(r.did.Scope+":"+r.did.Name))
+	if folder, found := r.edited.Load().(string); found {
+		dataset := r.did.Scope + ":DATASET"
+		if r.isDataset {
+			dataset = r.did.Scope + ":" + r.did.Name
+		}
+		fmt.Fprintf(s.Err, "if you have edited or deleted originals on purpose, run: dapple add %s %s --accept\n",
+			filetree.Printable(locations.Quote(folder)), filetree.Printable(locations.Quote(dataset)))
+	}
 	if left := r.right.Load() - result.Recorded; left > 0 {
 		why := []string{"that needs an administrator or a mover of the RSE, in a cluster whose nodes are all upgraded"}
 		if r.hasOldNodes(ctx) {

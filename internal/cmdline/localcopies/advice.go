@@ -92,31 +92,33 @@ func (w *waiter) findWaitingFiles(ctx context.Context) (map[string]client.DIDNam
 	return files, nil
 }
 
-// searchedCopies is the maximum number of waiting copies that printFailure examines to find a failed one. Each costs a request.
+// searchedCopies is the maximum number of waiting copies that awaitsRetry examines to find a failed one. Each costs a request.
 const searchedCopies = 200
 
-// printFailure prints why one of a rule's copies to an RSE has failed. It does so once per rule and RSE.
-func (w *waiter) printFailure(ctx context.Context, rule, rse string) {
-	if w.printedFailures[[2]string{rule, rse}] {
-		return
-	}
-	w.printedFailures[[2]string{rule, rse}] = true
+// awaitsRetry reports whether one of a rule's own copies to an RSE has failed, and prints why, once per rule and RSE.
+// If it cannot examine all waiting copies, it returns true.
+func (w *waiter) awaitsRetry(ctx context.Context, rule, rse string) bool {
 	left := searchedCopies
 	for lock, err := range w.Client.LocksOf(ctx, rule) {
-		if err != nil || left == 0 { // give up silently: the caller keeps waiting without the explanation
-			return
+		if err != nil || left == 0 {
+			return true
 		}
 		if lock.RSE != rse || lock.State != "REPLICATING" {
 			continue
 		}
 		left--
 		request, err := w.Client.GetCopyRequest(ctx, client.DIDName{Scope: lock.Scope, Name: lock.Name}, rse)
-		if err == nil && request.Attempts > 0 && request.Error != nil {
-			w.line.Println(w.Err, filetree.Printable(fmt.Sprintf("the copy of %s:%s to %s has failed: %s. Correct that; it is tried again within 4 minutes",
-				lock.Scope, lock.Name, rse, strings.ReplaceAll(*request.Error, "\n", "; "))))
-			return
+		if err != nil || request.Attempts == 0 || request.Error == nil {
+			continue
 		}
+		if !w.printedFailures[[2]string{rule, rse}] {
+			w.printedFailures[[2]string{rule, rse}] = true
+			w.line.Println(w.Err, filetree.Printable(fmt.Sprintf("waiting up to 4 minutes to retry the copy of %s:%s to %s; an earlier attempt has failed: %s",
+				lock.Scope, lock.Name, rse, strings.ReplaceAll(*request.Error, "\n", "; "))))
+		}
+		return true
 	}
+	return false
 }
 
 // explainLost returns an *Unfinished that says that a file has no good copy from which to make the others.

@@ -25,7 +25,8 @@ type host struct {
 	places map[string]*locations.Place
 	// named are the folders that the user has named, and usable those of RSEs that are within them and mounted.
 	named, usable []string
-	// away maps each RSE whose folder the user has named, but which is unusable, to the reason.
+	// away maps each RSE whose folder the user has named, but which is unusable, to the reason. It also has the
+	// servers of the rules that are away.
 	away map[string]error
 	// own are the RSEs of the rules to which this command itself copies. denied are those where the catalogue has
 	// denied that to its account.
@@ -68,15 +69,23 @@ func (w *waiter) surveyFolders(ctx context.Context) (err error) {
 
 func (h *host) isNamed(p *locations.Place) bool { return p.IsWithin(h.named) }
 
-// findOwnRSEs sets own to the RSEs of the rules whose folders this command can use.
+// findOwnRSEs sets own to the RSEs of the rules whose folders this command can use. It also checks whether their
+// servers that were away are back.
 func (w *waiter) findOwnRSEs(ctx context.Context) error {
+	storages, _ := w.Client.MarkedStorages(ctx) // on error, the verdicts still say which copies are away
 	for _, r := range w.rules {
 		for rse, err := range w.Client.ListRSEs(ctx, r.RSEExpression) {
 			if err != nil && !errors.Is(err, client.ErrNoRSE) {
 				return err
 			}
-			if p := w.places[rse.RSE]; p != nil && slices.Contains(w.usable, p.Folder) && !slices.Contains(w.own, p.Name) {
+			switch p := w.places[rse.RSE]; {
+			case p == nil || slices.Contains(w.own, p.Name) || w.away[p.Name] != nil:
+			case slices.Contains(w.usable, p.Folder):
 				w.own = append(w.own, p.Name)
+			case p.Folder == "" && slices.ContainsFunc(storages, func(s client.MarkedStorage) bool { return s.RSE == p.Name && s.Away }):
+				if err := locations.CheckNotAway(ctx, w.Client, p.Name, locations.Servers{Web: w.Web, Hosts: w.Hosts}); err != nil {
+					w.away[p.Name] = err
+				}
 			}
 		}
 	}

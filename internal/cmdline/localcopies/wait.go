@@ -52,13 +52,17 @@ type Unfinished struct {
 
 func (u *Unfinished) Error() string { return u.Reason + "\n  " + u.Command }
 
-// RulesOf returns the ids of the rules of a DID.
+// RulesOf returns the ids of the rules of a DID. It leaves out a rule that has expired, or that will be deleted once
+// its successor is OK, as after dapple rule move.
 func RulesOf(ctx context.Context, api *client.Client, did client.DIDName) (ids []string, err error) {
 	for r, err := range api.RulesOf(ctx, did) {
 		if err != nil {
 			return nil, err
 		}
-		ids = append(ids, r.ID)
+		end, endless := time.Parse(time.RFC1123, *cmp.Or(r.ExpiresAt, new("")))
+		if endless != nil || r.ChildID == nil && time.Now().Before(end) {
+			ids = append(ids, r.ID)
+		}
 	}
 	return ids, nil
 }
@@ -124,7 +128,7 @@ type waiter struct {
 	// in progress.
 	rules, open  []client.Rule
 	lastProgress time.Time
-	// printedFailures holds the pairs of rule and RSE for which printFailure has run.
+	// printedFailures holds the pairs of rule and RSE for which awaitsRetry has printed a failure.
 	printedFailures map[[2]string]bool
 }
 
@@ -218,9 +222,8 @@ func (w *waiter) describeActivity(ctx context.Context) (note string, err error) 
 				return "", err
 			case at.Running > 0 && (own || !w.OnlyOwn):
 				return fmt.Sprintf("a mover has taken %d copies to %s", at.Running, at.RSE), nil
-			case at.Failed > 0 && own && !w.OnlyOwn:
-				w.printFailure(ctx, r.ID, at.RSE)
-				note = fmt.Sprintf("waiting up to 4 minutes for the next attempt at %s, where %d have failed", at.RSE, at.Failed)
+			case at.Failed > 0 && own && !w.OnlyOwn && w.awaitsRetry(ctx, r.ID, at.RSE):
+				note = "waiting up to 4 minutes for the next attempt at " + at.RSE
 			}
 		}
 	}

@@ -169,6 +169,8 @@ const (
 	VerdictUnvouched Verdict = "unvouched"
 	// VerdictChanged is a copy whose file was edited after its registration.
 	VerdictChanged Verdict = "changed"
+	// VerdictSuspect is a copy that was found or reported as damaged or missing.
+	VerdictSuspect Verdict = "suspect"
 )
 
 // Replicas is a file with its replicas.

@@ -156,6 +156,7 @@ func TestTheMonth(t *testing.T) {
 	lines = append(lines,
 		line{"dapple cluster verify catalogue.backup > /dev/null 2>&1; echo $?", "0\n"},
 		line{"dapple did files lab:all --md5sum | (cd backup/lab; md5sum -c --quiet); echo $?", "0\n"},
+		line{"mv backup shelf; " + runByCron + " | cut -c 1-24; mv shelf backup", "dapple: the storage is a\ndapple: no damage was fo\nexit 1\n"},
 		line{"rm backup/lab/notes.txt; " + runByCron + " | cat - nightly.log | grep -c '^missing: lab:notes.txt at DISK2\\|^exit 1'", "2\n"},
 		line{"dapple trash restore --replace lab:notes.txt --rse NAS > said 2>&1; dapple get lab:notes.txt old --rses NAS > said; cat old/notes.txt data/notes.txt", seq(3) + seq(3)},
 		line{"{ " + undoOfDeletion(t, string(page)) + "; } > said 2>&1; dapple get lab:all all > said; cat all/draft.txt", seq(3)})

@@ -2,7 +2,7 @@
 //
 // Start with command.go. target_rse.go finds or creates the RSE. scan.go, unchanged_cache.go and still_written.go
 // decide which files to read, and register.go sends them to the catalogue. accept.go and accept_decisions.go handle
-// the files that are changed or missing.
+// the files that are changed or missing, and record_findings.go records those that stay so.
 package addcmd
 
 import (
@@ -64,11 +64,16 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 		}
 		if c.Accept {
 			if err := c.acceptDifferences(ctx, s, r); err != nil {
+				_ = r.recordFindings(ctx, c.Stall) // the cause of the refusal matters more to the user
 				return err
 			}
+			r.toRecord.Clear() // the pass below finds the differences that are left
 		}
 		r.report = findings.New(s.Out, c.JSON, progress.Show(s.Err, r.formatProgress))
 		err := filetree.Guard(ctx, c.Stall, r.scanFolder)
+		if err == nil {
+			err = r.recordFindings(ctx, c.Stall)
+		}
 		result := r.buildSummary()
 		if err = errors.Join(err, r.report.Close(result)); err != nil {
 			return err

@@ -42,6 +42,8 @@ type run struct {
 	differences *differences
 	// accepted has the files that --accept has registered again. They count as added, and not as unchanged.
 	accepted map[client.DIDName]bool
+	// toRecord has a key for the DID of each file whose verdict this run may change.
+	toRecord sync.Map
 	counts
 }
 
@@ -61,6 +63,8 @@ type file struct {
 	Available, InDataset bool
 	// Awaited is set if the replica is still COPYING or UNAVAILABLE.
 	Awaited bool
+	// Doubted is set if the catalogue has recorded the replica as damaged, missing or changed.
+	Doubted bool
 	// Copied is set if the file is not in the dataset, and is in the folder only as the copy of a file from another RSE.
 	Copied bool
 }
@@ -164,13 +168,14 @@ func (r *run) explainSkip(path string) (why string) {
 
 // listReplicas lists the replicas that the files of DIDs have in the folder.
 func (r *run) listReplicas(ctx context.Context, dids []client.DIDName) iter.Seq2[file, error] {
-	query := client.ReplicaQuery{DIDs: dids, RSEs: r.place.Name, Schemes: []string{"file"}, Domain: "all", AllStates: true, IgnoreAvailability: true, OnlyOwn: true}
+	query := client.ReplicaQuery{DIDs: dids, RSEs: r.place.Name, Schemes: []string{"file"}, Domain: "all", AllStates: true, IgnoreAvailability: true, Verdicts: true, OnlyOwn: true}
 	return func(yield func(file, error) bool) {
 		for one, err := range r.api.ListReplicas(ctx, query) {
 			path, within := r.pathOf(one.RSEs[r.place.Name])
 			f := file{
 				Path: path, DID: client.DIDName{Scope: one.Scope, Name: one.Name}, Available: one.States[r.place.Name] == "AVAILABLE",
 				Awaited: slices.Contains([]string{"COPYING", "UNAVAILABLE"}, one.States[r.place.Name]),
+				Doubted: slices.Contains([]client.Verdict{client.VerdictSuspect, client.VerdictChanged}, one.Verdicts[r.place.Name]),
 				Sums:    filetree.Sums{Bytes: one.Bytes, Adler32: strings.ToLower(one.Adler32), MD5: strings.ToLower(one.MD5)},
 			}
 			if (within || err != nil) && !yield(f, err) {
@@ -274,6 +279,9 @@ func (r *run) examineFile(ctx context.Context, f *file) (one readFile, wanted bo
 		r.unprefixed.Add(1)
 	}
 	content, same := r.compareFile(ctx, f)
+	if f.Available && (!same || f.Doubted) {
+		r.toRecord.Store(f.DID, true)
+	}
 	if same && f.InDataset && (f.MD5 != "" || !f.Available) {
 		if !r.accepted[f.DID] {
 			r.unchanged.Add(1)
@@ -313,7 +321,7 @@ func (r *run) readNew(ctx context.Context, path string) (content filetree.File, 
 }
 
 // compareFile reports whether a file on the disk has the size and checksums that the catalogue has for it. It skips
-// reading the file if the cache r.stamps shows that the file is unchanged.
+// reading the file if the cache r.stamps shows that the file is unchanged, and the catalogue does not doubt it.
 func (r *run) compareFile(ctx context.Context, f *file) (content filetree.File, same bool) {
 	local := r.localPath(f.Path)
 	info, err := filetree.Await(ctx, local, func() (fs.FileInfo, error) { return os.Lstat(local) })
@@ -330,7 +338,7 @@ func (r *run) compareFile(ctx context.Context, f *file) (content filetree.File, 
 	case uint64(info.Size()) != f.Bytes:
 		r.reportDifference(f, fmt.Sprintf("it has %d bytes, the catalogue says %d", info.Size(), f.Bytes))
 	default:
-		if content = (filetree.File{Sums: f.Sums, Modified: info.ModTime()}); r.stamps.has(f.Path, content) {
+		if content = (filetree.File{Sums: f.Sums, Modified: info.ModTime()}); !f.Doubted && r.stamps.has(f.Path, content) {
 			return content, true
 		}
 		content, err = r.hashFile(ctx, f.Path)

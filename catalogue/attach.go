@@ -330,7 +330,7 @@ func (a *attacher) addConstituent(child *command.Child) (*changedDID, error) {
 	return file, nil
 }
 
-// checkConstituent refuses an invalid name of a new file. Below kv.Level8 the generic schema applies.
+// checkConstituent refuses an invalid name of a new file. Below feature level 8 the generic schema applies.
 func (a *attacher) checkConstituent(f *command.NewFile) error {
 	if !a.schema.Enforced() {
 		return a.schema.CheckDID(command.TypeFile, f.Name)
@@ -381,7 +381,7 @@ func AttachDIDs(tx changes.Tx, at kv.Stamp, c *command.AttachDIDs) ([]byte, erro
 }
 
 // Attach is like AttachDIDs, but is called by other commands that create DIDs and attach them. Since
-// kv.Level10, the issuer must be allowed either to attach to each collection or to create DIDs in the
+// feature level 10, the issuer must be allowed either to attach to each collection or to create DIDs in the
 // collection's scope.
 func Attach(tx changes.Tx, at kv.Stamp, c *command.AttachDIDs) error { return attachDIDs(tx, at, c, 0) }
 

@@ -63,7 +63,7 @@ func (r *filesAtRSE) addFile(name did.FullName, child *command.Child) {
 	}
 }
 
-// planReplicas checks the files that queueReplicas has recorded. Below kv.Level8, every file needs its size and can
+// planReplicas checks the files that queueReplicas has recorded. Below feature level 8, every file needs its size and can
 // be registered at only one RSE.
 func (a *attacher) planReplicas() error {
 	if len(a.rses) == 0 {

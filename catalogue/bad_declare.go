@@ -194,7 +194,7 @@ func declareBad(edits *ReplicaEdits, t *badTarget, declaration did.BadReplica, f
 	return "", nil
 }
 
-// reportSuspicious stores a client's report that a replica is suspicious. Since kv.Level11, if the account is
+// reportSuspicious stores a client's report that a replica is suspicious. Since feature level 11, if the account is
 // not trusted at the RSE and owns neither the file nor its scope, the report is flagged ByStranger. A report
 // with that flag has no effect on the replica.
 func (e *ReplicaEdits) reportSuspicious(r EditedReplica, declaration did.BadReplica) error {

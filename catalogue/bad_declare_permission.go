@@ -8,7 +8,7 @@ import (
 
 // checkMayLose refuses a mover's declaration that a replica is bad if the file has not arrived at any RSE yet.
 // The declaration would make the file count as lost, which would also abort its uploads to other sites. The
-// check applies since kv.Level11, and not to accounts with the permission account.ActionDeclareBad.
+// check applies since feature level 11, and not to accounts with the permission account.ActionDeclareBad.
 func (e *ReplicaEdits) checkMayLose(r EditedReplica) error {
 	if d := r.file.d; r.Replica.IsPresent() || d.HasGoodCopy() || d.Lost || d.BadSince != 0 {
 		return nil

@@ -13,7 +13,7 @@ import (
 )
 
 // planChecksumCorrection plans the correction of a file's checksums if an administrator sets the metadata keys adler32 or md5,
-// since kv.Level11. It returns the other keys. For all other accounts, the two keys stay reserved.
+// since feature level 11. It returns the other keys. For all other accounts, the two keys stay reserved.
 func (c *didChanges) planChecksumCorrection(d *changedDID, set map[string]string) (rest map[string]string, err error) {
 	if cmp.Or(set["adler32"], set["md5"]) == "" || d.did.Type != command.TypeFile {
 		return set, nil

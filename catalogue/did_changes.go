@@ -234,7 +234,7 @@ func (c *didChanges) eventsOf(d *changedDID) (int64, error) {
 }
 
 // maxForeignParents is the number of other accounts' datasets that a command may read without charging its work
-// limit, since kv.Level10. It equals the default of share.CollectionsAbove, so an account cannot block changes
+// limit, since feature level 10. It equals the default of share.CollectionsAbove, so an account cannot block changes
 // to another account's file by attaching the file to many datasets.
 const maxForeignParents = 10_000
 

@@ -25,7 +25,7 @@ type scopeEffect struct {
 	effect didEffect
 }
 
-// authorizeChanges refuses the command if the issuer lacks the permission for one of the collected changes, since kv.Level10.
+// authorizeChanges refuses the command if the issuer lacks the permission for one of the collected changes, since feature level 10.
 // It checks every changed DID, whether the command names it, or reaches it as a child or through a path or an archive.
 //
 // Derived changes need no permission: a dataset's sum of events and its archive flag, and a DID's list of parents.
@@ -129,7 +129,7 @@ func (c *didChanges) actionsFor(effect didEffect) []account.Action {
 	}
 }
 
-// authorizeOwner refuses a new collection in the name of another account, since kv.Level10: subscriptions choose
+// authorizeOwner refuses a new collection in the name of another account, since feature level 10: subscriptions choose
 // collections by their account. An issuer that may create collections in every scope may name any account.
 func (c *didChanges) authorizeOwner(n *command.NewCollection) error {
 	if n.Account == c.at.Issuer {

@@ -38,7 +38,7 @@ func SetDIDStatus(tx changes.Tx, at kv.Stamp, c *command.SetDIDStatus) ([]byte, 
 	return nil, nil
 }
 
-// closeDID stores the totals of a collection. Since kv.Level8 the totals of a container stay unknown if
+// closeDID stores the totals of a collection. Since feature level 8 the totals of a container stay unknown if
 // summing them would exceed the work limit.
 func closeDID(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID) error {
 	work, err := did.NewWorkLimit(tx)

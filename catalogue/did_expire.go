@@ -57,7 +57,7 @@ type didWork struct {
 	at    kv.Stamp
 	left  int
 	ended uint32
-	// level9 is set since kv.Level9. From that level on, the command's limit is divided among the pending DIDs, and a
+	// level9 is set since feature level 9. From that level on, the command's limit is divided among the pending DIDs, and a
 	// lost file keeps its record.
 	level9 bool
 	// looks is the remaining number of datasets that the command may read and skip, because the expired file
@@ -98,7 +98,7 @@ const maxLimitParts = 4
 // revision is hashed because revisions may grow by a fixed step, and could then always select the same DID.
 const hashMultiplier = 0x9e3779b97f4a7c15
 
-// forEachDID calls do for every DID until the command has used up its limit. Since kv.Level9, a large collection
+// forEachDID calls do for every DID until the command has used up its limit. Since feature level 9, a large collection
 // gets only a part of the limit while other DIDs wait, and each command begins with a different DID.
 func (w *didWork) forEachDID(refs []kv.Ref, do func(kv.Ref) error) error {
 	share := w.left

@@ -12,7 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// A lifetime is stored as the time at which the DID expires, in its metadata. Since kv.Level8
+// A lifetime is stored as the time at which the DID expires, in its metadata. Since feature level 8
 // there is an index of these times, and the leader proposes commands that remove expired DIDs. The
 // log time decides, because apply has no clock.
 

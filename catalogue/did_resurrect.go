@@ -278,7 +278,7 @@ func (w *didWork) saveAttachment(row did.KeptAttachment, key []byte, t command.D
 
 // saveAttachmentInTrash records a restored dataset in the trash entries of one of its former files, so that
 // restoring the file from the trash reattaches it. It does so even if the file's record still exists, because a
-// mover may be about to report the file's deletion. It does nothing below kv.Level11.
+// mover may be about to report the file's deletion. It does nothing below feature level 11.
 func (w *didWork) saveAttachmentInTrash(dataset kv.Ref, row did.KeptAttachment) error {
 	if reached, err := kv.Reached(w.tx, kv.Level11); err != nil || !reached || row.Attachment.Child != command.TypeFile {
 		return err

@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Since kv.Level8, the removal or expiry of a file may span several commands, because a file may be in any
+// Since feature level 8, the removal or expiry of a file may span several commands, because a file may be in any
 // number of datasets and contain any number of constituents. A fileStep stores the progress, and ExpireDIDs
 // continues the work. A file whose last replica was deleted stays in the catalogue until its removal is
 // complete. Registering a new replica in that time cancels the removal.
@@ -28,7 +28,7 @@ type fileStep struct {
 
 const (
 	fileStepFormat = 1
-	// fileStepFormatEnding is the record format of a fileStep that has endsEmptied set, since kv.Level10.
+	// fileStepFormatEnding is the record format of a fileStep that has endsEmptied set, since feature level 10.
 	// Its fields are those of fileStepFormat.
 	fileStepFormatEnding = 2
 )

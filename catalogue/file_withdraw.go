@@ -15,7 +15,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Since kv.Level11, the content of a file can be replaced. An administrator first withdraws the file: rules release it,
+// Since feature level 11, the content of a file can be replaced. An administrator first withdraws the file: rules release it,
 // so that its copies can go to the trash. Then one registration or restore replaces the content. The file keeps its
 // metadata and datasets throughout.
 

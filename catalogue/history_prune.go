@@ -12,7 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// The history tables of rules and of bad replicas are pruned as they grow. Since kv.Level9, a command that
+// The history tables of rules and of bad replicas are pruned as they grow. Since feature level 9, a command that
 // adds records to such a table also examines the next few records and deletes those that are too old. This
 // bounds the table without a background task on the leader.
 

@@ -11,7 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Since kv.Level9, a file whose last good copy is declared bad keeps its datasets, rules and replicas for
+// Since feature level 9, a file whose last good copy is declared bad keeps its datasets, rules and replicas for
 // a grace period, because the declaration may be a mistake. If a copy turns out to be good, nothing
 // changes. Otherwise rule.LoseFiles declares the file lost.
 
@@ -54,7 +54,7 @@ func FilesToLose(v kv.View, now int64, limit int) ([]kv.Ref, error) {
 	return did.FirstTimes(v, kv.TableBadSince, now-grace, limit)
 }
 
-// followCopies updates a file's BadSince and Lost fields after a command has changed its replicas, since kv.Level9. declared is
+// followCopies updates a file's BadSince and Lost fields after a command has changed its replicas, since feature level 9. declared is
 // set if the command has made a replica BAD. If the file has a good copy again, it emits FileFound. The caller stores d.
 func followCopies(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID, declared bool) error {
 	good := d.HasGoodCopy()
@@ -74,7 +74,7 @@ func followCopies(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID, declared b
 	return nil
 }
 
-// checkLost refuses two kinds of registration, since kv.Level9: one at an RSE where the file's replica is bad or about
+// checkLost refuses two kinds of registration, since feature level 9: one at an RSE where the file's replica is bad or about
 // to be deleted, and one of a lost file without a checksum that proves the same content.
 func (c *planCheck) checkLost(p *plannedFile, f *command.NewFile) error {
 	i, there := p.d.Replica(c.plan.rse.ID)

@@ -12,7 +12,7 @@ import (
 const systemPaths = "plain-paths"
 
 // PathsIndexed returns the progress of backfilling the index of normalized paths: the key of the last path read, and
-// whether all paths have been read. Below kv.Level9, done is always true.
+// whether all paths have been read. Below feature level 9, done is always true.
 func PathsIndexed(v kv.View) (last []byte, done bool, err error) {
 	if reached, err := kv.Reached(v, kv.Level9); err != nil || !reached {
 		return nil, true, err

@@ -58,7 +58,7 @@ func planDeletion(v kv.View, at kv.Stamp, c *command.DeleteReplicas) (*rse.RSE, 
 		return nil, nil, err
 	}
 	// In a folder that was catalogued in place, closing the RSE for deletion is meant to protect the
-	// stored files. This command only removes records, so since kv.Level11 it is allowed there.
+	// stored files. This command only removes records, so since feature level 11 it is allowed there.
 	level11, err := kv.Reached(v, kv.Level11)
 	if err != nil {
 		return nil, nil, err

@@ -16,7 +16,7 @@ import (
 type pathCheck struct {
 	rse    *rse.RSE
 	schema *names.Schema
-	// taken maps the paths that the command has used so far to their files. Since kv.Level9, the paths are
+	// taken maps the paths that the command has used so far to their files. Since feature level 9, the paths are
 	// normalized.
 	taken map[string]kv.Ref
 	// overlaps are the other RSEs on the same storage at which the issuer is not trusted. It may not register their paths.
@@ -73,7 +73,7 @@ func (c *pathCheck) storedPath(v kv.View, f *command.NewFile) (string, error) {
 }
 
 // reservePath refuses a path that another file in the catalogue or in the command has: a mover that deletes one
-// of them would delete both. Since kv.Level9, paths are compared in normalized form.
+// of them would delete both. Since feature level 9, paths are compared in normalized form.
 func (c *pathCheck) reservePath(v kv.View, ref kv.Ref, path string) error {
 	taken, err := did.CommonPath(v, c.schema, ref, path)
 	if err != nil {
@@ -152,7 +152,7 @@ func (c *planCheck) needPFN(f *command.NewFile) error {
 }
 
 // reserveGivenPath returns and reserves the path that a registration gives for a file. If another file already uses the
-// path, the refusal is returned in conflict, and below kv.Level8 also in err. The caller ignores conflict if
+// path, the refusal is returned in conflict, and below feature level 8 also in err. The caller ignores conflict if
 // the replica exists and keeps its own path.
 func (c *planCheck) reserveGivenPath(n namedFile) (path string, conflict, err error) {
 	path, err = c.paths.storedPath(c.v, n.file)
@@ -174,7 +174,7 @@ func (c *planCheck) reserveGivenPath(n namedFile) (path string, conflict, err er
 }
 
 // keepPath handles the registration of an existing replica with a different path, or with none. The replica
-// keeps its stored path (has), and the path in the request (named) is released. Below kv.Level8, keepPath
+// keeps its stored path (has), and the path in the request (named) is released. Below feature level 8, keepPath
 // refuses the registration instead.
 func (c *planCheck) keepPath(p *plannedFile, f *command.NewFile, has, named string) error {
 	keeps, err := kv.Reached(c.v, kv.Level8)

@@ -161,7 +161,7 @@ type planCheck struct {
 	paths     pathCheck
 	attached  *attachedFiles
 	tombstone int64
-	// uploads is set if new COPYING replicas record the uploading account, since kv.Level9.
+	// uploads is set if new COPYING replicas record the uploading account, since feature level 9.
 	uploads bool
 	// records and replicas provide the memory for the plan's records in one allocation each.
 	records  []did.DID

@@ -7,7 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// At kv.Level9, one bad replica fails a whole registration. At all other levels, the other files are registered.
+// At feature level 9, one bad replica fails a whole registration. At all other levels, the other files are registered.
 
 // badCopyError refuses to register a file where its replica is bad.
 type badCopyError struct{ error }

@@ -110,7 +110,7 @@ func changePath(edits *ReplicaEdits, paths *pathCheck, r EditedReplica, scope, p
 		return err
 	}
 	// An unchanged path needs no check. Another file may have the same normalized path, if both were registered below
-	// kv.Level9.
+	// feature level 9.
 	keeps := paths.schema.ComparesPlainPaths() && path == r.Replica.Path
 	if paths.rse.Deterministic || keeps {
 		return nil

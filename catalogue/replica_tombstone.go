@@ -52,7 +52,7 @@ func SetTombstones(tx changes.Tx, at kv.Stamp, c *command.SetTombstones) ([]byte
 }
 
 // tombstoneTimes returns the explicit tombstone times in a command, one per replica, or nil if it has none. Only admins
-// may give such times, since kv.Level10.
+// may give such times, since feature level 10.
 func tombstoneTimes(v kv.View, at kv.Stamp, c *command.SetTombstones) ([]int64, error) {
 	if len(c.Times) == 0 {
 		return nil, nil

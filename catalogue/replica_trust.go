@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Verify records that a mover has read or written a whole replica and found it intact, since kv.Level10. The replica
+// Verify records that a mover has read or written a whole replica and found it intact, since feature level 10. The replica
 // gets a new version only if it was not available, or if no trusted account had vouched for it.
 func (e *ReplicaEdits) Verify(r EditedReplica, reading *custody.Reading) {
 	if r.Replica.State != command.StateAvailable || r.Replica.Claimant != 0 {

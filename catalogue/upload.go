@@ -15,7 +15,7 @@ import (
 )
 
 // An upload takes three commands: it registers replicas that are COPYING, adds a rule for them, and sets them to
-// AVAILABLE once the storage has the bytes. Since kv.Level9, an account without any privilege may do all three.
+// AVAILABLE once the storage has the bytes. Since feature level 9, an account without any privilege may do all three.
 
 const (
 	// uploadTime is the maximum time that an upload may take, in microseconds. After that, package rule
@@ -248,7 +248,7 @@ func (n *newStates) completesUpload(d *did.DID, uploader uint32, f *command.Repl
 }
 
 // checkUploaded refuses to complete an upload whose checksum differs from the catalogue's. If the file's last good copy
-// has been declared bad since the upload began, the upload must have a checksum to compare. Below kv.Level9 nothing is
+// has been declared bad since the upload began, the upload must have a checksum to compare. Below feature level 9 nothing is
 // checked, because older members do not know the command's checksum fields.
 func checkUploaded(v kv.View, r EditedReplica, f *command.ReplicaChange) error {
 	arrives := r.Replica.IsUpload() && command.ReplicaState(f.State) == command.StateAvailable

@@ -11,7 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// explainRefusal adds the cause to a refused registration, since kv.Level10, if the account has a quota at the
+// explainRefusal adds the cause to a refused registration, since feature level 10, if the account has a quota at the
 // RSE and lacks only free quota or ownership of a scope. Other refusals keep the text that Rucio has.
 func (n *newReplicas) explainRefusal(v kv.View, issuer string, refusal error) error {
 	if explains, err := kv.Reached(v, kv.Level10); err != nil || !explains {

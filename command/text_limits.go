@@ -15,7 +15,7 @@ import (
 // name, or as Message.field if other messages use the name differently. A command may store one text for each of 10,000
 // items, so give a new field the lowest limit that is enough.
 //
-// The limits apply to clients and nodes alike. Since kv.Level9, apply checks them too, so they may only be changed with
+// The limits apply to clients and nodes alike. Since feature level 9, apply checks them too, so they may only be changed with
 // a feature level.
 var textLimits = []struct {
 	longest int

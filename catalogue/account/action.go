@@ -116,7 +116,7 @@ var (
 	ActionOperate                = settableAction("operate", 0, admins, "Account %[1]s can not %[2]s. ")
 )
 
-// The actions since kv.Level10.
+// The actions since feature level 10.
 var (
 	// ActionMove lets an account work as a mover at an RSE. Check it with MayMove or rse.AuthorizeMover, which
 	// also accept accounts that have ActionOperate.

@@ -65,7 +65,7 @@ type Identity struct {
 	Email   string
 	// PasswordHash is in PHC string format, or "" if the type has no password.
 	PasswordHash string
-	// selfChosen is set, since kv.Level10, if an unprivileged account added this user name to itself, and so knows its
+	// selfChosen is set, since feature level 10, if an unprivileged account added this user name to itself, and so knows its
 	// password.
 	selfChosen bool
 }

@@ -6,7 +6,7 @@ import (
 )
 
 // authorizeGrant refuses to let an identity act as an account if that could change how another user logs in, since
-// kv.Level10. An issuer that does not administer identities (see IsEntrusted) may add an identity only to its own
+// feature level 10. An issuer that does not administer identities (see IsEntrusted) may add an identity only to its own
 // account. It must show the identity's password or certificate if the identity exists, or if the account becomes its
 // default. present is the stored identity, or nil for a new one.
 func authorizeGrant(v kv.View, issuer string, t IdentityType, present *Identity, c *command.AddIdentity) error {
@@ -34,7 +34,7 @@ func authorizeGrant(v kv.View, issuer string, t IdentityType, present *Identity,
 
 // CheckImportedLogins checks the user names that an import document lists without a password. Such a name may already belong to
 // another account, which chose the password and could then log in to the imported account. CheckImportedLogins records that as
-// a mistake, unless the document lists the name for both accounts. It checks nothing below kv.Level10.
+// a mistake, unless the document lists the name for both accounts. It checks nothing below feature level 10.
 func CheckImportedLogins(v kv.View, identities []*command.AddIdentity, mistakes *command.Mistakes) error {
 	if checks, err := kv.Reached(v, kv.Level10); err != nil || !checks {
 		return err
@@ -76,7 +76,7 @@ func CheckImportedLogins(v kv.View, identities []*command.AddIdentity, mistakes 
 }
 
 // isSelfChosenBy reports whether the issuer acts as an ordinary user, rather than as an administrator of identities,
-// when it adds an identity to the account granted. It is always false below kv.Level10.
+// when it adds an identity to the account granted. It is always false below feature level 10.
 func isSelfChosenBy(v kv.View, issuer, granted string) (bool, error) {
 	if marks, err := kv.Reached(v, kv.Level10); err != nil || !marks {
 		return false, err
@@ -91,7 +91,7 @@ func errSelfChosen(name string) error {
 }
 
 // mayBeSelfChosen reports whether the account named holder may have created one of its user names itself, password
-// included. Names from below kv.Level10 do not record their creator, so it also returns true if that account is
+// included. Names from below feature level 10 do not record their creator, so it also returns true if that account is
 // unprivileged and may add identities to itself.
 func mayBeSelfChosen(v kv.View, name, holder string) (bool, error) {
 	if i, found, err := findIdentity(v, IdentityUserpass, name); err != nil || found && i.selfChosen {

@@ -8,7 +8,7 @@ import (
 const AttributeMoverAccounts = "mover_accounts"
 
 // MayMove reports whether an account may act as the mover at all RSEs of an object. It may if it can operate
-// the cluster or, since kv.Level10, has ActionMove there. A nil object stands for every RSE. Commands that name
+// the cluster or, since feature level 10, has ActionMove there. A nil object stands for every RSE. Commands that name
 // RSEs call rse.AuthorizeMover, which returns the refusal.
 func MayMove(v kv.View, account string, at Object) (bool, error) {
 	if operates, err := May(v, account, ActionOperate, nil, ""); err != nil || operates || at == nil {

@@ -50,7 +50,7 @@ var resetPassword = customPermission("an admin, and the user name is not one of 
 })
 
 // checkGrantedPassword refuses to add an existing identity to an account if the request has a different
-// password, since kv.Level8. It can compare hashes, because a node that has verified the password puts the
+// password, since feature level 8. It can compare hashes, because a node that has verified the password puts the
 // stored hash into the command.
 func checkGrantedPassword(v kv.View, i *Identity, hash string) error {
 	if hash == "" || hash == i.PasswordHash {

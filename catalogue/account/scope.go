@@ -16,7 +16,7 @@ type Scope struct {
 	ID      uint32
 	Account string
 	Created int64
-	// PathNames is set if the names of its DIDs are paths (names.CheckPathName), since kv.Level10. It never changes.
+	// PathNames is set if the names of its DIDs are paths (names.CheckPathName), since feature level 10. It never changes.
 	PathNames bool
 }
 
@@ -146,7 +146,7 @@ func AddScope(tx changes.Tx, at kv.Stamp, c *command.AddScope) ([]byte, error) {
 	if err := schema.CheckSegments("scope", c.Name); err != nil {
 		return nil, err
 	}
-	paths := c.PathNames && schema.KnowsPathScopes() // below kv.Level10, ignore the field, as older members do
+	paths := c.PathNames && schema.KnowsPathScopes() // below feature level 10, ignore the field, as older members do
 	if err := Authorize(tx, at.Issuer, ActionAddScope, c.Account); err != nil {
 		return nil, err
 	}

@@ -42,7 +42,7 @@ func parseTime(name string, b []byte) (int64, error) {
 // delete those of expired tokens.
 const expiredAtRevocation = 64
 
-// expiredTokens returns the keys of revocations whose tokens have expired. Since kv.Level8, it examines only the few
+// expiredTokens returns the keys of revocations whose tokens have expired. Since feature level 8, it examines only the few
 // revocations that sort after id. Ids are random, so every revocation is examined eventually.
 func expiredTokens(v kv.View, id string, now int64) ([][]byte, error) {
 	bounded, err := kv.Reached(v, kv.Level8)

@@ -145,7 +145,7 @@ func (s *suspect) decideDeclaration(v kv.View, element *rse.RSE, now int64) (*co
 }
 
 // countReports returns how many reports call a replica suspicious. It counts every report of an account that is trusted at the
-// RSE or owns the file or its scope, but only one report per other account. Below kv.Level10, it counts all reports.
+// RSE or owns the file or its scope, but only one report per other account. Below feature level 10, it counts all reports.
 func countReports(v kv.View, element *rse.RSE, ref kv.Ref, file *did.DID, now int64) (uint64, error) {
 	var (
 		counted   did.Suspicion

@@ -20,7 +20,7 @@ type BadReplica struct {
 	Bytes   uint64
 	// These are log times in microseconds. Expires is the end of an unavailability, or 0 for never.
 	Created, Updated, Expires int64
-	// ByStranger is set, since kv.Level11, if the reporting account is not trusted at the RSE and owns neither the file
+	// ByStranger is set, since feature level 11, if the reporting account is not trusted at the RSE and owns neither the file
 	// nor its scope. The replica still counts as a good copy after such a report.
 	ByStranger bool
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Most DIDs are files, and their keys are interleaved with those of collections. Since kv.Level9, a
+// Most DIDs are files, and their keys are interleaved with those of collections. Since feature level 9, a
 // separate index lists only the collections, so that a search for them reads no files.
 
 // CollectionKey returns the key of a collection in the index of collections.
@@ -52,7 +52,7 @@ func ForgetCollection(tx kv.Writer, ref kv.Ref) error {
 const systemCollections = "collections"
 
 // CollectionsIndexed returns the progress of IndexCollections: the key of the last DID that it has read, and whether it
-// has read all DIDs. Below kv.Level9, done is always true.
+// has read all DIDs. Below feature level 9, done is always true.
 func CollectionsIndexed(v kv.View) (last []byte, done bool, err error) {
 	if reached, err := kv.Reached(v, kv.Level9); err != nil || !reached {
 		return nil, true, err

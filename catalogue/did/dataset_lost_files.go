@@ -7,7 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// A lost file leaves its datasets, as in Rucio. Since kv.Level11, each of these datasets records the file in
+// A lost file leaves its datasets, as in Rucio. Since feature level 11, each of these datasets records the file in
 // kv.TableLostChild, so that the dataset does not look complete. A file whose content is being replaced (DID.Withdrawn)
 // has such entries too. ScanLostChildren skips outdated entries.
 
@@ -84,7 +84,7 @@ func ScanLostChildren(v kv.View, of kv.Ref, visit func(file kv.Ref, d *DID) (mor
 }
 
 // RemembersAllLost reports whether ScanLostChildren knows every lost file of a collection. That is so if the collection
-// was created at kv.Level11 or later.
+// was created at feature level 11 or later.
 func RemembersAllLost(v kv.View, collection kv.Ref) (bool, error) {
 	reached, err := kv.Reached(v, kv.Level11)
 	if !reached {

@@ -21,7 +21,7 @@ func Missing(v kv.View, scope, name string) error {
 }
 
 // CheckMissing returns CodeInvalidObject if the scope or name of a DID that was not found is invalid in the name
-// schema. It accepts everything below kv.Level8.
+// schema. It accepts everything below feature level 8.
 func CheckMissing(v kv.View, s *names.Schema, t command.DIDType, scope, name string) error {
 	if !s.Enforced() {
 		return nil

@@ -100,7 +100,7 @@ const (
 	didLost
 	didBadSince  // a file's record has DID.BadSince
 	didEvents    // a dataset's record has DID.events; needs didFormatCustody
-	didWithdrawn // a file has DID.Withdrawn set, since kv.Level11
+	didWithdrawn // a file has DID.Withdrawn set, since feature level 11
 )
 
 // AppendRecord appends the record of d, which ParseRecord reads. Replicas must be in order of RSE.

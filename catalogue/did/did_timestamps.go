@@ -9,7 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Metadata keys for a DID's own timestamps, which are stored in its record. Since kv.Level9, admins can
+// Metadata keys for a DID's own timestamps, which are stored in its record. Since feature level 9, admins can
 // set them, so that an imported catalogue keeps its history.
 const (
 	MetaCreated = "created_at"

@@ -122,7 +122,7 @@ func (c *CopySearch) computeVerdict(ref kv.Ref, r *Replica) (Verdict, error) {
 }
 
 // CheckDeletable returns CodeReplicaLocked if a client may not delete the file's replica at an RSE: a rule
-// locks it, or the deletion of another replica relies on it. Since kv.Level9, it also refuses to delete
+// locks it, or the deletion of another replica relies on it. Since feature level 9, it also refuses to delete
 // the last good copy while rules lock other available copies, which are then suspicious or unreadable.
 func (d *DID) CheckDeletable(v kv.View, now int64, ref kv.Ref, element *rse.RSE, name FullName) error {
 	i, _ := d.Replica(element.ID)

@@ -264,7 +264,7 @@ func DeleteMetadata(tx kv.Writer, ref kv.Ref, d *DID) error {
 }
 
 // chargeKeys counts the cost of handling a metadata record with more than 64 keys against the command's work
-// limit, since kv.Level10.
+// limit, since feature level 10.
 func chargeKeys(v kv.View, keys int) error {
 	const freeKeys, keysPerRecord = 64, 4
 	if keys <= freeKeys {

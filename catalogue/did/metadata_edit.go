@@ -7,7 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// MaxMetadataBytes is the maximum size of the metadata of one DID since kv.Level8, because a change to one
+// MaxMetadataBytes is the maximum size of the metadata of one DID since feature level 8, because a change to one
 // key writes all of it.
 const MaxMetadataBytes = 64 << 10
 

@@ -54,12 +54,12 @@ const (
 type MetadataField struct {
 	key       string
 	Kind      metadataKind
-	limit     int64 // for MetaText the length in characters, for MetaInteger the maximum below kv.Level8
+	limit     int64 // for MetaText the length in characters, for MetaInteger the maximum below feature level 8
 	filesOnly bool
 }
 
 // metadataFields are the keys that the API defines. Never change a row: old log entries must replay with the same
-// result. Since kv.Level8, the limits of integers do not apply.
+// result. Since feature level 8, the limits of integers do not apply.
 var metadataFields = [...]MetadataField{
 	{key: "access_cnt", Kind: MetaInteger, limit: math.MaxInt32},
 	{key: MetaAccessedAt, Kind: MetaTime},
@@ -213,7 +213,7 @@ func needsNoEscaping(text string) bool {
 	return true
 }
 
-// storedWideInteger does the same as Stored for integers since kv.Level8: they have 64 bits, and may be written
+// storedWideInteger does the same as Stored for integers since feature level 8: they have 64 bits, and may be written
 // with a fraction or exponent, such as 5.0 and 5e9.
 func (f MetadataField) storedWideInteger(v kv.View, value string) (string, bool, error) {
 	if wide, err := kv.Reached(v, kv.Level8); err != nil || !wide {

@@ -68,7 +68,7 @@ func (f *PFNFinder) findBestMatch(pfn string) (PFNMatch, bool, error) {
 }
 
 // FindOnly returns the RSE and file of a replica that a command changes, or false if the PFN belongs to no
-// RSE. If several RSEs have a replica with the PFN, it is CodeAmbiguousPFN. Below kv.Level8 the first is
+// RSE. If several RSEs have a replica with the PFN, it is CodeAmbiguousPFN. Below feature level 8 the first is
 // used.
 func (f *PFNFinder) FindOnly(pfn string) (PFNMatch, bool, error) {
 	candidates, err := f.findCandidates(pfn)

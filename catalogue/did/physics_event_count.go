@@ -13,7 +13,7 @@ import (
 // files, and a container the sum over its datasets as of its last close.
 const MetaEvents = "events"
 
-// maxEvents is the maximum number of physics events in a file below kv.Level8. From that level on, only the
+// maxEvents is the maximum number of physics events in a file below feature level 8. From that level on, only the
 // sums over files are limited.
 const maxEvents = 1 << 40
 
@@ -35,7 +35,7 @@ func EventsIn(meta []MetadataEntry) (int64, error) {
 func (d *DID) HoldsEvents() bool { return d.holdsEvents && d.HasMetadata }
 
 // takeEvents moves a dataset's MetaEvents value from meta into its DID record d if the dataset has other
-// metadata, since kv.Level10. Updating the sum for a changed file then does not rewrite the dataset's metadata
+// metadata, since feature level 10. Updating the sum for a changed file then does not rewrite the dataset's metadata
 // record, which any account can make large. takeEvents returns the remaining entries, and may modify meta.
 func (d *DID) takeEvents(v kv.View, meta []MetadataEntry) ([]MetadataEntry, error) {
 	d.holdsEvents, d.events = false, 0

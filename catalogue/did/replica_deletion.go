@@ -48,7 +48,7 @@ type Release struct {
 	Rule [ruleIDBytes]byte
 }
 
-// NoteTombstone records that the issuer of a command set the replica's tombstone, since kv.Level10.
+// NoteTombstone records that the issuer of a command set the replica's tombstone, since feature level 10.
 func (r *Replica) NoteTombstone(v kv.View, at kv.Stamp) error {
 	if keeps, err := kv.Reached(v, kv.Level10); err != nil || !keeps {
 		return err
@@ -60,7 +60,7 @@ func (r *Replica) NoteTombstone(v kv.View, at kv.Stamp) error {
 	return err
 }
 
-// NoteRule records that the last rule has released the replica, since kv.Level10. ended is true if the
+// NoteRule records that the last rule has released the replica, since feature level 10. ended is true if the
 // rule was removed, and false if the file was detached from the rule's DID.
 func (r *Replica) NoteRule(v kv.View, id [ruleIDBytes]byte, owner uint32, ended bool) error {
 	if keeps, err := kv.Reached(v, kv.Level10); err != nil || !keeps {

@@ -11,10 +11,10 @@ import (
 )
 
 // EditsCountFrom returns the log time after which a modification of a stored file counts as a person's edit,
-// since kv.Level11. It returns 0 at an RSE with hashed paths, where people edit no files. written is
+// since feature level 11. It returns 0 at an RSE with hashed paths, where people edit no files. written is
 // Replica.WrittenAt, and upgraded is kv.Level11Time.
 //
-// The result is normally written. But for a replica that was imported below kv.Level11, written is the file's
+// The result is normally written. But for a replica that was imported below feature level 11, written is the file's
 // creation date, which may precede its arrival. If written looks like such a date (it has no fraction of a
 // second, or is older than the RSE), the result is the later of written and upgraded.
 func EditsCountFrom(element *rse.RSE, written, upgraded int64) int64 {
@@ -31,7 +31,7 @@ func EditsCountFrom(element *rse.RSE, written, upgraded int64) int64 {
 // copied. A file with a later modification time has been changed.
 func (r *Replica) WrittenAt() int64 { return cmp.Or(r.Written, r.Updated) }
 
-// KeepWritten preserves the file's arrival time in Written when a replica is updated, since kv.Level10. It also clears
+// KeepWritten preserves the file's arrival time in Written when a replica is updated, since feature level 10. It also clears
 // Changed if the file is to be replaced. was and updated are the replica's previous state and update time.
 func (r *Replica) KeepWritten(was command.ReplicaState, updated int64) {
 	if r.State == command.StateBad || r.State == command.StateCopying { // the file is to be replaced

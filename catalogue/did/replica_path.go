@@ -11,7 +11,7 @@ import (
 )
 
 // At a non-deterministic RSE, clients choose the paths, and kv.TableRSEPath stores them as the clients wrote them. A
-// storage may resolve several paths to one file, such as /a//b and /%61/b to /a/b. So since kv.Level9,
+// storage may resolve several paths to one file, such as /a//b and /%61/b to /a/b. So since feature level 9,
 // kv.TablePlainPath also stores the normalized form (names.PlainPath) of each path that is not normalized.
 
 // PutPath adds the path of a replica at a non-deterministic RSE to the indexes.

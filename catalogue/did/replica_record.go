@@ -26,34 +26,34 @@ type Replica struct {
 	Locks []uint64
 	// Path is stored only at non-deterministic RSEs, without the protocol's prefix.
 	Path string
-	// Uploader is the number of the account that registered the replica as COPYING, since kv.Level9. It is
+	// Uploader is the number of the account that registered the replica as COPYING, since feature level 9. It is
 	// stored until the file has arrived.
 	Uploader uint32
-	// Leased is set from the time that a mover leases the replica's deletion until it reports, since kv.Level9.
+	// Leased is set from the time that a mover leases the replica's deletion until it reports, since feature level 9.
 	// Tombstone then holds the end of the lease. Leased is stored only in the state BEING_DELETED.
 	Leased bool
-	// Unproven is set if the replica was UNAVAILABLE when its deletion was first leased, since kv.Level9. The file at
+	// Unproven is set if the replica was UNAVAILABLE when its deletion was first leased, since feature level 9. The file at
 	// its path may then belong to another replica, because no copy is known to have arrived there. Unproven is stored
 	// only in the state BEING_DELETED.
 	Unproven bool
 	// Survivor is the number of the RSE whose copy of the file must remain while this replica is deleted, or 0, since
-	// kv.Level10. It is stored only while Leased is set.
+	// feature level 10. It is stored only while Leased is set.
 	Survivor uint32
-	// Release records the account or rule that made the replica deletable, since kv.Level10. It is stored
+	// Release records the account or rule that made the replica deletable, since feature level 10. It is stored
 	// only with a tombstone.
 	Release Release
-	// Claimant is the number of the untrusted account that registered the replica, since kv.Level10. Such a replica is
+	// Claimant is the number of the untrusted account that registered the replica, since feature level 10. Such a replica is
 	// called claimed or unvouched, and is no source for copies. Claimant is 0 once a mover, another trusted account or
 	// the owner of the file or its scope has vouched for the replica.
 	Claimant uint32
 	// Verified is the log time at which a mover last wrote or read the whole file and found it intact,
-	// since kv.Level10. It is 0 if no mover has, or if the verification has been revoked since, for
+	// since feature level 10. It is 0 if no mover has, or if the verification has been revoked since, for
 	// example by a declaration.
 	Verified int64
 	// Written is the log time at which the file arrived, or 0 if Updated still holds that time. See
 	// WrittenAt.
 	Written int64
-	// Changed is set if a mover has found that the file was modified after it arrived, since kv.Level10.
+	// Changed is set if a mover has found that the file was modified after it arrived, since feature level 10.
 	Changed bool
 	// Adopted is set if the replica is an untrusted account's file, or a copy of one, that a mover has verified only by
 	// its adler32, which can be forged. Such a replica is the last choice as a source, and does not count as the

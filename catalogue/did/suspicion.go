@@ -36,7 +36,7 @@ type Suspicion struct {
 	Damaged bool
 	// ByStrangers counts the Reports from accounts that are not trusted at the RSE and own neither the file nor its scope.
 	ByStrangers uint64
-	// found is set if a mover or dapple verify has reported the file as damaged or missing. Since kv.Level11,
+	// found is set if a mover or dapple verify has reported the file as damaged or missing. Since feature level 11,
 	// SuspicionOf then sets Damaged.
 	found bool
 }
@@ -80,7 +80,7 @@ func SuspicionOf(v kv.View, ref kv.Ref, r *Replica, now int64, looks *int) (s Su
 			s.Count(&d.BadReplica, now)
 		}
 	}
-	if s.found && !s.Damaged { // since kv.Level11, a file that a tool found damaged or missing stays suspect after the report expires
+	if s.found && !s.Damaged { // since feature level 11, a file that a tool found damaged or missing stays suspect after the report expires
 		s.Damaged, err = kv.Reached(v, kv.Level11)
 	}
 	return s, err

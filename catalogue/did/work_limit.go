@@ -18,7 +18,7 @@ type WorkLimit struct {
 	Left    int
 }
 
-// NewWorkLimit returns the limit of one command. There is none below kv.Level8.
+// NewWorkLimit returns the limit of one command. There is none below feature level 8.
 func NewWorkLimit(v kv.View) (WorkLimit, error) {
 	limited, err := kv.Reached(v, kv.Level8)
 	return WorkLimit{Limited: limited, Left: MaxExtraWork}, err

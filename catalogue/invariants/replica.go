@@ -135,7 +135,7 @@ func parseTimeKey(key []byte) (at uint64, ref kv.Ref) {
 }
 
 // checkObsolete checks that an entry in the index of deletable replicas matches a replica's tombstone.
-// Tombstones from below kv.Level8 are not in the index.
+// Tombstones from below feature level 8 are not in the index.
 func (c *invariants) checkObsolete(key, value []byte) {
 	at, file := parseQueueKey(key)
 	d := mustGet(did.MustLoad(c.v, file))

@@ -14,7 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// arrivals collects completed copies by RSE, since kv.Level10. Their replicas become available and
+// arrivals collects completed copies by RSE, since feature level 10. Their replicas become available and
 // verified.
 type arrivals []arrivalsAt
 

@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// checkSources refuses reports whose source cannot be the name of an RSE, since kv.Level9. It need not exist: an RSE may be
+// checkSources refuses reports whose source cannot be the name of an RSE, since feature level 9. It need not exist: an RSE may be
 // deleted while a mover still copies from it.
 func checkSources(v kv.View, reports []*command.JobReport) error {
 	if level9, err := kv.Reached(v, kv.Level9); err != nil || !level9 {
@@ -27,7 +27,7 @@ func checkSources(v kv.View, reports []*command.JobReport) error {
 	return nil
 }
 
-// copyCounter counts the copies that a command reports, since kv.Level9.
+// copyCounter counts the copies that a command reports, since feature level 9.
 type copyCounter struct {
 	tx      changes.Tx
 	counted map[string]bool // the keys of the requests already counted, because a command may repeat a report

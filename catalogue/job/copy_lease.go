@@ -62,7 +62,7 @@ type copyLease struct {
 	looks  int // remaining budget of copies to examine
 	names  kv.ScopeNames
 	leased *command.Leased
-	// level10 is set since kv.Level10. From that level on, an RSE's restricted_read and restricted_write attributes
+	// level10 is set since feature level 10. From that level on, an RSE's restricted_read and restricted_write attributes
 	// also apply to movers that do not declare their schemes, hosts or folders.
 	level10 bool
 	// neighbours finds the movers with local access to a copy. It is nil until first needed.

@@ -90,7 +90,7 @@ func copyOutcome(v kv.View, element *rse.RSE, lease uint64, report *command.JobR
 }
 
 // checkCopyReports refuses invalid reports. verifies is set if a completed copy marks its replica as verified, as it
-// does since kv.Level10.
+// does since feature level 10.
 func checkCopyReports(tx changes.Tx, at kv.Stamp, reports []*command.JobReport) (verifies bool, err error) {
 	if err := authorizeReports(tx, at, "report transfers", reports); err != nil {
 		return false, err

@@ -28,7 +28,7 @@ func releaseLease(r *transfer.Request, at kv.Stamp, outcome command.JobOutcome, 
 	}
 }
 
-// recordFailure keeps a failed attempt in the history of requests, and counts it, from kv.Level9 on.
+// recordFailure keeps a failed attempt in the history of requests, and counts it, from feature level 9 on.
 func (j *jobFinder) recordFailure(tx changes.Tx, at kv.Stamp, r *transfer.Request, report *command.JobReport, counter *copyCounter) error {
 	if reached, err := kv.Reached(tx, kv.Level9); err != nil || !reached {
 		return err

@@ -22,7 +22,7 @@ import (
 
 // LeaseDeletions executes command.LeaseDeletions: it gives a mover the replicas that have been obsolete for longest. They may
 // be leased again when the lease ends, unless the mover has reported them. A file stays if a rule is about to lock it, or if a
-// mover may still write it. Since kv.Level9, unlocked replicas are evicted too if their RSE has too little free space. If two
+// mover may still write it. Since feature level 9, unlocked replicas are evicted too if their RSE has too little free space. If two
 // replicas at an RSE share one stored file, the first is removed only from the catalogue. The result is a command.Leased.
 func LeaseDeletions(tx changes.Tx, at kv.Stamp, c *command.LeaseDeletions) ([]byte, error) {
 	elements, _, err := moverRSEs(tx, at, "lease deletions", c.RseExpression)
@@ -90,10 +90,10 @@ type deletionLease struct {
 	copies   did.CopySearch
 	leased   *command.Leased
 	replicas []catalogue.EditedReplica // the replicas of the leased jobs
-	// level9 is set since kv.Level9. From that level on, a file keeps its last good copy if its other copies are
+	// level9 is set since feature level 9. From that level on, a file keeps its last good copy if its other copies are
 	// unreachable or damaged.
 	level9 bool
-	// level10 and level11 are set if the cluster has reached these feature levels. Since kv.Level10, each
+	// level10 and level11 are set if the cluster has reached these feature levels. Since feature level 10, each
 	// deletion reserves another copy of the file that must remain. eviction is the deletion cause recorded for
 	// replicas that are deleted only because they are cached.
 	level10, level11 bool
@@ -301,7 +301,7 @@ func needsCopy(r catalogue.EditedReplica) bool {
 }
 
 // isLastSource reports whether a replica is the only available source for locked replicas of its file.
-// Below kv.Level9, only such a replica was protected from deletion.
+// Below feature level 9, only such a replica was protected from deletion.
 func isLastSource(r catalogue.EditedReplica) bool {
 	wanted, all := false, r.File().Replicas
 	for i := range all {

@@ -12,7 +12,7 @@ const deletionRetryDelay int64 = 10 * 60 * 1_000_000
 
 // failDeletion schedules the retry of a failed deletion. If rules lock the file and it has no other good copy any more,
 // the replica becomes available again as their source. It stays obsolete, and is deleted once another copy is good.
-// That applies only to deletions that reserved a remaining copy (Survivor), as they do since kv.Level10.
+// That applies only to deletions that reserved a remaining copy (Survivor), as they do since feature level 10.
 func failDeletion(edits *catalogue.ReplicaEdits, copies *did.CopySearch, job *command.Job, r catalogue.EditedReplica) error {
 	if r.Replica.Survivor != 0 && !r.Replica.Unproven && r.Replica.Claimant == 0 && r.File().IsLocked() && copies.Looks > 0 {
 		scope, _, err := new(did.ScopeIDs).Find(copies.View, job.Scope)

@@ -12,7 +12,7 @@ import (
 )
 
 // A stuck rule may have no lock on a file: its account lacks quota, the path is taken, or the replica at its
-// RSE is being deleted. Since kv.Level10, the file's last copy is kept for such a rule too. A rule without
+// RSE is being deleted. Since feature level 10, the file's last copy is kept for such a rule too. A rule without
 // locks uses no quota, so it could keep any amount of data alive. To prevent that, a rule counts only if it has
 // the right to make the replica deletable, and is on the file or on a collection in the file's scope.
 

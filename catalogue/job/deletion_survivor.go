@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Since kv.Level10, a leased deletion names its survivor: another good replica of the file, which must remain. During
+// Since feature level 10, a leased deletion names its survivor: another good replica of the file, which must remain. During
 // the lease, no other deletion and no client may delete the survivor (did.DID.HeldUntil). So two deletions never rely
 // on each other's copy.
 
@@ -63,7 +63,7 @@ func (l *deletionLease) isKept(r catalogue.EditedReplica) bool {
 	})
 }
 
-// needsSurvivor reports whether r may be deleted only if another good copy remains, since kv.Level10. That is so if
+// needsSurvivor reports whether r may be deleted only if another good copy remains, since feature level 10. That is so if
 // needsCopy is true. It is also so when the deletion of a locked file's replica is retried, because r may have become
 // the rules' only source.
 func needsSurvivor(r catalogue.EditedReplica) bool {

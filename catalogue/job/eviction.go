@@ -28,7 +28,7 @@ func isGreedy(element *rse.RSE) bool {
 }
 
 // leaseCached leases the deletion of an RSE's cached replicas: unlocked ones that stay until space is needed. If the
-// mover runs with --greedy, it gets all of them. Since kv.Level9, other movers get all of them at an RSE with
+// mover runs with --greedy, it gets all of them. Since feature level 9, other movers get all of them at an RSE with
 // attributeGreedy, and elsewhere as many as are needed to reach the minimum free space.
 func (l *deletionLease) leaseCached(element *rse.RSE, greedy bool) error {
 	l.eviction = command.DeletedFromCache
@@ -70,7 +70,7 @@ func compareLastUse(a, b cachedReplica) int {
 }
 
 // evictUnread leases the deletion of unverified replicas that unprivileged accounts registered at an RSE, until the
-// bytes that the command frees there reach the parameter missing. Since kv.Level11, these replicas are evicted first.
+// bytes that the command frees there reach the parameter missing. Since feature level 11, these replicas are evicted first.
 // They may not exist, so no other replica is evicted for the space that they appear to use.
 func (l *deletionLease) evictUnread(element *rse.RSE, missing uint64) error {
 	if !l.level11 || missing <= l.freed[element.ID] {

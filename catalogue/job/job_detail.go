@@ -214,7 +214,7 @@ func (d *GuardedDeletion) findSurvivor(v kv.View) error {
 }
 
 // decidePurge sets Purge if the file may be deleted permanently without passing through the trash. Below
-// kv.Level10 there is no trash, so Purge is always set. At kv.Level10, an evicted copy of a file that is still
+// feature level 10 there is no trash, so Purge is always set. At feature level 10, an evicted copy of a file that is still
 // needed goes to the trash, because the catalogue cannot tell whether the disk of another copy is still
 // mounted.
 func (d *GuardedDeletion) decidePurge(v kv.View, ref kv.Ref, now int64) error {
@@ -233,7 +233,7 @@ func (d *GuardedDeletion) decidePurge(v kv.View, ref kv.Ref, now int64) error {
 // addSharingReplicas adds the replicas that share the deletion's stored file to SharedWith and Others. A mover never
 // deletes a file whose PFN is in Others.
 func (d *GuardedDeletion) addSharingReplicas(q *storedpath.Question, mover *transfer.Mover) {
-	if trash.Holds(d.Path) { // the path lies inside a trash folder, which could be registered only below kv.Level11
+	if trash.Holds(d.Path) { // the path lies inside a trash folder, which could be registered only below feature level 11
 		d.SharedWith, d.Others = "the trash", append(d.Others, transfer.Source{RSE: d.Element.Name, PFNs: d.PFNs})
 	}
 	for _, other := range q.Found {

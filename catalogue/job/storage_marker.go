@@ -30,7 +30,7 @@ type MarkedStorage struct {
 }
 
 // MarkedStorages returns the storages of all RSEs, with the state of their marker files. An RSE may get a marker if it is a
-// disk that is open for writing, and no other RSE has its prefix. Below kv.Level11, no RSE has a marker or may get one.
+// disk that is open for writing, and no other RSE has its prefix. Below feature level 11, no RSE has a marker or may get one.
 func MarkedStorages(v kv.View, issuer string) (all []MarkedStorage, err error) {
 	level11, err := kv.Reached(v, kv.Level11)
 	if err != nil {

@@ -128,7 +128,7 @@ func describeReplica(v kv.View, e *trash.Entry, element *rse.RSE, c *command.Add
 		e.Adler32, e.MD5 = d.Adler32, d.MD5
 	}
 	switch mover := e.Release.Account; r.Release.Cause {
-	case 0: // no cause is recorded if the deletion was leased below kv.Level10
+	case 0: // no cause is recorded if the deletion was leased below feature level 10
 		e.Release = did.Release{Cause: command.DeletedByTombstone}
 	case command.DeletedForSpace, command.DeletedFromCache, command.DeletedAsBad:
 		e.Release = did.Release{Cause: r.Release.Cause, Account: mover, Rule: r.Release.Rule}

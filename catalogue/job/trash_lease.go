@@ -29,7 +29,7 @@ const (
 
 // LeaseTrash executes command.LeaseTrash: it gives a mover files to restore, files to purge, and files whose move to the trash
 // is unconfirmed. A file is purged if an account has emptied it, if it has expired, or if its storage lacks space and it is a
-// day old. Both the log time and the mover's clock must show that age. Since kv.Level11, the last copy of a file that is still
+// day old. Both the log time and the mover's clock must show that age. Since feature level 11, the last copy of a file that is still
 // needed is purged only if an account empties it (see purgeGuard). The result is a command.TrashJobs.
 func LeaseTrash(tx changes.Tx, at kv.Stamp, c *command.LeaseTrash) ([]byte, error) {
 	elements, _, err := moverRSEs(tx, at, "lease files of the trash", c.RseExpression)
@@ -84,7 +84,7 @@ type trashLease struct {
 	limit, looks, restores int
 	leased                 *command.TrashJobs
 	changed                []*trash.Entry // the entries that the command has changed but not stored yet
-	guard                  *purgeGuard    // protects last copies from being purged; nil below kv.Level11
+	guard                  *purgeGuard    // protects last copies from being purged; nil below feature level 11
 	// restoring holds, by account, the bytes that are being restored at the current RSE, including those of this lease.
 	// It is nil until needed.
 	restoring map[uint32]uint64

@@ -119,7 +119,7 @@ func (p *restore) wasGivenUp() bool {
 }
 
 // EmptyTrash executes command.EmptyTrash: it lets movers purge entries at once, all or none. Only accounts that may
-// delete replicas at the RSE may ask for that. Since kv.Level11, it cancels a restore that no mover has begun.
+// delete replicas at the RSE may ask for that. Since feature level 11, it cancels a restore that no mover has begun.
 func EmptyTrash(tx changes.Tx, at kv.Stamp, c *command.EmptyTrash) ([]byte, error) {
 	entries, err := namedEntries(tx, at, c.Ids, "empty")
 	if err != nil {

@@ -287,7 +287,7 @@ func (p *restore) reattachFile(tx changes.Tx, at kv.Stamp, datasets []kv.Ref) er
 }
 
 // awaitDataset records the file as a former child of an expired dataset, so that restoring the dataset reattaches the
-// file. It does nothing below kv.Level11.
+// file. It does nothing below feature level 11.
 func (p *restore) awaitDataset(tx changes.Tx, at kv.Stamp, ref kv.Ref) error {
 	if reached, err := kv.Reached(tx, kv.Level11); err != nil || !reached {
 		return err

@@ -13,7 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
-// Since kv.Level11, restoring a file from the trash counts as registering it, so the quota of the requesting account applies.
+// Since feature level 11, restoring a file from the trash counts as registering it, so the quota of the requesting account applies.
 // Accounts that may empty the trash are exempt. The entry's snapshot stores the account as the replica's Registrant.
 
 // admitRestores refuses a request to restore trash entries if the issuer could not register these files, for example

@@ -67,8 +67,8 @@ func FeatureLevel(v View) (uint64, error) {
 	return n >> schemaBits, err
 }
 
-// PutFeatureLevel stores the feature level, together with the schema version. For a level below Level11, it also marks
-// the indexes of Level11 as incomplete, because commands at that level do not maintain them.
+// PutFeatureLevel stores the feature level, together with the schema version. For a level below feature level 11, it also marks
+// the indexes of feature level 11 as incomplete, because commands at that level do not maintain them.
 func PutFeatureLevel(tx Writer, level uint64) {
 	if level < Level11 {
 		tx.Delete(SystemKey(SystemIndexes))
@@ -85,7 +85,7 @@ func Reached(v View, level uint64) (bool, error) {
 // systemLevel11Time is the stored name of the system key of Level11Time.
 const systemLevel11Time = "level-11-time"
 
-// Level11Time returns the log time at which the cluster rose to Level11. It is 0 if the cluster has not risen yet, or
+// Level11Time returns the log time at which the cluster rose to feature level 11. It is 0 if the cluster has not risen yet, or
 // began at that level.
 func Level11Time(v View) (int64, error) {
 	at, err := systemNumber(v, systemLevel11Time)

@@ -4,7 +4,7 @@ package kv
 const systemFirstReport = "first-report"
 
 // FirstReport returns the revision from which reports of suspicious replicas count towards declaring a replica
-// bad automatically. It is 0, so all reports count, unless the cluster rose from below Level9 straight to
+// bad automatically. It is 0, so all reports count, unless the cluster rose from below feature level 9 straight to
 // Level10 or higher. Such a cluster ignores its earlier reports, because they were made before reports could
 // have that effect.
 func FirstReport(v View) (uint64, error) { return systemNumber(v, systemFirstReport) }

@@ -2,19 +2,19 @@ package kv
 
 import "bytes"
 
-// Commands maintain the indexes of Level11 from that level on. One pass over their source tables, in the order
+// Commands maintain the indexes of feature level 11 from that level on. One pass over their source tables, in the order
 // of keys, adds the older records. See internal/catalogue/indexes.
 
-// SystemIndexes is the name under which IndexProgress stores how far the indexes of Level11 have been backfilled.
+// SystemIndexes is the name under which IndexProgress stores how far the indexes of feature level 11 have been backfilled.
 const SystemIndexes = "level-11-indexes"
 
-// Indexed reports whether the indexes of Level11 are complete. Until then, readers scan the source tables.
+// Indexed reports whether the indexes of feature level 11 are complete. Until then, readers scan the source tables.
 func Indexed(v View) (bool, error) {
 	_, done, err := IndexProgress(v, SystemIndexes)
 	return done, err
 }
 
-// IndexCovers reports whether the backfill of the indexes of Level11 has reached the record with a key, so that the
+// IndexCovers reports whether the backfill of the indexes of feature level 11 has reached the record with a key, so that the
 // record must have its index entries.
 func IndexCovers(v View, key []byte) (bool, error) {
 	last, done, err := IndexProgress(v, SystemIndexes)

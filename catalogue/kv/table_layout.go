@@ -75,10 +75,10 @@ const (
 	// TableRSELimit holds the named limits of RSEs.
 	// Layout: id(4) name -> value.
 	TableRSELimit byte = 0x26
-	// TableRSESpace holds each storage's latest report of its free space, since Level9.
+	// TableRSESpace holds each storage's latest report of its free space, since feature level 9.
 	// Layout: id(4) -> rse.SpaceReport.
 	TableRSESpace byte = 0x27
-	// TableCopyLimit holds the limits on running copies, since Level9.
+	// TableCopyLimit holds the limits on running copies, since feature level 9.
 	// Layout: direction(1) activity 0 RSE expression -> limit.
 	TableCopyLimit byte = 0x28
 
@@ -101,7 +101,7 @@ const (
 	// Layout: constituent: scope id(4) name 0, archive: scope id(4) name -> nothing.
 	TableArchive byte = 0x35
 
-	// TableEnd indexes DIDs by their expiry time, since Level8.
+	// TableEnd indexes DIDs by their expiry time, since feature level 8.
 	// Layout: time(8) scope id(4) name -> nothing.
 	TableEnd byte = 0x36
 	// TableEnded holds the data for restoring expired collections.
@@ -120,26 +120,26 @@ const (
 	// Layout: scope id(4) name -> nothing.
 	TableEnding byte = 0x3b
 
-	// TableCollection lists all datasets and containers, since Level9.
+	// TableCollection lists all datasets and containers, since feature level 9.
 	// Layout: scope id(4) name -> type(1).
 	TableCollection byte = 0x3f
 
-	// TableMetadataIndex indexes DIDs by their metadata values, since Level10.
+	// TableMetadataIndex indexes DIDs by their metadata values, since feature level 10.
 	// Layout: metadata key 0 digest(6) of the value, scope id(4) name -> nothing.
 	TableMetadataIndex byte = 0xc0
-	// TableIndexQueue holds chunks of entries that have yet to be moved into TableMetadataIndex, since Level10.
+	// TableIndexQueue holds chunks of entries that have yet to be moved into TableMetadataIndex, since feature level 10.
 	// Each chunk has two records, which part tells apart: the digests of the values, and the files.
 	// Layout: part(1) chunk number(8) -> digests or files.
 	TableIndexQueue byte = 0xc1
 
-	// TableRSEFile indexes files by the RSEs of their replicas, since Level11.
+	// TableRSEFile indexes files by the RSEs of their replicas, since feature level 11.
 	// Layout: rse id(4) scope id(4) name -> nothing.
 	TableRSEFile byte = 0xc2
-	// TableRSERun is the packed form of TableRSEFile, since Level11. One record lists several adjacent files,
+	// TableRSERun is the packed form of TableRSEFile, since feature level 11. One record lists several adjacent files,
 	// up to the name in its key.
 	// Layout: rse id(4) scope id(4) name -> list of files.
 	TableRSERun byte = 0xc4
-	// TableRSELock indexes dataset locks by RSE, since Level11.
+	// TableRSELock indexes dataset locks by RSE, since feature level 11.
 	// Layout: rse id(4), dataset: scope id(4) name 0 rule number(8) -> nothing.
 	TableRSELock byte = 0xc3
 
@@ -172,10 +172,10 @@ const (
 	// TableExpiry indexes temporarily unavailable replicas by the time at which their unavailability ends.
 	// Layout: time(8) rse id(4) scope id(4) name -> nothing.
 	TableExpiry byte = 0x46
-	// TableUpload indexes pending uploads by the time at which they time out, since Level9.
+	// TableUpload indexes pending uploads by the time at which they time out, since feature level 9.
 	// Layout: time(8) rse id(4) scope id(4) name -> account id(4).
 	TableUpload byte = 0x49
-	// TableLostChild lists the lost files that each dataset lacks, since Level11.
+	// TableLostChild lists the lost files that each dataset lacks, since feature level 11.
 	// Layout: dataset: scope id(4) name 0, file: scope id(4) name -> time(8) at which the file left.
 	TableLostChild byte = 0x4a
 	// TableBadSince indexes files without a good copy by the time at which they lost their last one, since
@@ -187,42 +187,42 @@ const (
 	// Layout: revision(8) of the command's last event -> its events.
 	TableChange byte = 0x50
 
-	// TableRule holds the rules, since Level8. Replicas name a rule's number in their locks, and it is never
+	// TableRule holds the rules, since feature level 8. Replicas name a rule's number in their locks, and it is never
 	// reused.
 	// Layout: number(8) -> rule record.
 	TableRule byte = 0x60
-	// TableRuleID maps the API's ids of rules to their numbers, since Level8.
+	// TableRuleID maps the API's ids of rules to their numbers, since feature level 8.
 	// Layout: id(16) -> number(8).
 	TableRuleID byte = 0x61
-	// TableDIDRule indexes rules by their DID, since Level8.
+	// TableDIDRule indexes rules by their DID, since feature level 8.
 	// Layout: scope id(4) name 0 rule number(8) -> nothing.
 	TableDIDRule byte = 0x62
-	// TableRuleEnd indexes rules by their expiry time, since Level8.
+	// TableRuleEnd indexes rules by their expiry time, since feature level 8.
 	// Layout: time(8) rule number(8) -> nothing.
 	TableRuleEnd byte = 0x63
-	// TableRuleWake indexes rules by the time at which they are due to start or be retried, since Level8.
+	// TableRuleWake indexes rules by the time at which they are due to start or be retried, since feature level 8.
 	// Layout: time(8) rule number(8) -> nothing.
 	TableRuleWake byte = 0x64
-	// TableDatasetLock holds the locks of rules on datasets, since Level8.
+	// TableDatasetLock holds the locks of rules on datasets, since feature level 8.
 	// Layout: dataset: scope id(4) name 0 rule number(8) -> dataset lock record.
 	TableDatasetLock byte = 0x65
-	// TableUnsettled lists the DIDs with pending work on locks, since Level8: the locks below such a DID may
+	// TableUnsettled lists the DIDs with pending work on locks, since feature level 8: the locks below such a DID may
 	// not match its rules yet.
 	// Layout: scope id(4) name -> record.
 	TableUnsettled byte = 0x66
-	// TableRuleHistory holds a snapshot of each rule from when it was applied and when it ended, since Level8.
+	// TableRuleHistory holds a snapshot of each rule from when it was applied and when it ended, since feature level 8.
 	// Layout: scope id(4) name 0 time(8) rule number(8) -> snapshot.
 	TableRuleHistory byte = 0x67
 
-	// TableTurn schedules pending work on locks round-robin by account and rule, since kv.Level9: account id(4) rule number(8)
+	// TableTurn schedules pending work on locks round-robin by account and rule, since feature level 9: account id(4) rule number(8)
 	// scope id(4) name -> nothing, for each DID in TableUnsettled that a rule waits for. Both numbers are 0 if no rule waits.
 	TableTurn byte = 0x6c
 
-	// TableRuleIndex indexes rules by account, state, subscription and RSE, since kv.Level11:
+	// TableRuleIndex indexes rules by account, state, subscription and RSE, since feature level 11:
 	// letter of the field(1) value of the field, rule number(8) -> nothing.
 	TableRuleIndex byte = 0xc8
 
-	// TableWaitingRule indexes the rules that wait for approval by account, since Level10.
+	// TableWaitingRule indexes the rules that wait for approval by account, since feature level 10.
 	// Layout: account id(4) rule number(8) -> nothing.
 	TableWaitingRule byte = 0xb6
 	// TableComparing stores where the matching of a collection against the subscriptions resumes, since
@@ -233,11 +233,11 @@ const (
 	// TableTransfer holds the transfer requests: copies that a rule waits for, or that a mover may still write.
 	// Layout: file: scope id(4) name 0 rse id(4) -> transfer record.
 	TableTransfer byte = 0x68
-	// TableTransferQueue orders the transfer requests from below Level9 by priority, and by the time from which
+	// TableTransferQueue orders the transfer requests from below feature level 9 by priority, and by the time from which
 	// a mover may lease them.
 	// Layout: rse id(4) 255-priority(1) time(8) scope id(4) name -> nothing.
 	TableTransferQueue byte = 0x69
-	// TableTransferCount counts the waiting, leased and failed copies per RSE and, since Level9, per activity.
+	// TableTransferCount counts the waiting, leased and failed copies per RSE and, since feature level 9, per activity.
 	// Layout: rse id(4), optionally activity(8) -> counts.
 	TableTransferCount byte = 0x6a
 	// TableObsolete indexes deletable replicas by their tombstone. evictable is 0 for a replica that must be
@@ -246,31 +246,31 @@ const (
 	TableObsolete byte = 0x6b
 
 	// TableTry holds the totals of each RSE's successful or failed copy attempts, and a ring buffer of the
-	// latest ones, since Level9.
+	// latest ones, since feature level 9.
 	// Layout: rse id(4) succeeded(1) -> totals, and with slot(4) appended -> one attempt.
 	TableTry byte = 0x6d
 	// TableLinkLoad holds a ring buffer of the copy attempts between two RSEs, with one slot per ten minutes,
-	// since Level9.
+	// since feature level 9.
 	// Layout: source rse id(4) destination rse id(4) slot(1) -> attempts by activity.
 	TableLinkLoad byte = 0x6e
 
-	// TableActivityQueue replaces TableTransferQueue since Level9. It orders the transfer requests of each
+	// TableActivityQueue replaces TableTransferQueue since feature level 9. It orders the transfer requests of each
 	// activity by priority, and by the time from which a mover may lease them. activity is a hash of the
 	// activity's name.
 	// Layout: rse id(4) activity(8) 255-priority(1) time(8) scope id(4) name -> nothing.
 	TableActivityQueue byte = 0x90
-	// TableCopyLease indexes running copies by the time at which their lease ends, since Level9.
+	// TableCopyLease indexes running copies by the time at which their lease ends, since feature level 9.
 	// Layout: time(8) rse id(4) scope id(4) name -> nothing.
 	TableCopyLease byte = 0x91
-	// TableRunning counts the running copies from or to each RSE, since Level9.
+	// TableRunning counts the running copies from or to each RSE, since feature level 9.
 	// Layout: direction(1) rse id(4) activity(8) -> running copies.
 	TableRunning byte = 0x92
-	// TableMover holds one record for all movers with the same abilities, since Level9.
+	// TableMover holds one record for all movers with the same abilities, since feature level 9.
 	// Layout: digest(16) of the abilities -> when such a mover last asked for copies, and with rse id(4)
 	// appended -> its position in that RSE's queues.
 	TableMover byte = 0x6f
 
-	// TableTrash holds the entries of the trash, since Level10.
+	// TableTrash holds the entries of the trash, since feature level 10.
 	// Layout: id(8) -> entry.
 	TableTrash byte = 0xa0
 	// TableTrashAge indexes trash entries by RSE, oldest first.
@@ -293,7 +293,7 @@ const (
 	// Layout: rse id(4) normalized path 0 entry id(8) -> nothing.
 	TableTrashPath byte = 0xa6
 	// TableTrashAccount indexes trash entries by the accounts that owned ('o') and deleted ('d') the file,
-	// since Level11.
+	// since feature level 11.
 	// Layout: letter(1) account id(4) entry id(8) -> nothing.
 	TableTrashAccount byte = 0xc9
 
@@ -310,19 +310,19 @@ const (
 	// Layout: account id(4) rse id(4) -> samples of the usage.
 	TableUsageHistory byte = 0x73
 
-	// TableRSEHistory holds the history of each RSE's counters, since Level9.
+	// TableRSEHistory holds the history of each RSE's counters, since feature level 9.
 	// Layout: rse id(4) -> samples.
 	TableRSEHistory byte = 0x74
-	// TableTraffic holds how much movers have copied between two RSEs, since Level9.
+	// TableTraffic holds how much movers have copied between two RSEs, since feature level 9.
 	// Layout: source rse id(4) destination rse id(4) -> totals by week.
 	TableTraffic byte = 0x75
 
 	// TableClaimed lists the replicas that an untrusted account registered and no trusted account has
-	// confirmed, since Level10.
+	// confirmed, since feature level 10.
 	// Layout: rse id(4) scope id(4) name -> nothing.
 	TableClaimed byte = 0xa8
 	// TableClaims counts the unlocked and unverified bytes that each unprivileged account has registered at an
-	// RSE, since Level10. Account 0 holds the sum over all accounts.
+	// RSE, since feature level 10. Account 0 holds the sum over all accounts.
 	// Layout: account id(4) rse id(4) -> rse.Claims.
 	TableClaims byte = 0xa9
 
@@ -333,7 +333,7 @@ const (
 	// Layout: scope id(4) name -> nothing.
 	TableUnmatched byte = 0x79
 	// TableEdited indexes collections with changed metadata by the time at which subscriptions match them
-	// again, since Level9.
+	// again, since feature level 9.
 	// Layout: time(8) scope id(4) name -> the previous metadata.
 	TableEdited byte = 0x7a
 )

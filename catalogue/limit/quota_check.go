@@ -49,7 +49,7 @@ func (r *quota) addUsage(bytes int64) {
 }
 
 // budget tracks two measures of usage against one limit. The embedded quota counts the bytes that the account's
-// rules lock. The field held counts these bytes plus, since kv.Level10, the unlocked replicas that the account
+// rules lock. The field held counts these bytes plus, since feature level 10, the unlocked replicas that the account
 // has registered.
 type budget struct {
 	quota

@@ -9,7 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 )
 
-// Apply adds the texts in this file to refusals since kv.Level10, so they are part of the replicated
+// Apply adds the texts in this file to refusals since feature level 10, so they are part of the replicated
 // state.
 
 // namedLimits is the maximum number of quotas that an error message lists.

@@ -5,7 +5,7 @@
 //
 // A schema never changes, because apply depends on it: a new syntax is a new schema and needs a new
 // feature level. Existing names stay valid when a cluster selects another schema. No valid name
-// contains a zero byte, which ends names in keys. Below kv.Level8 apply checks no names, so
+// contains a zero byte, which ends names in keys. Below feature level 8 apply checks no names, so
 // that old logs replay to the same state.
 //
 // Start with name_schema.go.

@@ -45,7 +45,7 @@ func IsPlainText(text string) bool {
 	return true
 }
 
-// MissingRSE turns CodeRSENotFound into CodeInvalidObject if the name is not a valid RSE name, since kv.Level8.
+// MissingRSE turns CodeRSENotFound into CodeInvalidObject if the name is not a valid RSE name, since feature level 8.
 // It returns other errors unchanged.
 func (s *Schema) MissingRSE(name string, err error) error {
 	if s.enforced && command.CodeOf(err) == command.CodeRSENotFound {
@@ -56,7 +56,7 @@ func (s *Schema) MissingRSE(name string, err error) error {
 	return err
 }
 
-// CheckNewFile refuses a new file with an invalid name, checksum or metadata key, since kv.Level8.
+// CheckNewFile refuses a new file with an invalid name, checksum or metadata key, since feature level 8.
 func (s *Schema) CheckNewFile(f *command.NewFile) error {
 	if !s.enforced {
 		return nil
@@ -95,7 +95,7 @@ func IsHex(text string, length int) bool {
 	return len(text) == length
 }
 
-// CheckMetadata returns CodeInvalidMetadata if a metadata key is empty, too long or not plain text, since kv.Level8.
+// CheckMetadata returns CodeInvalidMetadata if a metadata key is empty, too long or not plain text, since feature level 8.
 func (s *Schema) CheckMetadata(values map[string]string) error {
 	if !s.enforced || len(values) == 0 {
 		return nil
@@ -112,7 +112,7 @@ func (s *Schema) CheckMetadata(values map[string]string) error {
 	return command.Errorf(command.CodeInvalidMetadata, "metadata key %.40q is no text of 1 to %d bytes without control characters", slices.Min(bad), MaxMetadataKey)
 }
 
-// CheckQuarantined refuses a quarantined file with an invalid path, scope or name, since kv.Level8.
+// CheckQuarantined refuses a quarantined file with an invalid path, scope or name, since feature level 8.
 func (s *Schema) CheckQuarantined(f *command.Quarantine_File) error {
 	if !s.enforced {
 		return nil
@@ -134,7 +134,7 @@ func (s *Schema) CheckQuarantined(f *command.Quarantine_File) error {
 	return nil
 }
 
-// CheckPath returns CodeInvalidPath if a file's path at an RSE cannot be part of a valid PFN, since kv.Level8.
+// CheckPath returns CodeInvalidPath if a file's path at an RSE cannot be part of a valid PFN, since feature level 8.
 func (s *Schema) CheckPath(path string) error {
 	if s.enforced && (!ValidName(path, MaxPFN) || strings.HasSuffix(path, "/")) {
 		return command.Errorf(command.CodeInvalidPath, "'%.256s' is no path of a file of at most %d bytes", path, MaxPFN)

@@ -20,13 +20,13 @@ type Schema struct {
 	scope, account, rse Syntax
 	// did is the syntax of DID names by type. Index 0 is for DIDs of unknown type.
 	did [4]Syntax
-	// enforced is false below kv.Level8, where only the node that proposes a command checks names.
+	// enforced is false below feature level 8, where only the node that proposes a command checks names.
 	enforced bool
 	// strictPaths is set if names and paths must not lead out of their directories at the storage.
 	strictPaths bool
-	// plainPaths is set if paths are normalized (PlainPath) before they are compared, as they are since kv.Level9.
+	// plainPaths is set if paths are normalized (PlainPath) before they are compared, as they are since feature level 9.
 	plainPaths bool
-	// pathScopes is set if the cluster may have scopes whose DID names are file paths, as it may since kv.Level10.
+	// pathScopes is set if the cluster may have scopes whose DID names are file paths, as it may since feature level 10.
 	pathScopes bool
 	// pathNames is set in the schema for scopes whose DID names are file paths. In other schemas, ofPathScope points to
 	// that schema.
@@ -75,7 +75,7 @@ var nameSchemas = [...]*Schema{
 // defaultNameSchema is the schema of clusters that have not selected one.
 const defaultNameSchema = "generic"
 
-// uncheckedSchema is the schema below kv.Level8, where apply checks no names.
+// uncheckedSchema is the schema below feature level 8, where apply checks no names.
 var uncheckedSchema = func() *Schema {
 	s := *schemaOf(defaultNameSchema, genericDID)
 	s.enforced = false
@@ -192,7 +192,7 @@ func readNameSchema(v kv.View) (*Schema, error) {
 	return &own, err
 }
 
-// KnowsPathScopes reports whether the cluster may have scopes whose names are paths, as it may since kv.Level10.
+// KnowsPathScopes reports whether the cluster may have scopes whose names are paths, as it may since feature level 10.
 func (s *Schema) KnowsPathScopes() bool { return s.pathScopes }
 
 // ForPathScope returns the schema for scopes whose DID names are relative file paths. CheckPathName has their syntax.
@@ -204,14 +204,14 @@ func (s *Schema) PathNames() bool { return s.pathNames }
 // Name returns the name of the schema.
 func (s *Schema) Name() string { return s.name }
 
-// Enforced reports whether apply refuses commands with invalid names, as it does since kv.Level8.
+// Enforced reports whether apply refuses commands with invalid names, as it does since feature level 8.
 func (s *Schema) Enforced() bool { return s.enforced }
 
-// HashInPath reports whether a # belongs to the path of a PFN. Below kv.Level8 it ends the path.
+// HashInPath reports whether a # belongs to the path of a PFN. Below feature level 8 it ends the path.
 func (s *Schema) HashInPath() bool { return s.enforced }
 
 // ComparesPlainPaths reports whether two paths count as the same file if they are equal after normalization
-// (PlainPath). Below kv.Level9, only identical paths do.
+// (PlainPath). Below feature level 9, only identical paths do.
 func (s *Schema) ComparesPlainPaths() bool { return s.plainPaths }
 
 // CheckScope returns CodeInvalidObject if no new scope may have the name.

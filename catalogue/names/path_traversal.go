@@ -21,7 +21,7 @@ func CheckPathTraversal(_, value string) error {
 }
 
 // CheckSegments returns CodeInvalidPath for a text with the segment "." or "..", which could escape its
-// directory on the storage. It checks since kv.Level8, unless SettingPathTraversal allows such segments. what
+// directory on the storage. It checks since feature level 8, unless SettingPathTraversal allows such segments. what
 // is the field's name in the error message.
 func (s *Schema) CheckSegments(what, text string) error {
 	if !s.strictPaths || !leavesDirectory(text) {

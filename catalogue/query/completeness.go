@@ -19,7 +19,7 @@ type Completeness struct {
 	// Lost is the first file found that is lost or whose content is being replaced, or the zero value.
 	Lost did.FullName
 	// MayLackLost is set if the counts may omit lost files, because datasets did not record their lost files
-	// below kv.Level11.
+	// below feature level 11.
 	MayLackLost bool
 	// Partial is set if not all files were examined.
 	Partial bool

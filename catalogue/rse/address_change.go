@@ -13,7 +13,7 @@ const relocationFormat = 1
 func relocationKey(rse uint32) []byte { return kv.SystemKey(fmt.Sprintf("relocation/%d", rse)) }
 
 // noteRelocation records the command's revision if the command removed or changed a protocol address of
-// the RSE, since kv.Level11. before lists the previous protocols.
+// the RSE, since feature level 11. before lists the previous protocols.
 func (r *RSE) noteRelocation(tx kv.Writer, at kv.Stamp, before ...Protocol) error {
 	isGone := func(old Protocol) bool {
 		return !slices.ContainsFunc(r.Protocols, func(p Protocol) bool { return p.PFN("") == old.PFN("") })

@@ -56,7 +56,7 @@ func (r *RSE) changeAttribute(v kv.View, key, value string) (string, error) {
 	return value, nil
 }
 
-// checkPathAlgorithmKnown refuses unknown path algorithms. Below kv.Level8 any could be set.
+// checkPathAlgorithmKnown refuses unknown path algorithms. Below feature level 8 any could be set.
 func checkPathAlgorithmKnown(v kv.View, key, value string) error {
 	if key != AttributePathAlgorithm || value == algorithmDefault {
 		return nil

@@ -8,12 +8,12 @@ import (
 )
 
 // A history of counters begins with an empty sample when the RSE gets its first files, and ends with one when the RSE
-// is deleted. If the first sample is not empty, earlier data is missing: the RSE held files below kv.Level9, or more
+// is deleted. If the first sample is not empty, earlier data is missing: the RSE held files below feature level 9, or more
 // than a year ago.
 
 func counterHistoryKey(rse uint32) []byte { return kv.IDKey(kv.TableRSEHistory, rse) }
 
-// addToHistory records the counters of an RSE in its history, since kv.Level9. Call it before the counters
+// addToHistory records the counters of an RSE in its history, since feature level 9. Call it before the counters
 // change.
 func (c *Counters) addToHistory(tx changes.Tx, at kv.Stamp, rse uint32) error {
 	if c.Updated != 0 && c.Updated/sampleInterval == at.Time/sampleInterval {
@@ -28,7 +28,7 @@ func (c *Counters) addToHistory(tx changes.Tx, at kv.Stamp, rse uint32) error {
 	return appendSample(tx, counterHistoryKey(rse), Sample{c.Updated, c.Total()})
 }
 
-// endHistory appends a final, empty sample to the history of an RSE that is being deleted, since kv.Level9. The sample
+// endHistory appends a final, empty sample to the history of an RSE that is being deleted, since feature level 9. The sample
 // has the time of the counters' last change, when the RSE became empty.
 func (c *Counters) endHistory(tx changes.Tx, rse uint32) error {
 	if kept, err := kv.Reached(tx, kv.Level9); err != nil || !kept || c.Updated == 0 {

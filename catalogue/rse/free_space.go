@@ -199,7 +199,7 @@ func (s *Space) mergeFigures(free, total uint64) {
 	s.Known = true
 }
 
-// SpaceOf estimates the free space at an RSE at the time now, since kv.Level9. It uses the storage's
+// SpaceOf estimates the free space at an RSE at the time now, since feature level 9. It uses the storage's
 // latest report, adjusted for replicas added and deleted since, or the space left under LimitTotal if that
 // is less. The trash counts as free, because it is purged when space is short: see TrashExcess.
 func SpaceOf(v kv.View, rse uint32, now int64) (s Space, err error) {
@@ -207,7 +207,7 @@ func SpaceOf(v kv.View, rse uint32, now int64) (s Space, err error) {
 }
 
 // measureSpace implements SpaceOf. If forPurge is set, unverified replicas of unprivileged accounts do not count
-// against LimitTotal, so that registering a nonexistent file cannot cause a purge of the trash. Below kv.Level11,
+// against LimitTotal, so that registering a nonexistent file cannot cause a purge of the trash. Below feature level 11,
 // forPurge ignores LimitTotal entirely.
 func measureSpace(v kv.View, rse uint32, now int64, forPurge bool) (s Space, err error) {
 	least, err := getLimit(v, rse, LimitMinFree)

@@ -82,7 +82,7 @@ func notMoverAt(place string) string {
 	return fmt.Sprintf(" at %.255s: the attribute %s of the RSE does not name it", place, account.AttributeMoverAccounts)
 }
 
-// isMoverEverywhere reports whether the issuer may operate the cluster. Below kv.Level10, it refuses every other account.
+// isMoverEverywhere reports whether the issuer may operate the cluster. Below feature level 10, it refuses every other account.
 func isMoverEverywhere(v kv.View, issuer, what string) (bool, error) {
 	if everywhere, err := account.MayMove(v, issuer, nil); err != nil || everywhere {
 		return everywhere, err
@@ -93,7 +93,7 @@ func isMoverEverywhere(v kv.View, issuer, what string) (bool, error) {
 	return false, account.Authorize(v, issuer, account.ActionOperate, what)
 }
 
-// AuthorizeLost returns CodeAccessDenied unless the issuer may declare replicas bad by their DIDs. Since kv.Level10,
+// AuthorizeLost returns CodeAccessDenied unless the issuer may declare replicas bad by their DIDs. Since feature level 10,
 // a site's mover may do so if all are at one of its RSEs, because its storage check finds lost files.
 func AuthorizeLost(v kv.View, issuer string, c *command.DeclareBad) error {
 	refused := account.Authorize(v, issuer, account.ActionDeclareBadOrSuspicious)

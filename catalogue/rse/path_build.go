@@ -12,7 +12,7 @@ import (
 const (
 	algorithmHash     = "hash"
 	algorithmIdentity = "identity"
-	// AlgorithmName is the algorithm that uses a file's name as its path, since kv.Level10. Its name is its own
+	// AlgorithmName is the algorithm that uses a file's name as its path, since feature level 10. Its name is its own
 	// template, so it cannot clash with an algorithm that a setting defines.
 	AlgorithmName = "{name}"
 	// algorithmDefault stands for the cluster's default.
@@ -45,7 +45,7 @@ func scopeDirectory(scope string) string {
 // The algorithm "hash" joins the scope, two directories named after the first four digits of the
 // MD5 of scope:name, and the name; "identity" joins scope and name. If the scope begins with user
 // or group, its dots become slashes. An unknown algorithm, which could be set below
-// kv.Level8, makes the same paths as "identity".
+// feature level 8, makes the same paths as "identity".
 func (r *RSE) Path(scope, name string) string {
 	var b PathBuilder
 	b.SetFile(scope, name)

@@ -12,7 +12,7 @@ import (
 const matchSteps = 1 << 14
 
 // MaxMatchSteps is the maximum number of steps to split all PFNs of one command into scopes and names
-// since kv.Level8.
+// since feature level 8.
 const MaxMatchSteps = 1 << 20
 
 // LookSteps is the number of path-matching steps that are charged for checking whether a file exists.

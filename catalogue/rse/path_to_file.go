@@ -10,7 +10,7 @@ import (
 // FilesAt calls visit with the scopes and names that this deterministic RSE may map to a path, the most likely first,
 // until visit returns false. It returns the number of search steps, which the caller counts against MaxMatchSteps. It
 // returns CodeInvalidPath if the algorithm's paths do not reveal scope and name. With the algorithm "identity", it
-// tries more than one split only if splitsIdentity is set, as it is since kv.Level8.
+// tries more than one split only if splitsIdentity is set, as it is since feature level 8.
 func (r *RSE) FilesAt(path string, splitsIdentity bool, visit func(scope, name string) bool) (steps int, err error) {
 	switch {
 	case r.template != nil && !r.template.isReversible():

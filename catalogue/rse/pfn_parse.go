@@ -22,7 +22,7 @@ type PFN struct {
 
 var srmServices = [...]string{"/srm/managerv1", "/srm/managerv2", "/srm/v2/server"}
 
-// ParsePFN parses a PFN. The error is CodeInvalidPath. hashInPath is false below kv.Level8,
+// ParsePFN parses a PFN. The error is CodeInvalidPath. hashInPath is false below feature level 8,
 // where names could not contain a # and a path ended at the first one.
 func ParsePFN(pfn string, hashInPath bool) (PFN, error) {
 	return parsePFN(pfn, pathTerminators(hashInPath))

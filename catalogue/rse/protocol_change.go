@@ -78,7 +78,7 @@ func UpdateProtocols(tx changes.Tx, at kv.Stamp, c *command.UpdateProtocols) ([]
 	return nil, r.noteRelocation(tx, at, before)
 }
 
-// findProtocol returns the index of a protocol. Since kv.Level10, localhost also names a protocol without a host, such as
+// findProtocol returns the index of a protocol. Since feature level 10, localhost also names a protocol without a host, such as
 // file:///data, because a URL of the API cannot have an empty part.
 func (r *RSE) findProtocol(v kv.View, key Protocol) (i int, found bool, err error) {
 	if i, found = slices.BinarySearchFunc(r.Protocols, key, compareProtocols); found || key.Hostname != defaultHostname {
@@ -87,7 +87,7 @@ func (r *RSE) findProtocol(v kv.View, key Protocol) (i int, found bool, err erro
 	return r.findHostless(v, key)
 }
 
-// findHostless returns the index of the protocol that has the scheme and port of key and no host, since kv.Level10.
+// findHostless returns the index of the protocol that has the scheme and port of key and no host, since feature level 10.
 func (r *RSE) findHostless(v kv.View, key Protocol) (i int, found bool, err error) {
 	key.Hostname = ""
 	if i, found = slices.BinarySearchFunc(r.Protocols, key, compareProtocols); found {
@@ -225,7 +225,7 @@ func (p *Protocol) validate() error {
 	return nil
 }
 
-// checkWebService refuses an SRM protocol without the path of its web service. Since kv.Level8,
+// checkWebService refuses an SRM protocol without the path of its web service. Since feature level 8,
 // as in Rucio, only a new protocol must name it, and it may be empty.
 func checkWebService(v kv.View, p *Protocol, added bool) error {
 	if p.Scheme != "srm" {

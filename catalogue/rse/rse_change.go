@@ -112,7 +112,7 @@ func (r *RSE) changeSettings(v kv.View, s *command.RSESettings) (back bool, err 
 	return r.AvailableRead && !read || r.AvailableWrite && !write, nil
 }
 
-// checkEmpty refuses to change whether an RSE with files is deterministic, since kv.Level8: the files would
+// checkEmpty refuses to change whether an RSE with files is deterministic, since feature level 8: the files would
 // have other paths.
 func checkEmpty(v kv.View, r *RSE) error {
 	if refuses, err := kv.Reached(v, kv.Level8); err != nil || !refuses {

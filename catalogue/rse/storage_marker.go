@@ -35,7 +35,7 @@ func (r *RSE) Marker() string {
 }
 
 // IsAway reports whether the RSE's storage seems unmounted or replaced, because its marker file was missing when a
-// mover last looked. Movers record that since kv.Level11.
+// mover last looked. Movers record that since feature level 11.
 func (r *RSE) IsAway() bool {
 	away, _ := r.Attribute(AttributeAway)
 	return away == "true" && r.Marker() != ""
@@ -58,7 +58,7 @@ func MarkerSeen(v kv.View, element *RSE) (int64, error) {
 }
 
 // IsPresent reports whether an RSE's storage counts as mounted, so that a purge elsewhere may rely on its copies. It does if
-// the RSE has no marker file, or a mover has seen that file within the hour. Below kv.Level11, no mover reports markers.
+// the RSE has no marker file, or a mover has seen that file within the hour. Below feature level 11, no mover reports markers.
 func IsPresent(v kv.View, rse uint32, now int64) (bool, error) {
 	element, err := SharedByID(v, rse)
 	if err != nil || element.Marker() == "" {

@@ -22,7 +22,7 @@ func parseTrashDays(text string) (float64, bool) {
 }
 
 // TrashDays returns how many days deleted files stay in the RSE's trash, or 0 if the trash is off. Catalogues below
-// kv.Level10 have no trash.
+// feature level 10 have no trash.
 func (r *RSE) TrashDays() float64 {
 	text, _ := r.Attribute(AttributeTrashDays)
 	if days, valid := parseTrashDays(text); valid {
@@ -31,7 +31,7 @@ func (r *RSE) TrashDays() float64 {
 	return defaultTrashDays
 }
 
-// checkTrashDays refuses an invalid value of the attribute AttributeTrashDays, since kv.Level10.
+// checkTrashDays refuses an invalid value of the attribute AttributeTrashDays, since feature level 10.
 func checkTrashDays(v kv.View, key, value string) error {
 	if _, valid := parseTrashDays(value); key != AttributeTrashDays || valid {
 		return nil
@@ -53,7 +53,7 @@ const trashSizeFormat = 1
 
 // TrashSizeOf returns the size of the trash of an RSE.
 func TrashSizeOf(v kv.View, rse uint32) (TrashSize, error) {
-	// Skip the read below kv.Level10: it would add to the work that old commands are charged.
+	// Skip the read below feature level 10: it would add to the work that old commands are charged.
 	if exists, err := kv.Reached(v, kv.Level10); err != nil || !exists {
 		return TrashSize{}, err
 	}
@@ -88,7 +88,7 @@ func checkNoTrash(v kv.View, r *RSE) error {
 
 // TrashExcess returns how many more bytes must be purged from the trash of an RSE to restore its minimum free space
 // (LimitMinFree). excess omits the files whose purge is already due or running. short reports whether the RSE is below
-// that minimum now, so it can be true while excess is 0. Below kv.Level11, only the storage's own report of its space
+// that minimum now, so it can be true while excess is 0. Below feature level 11, only the storage's own report of its space
 // counts, and not LimitTotal.
 func TrashExcess(v kv.View, rse uint32, now int64) (excess uint64, short bool, err error) {
 	size, err := TrashSizeOf(v, rse)

@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// Claims are the bytes in an RSE's counters that an unprivileged account registered, since kv.Level10. The
+// Claims are the bytes in an RSE's counters that an unprivileged account registered, since feature level 10. The
 // record of account 0 holds the sum over all accounts.
 type Claims struct {
 	// Unlocked are the bytes that the account has registered, and that no rule locks. They count against its quota.

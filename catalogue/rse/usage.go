@@ -181,7 +181,7 @@ func SetUsage(tx changes.Tx, at kv.Stamp, c *command.SetRSEUsage) ([]byte, error
 	return nil, storeSpaceReport(tx, at, r.ID, c)
 }
 
-// maxUsageSources is the maximum number of sources that may report the usage of one RSE since kv.Level8.
+// maxUsageSources is the maximum number of sources that may report the usage of one RSE since feature level 8.
 const maxUsageSources = 16
 
 func checkUsageSources(v kv.View, r *RSE) error {

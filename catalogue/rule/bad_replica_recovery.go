@@ -17,7 +17,7 @@ import (
 const activityRecovery = "Recovery"
 
 // recoverFile handles the bad replicas of a file. If the file has a good copy, locked replicas are copied again, and
-// unlocked ones may be deleted. Otherwise the file waits for a good copy, or is lost at once below kv.Level9.
+// unlocked ones may be deleted. Otherwise the file waits for a good copy, or is lost at once below feature level 9.
 func (s *settler) recoverFile(ref kv.Ref) error {
 	d := &s.file
 	found, err := did.LoadInto(s.tx, ref, d)

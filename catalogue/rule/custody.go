@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// This file applies package custody to locks. Since kv.Level10, a replica that an untrusted account has registered
+// This file applies package custody to locks. Since feature level 10, a replica that an untrusted account has registered
 // satisfies only that account's rules. If another account's rule locks it, a copy is requested, and the mover first
 // checks the file at the destination. A replica that existed before a rule locked it may be only borrowed: it gets its
 // previous tombstone back when its last lock is removed.
@@ -30,7 +30,7 @@ func (f *lockedFile) countClaim(replica *did.Replica, n int64) {
 
 // saveTombstone must be called before a rule locks an existing replica. If removing the rule later must not make the
 // replica deletable, it saves the replica's current tombstone, which is restored after the last lock. It
-// does nothing below kv.Level10.
+// does nothing below feature level 10.
 func (f *lockedFile) saveTombstone(r *Rule, replica *did.Replica) error {
 	if !f.level10 {
 		return nil

@@ -137,7 +137,7 @@ func (s *settler) followAttachment(e *changes.Followed) error {
 	return s.queue.enqueue(e.Child, waiting...)
 }
 
-// anyUnsettled reports whether any DID is queued for an update of its locks. Since kv.Level10, it caches the result for
+// anyUnsettled reports whether any DID is queued for an update of its locks. Since feature level 10, it caches the result for
 // the command, so it must be called before the command removes an entry from the queue.
 func (q *settleQueue) anyUnsettled() (_ bool, err error) {
 	if !q.level10 || !q.scannedUnsettled {

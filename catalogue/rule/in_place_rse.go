@@ -9,7 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// isInPlace reports whether an RSE is an existing folder that was catalogued in place. It is always false below kv.Level10.
+// isInPlace reports whether an RSE is an existing folder that was catalogued in place. It is always false below feature level 10.
 func (s *rseSelector) isInPlace(element *rse.RSE) bool {
 	value, _ := element.Attribute("in_place")
 	return s.level10 && value == "true"

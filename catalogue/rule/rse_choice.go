@@ -18,12 +18,12 @@ import (
 type rseSelector struct {
 	*commandState
 	choosers   map[uint64]*chooser            // cached choosers, by rule number
-	refusals   map[uint64]error               // cached errors of newChooser, by rule number; used since kv.Level9
+	refusals   map[uint64]error               // cached errors of newChooser, by rule number; used since feature level 9
 	selections map[string][]*rse.RSE          // cached results of RSE expressions
 	sources    map[string]func(*rse.RSE) bool // cached filters of source expressions
 	allowances map[uint32]*limit.Allowance    // remaining quota by account; nil if the account needs none
-	surveys    map[kv.Ref]*fileGroup          // cached results of surveyCollection; used since kv.Level9
-	crowded    map[uint32]bool                // whether an RSE is below its minimum free space, since kv.Level9
+	surveys    map[kv.Ref]*fileGroup          // cached results of surveyCollection; used since feature level 9
+	crowded    map[uint32]bool                // whether an RSE is below its minimum free space, since feature level 9
 }
 
 // datasetTargets caches the RSEs that a rule has chosen for one dataset, because a dataset's files are locked
@@ -95,7 +95,7 @@ const (
 	recordsPerFile = 50
 )
 
-// resolveExpression returns the RSEs that an expression selects. Since kv.Level9, the evaluation is charged to the budget.
+// resolveExpression returns the RSEs that an expression selects. Since feature level 9, the evaluation is charged to the budget.
 func (s *rseSelector) resolveExpression(expression string) ([]*rse.RSE, error) {
 	if known, found := s.selections[expression]; found {
 		return known, nil

@@ -274,7 +274,7 @@ func (s *rseSelector) writableRSEs(r *Rule) ([]*rse.RSE, error) {
 	return open, nil
 }
 
-// maxRules is the maximum number of rules per DID, below kv.Level10. Each rule adds locks to every file below the DID.
+// maxRules is the maximum number of rules per DID, below feature level 10. Each rule adds locks to every file below the DID.
 const maxRules = 1000
 
 // addRuleOn stores a new rule on a DID, and locks as many files as the budget allows. c is nil for an imported rule.

@@ -16,7 +16,7 @@ import (
 type ruleBook struct {
 	tx changes.Tx
 	at kv.Stamp
-	// level10 and level11 are set if the cluster has reached kv.Level10 and kv.Level11.
+	// level10 and level11 are set if the cluster has reached feature level 10 and kv.Level11.
 	level10, level11 bool
 
 	rules          map[uint64]*Rule             // by number; nil for a removed rule
@@ -29,7 +29,7 @@ type ruleBook struct {
 	above          did.Ancestors
 	onDIDs         map[kv.Ref][]*Rule         // cache of rulesOn, for collections
 	applying       map[kv.Ref][]*Rule         // cache of collectionRules
-	reached        map[kv.Ref]map[kv.Ref]bool // the ancestors of each collection, since kv.Level10
+	reached        map[kv.Ref]map[kv.Ref]bool // the ancestors of each collection, since feature level 10
 	withNewHistory []kv.Ref                   // DIDs whose history has a new entry
 
 	// usage and counters collect the changes to account usage and RSE counters that the locks cause.
@@ -133,7 +133,7 @@ func (b *ruleBook) rulesFor(ref kv.Ref, d *did.DID, most int) (rules []*Rule, co
 		return nil, most, err
 	}
 	for _, parent := range parents {
-		if parent == ref { // containers could form a cycle below kv.Level8
+		if parent == ref { // containers could form a cycle below feature level 8
 			continue
 		}
 		above, err := b.rulesOn(parent, 0)

@@ -26,7 +26,7 @@ const (
 // this update. If the result all is true, the list is complete, and the caller must release the locks of every
 // other rule. all is always true if waiting is nil or contains noRule, as after a detachment.
 //
-// Since kv.Level10, if very many rules or collections are above the DID, it does not read them all and starts
+// Since feature level 10, if very many rules or collections are above the DID, it does not read them all and starts
 // from the rules in waiting instead, so that one account's rules do not slow down another account's.
 func (s *settler) rulesToSettle(ref kv.Ref, d *did.DID, waiting []uint64) (rules []*Rule, all bool, err error) {
 	s.through = nil // the cache belongs to the previous DID
@@ -162,7 +162,7 @@ func checkShareOfAttached(tx changes.Tx, at kv.Stamp, followed []changes.Followe
 }
 
 // checkRulesOnDID refuses the new rule r if its DID already has too many rules. own lists the DID's rules. Since
-// kv.Level10, only rules of the same account count.
+// feature level 10, only rules of the same account count.
 func (s *settler) checkRulesOnDID(r *Rule, own []*Rule) error {
 	if !s.level10 {
 		if len(own) >= maxRules {

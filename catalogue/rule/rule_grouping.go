@@ -196,7 +196,7 @@ func (s *settler) markUnmet(r *Rule, refusal error, size uint64) error {
 	return nil
 }
 
-// haltRule stops the background work for a stuck rule until it is retried, since kv.Level9.
+// haltRule stops the background work for a stuck rule until it is retried, since feature level 9.
 func (s *settler) haltRule(r *Rule) { r.Halted = r.Halted || s.level9 }
 
 func newFileGroup(ref kv.Ref) *fileGroup {
@@ -238,7 +238,7 @@ const (
 	// maxSurveyedFiles is the maximum number of a collection's files that are read to find the RSEs that hold it. A
 	// sample is enough for that, and a larger one would delay all other commands.
 	maxSurveyedFiles = 2000
-	// Since kv.Level9, a command samples up to maxSurveyedFiles files in its first maxFullSurveys collections, and
+	// Since feature level 9, a command samples up to maxSurveyedFiles files in its first maxFullSurveys collections, and
 	// shortSurveyFiles files in each further collection.
 	maxFullSurveys, shortSurveyFiles = 50, 50
 	// surveyedPerFile is the number of files that can be read to find their RSEs in the time that it takes to update
@@ -246,7 +246,7 @@ const (
 	surveyedPerFile = 4
 )
 
-// surveyCollection returns the size of a collection and the RSEs that hold its files. Since kv.Level9, the
+// surveyCollection returns the size of a collection and the RSEs that hold its files. Since feature level 9, the
 // result is cached for all rules of the command.
 func (s *rseSelector) surveyCollection(ref kv.Ref, d *did.DID) (*fileGroup, error) {
 	if !s.level9 {

@@ -32,7 +32,7 @@ const (
 	// maxHistoryEntries is the maximum number of entries in the history of a DID. Each rule has about two.
 	maxHistoryEntries = 100
 	// maxPrunedPerEntry is the maximum number of history entries removed per new entry. It exceeds 1, so that overlong
-	// histories from below kv.Level9 shrink.
+	// histories from below feature level 9 shrink.
 	maxPrunedPerEntry = 2
 )
 

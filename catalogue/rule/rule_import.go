@@ -12,7 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Since kv.Level11, an admin can copy a rule from another catalogue, together with the RSEs that the rule chose there. The rule
+// Since feature level 11, an admin can copy a rule from another catalogue, together with the RSEs that the rule chose there. The rule
 // is added as suspended, gets its locks in one or more updates, and resumes with the last update. These steps ignore the rule's
 // expression, the quota and the availability of RSEs. For files added later, the rule chooses RSEs as usual.
 

@@ -6,7 +6,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// checkedModel returns a template for new rules and the chooser of their RSEs, like uncheckedModel. Since kv.Level10,
+// checkedModel returns a template for new rules and the chooser of their RSEs, like uncheckedModel. Since feature level 10,
 // it also checks that the issuer may add such a rule for the account numbered holder.
 func (s *settler) checkedModel(holder uint32, o *command.RuleOptions) (*Rule, *chooser, error) {
 	if err := authorizeHolder(s.tx, s.at, holder, o.Locked); err != nil {
@@ -24,7 +24,7 @@ func (s *settler) successorModel(old *Rule, holder uint32, o *command.RuleOption
 	return s.checkedModel(holder, o)
 }
 
-// authorizeHolder refuses an issuer that may not add a rule for an account, since kv.Level10.
+// authorizeHolder refuses an issuer that may not add a rule for an account, since feature level 10.
 func authorizeHolder(v kv.View, at kv.Stamp, holder uint32, locked bool) error {
 	if checks, err := kv.Reached(v, kv.Level10); err != nil || !checks || at.Issuer == "" {
 		return err

@@ -15,7 +15,7 @@ const maxSizeWork = 20_000
 
 func newSizeWork() *did.WorkLimit { return &did.WorkLimit{Limited: true, Left: maxSizeWork} }
 
-// checkCollectionQuota refuses a new rule on a large collection if its account lacks the quota, since kv.Level9. A small
+// checkCollectionQuota refuses a new rule on a large collection if its account lacks the quota, since feature level 9. A small
 // collection needs no such check, because the same command locks all its files and checks the quota for each.
 //
 // A file may be in several datasets. With the grouping NONE it uses quota once, so only the largest dataset
@@ -137,7 +137,7 @@ func (c *chooser) withQuotaForNewReplicas(candidates []candidate, u *fileGroup) 
 }
 
 // checkQuotaForLock returns CodeInsufficientAccountLimit if the rule's account lacks the quota to lock the file
-// at an RSE. Since kv.Level10, the unlocked replicas that the account has registered count too, unless this
+// at an RSE. Since feature level 10, the unlocked replicas that the account has registered count too, unless this
 // replica is one of them.
 func (f *lockedFile) checkQuotaForLock(r *Rule, element *rse.RSE) error {
 	if err := f.selector.checkQuota(r, element, f.d.Bytes); err != nil || !f.level10 || f.d.Bytes == 0 {

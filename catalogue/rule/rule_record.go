@@ -33,10 +33,10 @@ type Rule struct {
 	// Unmet is set if a rule is stuck for a reason other than stuck locks: some files could not be locked, or an
 	// account has set the rule to STUCK. It stays set until the rule is retried.
 	Unmet bool
-	// Halted is set, since kv.Level9, for an Unmet rule that can lock no more files, because it lacks quota or RSEs.
+	// Halted is set, since feature level 9, for an Unmet rule that can lock no more files, because it lacks quota or RSEs.
 	// The leader does no background work for such a rule until it is retried.
 	Halted bool
-	// Surplus is set, since kv.Level11, if an admin has given the rule more locks than copies on a file or dataset.
+	// Surplus is set, since feature level 11, if an admin has given the rule more locks than copies on a file or dataset.
 	Surplus bool
 	// Lacks is the size in bytes of the smallest file or dataset for which a Halted rule lacked quota, or 0.
 	Lacks uint64

@@ -95,7 +95,7 @@ func (s *settler) addForCopies(ref kv.Ref, id [16]byte, o *command.RuleOptions) 
 }
 
 // coveredRSEs returns a fileGroup whose present field marks the RSEs for which a subscription already has rules on a
-// collection. Since kv.Level10, only rules of the account holder count, because any account can name a subscription in
+// collection. Since feature level 10, only rules of the account holder count, because any account can name a subscription in
 // its own rules.
 func (s *rseSelector) coveredRSEs(ref kv.Ref, d *did.DID, holder uint32, subscription string) (*fileGroup, error) {
 	onlyHolder, err := kv.Reached(s.tx, kv.Level10)

@@ -137,7 +137,7 @@ func (s *settler) settleQueued() error {
 }
 
 // settleBacklog updates the locks of the DIDs that any command has queued, until none is left or the budget is
-// spent. Below kv.Level9, it takes the DIDs in key order. Since kv.Level9, it serves the rules round-robin: see
+// spent. Below feature level 9, it takes the DIDs in key order. Since feature level 9, it serves the rules round-robin: see
 // settleInTurns, which also documents the parameter named "only".
 func (s *settler) settleBacklog(only int) error {
 	if s.level9 {

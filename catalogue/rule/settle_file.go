@@ -231,7 +231,7 @@ func (f *lockedFile) obstacleAt(element *rse.RSE) (string, error) {
 }
 
 // pathTaken returns the other file, if any, that uses the path which a new replica of this file would get at an RSE.
-// It finds none before kv.Level9.
+// It finds none before feature level 9.
 func (f *lockedFile) pathTaken(element *rse.RSE) (other did.FullName, taken bool, err error) {
 	if !f.level9 || !element.SharesPaths() {
 		return other, false, nil

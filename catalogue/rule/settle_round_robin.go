@@ -207,13 +207,13 @@ func rangeWithoutTurns(v kv.View) (from, end []byte, err error) {
 	return from, kv.PrefixEnd([]byte{kv.TableUnsettled}), err
 }
 
-// AllHaveTurns reports whether all entries of kv.TableUnsettled from before kv.Level9 have got their keys in kv.TableTurn.
+// AllHaveTurns reports whether all entries of kv.TableUnsettled from before feature level 9 have got their keys in kv.TableTurn.
 func AllHaveTurns(v kv.View) (bool, error) {
 	from, end, err := rangeWithoutTurns(v)
 	return bytes.Equal(from, end), err
 }
 
-// backfillTurns adds about most keys to kv.TableTurn for entries that were written before kv.Level9. Each
+// backfillTurns adds about most keys to kv.TableTurn for entries that were written before feature level 9. Each
 // command continues where the previous one stopped. Newer entries get their keys when they are queued.
 func (q *settleQueue) backfillTurns(most int) error {
 	from, end, err := rangeWithoutTurns(q.tx)

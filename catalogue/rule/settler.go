@@ -12,7 +12,7 @@ import (
 // commandState is the state of the running command that a settler shares with its rseSelector and settleQueue.
 type commandState struct {
 	*ruleBook
-	// level9 is set if the cluster has reached kv.Level9.
+	// level9 is set if the cluster has reached feature level 9.
 	level9 bool
 	// budget is the number of files that the command may still examine. The remaining work stays in kv.TableUnsettled.
 	budget int

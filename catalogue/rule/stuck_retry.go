@@ -9,7 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Since kv.Level9, a stuck rule is retried before its pause is over if the cause may have been removed. A
+// Since feature level 9, a stuck rule is retried before its pause is over if the cause may have been removed. A
 // command that adds quota, space or RSEs requests a sweep. In the next commands, the leader scans the stuck
 // rules, and retries those that may now make progress.
 

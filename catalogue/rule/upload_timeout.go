@@ -12,7 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Since kv.Level9, the leader checks each upload a day after its registration. An upload that has not arrived
+// Since feature level 9, the leader checks each upload a day after its registration. An upload that has not arrived
 // fails, so that its rules can continue. An upload that has arrived may lack a rule, because Rucio's client
 // creates none for a copy of a known file. The uploading account then gets a rule, if it has the quota.
 

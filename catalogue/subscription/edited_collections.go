@@ -35,7 +35,7 @@ func (e *editedCollection) beforeEdits(c *collection) *collection {
 	return &earlier
 }
 
-// queueEdited queues the collections whose metadata the running command has changed, since kv.Level9. If there
+// queueEdited queues the collections whose metadata the running command has changed, since feature level 9. If there
 // are no subscriptions, it queues only those that are marked as new, so that the mark gets cleared.
 func queueEdited(tx changes.Tx, at kv.Stamp, edits []changes.Edit) error {
 	if len(edits) == 0 {

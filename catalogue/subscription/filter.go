@@ -21,7 +21,7 @@ type Filter struct {
 	split bool
 	// smallest and largest bound the average size of the files in bytes, or are 0.
 	smallest, largest float64
-	// level9 is set if the filter can match every field of a DID, as it does since kv.Level9. Before, it matched
+	// level9 is set if the filter can match every field of a DID, as it does since feature level 9. Before, it matched
 	// only settable metadata.
 	level9 bool
 }
@@ -31,7 +31,7 @@ const splitRule = "split_rule"
 
 // ParseFilter parses a filter: a JSON object with Rucio's keys pattern, excluded_pattern, scope, account and
 // did_type, in which other keys name metadata. Patterns match from the start of a text. An invalid filter is
-// CodeInvalidObject. level9 says whether the cluster has reached kv.Level9.
+// CodeInvalidObject. level9 says whether the cluster has reached feature level 9.
 func ParseFilter(text string, level9 bool) (*Filter, error) {
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal([]byte(text), &fields); err != nil || fields == nil {

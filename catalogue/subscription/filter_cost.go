@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/share"
 )
 
-// Since kv.Level10, comparing a collection with a filter is charged to the command's work limit, in units of one record
+// Since feature level 10, comparing a collection with a filter is charged to the command's work limit, in units of one record
 // read. The charge, called the price, assumes the worst case: each instruction of a regular expression examines each
 // byte of the text. It depends only on the filter and the collection, so it is the same on every node.
 const (
@@ -122,7 +122,7 @@ func (f *Filter) metadataPrice(c *collection) int {
 	return steps / stepsPerRecord
 }
 
-// matchAndCharge reports whether a filter selects a collection. Since kv.Level10, it charges the comparison to the
+// matchAndCharge reports whether a filter selects a collection. Since feature level 10, it charges the comparison to the
 // command's work limit, and returns errCostly if the cost exceeds maxComparison.
 func (m *matching) matchAndCharge(f *Filter, c *collection) (bool, error) {
 	if !m.level10 {

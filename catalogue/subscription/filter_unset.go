@@ -8,7 +8,7 @@ import (
 )
 
 // MatchesUnset returns the keys for which a filter matches a field without a value, which filters do only since
-// kv.Level9. It returns nil for an invalid filter.
+// feature level 9. It returns nil for an invalid filter.
 func MatchesUnset(filter string) []string {
 	f, err := ParseFilter(filter, true)
 	if err != nil {

@@ -158,7 +158,7 @@ func activeMatchers(v kv.View, at kv.Stamp, level uint64) (active []matcher, err
 			continue
 		}
 		var filter *Filter
-		// Below kv.Level10, filters are not cached, because nothing limits the size of their compiled patterns.
+		// Below feature level 10, filters are not cached, because nothing limits the size of their compiled patterns.
 		if level >= kv.Level10 {
 			filter, err = cachedFilter(s.Filter)
 		} else {

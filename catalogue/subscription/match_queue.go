@@ -47,7 +47,7 @@ func CarryOut(tx changes.Tx, at kv.Stamp, c *command.CarryOutRules) ([]byte, err
 	return nil, m.compareEdited()
 }
 
-// compareWaiting removes new collections from the queue, and compares them with the subscriptions. Since kv.Level10,
+// compareWaiting removes new collections from the queue, and compares them with the subscriptions. Since feature level 10,
 // those that exceed the budget are not removed. Deleting and requeuing them would slow later scans, because the store
 // keeps each version of a key until compaction.
 func (m *matching) compareWaiting(waiting []kv.Ref) error {
@@ -84,7 +84,7 @@ func waitingKey(ref kv.Ref) []byte { return kv.AppendRef([]byte{kv.TableUnmatche
 // systemMatched is the system key that stores the scope with which the previous command began.
 const systemMatched = "matched-scope"
 
-// nextWaiting returns the next batch of queued collections. Since kv.Level10, the scopes take turns to be
+// nextWaiting returns the next batch of queued collections. Since feature level 10, the scopes take turns to be
 // first, so that one account's collections do not delay all others.
 func nextWaiting(tx changes.Tx) ([]kv.Ref, error) {
 	level10, err := kv.Reached(tx, kv.Level10)

@@ -8,7 +8,7 @@ import (
 )
 
 // pausePrice is the cost, in record reads, after which a command suspends the comparison of one collection with
-// the subscriptions, since kv.Level10. The collection stays queued, and kv.TableComparing stores the
+// the subscriptions, since feature level 10. The collection stays queued, and kv.TableComparing stores the
 // subscription at which the next command resumes.
 const pausePrice = 25_000
 

@@ -37,7 +37,7 @@ type Subscription struct {
 
 const (
 	subscriptionFormat = 1
-	problemFormat      = 2 // the record format that ends with the field Problem, since kv.Level9
+	problemFormat      = 2 // the record format that ends with the field Problem, since feature level 9
 
 	flagRetroactive, flagInactive, flagBroken = 1, 2, 4
 )

@@ -125,8 +125,8 @@ func (s *Subscription) applyOptions(v kv.View, at kv.Stamp, o *command.Subscript
 	return nil
 }
 
-// checkFilter refuses an invalid filter. It also refuses a new filter that can never match (since kv.Level9) or
-// is too large (since kv.Level10).
+// checkFilter refuses an invalid filter. It also refuses a new filter that can never match (since feature level 9) or
+// is too large (since feature level 10).
 func (s *Subscription) checkFilter(v kv.View, isNew bool) error {
 	level, err := kv.FeatureLevel(v)
 	if err == nil && level >= kv.Level10 && isNew {

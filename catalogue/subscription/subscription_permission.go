@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// authorize refuses a subscription that acts for another account, since kv.Level10. An issuer that does not administer
+// authorize refuses a subscription that acts for another account, since feature level 10. An issuer that does not administer
 // subscriptions (see account.IsEntrusted) may write only its own, and only with rules that it could add itself.
 func (s *Subscription) authorize(v kv.View, at kv.Stamp, action account.Action) error {
 	if checks, err := kv.Reached(v, kv.Level10); err != nil || !checks {

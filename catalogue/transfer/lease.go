@@ -19,7 +19,7 @@ const (
 	// maxBacklogSeconds is the longest time for which leased bytes count against a speed limit.
 	maxBacklogSeconds = 30 * 24 * 60 * 60
 	// maxMovedPerCommand is the maximum number of requests that a command moves into the queues of their activities,
-	// either from the queue used below kv.Level9 or because their lease has expired.
+	// either from the queue used below feature level 9 or because their lease has expired.
 	maxMovedPerCommand = 2000
 	// maxQueuesPerCommand is the maximum number of queues that a command reads. Each command starts at a different RSE.
 	maxQueuesPerCommand = 5000
@@ -34,7 +34,7 @@ type Leases struct {
 	at     kv.Stamp
 	until  int64
 	mover  *Mover
-	sorted bool // set since kv.Level9: each activity has its own queue
+	sorted bool // set since feature level 9: each activity has its own queue
 	limits *limits
 	shares map[activityID]uint64
 	draws  uint64

@@ -34,7 +34,7 @@ func ReadUse(v kv.View) (*Use, error) {
 		}
 		counts, err := ParseCounts(value)
 		u.waiting[counterKey{direction: ToRSE, rse: element, activity: activityIDOf(AllActivities)}] += counts.Waiting + counts.Failed
-		if len(activity) > 0 { // requests from before kv.Level9 are not counted by activity
+		if len(activity) > 0 { // requests from before feature level 9 are not counted by activity
 			number, _, _ := kv.ParseNumber(activity)
 			u.waiting[counterKey{direction: ToRSE, rse: element, activity: activityID(number)}] += counts.Waiting + counts.Failed
 		}

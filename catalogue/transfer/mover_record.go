@@ -88,7 +88,7 @@ func Movers(v kv.View) (all []*Mover, err error) {
 	return all, err
 }
 
-// Remember records that the mover has asked for copies at the log time now, since kv.Level9.
+// Remember records that the mover has asked for copies at the log time now, since feature level 9.
 func (m *Mover) Remember(tx changes.Tx, now int64) error {
 	if reached, err := kv.Reached(tx, kv.Level9); err != nil || !reached {
 		return err

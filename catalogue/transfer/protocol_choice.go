@@ -12,7 +12,7 @@ import (
 type Operations struct{ Read, Write string }
 
 // CopyOperations returns the protocol operations whose priorities choose the PFNs for reading the source and writing the
-// destination of a copy: third_party_copy_read and third_party_copy_write since kv.Level10, and read and write below it.
+// destination of a copy: third_party_copy_read and third_party_copy_write since feature level 10, and read and write below it.
 func CopyOperations(v kv.View) (Operations, error) {
 	reached, err := kv.Reached(v, kv.Level10)
 	if !reached {

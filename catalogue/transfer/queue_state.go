@@ -8,7 +8,7 @@ type QueueState struct {
 	// ReadySince is the log time in microseconds since which the longest-waiting copy has been ready for a lease.
 	// It is 0 if no copy waits for a mover.
 	ReadySince int64
-	// Copied and Failures are the totals of all successful and failed attempts since kv.Level9.
+	// Copied and Failures are the totals of all successful and failed attempts since feature level 9.
 	Copied, Failures Totals
 }
 

@@ -40,11 +40,11 @@ type Request struct {
 	// Attempts counts the failed attempts, and Error is the error of the last one.
 	Attempts uint32
 	Error    string
-	// sorted is set if the request was queued or changed since kv.Level9, and so is in the queue of its activity.
+	// sorted is set if the request was queued or changed since feature level 9, and so is in the queue of its activity.
 	sorted bool
 }
 
-// The record formats of requests. sortedFormat is used since kv.Level9.
+// The record formats of requests. sortedFormat is used since feature level 9.
 const (
 	requestFormat = 1
 	sortedFormat  = 2

@@ -30,7 +30,7 @@ func Leased(v kv.View, at func(rse uint32) bool) iter.Seq2[*Request, error] {
 	})
 }
 
-// leasedUnsorted yields the requests that were leased before kv.Level9.
+// leasedUnsorted yields the requests that were leased before feature level 9.
 func leasedUnsorted(v kv.View, at func(rse uint32) bool, now int64, yield func(*Request) bool) (more bool, err error) {
 	low := []byte{kv.TableTransferCount}
 	var elements []uint32
@@ -58,7 +58,7 @@ func leasedUnsorted(v kv.View, at func(rse uint32) bool, now int64, yield func(*
 	return err == nil, err
 }
 
-// queueEntryReader returns a function that loads the request for an entry in an RSE's queue from before kv.Level9.
+// queueEntryReader returns a function that loads the request for an entry in an RSE's queue from before feature level 9.
 func queueEntryReader(v kv.View, rse uint32) func(key, _ []byte) (*Request, error) {
 	return func(key, _ []byte) (*Request, error) {
 		if len(key) < 6 {

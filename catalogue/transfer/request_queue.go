@@ -69,7 +69,7 @@ func End(tx changes.Tx, file kv.Ref, rse uint32) error {
 }
 
 // Cancel deletes the request for a copy of a file at an RSE, if there is one, because the copy is no longer
-// needed. Since kv.Level9, a leased request stays as unwanted until the mover reports it or the lease expires.
+// needed. Since feature level 9, a leased request stays as unwanted until the mover reports it or the lease expires.
 // Otherwise the file could be deleted before the mover writes it, and then stay at the RSE without a replica.
 func Cancel(tx changes.Tx, at kv.Stamp, file kv.Ref, rse uint32) error {
 	r, found, err := Load(tx, file, rse)
@@ -122,7 +122,7 @@ func replaceRequest(tx changes.Tx, before, after *Request) error {
 
 // QueueKey returns a request's key in the queue of its activity at its RSE. The queue is ordered by priority,
 // and then by the time since which a request is ready. A running copy has a key in kv.TableCopyLease instead,
-// ordered by the lease's expiry. Requests from before kv.Level9 share one queue for all activities.
+// ordered by the lease's expiry. Requests from before feature level 9 share one queue for all activities.
 func (r *Request) QueueKey() []byte {
 	switch {
 	case !r.sorted:
@@ -176,7 +176,7 @@ func (c *Counts) Of(r *Request) *uint64 {
 }
 
 // CountsKey returns the key of the Counts record that includes the request. There is one per RSE and activity, or one
-// per RSE for requests from below kv.Level9.
+// per RSE for requests from below feature level 9.
 func (r *Request) CountsKey() []byte {
 	if !r.sorted {
 		return kv.IDKey(kv.TableTransferCount, r.RSE)

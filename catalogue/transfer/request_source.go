@@ -53,7 +53,7 @@ type origin struct {
 	element  *rse.RSE
 	replica  *did.Replica
 	distance uint32
-	// penalty ranks a source: 1 if the file must be staged from tape (since kv.Level10), 2 if the file was modified after it
+	// penalty ranks a source: 1 if the file must be staged from tape (since feature level 10), 2 if the file was modified after it
 	// arrived, and otherwise 0. A mover reads a modified file only to check whether it matches the catalogue again.
 	penalty int
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 )
 
-// RSE attributes that restrict or rank the sources and destinations of copies, since kv.Level10.
+// RSE attributes that restrict or rank the sources and destinations of copies, since feature level 10.
 const (
 	// attributeRestrictedRead and attributeRestrictedWrite reserve an RSE, as a source and as a
 	// destination, for the rules of administrators.

@@ -91,7 +91,7 @@ func (w *Waiting) addQueue(activity activityID, prefix, place []byte) error {
 	return q.readBatch(w.leases.tx, w.leases.at.Time)
 }
 
-// migrateOldQueue moves the requests that were queued below kv.Level9 into the queues of their activities, the most
+// migrateOldQueue moves the requests that were queued below feature level 9 into the queues of their activities, the most
 // urgent first.
 func (l *Leases) migrateOldQueue(element uint32) error {
 	if _, found, err := l.tx.Get(kv.IDKey(kv.TableTransferCount, element)); err != nil || !found {

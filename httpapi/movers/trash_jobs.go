@@ -26,7 +26,7 @@ func trashJobRoutes() []edge.Route {
 	}
 }
 
-// trashMode returns the trash mode of an RSE for movers: "on", "off", or "unsupported" below kv.Level10.
+// trashMode returns the trash mode of an RSE for movers: "on", "off", or "unsupported" below feature level 10.
 func trashMode(element *rse.RSE, level uint64) string {
 	switch {
 	case level < kv.Level10:
@@ -38,7 +38,7 @@ func trashMode(element *rse.RSE, level uint64) string {
 }
 
 // proposeTrash proposes a command that leases trash entries, and responds with the JSON form that the callback show
-// gives them. Below kv.Level10 it proposes nothing and passes no entries to show, so that movers keep working during
+// gives them. Below feature level 10 it proposes nothing and passes no entries to show, so that movers keep working during
 // an upgrade.
 func proposeTrash(req *edge.Request, body *rucio.Fields, t command.Type, c proto.Message, show func(state.View, *command.TrashJobs) (any, error)) {
 	level, err := req.FeatureLevel()

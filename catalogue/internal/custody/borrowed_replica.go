@@ -61,7 +61,7 @@ func (r *Rights) MayGiveUp(v kv.View, l *Lock) (bool, error) {
 }
 
 // mayDelete reports whether an account owns the file or its scope, or may delete replicas at the RSE, or is trusted there.
-// Below kv.Level11, the only trusted accounts that count are administrators.
+// Below feature level 11, the only trusted accounts that count are administrators.
 func (r *Rights) mayDelete(v kv.View, id uint32, l *Lock) (bool, error) {
 	if id == l.Record.Account {
 		return true, nil
@@ -108,7 +108,7 @@ func IsStrangers(r *did.Replica) bool {
 
 // Borrow runs before a rule locks an existing replica. If the rule's end must not delete the replica, Borrow sets
 // Borrowed and saves the tombstone that the replica gets after its last lock. first is the account of a rule that
-// already locks the replica, or 0. Call Borrow only from kv.Level10 on.
+// already locks the replica, or 0. Call Borrow only from feature level 10 on.
 func (r *Rights) Borrow(v kv.View, l *Lock, first uint32) error {
 	may, err := r.MayGiveUp(v, l)
 	if err != nil {

@@ -81,7 +81,7 @@ type Reading struct {
 // They must come from the file's oldest trusted replica. Otherwise, one site's wrong checksum would make movers
 // replace the intact replicas at all other sites.
 //
-// Unless mover is "", that account must be the mover at the oldest replica's RSE. Since kv.Level11, it must
+// Unless mover is "", that account must be the mover at the oldest replica's RSE. Since feature level 11, it must
 // also have read that replica: readAt is the number of the RSE at which it read the file, or 0.
 func (r *Reading) NoteOrigin(v kv.View, mover string, readAt uint32, d *did.DID) error {
 	if r.Missing(d) == (Checksums{}) {

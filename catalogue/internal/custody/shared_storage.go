@@ -24,7 +24,7 @@ type overlap struct {
 type Overlaps []overlap
 
 // OverlapsOf returns the RSEs that share storage with element, and at which the named account is not trusted. It
-// returns none below kv.Level10.
+// returns none below feature level 10.
 func OverlapsOf(v kv.View, name string, element *rse.RSE) (Overlaps, error) {
 	if name == account.Root {
 		return nil, nil

@@ -14,7 +14,7 @@ type accountAt struct {
 
 // IsTrusted reports whether the catalogue believes an account about the replicas of all files at an RSE. It
 // does if the account is an administrator, is a mover of the RSE, or has account.ActionVouch there. Below
-// kv.Level10, every account is trusted.
+// feature level 10, every account is trusted.
 func IsTrusted(v kv.View, name string, element *rse.RSE) (bool, error) {
 	if name == account.Root {
 		return true, nil
@@ -86,7 +86,7 @@ func (w *Witness) Vouches(file kv.Ref, d *did.DID) (bool, error) {
 }
 
 // MayAddChecksum reports whether an account that is trusted with a replica (see Vouches) may also give the file
-// a missing checksum. Movers check the replicas at all RSEs against that checksum, so since kv.Level11, trust
+// a missing checksum. Movers check the replicas at all RSEs against that checksum, so since feature level 11, trust
 // at one RSE is not enough.
 func (w *Witness) MayAddChecksum(file kv.Ref, d *did.DID) (bool, error) {
 	if level, err := kv.FeatureLevel(w.v); err != nil || level < kv.Level11 {

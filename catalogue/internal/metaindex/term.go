@@ -25,7 +25,7 @@ func SplitKeys(setting string) (keys []string) {
 	return keys
 }
 
-// Keys returns the metadata keys that are indexed: GUID, and those in Setting. It returns none below kv.Level10.
+// Keys returns the metadata keys that are indexed: GUID, and those in Setting. It returns none below feature level 10.
 func Keys(v kv.View) ([]string, error) {
 	if reached, err := kv.Reached(v, kv.Level10); err != nil || !reached {
 		return nil, err

@@ -1,4 +1,4 @@
-// Package indexes backfills the indexes of kv.Level11 from the records that were written before that level.
+// Package indexes backfills the indexes of feature level 11 from the records that were written before that level.
 //
 // The leader does this in bounded steps. The packages that own the records maintain and read the indexes.
 package indexes
@@ -64,7 +64,7 @@ func Percent(v kv.View) (*int, error) {
 }
 
 // Build executes command.IndexLifetimes. It first continues to backfill the indexes of earlier feature levels.
-// It then adds up to c.Limit more records to the indexes of kv.Level11.
+// It then adds up to c.Limit more records to the indexes of feature level 11.
 func Build(tx changes.Tx, at kv.Stamp, c *command.IndexLifetimes) ([]byte, error) {
 	if _, err := catalogue.IndexLifetimes(tx, at, c); err != nil {
 		return nil, err

@@ -1,4 +1,4 @@
-// Package rseindex is the index of files by RSE, since kv.Level11.
+// Package rseindex is the index of files by RSE, since feature level 11.
 //
 // An entry is the number of an RSE and the reference of a file that has a replica there. A single entry is a key of
 // kv.TableRSEFile, which is written without a read. A key for each replica would slow bulk commands down, so these
@@ -39,7 +39,7 @@ func (b *Batch) Remove(rse uint32, file kv.Ref) {
 	b.removed = append(b.removed, entryOf(&b.texts, rse, file))
 }
 
-// Write stores the changes, the removals first. Below kv.Level11 it does nothing.
+// Write stores the changes, the removals first. Below feature level 11 it does nothing.
 func (b *Batch) Write(tx kv.Writer) error {
 	if len(b.added)+len(b.removed) == 0 {
 		return nil

@@ -3,7 +3,7 @@ package share
 import "github.com/dapple-catalogue/dapple/catalogue/kv"
 
 // Lone names the account that has exceeded its Work rate while no other account has issued a command since. It is
-// empty if there is none, and below kv.Level11. Such an account has delayed no other account, so it is not
+// empty if there is none, and below feature level 11. Such an account has delayed no other account, so it is not
 // throttled. Lone is an in-memory copy of a stored record.
 type Lone string
 

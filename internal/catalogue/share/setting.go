@@ -1,7 +1,7 @@
 // Package share limits each account's use of common resources: the time of apply, the rules and
 // collections above a DID, the queue of approvals, and subscriptions.
 //
-// Apply enforces the shares since kv.Level10, so they are cluster settings, and the code of this package
+// Apply enforces the shares since feature level 10, so they are cluster settings, and the code of this package
 // must be deterministic. Data that is above a limit stays valid.
 package share
 

@@ -135,7 +135,7 @@ func CheckBytes(size, most int) error {
 }
 
 // Applies reports whether the per-account limits apply to an account. They never apply to admins, and to no
-// account below kv.Level10. Since kv.Level11, an account that has been granted account.ActionVouch is exempt too.
+// account below feature level 10. Since feature level 11, an account that has been granted account.ActionVouch is exempt too.
 func Applies(v kv.View, name string) (bool, error) {
 	level, err := kv.FeatureLevel(v)
 	if err != nil || level < kv.Level10 || name == "" {

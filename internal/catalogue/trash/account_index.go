@@ -33,7 +33,7 @@ func IndexRecord(tx kv.Writer, key, value []byte) error {
 	return e.changeAccountKeys(tx, func(key []byte) { tx.Put(key, nil) })
 }
 
-// changeAccountKeys calls change for each of AccountKeys, since kv.Level11.
+// changeAccountKeys calls change for each of AccountKeys, since feature level 11.
 func (e *Entry) changeAccountKeys(v kv.View, change func(key []byte)) error {
 	reached, err := kv.Reached(v, kv.Level11)
 	if reached {

@@ -25,7 +25,7 @@ const (
 	TaskNone    Task = 0
 	TaskConfirm Task = 'C' // no mover has confirmed that the file is in the trash
 	TaskRestore Task = 'R'
-	TaskPurge   Task = 'P' // delete permanently; since kv.Level11, only if an account has emptied the entry
+	TaskPurge   Task = 'P' // delete permanently; since feature level 11, only if an account has emptied the entry
 	TaskExpire  Task = 'E' // a purge because of age or space, which the catalogue checks again at each lease
 )
 
@@ -110,7 +110,7 @@ func (e *Entry) PathIn(folder string) string {
 	return fmt.Sprintf("%s%s/%s-%d%s", folder, Folder, deleted, e.ID, rest)
 }
 
-// NamelessPathIn is the variant of PathIn for feature levels below kv.Level11. Its result does not contain
+// NamelessPathIn is the variant of PathIn for feature levels below feature level 11. Its result does not contain
 // the file's original path.
 func (e *Entry) NamelessPathIn(folder string) string {
 	return fmt.Sprintf("%s%s/%02x/%d-%d", folder, Folder, e.ID%256, e.Deleted/1_000_000, e.ID)
@@ -121,7 +121,7 @@ func Holds(path string) bool {
 	return strings.Contains(path, Folder) && strings.Contains("/"+path+"/", "/"+Folder+"/")
 }
 
-// CheckOutside refuses a path in a trash folder, since kv.Level11.
+// CheckOutside refuses a path in a trash folder, since feature level 11.
 func CheckOutside(v kv.View, path string) error {
 	if !Holds(path) {
 		return nil

@@ -43,11 +43,11 @@ func (s *survey) countExpiredDIDs() ([]Effect, error) {
 	return dropEmptyEffects(e), err
 }
 
-// pastPerDID is the number of entries that the rule history of one DID keeps since kv.Level9.
+// pastPerDID is the number of entries that the rule history of one DID keeps since feature level 9.
 const pastPerDID = 100
 
 // historyCutoff returns the time before which history is deleted. It uses the default, because the history
-// setting cannot be changed below kv.Level9.
+// setting cannot be changed below feature level 9.
 func (s *survey) historyCutoff() int64 { return s.now - catalogue.DefaultHistory.Microseconds() }
 
 // countOldRuleHistory counts the entries that are too old, or too many for their DID.
@@ -90,7 +90,7 @@ func (s *survey) countOldDeclarations() ([]Effect, error) {
 	return dropEmptyEffects(e), err
 }
 
-// listWidenedSubscriptions lists the active subscriptions that match more DIDs from kv.Level9 on, because their
+// listWidenedSubscriptions lists the active subscriptions that match more DIDs from feature level 9 on, because their
 // filter then also matches a metadata field that is not set.
 func (s *survey) listWidenedSubscriptions() (found []Effect, err error) {
 	for one, err := range subscription.All(s.v) {

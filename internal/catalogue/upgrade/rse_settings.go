@@ -26,7 +26,7 @@ type rseEffect struct {
 // listRSESettings lists the settings of RSEs, also those that affect no file yet.
 func (s *survey) listRSESettings() ([]Effect, error) { return s.effectsAtRSEs(s.settingsOf) }
 
-// listWeakenedSettings lists the RSE settings that already delete replicas at kv.Level9. From kv.Level10 on,
+// listWeakenedSettings lists the RSE settings that already delete replicas at feature level 9. From feature level 10 on,
 // they free space with a delay, because deleted files first go to the trash.
 func (s *survey) listWeakenedSettings() ([]Effect, error) {
 	if acted, err := kv.Reached(s.v, kv.Level9); err != nil || !acted {

@@ -21,7 +21,8 @@ type Report struct {
 	Files    int      `json:"files,omitempty"`
 	RSEs     int      `json:"rses"`
 	Rate     float64  `json:"rate,omitempty"`
-	// Steps lists the operations that ran concurrently with the requests.
+	// Steps lists the timed background operations, such as satisfying a rule on a large dataset, that ran while the
+	// benchmark sent its requests.
 	Steps []Step `json:"steps,omitempty"`
 
 	httpload.Result

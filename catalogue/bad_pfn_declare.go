@@ -139,7 +139,7 @@ func declarePFN(edits *ReplicaEdits, m did.PFNMatch, declaration did.BadReplica)
 		edits.SetState(r, command.StateTemporarilyUnavailable)
 		return true, edits.declareUnavailable(r, declaration)
 	case command.StateBad, command.StateBeingDeleted:
-		return true, nil // the replica keeps its state, which is more severe than a temporary unavailability
+		return true, nil // accept the declaration, but keep the state: both are more severe than temporarily unavailable
 	default:
 		return false, nil
 	}

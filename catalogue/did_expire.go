@@ -57,11 +57,11 @@ type didWork struct {
 	at    kv.Stamp
 	left  int
 	ended uint32
-	// level9 is set since feature level 9. From that level on, the command's limit is divided among the pending DIDs, and a
-	// lost file keeps its record.
+	// level9 is set if the cluster has reached feature level 9. From that level on, the number of changes that a
+	// command may make is divided among the DIDs that wait for it, and a lost file keeps its record.
 	level9 bool
-	// looks is the remaining number of datasets that the command may read and skip, because the expired file
-	// stays in them (for example, monotonic datasets).
+	// looks bounds reads that lead to no change. An expired file stays in some of its datasets, such as monotonic
+	// ones, and looks is the number of such datasets that the command may still read and skip.
 	looks int
 	// orphans are files that existed only inside a removed archive, and so must be removed too.
 	orphans []kv.Ref
@@ -91,15 +91,18 @@ func (w *didWork) findNamedRefs(names []*command.DIDName) (refs []kv.Ref, err er
 	return refs, nil
 }
 
-// maxLimitParts is the maximum number of parts into which a command's limit is divided among pending DIDs.
+// maxLimitParts bounds how finely an expiry command divides its budget of changes. If several DIDs wait, each may
+// use an equal share of the budget, but the share is at least 1/maxLimitParts.
 const maxLimitParts = 4
 
-// hashMultiplier is the multiplier of the hash that picks the DID with which a command starts. The command's
-// revision is hashed because revisions may grow by a fixed step, and could then always select the same DID.
+// hashMultiplier hashes the revision of an expiry command to pick which of the waiting DIDs it handles first. The
+// plain revision modulo the number of DIDs could always pick the same one, because revisions may grow by a fixed
+// step.
 const hashMultiplier = 0x9e3779b97f4a7c15
 
-// forEachDID calls do for every DID until the command has used up its limit. Since feature level 9, a large collection
-// gets only a part of the limit while other DIDs wait, and each command begins with a different DID.
+// forEachDID calls do for every DID until the command has used up its budget of changes (w.left). Since feature
+// level 9, a large collection gets only a part of the budget while other DIDs wait, and each command begins with a
+// different DID.
 func (w *didWork) forEachDID(refs []kv.Ref, do func(kv.Ref) error) error {
 	share := w.left
 	if w.level9 && len(refs) > 1 {
@@ -147,7 +150,7 @@ func (w *didWork) expireOrResume(ref kv.Ref) error {
 	if d.Type == command.TypeFile {
 		return w.expireFile(ref, d)
 	}
-	if kept { // first delete the restore data saved for an earlier collection with the same name
+	if kept { // an earlier collection with this name expired: first delete the data saved for restoring it
 		if forgotten, err := w.forgetCollection(ref, e); err != nil || !forgotten {
 			return err
 		}
@@ -254,8 +257,8 @@ func (w *didWork) leaveParents(ref kv.Ref, d *did.DID) (out bool, err error) {
 	return true, nil
 }
 
-// releaseChildren detaches children from a collection, up to the command's limit, and saves the
-// attachments for a restore. The caller stores the collection.
+// releaseChildren detaches children from an expired collection until the command's budget of changes is used up.
+// It saves the attachments, so that the collection can be restored. The caller must store the modified record d.
 func (w *didWork) releaseChildren(ref kv.Ref, d *did.DID) error {
 	rows, err := did.KeptAttachments(w.tx, did.ChildrenPrefix(ref), w.left)
 	if err != nil {

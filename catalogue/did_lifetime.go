@@ -22,7 +22,8 @@ const SettingResurrectWindow = "resurrect-window"
 // DefaultResurrectWindow is the default period during which an expired DID can be restored.
 const DefaultResurrectWindow = 7 * 24 * time.Hour
 
-// maxResurrectWindow is the longest window, so that sums of times cannot overflow.
+// maxResurrectWindow is the upper bound of the configurable period during which an expired DID can be restored.
+// The bound keeps the sum of a timestamp and that period from overflowing.
 const maxResurrectWindow = 100 * 366 * 24 * time.Hour
 
 func checkResurrectWindow(_, value string) error {
@@ -42,8 +43,9 @@ func resurrectWindow(v kv.View) (int64, error) {
 // these must stay unrestorable.
 func restoreCutoff(now, window int64) int64 { return max(now-window, 0) }
 
-// LifetimeWork says which commands the leader must propose: IndexLifetimes, ExpireDIDs, ForgetExpired and
-// LoseFiles.
+// LifetimeWork says which maintenance commands the leader must propose: to backfill indexes (Index), to remove
+// expired DIDs (Expire), to delete the data saved for restoring them once it is too old (Forget), and to mark
+// files as lost that have had no good copy for too long (Lose).
 type LifetimeWork struct{ Index, Expire, Forget, Lose bool }
 
 // LifetimesDue returns the commands that are due at a time in microseconds.

@@ -42,8 +42,9 @@ func MayDo(v kv.View, who, action string, objects []string) (account.Decision, e
 	return account.Explain(v, who, found, object, objects...)
 }
 
-// objectOf returns the object that a permission check evaluates for the named targets, or nil if the
-// action concerns no RSE.
+// objectOf converts the names in a permission query (account, RSE, scope or DID) to the value that the permission
+// check evaluates: the RSE, or a sample registration or state change at it. It returns nil if the action concerns
+// no RSE.
 func objectOf(v kv.View, about account.About, objects []string) (account.Object, error) {
 	if about&account.AboutRSE == 0 {
 		return nil, nil

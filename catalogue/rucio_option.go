@@ -11,8 +11,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Some programs store their own options in Rucio's configuration and read them back. Dapple stores such options, but
-// none affects apply: values that do are cluster settings. Replica lists read kv.OptionSiteCache.
+// Some programs store their own options through Rucio's /config API and read them back. Dapple stores such
+// options, but they never affect how a command is applied: values that do are cluster settings instead. Replica
+// listings do read the options with the addresses of site caches (kv.OptionSiteCache).
 
 const (
 	// MaxOptions is the maximum number of options of `/config`, in total and in one command. When a client reads one

@@ -21,7 +21,8 @@ type drainForecast struct {
 	planned map[[2]string]float64
 }
 
-// warnIfRefused warns if the permission or the quota for a move is missing.
+// warnIfRefused warns if the server would refuse to move rule r from the drained RSE to the RSEs of expression,
+// because the user lacks the permission or the rule's owner lacks quota.
 func (d *drain) warnIfRefused(ctx context.Context, r *client.Rule, expression string) error {
 	if !d.asked[r.Account] {
 		d.asked[r.Account] = true

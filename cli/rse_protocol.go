@@ -97,8 +97,8 @@ func (c *rseSetProtocolCmd) setPriorities(p *client.Priorities) {
 	}
 }
 
-// findProtocol returns the protocol of an RSE with the same scheme, host and port, or nil. For a folder, no host is the
-// same as localhost.
+// findProtocol returns the RSE's protocol that has the same scheme, host and port as like, or nil. For the scheme
+// file, an empty host matches localhost.
 func findProtocol(ctx context.Context, api *client.Client, rse string, like client.Protocol) (found *client.Protocol, _ error) {
 	details, err := api.GetRSE(ctx, rse)
 	for i, p := range details.Protocols {

@@ -27,7 +27,7 @@ type directory struct {
 func (d *directory) sessionOf(serverID string) *command.RegisterSession {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	// A member that is not known yet may just have registered.
+	// Reload the cache if it is old, or if it lacks this server, which may have registered since the last load.
 	if d.byID[serverID] == nil || time.Since(d.at) > directoryAge {
 		if all, err := d.read(); err == nil {
 			d.at, d.byID = time.Now(), make(map[string]*command.RegisterSession, len(all))

@@ -86,7 +86,9 @@ func (n *Node) commitStatus() commitMessage {
 	switch {
 	case c == nil || !v.Leading:
 		return commitMessage{NotReady: "the leader has just changed"}
-	case !now.Held && now.Doubt > 0: // a single voter stays ready, so that the operator can reach it and confirm the time
+	case !now.Held && now.Doubt > 0:
+		// The time is in doubt, so no write can get a timestamp. The exception is a one-voter cluster after a clock
+		// jump (Held): it stays ready, so that the operator can reach it and confirm the time.
 		return commitMessage{NotReady: n.time.checkReading(now).Message}
 	case !v.Ready:
 		return commitMessage{NotReady: "the new leader has not caught up"}

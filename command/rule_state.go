@@ -93,8 +93,8 @@ func letterOfName(table []letterName, text string) (byte, bool) {
 	return 0, false
 }
 
-// LockOf returns the state of the locks on a replica in a state: they are OK if the replica is
-// there, even while its RSE cannot be read, replicating while it is copied, and stuck otherwise.
+// LockOf returns the state that rule locks have on a replica with the given state. They are OK if the replica is
+// available or only temporarily unavailable, replicating while it is being copied, and stuck otherwise.
 func LockOf(replica ReplicaState) LockState {
 	switch replica {
 	case StateAvailable, StateTemporarilyUnavailable:

@@ -14,7 +14,7 @@ import (
 type account struct {
 	Account string
 	Type    string `json:"account_type"`
-	// Kind holds the account's type in the API's list of accounts, which uses a different JSON key than Type.
+	// Kind is the same value as Type. The API calls it "type" in the list of accounts, and "account_type" elsewhere.
 	Kind      string `json:"type"`
 	Email     string
 	Status    string

@@ -34,7 +34,8 @@ type searchPage struct {
 // nameHits are the DIDs whose names contain a text.
 type nameHits struct {
 	Found []didLine
-	// Full is set if the search stopped at mostHits. Left counts the scopes that were not fully searched in time.
+	// Full is set if the search stopped because it reached the maximum number of hits. Left counts the scopes that
+	// were not fully searched before the time limit.
 	Full bool
 	Left int
 }
@@ -145,7 +146,8 @@ func (s *searchPage) searchNames(p *page) error {
 	kind, forCollections := "collection", until
 	switch s.Show {
 	case "file":
-		// The tab of files needs only a count of the collections, so leave most of the time for the files.
+		// The user is viewing files, so matching collections are only counted. Give their search a third of the time
+		// limit, and leave the rest for the files.
 		forCollections = time.Now().Add(p.searchTimeout() / 3)
 	case "dataset", "container":
 		kind = s.Show
@@ -198,8 +200,8 @@ func (s *searchPage) searchedScopes() []string {
 
 func (h nameHits) isPartial() bool { return h.Full || h.Left > 0 }
 
-// searchScopes finds the DIDs of a kind in one scope at a time, until a deadline. It records only the
-// first request in p.Calls.
+// searchScopes finds the DIDs of a kind in one scope at a time, until a deadline. The page lists its API requests
+// for the user (p.Calls), and searchScopes adds only the request for the first scope to that list.
 func (h *nameHits) searchScopes(p *page, scopes []string, wanted url.Values, kind string, until time.Time) error {
 	*h = nameHits{Left: len(scopes)}
 	// grace is extra time after the deadline, in which the API can return the hits that it has found.

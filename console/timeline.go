@@ -57,8 +57,9 @@ func showTimeline(p *page) error {
 	return p.renderPage("timeline.part", t)
 }
 
-// addLastChanges adds the last change of each replica of a file, if that change is older than the
-// searched revisions. The replica's version identifies the change.
+// addLastChanges adds the last change of each replica of a file to the timeline, unless the timeline already
+// covers it. The timeline covers the revisions of the change feed after searched. A replica's version is the
+// revision of its last change, so that event can be read directly.
 func (t *timeline) addLastChanges(p *page, file didName, searched uint64) error {
 	got, err := p.callAPI(call{Method: http.MethodGet, Path: apiPath("dids", file.Scope, file.Name)}, nil)
 	if err != nil {

@@ -15,11 +15,12 @@ import (
 // errCarried refuses a Once command that wraps anything other than a command of the catalogue.
 var errCarried = errors.New("a command to be done once may only carry one of the catalogue")
 
-// firstCatalogue is the lowest number of the catalogue's own commands.
+// firstCatalogue is the lowest command type that operates on the catalogue. Lower types manage the cluster itself.
 const firstCatalogue = command.TypeAddAccount
 
-// nestedOnce is the placeholder handler of Once in the registry. executeCommand calls executeOnce
-// instead, which must store the result even if the wrapped command is refused.
+// nestedOnce is the placeholder in the table of command handlers for Once, the command that adds an idempotency
+// key to another command. It only returns an error. executeCommand bypasses the table and calls executeOnce,
+// because the result must be stored even if the wrapped command is refused.
 func nestedOnce(*Machine, kv.Stamp, *command.Once) ([]byte, error) { return nil, errCarried }
 
 // executeOnce executes the command that c wraps, unless the issuer's idempotency key already has a stored result.
@@ -53,8 +54,8 @@ func (m *Machine) executeOnce(index uint64, c *command.Command) (command.Result,
 	return result, m.storeResult(c.Issuer, carried, result)
 }
 
-// isFinal reports whether a result is stored for its idempotency key. Results that ask the client to
-// retry are not.
+// isFinal reports whether a result with this code should be stored under the request's idempotency key. Results
+// that ask the client to retry are not stored, so that the retry executes the command again.
 func isFinal(code command.Code) bool {
 	return code != command.CodeRSEBlocked && code != command.CodeUnknownMethod && code != command.CodeOverloaded
 }

@@ -16,12 +16,13 @@ import (
 type failure struct {
 	mu        sync.Mutex
 	err       error
-	reached   chan struct{} // closed by the first latch
+	reached   chan struct{} // closed when the first error is recorded
 	onFailure func(error)
 	wake      func(error)
 }
 
-// latchFirst keeps err if it is the first one, and reports whether it is.
+// latchFirst records err as the failure of the state machine and wakes all waiters, unless a failure is already
+// recorded. It reports whether err was the first.
 func (f *failure) latchFirst(err error) bool {
 	f.mu.Lock()
 	if f.err != nil {
@@ -78,7 +79,8 @@ func (m *Machine) failOnCorruption(path string, err error) {
 	m.stopWrites(fmt.Errorf("%w: %s: %w", halt.ErrStoreDamaged, path, err))
 }
 
-// syncFailed stops all writes, because a folder's entries may not be durable.
+// syncFailed handles a failed fsync of one of the store's folders. It stops all writes, because files that were
+// created or renamed in that folder may not survive a crash.
 func (m *Machine) syncFailed(err error) {
 	m.stopWrites(fmt.Errorf("sync a folder of the store: %w", err))
 }

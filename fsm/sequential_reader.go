@@ -11,8 +11,8 @@ const (
 	sequentialGets = 3
 	// maxSteps is the maximum number of keys that the iterator steps over before it seeks instead.
 	maxSteps = 8
-	// Reads stop using the iterator once it has needed seekCredit more seeks than steps. The next pausedGets keys
-	// are then read one by one.
+	// An iterator is faster than point lookups only if it reaches most keys by stepping to them. Once it has needed
+	// seekCredit more seeks than steps, it is dropped, and the next pausedGets keys are read by point lookups.
 	seekCredit, pausedGets = 8, 256
 	// maxForeignGets is the number of consecutive reads of other tables after which reads stop using the iterator.
 	maxForeignGets = 8
@@ -24,7 +24,7 @@ const (
 type sequentialReader struct {
 	last    []byte // last key of the current ascending sequence
 	count   int    // number of keys in that sequence
-	foreign int    // reads of other tables since the sequence's last key
+	foreign int    // reads of keys in other tables since the last key of the ascending sequence
 	iter    *pebble.Iterator
 	credit  int // seeks left before the iterator is dropped; each key reached by stepping adds one
 	paused  int // point lookups left before the iterator is tried again

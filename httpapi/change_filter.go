@@ -79,8 +79,9 @@ func (filter *changeFilter) resolveRSEs(v state.View) error {
 	return nil
 }
 
-// isOutdatedBy reports whether the RSEs must be resolved again after an event. Events up to
-// filter.index are already reflected in them.
+// isOutdatedBy reports whether an event may change which RSEs match the filter's RSE expression, so that the
+// expression must be evaluated again. The last evaluation already reflects the events up to the log index
+// filter.index.
 func (filter *changeFilter) isOutdatedBy(e *changes.Event) bool {
 	return filter.expression != nil && e.Index > filter.index && aboutRSE(e)
 }

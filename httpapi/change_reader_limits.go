@@ -89,8 +89,8 @@ func (f *feeds) removeReader(r *feedReader) {
 	f.shares.Release(r.req.Issuer(), 1)
 }
 
-// slowestPosition returns the number of readers and the lowest of their positions. Without readers, the
-// position is newest.
+// slowestPosition returns the number of clients that read the change feed, and the revision that the slowest of
+// them has reached. Without readers, it returns the argument newest as the position.
 func (f *feeds) slowestPosition(newest uint64) (readers int, position uint64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -38,7 +38,7 @@ func readExamples() (all []example, err error) {
 	return all, nil
 }
 
-// object is a JSON object of the document.
+// object is a decoded JSON object in the OpenAPI document.
 type object = map[string]any
 
 // objectAt returns the object under a path of keys, or nil.
@@ -117,7 +117,8 @@ func describeArray(response object) {
 	}
 }
 
-// addTo adds the example to an operation. A test checks that no part of it is left out.
+// addTo adds the example's parameters, request body and response to an operation of the OpenAPI document. It skips
+// values that the operation has no field for; a test checks that this never happens.
 func (e *example) addTo(operation object) {
 	parameters, _ := operation["parameters"].([]any)
 	for _, p := range parameters {

@@ -125,8 +125,9 @@ func isLineKey(key string) bool {
 	return decodeStrictly(text, &line{}) == nil
 }
 
-// metaKey returns the metadata key for a column, or "" if it is not metadata. known is set if the
-// importer recognizes the column.
+// metaKey returns the metadata key under which the input column with this title is imported, or "" if the column
+// is not selected as metadata. The caller sets known for the importer's standard columns, which the wildcard "*"
+// does not select.
 func (o parseOptions) metaKey(title string, known bool) string {
 	for _, key := range o.meta {
 		if strings.EqualFold(key, title) {
@@ -145,8 +146,8 @@ type fileMetadata struct {
 	meta map[string]any
 }
 
-// mergeMetadata merges the metadata of all items for each registered file. It refuses an item that
-// contradicts another.
+// mergeMetadata merges the metadata of all accepted input items, such as table rows, that describe the same file.
+// It refuses an item that gives a key a different value than an earlier item does.
 func (r *importRun) mergeMetadata(items []*item, accepted map[*item]bool) (all []fileMetadata) {
 	index := map[client.DIDName]int{}
 	for _, i := range items {
@@ -199,8 +200,8 @@ func (r *importRun) setFileMetadata(ctx context.Context, some []fileMetadata) er
 	return nil
 }
 
-// addDatasetMeta adds the metadata of one of the item's datasets to the item. It refuses keys that
-// control the dataset.
+// addDatasetMeta queues the metadata that an input item specifies for one of its datasets. It refuses built-in
+// keys that change how the catalogue treats the dataset, such as lifetime.
 func (i *item) addDatasetMeta(d *lineDataset) error {
 	meta := map[string]any{}
 	for key, value := range d.Meta {

@@ -27,16 +27,18 @@ func (r *run) readSourceDeclarations(ctx context.Context) error {
 	return nil
 }
 
-// isGoodCopy reports whether a replica of the source is available, trusted, not declared suspicious, and at a
-// readable RSE that is not volatile. Even a declaration that is too old for movers to consider counts, because
-// the run copies it to Rucio.
+// isGoodCopy reports whether a replica in the source catalogue is available, trusted, not declared suspicious, and
+// at a readable RSE that is not volatile. Dapple's movers ignore old declarations of suspicion, but here even
+// those count, because the migration copies them to Rucio.
 func (r *run) isGoodCopy(at replicaID, one replica) bool {
 	rse := r.owners.storages[at.rse]
 	return one.state == stateAvailable && !one.distrusted && rse.Readable && !rse.Volatile && r.declared[at] != stateSuspicious
 }
 
-// annotateReplicas sets the state BAD on each source replica that is declared bad and being copied again, because its
-// stored file is still bad. For a copy into Rucio, it also marks each file's last copies.
+// annotateReplicas adjusts the replicas that were read from the source catalogue. A replica that was declared bad
+// and is being repaired gets the state BAD instead of COPYING, because its stored file is still bad. In a
+// migration to Rucio, annotateReplicas also marks the replicas that must be kept because they are a file's last
+// copies.
 func (r *run) annotateReplicas(files []client.DIDName, all replicasByFile) {
 	for _, file := range files {
 		for rse, one := range all[file.Name] {

@@ -16,12 +16,14 @@ type replica struct {
 	detailed, locked bool
 	// tombstone is the time from which the replica may be deleted, or "" for never.
 	tombstone string
-	// distrusted is set if a Dapple does not count the replica as a good copy.
+	// distrusted is set if the catalogue that was read is a Dapple cluster, and it reports that it does not count
+	// this replica as a good copy of the file.
 	distrusted bool
 	// outlives is the time until which Dapple keeps the replica even after its rules end. It is zero for a replica that
 	// ends with its rules.
 	outlives time.Time
-	// last is set, in a copy into Rucio, if the source keeps the replica because it is the file's last copy.
+	// last is set if the source catalogue keeps the replica despite its tombstone, because it is the file's last
+	// copy. It is set only in a migration from Dapple to Rucio.
 	last bool
 }
 
@@ -151,7 +153,7 @@ func readDetails(ctx context.Context, api *client.Client, files []client.DIDName
 			// tombstone.
 			case d.State == stateBeingDeleted:
 				one.tombstone = obsoleteTombstone
-			case !d.Locked: // reapers ignore the tombstone of a locked replica
+			case !d.Locked: // a locked replica is not deleted whatever its tombstone says, so omit the tombstone
 				one.tombstone = d.Tombstone
 			}
 			all[file.Name][d.RSE] = one

@@ -62,9 +62,10 @@ func (del *deleter) findSharer(ctx context.Context, d *deletion) (string, error)
 	return other.String(), nil
 }
 
-// compareWith returns storage.ErrShared if the replica to delete and the replica other are the same stored file.
-// Marker files cannot show this: if two RSEs share a storage, at most one of them has a marker. A pair of RSEs
-// that does not respond is not probed again for a while.
+// compareWith returns storage.ErrShared if the replica to delete and the replica other are the same stored file,
+// as they can be if two RSEs share a storage. The marker files that identify an RSE's storage cannot reveal this,
+// because at most one of two such RSEs has a marker. If the check for a pair of RSEs times out, it is not repeated
+// for a while.
 func (del *deleter) compareWith(ctx context.Context, d *deletion, other client.Source) error {
 	files, pair := del.findFiles(other.PFNs), d.RSE+" "+other.RSE
 	local := storage.InFolder(d.file) && storage.InFolder(files...)
@@ -89,15 +90,16 @@ func (del *deleter) compareWith(ctx context.Context, d *deletion, other client.S
 		}
 	}
 	del.silentPairs.noteResult(ctx, pair, err)
-	// If only links were checked, ignore other errors: if the other replica's disk hangs while this one
-	// responds, they are different disks.
+	// If only symbolic links and mounts were checked, an error other than ErrShared does not block the deletion: if
+	// the other replica's disk hangs while this one responds, they are different disks.
 	if !probes && !errors.Is(err, storage.ErrShared) {
 		return nil
 	}
 	return err
 }
 
-// checkLinked returns storage.ErrShared if a link or a mount leads from one of the other files to the one that is deleted.
+// checkLinked returns storage.ErrShared if a symbolic link or a mount makes a path of the replica other lead to
+// the file that d is about to delete. files are the stored files at the PFNs of other.
 func (del *deleter) checkLinked(ctx context.Context, d *deletion, other client.Source, files []storage.Replica) error {
 	return del.awaitWithin(ctx, min(del.cfg.Stall, probeTime), func(context.Context) error {
 		for _, pfn := range other.PFNs {

@@ -16,14 +16,16 @@ type worker struct {
 	cfg      Config
 	replicas *storage.Replicas
 	markers  *surveyor
-	// missing are the folders that were missing when the mover last looked.
+	// missing remembers which storage folders the mover has found missing, so that it logs each one only once.
 	missing missingFolders
 	found   findings
-	// failed counts the jobs that have failed, and hanging those that wait for a disk after they were given up.
+	// failed counts the jobs that have failed. hanging counts the jobs that the mover has abandoned, and that are
+	// still blocked on a disk that does not respond.
 	failed, hanging atomic.Int64
 	// hangs reports whether the disk of one of the files hangs. It is storage.Hangs, except in tests.
 	hangs func(files ...storage.Replica) bool
-	// overdue is closed stopTime after the mover was stopped. awaitWork then abandons all work that still runs.
+	// overdue is closed when the grace period of a shutdown (stopTime) has passed. The mover then stops waiting for
+	// storage operations that are still running.
 	overdue chan struct{}
 }
 
@@ -33,7 +35,8 @@ func newWorker(cfg Config, replicas *storage.Replicas) *worker {
 	return w
 }
 
-// findFile returns the file of the first PFN that can be used, and that PFN.
+// findFile takes the alternative PFNs of one replica, and picks the first that this mover can access. It returns a
+// handle of the stored file, and the PFN.
 func (w *worker) findFile(pfns []string) (storage.Stored, string, error) {
 	file, err := w.replicas.Find(pfns)
 	if err != nil {
@@ -81,8 +84,9 @@ func (w *worker) checkNotModified(ctx context.Context, file storage.Stored, befo
 	return err
 }
 
-// changeStorage runs a request that changes a file, with a time limit. If it gives the request up, the error wraps
-// errUnderWay.
+// changeStorage runs a storage request that changes a file, and waits for at most longest. If it stops waiting
+// because of that limit or ctx, the error wraps errUnderWay, which means that the storage may still carry out the
+// request.
 func (w *worker) changeStorage(ctx context.Context, longest time.Duration, request func(context.Context) error, file storage.Stored) error {
 	if err := context.Cause(ctx); err != nil {
 		return err

@@ -110,7 +110,8 @@ func (c *folderChecker) progressOf(name string) func(part float64) {
 	}
 }
 
-// openState verifies the files of the state. It returns nil if some are damaged.
+// openState opens the state machine's database in the data folder, and verifies its files. If some are damaged, it
+// records the damage and returns nil.
 func (c *folderChecker) openState(ctx context.Context) (*fsm.Stopped, error) {
 	state, damage, err := fsm.OpenStopped(ctx, filepath.Join(c.dir, "state"), c.progressOf("tables"))
 	c.addDamage(damage...)
@@ -155,7 +156,8 @@ func (c *folderChecker) checkLog(ctx context.Context, log *raftlog.Store, state 
 	return err
 }
 
-// checkParts checks that the intact files belong together, as a start of the node does.
+// checkParts checks that the node's identity, its recorded progress, the Raft log and the state database are
+// consistent with each other, and records a mismatch as damage. A node makes the same checks when it starts.
 func (c *folderChecker) checkParts(own nodefile.Identity, memory *nodefile.Memory, log *raftlog.Store, state *fsm.Stopped) error {
 	id, has, err := kv.ClusterID(state.View())
 	if err != nil {

@@ -9,9 +9,10 @@ import (
 	"strings"
 )
 
-// LooksEmpty reports whether a storage looks like an empty mount point. root is the PFN of its top folder, with a
-// slash at its end. If expected is the path of a file below root, the first folder of that path must exist too.
-// A server is asked only for that folder. LooksEmpty returns false for a storage that it cannot or may not ask.
+// LooksEmpty reports whether a storage looks like a mount point whose disk is not mounted. root is the PFN of its
+// top folder, with a trailing slash. expected, if set, is the path below root of a file that should exist, and the
+// storage looks empty if the first folder of that path is missing. On a remote server, only that folder is
+// checked. LooksEmpty returns false if the storage does not support the check or refuses it.
 func (r *Replicas) LooksEmpty(ctx context.Context, root, expected string) (bool, error) {
 	top, _, below := strings.Cut(strings.TrimLeft(expected, "/"), "/")
 	if !below {

@@ -30,8 +30,9 @@ type Info struct {
 // a Stored file.
 type Stored interface {
 	Replica
-	// Stat describes the file, and never one with another name. The error is ErrMissing if the
-	// storage says that there is none. A folder is an error.
+	// Stat returns the size, times and checksums of the file with exactly this name, never those of a file with
+	// another name. The error is ErrMissing if the storage says that there is no such file. If the name is a folder,
+	// Stat fails.
 	Stat(ctx context.Context) (Info, error)
 	// Rename gives the file another name on the same storage, and makes the folders for it. The error
 	// is ErrExists if that name is in use, and ErrMissing if there is no file. If the storage cannot
@@ -47,12 +48,12 @@ var (
 	errOtherStorage = errors.New("a file cannot be renamed to another storage")
 )
 
-// maxTwins is the maximum number of attempts to free a name. Behind a redirector, several data servers may have a
-// file of that name, which are called twins.
+// maxTwins is the maximum number of times that a write moves an existing file out of the way to use its name. Once
+// may not be enough: behind a redirector, several data servers may each have a file of that name (twins).
 const maxTwins = 8
 
-// claimName calls create, which returns ErrExists if the name is in use. In that case, it calls Displace and tries
-// again.
+// claimName calls create to store a file under its final name. If create returns ErrExists, claimName calls
+// c.Displace to move the existing file out of the way, and tries again, up to maxTwins times.
 func (c *Content) claimName(ctx context.Context, create func() error) error {
 	for attempt := 0; ; attempt++ {
 		err := create()

@@ -31,7 +31,9 @@ const (
 func (t *webTransport) sendRetrying(by http.RoundTripper, request *http.Request) (*http.Response, error) {
 	ctx := request.Context()
 	for attempt := 1; ; attempt++ {
-		var connecting atomic.Bool // stays false with a transport that reports nothing
+		// connecting is true while the request waits for a connection, which means that it has not been sent. It stays
+		// false if the RoundTripper does not call httptrace hooks.
+		var connecting atomic.Bool
 		response, err := by.RoundTrip(request.WithContext(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 			GetConn: func(string) { connecting.Store(true) },
 			GotConn: func(httptrace.GotConnInfo) { connecting.Store(false) },

@@ -28,7 +28,8 @@ type Access struct {
 	S3 func() (*minio.Client, error)
 }
 
-// ListingStorage returns the listing of the folder at a URL, as storage.OpenTree does. Its errors are ErrConfig.
+// ListingStorage returns a Listing of all files below the folder or S3 bucket at the URL location. Its errors wrap
+// ErrConfig.
 func ListingStorage(location string, access Access) (Listing, error) {
 	if u, err := url.Parse(location); err == nil && u.Scheme == "s3" && u.Host != "" && access.S3 != nil {
 		store, err := access.S3()
@@ -44,8 +45,8 @@ func ListingStorage(location string, access Access) (Listing, error) {
 	return tree.List, nil
 }
 
-// tokenFor implements storage.WebAccess.Token. It returns the default token for the host "", and no per-host
-// tokens.
+// tokenFor returns the bearer token for a host, as storage.WebAccess.Token requires. The host "" asks for the
+// default token, which is a.Token. Access has no per-host tokens, so any other host gets "".
 func (a Access) tokenFor(host string) (string, error) {
 	if host != "" {
 		return "", nil

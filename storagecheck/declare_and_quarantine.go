@@ -21,7 +21,7 @@ const actBatch = 1000
 // against a listing that is incomplete or belongs to another RSE. The zero value allows no file.
 type Limit struct {
 	files int64
-	share float64 // of the replicas at the RSE, in percent; 0 if the limit is a number of files
+	share float64 // the limit as a percentage of the RSE's replicas; 0 if the limit is a number of files
 }
 
 // UnmarshalText reads a number of files, or a share of the RSE such as 1%.

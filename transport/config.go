@@ -15,11 +15,12 @@ type Contact struct {
 	// ServerID is the server that was wanted, or empty for any node at the address.
 	ServerID string
 	Address  string
-	// Method is the number of the call, or 0 for a dial.
+	// Method is the number of the remote method that was called, or 0 if the contact was only a connection attempt.
 	Method byte
-	// RoundTrip is the duration of the call without its dial. For a dial, it is the duration of the hello.
+	// RoundTrip is the duration of a remote call, without the time to connect. For a connection attempt, it is the
+	// duration of the handshake's hello exchange.
 	RoundTrip time.Duration
-	// Err is nil if the wanted server has responded.
+	// Err is why the connection attempt or call failed, or nil if the intended server responded.
 	Err error
 }
 
@@ -55,19 +56,21 @@ type Config struct {
 	Key *KeyFile
 	// Insecure allows plain TCP on an address that other hosts can reach.
 	Insecure bool
-	// IsMember reports whether a peer that names this node's cluster is a member of it. Only members may open
-	// Raft connections and call methods that are not marked as Forming. If IsMember is nil, every such peer
-	// is a member.
+	// IsMember reports whether a peer whose handshake carries this node's cluster id is a member of the cluster.
+	// Only members may open Raft connections and call methods, except for the methods that form or join a cluster
+	// (Method.Forming). If IsMember is nil, every such peer is a member.
 	IsMember func(Peer) bool
-	// Replaced reports whether this node's cluster was recovered from the given cluster. Nil always means no.
+	// Replaced reports whether this node's cluster is the successor of the cluster with the given id, from whose
+	// data it was recovered. If Replaced is nil, no cluster counts as replaced.
 	Replaced func(ClusterID) bool
 	// Foreign, if set, is called with each peer that passes the key or TLS check and then names
 	// another cluster. source is the peer's IP address.
 	Foreign func(p Peer, source string)
 	// Observe, if set, is called with the outcome of each dial and each call. It must not block.
 	Observe func(Contact)
-	// WhoIs finds out the server id of a peer of an earlier version, whose handshake does not confirm
-	// it. call makes a call on the new connection. If WhoIs is nil, such a peer counts as the wanted one.
+	// WhoIs asks a peer for its server id, to verify that a dial has reached the intended server. It is needed for
+	// peers that run an older version, whose handshake does not confirm the id. call invokes a method on the new
+	// connection. If WhoIs is nil, such a peer is assumed to be the intended server.
 	WhoIs func(call func(method byte) (command.Code, []byte, error)) (serverID string, err error)
 
 	// Resolver looks up the hosts of addresses; nil is the system's.

@@ -53,7 +53,8 @@ func nameAt(names []string, i int) string {
 	return names[i]
 }
 
-// indexOf returns the index of a name in names, or 0 if it is missing; index 0 is never used.
+// indexOf returns the index of a name in names, or 0 if it is missing. names[0] is a placeholder and is not
+// searched.
 func indexOf(names []string, name string) int { return 1 + slices.Index(names[1:], name) }
 
 // Account is a user of the catalogue. ID is the number by which other records refer to the account. It never

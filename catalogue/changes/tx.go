@@ -9,10 +9,12 @@ type Tx interface {
 	// Note adds an event to the change feed and returns its revision, which is also the version of the
 	// record that the event is about. It counts as a write.
 	Note(at kv.Stamp, c Change) (revision uint64)
-	// Followed returns the running command's events for package rule since the previous call.
+	// Followed returns the events that replication rules must react to, such as the attachment of a DID to a
+	// collection. It returns those that the running command has emitted since Followed was last called.
 	Followed() []Followed
-	// Made returns the collections that the running command has created since the previous call.
+	// Made returns the collections that the running command has created since Made was last called.
 	Made() []kv.Ref
-	// Edits returns the running command's changes to the metadata of existing collections since the previous call.
+	// Edits returns the changes to the metadata of existing collections that the running command has made since
+	// Edits was last called.
 	Edits() []Edit
 }

@@ -48,7 +48,8 @@ type DID struct {
 	HasMetadata bool
 	// holdsEvents is set if the metadata value MetaEvents is stored in the field events, instead of in the metadata record.
 	holdsEvents bool
-	// Hidden is set for a collection that is being removed or restored. It is in no collection.
+	// Hidden is set for a collection that is being removed or restored. A hidden collection has no parent
+	// collections.
 	Hidden bool
 	// Ruled is set while the DID has a rule of its own. Kept is set while one of these rules is locked,
 	// which keeps the DID from expiring.
@@ -59,7 +60,8 @@ type DID struct {
 	BadSince int64
 	// Lost is set for a file whose last copy was bad. It is in no dataset, and no rule applies to it.
 	Lost bool
-	// Withdrawn is set for a file whose content is being replaced. It stays in its datasets, but no rule applies to it.
+	// Withdrawn is set for a file whose content is being replaced. The file stays in its datasets, but no
+	// replication rule applies to it meanwhile.
 	Withdrawn bool
 	// Accessed is the time at which a collection, or one of its files, was last read, or 0.
 	Accessed int64
@@ -70,11 +72,12 @@ const UnknownTotal = math.MaxUint64
 
 const (
 	didFormat = 1
-	// didFormatUploads is the format of the record of a file that an account is uploading, or a mover is deleting.
+	// didFormatUploads is the version of the DID record's encoding that can also mark a replica as being uploaded by
+	// an account, or deleted by a mover. It is used only for files that have such a replica.
 	didFormatUploads = 2
-	// didFormatCustody is the record format that stores each replica's flags as a uvarint instead of one byte.
-	// It is used if a replica has a flag beyond the first eight, or if a dataset stores MetaEvents in its DID
-	// record.
+	// didFormatCustody is the version of the DID record's encoding that stores each replica's flags as a uvarint
+	// instead of one byte. It is used if a replica has a flag beyond the first eight, or if a dataset's record holds
+	// its number of physics events.
 	didFormatCustody = 3
 )
 
@@ -99,8 +102,8 @@ const (
 	didKept
 	didLost
 	didBadSince  // a file's record has DID.BadSince
-	didEvents    // a dataset's record has DID.events; needs didFormatCustody
-	didWithdrawn // a file has DID.Withdrawn set, since feature level 11
+	didEvents    // a dataset's record has its number of physics events; only in the format didFormatCustody
+	didWithdrawn // the file's content is being replaced (DID.Withdrawn), since feature level 11
 )
 
 // AppendRecord appends the record of d, which ParseRecord reads. Replicas must be in order of RSE.

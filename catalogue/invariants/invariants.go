@@ -100,7 +100,7 @@ func Check(v kv.View) error {
 		{kv.TableRSELock, c.checkRSELock},
 		{kv.TableTurn, c.checkTurn},
 		{kv.TableWaitingRule, c.checkWaitingRule},
-		{kv.TableUnsettled, c.checkUnsettled}, // must follow kv.TableTurn, whose check fills c.turns
+		{kv.TableUnsettled, c.checkUnsettled}, // needs c.turns, which the check of kv.TableTurn above fills
 		{kv.TableRule, c.checkRuleRecord},     // must follow all tables whose checks count locks
 		{kv.TableRuleHistory, c.checkRuleHistory},
 		{kv.TableTransfer, c.checkTransfer},
@@ -155,10 +155,10 @@ type invariants struct {
 	claims   map[[2]uint32]rse.Claims // unlocked and unverified bytes recomputed from the DID records, by account and RSE
 
 	transfers map[string]*transfer.Counts // counts recomputed from the transfer requests, by the key of their counter record
-	running   map[string]uint64           // running copies recomputed from the transfer requests, by the key of their counter record
+	running   map[string]uint64           // transfers in progress, recounted from the transfer requests, by counter key
 
-	allHaveTurns bool            // set if every entry of kv.TableUnsettled must be scheduled in kv.TableTurn
-	turns        map[string]bool // the keys of kv.TableUnsettled that are scheduled in kv.TableTurn
+	allHaveTurns bool            // set if every DID with pending work on locks must be in the schedule kv.TableTurn
+	turns        map[string]bool // the DIDs with pending work on locks that were found in the schedule kv.TableTurn
 }
 
 var errEnough = errors.New("enough violations")
@@ -235,8 +235,8 @@ func (c *invariants) checkAnswerExpiry(key, value []byte) {
 	requireCanonical(value, nil)
 }
 
-// checkChange checks a record of the feed: it is canonical, its events follow those of the record
-// before, and its size is counted.
+// checkChange checks a record of the change feed: its encoding is canonical, its revisions come after those of the
+// previous record, and the feed's running total of bytes includes its size.
 func (c *invariants) checkChange(key, value []byte) {
 	whole := append([]byte{kv.TableChange}, key...)
 	record := mustGet(changes.OpenRecord(whole, value))

@@ -25,8 +25,8 @@ func checkSamples(value []byte) {
 	require(sorted, "the samples %+v are not in the order of time", samples)
 }
 
-// accountOfKey returns the account of a key that consists of an account and an RSE. It requires that
-// the RSE is not deleted.
+// accountOfKey returns the account number from a key that consists of an account number and an RSE number. It
+// reports a violation if that RSE is deleted.
 func (c *invariants) accountOfKey(key []byte) (account uint32) {
 	account, rest := mustGet2(kv.ParseID(key))
 	id, _ := mustGet2(kv.ParseID(rest))

@@ -121,8 +121,8 @@ func (c *invariants) checkBadSince(key, value []byte) {
 	requireCanonical(value, nil)
 }
 
-// checkLostChild checks the record of a lost file that has left a dataset. It checks only the encoding, because the
-// record may outlive both.
+// checkLostChild checks a record which notes that a file was removed from a dataset because it was lost. It checks
+// only the encoding, because the file and the dataset may both have been deleted since.
 func (c *invariants) checkLostChild(key, value []byte) {
 	_, file := mustGet2(kv.ParseRef0(key))
 	require(len(value) == 8, "the lost file %q has no time", mustGet(kv.ParseRef(file)).Name)

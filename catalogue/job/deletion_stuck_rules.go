@@ -11,10 +11,11 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// A stuck rule may have no lock on a file: its account lacks quota, the path is taken, or the replica at its
-// RSE is being deleted. Since feature level 10, the file's last copy is kept for such a rule too. A rule without
-// locks uses no quota, so it could keep any amount of data alive. To prevent that, a rule counts only if it has
-// the right to make the replica deletable, and is on the file or on a collection in the file's scope.
+// A stuck rule may have no lock on a file that it covers: its account lacks quota, the path is taken, or the
+// replica at its RSE is being deleted. Since feature level 10, the file's last copy is kept anyway, as a source
+// for that rule. A rule without locks uses no quota, so any account could abuse this to block the deletion of any
+// amount of data. A rule therefore keeps a copy only if its account has the right to make that replica deletable,
+// and the rule is on the file or on a collection in the file's scope.
 
 // maxCollectionsAbove is the maximum number of a file's ancestor collections that are searched for stuck rules.
 const maxCollectionsAbove = 1000
@@ -29,16 +30,17 @@ type unmetRules struct {
 	looked int
 }
 
-// needReplica reports whether the replica must stay as a source for a stuck rule. Such a rule is on the file or above
-// it, and has failed to lock some of its files, possibly this one.
+// needReplica reports whether the replica must not be deleted, because a stuck rule may need it as the source of a
+// copy. Such a rule is on the file or on a collection that contains it, and has failed to lock some of its files,
+// possibly this one.
 func (u *unmetRules) needReplica(v kv.View, file kv.Ref, r catalogue.EditedReplica) (bool, error) {
 	if r.Replica.State != command.StateAvailable || r.Replica.Claimant != 0 || r.File().IsBeyondRules() {
 		return false, nil
 	}
 	u.above.View = v
 	parents, err := u.above.AboveUpTo(file, r.File(), maxCollectionsAbove)
-	// Too many ancestors is not an error, because other accounts can attach a file to any number of
-	// collections.
+	// If the file has too many ancestors, continue with those found. Failing would let any account block the
+	// deletion by attaching the file to many collections.
 	if errors.Is(err, did.ErrCrowded) {
 		u.looked += maxCollectionsAbove
 	} else if err != nil {

@@ -37,9 +37,9 @@ func (p *scanCursor) toStored(now int64) storedCursor {
 	return storedCursor{p.key, append(kv.AppendNumber(nil, uint64(now)), p.after...)}
 }
 
-// storedCursor holds the last index entry that a command examined, and the key under which it is stored.
-// The next command resumes after that entry, so that replicas that must stay do not block the deletion of
-// others.
+// storedCursor is the saved position of a scan for deletable replicas: last is the last index entry examined, and
+// key is where the position is stored. The next command resumes after that entry, so that replicas that cannot be
+// deleted yet do not block the deletion of others.
 type storedCursor struct{ key, last []byte }
 
 func (p storedCursor) store(tx kv.Writer) {

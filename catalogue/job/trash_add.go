@@ -18,10 +18,10 @@ import (
 // oneDay is the length of a day in microseconds.
 const oneDay = 24 * 60 * 60 * 1_000_000
 
-// AddTrash executes command.AddTrash: it records a file that a mover is about to move to the trash, and
-// leases the entry to that mover. The mover must hold the lease on the deletion or the copy at that path,
-// or the path must be quarantined. If it does not report, another mover looks for the file. The result is
-// a command.TrashJobs.
+// AddTrash executes command.AddTrash: it records a trash entry for a file that a mover is about to move to the
+// trash, and leases the entry to that mover. The mover must hold the lease on the job that deletes or overwrites
+// the file, or the file's path must be quarantined. If the mover does not report the move before its lease ends,
+// another mover checks where the file is. The result is a command.TrashJobs.
 func AddTrash(tx changes.Tx, at kv.Stamp, c *command.AddTrash) ([]byte, error) {
 	if err := rse.AuthorizeMover(tx, at.Issuer, "move files to the trash", c.Job.GetRse()); err != nil {
 		return nil, err
@@ -70,7 +70,7 @@ func AddTrash(tx changes.Tx, at kv.Stamp, c *command.AddTrash) ([]byte, error) {
 	if element.TrashDays() == 0 && c.Path == "" && !kept {
 		return nil, nil
 	}
-	if kept { // the entry may be purged as soon as the file has another good copy
+	if kept { // the file is in the trash only because it has no other good copy, so it needs no retention time
 		e.Keep = 0
 	}
 	folder := trashParent(e, element, mover)
@@ -95,8 +95,9 @@ func describeQuarantined(v kv.View, e *trash.Entry, element *rse.RSE, path strin
 	return err
 }
 
-// describeReplica fills in the trash entry e for the file of a job, and refuses a mover without the job's lease. For a
-// deletion, it returns a snapshot of the file's records, which a restore needs.
+// describeReplica fills in the trash entry e for the replica that a mover's job deletes or repairs. It refuses a
+// mover that does not hold the job's lease. For a deletion, it returns a snapshot of the file's records, which are
+// needed to restore the file from the trash.
 func describeReplica(v kv.View, e *trash.Entry, element *rse.RSE, c *command.AddTrash) (*trash.Snapshot, error) {
 	ref, d, err := did.Find(v, c.Job.Scope, c.Job.Name)
 	if err != nil {
@@ -128,7 +129,7 @@ func describeReplica(v kv.View, e *trash.Entry, element *rse.RSE, c *command.Add
 		e.Adler32, e.MD5 = d.Adler32, d.MD5
 	}
 	switch mover := e.Release.Account; r.Release.Cause {
-	case 0: // no cause is recorded if the deletion was leased below feature level 10
+	case 0: // deletions that began below feature level 10 have no recorded cause, so assume a tombstone
 		e.Release = did.Release{Cause: command.DeletedByTombstone}
 	case command.DeletedForSpace, command.DeletedFromCache, command.DeletedAsBad:
 		e.Release = did.Release{Cause: r.Release.Cause, Account: mover, Rule: r.Release.Rule}
@@ -154,5 +155,7 @@ func trashParent(e *trash.Entry, element *rse.RSE, mover *transfer.Mover) string
 	return folder
 }
 
-// maxTrashDepth is the maximum number of folder levels that trashParent descends.
+// maxTrashDepth is the maximum number of folder levels below an RSE's prefix at which a trash folder is placed. A
+// mover that cannot access the prefix itself uses a trash in the first folder of the file's path that it can
+// access.
 const maxTrashDepth = 32

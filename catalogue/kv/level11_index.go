@@ -2,8 +2,9 @@ package kv
 
 import "bytes"
 
-// Commands maintain the indexes of feature level 11 from that level on. One pass over their source tables, in the order
-// of keys, adds the older records. See internal/catalogue/indexes.
+// Feature level 11 adds several secondary indexes. Once the cluster has reached that level, commands update them
+// with every write. Records from before are added by a backfill, which reads the indexed tables once in key order.
+// See internal/catalogue/indexes.
 
 // SystemIndexes is the name under which IndexProgress stores how far the indexes of feature level 11 have been backfilled.
 const SystemIndexes = "level-11-indexes"
@@ -14,8 +15,8 @@ func Indexed(v View) (bool, error) {
 	return done, err
 }
 
-// IndexCovers reports whether the backfill of the indexes of feature level 11 has reached the record with a key, so that the
-// record must have its index entries.
+// IndexCovers reports whether the record with this key must already be in the secondary indexes that feature level
+// 11 adds. It must once the backfill, which indexes older records in key order, has reached the key.
 func IndexCovers(v View, key []byte) (bool, error) {
 	last, done, err := IndexProgress(v, SystemIndexes)
 	return done || bytes.Compare(key, last) <= 0, err

@@ -18,8 +18,9 @@ type followingView interface {
 	ScanFrom(source Source, low, high []byte, visit func(key, value []byte) (bool, error)) error
 }
 
-// ScanFrom scans [low, high) with a source. A view that tracks scans for pagination sees this as a single
-// Scan of that range, whatever else the source reads.
+// ScanFrom scans the keys in [low, high) by calling source, a scan function that may consult an index to skip
+// keys. If v tracks scan positions for pagination, it sees a single Scan of that range, and not the reads of the
+// index.
 func ScanFrom(v View, source Source, low, high []byte, visit func(key, value []byte) (more bool, err error)) error {
 	if f, ok := v.(followingView); ok {
 		return f.ScanFrom(source, low, high, visit)

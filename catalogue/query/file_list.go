@@ -18,8 +18,9 @@ func AllFiles(v kv.View) iter.Seq2[did.Named, error] {
 	})
 }
 
-// FilesAtRSEs returns the files that have a replica at one of the RSEs, in order. Until the index by RSE is complete,
-// it also returns the other files of AllFiles. A record is valid until the next iteration.
+// FilesAtRSEs returns the files that have a replica at one of the RSEs, in order. While the index by RSE is still
+// being built, it also returns files whose replicas are all elsewhere, so the caller must filter. A record is
+// valid until the next iteration.
 func FilesAtRSEs(v kv.View, rses []uint32) iter.Seq2[did.Named, error] {
 	return kv.Rows(func(yield func(did.Named) bool) error {
 		return eachFile(v, recordsAt(v, rses...), func(f did.Named, _ kv.Ref) (bool, error) { return yield(f), nil })

@@ -8,8 +8,9 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// indexTerms returns the metadata values to look up in the index: every matching DID has at least one of them. It
-// returns nil if any group has no condition on an indexed key.
+// indexTerms returns the metadata values to look up in the index: every matching DID has at least one of them. A
+// search is an OR of groups of conditions. If any group has no condition on an indexed key, the index cannot serve
+// the search, and indexTerms returns nil.
 func (s *Search) indexTerms(v kv.View) (terms []metaindex.Term, err error) {
 	for i := range s.groups {
 		g := &s.groups[i]

@@ -46,12 +46,14 @@ const (
 const (
 	maxTemplate       = 512
 	maxTemplatePieces = 32
-	// maxTemplatePath bounds the length of the path of the longest scope and name, which becomes part of a PFN.
+	// maxTemplatePath is the maximum length in bytes of the path that a template may produce for a file with the
+	// longest scope and name. The path becomes part of a PFN.
 	maxTemplatePath = 2048
 	// templateScope and templateName are the lengths of scope and name that are assumed when a template is checked
 	// against maxTemplatePath.
 	templateScope, templateName = 64, 500
-	// templateEnd represents the open end of a slice.
+	// templateEnd is the upper bound used for a slice that omits it, such as name[2:]. It exceeds the length of any
+	// field.
 	templateEnd = 1 << 20
 )
 
@@ -120,7 +122,7 @@ func parsePathPiece(text string) (p pathPiece, ok bool) {
 	switch {
 	case p.of != "" && !digest, digest && p.separator != "", p.join != "" && (p.separator == "" || p.single):
 		return p, false
-	case p.single && m[4] == "": // "[]"
+	case p.single && m[4] == "": // empty brackets, as in name[], are invalid
 		return p, false
 	}
 	if digest && p.of == "" {
@@ -165,7 +167,8 @@ func (t *pathTemplate) unusableReason() string {
 	return ""
 }
 
-// literalOrPlaceholder returns the literal, or a placeholder for a field.
+// literalOrPlaceholder returns the text of a literal piece, or "x" for a field such as the file name. Joined, the
+// results form a sample path by which a template's directory structure is validated.
 func (p *pathPiece) literalOrPlaceholder() string {
 	if p.field != "" {
 		return "x"

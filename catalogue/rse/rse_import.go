@@ -49,20 +49,22 @@ type rseImport struct {
 	tx  changes.Tx
 	at  kv.Stamp
 	rse *RSE
-	// before is the RSE before the import. Its attributes decide what the issuer may change, not those that the
-	// document gives it.
+	// before is the RSE as it was before the import. Permission checks use its attributes, so that the imported
+	// document cannot grant the importing account rights by setting attributes.
 	before   *RSE
 	mistakes *command.Mistakes
 }
 
-// collectMistake adds a refusal to i.mistakes, with place as its position within the RSE's entry. It returns any
-// other error.
+// collectMistake records a validation or permission error in i.mistakes and returns nil, so that the import can
+// continue and report all of them. place locates the faulty field within the RSE's entry in the imported document.
+// Any other error is returned.
 func (i *rseImport) collectMistake(err error, place string) error {
 	return i.mistakes.Add(err, "rses", i.rse.Name+place)
 }
 
-// authorizeAndEmit checks that the issuer may make a change to the RSE, and emits its event. old is "" for a new
-// part, and value is JSON.
+// authorizeAndEmit checks that the importing account may make a change to the RSE, and adds the change to the
+// change feed. what and key identify the changed item, such as an attribute. old is its previous value, or "" if
+// the item is new, and value is its new value as JSON.
 func (i *rseImport) authorizeAndEmit(action account.Action, what, key, old, value string) error {
 	if err := account.AuthorizeOn(i.tx, i.at.Issuer, action, i.before, i.rse.Name); err != nil {
 		return err
@@ -73,7 +75,8 @@ func (i *rseImport) authorizeAndEmit(action account.Action, what, key, old, valu
 	return nil
 }
 
-// importedSettings are the properties that a document may have, in the order of their events.
+// importedSettings are the RSE properties that an import document may set. Their changes appear in the change feed
+// in this order.
 var importedSettings = [...]string{
 	"rse_type", "deterministic", "volatile", "staging_area", "availability_read", "availability_write", "availability_delete",
 	"city", "region_code", "country_name", "continent", "time_zone", "ISP", "ASN", "qos_class", "longitude", "latitude",

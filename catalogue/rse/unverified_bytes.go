@@ -10,8 +10,9 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// Claims are the bytes in an RSE's counters that an unprivileged account registered, since feature level 10. The
-// record of account 0 holds the sum over all accounts.
+// Claims counts the bytes that an unprivileged account has registered at an RSE and that no rule locks, or that no
+// mover has verified. They are included in the RSE's usage counters, and tracked separately since feature level
+// 10. The record of account 0 holds the sum over all accounts.
 type Claims struct {
 	// Unlocked are the bytes that the account has registered, and that no rule locks. They count against its quota.
 	Unlocked uint64

@@ -43,7 +43,8 @@ func IndexDatasetLock(tx kv.Writer, key, value []byte) error {
 	return err
 }
 
-// reindexDatasetLock moves the entries of a lock in the index by RSE.
+// reindexDatasetLock updates the index of dataset locks by RSE after the RSEs of the lock with this key have
+// changed: it deletes the entries for the RSEs in from, and adds entries for those in to.
 func (s *settler) reindexDatasetLock(key []byte, from, to []uint32) {
 	if !s.level11 {
 		return

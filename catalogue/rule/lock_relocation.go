@@ -8,7 +8,7 @@ import (
 // relocateStuckLocks moves a rule's stuck locks on the file to RSEs where the rule has no lock on it. If the rule allows no
 // other RSE, a lock stays and is retried. As in Rucio, this is only for rules with the grouping NONE.
 func (f *lockedFile) relocateStuckLocks(r *Rule) error {
-	if found, err := f.hasSource(r); err != nil || !found { // a copy would fail anywhere
+	if found, err := f.hasSource(r); err != nil || !found { // without a source replica, a copy to any other RSE would fail too
 		return err
 	}
 	var stuck []uint32
@@ -56,7 +56,8 @@ func (f *lockedFile) chooseOtherRSE(r *Rule) (*rse.RSE, error) {
 	return rse.SharedByID(f.tx, chosen[0])
 }
 
-// ignoreRefusal returns err if it is an internal error, such as a failure of the store, and otherwise nil.
+// ignoreRefusal returns err only if it is an internal error, such as a failure of the store. It returns nil for
+// errors by which the catalogue merely rejects an operation.
 func ignoreRefusal(err error) error {
 	if command.CodeOf(err) == command.CodeInternal {
 		return err

@@ -39,7 +39,8 @@ func MustLoad(v kv.View, number uint64) (*Rule, error) {
 // ParseID parses a rule id in hexadecimal, with or without hyphens. It returns false for any other text.
 func ParseID(text string) (id [16]byte, ok bool) { return rse.ParseUUID(text) }
 
-// Get returns the rule with an id in hexadecimal. It returns CodeRuleNotFound if the rule does not exist or is ending.
+// Get returns the rule with an id in hexadecimal. It returns CodeRuleNotFound if the rule does not exist or is
+// being removed.
 func Get(v kv.View, id string) (*Rule, error) {
 	if parsed, ok := ParseID(id); ok {
 		r, found, err := FindID(v, parsed)
@@ -126,7 +127,8 @@ func putRule(tx changes.Tx, r *Rule) {
 	}
 }
 
-// timeKeys returns a rule's keys in kv.TableRuleEnd and kv.TableRuleWake.
+// timeKeys returns a rule's keys in the two indexes by time: that of expiry times, and that of the times at which
+// rules are due to start or be retried. A rule without such a time has no key in that index.
 func (r *Rule) timeKeys() (keys [][]byte) {
 	if r.canExpire() {
 		keys = append(keys, kv.AppendNumber(kv.TimeKey(kv.TableRuleEnd, r.Expires), r.Number))

@@ -17,7 +17,7 @@ import (
 type Listed struct {
 	*Rule
 	Scope, Account string
-	// ChildID is the id of the rule that this one waits for, or "".
+	// ChildID is the id of the rule that must be satisfied before this one may be removed, or "".
 	ChildID string
 }
 
@@ -49,7 +49,8 @@ func (n *Names) Account(id uint32) (string, error) {
 	return name, err
 }
 
-// List returns a rule with its names.
+// List prepares a rule for a listing: it looks up the names of its scope and account, and the id of its child
+// rule.
 func (n *Names) List(r *Rule) (*Listed, error) {
 	listed := &Listed{Rule: r}
 	var err error
@@ -66,7 +67,8 @@ func (n *Names) List(r *Rule) (*Listed, error) {
 	return listed, err
 }
 
-// Size returns the bytes of the rule's DID, as did.KnownSize does.
+// Size returns the size in bytes of the file that the rule is on, or of its collection when that was last closed.
+// known is false if the DID does not exist or has no recorded size.
 func (r *Rule) Size(v kv.View) (bytes uint64, known bool, err error) {
 	d, found, err := did.Load(v, r.DID)
 	if err != nil || !found {
@@ -87,7 +89,8 @@ type Where struct {
 	State                 command.RuleState
 }
 
-// Select returns the rules that match w, except those that are ending. The rules of one DID come oldest first.
+// Select returns the rules that match w, except those that are being removed. The rules of one DID come oldest
+// first.
 func Select(v kv.View, w Where) iter.Seq2[*Rule, error] {
 	return kv.Rows(func(yield func(*Rule) bool) error {
 		var element uint32
@@ -117,8 +120,8 @@ func Select(v kv.View, w Where) iter.Seq2[*Rule, error] {
 	})
 }
 
-// matchesRule reports whether a rule is not ending, and has the state, subscription, account and RSE that w asks for.
-// element is the number of that RSE, or 0.
+// matchesRule reports whether a rule has the state, subscription, account and RSE that w asks for, and is not
+// being removed. element is the number of the RSE w.RSE, or 0 if w names none.
 func (w Where) matchesRule(names *Names, r *Rule, element uint32) (bool, error) {
 	if r.Ending || w.State != 0 && r.State != w.State || w.Subscription != "" && r.Subscription != w.Subscription {
 		return false, nil
@@ -213,7 +216,8 @@ func Locking(v kv.View, d *did.DID) iter.Seq2[*Rule, error] {
 	})
 }
 
-// HistoryOf is like History, but takes a scope and a name. The DID may have been deleted.
+// HistoryOf returns the recorded past states of the rules on the DID scope:name, the oldest first. The DID may
+// have been deleted.
 func HistoryOf(v kv.View, scope, name string) iter.Seq2[Past, error] {
 	id, found, err := account.FindScopeID(v, scope)
 	if err != nil || !found {

@@ -6,8 +6,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// checkedModel returns a template for new rules and the chooser of their RSEs, like uncheckedModel. Since feature level 10,
-// it also checks that the issuer may add such a rule for the account numbered holder.
+// checkedModel validates rule options. It returns a template for new rules, without a DID or id, and the chooser
+// that picks their RSEs. Since feature level 10, it also checks that the requesting account may add such a rule
+// for holder, the number of the account that will own it.
 func (s *settler) checkedModel(holder uint32, o *command.RuleOptions) (*Rule, *chooser, error) {
 	if err := authorizeHolder(s.tx, s.at, holder, o.Locked); err != nil {
 		return nil, nil, err
@@ -15,8 +16,9 @@ func (s *settler) checkedModel(holder uint32, o *command.RuleOptions) (*Rule, *c
 	return s.uncheckedModel(holder, o)
 }
 
-// successorModel is like checkedModel, for a rule that replaces old. It skips the permission check if the new rule has
-// the same account and does not add the flag Locked.
+// successorModel returns the template and the RSE chooser for a rule that replaces old. It checks that the
+// requesting account may add that rule only if the owner (holder) changes, or if the new rule is Locked and old is
+// not.
 func (s *settler) successorModel(old *Rule, holder uint32, o *command.RuleOptions) (*Rule, *chooser, error) {
 	if holder == old.Account && (old.Locked || !o.Locked) {
 		return s.uncheckedModel(holder, o)

@@ -7,8 +7,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Tasks is a set of operations to apply to every lock of a rule. They run in the queued pass over the files below the
-// rule's DID, because the DID may have more files than one command may handle.
+// Tasks is a set of operations to apply to every lock of a rule. The rule's DID may contain more files than one
+// command may handle, so the DID is queued, and the operations run as later commands work through its files.
 type Tasks byte
 
 const (
@@ -18,7 +18,8 @@ const (
 	taskReprioritize
 	// taskRetry requests the copies again that failed or had no source.
 	taskRetry
-	// taskSplit creates a rule on each dataset below the rule's container, and then ends the rule.
+	// taskSplit replaces a rule on a container: it creates one rule on each dataset in the container, and then
+	// removes the container's rule.
 	taskSplit
 )
 

@@ -11,8 +11,9 @@ import (
 // Operations names the operations whose priorities select the protocols of a copy.
 type Operations struct{ Read, Write string }
 
-// CopyOperations returns the protocol operations whose priorities choose the PFNs for reading the source and writing the
-// destination of a copy: third_party_copy_read and third_party_copy_write since feature level 10, and read and write below it.
+// CopyOperations returns which priorities select the protocols for the source and the destination of a copy. Each
+// protocol of an RSE has one priority per operation. Copies use those of third_party_copy_read and
+// third_party_copy_write since feature level 10, and those of read and write at lower levels.
 func CopyOperations(v kv.View) (Operations, error) {
 	reached, err := kv.Reached(v, kv.Level10)
 	if !reached {

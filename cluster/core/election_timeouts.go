@@ -43,7 +43,7 @@ func (t *Timing) computeTimeouts(c conditions) (follower, election time.Duration
 	switch {
 	case !c.hasLeader: // the candidate that this node voted for needs time to collect the other votes
 		return t.Heartbeat + election - t.Election, election
-	case c.leaderAge < election: // a new leader has yet to open its connections
+	case c.leaderAge < election: // a new leader may still be connecting to this node, so allow more round trips
 		roundTrips = electionRoundTrips * c.toLeader
 	}
 	return t.Heartbeat + roundTrips.Truncate(timeoutStep), election

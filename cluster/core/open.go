@@ -110,9 +110,10 @@ func newFailedWrites() prometheus.Counter {
 	})
 }
 
-// CloseParts stops Raft first, because calls and tasks may be waiting for it. It then closes the port, waits
-// for the tasks, and closes the store. If lonely is set, a majority has already stopped, so pending entries
-// cannot commit and get little time.
+// CloseParts shuts down the node's components. It stops Raft first, because calls from peers and background tasks
+// may be waiting for it. It then closes the port between nodes, waits for the tasks, and closes the log store. Set
+// lonely if a majority of the voters has already stopped: pending entries cannot commit then, so the wait for them
+// is short.
 func (c *Core) CloseParts(lonely bool) error {
 	var errs []error
 	wait := pendingTimeout
@@ -126,7 +127,7 @@ func (c *Core) CloseParts(lonely bool) error {
 		errs = append(errs, c.Transport.Close())
 	}
 	c.Tasks.Wait()
-	// A node that was just becoming a member may have started Raft by now.
+	// Stop Raft again: a task that was joining the cluster may have started it after the first stop.
 	if r := c.Raft(); r != nil {
 		errs = append(errs, r.stop(wait))
 	}

@@ -18,17 +18,17 @@ type Grade int
 
 // The grades, the worst first.
 const (
-	Silent     Grade = iota // it does not respond
-	Stuck                   // it responds, but its log accepts no entries or lags, so it does not help to commit
-	Full                    // it accepts entries, but has little free space: writes must not depend on it
-	Leaving                 // writes can depend on it, but it must not lead: it is about to stop
-	WrongClock              // writes can depend on it, but it must not lead: it would give them wrong timestamps
-	Alarmed                 // it has another alarm: it leads only if no healthy voter can
+	Silent     Grade = iota // the member does not respond
+	Stuck                   // the member responds, but its log accepts no entries or lags, so it does not help to commit
+	Full                    // the member stores entries, but is low on disk space, so the write quorum must not depend on it
+	Leaving                 // the member counts towards the write quorum, but must not lead, because it is about to stop
+	WrongClock              // the member counts towards the write quorum, but must not lead: its timestamps would be wrong
+	Alarmed                 // the member has an alarm that no lower grade covers; it leads only if no healthy voter can
 	Healthy
 )
 
-// Health is the grade of a member, and its fault. The zero value is that of a member of which
-// nothing is known.
+// Health holds the grade of a cluster member, which ranks what it can do, and a description of its problem. The
+// zero value means that nothing is known about the member.
 type Health struct {
 	Grade Grade
 	// Fault describes the problem, with the name of the member; "" if it is healthy.
@@ -41,7 +41,8 @@ func (h Health) Answers() bool { return h.Grade > Silent }
 // Commits reports whether the member acknowledges entries of the log.
 func (h Health) Commits() bool { return h.Grade >= Full }
 
-// Writes reports whether writes can depend on the member.
+// Writes reports whether the member can be counted on for the quorum of writes: it responds, its log keeps up, and
+// it has enough disk space.
 func (h Health) Writes() bool { return h.Grade > Full }
 
 // Leads reports whether the member may lead.
@@ -81,10 +82,11 @@ func (s Signs) Health() Health {
 	return worst
 }
 
-// gradeOf returns the grade of a member that has an alarm with the given reason. Some alarms leave the member
-// Healthy. For its disk and log, the member's own report is more recent than the alarm. Differing settings do
-// not limit its abilities. Alarms about another cluster, the log time or a clock jump would apply to the next
-// leader too.
+// gradeOf returns the health grade of a member that has an alarm with the given reason. These alarms leave it
+// Healthy:
+//   - Disk and replication alarms, because the member's own, more recent report is used to grade its disk and log.
+//   - Settings that differ between members, because they do not limit what the member can do.
+//   - Alarms about another cluster, the log time or a clock jump, because any other leader would have them too.
 func gradeOf(reason string) Grade {
 	switch reason {
 	case alarm.Disk, alarm.Replication, alarm.Settings, alarm.OtherCluster, alarm.LogTime, alarm.ClockJump:

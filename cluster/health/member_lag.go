@@ -6,17 +6,19 @@ import "time"
 // lower value detects a stuck log sooner, but mistakes the stall of a busy disk for a stuck log.
 const Patience = 5 * time.Second
 
-// followTime is the minimum time that a member gets to reach an index of the leader. An entry may wait
-// for three slow syncs and a long round trip, which is longer than the pause between two polls.
+// followTime is the minimum time that a member gets to reach a log index that the leader had when it polled the
+// member. The interval between two polls would be too short, because replicating an entry can take three slow disk
+// syncs and a long round trip.
 const followTime = 1500 * time.Millisecond
 
-// Pace tracks whether one of a member's indexes keeps up with the leader's index. The zero value has no
-// observations.
+// Pace tracks whether a member keeps up with the leader, by repeatedly comparing a Raft log index of the member,
+// such as that of its last stored entry, with the leader's. The zero value has no observations.
 type Pace struct {
 	// Target is the leader's index that the member must reach next. It advances when the member has reached
 	// it, or after followTime.
 	Target uint64
-	// CaughtUp is set if the member had reached the previous Target at the last call of Look.
+	// CaughtUp is set if, at the latest observation, the member had reached the log index that the leader had at an
+	// earlier one.
 	CaughtUp bool
 	// Steady is the start of the current period in which the member has never lagged for longer than Patience.
 	// Last is the most recent time at which it was caught up.
@@ -25,7 +27,8 @@ type Pace struct {
 	targeted time.Time // when Target was set
 }
 
-// Look records the member's current index and the leader's, and updates CaughtUp and Target.
+// Look records the current log indexes of the member and of the leader. It notes whether the member has reached
+// Target, an earlier index of the leader, and advances Target if it has or if its time is up.
 func (p *Pace) Look(member, leader uint64, now time.Time) {
 	p.CaughtUp = p.Target > 0 && member >= p.Target
 	if p.CaughtUp || p.Target == 0 || now.Sub(p.targeted) >= followTime {
@@ -40,8 +43,8 @@ func (p *Pace) Look(member, leader uint64, now time.Time) {
 	p.Last = now
 }
 
-// Late reports whether the member has failed to catch up for longer than Patience. Time before beginning does
-// not count.
+// Late reports whether the member has lagged behind the leader for longer than Patience. The lag is measured from
+// the last time that the member was caught up, or from the argument beginning if that is later.
 func (p *Pace) Late(beginning, now time.Time) bool {
 	if p.Last.After(beginning) {
 		beginning = p.Last

@@ -8,9 +8,9 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/internal/addressbook"
 )
 
-// duplicateCheckPause is the time without a leader, in multiples of Config.Heartbeat, after which a node asks
-// the others whether they know it at another address. A shorter pause detects a copy of the node
-// sooner, but sends more requests during each long election.
+// duplicateCheckPause is the time without a leader, in multiples of Config.Heartbeat, after which a node asks the
+// other members whether its id is in use at another address. That happens if a second process runs on a copy of
+// its data folder. A shorter pause detects this sooner, but sends more requests during each long election.
 const duplicateCheckPause = 10
 
 // Elsewhere returns the address at which a second process runs with the server id, or "" if there is none. run
@@ -23,8 +23,8 @@ func (j *Joiner) Elsewhere(ctx context.Context, id, run string) string {
 	case id == j.ServerID():
 		return address
 	}
-	// Ask at the listed address first. If two copies of a node were checked in different orders, both could be
-	// told to exit.
+	// Always probe the address in the membership list first, so that every member picks the same one of two
+	// processes with this server id. If members probed in different orders, both processes could be told to exit.
 	for _, at := range slices.Compact([]string{addressbook.Plain(address), j.Locate(id, address)}) {
 		probe, cancel := context.WithTimeout(ctx, j.TimeFor(id, core.ProbeTime))
 		other, responds := j.RunOf(probe, id, at)
@@ -61,7 +61,7 @@ func (j *Joiner) watchOwnMembership() {
 func (j *Joiner) checkOwnMembership() {
 	q, err := j.RecallQuestion()
 	if err != nil {
-		return // the store itself fails the node if the log is damaged
+		return // skip the check; if the Raft log is damaged, its store stops the node anyway
 	}
 	responses := j.AskRecall(q)
 	if err := j.Displaced(responses); err != nil {

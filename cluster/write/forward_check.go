@@ -14,7 +14,8 @@ func refuseForwarded(c *command.Command) *command.Result {
 	case c.Type.LeaderOnly():
 		return newRefusal(command.CodeAccessDenied, "%s: only the leader itself makes this command", c.Type)
 	case c.Type == command.TypeRegisterSession:
-		return nil // this command creates the sender's session, so it cannot belong to one
+		// Other forwarded commands must belong to a session of the sending node. This one creates that session.
+		return nil
 	case c.Session == command.SessionID{}:
 		return newRefusal(command.CodeInvalidValue, "%s: a command of another node belongs to a session", c.Type)
 	case c.Issuer == "" && !isOpenToAllNodes(c):
@@ -46,7 +47,8 @@ func checkCarried(c *command.Command) *command.Result {
 	return nil
 }
 
-// newRefusal returns the result of a command that the leader refuses. It has no index.
+// newRefusal returns the result of a command that the leader refuses to append. The result has no log index,
+// because the command never enters the log.
 func newRefusal(code command.Code, format string, args ...any) *command.Result {
 	return &command.Result{Code: code, Message: fmt.Sprintf(format, args...)}
 }

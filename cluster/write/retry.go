@@ -2,7 +2,8 @@ package write
 
 import "github.com/dapple-catalogue/dapple/command"
 
-// deliverResult passes a result to its proposal, and requeues the proposal if its session was lost.
+// deliverResult passes a result to the proposal that waits for it. If the result says that the cluster no longer
+// knows this node's session, which deduplicates its commands, the proposal may be queued again.
 func (d *dispatcher) deliverResult(p *Proposal, r command.Result) {
 	d.failures.Store(0)
 	again, lost := p.handleResult(r)
@@ -12,8 +13,8 @@ func (d *dispatcher) deliverResult(p *Proposal, r command.Result) {
 	}
 }
 
-// retryOrFail requeues proposals whose attempt has failed, or fails those that must not be retried. sure says
-// that the attempt had no effect.
+// retryOrFail handles a failed attempt to get proposed commands into the log: it requeues them, or fails those
+// that must not be retried with the error why. sure is true if the attempt certainly had no effect.
 func (d *dispatcher) retryOrFail(ps []*Proposal, sure bool, why *command.Error) {
 	var again []*Proposal
 	for _, p := range ps {

@@ -39,7 +39,7 @@ type importCmd struct {
 	Files      []string `arg:"" optional:"" name:"file" help:"Files to import: tables, .xlsx workbooks, JSON, replica dumps, or listings such as those of md5sum and rclone lsjson; - or none is standard input."`
 }
 
-// shownRefusals is the maximum number of refusals printed; the rest are only counted.
+// shownRefusals is the maximum number of rejected input items that an import prints. The rest are only counted.
 const shownRefusals = 100
 
 // Run imports the input and prints a summary. It returns an error if any item was refused.
@@ -79,7 +79,7 @@ func (i *importCmd) Run(ctx context.Context, s *cli.Streams) error {
 	}
 	show, done := startProgress(s.Err)
 	cfg.Expiring = i.confirmLifetimes(s, result.addWarning)
-	// With lifetimes, show no progress bar, because it would overwrite the confirmation prompt.
+	// An import that sets lifetimes asks the user for confirmation. A progress bar would overwrite that prompt.
 	if !slices.Contains(i.Meta, "lifetime") {
 		cfg.Progress = importProgress(show, size)
 	}

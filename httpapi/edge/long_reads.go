@@ -20,8 +20,8 @@ const (
 	minResponseRate = 16 << 10
 	// maxRetryAfter caps Retry-After, because a slot may become free sooner than the average read takes.
 	maxRetryAfter = 30 * time.Second
-	// pausedTurn is how long a long read sleeps before each CPU time slice while its account is paused, which
-	// share.Pace does to accounts whose writes are slow to apply. The sleep leaves CPU time to the state machine.
+	// pausedTurn is how long a long read sleeps before each CPU time slice if its account is being throttled for
+	// writes that were slow to apply. The sleep leaves CPU time to the state machine.
 	pausedTurn = 2 * time.Millisecond
 )
 
@@ -46,8 +46,8 @@ type longReads struct {
 	lastRefusal map[string]time.Time
 }
 
-// turnsAtOnce returns how many long reads work at the same time. One processor is left for short
-// requests, which would otherwise wait until the scheduler interrupts a long one.
+// turnsAtOnce returns how many long reads, such as large listings, may use the CPU at the same time. It leaves one
+// processor for short requests, which would otherwise wait until the Go scheduler preempts a long read.
 func turnsAtOnce() int { return max(1, runtime.GOMAXPROCS(0)-1) }
 
 func newLongReads(limits *Limits) *longReads {
@@ -77,8 +77,9 @@ func (l *longReads) beginRead(ctx context.Context, account string) (*longRead, e
 	return r, nil
 }
 
-// refuseRead returns a LimitError that asks the client to retry after the average duration of a read. full is the
-// account whose slots are all taken, or "" for the node.
+// refuseRead returns the LimitError for a long read that exceeds a limit on concurrent long reads. The error asks
+// the client to retry after the average duration of such a read. full is the account that has reached its limit,
+// or "" if the limit is that of the whole node.
 func (l *longReads) refuseRead(ctx context.Context, by Limit, full string) error {
 	if err := ctx.Err(); err != nil {
 		return err // the client has left
@@ -96,7 +97,8 @@ type longRead struct {
 	all     *longReads
 	account string
 	begun   time.Time
-	// freeSlot releases the read's slot, and freeTurn its turn on the CPU. freeTurn is nil while the read has no turn.
+	// freeSlot releases the read's place among the limited number of open long reads. freeTurn releases its permit
+	// to use the CPU for one time slice, and is nil while the read holds no such permit.
 	freeSlot, freeTurn func()
 
 	sent    int           // bytes sent since the last check of the client's speed

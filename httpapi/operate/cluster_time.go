@@ -36,7 +36,9 @@ func (o *Operator) confirmTime(req *edge.Request) {
 	}
 	ctx, cancel := context.WithTimeout(req.Context(), req.Limits().Write)
 	defer cancel()
-	if err = req.Node.CatchUp(ctx); err != nil { // the account may have lost the right a moment ago
+	// Apply all committed entries before the permission check, because the account may just have lost the
+	// permission.
+	if err = req.Node.CatchUp(ctx); err != nil {
 		req.Fail(err)
 		return
 	}

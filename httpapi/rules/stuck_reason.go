@@ -53,7 +53,8 @@ func reasonOf(v state.View, names *rule.Names, r *rule.Rule, l rule.Lock) (s stu
 // shownSources is the maximum number of unusable source replicas that the explanation of a stuck copy names.
 const shownSources = 5
 
-// findSource sets the reason and help from the state of the replicas that could be sources.
+// findSource explains why a copy of a file to the RSE numbered to is stuck. It checks whether each other replica
+// could serve as the source, and sets the explanation and the advice in s accordingly.
 func (s *stuckReason) findSource(v state.View, name string, file *did.DID, r *rule.Rule, to uint32) error {
 	allowed := func(*rse.RSE) bool { return true }
 	if r.SourceExpression != "" {

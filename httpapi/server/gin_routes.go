@@ -15,8 +15,9 @@ import (
 type ginRoute struct {
 	row  *edge.Route
 	keys []string // the names of the path's variables, in order
-	// literals are the fixed segments of all routes that begin with the same segment as this one. If a path variable
-	// equals one of them, several routes may match, so the resolver decides instead of gin.
+	// literals are the fixed segments of all routes that begin with the same segment as this one. If the value of a
+	// path variable equals one of them, several routes may match, so gin's match is discarded and this package's own
+	// router (resolver) chooses the route.
 	literals map[string]bool
 }
 
@@ -33,8 +34,8 @@ func (r *resolver) registerWithGin(engine *gin.Engine, handle func(*gin.Context,
 			path, keys := t.ginPath()
 			for method, row := range t.routes {
 				if found, _, _ := r.resolve(method, path); found != row {
-					// Another route takes precedence for this path, so do not register this one with gin. The
-					// resolver still finds it for a name that contains a slash.
+					// Another route takes precedence for this path, so do not register this one with gin. This route can
+					// still match if a variable's value contains a slash, and r.resolve finds it in that case.
 					continue
 				}
 				route, methods := &ginRoute{row, keys, literals}, []string{method}
@@ -51,8 +52,9 @@ func (r *resolver) registerWithGin(engine *gin.Engine, handle func(*gin.Context,
 	}
 }
 
-// ginPath returns the path with numbered variables, because gin allows one name per position, and
-// their real names.
+// ginPath returns the path in gin's syntax, and the original names of its variables. Each variable is renamed to
+// its position, as in /rses/:1, because gin requires all routes to use the same variable name at the same
+// position.
 func (t *pathTemplate) ginPath() (path string, keys []string) {
 	var b strings.Builder
 	for i, segment := range t.segments {
@@ -64,8 +66,9 @@ func (t *pathTemplate) ginPath() (path string, keys []string) {
 	return b.String(), keys
 }
 
-// decodeParams unescapes and names the path variables that gin has matched. It returns false if the resolver
-// must find the route instead.
+// decodeParams unescapes the path variables that gin has matched, and restores their original names. It returns
+// false if gin's match is missing, invalid or ambiguous. The caller must then find the route with this package's
+// own router.
 func (g *ginRoute) decodeParams(raw gin.Params) (params gin.Params, ok bool) {
 	if g == nil || len(raw) != len(g.keys) {
 		return nil, false

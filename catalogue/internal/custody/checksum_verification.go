@@ -109,17 +109,19 @@ func (r *Reading) NoteOrigin(v kv.View, mover string, readAt uint32, d *did.DID)
 	return err
 }
 
-// Shows reports whether the reading verifies a replica's content: by a checksum that the catalogue has, or by equality
-// with a trusted replica. If the file has no checksum yet, a reading of its trusted original replica is enough.
+// Shows reports whether r, the result of a mover reading the whole replica, verifies the replica's content: by a
+// checksum that the catalogue has, or by equality with a trusted replica. If the file has no checksum yet, it is
+// enough that the mover has read its trusted original replica.
 func (r *Reading) Shows(d *did.DID, replica *did.Replica) bool {
 	matches := d.Adler32 != "" && r.Adler32 != "" || d.MD5 != "" && r.MD5 != ""
 	first := d.Adler32 == "" && d.MD5 == "" && replica.Claimant == 0 && !replica.Adopted && !replica.Changed && !r.Foreign
 	return matches || first || r.Compared
 }
 
-// Apply marks a replica as trusted and verified, and returns the checksums that the reading has added to the file. An
-// adler32 is easy to forge. So the file of an untrusted account is marked Adopted and adds no checksums, unless an md5
-// or a trusted replica confirms its content.
+// Apply marks a replica that a mover has read as trusted and verified. It adds the checksums that the file lacks,
+// and returns them. An adler32 is easy to forge, so content from an untrusted account needs confirmation by an md5
+// or by a trusted replica. Without that, Apply adds no checksums and sets Replica.Adopted, which means partly
+// trusted.
 func (r *Reading) Apply(d *did.DID, replica *did.Replica, now int64) (filled Checksums) {
 	proven := r.Compared || d.MD5 != "" && r.MD5 != ""
 	adopted := !proven && (replica.Claimant != 0 || replica.Adopted || r.Secondhand)

@@ -17,7 +17,8 @@ const (
 // Start marks the index of GUIDs as complete in a catalogue that has no DIDs yet.
 func Start(tx kv.Writer) { kv.PutIndexProgress(tx, systemBuilt+GUID, nil, true) }
 
-// ChangeKeys starts to delete the entries of the keys that a new value of Setting no longer lists.
+// ChangeKeys handles a change, from old to value, of the cluster setting that lists the indexed metadata keys. It
+// schedules the deletion of the index entries of each key that is no longer listed.
 func ChangeKeys(tx kv.Writer, old, value string) {
 	kept := SplitKeys(value)
 	for _, key := range SplitKeys(old) {
@@ -44,8 +45,8 @@ func clearingKeys(v kv.View) ([]string, error) {
 	return kv.List(v, prefix, func(key, _ []byte) (string, error) { return string(key[len(prefix):]), nil })
 }
 
-// Built reports whether the index of every configured metadata key is complete, and the entries of all former keys are
-// deleted. Entries of recent bulk registrations may still wait in the Queue.
+// Built reports whether the index of every configured metadata key is complete, and the index entries of keys that
+// are no longer configured are deleted. Entries of recent bulk registrations may still be queued for insertion.
 func Built(v kv.View) (bool, error) {
 	keys, err := Keys(v)
 	if err != nil {
@@ -86,7 +87,8 @@ func Step(tx kv.Writer, limit uint32, termsOf TermsOf) error {
 	return w.drainQueue()
 }
 
-// work holds the state and the remaining budget of one call of Step.
+// work holds the state of one round of background maintenance of the metadata index (a call of Step), including
+// how many more records the round may read.
 type work struct {
 	tx      kv.Writer
 	termsOf TermsOf

@@ -10,29 +10,33 @@ const (
 	// writes at least heavyWork records, because on a busy machine a small command can take as long.
 	slowApply, heavyWork = 50 * time.Millisecond, 10_000
 	maxPause             = time.Second
-	// recheck is the time after which an account may try again while its slow command is still being applied.
+	// recheck is the retry delay for an account's write that must wait because the node is still applying a slow
+	// command of the same account.
 	recheck = 10 * time.Millisecond
 )
 
-// Pace measures how long this node takes to apply the commands of each account, and pauses accounts after slow
-// commands. The Work limit counts only records, so on a slow or busy node an account within that limit could still
-// occupy the state machine all the time. Pace is not part of the replicated state. It is safe for concurrent use.
+// Pace measures how long this node takes to apply the commands of each account, and holds back an account's writes
+// for a while after a slow command. The per-account rate limit counts records and not time, so on a slow or busy
+// node an account within that limit could still occupy the state machine all the time. Pace is not part of the
+// replicated state. It is safe for concurrent use.
 type Pace struct {
 	mu      sync.Mutex
-	running string // the issuer of the running command
+	running string // the account whose command is being applied, or ""
 	started time.Time
-	alone   string // the issuer of the last command, or "" once another account has written
+	alone   string // the account of the last command, or "" if another account has tried to write since
 	until   map[string]time.Time
 }
 
-// Begin records that the node starts to apply a command of an account to which the limits apply.
+// Begin records that the node starts to apply a command of an account, so that its duration can be measured. Call
+// it only for accounts that are subject to the per-account write limits.
 func (p *Pace) Begin(account string, now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.running, p.started, p.alone = account, now, account
 }
 
-// NoteWrite notes that an account writes, or wants to. It does nothing for a nil Pace.
+// NoteWrite records that an account has submitted a write. An account is paused after a slow command only if other
+// accounts also want to write, and this call is how Pace learns of them. It does nothing for a nil Pace.
 func (p *Pace) NoteWrite(account string) {
 	if p == nil || account == "" {
 		return
@@ -44,7 +48,8 @@ func (p *Pace) NoteWrite(account string) {
 	}
 }
 
-// IsAlone reports whether the last command of an account has ended, and no other account has written since it began.
+// IsAlone reports whether an account is the only writer, so that pausing it would help no other account: its last
+// command has been applied, and no other account has tried to write since that command began.
 func (p *Pace) IsAlone(account string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

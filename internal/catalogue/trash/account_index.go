@@ -15,7 +15,8 @@ func ownerPrefix(id uint32) []byte { return kv.AppendID([]byte{kv.TableTrashAcco
 
 func deleterPrefix(id uint32) []byte { return kv.AppendID([]byte{kv.TableTrashAccount, 'd'}, id) }
 
-// AccountKeys returns the entry's keys in kv.TableTrashAccount, which never change.
+// AccountKeys returns the two keys of a trash entry in the index by account: one for the file's owner, and one for
+// the account that deleted it. They stay the same for the life of the entry.
 func (e *Entry) AccountKeys() [][]byte {
 	return [][]byte{kv.AppendNumber(ownerPrefix(e.Owner), e.ID), kv.AppendNumber(deleterPrefix(e.Release.Account), e.ID)}
 }
@@ -33,7 +34,8 @@ func IndexRecord(tx kv.Writer, key, value []byte) error {
 	return e.changeAccountKeys(tx, func(key []byte) { tx.Put(key, nil) })
 }
 
-// changeAccountKeys calls change for each of AccountKeys, since feature level 11.
+// changeAccountKeys calls change for each key of the trash entry in the index by account. It does nothing below
+// feature level 11, which introduces that index.
 func (e *Entry) changeAccountKeys(v kv.View, change func(key []byte)) error {
 	reached, err := kv.Reached(v, kv.Level11)
 	if reached {
@@ -44,11 +46,11 @@ func (e *Entry) changeAccountKeys(v kv.View, change func(key []byte)) error {
 	return err
 }
 
-// DeletedBy returns the ids of the entries that an account has deleted. The result is complete only once kv.Indexed
-// reports that the indexes are built.
+// DeletedBy returns the ids of the trash entries for the files that an account has deleted. The result is complete
+// only once the index by account has been backfilled, which kv.Indexed reports.
 func DeletedBy(id uint32) idset.Set { return idset.Ordered(deleterPrefix(id)) }
 
-// AtAny returns the ids of the entries at some RSEs.
+// AtAny returns the ids of the trash entries at any of the RSEs with the given numbers.
 func AtAny(elements iter.Seq[uint32]) idset.Set {
 	var sets []idset.Set
 	for id := range elements {

@@ -89,7 +89,8 @@ func LoadSnapshot(v kv.View, id uint64) (*Snapshot, error) {
 	return s, nil
 }
 
-// maxEntriesPerFile is the maximum number of entries that AddDataset examines.
+// maxEntriesPerFile is the maximum number of trash entries of one file that are examined when a dataset that
+// contained the file is restored (see AddDataset).
 const maxEntriesPerFile = 100
 
 // AddDataset adds a dataset that is being restored to the snapshots of a trashed file, so that restoring the file
@@ -114,7 +115,8 @@ func AddDataset(tx kv.Writer, file, dataset kv.Ref, attached int64) (read int, e
 		if err != nil {
 			return 0, err
 		}
-		// As in TakeSnapshot, the datasets of the file's own scope come first.
+		// A snapshot lists at most MaxDatasets datasets. If the list is full, only a dataset in the file's own scope
+		// may displace another, because any account can attach the file to datasets in other scopes.
 		adds := s.DID.Created <= attached && !slices.Contains(s.Datasets, dataset) && (len(s.Datasets) < MaxDatasets || dataset.Scope == file.Scope)
 		if adds {
 			s.Datasets = append([]kv.Ref{dataset}, s.Datasets[:min(len(s.Datasets), MaxDatasets-1)]...)

@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// LeastProgress is the number of bytes that count as one step in Watchdog.Reader. A storage that sends a
-// byte now and then would otherwise never fail.
+// LeastProgress is the number of bytes that must be read through Watchdog.Reader to restart the timeout. If every
+// byte restarted it, a storage that sends a byte now and then would never time out.
 const LeastProgress = 64 << 10
 
 // Watchdog cancels a context if the work makes no progress. It is safe for concurrent use.
@@ -23,7 +23,7 @@ type Watchdog struct {
 	cancel  context.CancelCauseFunc
 	timer   *time.Timer
 	limit   time.Duration
-	pending atomic.Int64 // bytes since the last step
+	pending atomic.Int64 // bytes read since the timeout was last restarted
 	paused  sync.Mutex
 }
 

@@ -124,7 +124,8 @@ func targetPath(name string) (string, error) {
 // only hashes: 16 bytes for each file and folder.
 type pathOwners struct {
 	seed maphash.Seed
-	// owners has the hash of a file's DID, or isFolder, by the hash of the path.
+	// owners maps the hash of a local path to the hash of the DID that is downloaded to it, or to isFolder if the
+	// path is a folder.
 	owners map[uint64]uint64
 }
 

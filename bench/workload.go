@@ -17,7 +17,7 @@ import (
 type workload struct {
 	batch, files, replicas int
 	minFiles               int  // the minimum for Config.Files
-	ordered                bool // each request uses a batch of setup's files that are at one RSE
+	ordered                bool // each request uses the next batch of the files registered during setup, all at one RSE
 	dataset                int  // files per dataset, or allFiles for a single dataset
 	dappleOnly             bool // uses a route that only Dapple has
 	needsQuota             bool // the account needs quota at the RSEs
@@ -61,12 +61,12 @@ type plan struct {
 	Config
 	workload workload
 	run      string
-	over     atomic.Bool  // set when the background function has returned
-	used     atomic.Int64 // number of batches of setup's files that clients have consumed
+	over     atomic.Bool  // set when the workload's background task has finished, which stops the requests
+	used     atomic.Int64 // how many batches of the files registered during setup the clients have consumed
 }
 
-// chunkSize returns the number of files that setup registers at one RSE before it moves to the next, in whole
-// batches.
+// chunkSize returns the number of files that the benchmark's setup phase registers at one RSE before it moves to
+// the next RSE. It is a whole number of batches.
 func (p *plan) chunkSize() int {
 	if !p.workload.ordered || p.Batch >= setupBatch {
 		return max(p.Batch, setupBatch)
@@ -74,11 +74,12 @@ func (p *plan) chunkSize() int {
 	return setupBatch / p.Batch * p.Batch
 }
 
-// rseOf returns the number of the RSE that holds a replica of setup's file i. copied numbers the file's replicas from
-// 0.
+// rseOf returns the number of the RSE that holds a replica of the i-th file registered during the benchmark's
+// setup. copied selects the replica: 0 for the file's first one, 1 for its second, and so on.
 func (p *plan) rseOf(i, copied int) int { return (i/p.chunkSize() + copied) % p.RSEs }
 
-// datasetSize returns the number of files in a dataset, 0 if there are none.
+// datasetSize returns the number of files in each of the benchmark's datasets, or 0 if the workload uses no
+// datasets.
 func (p *plan) datasetSize() int {
 	if p.workload.dataset == allFiles {
 		return p.Files
@@ -88,7 +89,7 @@ func (p *plan) datasetSize() int {
 
 func (p *plan) newRandom(client int) *rand.Rand { return rand.New(rand.NewPCG(uint64(client), 1)) }
 
-// generateRegistrations registers new files, each request at another RSE.
+// generateRegistrations generates requests that register new files. Successive requests cycle through the RSEs.
 func generateRegistrations(p *plan, client int) httpload.Generator {
 	n, batch := 0, max(p.Batch, 1)
 	return func(r *httpload.Request) bool {
@@ -115,7 +116,8 @@ func generateStateChanges(p *plan, client int) httpload.Generator {
 	}
 }
 
-// generateDeletions deletes setup's files, until none is left.
+// generateDeletions generates requests that delete the files registered during the benchmark's setup, until none
+// is left.
 func generateDeletions(p *plan, _ int) httpload.Generator {
 	return func(r *httpload.Request) bool {
 		first := int(p.used.Add(1)-1) * p.Batch
@@ -127,8 +129,8 @@ func generateDeletions(p *plan, _ int) httpload.Generator {
 	}
 }
 
-// generateRules creates one rule for each of setup's files, at the RSE that already has the file, until no file is
-// left.
+// generateRules creates one rule for each file registered during the benchmark's setup, at the RSE that already
+// has the file, until no file is left.
 func generateRules(p *plan, _ int) httpload.Generator {
 	return func(r *httpload.Request) bool {
 		n := int(p.used.Add(1) - 1)
@@ -143,7 +145,8 @@ func generateRules(p *plan, _ int) httpload.Generator {
 	}
 }
 
-// setBatchRequest makes r a request about the batch of setup's files that starts at first.
+// setBatchRequest makes r a request about one batch of the files registered during the benchmark's setup, starting
+// at the file number first.
 func (p *plan) setBatchRequest(r *httpload.Request, method string, first int, tail string) {
 	r.Set(method, p.Batch, 0, replicasPath)
 	r.Body = appendAtRSE(r.Body, p.rseOf(first, 0))

@@ -45,7 +45,8 @@ func (e *badEdits) move(rse *rse.RSE, ref kv.Ref, from, to command.BadState) {
 
 // write stores the collected changes to declarations, in order. It returns an error only if the store fails.
 func (e *badEdits) write(tx changes.Tx, at kv.Stamp) error {
-	// looked caches whether the last RSE has any declaration in a state. Most have none, so one lookup covers many replicas.
+	// looked caches whether the RSE of the previous edit has any bad-replica declaration in a given state. Most
+	// RSEs have none, so one lookup covers many replicas.
 	var looked struct {
 		rse   uint32
 		state command.BadState
@@ -84,7 +85,8 @@ func (e *badEdits) write(tx changes.Tx, at kv.Stamp) error {
 	return nil
 }
 
-// MoveBad changes the declarations about a replica from one state to another.
+// MoveBad moves a replica's bad-replica declarations (reports that it is lost or damaged) from one state to
+// another.
 func MoveBad(tx changes.Tx, at kv.Stamp, element *rse.RSE, ref kv.Ref, from, to command.BadState) error {
 	return moveBad(tx, at, &badEdit{key: did.BadKey{RSE: element.ID, Ref: ref}, rse: element, from: from, to: to})
 }

@@ -22,16 +22,18 @@ type didChanges struct {
 	dids    map[kv.Ref]*changedDID
 	order   []*changedDID // in the order in which the DIDs were first read
 	edges   map[edge]bool // pending attachments to collections: true to attach, false to detach
-	written []edge        // the keys of edges in the order of the request
+	written []edge        // the attachments and detachments in edges, in the order of the request
 	packed  map[edge]bool
 	archive []edge    // the keys of packed (files added to archives), in the order of the request
-	parents parentMap // built from edges; nil until first needed
+	parents parentMap // the collections that the command attaches each DID to; built from edges when first needed
 	holders parentMap // the archives that each file is added to; built from packed when first needed
 	names   kv.ScopeNames
 	scopes  map[string]uint32
 	rses    map[string]bool // RSEs that are known to exist
 	work    did.WorkLimit
-	foreign int // the number of other accounts' datasets that parentsOf has read without charging the work limit
+	// foreign counts the parent datasets that belong to other accounts, and that the command has read without
+	// counting them against its limit on work (see maxForeignParents).
+	foreign int
 
 	allowed map[scopeEffect]bool // cache of the permissions that authorizeChanges has granted
 	// creatorsAttach lets an issuer that may create DIDs in a scope also attach to its collections.
@@ -43,17 +45,21 @@ type changedDID struct {
 	did     *did.DID
 	changed bool
 	isNew   bool
-	foreign bool                // set for another account's dataset that parentsOf read without charging the work limit
-	allowed didEffect           // effects whose permission the command has checked already
+	// foreign is set for a parent dataset of another account that the command has read without counting it against
+	// its limit on work.
+	foreign bool
+	allowed didEffect           // the kinds of change to this DID (create, attach and so on) that are already authorized
 	empty   bool                // the stored collection has no children
-	stored  []did.MetadataEntry // loaded by storedMetadata
-	read    bool                // set once the field stored has been loaded
+	stored  []did.MetadataEntry // the DID's metadata before the command; read from the store when first needed
+	read    bool                // set once the DID's metadata has been read into the field stored
 	meta    did.MetadataEdits   // the command's changes to the DID's metadata
 	planned []did.MetadataEntry // the initial metadata, if the command registers the DID as a new file
 	events  did.WideInt         // the change to a dataset's sum of its files' "events" metadata
 
 	corrected custody.Checksums // replacements for the file's checksums
-	rejoins   bool              // the command withdraws or reinstates the file
+	// rejoins is set if the command begins or ends a replacement of the file's content (DID.Withdrawn). The sizes
+	// of the file's datasets must then be updated.
+	rejoins bool
 }
 
 // edge leads from a collection to a child, or from an archive to a constituent.
@@ -124,7 +130,8 @@ func (c *didChanges) findDID(scope, name string) (*changedDID, error) {
 	return d, nil
 }
 
-// loadDID is like findDID, but takes a reference and also returns hidden DIDs.
+// loadDID returns the DID with a reference, including the command's changes so far, or nil if there is none.
+// Unlike findDID, it also returns hidden DIDs: collections that are being removed or restored.
 func (c *didChanges) loadDID(ref kv.Ref) (*changedDID, error) {
 	if d, known := c.dids[ref]; known {
 		return d, nil
@@ -136,7 +143,7 @@ func (c *didChanges) loadDID(ref kv.Ref) (*changedDID, error) {
 	return c.cacheDID(&changedDID{ref: ref, did: d, empty: d.Length == 0}), nil
 }
 
-// mustLoadDID is like loadDID, for a DID that another record refers to.
+// mustLoadDID returns a DID that must exist because another record refers to it. A missing DID is an error.
 func (c *didChanges) mustLoadDID(ref kv.Ref) (*changedDID, error) {
 	d, err := c.loadDID(ref)
 	if err == nil && d == nil {
@@ -219,7 +226,8 @@ func (c *didChanges) removeChild(parent, child *changedDID) error {
 	return nil
 }
 
-// eventsOf returns the number of events in a file after the changes so far, and 0 for a collection.
+// eventsOf returns a file's "events" metadata (its number of physics events), including the command's changes so
+// far. It returns 0 for a collection.
 func (c *didChanges) eventsOf(d *changedDID) (int64, error) {
 	if d.did.Type != command.TypeFile {
 		return 0, nil
@@ -352,7 +360,8 @@ func (c *didChanges) writeAuthorized(tx changes.Tx) error {
 			d.putRecord(tx)
 		}
 	}
-	// This loop runs last, because did.Rejoin modifies dataset records that must already be stored.
+	// Update the datasets of the files whose content replacement begins or ends. This comes last, because
+	// did.Rejoin modifies the datasets' records, which must already be stored.
 	for _, d := range c.order {
 		if d.rejoins {
 			if err := did.Rejoin(tx, c.at, d.ref, d.did, d.did.Bytes); err != nil {

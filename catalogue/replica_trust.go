@@ -43,8 +43,8 @@ func (c *planCheck) planTrustedReplica(p *plannedFile, f *command.NewFile) error
 		return nil
 	}
 	bad, err := did.IsDeclaredBad(c.v, r.RSE, p.ref)
-	// If rules lock the untrusted account's replica, it may be replaced only by a replica in a state that does
-	// not make these locks stuck.
+	// An untrusted account has registered the existing replica r. If rules lock r, the new replica may replace it
+	// only if the new state would not put these locks into the state STUCK.
 	suits := len(r.Locks) == 0 || f.State == 0 || command.LockOf(command.ReplicaState(f.State)) != command.LockStuck
 	if err == nil && !bad && !r.IsLeased() && suits {
 		claim := *r
@@ -70,8 +70,9 @@ func (c *planCheck) fillChecksums(p *plannedFile, f *command.NewFile) error {
 	return nil
 }
 
-// writeKept stores the effects of registering an existing replica again. The replica may become trusted
-// (adopts) or protected from its first registrant's rules (lends), and the file may gain checksums (filled).
+// writeKept updates an existing replica that has been registered again. If p.adopts is set, the replica becomes
+// trusted. If p.lends is set, deleting the rules of the account that first registered it no longer makes it
+// deletable. The file also gains the missing checksums in p.filled.
 func (p *plannedFile) writeKept(tx changes.Tx, element uint32) {
 	i, _ := p.d.Replica(element)
 	r := &p.d.Replicas[i]

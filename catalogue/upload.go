@@ -39,8 +39,8 @@ func AuthorizeNewReplicas(v kv.View, issuer string, element *rse.RSE, files []*c
 	return needsRoom, err
 }
 
-// Upload is an entry in the index of replicas that are checked uploadTime after their registration:
-// uploads, and replicas that only the account's free quota permitted.
+// Upload is an entry in the index of replicas that are checked uploadTime after their registration: uploads, and
+// replicas that an account without other permission could register because it had free quota.
 type Upload struct {
 	File    kv.Ref
 	RSE     uint32
@@ -51,9 +51,9 @@ type Upload struct {
 // IsOf reports whether the replica is still the one that was registered with the upload.
 func (u *Upload) IsOf(r *did.Replica) bool { return r.Created <= u.at-uploadTime }
 
-// NeedsLock reports whether the replica needs a rule of the uploader to outlive unlockedLifetime. That is the
-// case if the replica still has the tombstone from its registration, or will get that tombstone back when its
-// locks are released.
+// NeedsLock reports whether the replica will become deletable unlockedLifetime after its registration, unless the
+// uploader gets a rule that locks it. That is the case if the replica still has the tombstone (deletion time) from
+// its registration, or will get that tombstone back when its locks are released.
 func (u *Upload) NeedsLock(r *did.Replica) bool {
 	end := u.at - uploadTime + unlockedLifetime
 	return len(r.Locks) == 0 && r.Tombstone == end || r.Borrowed && r.Returns == end
@@ -83,8 +83,9 @@ func DueUploads(v kv.View, now int64, limit int) (due []Upload, err error) {
 // Forget removes an upload from the index.
 func (u *Upload) Forget(tx kv.Writer) { tx.Delete(uploadKey(u.at, u.RSE, u.File)) }
 
-// applyLimits enforces the quota and the lifetime of the plan's new replicas. needsRoom is the result of
-// AuthorizeNewReplicas. If it is set, that function has already checked the quota.
+// applyLimits enforces the quota and the lifetime of the plan's new replicas. needsRoom is set if only the
+// issuer's free quota permits the registration. AuthorizeNewReplicas has then checked the quota already, and the
+// replicas expire unless a rule locks them.
 func (p *replicaPlan) applyLimits(at kv.Stamp, needsRoom bool) error {
 	if !needsRoom {
 		return p.witness.CheckRoom(p.rse, p.bytes)
@@ -200,10 +201,12 @@ func (n *newReplicas) missingBytes(v kv.View) (size uint64, missing bool, err er
 	return size, missing, nil
 }
 
-// AreUploadsOf returns false, because the replicas do not exist yet.
+// AreUploadsOf reports whether the replicas are uploads that an account has begun. It is always false here,
+// because replicas that are yet to be registered do not exist.
 func (n *newReplicas) AreUploadsOf(kv.View, string) (bool, error) { return false, nil }
 
-// HaveRoom returns false: a state change registers nothing, so free quota does not permit it.
+// HaveRoom reports whether an account's free quota is enough to authorize the request. It is always false here:
+// free quota authorizes only the registration of replicas, not a change of their states.
 func (n *newStates) HaveRoom(kv.View, string) (bool, error) { return false, nil }
 
 func (n *newStates) AreUploadsOf(v kv.View, name string) (bool, error) {
@@ -238,7 +241,7 @@ func (n *newStates) completesUpload(d *did.DID, uploader uint32, f *command.Repl
 	switch r.State {
 	case command.StateCopying:
 		return r.Uploader == uploader
-	case command.StateUnavailable: // the upload timed out
+	case command.StateUnavailable: // the upload timed out, but its uploader may still complete it
 		return r.Uploader == uploader && !r.MustGo()
 	case command.StateAvailable:
 		return d.Account == uploader

@@ -70,7 +70,8 @@ var completedNames = map[string]func(ctx context.Context, api *client.Client, ty
 // help to choose.
 const maxCompletions = 100
 
-// ruleIDs lists ids that begin with what was typed, as short as tables show them.
+// ruleIDs returns the ids of the rules that begin with typed, for shell completion. It shortens them to the length
+// at which the CLI's tables print them.
 func ruleIDs(ctx context.Context, api *client.Client, typed string) (ids []string, err error) {
 	for rule, err := range atMost(api.ListRules(ctx, map[string]string{"id": typed + "*"}), maxCompletions) {
 		if err != nil {
@@ -100,7 +101,7 @@ func contextNames() []string {
 	return slices.Sorted(maps.Keys(all.Saved))
 }
 
-// completionTimeout bounds how long a user waits for names after pressing the key.
+// completionTimeout bounds how long shell completion waits for names from the server after the user presses Tab.
 const completionTimeout = 2 * time.Second
 
 // listCompletions calls list with the current login and returns its names. It gives up after

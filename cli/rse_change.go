@@ -289,7 +289,8 @@ type rseDeleteCmd struct {
 // Run deletes the RSE.
 func (d *rseDeleteCmd) Run(ctx context.Context, s *Streams) error {
 	return d.Do(s, func(api *client.Client) error {
-		usage, _ := api.TrashUsageAt(ctx, d.RSE) // nil if the node has no trash
+		// Read the size of the RSE's trash while the RSE still exists. usage is nil if the server has no trash.
+		usage, _ := api.TrashUsageAt(ctx, d.RSE)
 		err := api.DeleteRSE(ctx, d.RSE)
 		if answer := (*client.Error)(nil); errors.As(err, &answer) && strings.Contains(answer.Message, "is not empty") {
 			fmt.Fprintf(s.Err, "to delete the replicas that no rule needs, run: dapple mover --once --greedy --rses %s\n", d.RSE)

@@ -97,7 +97,8 @@ func (c *Client) FindTrash(ctx context.Context, q TrashQuery, ids []uint64) (map
 			texts[i] = strconv.FormatUint(id, 10)
 		}
 		query.Set("id", strings.Join(texts, ","))
-		// A node of 0.3.0 ignores the ids and lists all entries, so one request is enough.
+		// A server of version 0.3.0 ignores the id filter and lists all entries. No further request is needed
+		// then.
 		listsAll := false
 		for e, err := range streamLines[TrashEntry](ctx, c, request{method: http.MethodGet, path: "/trash", query: query}) {
 			if err != nil {
@@ -138,7 +139,8 @@ type TrashUsage struct {
 	Bytes uint64 `json:"bytes"`
 	// Days is the number of days for which new entries stay, or 0 if the trash is off.
 	Days float64 `json:"days"`
-	// Alarm is set while the storage reports too little free space, so that files leave the trash early.
+	// Alarm is set while the storage reports too little free space, in which case files in the trash are deleted
+	// permanently before they expire.
 	Alarm string `json:"alarm"`
 }
 

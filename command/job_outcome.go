@@ -6,7 +6,8 @@ type JobOutcome byte
 // The outcomes of copies and deletions. A new one needs a feature level, and a case in job.ReportCopies and in
 // job.ReportDeletions.
 const (
-	// JobDone means that the copy is there, or that the replica is gone.
+	// JobDone means that the job succeeded: a copy has reached its destination, or a deletion has removed the
+	// replica.
 	JobDone JobOutcome = 'D'
 	// JobFailed means that the job failed and will be retried later.
 	JobFailed JobOutcome = 'F'

@@ -53,7 +53,7 @@ func expireNow(req *edge.Request, dids []*command.DIDName) {
 	}
 }
 
-// expireUpdated calls expireNow for the DIDs whose new metadata has a lifetime of 0 or less.
+// expireUpdated immediately removes the DIDs whose new metadata sets a lifetime of 0 or less.
 func expireUpdated(req *edge.Request, set []*command.DIDMetadata) {
 	var dids []*command.DIDName
 	for _, m := range set {
@@ -64,7 +64,7 @@ func expireUpdated(req *edge.Request, set []*command.DIDMetadata) {
 	expireNow(req, dids)
 }
 
-// expireCreated calls expireNow for the new collections that have a lifetime of 0 or less.
+// expireCreated immediately removes those of the new collections that have a lifetime of 0 or less.
 func expireCreated(req *edge.Request, made ...*command.NewCollection) {
 	var dids []*command.DIDName
 	for _, n := range made {
@@ -115,7 +115,8 @@ func resurrectDIDs(req *edge.Request) {
 		err = finishWork(req, back.Dids)
 	}
 	if err != nil {
-		// The leader completes the resurrection in the background, and the client may safely retry.
+		// Report the error, although restoring the DIDs has begun. The leader finishes that in the background, and
+		// the client may safely retry.
 		req.Fail(err)
 		return
 	}

@@ -14,7 +14,7 @@ import (
 
 // column describes how the cells of one table column are parsed.
 type column struct {
-	kind string // "" for a column that needs no checks of its own
+	kind string // what the column holds, such as columnName or columnPath; "" if no check needs to know
 	set  func(*line, string) error
 }
 
@@ -47,7 +47,7 @@ var columns = map[string]column{
 	"md5sum":          {columnChecksum, setChecksum(kindMD5)},
 	"rse":             {columnRSE, setRSE},
 	"rsereplica":      {columnRSE, setListedRSE}, // the title "RSE: REPLICA" in the output of Rucio's commands
-	"statersereplica": {columnRSE, setListedRSE}, // the title "(STATE) RSE: REPLICA" in the same output
+	"statersereplica": {columnRSE, setListedRSE}, // the title "(STATE) RSE: REPLICA" in the output of Rucio's commands
 	"state":           {"", func(l *line, cell string) error { return setIfConsistent(&l.State, strings.ToUpper(cell)) }},
 	"pfn":             {"", func(l *line, cell string) error { return setIfConsistent(&l.PFN, cell) }},
 	"path":            {columnPath, func(l *line, cell string) error { return setIfConsistent(&l.Path, cell) }},

@@ -59,7 +59,7 @@ type importRun struct {
 	usedFlags map[string]bool
 	// defaultCluster is an in-memory cluster with default settings, used to validate metadata.
 	defaultCluster *mirror.Cluster
-	// rehearsal is set only in a dry run.
+	// rehearsal repeats the server's checks in place of the writes. It is nil except in a dry run.
 	rehearsal *rehearsal
 }
 
@@ -173,7 +173,8 @@ func (r *importRun) importSources(ctx context.Context) error {
 			}
 			return end()
 		})
-		// A dry run waits for each window, because the code that reads the input also uses r.rehearsal.
+		// A dry run finishes each window (group of input lines) before it reads on. Reading and importing both use
+		// r.rehearsal, which is not safe for concurrent use.
 		if r.rehearsal != nil {
 			<-done
 		}
@@ -217,7 +218,8 @@ func (r *importRun) readSource(ctx context.Context, n int, visit func(i *item, l
 			return nil
 		}
 		i.source, i.itemPosition = n, e.itemPosition
-		// The server or the importer may refuse the item's path, or a scope or RSE that the item would create.
+		// If the item's path is refused, or a scope or RSE that it needs cannot be created, report the item and
+		// continue with the next one.
 		if err := r.prepareItem(ctx, i); isRefusal(err) {
 			r.tally.countRefusal(Refusal{Source: name, Line: e.number, Object: e.object, Item: i.formatDID(), Err: err})
 			return nil

@@ -25,7 +25,8 @@ func (r *fileCopier) requestPinsForChanged(ctx context.Context, files []client.D
 	}
 	changed, latest := map[replicaID]bool{}, time.Time{}
 	for at, updated := range listed {
-		// Until a copied replica changes, its update time is the creation time of its file.
+		// Find the replicas that have changed at the source since they were copied there. An unchanged one has the
+		// creation time of its file as its update time.
 		if updated.Sub(parseTime(there.fixed[at.file.Name].text(keyCreated))) > timeTolerance {
 			if changed[at] = true; updated.After(latest) {
 				latest = updated
@@ -38,7 +39,8 @@ func (r *fileCopier) requestPinsForChanged(ctx context.Context, files []client.D
 		}
 	}
 	// Users do not write to Rucio while the source is in use. So if a replica changed later in Rucio than at the
-	// source, an earlier migration run made that change, and the replica needs no new pin.
+	// source, an earlier migration run made that change, and the replica needs no new pin (a rule that protects it
+	// from deletion).
 	newer, err := listTimes(ctx, r.target, changed, latest)
 	if err != nil {
 		return targetError(err)

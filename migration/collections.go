@@ -13,7 +13,8 @@ const kindCollection = "collection"
 // collectionCopier compares and copies datasets and containers with their metadata and contents.
 type collectionCopier struct {
 	*run
-	// closing are the containers that are still to be closed.
+	// closing holds the containers that are closed at the source but still open at the target. They are closed
+	// once all contents are copied.
 	closing syncMap[client.DIDName, *contentDiff]
 }
 
@@ -45,7 +46,7 @@ func (r *collectionCopier) compareCollectionBatch(ctx context.Context, dids []cl
 		case from == nil:
 			r.leaveOut(kindCollection, nameOf(did), whyDeleted)
 			continue
-		case r.ended.has(did): // Rucio lists it until a daemon has removed it
+		case r.ended.has(did): // the collection has expired, but Rucio lists it until a daemon removes it
 			r.leaveOut(kindCollection, nameOf(did), whyEnded)
 			if left[did.Name] = whyEnded; to != nil {
 				r.removeCollection(did)
@@ -98,7 +99,9 @@ func (r *collectionCopier) addCollections(ctx context.Context, missing []client.
 			err = r.whileActive(ctx, some[0].Account, add)
 		}
 		if len(some) == 1 && isRefusal(err) {
-			some[0].Account = "" // the owner may no longer exist
+			// The target has refused the collection, perhaps because its owner's account no longer exists. Retry
+			// without an owner.
+			some[0].Account = ""
 			err = add()
 		}
 		return err
@@ -114,8 +117,8 @@ func (r *collectionCopier) removeCollections(ctx context.Context, gone []client.
 		if !hasEnded(here.fixed[did.Name].text(keyExpired)) {
 			r.removeCollection(did)
 		} else if r.guard != nil {
-			// The collection has expired, so Rucio removes it once its rules are unlocked. That may delete
-			// files, so the guard must check it like any other removal.
+			// The collection has expired, so Rucio removes it once its rules are unlocked. That may delete files,
+			// so the guard against unintended deletions in Rucio (r.guard) must check it like any other removal.
 			r.queueWithRemovals(rankCollection, r.collectionRemoval(did))
 		}
 	}
@@ -130,7 +133,8 @@ func (r *collectionCopier) collectionRemoval(did client.DIDName) removal {
 	return removal{
 		kind: kindCollection, item: nameOf(did), did: did,
 		do: func(ctx context.Context) error {
-			// When Rucio's undertaker removes a DID, it uses the DID's purge_replicas key, not that of the DID's
+			// Clear the DID's purge_replicas key, so that its replicas are not deleted at once. Rucio's
+			// undertaker, the daemon that removes expired DIDs, uses that key instead of the setting of the DID's
 			// rules.
 			if r.guard.keepsCache(nameOf(did)) || r.origin.isRucioAPI() {
 				if err := r.target.SetMetadata(ctx, did, map[string]any{"purge_replicas": false}); err != nil {

@@ -27,7 +27,7 @@ type reference struct {
 	// add, update and remove change the target. Without update, the item is removed and added again. Without
 	// remove, it is never removed.
 	add, update, remove request
-	// finish completes add, if the item can be added only in two steps.
+	// finish is a second request, sent after add, for an item that cannot be created completely in one request.
 	finish request
 	// owner is the account that must be active when the item is added or updated, "" for none.
 	owner string
@@ -43,8 +43,8 @@ type reference struct {
 	// unknown is set if the server does not report the value. sensitive is set if the value may be a password, and
 	// must not be printed.
 	unknown, sensitive bool
-	// partial is set if value is the JSON body of update, and only its changed keys are sent. Rucio turns each key
-	// sent into an attribute.
+	// partial is set if value is the JSON body of the request update, and an update sends only the keys that have
+	// changed. That is needed for an RSE, where Rucio turns each key that it receives into an attribute.
 	partial bool
 }
 
@@ -202,7 +202,8 @@ func (r *referenceCopier) compareReference(ctx context.Context, kind string, wan
 // changedKeys compares two JSON objects, and returns the members of the first whose values differ in the second.
 func changedKeys(want, is string) (changed fields) {
 	var old fields
-	_, _ = json.Unmarshal([]byte(want), &changed), json.Unmarshal([]byte(is), &old) // this package encoded both
+	// The errors are ignored, because this package has encoded both texts as JSON.
+	_, _ = json.Unmarshal([]byte(want), &changed), json.Unmarshal([]byte(is), &old)
 	maps.DeleteFunc(changed, func(key string, _ json.RawMessage) bool { return changed.value(key) == old.value(key) })
 	return changed
 }

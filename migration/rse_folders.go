@@ -61,7 +61,7 @@ func cleanPath(p string) string {
 // pathOf returns the path that the catalogue stores for a PFN: the part after the protocol's prefix. It returns
 // "" if no protocol of the RSE matches.
 func (s storage) pathOf(pfn string) (shortest string) {
-	pfn, _, _ = strings.Cut(pfn, "&#multirange=") // Rucio appends this at some RSEs
+	pfn, _, _ = strings.Cut(pfn, "&#multirange=") // drop the suffix that Rucio adds to the PFNs of some RSEs
 	scheme, address, _ := strings.Cut(pfn, "://")
 	_, whole, _ := strings.Cut(address, "/")
 	if _, behind, found := strings.Cut(whole, "?SFN="); found {

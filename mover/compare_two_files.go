@@ -33,8 +33,8 @@ func (w *worker) checkContained(ctx context.Context, part, whole storage.Replica
 	}, part, whole)
 }
 
-// comparer is a writer that fails with errOtherContent unless its Reader has the same bytes. It calls moved after
-// each write.
+// comparer is a writer that compares the bytes written to it with those from its Reader, and fails with
+// errOtherContent if they differ. After each write, it calls moved to report progress.
 type comparer struct {
 	io.Reader
 	moved func() error

@@ -22,8 +22,8 @@ func (r *sourceReader) Read(b []byte) (n int, err error) {
 	return n, err
 }
 
-// waitForSource calls ask, which uses the source of a copy, and sets waits meanwhile. waits stays set if the
-// source fails, or if the copy ends during the call.
+// waitForSource calls ask, an operation on the source of a copy, and sets the flag waits meanwhile, so that a
+// stall can be blamed on the source. The flag stays set if the source fails, or if the copy ends during the call.
 func waitForSource(waits *atomic.Bool, ended, ask func() error) error {
 	if ended() != nil {
 		return ask()

@@ -10,7 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// awaitWithin is awaitWork with a time limit, after which the error is errStalled.
+// awaitWithin runs work, which accesses files, and cancels its context after limit. The error then wraps
+// errStalled. If the disk of a file hangs, it returns without waiting for work.
 func (w *worker) awaitWithin(ctx context.Context, limit time.Duration, work func(context.Context) error, files ...storage.Replica) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("%w for %s", errStalled, limit))
 	defer cancel()

@@ -9,12 +9,14 @@ import (
 	"time"
 )
 
-// links resolves symbolic links on this host, and remembers folders. It serves one batch of jobs.
+// links resolves symbolic links on this host, and caches the results per folder. Each batch of jobs gets a new
+// one.
 type links struct {
 	// roots are the prefixes of the RSEs, each with the file info of its folder, which is nil if the folder is
 	// missing.
 	roots []prefixFolder
-	// folders has the real path of each folder, and paths the result of pathsOf.
+	// folders caches each folder's path with symbolic links resolved. paths caches the paths by which a resolved
+	// folder is reached from the RSEs' prefixes.
 	folders, paths sync.Map
 }
 
@@ -69,7 +71,8 @@ func (l *links) resolveParent(name string) string {
 	return path.Join(l.resolveFolder(path.Dir(name)), path.Base(name))
 }
 
-// resolveName returns the real path of the file to which a name leads, as far as it exists.
+// resolveName resolves the symbolic links in a path, including its last component. A link whose target is missing
+// stays unresolved.
 func (l *links) resolveName(name string) string {
 	name = l.resolveParent(name)
 	if info, err := os.Lstat(name); err != nil || info.Mode()&fs.ModeSymlink == 0 {
@@ -95,7 +98,8 @@ func (l *links) findAliases(name string) (pfns []string) {
 	return pfns
 }
 
-// pathsOf returns the paths that a real folder has below the prefixes of RSEs.
+// pathsOf returns every path below an RSE's prefix that leads to a folder. The argument must contain no symbolic
+// links.
 func (l *links) pathsOf(folder string) (paths []string) {
 	if known, found := l.paths.Load(folder); found {
 		return known.([]string)

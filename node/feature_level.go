@@ -62,8 +62,8 @@ func (n *Node) hasLevel10() func() bool {
 	}
 }
 
-// announcementAge is the time after which the leader logs the effects of a pending feature level again, before
-// it raises the level.
+// announcementAge is the maximum age of the log message that lists the settings that a new feature level will
+// activate. If the message is older, the leader repeats it before it raises the level.
 const announcementAge = time.Minute
 
 // announcement records when, and for which feature level, the node last logged the effects of an upgrade.
@@ -73,8 +73,8 @@ type announcement struct {
 	at    time.Time
 }
 
-// announceWhenReady logs the effects of the pending upgrade as soon as the node has caught up. In a
-// rolling upgrade, that is long before the level rises.
+// announceWhenReady logs which stored settings will take effect at this version's feature level, as soon as the
+// node has caught up with the cluster. In a rolling upgrade, that is long before the cluster reaches that level.
 func (n *Node) announceWhenReady(ctx context.Context) {
 	reached, err := readState(n, func(v kv.View) (bool, error) { return kv.Reached(v, n.newest) })
 	if err != nil || reached || !n.awaitReady(ctx) {

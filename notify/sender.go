@@ -17,20 +17,21 @@ const (
 	// batchMessages is the maximum number of messages sent to a target at once. A webhook's body is up to a
 	// few hundred kB.
 	batchMessages = 500
-	// maxPending is the maximum number of messages queued for a failing target. A target that refuses more than
-	// that in a row makes no progress. A higher value costs memory.
+	// maxPending is the maximum number of messages queued for a failing target. If a target refuses more messages
+	// than that in a row, delivery to it stalls. A higher value costs memory.
 	maxPending = 20_000
 	// linger is the time that a batch waits for further messages.
 	linger = 100 * time.Millisecond
-	// cursorInterval is the interval at which the cursor is saved while there is nothing to send.
+	// cursorInterval is the interval at which the sender saves its position in the change feed while there is
+	// nothing to send.
 	cursorInterval = 10 * time.Second
 	// maxSuspects is the number of consecutive messages that a target may refuse before the sender tests it with other
 	// messages. If it refuses those too, the target counts as failing.
 	maxSuspects = 20
 	// lateInterval is the retry interval for messages that the target has deferred.
 	lateInterval = 15 * time.Minute
-	// lateTime is the maximum age of a deferred message, and maxLate the maximum number of them. A message beyond either
-	// limit counts as refused.
+	// lateTime is the maximum age of a message that the target has deferred (asked to have sent again later), and
+	// maxLate the maximum number of them. A message beyond either limit counts as refused.
 	lateTime, maxLate = 24 * time.Hour, 1000
 	// shutdownTimeout is how long a delivery may continue after the process is asked to stop. If it is interrupted,
 	// its messages may be sent twice.
@@ -46,17 +47,19 @@ type sender struct {
 	logger  *slog.Logger
 	once    bool
 
-	items    <-chan item
-	pending  []Message
-	settled  uint64    // all messages up to this revision have been received from items
+	items   <-chan item
+	pending []Message
+	// settled is the revision of the change feed up to which all messages have arrived on the channel items.
+	settled  uint64
 	late     []Message // the messages that the target has deferred
 	lateAt   time.Time // when the deferred messages were last tried
-	kept     uint64    // the revision in the state file
+	kept     uint64    // the position in the change feed that was last saved to the state file
 	keptAt   time.Time
 	pauses   *backoff.ExponentialBackOff
 	pause    time.Duration // the delay before the next attempt after a failure
 	failures int           // the number of consecutive failed attempts
-	// keptBack is the latest refusal that has deferred a message. Each retry of the deferred messages clears it.
+	// keptBack is the latest error with which the target has asked to get a message again later. Each retry of
+	// those messages clears it.
 	keptBack error
 
 	sent, refused, failed atomic.Int64
@@ -111,7 +114,8 @@ func (s *sender) gatherBatch(ctx context.Context) {
 	}
 }
 
-// takeItem receives the next item, or returns false if the context ends first.
+// takeItem receives the next message or progress marker of the change feed. It returns false if the context ends
+// first.
 func (s *sender) takeItem(ctx context.Context) bool {
 	select {
 	case i, open := <-s.items:
@@ -178,7 +182,8 @@ func (s *sender) sendPending(ctx context.Context) (moved bool, err error) {
 		if !errors.As(err, &refusal) {
 			break
 		}
-		size = 1 // send single messages from here on, because the next ones may be refused too
+		// The target has refused a message. Send the rest one by one, because it may refuse them too.
+		size = 1
 		if !taken && len(suspects) == maxSuspects {
 			if rest, taken = s.probeTarget(ctx, rest); !taken {
 				break
@@ -240,7 +245,8 @@ func (s *sender) sendLate(ctx context.Context) {
 	}
 	due := s.late
 	s.late, s.lateAt, s.keptBack = nil, time.Now(), nil
-	left, _ := s.tryAgain(ctx, due) // if the target fails, they wait for the next interval
+	// If the target fails, the unsent messages stay deferred until the next retry.
+	left, _ := s.tryAgain(ctx, due)
 	s.late = append(s.late, left...)
 }
 

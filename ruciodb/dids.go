@@ -16,7 +16,8 @@ type did struct {
 
 type dids []did
 
-// asColumns returns the scopes and the names, which are arguments of a statement.
+// asColumns returns the DIDs' scopes and names as two parallel slices, to pass as array arguments of an SQL
+// statement.
 func (d dids) asColumns() (scopes, names []string) {
 	for _, one := range d {
 		scopes, names = append(scopes, one.Scope), append(names, one.Name)

@@ -16,7 +16,7 @@ import (
 // maxKinds is the maximum number of distinct differences that a Report counts.
 const maxKinds = 1000
 
-// Difference is a kind of difference, with how often it was found.
+// Difference is one way in which Dapple's responses differ from Rucio's, with how often it was found.
 type Difference struct {
 	// Route is the method and the path, with names in braces.
 	Route string `json:"route"`
@@ -25,7 +25,7 @@ type Difference struct {
 	// Known explains an intended difference. It is "" for an unexpected one.
 	Known string `json:"known,omitempty"`
 	Count int64  `json:"count"`
-	// Example is the path of the first request.
+	// Example is the URL path of the first request that showed this difference.
 	Example string `json:"example"`
 }
 
@@ -82,7 +82,8 @@ func (r *Report) countOutcome(outcome Outcome) {
 	r.requests[outcome]++
 }
 
-// countUnanswered counts a request that Dapple did not respond to. It logs a write, because Dapple now lacks it.
+// countUnanswered counts a request that Dapple did not respond to. If the request is a write, it also logs a
+// warning, because Dapple may now lack a change that Rucio has.
 func (r *Report) countUnanswered(e *exchange, err error) {
 	r.countOutcome(Unanswered)
 	if e.kind == write {

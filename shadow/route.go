@@ -41,8 +41,8 @@ var routes = sync.OnceValue(func() (all []*route) {
 	return all
 })
 
-// findRoute returns the route of an escaped path, the one with the most literals if several fit. It returns nil
-// if Rucio has no such route.
+// findRoute returns the route of Rucio's API that matches a URL-escaped path, or nil if there is none. If several
+// match, the one with the most fixed segments (not placeholders) wins.
 func findRoute(path string) (best *route) {
 	segments := strings.Split(strings.Trim(path, "/"), "/")
 	for _, r := range routes() {

@@ -56,8 +56,9 @@ func (c *Content) partName(file string) string {
 	return taggedPartName(file)
 }
 
-// webPartName returns the temporary name for an upload to a server. A resumable write with a Writer always gets the
-// same name, so that it overwrites its own leftover.
+// webPartName returns the temporary name for an upload to a server. If the write is resumable and c.Writer
+// identifies the uploader, the name is always the same for that file, so that a retry overwrites the partial file
+// of an earlier attempt.
 func (c *Content) webPartName(file string) string {
 	if !c.Resumable || c.Writer == "" {
 		return c.partName(file)
@@ -171,7 +172,8 @@ func (r *webReplica) removeBeside(ctx context.Context, selected func(name string
 		return nil
 	}
 	for i := range found {
-		name := path.Base(found[i].Href) // temporary names contain no characters that a server would escape
+		// The name is not URL-decoded: only temporary files are selected, and their names need no escaping.
+		name := path.Base(found[i].Href)
 		if found[i].isFolder() || !selected(name) {
 			continue
 		}

@@ -60,7 +60,8 @@ func (t *ThirdParty) Write(ctx context.Context, c Content) error {
 	return err
 }
 
-// copyTo asks one storage to copy, and waits for the result.
+// copyTo sends a WebDAV COPY request that makes the two storage servers copy the file directly to the temporary
+// file part, and waits for the result.
 func (t *ThirdParty) copyTo(ctx context.Context, part *webReplica, c *Content) error {
 	active, passive, role, activities := part, t.from, "Source", "DOWNLOAD,LIST"
 	if t.Way == "push" {
@@ -68,7 +69,7 @@ func (t *ThirdParty) copyTo(ctx context.Context, part *webReplica, c *Content) e
 	}
 	header := http.Header{
 		role:         {webAddress(passive.url).String()},
-		"Credential": {"none"}, // else dCache asks for a certificate
+		"Credential": {"none"}, // without this header, a dCache server asks for a delegated certificate
 		// The mover compares the copy with the catalogue anyway. If this header is true, dCache fails when the
 		// other storage has no checksums.
 		"RequireChecksumVerification": {"false"},
@@ -79,14 +80,17 @@ func (t *ThirdParty) copyTo(ctx context.Context, part *webReplica, c *Content) e
 		// header.
 		header.Set("Depth", "1")
 	} else if t.to.servers.traitsOf(part.url).mayRedirect() {
-		// XRootD's redirector refuses a pull while it looks up a new name, so let it do that first.
+		// An XRootD redirector refuses to pull a file while it is still looking up the new file's name. Ask
+		// whether the file exists, so that the lookup happens before the COPY.
 		_, _ = part.exists(ctx, part.url)
 	}
 	if credential := passive.delegateAccess(ctx, activities); credential != "" {
 		if why := active.whyTokenIsWithheld(webAddress(active.url), webAddress(active.url)); why != "" {
 			return errors.New(why)
 		}
-		header[transferAuthorization] = []string{"Bearer " + credential} // XRootD before 5.7.0 needs this spelling
+		// Bypass header.Set, which would change the capitalization of the header's name. XRootD before 5.7.0 needs
+		// it unchanged.
+		header[transferAuthorization] = []string{"Bearer " + credential}
 	}
 	response, err := active.sendWithoutBody(ctx, "COPY", active.url, header)
 	if err != nil {
@@ -103,7 +107,8 @@ func (t *ThirdParty) copyTo(ctx context.Context, part *webReplica, c *Content) e
 	return c.Progress(0)
 }
 
-// removeLocalCopy deletes the file that a source has made on its own disk instead of pushing it.
+// removeLocalCopy cleans up after a source server that has misread a request to push a file to another server as a
+// copy on its own disk. It deletes that stray copy.
 func (t *ThirdParty) removeLocalCopy(ctx context.Context, part *webReplica) error {
 	local := *t.from.url
 	local.Path, local.RawPath = part.url.Path, ""
@@ -126,7 +131,9 @@ func readMarkers(body io.Reader, c *Content) error {
 		case "success":
 			return nil
 		case "failure", "failed", "aborted":
-			reason, _, _ := strings.Cut(strings.TrimSpace(value), "?") // queries of URLs have tokens
+			// Cut the server's message at the first "?", because the query of a URL in it may contain an access
+			// token.
+			reason, _, _ := strings.Cut(strings.TrimSpace(value), "?")
 			return fmt.Errorf("the storage could not copy: %.500s", reason)
 		case "stripe bytes transferred":
 			n, err := strconv.ParseInt(strings.TrimSpace(value), 10, 64)

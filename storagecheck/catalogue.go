@@ -14,14 +14,14 @@ const (
 	// stateChanged is the pseudo-state of a replica that has changed since the storage was listed. The file may have been
 	// written or deleted since then, so it counts neither as lost nor as dark (unknown to the catalogue).
 	stateChanged = "?"
-	// stateUpdated is the pseudo-state of an available replica that was updated after the storage
-	// was listed. The update may be only a rule's lock or release; see changedFiles.
+	// stateUpdated is the pseudo-state of an available replica that was updated after the storage was listed. The
+	// stored file may be unchanged, because a rule that locks or releases a replica also updates it.
 	stateUpdated = "~"
 )
 
 // dumpReader converts the lines of a replica dump to records.
 type dumpReader struct {
-	name string // of the dump, for messages
+	name string // the dump's name, for messages
 	rse  string // only lines of this RSE count
 	from source
 	// isFile is set if the dump comes from a file, and not from the live catalogue.
@@ -29,7 +29,7 @@ type dumpReader struct {
 	// cutoff is the time of the listing. A replica updated from then on gets the pseudo-state
 	// stateChanged or stateUpdated. The zero time disables the cutoff.
 	cutoff time.Time
-	// measures is set if the sizes and checksums are needed too.
+	// measures is set if the check also compares the sizes and checksums of files, and not only their paths.
 	measures bool
 	// pathless counts the available replicas without a path.
 	pathless int64
@@ -75,7 +75,7 @@ func (r *dumpReader) readDump(from io.Reader, add func(record) error) (count int
 			return nil
 		}
 		found = true
-		if replica.State == "" { // dumps of old versions of Rucio
+		if replica.State == "" { // old versions of Rucio dump no state, so assume that the replica is available
 			replica.State = available
 		}
 		// Skip a replica without a path: it cannot be matched with a listed file.

@@ -57,7 +57,8 @@ func (f folders) relativePath(file string) (relative, own string, found bool) {
 		if !found {
 			continue
 		}
-		own, found := strings.CutPrefix("/"+strings.TrimLeft(file, "/"), folder) // XRootD writes two slashes
+		// Reduce the leading slashes to one, because XRootD lists paths that begin with two.
+		own, found := strings.CutPrefix("/"+strings.TrimLeft(file, "/"), folder)
 		if !found || cleanPath(own) != relative {
 			own = relative
 		}

@@ -40,7 +40,8 @@ var ownPassword = customPermission("the user name belongs to the account", func(
 	return IdentityHasAccount(q.v, IdentityUserpass, q.objects[0], q.account)
 })
 
-// resetPassword is the permission to reset a password. Admins have it, unless the user name may act as root.
+// resetPassword is the permission to reset a password. Admins have it, unless the user name whose password is
+// reset can log in to the root account.
 var resetPassword = customPermission("an admin, and the user name is not one of root", func(q *accessRequest, _ condition) (bool, error) {
 	grants, err := Grants(q.v, IdentityUserpass, q.objects[0])
 	if err != nil || slices.ContainsFunc(grants, func(g *Grant) bool { return g.Account == Root }) {
@@ -62,7 +63,8 @@ func checkGrantedPassword(v kv.View, i *Identity, hash string) error {
 	return ErrOtherPassword(i.Name)
 }
 
-// ErrOtherPassword returns the refusal for a grant whose password differs from that of the existing identity.
+// ErrOtherPassword returns the error for a request that adds an existing identity to an account, but gives a
+// password other than the identity's.
 func ErrOtherPassword(identity string) error {
 	return command.Errorf(command.CodeIdentityExists, "Identity '%s' already exists with another password; grant it without a password, or change that first", identity)
 }

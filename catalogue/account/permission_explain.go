@@ -23,7 +23,8 @@ func FindAction(name string) (Action, About, error) {
 	return action, action.about, nil
 }
 
-// Explain makes the same decision as AuthorizeOn, and returns its reason.
+// Explain decides whether an account may perform an action on an object, by the same checks as AuthorizeOn, and
+// returns the decision with its reason.
 func Explain(v kv.View, account string, action Action, object Object, objects ...string) (Decision, error) {
 	a, err := Get(v, account)
 	if err != nil {

@@ -11,11 +11,11 @@ type Log struct {
 	events []byte
 	names  changeNames
 	record []byte
-	// followed holds the events that package rule has yet to fetch with Followed.
+	// followed holds the command's events that rules must react to, until package rule fetches them.
 	followed []Followed
-	// made holds the new collections that package subscription has yet to fetch with Made.
+	// made holds the collections that the command has created, until package subscription fetches them.
 	made []kv.Ref
-	// edits holds the metadata changes that package subscription has yet to fetch with Edits.
+	// edits holds the command's changes to the metadata of collections, until package subscription fetches them.
 	edits []Edit
 }
 

@@ -29,7 +29,8 @@ func (r *Reader) Load(scope, name string) (*DID, bool, error) {
 // Loader reads the records of many DIDs, and reuses the memory of the key.
 type Loader struct{ key []byte }
 
-// Load reads a record into d, like LoadInto, but does not find a collection that is being removed or restored.
+// Load reads the record of a DID into d. It returns false if the DID does not exist, or is a collection that is
+// being removed or restored.
 func (l *Loader) Load(v kv.View, ref kv.Ref, d *DID) (bool, error) {
 	l.key = kv.AppendRef(append(l.key[:0], kv.TableDID), ref)
 	found, err := loadAt(v, l.key, ref, d)

@@ -57,7 +57,9 @@ func Try(v kv.View, issuer string, c *command.Import) ([]changes.Change, error) 
 	if _, err := Import(t, kv.Stamp{Revision: revision + 1, Time: time + 1, Issuer: issuer}, c); err != nil {
 		return nil, err
 	}
-	for _, i := range c.Identities { // the change feed has no events for identities
+	// List the identities that the import would add to accounts. Import emits no change events for them, so they
+	// would be missing from the dry run's result.
+	for _, i := range c.Identities {
 		kind, err := account.ParseIdentityType(i.Type)
 		if err != nil {
 			return nil, err
@@ -73,8 +75,8 @@ func Try(v kv.View, issuer string, c *command.Import) ([]changes.Change, error) 
 	return t.changes, nil
 }
 
-// dryRunTx is the changes.Tx of Try, which keeps writes in memory. Get sees earlier writes, but Scan does not:
-// an import scans only to count.
+// dryRunTx is the transaction of an import's dry run, and keeps writes in memory. Get sees earlier writes, but
+// Scan does not. That is enough, because an import scans only to count records.
 type dryRunTx struct {
 	kv.View
 	written map[string][]byte // nil for a key that was deleted

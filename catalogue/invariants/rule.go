@@ -89,8 +89,8 @@ func (c *invariants) checkRuleID(key, value []byte) {
 	require(string(key) == string(r.ID[:]), "rule %d has the id %x", number, r.ID)
 }
 
-// checkDIDRule checks that an entry in the index of rules by DID refers to a rule of that DID, and that the DID's flags
-// Ruled and Kept agree with the rule.
+// checkDIDRule checks that an entry in the index of rules by DID refers to a rule of that DID, and that the DID's
+// flags Ruled (it has rules) and Kept (a locked rule keeps it beyond its lifetime) agree with the rule.
 func (c *invariants) checkDIDRule(key, value []byte) {
 	ref, rest := mustGet2(kv.ParseRef0(key))
 	number, _ := mustGet2(kv.ParseNumber(rest))
@@ -98,7 +98,9 @@ func (c *invariants) checkDIDRule(key, value []byte) {
 	require(r.DID == ref, "rule %d is about %d:%s", number, r.DID.Scope, r.DID.Name)
 	requireCanonical(value, nil)
 	if r.Ending {
-		return // the DID of an ending rule may be gone, or replaced by a new one with the same name
+		// Skip the DID's flags. While a rule is being deleted, its DID may be gone, or replaced by a new one with
+		// the same name.
+		return
 	}
 	d, found := mustGet2(did.Load(c.v, ref))
 	require(found, "rule %d does not end, and its DID is gone", number)
@@ -139,8 +141,9 @@ func (c *invariants) checkRuleHistory(key, value []byte) {
 	requireCanonical(value, rule.AppendPast(nil, past.Rule))
 }
 
-// checkTurn records that a DID's pending lock work is scheduled in kv.TableTurn, for checkUnsettled. It does not check
-// the entry's account, because the rule may have moved to another one.
+// checkTurn reads an entry of kv.TableTurn, the per-account queue of DIDs whose locks rules have yet to update,
+// and notes that the DID is queued. It does not check the entry's account, because the rule may have moved to
+// another account.
 func (c *invariants) checkTurn(key, value []byte) {
 	_, rest := mustGet2(kv.ParseID(key))
 	_, rest = mustGet2(kv.ParseNumber(rest))
@@ -148,7 +151,8 @@ func (c *invariants) checkTurn(key, value []byte) {
 	requireCanonical(value, nil)
 }
 
-// checkUnsettled checks that a DID's pending lock work is scheduled, and counts the entry for each rule that waits for it.
+// checkUnsettled checks the record of a DID whose locks rules have yet to update: that work must be in the queue
+// kv.TableTurn. It also counts the record for each rule that waits for the work.
 func (c *invariants) checkUnsettled(key, value []byte) {
 	u := mustGet(rule.ParseUnsettled(append([]byte{kv.TableUnsettled}, key...), value))
 	for _, number := range u.Rules {
@@ -158,7 +162,7 @@ func (c *invariants) checkUnsettled(key, value []byte) {
 	requireCanonical(value, rule.AppendUnsettled(nil, u))
 }
 
-// mustRule returns the rule with a number that another record names.
+// mustRule loads a rule that another record refers to by its number. A missing rule violates an invariant.
 func (c *invariants) mustRule(number uint64) *rule.Rule {
 	r, found := mustGet2(rule.Load(c.v, number))
 	require(found, "rule %d does not exist", number)

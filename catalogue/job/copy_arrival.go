@@ -102,7 +102,10 @@ func readingOf(v kv.View, at kv.Stamp, report *command.JobReport, r catalogue.Ed
 	reporter := at.Issuer
 	if level11, err := kv.Reached(v, kv.Level11); err != nil {
 		return nil, err
-	} else if !level11 && r.File().Adler32 == "" && r.File().MD5 == "" { // the file's first checksum comes from the destination's mover
+	} else if !level11 && r.File().Adler32 == "" && r.File().MD5 == "" {
+		// Below feature level 11, a file without any checksum gets its first one from the mover at the
+		// destination. An empty reporter skips the check that this account is the mover of the file's oldest
+		// replica.
 		reporter = ""
 	}
 	if err := reading.NoteOrigin(v, reporter, source.ID, r.File()); err != nil {
@@ -116,7 +119,9 @@ func readingOf(v kv.View, at kv.Stamp, report *command.JobReport, r catalogue.Ed
 	checked := reading.Checksums != custody.Checksums{} && reading.Shows(r.File(), from)
 	reading.Secondhand = from.Adopted || from.Changed || from.Claimant != 0
 	reading.Compared = !reading.Secondhand
-	if !checked || !from.IsSource() || from.Changed || from.Updated > r.Replica.Updated { // it may have changed during the copy
+	// The copy verifies its source replica only if a checksum was compared, and the source is usable and cannot
+	// have changed during the copy.
+	if !checked || !from.IsSource() || from.Changed || from.Updated > r.Replica.Updated {
 		return reading, nil
 	}
 	mover, err := account.MayMove(v, at.Issuer, source)

@@ -15,8 +15,8 @@ import (
 // on each other's copy.
 
 // survivorOf returns the RSE of the best good copy that can remain when r is deleted, or 0 if there is none. If
-// the file need not be kept (see isKept), a copy qualifies only if it is verified and is not marked for
-// immediate deletion.
+// nothing requires the file to keep a good copy (see isKept), a copy qualifies only if it is verified and is not
+// marked for immediate deletion.
 func (l *deletionLease) survivorOf(file kv.Ref, r catalogue.EditedReplica) (survivor uint32, err error) {
 	needed, best := l.isKept(r), -1
 	for i := range r.File().Replicas {
@@ -63,9 +63,9 @@ func (l *deletionLease) isKept(r catalogue.EditedReplica) bool {
 	})
 }
 
-// needsSurvivor reports whether r may be deleted only if another good copy remains, since feature level 10. That is so if
-// needsCopy is true. It is also so when the deletion of a locked file's replica is retried, because r may have become
-// the rules' only source.
+// needsSurvivor reports whether r may be deleted only if another good copy remains, since feature level 10. That
+// is so if the file has another replica that is to be kept, which may depend on r's data (needsCopy). It is also
+// so when the deletion of a locked file's replica is retried, because r may have become the rules' only source.
 func needsSurvivor(r catalogue.EditedReplica) bool {
 	return needsCopy(r) || r.Replica.State == command.StateBeingDeleted && !r.Replica.Unproven && r.Replica.Claimant == 0 && r.File().IsLocked()
 }
@@ -101,8 +101,9 @@ func (l *deletionLease) recordCause(r *did.Replica) {
 	case r.State == command.StateUnavailable:
 		r.Release.Cause = command.DeletedAsBad
 	case !r.MustGo() && r.Release.Cause == command.DeletedByDetaching && l.level11:
-		// Drop the reference to the rule, from which the file was detached earlier. If that rule is deleted
-		// later, undoing the deletion must not restore this file.
+		// The replica became unlocked when its file was detached from a rule's collection, but is only now
+		// evicted. Forget that rule: if it is deleted later, undoing the rule's deletion must not restore this
+		// file.
 		r.Release = did.Release{Cause: l.eviction}
 	case !r.MustGo():
 		r.Release.Cause = l.eviction

@@ -92,8 +92,8 @@ func (l *trashLease) checkRestore(e *trash.Entry) error {
 	if err == nil {
 		l.restoring[witness.ID] += p.snapshot.DID.Bytes
 	} else if command.CodeOf(err) == command.CodeTooManyItems {
-		// Do not return CodeTooManyItems: failRestore would pass it on, which would fail the whole lease
-		// command.
+		// The quota check has exceeded the command's work limit. Report that as a lack of quota, so that only this
+		// restore fails. CodeTooManyItems would fail the whole lease command.
 		err = command.Errorf(command.CodeInsufficientAccountLimit, "%v", err)
 	}
 	return err

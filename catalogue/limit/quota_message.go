@@ -9,8 +9,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 )
 
-// Apply adds the texts in this file to refusals since feature level 10, so they are part of the replicated
-// state.
+// Since feature level 10, the state machine adds the texts in this file to the results of refused commands. Those
+// results are part of the replicated state, so every node must produce the same texts.
 
 // namedLimits is the maximum number of quotas that an error message lists.
 const namedLimits = 4

@@ -134,7 +134,8 @@ func tallyAttachments(v kv.View, at *rse.RSE, low []byte, yield func(*availableD
 	file, current := &did.DID{}, &availableDataset{}
 	finish := func() (more bool) { return current.replica.AvailableLength == 0 || yield(current) }
 	from := append([]byte{kv.TableAttachment}, low[1:]...)
-	if len(low) > 1 && low[len(low)-1] == 0 { // low means "after this dataset", so skip that dataset's attachments
+	// A start key that ends in a zero byte means "after this dataset", so skip that dataset's attachments.
+	if len(low) > 1 && low[len(low)-1] == 0 {
 		from = kv.PrefixEnd(from)
 	}
 	for a, err := range kv.Records(v, from, []byte{kv.TableAttachment + 1}, parseAttachment) {

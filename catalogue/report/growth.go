@@ -8,7 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 )
 
-// MaxWeeks is the number of weeks that the histories cover.
+// MaxWeeks is the number of weeks covered by the recorded histories of storage usage, and so by a growth report.
 const MaxWeeks = 52
 
 // Week holds the stored totals at the end of a week.
@@ -16,12 +16,13 @@ type Week struct {
 	// Start is Monday, 0:00 UTC, in microseconds.
 	Start int64
 	rse.Tally
-	// Complete is false if an RSE held files in that week, but its history began later.
+	// Complete is false if the week's totals may be too low, because an RSE held files before its usage was first
+	// recorded.
 	Complete bool
 }
 
-// Growth returns the total files and bytes of the histories at the end of each recent week, oldest first. The last is
-// the current week.
+// Growth returns the total files and bytes at the end of each recent week, oldest first, summed over usage
+// histories (one series of samples per RSE). The last entry is the current week.
 func Growth(v kv.View, histories iter.Seq2[[]rse.Sample, error], weeks int) ([]Week, error) {
 	_, now, err := kv.Clock(v)
 	if err != nil {
@@ -40,8 +41,8 @@ func Growth(v kv.View, histories iter.Seq2[[]rse.Sample, error], weeks int) ([]W
 	return all, nil
 }
 
-// addHistory adds the samples of one history, which are in order of time, to the weekly totals. Unless the first sample
-// is empty, the weeks before it are marked as incomplete.
+// addHistory adds the usage samples of one RSE, which are in order of time, to the weekly totals. If the first
+// sample already shows files, the usage before it is unknown, so the earlier weeks are marked as incomplete.
 func addHistory(weeks []Week, samples []rse.Sample) {
 	complete := len(samples) == 0 || samples[0].Tally == rse.Tally{}
 	var last rse.Tally
@@ -72,7 +73,9 @@ func HistoriesOf(v kv.View, account uint32, elements []*rse.RSE) iter.Seq2[[]rse
 	return func(yield func([]rse.Sample, error) bool) {
 		for _, r := range elements {
 			samples, err := limit.History(v, account, r.ID)
-			samples = append([]rse.Sample{{}}, samples...) // an empty first sample marks the history as complete
+			// Begin with a sample of zero usage. Otherwise Growth would treat the usage before the first recorded
+			// sample as unknown, and mark those weeks as incomplete.
+			samples = append([]rse.Sample{{}}, samples...)
 			if !yield(samples, err) || err != nil {
 				return
 			}

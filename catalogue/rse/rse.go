@@ -35,8 +35,8 @@ type RSE struct {
 	// Protocols are in order of host name, scheme and port.
 	Protocols []Protocol
 
-	// defaultAlgorithm and template come from cluster settings, and determine the paths at this RSE. defaultAlgorithm
-	// is "" for hash, and template is nil for a built-in algorithm.
+	// defaultAlgorithm and template come from cluster settings, and determine how a file's name maps to its path
+	// at this RSE. defaultAlgorithm is "" for Rucio's algorithm "hash". template is nil for a built-in algorithm.
 	defaultAlgorithm string
 	template         *pathTemplate
 }
@@ -77,7 +77,7 @@ const (
 	rseLatitude
 )
 
-// flagFields returns the boolean fields in the order of their flags.
+// flagFields returns the RSE's boolean fields in the order of their bits in the stored record.
 func (r *RSE) flagFields() [6]*bool {
 	return [...]*bool{&r.Deterministic, &r.Volatile, &r.Staging, &r.AvailableRead, &r.AvailableWrite, &r.AvailableDelete}
 }
@@ -187,7 +187,7 @@ func readProtocol(r *kv.RecordReader) Protocol {
 	return p
 }
 
-// UUIDString returns the id in the API: 32 lower-case hexadecimal digits.
+// UUIDString returns the RSE's id as the API shows it: 32 lower-case hexadecimal digits.
 func (r *RSE) UUIDString() string { return hex.EncodeToString(r.UUID[:]) }
 
 // Attribute returns the value of an attribute, or false. The attribute named after the RSE is always

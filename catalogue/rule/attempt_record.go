@@ -17,7 +17,7 @@ func KeepTry(tx changes.Tx, at kv.Stamp, find func(number uint64) (*Rule, error)
 		return err
 	}
 	if t.Done {
-		t.Error = "" // the error belongs to the previous attempt
+		t.Error = "" // this attempt succeeded, so any error in the request is from an earlier attempt
 	}
 	asker, err := find(AskerOf(&t.Request, file))
 	if err != nil {

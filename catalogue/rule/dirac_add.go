@@ -22,10 +22,11 @@ const (
 	seedBytes           = 16
 )
 
-// AddFilesWithParents executes command.AddFilesWithParents: it atomically registers files whose names are
-// paths. A file's directory is its dataset, and the directories above are containers. Missing collections are
-// created. Each new file gets a rule for its RSE, and each new dataset a rule for ANY=true. Existing files are
-// skipped, so a request can be repeated. Like Add, it may refuse after it has written.
+// AddFilesWithParents executes command.AddFilesWithParents: it atomically registers files whose names are paths. A
+// file's directory is its dataset, and the directories above are containers. Missing collections are created. Each
+// new file gets a rule for its RSE, and each new dataset a rule for ANY=true. Existing files are skipped, so a
+// request can be repeated. It may refuse the command after it has written; the state machine then rolls the writes
+// back.
 func AddFilesWithParents(tx changes.Tx, at kv.Stamp, c *command.AddFilesWithParents) ([]byte, error) {
 	if len(c.Seed) != seedBytes {
 		return nil, command.Errorf(command.CodeInvalidValue, "files with parents need a seed of %d bytes", seedBytes)
@@ -104,7 +105,9 @@ func (p *pathPlan) planReplicas(at kv.Stamp, r *command.AddReplicas) error {
 	fresh := &command.AddReplicas{Rse: r.Rse, IgnoreAvailability: r.IgnoreAvailability}
 	rules := &command.AddRules{Options: &command.RuleOptions{
 		RseExpression: element.Name, Copies: 1, Priority: pathRulePriority,
-		IgnoreAvailability: !element.AvailableWrite, // AddReplicas checks the permission for this
+		// Allow the rule even at an RSE that is closed for writing. Registering the replicas (AddReplicas) checks
+		// that the issuer may write there.
+		IgnoreAvailability: !element.AvailableWrite,
 	}}
 	scope := ""
 	for _, f := range r.Files {
@@ -197,7 +200,8 @@ func (p *pathPlan) planAttachment(parent *command.NewCollection, child *command.
 	p.attachments[place].Children = append(p.attachments[place].Children, &command.Child{File: child})
 }
 
-// planRule adds a DID to an AddRules command. The rule's id is derived from the seed, so it is the same on every node.
+// planRule adds a DID to an AddRules command. The rule's id is derived from the DID and the random seed in the
+// command, so it is the same on every node.
 func (p *pathPlan) planRule(rules *command.AddRules, scope, name string) {
 	sum := sha256.Sum256([]byte(string(p.seed) + scope + ":" + name))
 	rules.Dids = append(rules.Dids, &command.DIDName{Scope: scope, Name: name})

@@ -47,7 +47,8 @@ func (s *settler) requestWaitingCopies(ref kv.Ref) error {
 	return nil
 }
 
-// requestWaitingCopy starts the copy to replica i if one of the rules that lock it has just got its first source.
+// requestWaitingCopy starts the copy that creates the file's replica i, if a rule that locks this replica had no
+// source to copy from before the running command and has one now.
 func (f *lockedFile) requestWaitingCopy(i int) error {
 	for _, number := range f.d.Replicas[i].Locks {
 		r, err := f.loadRule(number)
@@ -94,7 +95,8 @@ func (f *lockedFile) hasFirstSource(r *Rule) (first bool, err error) {
 	return first, nil
 }
 
-// startCopy requests a copy to replica i. If a request exists, it makes that request available to movers at once.
+// startCopy requests the transfer that creates the file's replica number i for the rule r. If a request exists, it
+// makes that request available to movers at once.
 func (f *lockedFile) startCopy(r *Rule, i int) error {
 	replica := &f.d.Replicas[i]
 	if replica.State != command.StateCopying {

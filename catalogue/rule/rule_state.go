@@ -31,7 +31,8 @@ func (b *ruleBook) setState(r *Rule, state command.RuleState) error {
 	return nil
 }
 
-// releaseParents lets the rules that waited for the satisfied rule r expire, such as the rule that r replaces.
+// releaseParents allows r's parent rules to expire, now that r is satisfied. A parent rule, such as the one that r
+// replaces, must not expire before its child r has all its replicas.
 func (b *ruleBook) releaseParents(r *Rule) error {
 	parents := r.Parents
 	r.Parents = nil
@@ -47,7 +48,8 @@ func (b *ruleBook) releaseParents(r *Rule) error {
 	return nil
 }
 
-// deleteRule deletes a rule that has no locks left. Rules that waited for it then no longer expire.
+// deleteRule deletes a rule that has no locks left. A parent rule that was to expire once r is satisfied, such as
+// the rule that r replaces, loses its expiry time and stays.
 func (b *ruleBook) deleteRule(r *Rule) error {
 	for _, number := range r.Parents {
 		parent, err := b.loadRule(number)

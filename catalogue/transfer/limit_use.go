@@ -42,9 +42,9 @@ func ReadUse(v kv.View) (*Use, error) {
 	})
 }
 
-// Of returns the numbers of running and waiting copies that a limit applies to. elements and sources are the
-// RSEs of its two expressions. A copy's source is chosen when it is leased, so no copy counts as waiting for a
-// source or link limit.
+// Of returns the numbers of running and waiting copies that a limit applies to. elements are the RSEs that the
+// limit's RSE expression selects, and sources those of its source expression, if it has one. A copy has no source
+// until a mover leases it, so waiting is 0 for a limit on sources or on links between RSEs.
 func (u *Use) Of(l *Limit, elements, sources []*rse.RSE) (running, waiting uint64) {
 	if l.Sources != "" {
 		return u.onLinks(l, elements, sources), 0

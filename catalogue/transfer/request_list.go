@@ -46,7 +46,9 @@ func leasedUnsorted(v kv.View, at func(rse uint32) bool, now int64, yield func(*
 		return true, err
 	})
 	for _, element := range elements {
-		for level := range 256 { // in each priority, skip the ready requests, which sort first and may be many
+		// Scan the RSE's queue once per priority, starting at the current time. That skips the requests that are
+		// ready to be leased, which sort first and may be many.
+		for level := range 256 {
 			group := append(kv.IDKey(kv.TableTransferQueue, element), byte(level))
 			for r, err := range kv.Records(v, kv.AppendNumber(group, uint64(now)), kv.PrefixEnd(group), queueEntryReader(v, element)) {
 				if err != nil || r.Lease != 0 && !yield(r) {

@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// maxQueues is the maximum number of activities of an RSE that a command examines. If more wait, each
-	// command begins with another one.
+	// maxQueues is the maximum number of activities (classes of transfers, each with its own queue) that one
+	// command examines at an RSE. If more have waiting copies, successive commands start at different activities.
 	maxQueues = 100
 	// queueBatchSize is the number of queue entries that are read together.
 	queueBatchSize = 20
@@ -28,11 +28,12 @@ type Waiting struct {
 	queues  []*queue
 	// shared is set if a setting gives any of the activities a weight (SettingActivityShare).
 	shared bool
-	// shut is set if copies may be waiting, but a limit or the command's work budget has excluded all queues.
+	// shut is set if copies may be waiting but no queue is read, because transfer limits are reached or the
+	// command has already examined as many queues as it may.
 	shut bool
 }
 
-// queue has the copies of one activity.
+// queue reads the copies that wait at an RSE for one activity (a class of transfers).
 type queue struct {
 	activity activityID
 	share    uint64
@@ -131,7 +132,7 @@ func (l *Leases) waitingActivities(element uint32) (all []activityID, err error)
 	return all, nil
 }
 
-// readBatch reads the next entries that are ready.
+// readBatch buffers the queue's next copies that are ready to run at the time now.
 func (q *queue) readBatch(v kv.View, now int64) (err error) {
 	q.ready, q.from, err = readReady(v, q.prefix, q.from, now, queueBatchSize)
 	q.ended = q.from == nil
@@ -200,7 +201,8 @@ func (w *Waiting) Next() (file kv.Ref, found bool, err error) {
 	return file, true, nil
 }
 
-// Ended reports whether Next has returned all ready copies. It returns false if limits excluded every queue.
+// Ended reports whether Next has returned all ready copies. It returns false if no queue was read because a limit
+// was reached, since copies may then still be waiting.
 func (w *Waiting) Ended() bool {
 	return !w.shut && !slices.ContainsFunc(w.queues, func(q *queue) bool { return len(q.ready) > 0 || !q.ended })
 }
@@ -222,7 +224,7 @@ func (w *Waiting) drawQueue(total uint64) *queue {
 		}
 		ticket -= max(q.share, 1)
 	}
-	return nil // unreachable: the ticket is below the total
+	return nil // unreachable: ticket is less than the sum of the weights, so the loop picks a queue
 }
 
 // spreadBelow maps a number to a number below total. The results for successive numbers are spread evenly.

@@ -13,7 +13,7 @@ import (
 // Levels are the feature levels of the released versions, for tests that run at each of them.
 var Levels = []uint64{0, kv.Level8, kv.Level9, kv.Level10}
 
-// Root is the stamp of a command that root issues.
+// Root is the stamp (revision, time and issuer) for a test command that the root account issues.
 var Root = kv.Stamp{Revision: 7, Time: 1000, Issuer: "root"}
 
 // Refused runs a command and fails the test unless it is refused with the code and has written
@@ -33,7 +33,7 @@ func Done[C any](t *testing.T, tx *Tx, at kv.Stamp, run func(changes.Tx, kv.Stam
 	require.NoError(t, err)
 }
 
-// As returns the stamp of a command that an account issues.
+// As returns the stamp (revision, time and issuer) for a test command that an account issues.
 func As(account string) kv.Stamp { return kv.Stamp{Revision: 7, Time: 1000, Issuer: account} }
 
 // UUID returns an id of an RSE that differs for every n.

@@ -26,7 +26,7 @@ import (
 type Core struct {
 	Life
 	Config     Config
-	Run        string // a random id of this process, which tells two copies of one folder apart
+	Run        string // a random id of this process; tells apart two nodes started from copies of one data folder
 	Transport  *transport.Transport
 	Store      *raftlog.Store // the log, term and vote; Raft owns the store while it runs
 	Memory     *nodefile.Memory
@@ -43,12 +43,12 @@ type Core struct {
 
 	running  atomic.Pointer[Raft]
 	applying atomic.Int64 // start of the batch being applied, in Unix nanoseconds; 0 between batches
-	replayed uint64       // the state's index when Raft started
+	replayed uint64       // the last log index that was already applied when Raft started; entries up to it are skipped
 	appends  prometheus.Histogram
 	tuning   sync.Mutex // guards changes of the log's size limits
 
 	failedWrites prometheus.Counter
-	repeats      logging.Repeats // limits the messages about failed writes
+	repeats      logging.Repeats // rate-limits the log messages about failed writes
 
 	identityWrite sync.Mutex // one change of the identity at a time; it may wait for the disk
 	mu            sync.Mutex

@@ -68,18 +68,20 @@ func (c *Core) stepDownFor(ctx context.Context, to string, term uint64) error {
 	if err := c.awaitSuccessor(ctx, raft.ServerID(to)); err != nil {
 		return err
 	}
-	// Raft gives the successor one election timeout to receive the newest entries and the request to start an election.
+	// Raft aborts a leadership transfer unless the successor receives the newest entries and the request to start
+	// an election within one election timeout. Extend that timeout for a slow or distant successor.
 	restore := c.extendElectionTimeout(2*time.Since(began) + 3*c.RoundTrip(to))
 	defer restore()
-	// Raft does not complete the future while it writes its log, and never once it has stopped.
+	// Wait for the result of the leadership transfer with a timeout: Raft does not deliver that result while it
+	// writes its log, and never once it has stopped.
 	ctx, cancel := context.WithTimeout(ctx, max(HandOverTime, 4*c.Config.Election, 2*r.ReloadableConfig().ElectionTimeout))
 	defer cancel()
 	err := awaitFuture(ctx, r.LeadershipTransferToServer(raft.ServerID(to), raft.ServerAddress(c.AddressOf(to))))
 	if errors.Is(err, raft.ErrNotLeader) || errors.Is(err, raft.ErrRaftShutdown) {
 		return err
 	}
-	// Other errors do not show that the transfer has failed: the request to start an election may still be in
-	// flight, or another transfer may be in progress.
+	// Wait until this node is no longer the leader, even after an error. The leadership transfer may still
+	// succeed: the request to start an election may still be in flight, or another transfer may be in progress.
 	for r.State() == raft.Leader && r.CurrentTerm() == term {
 		if !c.AwaitView(ctx, c.Leadership.Get(), outcomePause) && r.State() == raft.Leader {
 			return cmp.Or(err, errNoElection)

@@ -40,7 +40,8 @@ func isAmong(p transport.Peer, servers []raft.Server) bool {
 	})
 }
 
-// LaterMembership is the membership that a member sends to another member whose log ends earlier.
+// LaterMembership is the list of cluster members that a node sends to a member whose Raft log is behind its own,
+// and which may therefore not know the newest members yet.
 type LaterMembership struct {
 	Last    *EntryMark    `json:"last"`
 	Servers []raft.Server `json:"servers"`
@@ -82,8 +83,8 @@ func (j *Joiner) isListed(p transport.Peer) bool {
 	}
 	node := core.NameOf(p.Name)
 	if strings.Contains(node, ".") {
-		// The peer chooses its own name. In a certificate name pattern, {node} must not match a dot, just as a
-		// star does not.
+		// Ignore a peer name that contains a dot. The peer chooses its own name, which replaces {node} in the
+		// pattern for certificate names. Like a wildcard, {node} must match only one DNS label.
 		node = ""
 	}
 	return slices.ContainsFunc(known, func(address string) bool { return p.Covers(address, node) })
@@ -98,7 +99,8 @@ func (j *Joiner) setMemberHosts(addresses []string) {
 	j.later.Store(nil) // the leader's list supersedes the membership that other members have reported
 }
 
-// ProofOf returns the facts that a connection proves about the node that asks to join.
+// ProofOf returns what a connection proves about the node that asks to join, such as whether it is the member that
+// it claims to be, and whether its certificate is for a known host.
 func (j *Joiner) ProofOf(p transport.Peer, q Request) admission.Proof {
 	proof := admission.Proof{
 		Self:   p.SameCluster && p.Is(q.ServerID) && (j.IsMember(p) || j.hasMoved(p)),

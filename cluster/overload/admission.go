@@ -88,7 +88,7 @@ func (a *Admission) Pending() Load { return a.all.load() }
 // PendingOwn returns the number and size of the pending commands of this node's own clients.
 func (a *Admission) PendingOwn() Load { return a.own.load() }
 
-// Answered records the response time of a small or a large command.
+// Answered reports a command's response time to the overload limiter. large says whether it was a large command.
 func (a *Admission) Answered(took time.Duration, large bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -68,8 +68,9 @@ func (w *Watcher) lostConnection(serverID string) {
 	}
 }
 
-// updateCut sets Cut if the heartbeats reach no majority, and clears it otherwise. Raft may drop events, so a
-// response to a poll counts as a heartbeat too.
+// updateCut sets the flag Cut if this leader's heartbeats reach no majority of the voters, and clears it
+// otherwise. A response to one of this node's own polls counts as a heartbeat too, because Raft may drop the event
+// that reports a voter's recovery.
 func (w *Watcher) updateCut() {
 	voters, have := w.VotersThat(func(id string) bool { return !w.failsHeartbeat(raft.ServerID(id)) })
 	cut := voters > 0 && have <= voters/2

@@ -40,7 +40,8 @@ func (w *Watcher) logQuorum(has bool, loss *quorumLoss) {
 	}
 }
 
-// warnQuorum warns once if no majority can be reached, unless that is expected.
+// warnQuorum logs one warning per outage if no majority of the voters can be reached. It does not warn while
+// voters may still be starting, or shortly after they have announced their shutdown.
 func (w *Watcher) warnQuorum(loss *quorumLoss) {
 	if !loss.warned && !w.MayLackQuorum(loss.since) {
 		loss.warned = true
@@ -48,8 +49,9 @@ func (w *Watcher) warnQuorum(loss *quorumLoss) {
 	}
 }
 
-// MayLackQuorum reports whether a missing majority is expected: voters may still be starting, or
-// have announced that they stop. If they stay away, the cluster does not serve, and the node warns.
+// MayLackQuorum reports whether it is expected that no majority of the voters has been reachable since the given
+// time: voters may still be starting, or have recently announced their shutdown. If they stay away for longer, it
+// returns false, so that the node warns.
 func (w *Watcher) MayLackQuorum(since time.Time) bool {
 	return w.isStarting() || (w.MajorityLeft() && time.Since(since) < startGrace)
 }
@@ -115,8 +117,8 @@ func (w *Watcher) reachText() string {
 	return describeReach(voters, failing) + causes
 }
 
-// ReachableVoters returns the number of reachable voters for metrics. It is -1 on a follower with a
-// leader, which calls only that one.
+// ReachableVoters returns the number of reachable voters for metrics. It is -1 on a follower that has a working
+// leader: such a node calls only the leader, so it does not know about the others.
 func (w *Watcher) ReachableVoters() float64 {
 	v := w.Leadership.Get()
 	if !v.Leading && v.LeaderAddr != "" && !w.suspected.Load() {

@@ -143,7 +143,8 @@ func (m *moverCmd) checkIfDue(ctx context.Context, c *client.Client, log *slog.L
 	if errors.Is(err, client.ErrDenied) && m.RSEs == "" {
 		return nil
 	}
-	// A time far in the future comes from a wrong clock, and must not postpone the checks.
+	// Skip the RSE if it was checked within the interval. Abs covers a recorded time far in the future, which
+	// comes from a wrong clock and must not postpone the checks.
 	if err != nil && !errors.Is(err, client.ErrNotFound) || time.Since(last).Abs() < time.Duration(m.Check) {
 		return err
 	}

@@ -34,7 +34,7 @@ type Throttle struct {
 
 	mu      sync.Mutex
 	checked time.Time // when backlog was last called
-	last    Backlog   // the result of that call
+	last    Backlog   // the most recently measured backlog
 }
 
 // Backlog describes a store's pending compaction and flush work.
@@ -45,8 +45,9 @@ type Backlog struct {
 	MemTables int
 }
 
-// NewThrottle returns a throttle. It does not slow compactions while the backlog has limit.Runs or more, nor
-// flushes while it has limit.MemTables or more.
+// NewThrottle returns a throttle for Pebble's compactions and flushes. So that they keep up with the writes, it
+// does not slow compactions while level 0 has at least limit.Runs sorted runs, nor flushes while there are at
+// least limit.MemTables memtables.
 func NewThrottle(limit Backlog) *Throttle {
 	return &Throttle{limit: limit, stopped: make(chan struct{})}
 }

@@ -82,7 +82,8 @@ func (i *oidcIssuer) discoverProvider() (*oidc.Provider, error) {
 	if now.Before(i.retry) {
 		return nil, errors.Join(errRecentlyUnreachable, i.failure)
 	}
-	// The provider keeps the context to fetch keys later: the client's timeout bounds each fetch.
+	// Use a context that never ends, because the provider keeps it to fetch signing keys later. The HTTP client's
+	// timeout bounds each fetch.
 	provider, err := oidc.NewProvider(oidc.ClientContext(context.Background(), i.client), i.url)
 	if err != nil {
 		i.failure, i.retry = err, now.Add(issuerRetry)

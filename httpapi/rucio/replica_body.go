@@ -12,8 +12,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// itemChunk is the maximum number of files that are allocated at once. The first files are allocated
-// one by one, because most registrations have only one.
+// itemChunk is the maximum number of file structs that are allocated together while a request is decoded. The
+// first ones are allocated singly, because most registrations have only one file.
 const itemChunk = 128
 
 // ReadAddReplicas builds the command that registers at most limit files at an RSE.
@@ -206,7 +206,7 @@ const (
 	fieldBytes
 	fieldState
 	fieldVersion
-	// Only childScanner records the following fields.
+	// The following bits are used only for lists of DIDs to attach to a collection (childScanner).
 	fieldAdler32
 	fieldMD5
 	fieldPFN

@@ -68,7 +68,8 @@ func listPastRequests(req *edge.Request) {
 		return
 	}
 	if latest {
-		// Page by item, not by store key, because the list merges the attempts of several RSEs.
+		// The list merges the attempts of several RSEs by time, so a page cannot resume at a key of the store.
+		// Each page reads the list from its start instead.
 		req.PageByItem()
 	}
 	req.ReadLines(func(v state.View, line func(value any) error) error {
@@ -157,7 +158,7 @@ func (h *attemptList) writeLatest(to []*rse.RSE, states string, limit int) error
 					return err
 				}
 				if len(latest) == limit && t.Ended <= latest[limit-1].Ended {
-					break // all further attempts are older too
+					break // the list is full, and this RSE's remaining attempts are older than all in it
 				}
 				if !h.from[t.Source] {
 					continue

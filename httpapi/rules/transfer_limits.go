@@ -62,7 +62,7 @@ func setTransferLimit(req *edge.Request) {
 		set.MaxTransfers = &copies
 	}
 	if speed := body.OptionalInt("bytes_per_second", absentNumber); speed != absentNumber {
-		bytes := uint64(speed) // apply refuses a value that is out of range
+		bytes := uint64(speed) // a negative speed wraps around; the state machine refuses it as out of range
 		set.BytesPerSecond = &bytes
 	}
 	if strategy := body.OptionalString("strategy"); strategy != "" && strategy != "fifo" {

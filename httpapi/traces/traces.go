@@ -16,7 +16,8 @@ import (
 )
 
 const (
-	// maxBody is the maximum size of a request in bytes. It is small, because no token is needed.
+	// maxBody is the maximum size in bytes of a request that reports traces. It is small, because clients can send
+	// traces without authentication.
 	maxBody = 1 << 20
 	// maxItems is the maximum number of traces in a request.
 	maxItems = 1000

@@ -22,7 +22,7 @@ const (
 	chunkDigests, chunkRefs byte = 0, 1
 	chunkFormat                  = 1
 
-	// systemQueue is the stored name of the system key with the Queue.
+	// systemQueue is the name of the system record that stores the bounds of the queue of pending index entries.
 	systemQueue = "index-queue"
 )
 
@@ -57,11 +57,11 @@ type queuedEntry struct {
 // Batch collects the entries that a command adds to the metadata index. The zero value is empty.
 type Batch struct {
 	keys    []string
-	read    bool // set once keys has been loaded
+	read    bool // set once the indexed metadata keys have been loaded into keys
 	entries []queuedEntry
 }
 
-// Keys returns the indexed metadata keys, like the function Keys, and caches them in the batch. b may be nil.
+// Keys returns the metadata keys that the cluster indexes. It caches them in the batch, unless b is nil.
 func (b *Batch) Keys(v kv.View) (keys []string, err error) {
 	if b == nil {
 		return Keys(v)
@@ -100,7 +100,9 @@ func (b *Batch) Write(tx kv.Writer) error {
 	for _, e := range rest {
 		tx.Put(e.term.Entry(e.ref), nil)
 	}
-	return kv.Spend(tx, len(b.entries)-len(rest)) // charge queued entries too, or an account could use the queue to evade its work limit
+	// Count the queued entries against the command's work limit too. Otherwise an account could evade that limit
+	// by having its index entries queued instead of written.
+	return kv.Spend(tx, len(b.entries)-len(rest))
 }
 
 // putChunk stores a chunk of queued entries. Each file name is stored without the prefix that it shares with the previous name.

@@ -46,8 +46,8 @@ func (l *Listener) Accept() (net.Conn, error) {
 	}
 }
 
-// Close stops accepting connections, and closes idle ones. Every call returns the same error, because
-// http.Server.Serve also closes its listener as soon as Accept fails.
+// Close stops accepting connections, and closes idle ones. It may be called more than once, since
+// http.Server.Serve also calls it as soon as Accept fails. Every call returns the result of the first.
 func (l *Listener) Close() error {
 	l.ending.Do(func() {
 		close(l.ended)

@@ -15,16 +15,16 @@ func New() *Sum { return &Sum{sum: 1} }
 
 const (
 	adlerModulus = 65521
-	// adlerBlock is the number of bytes added before the lanes are emptied: 16 rows of two words. With one
-	// row more, they could overflow.
+	// adlerBlock is the number of bytes that are summed in the four 16-bit parts (lanes) of 64-bit words before
+	// those sums are added to the checksum: 16 rows of two words. With one more row, a lane could overflow.
 	adlerBlock = 16 * 16
 	// adlerStretch is the number of bytes added before the modulus is taken. It is a multiple of adlerBlock.
 	adlerStretch = 1 << 20
-	// evenBytes and evenLanes select every other byte and every other lane of a word.
+	// evenBytes and evenLanes are masks for every other byte and every other 16-bit part (lane) of a 64-bit word.
 	evenBytes = 0x00ff00ff00ff00ff
 	evenLanes = 0x0000ffff0000ffff
-	// Multiplying a word by laneSum puts the sum of its lanes into the highest lane. laneWeights
-	// does the same, with the lanes weighted 3, 2, 1 and 0.
+	// Multiplying a 64-bit word by laneSum puts the sum of its four 16-bit parts (lanes) into the highest lane.
+	// laneWeights does the same, with the lanes weighted 3, 2, 1 and 0.
 	laneSum     = 0x0001000100010001
 	laneWeights = 0x0003000200010000
 )
@@ -47,8 +47,8 @@ func (a *Sum) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// addBlock adds a block. Its byte i counts adlerBlock-i times in sums: 16 times for each row that
-// follows, and then by its place in its own row.
+// addBlock adds a block to the checksum, in rows of 16 bytes. Byte i counts adlerBlock-i times in Adler-32's
+// second sum (a.sums): 16 times for each row that follows, plus once for each byte from it to the end of its row.
 func (a *Sum) addBlock(block *[adlerBlock]byte) {
 	// Each lane of left and right sums two adjacent bytes over all rows, and each lane of odd sums only the second
 	// byte of such pairs. leftBefore and rightBefore add up the values that left and right had before each row.
@@ -62,7 +62,9 @@ func (a *Sum) addBlock(block *[adlerBlock]byte) {
 		right += two&evenBytes + oddTwo
 		odd += oddOne + oddTwo
 	}
-	before := leftBefore&evenLanes + leftBefore>>16&evenLanes + rightBefore&evenLanes + rightBefore>>16&evenLanes // in 32-bit lanes
+	// Add up the eight 16-bit parts of leftBefore and rightBefore in two 32-bit halves, so that they cannot
+	// overflow.
+	before := leftBefore&evenLanes + leftBefore>>16&evenLanes + rightBefore&evenLanes + rightBefore>>16&evenLanes
 	leftSum, rightSum := left*laneSum>>48, right*laneSum>>48
 	a.sums += adlerBlock*a.sum + 16*(before&0xffffffff+before>>32) + 8*leftSum
 	a.sums += 2*(leftSum+rightSum+left*laneWeights>>48+right*laneWeights>>48) - odd*laneSum>>48

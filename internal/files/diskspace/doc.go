@@ -1,2 +1,2 @@
-// Package diskspace returns the unit in which file systems report their space.
+// Package diskspace determines the size in bytes of the blocks in which statfs(2) reports a file system's space.
 package diskspace

@@ -104,7 +104,8 @@ func parseInventoryColumns(e *Entry, group func(string) string) {
 	}
 	cells := strings.Split(`"`+strings.TrimSuffix(group("more"), `"`), `","`)[1:]
 	if len(cells) >= 3 && (cells[1] == "true" || cells[1] == "false") {
-		if cells[1] != "true" || cells[2] == "true" { // an older version, or the mark of a deletion
+		// Skip the row, by clearing its path, if it is an old version of an S3 object or a delete marker.
+		if cells[1] != "true" || cells[2] == "true" {
 			e.Path = ""
 		}
 		cells = cells[3:]

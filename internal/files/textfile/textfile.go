@@ -10,7 +10,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 )
 
-// Read returns the content of a file, as Decode does.
+// Read returns the content of a text file without a byte order mark, and with UTF-16 converted to UTF-8.
 func Read(name string) ([]byte, error) {
 	content, err := os.ReadFile(name)
 	return Decode(content), err
@@ -36,8 +36,9 @@ func Decode(content []byte) []byte {
 	if text, marked := bytes.CutPrefix(content, []byte("\ufeff")); marked {
 		return text
 	}
-	head := append(bytes.Clone(content[:min(4, len(content))]), "    "...) // a short content is padded
-	// Without a byte order mark, the zero bytes of the first characters show the order.
+	head := append(bytes.Clone(content[:min(4, len(content))]), "    "...) // the first four bytes, padded if there are fewer
+	// Detect UTF-16 and its byte order from the byte order mark or, if there is none, from the positions of the
+	// zero bytes that the first two ASCII characters have in UTF-16.
 	little := head[0] == 0xff && head[1] == 0xfe || head[1] == 0 && head[3] == 0
 	big := head[0] == 0xfe && head[1] == 0xff || head[0] == 0 && head[2] == 0
 	if little == big {

@@ -43,7 +43,8 @@ type upload struct {
 	writer   string
 	inputs   []input
 	to       *destination
-	// passedOver has an error for each RSE that was not chosen because its storage failed the check of its marker.
+	// passedOver has an error for each RSE that was not chosen as the destination because its storage could not be
+	// verified as that RSE's, for example because its folder is not mounted on this host.
 	passedOver []error
 	// kept is set if a rule of the dataset protects the files at the destination from deletion.
 	kept bool
@@ -74,7 +75,8 @@ func (c *Put) Run(ctx context.Context, s *cli.Streams) error {
 		return err
 	}
 	return c.Do(s, func(api *client.Client) (err error) {
-		// A stale node could hide a file that another run has finished.
+		// Use linearizable reads, because a node that lags behind might not show a file that another run of put
+		// has already uploaded.
 		u.api = api.Reading(client.Reads{Level: client.Linearizable})
 		if u.replicas, err = c.Options.openReplicas(api, web); err != nil {
 			return err

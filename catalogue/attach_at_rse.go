@@ -11,11 +11,11 @@ import (
 type filesAtRSE struct {
 	rse   string
 	files []*command.NewFile
-	// sizeless[i] is set if the request gave no size for files[i]. sized is set if the first mention of every
-	// file in the request included its size.
+	// sizeless[i] is set if the request gave no size for files[i]. sized is set if the request gave each file's size
+	// the first time that it named the file, which the command requires below feature level 8.
 	sizeless []bool
 	sized    bool
-	indexes  map[did.FullName]int // indexes in files
+	indexes  map[did.FullName]int // position of each file in the slice files, by name
 }
 
 // queueReplicas queues the children of a dataset for registration as replicas at an RSE. It does nothing if rse is
@@ -48,7 +48,9 @@ func (a *attacher) queueReplicas(rse string, children []*command.Child) {
 // addFile records a file. If the file is named again, it fills in a missing size.
 func (r *filesAtRSE) addFile(name did.FullName, child *command.Child) {
 	file := child.GetFile()
-	if file == nil { // no client omits the file; if one does, it is refused like a file without a name
+	// Clients always send the child's file details. If they are missing, use empty ones, which validation later
+	// refuses like a file without a name.
+	if file == nil {
 		file = &command.NewFile{}
 	}
 	place, again := r.indexes[name]

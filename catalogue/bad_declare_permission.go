@@ -6,9 +6,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// checkMayLose refuses a mover's declaration that a replica is bad if the file has not arrived at any RSE yet.
-// The declaration would make the file count as lost, which would also abort its uploads to other sites. The
-// check applies since feature level 11, and not to accounts with the permission account.ActionDeclareBad.
+// checkMayLose refuses a mover's declaration that a replica is bad if no upload or copy of the file has reached any
+// RSE yet. The declaration would make the file count as lost, which would also abort its uploads to other sites.
+// The check applies since feature level 11, and not to accounts with the permission account.ActionDeclareBad.
 func (e *ReplicaEdits) checkMayLose(r EditedReplica) error {
 	if d := r.file.d; r.Replica.IsPresent() || d.HasGoodCopy() || d.Lost || d.BadSince != 0 {
 		return nil

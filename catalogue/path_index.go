@@ -8,7 +8,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 )
 
-// systemPaths is the stored name of the system key with the progress of indexPaths.
+// systemPaths names the system record that stores how far the backfill of the index of normalized replica paths
+// (indexPaths) has progressed.
 const systemPaths = "plain-paths"
 
 // PathsIndexed returns the progress of backfilling the index of normalized paths: the key of the last path read, and

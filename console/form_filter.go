@@ -9,8 +9,8 @@ import (
 	"github.com/dapple-catalogue/dapple/console/form"
 )
 
-// setFilterError sets p.Wrong, so that the page shows an error beside a filter field. names are the
-// fields that the error may concern.
+// setFilterError makes the page show err beside the input field of its filter form that caused it. names are the
+// candidate fields. The chosen field and the message are stored in p.Wrong.
 func (p *page) setFilterError(err error, names ...string) {
 	answered := &apiError{Message: err.Error()}
 	errors.As(err, &answered)
@@ -29,7 +29,8 @@ func (p *page) setFilterError(err error, names ...string) {
 	p.Wrong.Text, _ = form.Reword(answered.Class, answered.Message, p.Query(p.Wrong.Field), nil)
 }
 
-// Invalid returns the attributes that mark a field as wrong, "" if it is not.
+// Invalid returns the HTML attributes that mark the named form field as invalid, or "" if the page has no error for
+// that field.
 func (p *page) Invalid(name string) template.HTMLAttr {
 	if p.Wrong == nil || p.Wrong.Field != name {
 		return ""

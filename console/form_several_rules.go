@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// chooseRules collects the ids of the selected rules in a.IDs. If there are several, the page uses the texts of a.Several.
+// chooseRules collects in a.IDs the ids of the rules that the user selected in the form. For more than one rule, it
+// switches the page to the action's plural title and explanation (a.Several), or fails if the action has none.
 func (a *actionPage) chooseRules() error {
 	for _, id := range a.Values["rule"] {
 		if id != "" && !slices.Contains(a.IDs, id) {

@@ -12,7 +12,8 @@ import (
 type Config struct {
 	// Dir is the node's state folder. It is created if missing.
 	Dir string
-	// Node is the name of the running node. If it is set, the machine compacts its store in turn with the other members.
+	// Node is the name of the running node. If it is set, the members take turns at compacting their stores, and the
+	// name's rank among the members decides this node's turn.
 	Node string
 	// Logger gets the messages of the machine and its store; nil discards them.
 	Logger *slog.Logger

@@ -24,9 +24,9 @@ type unflushedFilter struct {
 	db           *pebble.DB
 	seed         maphash.Seed
 	newer, older []uint64
-	capacity     int             // remaining capacity of newer in keys
-	added        []filterPlace   // keys that are not in newer yet
-	flushed      <-chan struct{} // closed when the keys of older are on disk; nil if they already are
+	capacity     int             // how many more keys the newer Bloom filter can hold
+	added        []filterPlace   // buffered keys, not yet inserted into the newer Bloom filter
+	flushed      <-chan struct{} // closed when the older filter's keys are on disk; nil if they already are
 	disk         *pebble.Iterator
 }
 
@@ -34,13 +34,15 @@ type unflushedFilter struct {
 // key causes a CPU cache miss, and the CPU can overlap misses that closely follow each other.
 const addedTogether = 128
 
-// filterPlace is a word of a filter and the bits there that stand for a key.
+// filterPlace is the position of a key in a Bloom filter: the index of a 64-bit word, and the key's bits in that
+// word.
 type filterPlace struct {
 	word int
 	bits uint64
 }
 
-// newUnflushedFilter returns a filter for a store with empty memtables. keys is the capacity of one generation.
+// newUnflushedFilter returns a filter for a store with empty memtables. keys is the number of keys that each of its
+// two Bloom filters holds.
 func newUnflushedFilter(db *pebble.DB, keys int) *unflushedFilter {
 	words := keys / keysPerWord
 	return &unflushedFilter{
@@ -66,7 +68,7 @@ func (u *unflushedFilter) addKey(key []byte) {
 	u.added = append(u.added, u.placeOf(key))
 }
 
-// insertAdded moves the keys in added into the newer filter.
+// insertAdded inserts the buffered keys (u.added) into the newer of the two Bloom filters, and empties the buffer.
 func (u *unflushedFilter) insertAdded() {
 	for _, p := range u.added {
 		if u.newer[p.word]&p.bits != p.bits {

@@ -44,7 +44,8 @@ func (v *View) Generation() uint64 {
 	return v.reference.number
 }
 
-// ReferenceCache returns the decoded reference data of the view, or nil if its generation is not known.
+// ReferenceCache returns the cache of decoded accounts, scopes and RSEs that matches the view. It returns nil if it
+// is not known which version of these records the view shows.
 func (v *View) ReferenceCache() *kv.ReferenceCache { return v.reference.memoOrNil() }
 
 // Get implements kv.View. On a closed view it returns ErrClosed.

@@ -17,14 +17,16 @@ import (
 // rootAccount exists on every server, and is never removed.
 const rootAccount = "root"
 
-// owners are the accounts and RSEs of the source, to which other items belong.
+// owners holds the accounts and RSEs of the server that is being migrated. The migration lists other items, such as
+// identities, attributes and protocols, per account or per RSE.
 type owners struct {
 	accounts, rses []string
 	// details has the active and suspended accounts, and status maps their names to their status.
 	details  []client.Account
 	status   map[string]string
 	storages storages
-	// parking is an RSE where any file can get a temporary replica (see addLost), or "" if there is none.
+	// parking is an RSE that accepts a replica of any file, or "" if there is none. The API cannot create a file
+	// without a replica, so a lost file is migrated by adding a temporary replica there (see addLost).
 	parking string
 	// distances has the distances by source and destination RSE. It is nil if the source cannot export them all at once.
 	distances map[string]map[string]distance
@@ -49,7 +51,8 @@ func readOwners(ctx context.Context, source *client.Client) (o owners, err error
 		Distances map[string]map[string]distance `json:"distances"`
 	}
 	err = source.Call(ctx, http.MethodGet, []string{"export"}, nil, &export)
-	if err != nil && !isRefusal(err) { // only Rucio has this route
+	// A refusal is not an error: the source may lack the export route, and the distances then stay nil.
+	if err != nil && !isRefusal(err) {
 		return o, err
 	}
 	if err == nil && export.Distances == nil {
@@ -260,7 +263,9 @@ func listProtocols(ctx context.Context, r *run, api *client.Client, rse string) 
 			}
 		}
 		if attributes, ok := p.Extended.(map[string]any); ok && len(attributes) == 0 {
-			p.Extended = nil // Rucio distinguishes an empty object from null
+			// Treat empty extended attributes as null. Rucio distinguishes the two, which would make equal protocols
+			// differ.
+			p.Extended = nil
 		}
 		value, err := json.Marshal(p)
 		if err != nil {
@@ -279,7 +284,8 @@ func listProtocols(ctx context.Context, r *run, api *client.Client, rse string) 
 			one.noEffect = rseattr.ProtocolNotes(extended)
 		}
 		if p.Scheme == "srm" && !strings.Contains(string(value), webServicePath) {
-			// An SRM protocol cannot be added without this attribute, but an update can remove it.
+			// Adding an SRM protocol requires the extended attribute web_service_path, which the source's protocol lacks.
+			// So add the protocol with an empty value, and then remove the attribute with an update.
 			one.finish = request{http.MethodPut, path, map[string]any{"extended_attributes": p.Extended}}
 			p.Extended = map[string]string{webServicePath: ""}
 			one.add.body = p
@@ -350,7 +356,8 @@ func listGlobalLimits(ctx context.Context, _ *run, api *client.Client, account s
 	return list, err
 }
 
-// readLimits reads the local or global limits of an account. For a suspended account, Dapple needs includeSuspended.
+// readLimits reads an account's quotas. kind is "local" or "global". Dapple reports a suspended account as unknown,
+// so readLimits then repeats the request with the query parameter that includes suspended accounts.
 func readLimits[T any](ctx context.Context, api *client.Client, account, kind string) (limits map[string]T, err error) {
 	path := []string{"accounts", account, "limits", kind}
 	if err = api.Call(ctx, http.MethodGet, path, nil, &limits); !isUnknown(err) {

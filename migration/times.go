@@ -29,7 +29,7 @@ func sameTime(a, b string) bool {
 // hasEnded reports whether an expiry time has passed. "" never expires.
 func hasEnded(end string) bool { return end != "" && time.Now().After(parseTime(end)) }
 
-// secondsUntil returns the seconds until an expiry time, or nil for "".
+// secondsUntil returns the seconds from now until the expiry time end, or nil if end is "", which means no expiry.
 func secondsUntil(end string) any {
 	if end == "" {
 		return nil

@@ -20,8 +20,9 @@ const (
 	// claimsPerRound is the maximum number of unverified replicas from untrusted accounts that the mover reads at
 	// one RSE before it moves on to the next RSE.
 	claimsPerRound = 100
-	// claimRest is the mover's pause after a round of reading unverified replicas, as a multiple of the round's
-	// duration. Any account can add such replicas, and the pause limits their reads to a quarter of the time.
+	// claimRest is the length of the mover's pause after a round of reading unverified replicas, as a multiple of the
+	// round's duration. Any account can add such replicas, so the pause limits this work: resting three times as long
+	// as it reads, the mover spends at most a quarter of its time on them.
 	claimRest = 3
 	// longestClaimPause is the maximum delay before a missing or wrong replica is read again. The pause
 	// doubles with each attempt.
@@ -95,12 +96,14 @@ func (r *claimReader) listClaimPage(ctx context.Context, rse, after string, size
 	return claims, next, err
 }
 
-// readRound reads the next page of replicas at each RSE that is not paused. more is set if a list has further pages.
+// readRound verifies the next page of unverified replicas at each RSE, except RSEs that are in a backoff. more is
+// set if any RSE has further pages.
 func (r *claimReader) readRound(ctx context.Context) (more bool, err error) {
 	if some, _, err := r.listClaimPage(ctx, "", "", 1); err != nil || len(some) == 0 {
 		return false, err
 	}
-	// Forget old pauses. A replica that is still unvouched would have been read and paused again by now.
+	// Drop the backoffs that ended long ago. Their replicas are no longer waiting for verification, or they would
+	// have been read again and got a new backoff by now.
 	maps.DeleteFunc(r.paused, func(_ client.UnvouchedReplica, pause claimPause) bool {
 		return !r.cfg.Once && time.Since(pause.until) > longestClaimPause
 	})
@@ -171,8 +174,9 @@ type claimReports struct {
 	witnesses map[string]*verifiedBatch
 }
 
-// sendReports reports the verified replicas to the catalogue. The trusted copies that were read for comparison come
-// first, because they can give a file the MD5 that its unvouched replica must match.
+// sendReports reports to the catalogue the replicas of untrusted accounts that were found correct. It first reports
+// the trusted copies that they were compared with. For a file without an MD5, that stores the MD5 which the
+// untrusted replica must match.
 func (r *claimReader) sendReports(ctx context.Context, reports *claimReports, due map[client.DIDName]client.UnvouchedReplica) error {
 	for _, rse := range slices.Sorted(maps.Keys(reports.witnesses)) {
 		if err := r.sendVerified(ctx, reports.witnesses[rse]); err != nil {
@@ -182,7 +186,8 @@ func (r *claimReader) sendReports(ctx context.Context, reports *claimReports, du
 	files := reports.claims.files
 	vouched, err := r.reportVerified(ctx, &reports.claims)
 	r.found.vouched.Add(int64(vouched))
-	// If the catalogue has accepted all replicas, none of them is unvouched any more, so drop their backoffs.
+	// If the catalogue has accepted every reported replica as verified, none will be read again, so drop their retry
+	// backoffs.
 	if vouched == len(files) {
 		for _, f := range files {
 			delete(r.paused, due[client.DIDName{Scope: f.Scope, Name: f.Name}])
@@ -210,7 +215,8 @@ func (scr *scrubber) readClaim(ctx context.Context, f *storedFile, reports *clai
 	for i := range others {
 		pfns = append(pfns, others[i].PFNs...)
 	}
-	// Ignore other errors of the probe: a storage that refuses the probe's write can still be read.
+	// Refuse a replica that is the same stored file as another replica. The probe for that writes to the storage.
+	// Ignore its other errors, because a storage that refuses writes can still be read.
 	if err := scr.probeShared(ctx, replica, scr.findFiles(pfns)); errors.Is(err, storage.ErrShared) {
 		return err
 	}
@@ -226,8 +232,8 @@ func (scr *scrubber) readClaim(ctx context.Context, f *storedFile, reports *clai
 			reports.claims.addFile(f, sums, true)
 			return nil
 		}
-		// An untrusted account may have registered the other replica too. Report it as verified, and let the
-		// catalogue decide whether the file gets its MD5.
+		// The replica that was read for comparison may come from an untrusted account too. Report it as verified
+		// anyway: the catalogue decides whether to store its MD5 as the file's.
 		at := others[i].RSE
 		if reports.witnesses[at] == nil {
 			reports.witnesses[at] = &verifiedBatch{rse: at}
@@ -252,7 +258,8 @@ func (scr *scrubber) findClaimedRSEs(ctx context.Context, file client.DIDName) (
 		}
 		return err
 	})
-	// A catalogue that does not record verifications treats all replicas as trusted.
+	// If the catalogue does not record which replicas movers have verified, it treats all replicas as trusted. The
+	// empty result is then correct.
 	if errors.Is(err, errNotRecorded) {
 		err = nil
 	}

@@ -61,9 +61,9 @@ func RecoverAt(ctx context.Context, dataDir string, force bool, now time.Time) (
 	return cluster, err
 }
 
-// rewindingMachine is a state machine whose Refound also sets the log time back. A recovery calls Refound
-// after it has applied the log, while the folder is still marked as unfinished, so an interrupted rewind can
-// be repeated.
+// rewindingMachine wraps a state machine so that Refound, which gives the state a new cluster id, also sets the log
+// time back. A recovery calls Refound after it has applied the log, while the data folder is still marked as
+// unfinished, so an interrupted rewind can be repeated.
 type rewindingMachine struct {
 	*fsm.Machine
 	to time.Time

@@ -25,7 +25,9 @@ func rulesDue(v kv.View, now int64, size *stepSize) (due, error) {
 		return due{}, err
 	}
 	c := &command.CarryOutRules{Limit: size.nextLimit(filesPerStep)}
-	if level >= kv.Level9 { // older members do not know the field
+	// After a refused command, Turn makes the next one try a different piece of the pending work, because a single
+	// piece may cost too much. Members below feature level 9 do not know this field.
+	if level >= kv.Level9 {
 		c.Turn = uint32(size.refusals)
 	}
 	return due{number: command.TypeCarryOutRules, message: c}, nil

@@ -22,7 +22,8 @@ type catalogueWriter struct {
 	api *client.Client
 	// silent caches the ids of rules whose accounts want no messages.
 	silent *lru.Cache[string, struct{}]
-	// copies caches the requests of pending transfers, and doomed the details of replicas that are being deleted.
+	// copies caches the transfer request of each replica that is being copied, and doomed caches the file details of
+	// each replica that is being deleted. Messages about the outcome take their fields from these caches.
 	copies *lru.Cache[replica, request]
 	doomed *lru.Cache[replica, storedFile]
 }
@@ -124,8 +125,8 @@ func writeAttached(e *client.Change, emit emit) error {
 	})
 }
 
-// writeDetached emits DETACH. If the cluster itself detached the DID, it also emits the cause: a lost file or
-// an expired collection.
+// writeDetached emits Rucio's DETACH message for a DID that has left a collection. If the cluster itself detached
+// the DID, it also emits a message for the cause: a lost file or an expired collection.
 func (w *catalogueWriter) writeDetached(ctx context.Context, e *client.Change, emit emit) error {
 	parent := "CONTAINER"
 	if e.Type == "FILE" {
@@ -147,7 +148,8 @@ func (w *catalogueWriter) writeDetached(ctx context.Context, e *client.Change, e
 	return emit("LOST", map[string]any{"scope": e.ChildScope, "name": e.ChildName, "dataset_scope": e.Scope, "dataset_name": e.Name})
 }
 
-// writeErased emits ERASE_CNT for an expired collection, if its container still exists.
+// writeErased emits Rucio's ERASE_CNT message, which says that an expired collection was removed from its parent
+// container. It emits nothing if that container no longer exists.
 func (w *catalogueWriter) writeErased(ctx context.Context, e *client.Change, emit emit) error {
 	_, there, err := ifFound(w.api.GetDID(ctx, client.DIDName{Scope: e.Scope, Name: e.Name}))
 	if err != nil || !there {

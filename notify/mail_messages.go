@@ -20,9 +20,9 @@ const (
 	maxNamed = 100
 )
 
-// mailWriter creates the mails that rules ask for. It holds back mails that could come in large numbers until
-// the next heartbeat, a few seconds later. So one mail lists all files that a dataset has lost, and a rule that
-// is satisfied repeatedly while its dataset grows causes one mail.
+// mailWriter creates the notification mails for replication rules. It holds back mails that could come in large
+// numbers until the change feed's next heartbeat, a few seconds later. So one mail lists all files that a dataset
+// has lost, and a rule that is satisfied repeatedly while its dataset grows causes one mail.
 type mailWriter struct {
 	api    *client.Client
 	silent *lru.Cache[string, struct{}] // rules whose accounts want no mail
@@ -101,7 +101,9 @@ func (w *mailWriter) writeMessages(ctx context.Context, e *client.Change, emit e
 		err = w.writeRequest(ctx, e, emit)
 	case e.Kind == "rule.changed" && e.Old == waiting && e.New != waiting:
 		err = w.writeVerdict(ctx, e, "approved", emit)
-	case e.Kind == "rule.deleted" && e.Old == waiting && e.Account != "": // a removal by the cluster is an expiry, not a denial
+	// An account has deleted a rule that waited for approval, which is a denial. Without an account in the event, the
+	// rule has only expired.
+	case e.Kind == "rule.deleted" && e.Old == waiting && e.Account != "":
 		err = w.writeVerdict(ctx, e, "denied", emit)
 	case e.Kind == "attachment.removed" && e.Type == "FILE" && e.Account == "":
 		err = w.keepLost(ctx, e)
@@ -114,14 +116,15 @@ func (w *mailWriter) writeMessages(ctx context.Context, e *client.Change, emit e
 	return w.heldCount() == 0, err
 }
 
-// keepDone remembers a rule that is satisfied now.
+// keepDone notes a rule for a later mail to its account, if the event says that all of the rule's copies now exist.
 func (w *mailWriter) keepDone(e *client.Change) {
 	if strings.HasPrefix(e.Kind, "rule.") && becomesOK(e) && !w.silent.Contains(e.Key) {
 		w.done.putEntry(e.Key, struct{}{})
 	}
 }
 
-// flushMails emits the mails for all held rules and files.
+// flushMails emits the mails that were held back for batching: those about satisfied rules, lost files and damaged
+// files.
 func (w *mailWriter) flushMails(ctx context.Context, emit emit) error {
 	return errors.Join(
 		w.done.drainEntries(func(id string, _ struct{}) error { return w.writeDone(ctx, id, emit) }),
@@ -134,10 +137,11 @@ func (w *mailWriter) heldCount() int {
 	return len(w.done.order) + len(w.lost.order) + len(w.damaged.order)
 }
 
-// onlyCopy is the prefix of the reason in a declaration about a file's only, damaged replica.
+// onlyCopy begins the reason of a bad-replica event if the damaged replica is the file's only copy.
 const onlyCopy = "the only copy is damaged: "
 
-// keepDamaged holds a damaged file for a mail to each account that has a rule on it.
+// keepDamaged adds the event's damaged file to the pending mail of each account that has a rule on the file and
+// wants notifications.
 func (w *mailWriter) keepDamaged(ctx context.Context, e *client.Change) error {
 	var accounts []string
 	for r, err := range w.api.RulesOfFile(ctx, client.DIDName{Scope: e.Scope, Name: e.Name}) {
@@ -171,7 +175,8 @@ func (w *mailWriter) keepLost(ctx context.Context, e *client.Change) error {
 	return nil
 }
 
-// writeDone mails a rule's account that the rule is satisfied. If it no longer is, a later event causes the mail.
+// writeDone mails a rule's account that all copies of the rule exist. If the rule has become incomplete again, it
+// sends nothing: the event of its next completion causes the mail.
 func (w *mailWriter) writeDone(ctx context.Context, id string, emit emit) error {
 	r, there, err := ifFound(w.api.GetRule(ctx, id))
 	if err != nil || !there {

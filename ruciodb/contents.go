@@ -15,8 +15,8 @@ const didQuery = `SELECT 1 FROM dids WHERE scope = $1 AND name = $2`
 // bounds the memory of a read.
 const contentsSize = 20_000
 
-// contentsQuery returns the next children of some collections. Its third and fourth arguments name each
-// collection's last child so far.
+// contentsQuery returns the next page of children, up to $5, of each collection whose scope and name are in the
+// arrays $1 and $2. $3 and $4 hold the scope and name of each collection's last child on the previous page.
 var contentsQuery = `
 	SELECT f.at, c.did_type::text, c.child_scope, c.child_name, ` + didType("c.child_type") + `, c.bytes, c.adler32, c.md5
 	FROM unnest($1::text[], $2::text[], $3::text[], $4::text[]) WITH ORDINALITY f(scope, name, after_scope, after_name, at)
@@ -27,7 +27,8 @@ var contentsQuery = `
 	) c
 	ORDER BY f.at, c.child_scope, c.child_name`
 
-// child is a row of contentsQuery. At is the position of its collection in the arguments, from 1.
+// child is a result row of contentsQuery: one DID in a collection. At is the position of that collection in the
+// query's array of collections, counted from 1.
 type child struct {
 	At                int
 	Parent            string
@@ -36,7 +37,8 @@ type child struct {
 	Adler32, MD5      *string
 }
 
-// eachChild calls do for each child of the collections. It overwrites the elements of its argument in.
+// eachChild calls do for each child of the collections in the slice in. It reuses that slice for the collections
+// that have further pages, so the caller must not rely on its contents afterwards.
 func (d *Database) eachChild(ctx context.Context, in dids, do func(parent did, c *child) error) error {
 	after := make(dids, len(in))
 	for len(in) > 0 {

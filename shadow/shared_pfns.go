@@ -23,7 +23,8 @@ func alignShared(rucio, dapple any) (found bool) {
 			if ours == nil || !keepAt(rses, pfn, named) {
 				continue
 			}
-			// Copy the fields that describe the RSE from Rucio's entry to Dapple's.
+			// Rucio lists this PFN at only one of the RSEs that have it. Copy that RSE's fields from Rucio's response to
+			// Dapple's, so that the choice of RSE is not reported as a difference.
 			for _, key := range []string{"rse", "rse_id", "type", "volatile"} {
 				if value, told := asObject(details)[key]; told {
 					ours[key] = value

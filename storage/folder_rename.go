@@ -92,7 +92,8 @@ func SyncNames(files []Replica) {
 // removeEmptyFolders deletes a folder that occupies the file's name, if it contains no files at any depth. Deletions
 // leave such folders behind.
 func (r *folderReplica) removeEmptyFolders(ctx context.Context) bool {
-	if is, _ := r.IsFolder(ctx); !is { // the walk would follow a symbolic link
+	// Check for a real folder first, because WalkDir would follow a symbolic link with this name.
+	if is, _ := r.IsFolder(ctx); !is {
 		return false
 	}
 	var folders []string
@@ -103,7 +104,8 @@ func (r *folderReplica) removeEmptyFolders(ctx context.Context) bool {
 		return err
 	})
 	for i := len(folders) - 1; i >= 0 && err == nil; i-- {
-		err = syscall.Rmdir(r.folder.path + "/" + folders[i]) // Remove would delete a file that has just taken the name
+		// Use rmdir, not Remove: if another process has just replaced the folder with a file, Remove would delete it.
+		err = syscall.Rmdir(r.folder.path + "/" + folders[i])
 	}
 	return err == nil
 }
@@ -156,8 +158,9 @@ func RenameNew(root *os.Root, from, to string) error {
 	return wrapExists(err)
 }
 
-// renameByLink is RenameNew for file systems such as NFS. If it cannot make a hard link, it reserves
-// the name with an empty file.
+// renameByLink renames a file without overwriting, on file systems such as NFS that have no system call for that.
+// It makes a hard link and removes the old name. If it cannot make a link, it reserves the new name with an empty
+// file and renames over that.
 func renameByLink(root *os.Root, from, to string) error {
 	err := root.Link(from, to)
 	if err == nil {

@@ -80,9 +80,11 @@ func refusesMove(err error) bool {
 }
 
 const (
-	// redirectorPause is the time that a redirector gets to learn from a server that a name has changed.
+	// redirectorPause is the pause between checks for a renamed file at a redirector, the front server that sends
+	// clients to data servers. A redirector learns of a rename from the data server only after a delay.
 	redirectorPause = 50 * time.Millisecond
-	// redirectorPauses is the maximum number of such pauses to wait for a new name to appear.
+	// redirectorPauses is the maximum number of times that a rename waits for redirectorPause, until the redirector
+	// finds the file under its new name.
 	redirectorPauses = 200
 )
 
@@ -102,15 +104,17 @@ func (r *webReplica) sendMove(ctx context.Context, to *webReplica, overwrite str
 	return server, nil
 }
 
-// forEachTwin calls free, which deletes or renames the file at one server and returns that server's host. Behind a
-// redirector, it repeats the call while another data server still has a file of that name.
+// forEachTwin removes a file name from every server that has it. free deletes or renames the file at one server,
+// and returns that server's host. Behind a redirector, several data servers may have a file of that name, so
+// forEachTwin repeats the call until none has.
 func (r *webReplica) forEachTwin(ctx context.Context, free func() (server string, err error)) error {
 	var done []string
 	for attempt := range maxTwins {
 		server, err := free()
-		// findHolder has found the file, but free has reached a server without it. A round-robin redirector may
-		// keep splitting the two calls that way, so retry free without calling findHolder in between. Do that
-		// only before the first success: afterwards, each call of free needs the findHolder check below.
+		// The previous attempt found the file with findHolder, but the redirector has sent the deletion or rename
+		// (free) to a server without it. A round-robin redirector may keep sending the two requests to different
+		// servers, so retry free alone. Do that only until free first succeeds: afterwards, the name may belong to a
+		// new file, which the findHolder check below detects.
 		if attempt > 0 && len(done) == 0 && isMissingBehind(err) {
 			err = askAgainBehind(ctx, func() (err error) {
 				server, err = free()
@@ -118,7 +122,9 @@ func (r *webReplica) forEachTwin(ctx context.Context, free func() (server string
 			})
 		}
 		switch {
-		case isMissingBehind(err): // the redirector's knowledge is stale
+		// The redirector has chosen a data server that no longer has the file. Continue, because another one may have
+		// it.
+		case isMissingBehind(err):
 		case err != nil || server == r.url.Host:
 			return err
 		default:
@@ -128,7 +134,8 @@ func (r *webReplica) forEachTwin(ctx context.Context, free func() (server string
 		if IsRefused(err) { // a login may be allowed to delete, but not to read
 			return nil
 		}
-		// Also stop if the holder is a server where the name was already freed: its file must be a new one.
+		// Stop if no server has the file. Also stop if it is on a server where this loop has already deleted or renamed
+		// it, because another client must have created that file since.
 		if err != nil || holder == "" || slices.Contains(done, holder) {
 			return err
 		}
@@ -208,7 +215,9 @@ func (r *webReplica) renameOver(ctx context.Context, to *webReplica, c *Content)
 	// If this lookup fails, the response to the MOVE shows whether the name is in use.
 	if holder, _ := to.findHolder(ctx); holder != "" {
 		err := to.checkReplaceable(ctx, r, c)
-		if err == nil && holder != to.url.Host { // the upload may be on another server
+		// Behind a redirector, the old file and the upload may be on different data servers, where the MOVE would not
+		// replace the old file. So delete it first.
+		if err == nil && holder != to.url.Host {
 			err = to.removeName(ctx)
 		}
 		if err != nil {
@@ -228,8 +237,9 @@ func (r *webReplica) renameOver(ctx context.Context, to *webReplica, c *Content)
 	return asNotRenamed(err)
 }
 
-// checkRenamed takes the error of a MOVE to this name and, if it is nil, compares the renamed file with c. It records
-// the outcome in the server's count of failed renames.
+// checkRenamed verifies an upload after a WebDAV MOVE to its final name. err is the MOVE's error. If it is nil,
+// checkRenamed compares the renamed file with the expected content c. It records the outcome in the server's count
+// of failed renames.
 func (r *webReplica) checkRenamed(ctx context.Context, c *Content, err error) error {
 	if err == nil {
 		err = r.checkUpload(ctx, c, false)
@@ -238,8 +248,8 @@ func (r *webReplica) checkRenamed(ctx context.Context, c *Content, err error) er
 	return asNotRenamed(err)
 }
 
-// asNotRenamed adds errNotRenamed to the errors of a rename after which a direct upload to the final name may still
-// work.
+// asNotRenamed wraps err in errNotRenamed if the server refused to rename an upload, or the renamed file is
+// damaged. That tells the caller that uploading directly to the final name may still work.
 func asNotRenamed(err error) error {
 	if errors.Is(err, ErrDamaged) || refusesMove(err) || hasWebStatus(err, http.StatusPreconditionFailed) {
 		return fmt.Errorf("%w: %w", errNotRenamed, err)

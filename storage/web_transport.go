@@ -16,13 +16,14 @@ const lookupTimeout = 30 * time.Second
 
 // serverTraits records the properties of one server, as learned from its responses.
 type serverTraits struct {
-	heard     atomic.Bool // it has responded
+	heard     atomic.Bool // the server has responded to at least one request
 	xrootd    atomic.Bool
-	redirects atomic.Bool // it has redirected to another server
-	stores    atomic.Bool // it has written, renamed or deleted a file itself
+	redirects atomic.Bool // the server has redirected a request to another server
+	stores    atomic.Bool // the server has executed a PUT, MOVE or DELETE itself, without redirecting it
 }
 
-// mayRedirect reports whether the server is a redirector, or an XRootD that has not shown otherwise.
+// mayRedirect reports whether the server may redirect requests to another server. That is the case if it has done
+// so before, or if it runs XRootD and has not yet written, renamed or deleted a file itself.
 func (s *serverTraits) mayRedirect() bool {
 	return s.redirects.Load() || s.xrootd.Load() && !s.stores.Load()
 }
@@ -105,7 +106,8 @@ func redirectTarget(asked *url.URL, location string, anySlashes bool) (corrected
 		return a == b || anySlashes && slashes.ReplaceAllString(a, "/") == slashes.ReplaceAllString(b, "/")
 	}
 	rest := parts[3]
-	for end := range len(rest) + 1 { // the path may have question marks of its own
+	// Find where the path ends and the query begins. XRootD does not escape a ? in the path, so try each ? in turn.
+	for end := range len(rest) + 1 {
 		if (end == len(rest) || rest[end] == '?') && (same(rest[:end], asked.Path) || same(rest[:end], asked.EscapedPath())) {
 			return parts[1] + asked.EscapedPath() + rest[end:], true
 		}

@@ -19,18 +19,21 @@ var ErrNoMatch = errors.New("nothing in the listing matches the catalogue")
 // sampledEntries is the number of listing entries sampled to find the base of the listing's relative paths.
 const sampledEntries = 50_000
 
-// pathMapping detects how the paths in a listing file correspond to the catalogue's paths: their
-// base folder and their padding.
+// pathMapping detects how the paths in a storage listing file correspond to the catalogue's paths: which leading
+// folder the listing adds to them, and whether trailing white space is padding or part of a name.
 type pathMapping struct {
-	// bases are the folders with which relative paths may begin, such as rucio/. The first is "".
+	// bases are the candidates for the leading folder, such as rucio/, that the listing's relative paths have and the
+	// catalogue's paths lack. The first candidate is "", for no such folder.
 	bases []string
-	// sample holds the first relative paths of the listing. hits counts, for each base, the catalogue
-	// paths found in sample.
+	// sample holds the relative paths among the listing's first entries. hits[i] counts the catalogue's paths that
+	// occur in sample with the candidate folder bases[i] in front.
 	sample map[string]bool
 	hits   []int
-	// base is the entry of bases with the most hits.
+	// base is the leading folder of the listing's relative paths: the candidate in bases with which the most
+	// catalogue paths were found in the listing.
 	base string
-	// padded holds the catalogue's paths that really end in white space.
+	// padded holds the catalogue's paths that end in white space. For all other paths, trailing white space in the
+	// listing is only padding.
 	padded map[string]bool
 }
 
@@ -41,7 +44,8 @@ func newPathMapping(roots folders, head []listing.Entry) *pathMapping {
 			s.sample[cleanPath(trimPadding(e.Path))] = true
 		}
 	}
-	// Also try /rucio/, because Rucio's auditor always accepts listings with that base.
+	// Besides the RSE's own folders, try /rucio/ as the leading folder of the listing's paths, because Rucio's
+	// consistency checker (the auditor) accepts such listings for every RSE.
 	for _, folder := range append(slices.Clone(roots), "/rucio/") {
 		for _, rest, _ := strings.Cut(folder, "/"); rest != ""; _, rest, _ = strings.Cut(rest, "/") {
 			s.bases = append(s.bases, rest)
@@ -66,7 +70,8 @@ func (s *pathMapping) countMatches(path string) {
 	}
 }
 
-// chooseBase picks the base with the most matches. Call it after the whole catalogue has been read.
+// chooseBase decides which leading folder the listing's relative paths have: the candidate with which the most
+// catalogue paths were found in the listing. Call it after the whole catalogue has been read.
 func (s *pathMapping) chooseBase() { s.base = s.bases[slices.Index(s.hits, slices.Max(s.hits))] }
 
 // readListed adds the records of the catalogue and of a listing in a file. It reads a sample of the
@@ -151,9 +156,9 @@ func (c *check) formatExamples() string {
 	return fmt.Sprintf("\n  the listing has:   %.300q\n  the catalogue has: %.300q, below %s\n", c.listedPath, c.knownPath, strings.Join(c.folders, " or "))
 }
 
-// checkMatched fails if no file of a listing file is in the catalogue, because the listing's format
-// or folder is then wrong. It does not check a live listing: that storage can really have lost
-// everything.
+// checkMatched fails if the RSE has replicas, but no path in the listing file matches any of them. The file's
+// format or base folder is then probably wrong. A listing that was read directly from the storage is not checked:
+// its paths are reliable, and the storage may really have lost every file.
 func (c *check) checkMatched() error {
 	if c.ListingName == "" || c.matched || c.summary.Replicas == 0 {
 		return nil

@@ -88,7 +88,8 @@ func (t *Transport) respondToHello(c *trackedConn, h hello, peer Peer) (*RaftLay
 			a.message = h.to
 		case member:
 			a.code, a.message = command.CodeNotReady, wrongServerMessage(own, h.to)
-		default: // do not reveal this node's server id to a non-member
+		// A non-member asked for another server id. Refuse it without revealing this node's own id.
+		default:
 			a.code, a.message = command.CodeNotReady, wrongServerMessage("another server", h.to)
 		}
 	}

@@ -18,8 +18,8 @@ const (
 	// it is written. Buffers on the way may hold all of it, and its progress there cannot be seen. A
 	// lower value notices later that a connection has stalled during a large request.
 	slowestLink = 32 << 10
-	// longestDrain bounds the extra time that a request gets for its size, because network buffers hold only
-	// a few megabytes.
+	// longestDrain caps the extra time that a large Raft request gets to pass through the network buffers after it is
+	// written. The buffers hold only a few megabytes, so larger requests need no more time.
 	longestDrain = 3 * time.Minute
 )
 

@@ -50,7 +50,7 @@ func sumDatasets(v kv.View, ref kv.Ref, d *DID, of func(*DID) (length, size uint
 		}
 		files, bytes := of(d)
 		length += files
-		size += min(bytes, MaxFileBytes-size) // cap the sum at MaxFileBytes
+		size += min(bytes, MaxFileBytes-size) // cap the total size at MaxFileBytes, so that the sum cannot overflow
 	}
 	return length, size, nil
 }

@@ -40,7 +40,8 @@ func NotFound(scope, name string) error {
 	return command.Errorf(command.CodeDIDNotFound, "Data identifier '%s:%s' not found", scope, name)
 }
 
-// AlreadyExists returns the refusal to create a DID with a name that is taken. d may be nil.
+// AlreadyExists returns the error for creating a DID whose name is taken. d is the existing DID, or nil. If d is
+// being removed or restored, the message says to try again later.
 func AlreadyExists(scope, name string, d *DID) error {
 	if d != nil && d.Hidden {
 		return command.Errorf(command.CodeDIDExists, "Data Identifier already exists! %s:%s is being removed or brought back: try again when that is done",

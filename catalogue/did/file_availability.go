@@ -12,7 +12,8 @@ func (d *DID) HasGoodCopy() bool {
 	return slices.ContainsFunc(d.Replicas, func(r Replica) bool { return r.IsPresent() && r.Claimant == 0 })
 }
 
-// Withdrawn is the availability of a file whose content is being replaced.
+// Withdrawn is the availability that the API shows for a file whose content is being replaced. Such a file stays in
+// its datasets, but rules ignore it.
 const Withdrawn = "WITHDRAWN"
 
 // Availability returns the DID's availability as the API shows it. It is LOST for a file without a good copy.

@@ -12,8 +12,8 @@ import (
 // failure is the panic of an assertion.
 type failure struct{ err error }
 
-// violation is the error of a record that breaks a rule. Any other error is a failure of the store,
-// or a record that does not parse.
+// violation is the error for a stored record that breaks an invariant of the catalogue. Any other error of a check
+// is a failure of the store, or a record that does not parse.
 type violation struct{ text string }
 
 func (v *violation) Error() string { return v.text }

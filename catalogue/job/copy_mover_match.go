@@ -9,10 +9,11 @@ import (
 )
 
 const (
-	// replicasPerLook is the number of source replicas whose check against a mover's abilities costs one unit
-	// of the scan budget (copyLease.looks).
+	// replicasPerLook is the number of source replicas that can be checked against a mover's abilities for the cost
+	// of examining one queued copy. A lease command may examine only a limited number of copies (copyLease.looks).
 	replicasPerLook = 16
-	// rulesPerLook is the number of rules whose reading costs one unit of the scan budget (copyLease.looks).
+	// rulesPerLook is the number of rules that can be read for the cost of examining one queued copy. A lease command
+	// may examine only a limited number of copies (copyLease.looks).
 	rulesPerLook = 2
 	// headStart is the time, in microseconds, for which a copy is reserved for movers that have its source or
 	// destination in a local folder. After that, any mover may make the copy.

@@ -14,9 +14,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// A replica that no rule locks any more is kept as a cache until its RSE needs space. The index of
-// obsolete replicas orders them by their last read before they were released. A later read does not update
-// the index; a command that comes across such a replica moves its entry.
+// A replica that no rule locks any more is kept as a cache until its RSE needs space. The index of deletable
+// replicas orders them for eviction by their last read before their last lock was removed. A later read does not
+// update the index. Instead, a command that looks for replicas to evict moves the entry to the time of that read.
 
 // attributeGreedy is the RSE attribute that makes movers delete unlocked replicas at once instead of
 // caching them, as in Rucio.
@@ -62,16 +62,17 @@ func (l *deletionLease) isFull() bool { return l.isBudgetSpent() || len(l.replic
 type cachedReplica struct {
 	catalogue.EditedReplica
 	file kv.Ref
-	used int64 // time of the last read, or of the release
+	used int64 // time of the replica's last read or its tombstone, whichever is later
 }
 
 func compareLastUse(a, b cachedReplica) int {
 	return cmp.Or(cmp.Compare(a.used, b.used), did.CompareRefs(a.file, b.file))
 }
 
-// evictUnread leases the deletion of unverified replicas that unprivileged accounts registered at an RSE, until the
-// bytes that the command frees there reach the parameter missing. Since feature level 11, these replicas are evicted first.
-// They may not exist, so no other replica is evicted for the space that they appear to use.
+// evictUnread leases to a mover the deletion of replicas that unprivileged accounts registered at an RSE and that
+// no mover has verified. It stops once the command has freed at least missing bytes there. Since feature level 11,
+// these replicas are evicted first: their files may not exist, and no real replica should be evicted for space that
+// they only appear to use.
 func (l *deletionLease) evictUnread(element *rse.RSE, missing uint64) error {
 	if !l.level11 || missing <= l.freed[element.ID] {
 		return nil
@@ -105,8 +106,8 @@ func (l *deletionLease) evictUnread(element *rse.RSE, missing uint64) error {
 	return nil
 }
 
-// evictLeastRecentlyRead leases the deletion of the least recently read replicas at an RSE, until their total size
-// reaches the parameter missing.
+// evictLeastRecentlyRead leases to a mover the deletion of the least recently read unlocked replicas at an RSE. It
+// stops once their total size reaches missing, the number of bytes that the RSE needs to free.
 func (l *deletionLease) evictLeastRecentlyRead(element *rse.RSE, missing uint64) error {
 	place := scanCursor{key: kv.SystemKey(fmt.Sprintf("reaper/%d/room", element.ID))}
 	if err := place.load(l.v, l.now); err != nil {
@@ -181,8 +182,8 @@ func (l *deletionLease) evictCached(element *rse.RSE, one cachedReplica) (freed 
 	return one.File().Bytes, nil
 }
 
-// postponeEviction moves the tombstones of replicas that were read after their release to the time of that read,
-// so that they are evicted later.
+// postponeEviction delays the eviction of cached replicas that were read after their last lock was removed.
+// Replicas are evicted in the order of their tombstone times, so it sets each tombstone to the time of that read.
 func (l *deletionLease) postponeEviction(all []cachedReplica) {
 	for _, one := range all {
 		if one.used == one.Replica.Tombstone {
@@ -191,6 +192,8 @@ func (l *deletionLease) postponeEviction(all []cachedReplica) {
 		released := one.Replica.Updated
 		one.Replica.Tombstone = one.used
 		l.edits.Touch(one.EditedReplica)
-		one.Replica.Updated = released // the tombstone delay must not restart
+		// Touch has reset the update time. Restore it, because the RSE's waiting period before a deletion
+		// (TombstoneDelay) counts from that time and must not restart.
+		one.Replica.Updated = released
 	}
 }

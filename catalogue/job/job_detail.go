@@ -146,7 +146,8 @@ func GuardedDeletions(v kv.View, jobs []*command.Job, abilities *command.Mover) 
 		if d.Path = d.Replica.Path; d.Element.Deterministic {
 			d.Path = d.Element.Path(job.Scope, job.Name)
 		}
-		// Check the PFNs of all protocols, because another RSE may share only one of them.
+		// Queue a search for other replicas that point to the same stored file. Include the PFNs of all protocols,
+		// because another RSE on the same storage may have only one protocol in common with this RSE.
 		all, paths = append(all, d), append(paths, storedpath.Question{PFNs: storedpath.PFNs(d.Element, d.Path), RSE: d.Element.ID, File: ref})
 	}
 	if err := storedpath.Find(v, paths); err != nil {
@@ -213,10 +214,10 @@ func (d *GuardedDeletion) findSurvivor(v kv.View) error {
 	return nil
 }
 
-// decidePurge sets Purge if the file may be deleted permanently without passing through the trash. Below
-// feature level 10 there is no trash, so Purge is always set. At feature level 10, an evicted copy of a file that is still
-// needed goes to the trash, because the catalogue cannot tell whether the disk of another copy is still
-// mounted.
+// decidePurge sets Purge if the file may be deleted permanently without passing through the trash. Below feature
+// level 10 there is no trash, so Purge is always set. At feature level 10, a replica that is evicted for space goes
+// to the trash if its file is still needed. The file's other replicas may be on disks that are no longer mounted,
+// and the catalogue cannot detect that.
 func (d *GuardedDeletion) decidePurge(v kv.View, ref kv.Ref, now int64) error {
 	level, err := kv.FeatureLevel(v)
 	if d.Purge = level < kv.Level10; err != nil || d.Purge {
@@ -240,10 +241,12 @@ func (d *GuardedDeletion) addSharingReplicas(q *storedpath.Question, mover *tran
 		switch {
 		case other.File != q.File:
 			d.SharedWith = other.String() + " at " + other.RSE.Name
-		case other.State == command.StateBeingDeleted: // the stored file is deleted with its last replica
+		// A replica of the same file that is being deleted too does not protect the stored file that both point to.
+		case other.State == command.StateBeingDeleted:
 			continue
 		case strings.HasPrefix(other.PFN, "file:") && !mover.Reaches(other.RSE, other.PFN):
-			// The file:// path is equal, but belongs to another site's disk, so the stored file is not shared.
+			// Skip the other replica: it has the same file:// path, but on a disk that this mover cannot reach, so it is
+			// a different stored file.
 			continue
 		}
 		d.Others = append(d.Others, transfer.Source{RSE: other.RSE.Name, PFNs: d.PFNs})

@@ -9,7 +9,8 @@ import (
 // MemStore is a Writer over a map, for tests and as a model of the real store. It is not safe for concurrent use.
 type MemStore struct {
 	values map[string][]byte
-	// sorted holds the keys as of the last scan, and added those put since. deleted is set if a key was deleted since.
+	// sorted holds the keys, in order, as of the last Scan. added holds the keys that were put since then, and
+	// deleted is set if any key was deleted since then. The next Scan uses both to update sorted.
 	sorted, added []string
 	deleted       bool
 	// Writes counts the calls of Put and Delete.

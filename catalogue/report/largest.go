@@ -20,7 +20,8 @@ type Dataset struct {
 	account uint32
 }
 
-// Largest returns up to limit of the largest datasets in the range that p selects, the largest first.
+// Largest returns up to limit datasets, the largest first. It considers only the datasets that p selects by scope,
+// start cursor and count, so a report on a large catalogue takes several calls.
 func Largest(v kv.View, p Part, limit int) ([]Dataset, Read, error) {
 	var largest []Dataset
 	trim := func() {

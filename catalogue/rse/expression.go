@@ -35,8 +35,8 @@ const (
 	maxExpressionDepth = 64   // nested parentheses
 )
 
-// EvaluationSpeed is the number of characters of an expression that can be compared with an RSE in a
-// microsecond, for kv.Spend.
+// EvaluationSpeed is the number of characters of an RSE expression that can be evaluated against one RSE in a
+// microsecond. Commands use it to estimate the CPU time of an evaluation, which counts against their work limit.
 const EvaluationSpeed = 200
 
 var primitivePattern = regexp.MustCompile(`\A(?:([A-Za-z0-9._-]+)([=<>])([A-Za-z0-9_-]+)|[A-Za-z0-9]+(?:[_-][A-Za-z0-9]+)*|\*)`)

@@ -20,8 +20,8 @@ func NewPendingLocks(v kv.View) (*PendingLocks, error) {
 	return &PendingLocks{v: v, any: found, above: did.Ancestors{View: v}, known: map[kv.Ref]bool{}}, err
 }
 
-// Concern reports whether a rule is about to lock a file, because a rule on the file or above it has not finished
-// locking its files.
+// Concern reports whether a rule is about to lock a file. That is the case if a rule on the file, or on a
+// collection that contains it, has not finished locking its files.
 func (l *PendingLocks) Concern(ref kv.Ref, d *did.DID) (bool, error) {
 	if !l.any || d.IsBeyondRules() {
 		return false, nil

@@ -47,8 +47,9 @@ func Judge(tx changes.Tx, at kv.Stamp, c *command.JudgeRule) ([]byte, error) {
 	return nil, s.finish()
 }
 
-// autoApprove approves a new rule if its DID is a closed collection below the RSE's auto_approve limits. It
-// refuses a rule that selects more than one RSE.
+// autoApprove approves a new rule that asks for approval if its DID is a closed collection below the RSE's
+// auto_approve limits on bytes and files. Approval depends on a single RSE, so it returns an error for a rule that
+// selects more than one.
 func (s *settler) autoApprove(r *Rule, d *did.DID, c *chooser) error {
 	if len(c.candidates) != 1 {
 		return command.Errorf(command.CodeInvalidReplicationRule, "Ask approval is not allowed for rules with multiple RSEs")

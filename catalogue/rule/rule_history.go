@@ -10,7 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// Past is a snapshot of a rule at the time that it was applied or ended.
+// Past is an entry in the rule history of a DID: a snapshot of a replication rule, taken when the rule was applied
+// to its files or was removed.
 type Past struct {
 	*Rule
 	// At is the log time at which the snapshot was taken, in microseconds.

@@ -11,7 +11,8 @@ import (
 
 // Request asks for a copy of a file at an RSE.
 type Request struct {
-	// File is the file to copy, and RSE the number of the destination. Both are stored in the key.
+	// File is the file to copy, and RSE is the number of the destination RSE. Both are stored in the key of the
+	// request's record, not in its value.
 	File kv.Ref
 	RSE  uint32
 	// Rule is the number of the rule that first wanted the copy. Other rules may want it too. Rule is 0 if the request
@@ -27,24 +28,29 @@ type Request struct {
 	// Ready is the log time from which a mover may lease the request: the end of its current lease, or of the pause
 	// after a failure.
 	Ready int64
-	// Lease is the number of the request's latest lease, or 0 if the mover has reported or returned that lease.
+	// Lease identifies the latest lease under which a mover took the request. It is 0 once the mover has reported the
+	// result or given the job back.
 	Lease uint64
 	// Running is set while the request counts as a running copy: from its lease until the mover reports it, or
 	// endLeases finds the lease expired.
 	Running bool
-	// Source is the number of the RSE against whose limits the running copy counts, or 0 if no limit concerns
-	// sources. It is kept after the lease expires, because the lease may be renewed.
+	// Source is the number of the source RSE whose transfer limits the running copy counts against, or 0 if no limit
+	// on source RSEs applies. It is kept after the mover's lease expires, because the mover may still renew the
+	// lease.
 	Source uint32
-	// Bytes is the size of a running copy that may count against a speed limit, and otherwise 0.
+	// Bytes is the file's size if the copy is running and may count against a limit on transfer speed. Otherwise it
+	// is 0.
 	Bytes uint64
 	// Attempts counts the failed attempts, and Error is the error of the last one.
 	Attempts uint32
 	Error    string
-	// sorted is set if the request was queued or changed since feature level 9, and so is in the queue of its activity.
+	// sorted is set if the request is in the separate queue of its activity, and not in the older queue that all
+	// activities at an RSE share. That holds for requests that were queued or changed since feature level 9.
 	sorted bool
 }
 
-// The record formats of requests. sortedFormat is used since feature level 9.
+// The format numbers of stored request records. sortedFormat is used since feature level 9, for requests that are
+// queued by activity.
 const (
 	requestFormat = 1
 	sortedFormat  = 2
@@ -126,7 +132,8 @@ func (r *Request) HasMover(v kv.View) (bool, error) {
 
 func (r *Request) isBeingWritten(now int64) bool { return r.Running && r.Ready > now }
 
-// IsUnwanted reports whether no rule wants the copy any more, while a mover may still write it: see Cancel.
+// IsUnwanted reports whether the request was canceled while a mover held its lease. No rule wants the copy any
+// more, but the request is kept because the mover may still write the file.
 func (r *Request) IsUnwanted() bool { return r.Rule == 0 }
 
 // Load returns the request for a copy of a file at an RSE, or false if there is none or it was canceled.

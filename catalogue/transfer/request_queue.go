@@ -16,8 +16,9 @@ func Queue(tx changes.Tx, at kv.Stamp, r *Request) error {
 		return err
 	}
 	r.Created, r.Ready = at.Time, at.Time
-	// A mover may still be writing the canceled copy. Count the new request as running until that lease
-	// expires, under a lease number that no mover holds.
+	// The new request replaces a canceled one, whose mover may still be writing the file. So that no second mover
+	// writes it too, count the new request as running until the old lease expires, under a lease number that no mover
+	// holds.
 	if found && old.isBeingWritten(at.Time) {
 		r.Ready, r.Lease, r.Running, r.Source, r.Bytes = old.Ready, at.Revision, true, old.Source, old.Bytes
 	}
@@ -141,7 +142,8 @@ func urgencyKey(rse uint32, urgency byte) []byte {
 
 func priorityByte(priority uint32) byte { return 255 - byte(min(priority, 255)) }
 
-// Counts says how many copies of an activity an RSE waits for.
+// Counts holds the numbers of unfinished copy requests with one destination RSE and one activity (the category of a
+// transfer), by state.
 type Counts struct {
 	// Waiting counts the copies that have not been tried, Leased those that a mover holds, and Failed those that await
 	// a retry. An expired lease counts as leased until any mover asks for more copies.
@@ -163,7 +165,7 @@ func ParseCounts(b []byte) (Counts, error) {
 	return c, d.Done()
 }
 
-// Of returns a pointer to the counter that r belongs to.
+// Of returns a pointer to the counter for the state of the request r: Leased, Failed or Waiting.
 func (c *Counts) Of(r *Request) *uint64 {
 	switch {
 	case r.Running:

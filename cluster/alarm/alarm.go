@@ -36,7 +36,7 @@ const (
 	ClockJump = "clock_jumped"
 	// LogTime is raised for a leader if the timestamp of the last log entry is ahead of the members' clocks.
 	LogTime = "log_time_ahead"
-	// OtherCluster is raised for a node that shares addresses with another cluster.
+	// OtherCluster is raised for a node that contacts, or is contacted by, nodes of a different cluster.
 	OtherCluster = "other_cluster"
 	// LeaderUnreachable is raised for a member that receives the leader's heartbeats, but cannot dial the
 	// leader.

@@ -5,12 +5,12 @@ import (
 	"sync"
 )
 
-// Moved holds the members that were found at an address other than the one in the membership. A node does not
-// use this type: it finds moved members with Core.Locate. The zero value is ready. It is safe for concurrent
-// use.
+// Moved holds the members that were found at an address other than the one in the Raft membership. A running node
+// does not rely on this type: it looks up the current address of such a member with Core.Locate. The zero value is
+// ready. It is safe for concurrent use.
 type Moved struct {
 	mu sync.Mutex
-	by map[string]move // by server id
+	by map[string]move // old and new address of each moved member, by server id
 }
 
 type move struct{ from, to string }
@@ -33,7 +33,7 @@ func (m *Moved) Found(answered map[string][]string, listed func(serverID string)
 	}
 }
 
-// Back records that a member is at its listed address again.
+// Back forgets the new address of a member, because it is again at the address that the Raft membership lists.
 func (m *Moved) Back(serverID string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -44,8 +44,9 @@ func NewReserve(dir string, log *slog.Logger) *Reserve {
 	return &Reserve{path: filepath.Join(dir, reserveName), log: log, allocate: allocate}
 }
 
-// Measure returns the free space, including the reserve, and whether the reserve is in use. It creates the
-// reserve only if as much space stays free, because other nodes may share the disk.
+// Measure returns the disk's free space, counting the reserve file as free, and whether the node has released the
+// reserve for its own writes. It also creates a missing reserve file, but only if the free space is at least twice
+// the file's size, because other nodes may share the disk.
 func (r *Reserve) Measure(free func() (Space, error), minFree int64) (s Space, inUse bool, err error) {
 	if r == nil {
 		s, err = free()
@@ -60,7 +61,8 @@ func (r *Reserve) Measure(free func() (Space, error), minFree int64) (s Space, i
 	s.Free += s.Held
 	size := min(s.watermark(minFree)*3/2, mostReserve)
 	if info, err := os.Stat(r.path); err == nil && uint64(info.Size()) > size && os.Truncate(r.path, int64(size)) == nil {
-		// Measure the shrunk file. It was too large, from an earlier version or a higher watermark.
+		// The reserve file was too large and has just been truncated, so measure it again. An earlier version, or a
+		// higher threshold for low disk space, had created it.
 		s.Held, inUse = r.heldBytes()
 	}
 	if s.Held < size && s.Free >= 2*size && !r.off && !time.Now().Before(r.next) {

@@ -136,8 +136,8 @@ type Request struct {
 	// Passed is set if a follower has forwarded the request to its leader. The request is then not forwarded
 	// again.
 	Passed bool `json:"passed,omitempty"`
-	// Proof holds the facts that the first member contacted has verified about the node. It is trusted
-	// only if a member has forwarded the call.
+	// Proof holds what the joining node's connection proved to the member that it contacted, such as the hosts for
+	// which its certificate is valid. The leader trusts this field only if a member has forwarded the request.
 	Proof admission.Proof `json:"proof,omitzero"`
 }
 

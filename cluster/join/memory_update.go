@@ -66,7 +66,8 @@ func (j *Joiner) Acknowledged() map[string]replication.Mark {
 	commit := r.CommitIndex()
 	_, still := r.LeaderWithID()
 	term, known := j.termAt(commit)
-	// If the leader changed between the two reads, the commit index may belong to the new leader.
+	// The leader is read before and after the commit index. If it changed in between, the commit index may come from
+	// the new leader, and says nothing about the entries that the old one has stored.
 	if leader == "" || leader != still || !known {
 		return nil
 	}

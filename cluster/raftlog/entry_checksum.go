@@ -78,7 +78,8 @@ func (s *Store) GetLog(index uint64, l *raft.Log) error {
 	return s.accessBolt(func() error {
 		if _, garbled := slices.BinarySearch(s.garbled, index); garbled {
 			if first, err := s.bolt.FirstIndex(); err == nil && (first == 0 || index < first) {
-				return raft.ErrLogNotFound // the garbled entry has been truncated since the store was opened
+				// This entry was undecodable when the store was opened, but has been truncated from the log since.
+				return raft.ErrLogNotFound
 			}
 			return fmt.Errorf("%w: entry %d cannot be decoded", halt.ErrLogDamaged, index)
 		}

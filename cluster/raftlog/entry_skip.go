@@ -20,7 +20,8 @@ import (
 var (
 	// ErrNoEntry is returned if the log does not have the entry.
 	ErrNoEntry = errors.New("the log of this node does not have the entry")
-	// ErrNoCommands is returned if the entry carries no commands: Raft needs it.
+	// ErrNoCommands is returned if the entry carries no commands for the state machine. Such an entry is internal to
+	// Raft, for example a membership change, and must not be skipped.
 	ErrNoCommands = errors.New("the entry carries no commands, so the state machine cannot stop at it")
 	// ErrOtherEntry is returned if the entry is not the one whose digest is given.
 	ErrOtherEntry = errors.New("the entry has another digest")
@@ -38,7 +39,7 @@ type StoredEntry struct {
 	// be decoded.
 	Time     time.Time
 	Commands []command.Command
-	// Undecodable says why the frame of the entry cannot be decoded, nil if it can.
+	// Undecodable is the error from decoding the entry's data into commands, or nil if it decodes.
 	Undecodable error
 }
 

@@ -12,9 +12,9 @@ import (
 // Raft v1.7.3 keeps it. Some of its entries may never have been committed. The node would archive them, and as a
 // leader send them as committed ones.
 
-// DropReplaced removes the entries up to index, unless the log has the entry with that index and term, which
-// is the last one in the state. It keeps later entries, because a running Raft relies on them and replaces
-// them itself.
+// DropReplaced removes the log entries that an installed snapshot has replaced. index and term identify the last
+// entry in the state. If the log has that entry, nothing is removed. Otherwise the entries up to index are. Later
+// entries stay, because a running Raft relies on them and replaces them itself.
 func (s *Store) DropReplaced(index, term uint64) error {
 	replaced, err := s.isReplaced(index, term)
 	if err != nil || !replaced {
@@ -23,9 +23,9 @@ func (s *Store) DropReplaced(index, term uint64) error {
 	return s.deleteInBolt(0, index)
 }
 
-// DropForeign removes entries that do not belong to a state whose last entry has the given index and term. If
-// the entry after index has an earlier term, it empties the log. Otherwise it calls DropReplaced. Raft must not
-// run.
+// DropForeign removes log entries that conflict with the state, whose last entry has the given index and term.
+// Terms never fall, so if the entry after index has an earlier term, it empties the log. Otherwise it removes only
+// the entries that a snapshot has replaced (DropReplaced). Call it only while Raft is not running.
 func (s *Store) DropForeign(index, term uint64) error {
 	next, err := s.termAt(index + 1)
 	if err != nil {

@@ -11,9 +11,11 @@ import (
 // gets the outcome of the first round that begins after its call, because the result of a running round may
 // be stale. It is safe for concurrent use.
 type rounds struct {
-	mu   sync.Mutex
-	next *round        // gathers callers until it begins; nil for none
-	wake chan struct{} // holds a token while there is a next round
+	mu sync.Mutex
+	// next is the read-index request that new callers join until it is sent, or nil if no caller waits for one.
+	next *round
+	// wake tells the goroutine in run that next is waiting to be sent.
+	wake chan struct{}
 }
 
 // round is one request for a read index, which several callers share. Its index and err are set before done is closed.
@@ -24,7 +26,7 @@ type round struct {
 	err     *command.Error
 }
 
-// newRounds returns rounds that begin once run is called.
+// newRounds returns a batcher of read-index requests. It sends none until its method run is called.
 func newRounds() *rounds { return &rounds{wake: make(chan struct{}, 1)} }
 
 // addCaller adds a caller to the next round, which it creates if necessary, and returns that round.
@@ -33,13 +35,15 @@ func (r *rounds) addCaller() *round {
 	defer r.mu.Unlock()
 	if r.next == nil {
 		r.next = &round{done: make(chan struct{})}
-		r.wake <- struct{}{} // never blocks: run took the previous round's token
+		// Wake the goroutine in run. The send never blocks: the channel has one slot, which run emptied before it began
+		// the previous round.
+		r.wake <- struct{}{}
 	}
 	r.next.callers++
 	return r.next
 }
 
-// beginNext closes the next round to callers and returns it.
+// beginNext returns the pending round, a read-index request that callers share. Later callers join a new round.
 func (r *rounds) beginNext() *round {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -48,8 +52,8 @@ func (r *rounds) beginNext() *round {
 	return b
 }
 
-// run executes one round after another until ctx ends. It calls ask for each round's result, and then passes the
-// round to seen.
+// run executes rounds, the read-index requests that callers share, one at a time until ctx ends. For each round, it
+// calls ask to get the read index, passes the finished round to seen, and then wakes the round's callers.
 func (r *rounds) run(ctx context.Context, ask func() (uint64, *command.Error), seen func(*round)) {
 	for {
 		select {
@@ -64,7 +68,8 @@ func (r *rounds) run(ctx context.Context, ask func() (uint64, *command.Error), s
 	}
 }
 
-// awaitNext waits for the outcome of the next round, until either context ends.
+// awaitNext joins the next shared request for a read index, and returns its result. It gives up when ctx, the
+// caller's context, or node, the context of the node's lifetime, ends.
 func (r *rounds) awaitNext(ctx, node context.Context) (uint64, *command.Error) {
 	b := r.addCaller()
 	select {

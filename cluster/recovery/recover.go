@@ -17,7 +17,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
-// Command is the name of the command that calls Recover, for the mark in an unfinished folder.
+// Command is the name of the subcommand that calls Recover. Recover stores it in the data folder while it works, so
+// that an interrupted recovery is recognized and no node starts from that folder.
 const Command = "recover"
 
 // ErrOthersRun is returned by Recover if another member responds: the cluster may still have a
@@ -30,11 +31,11 @@ type Remains struct {
 	Node, Cluster string
 	// Last is the last log entry that the folder has, in the log or in the state.
 	Last replication.Mark
-	// Committed is the last entry that the member knew to be committed. If it is after Last,
-	// acknowledged writes are lost.
+	// Committed is the last log entry that the member knew to be committed. If it is later than Last, the last entry
+	// that the folder still has, acknowledged writes are lost.
 	Committed replication.Mark
-	// Damage says why the log may have lost entries after Last, or is nil. Stored is the last entry
-	// that the log is known to have had before.
+	// Damage is the error that suggests that the end of the log is lost, or nil. Stored is the index of the last
+	// entry that the log is known to have had before the damage.
 	Damage error
 	Stored uint64
 	// Alone is set if the member is known to have been the only voter.

@@ -6,10 +6,11 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Raft sends the next heartbeat only after the response to the last one, and its lease cannot change
-// while it runs. At 400 ms, a round trip and the pause after it are longer than the lease, and a new
-// connection takes four times as long. So for a distant peer, the transport reports success to Raft
-// while a heartbeat is in flight and not overdue. That extends the lease by some round trips.
+// A Raft leader steps down if a majority does not respond within its lease, a timeout that cannot change at run
+// time. Raft also sends the next heartbeat only after the response to the last one. With a round-trip time of 400
+// ms, a heartbeat and the pause after it outlast the lease, and a new connection takes four times as long. So for a
+// distant peer, the transport reports success to Raft while a heartbeat is in flight and not overdue. That extends
+// the lease by some round trips.
 //
 // No guarantee depends on the lease: reads confirm the leadership with calls of their own.
 
@@ -70,8 +71,8 @@ func (b *beat) isPending() bool {
 // sendHeartbeat sends a heartbeat and waits for the response.
 func (t *Transport) sendHeartbeat(id raft.ServerID, a raft.ServerAddress, q *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) error {
 	err := t.NetworkTransport.AppendEntries(id, t.dialTarget(id, a), q, r)
-	// Raft ignores a higher term in a heartbeat's response, but not in the response to an append. So make the
-	// pipeline send an append at once, as after a failure.
+	// A higher term means that this leader must step down. Raft ignores it in a heartbeat's response, but not in the
+	// response to an append. So make the replication pipeline send an append at once, as it does after a failure.
 	if err != nil || r.Term > q.Term {
 		t.news.recordFailure(id)
 	}

@@ -10,8 +10,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// The leader's polls only show whom the leader can dial. Before it gives up a leadership that works, it asks the voters
-// whom they can dial, so that the next leader does not have to give it up too.
+// The leader's health polls show only which members the leader itself can dial. Before a working leader transfers
+// its leadership because it cannot dial some of them, it asks each voter which others that voter can dial.
+// Otherwise the next leader could have the same problem and transfer the leadership again.
 
 // dialReport is a member's response to a poll that asks it to dial the other voters.
 type dialReport struct {
@@ -51,7 +52,8 @@ func (w *Watcher) surveyDials(epoch context.Context, all []voters.Server) dialSu
 	for _, s := range all {
 		limit = max(limit, w.TimeFor(s.ID, core.AskTime))
 	}
-	// Allow for the call to each voter, and for the calls that the voter then makes to the other voters.
+	// The timeout is three times the limit of one call. It covers this node's call to each voter, and the calls that
+	// the voter then makes to test its connections to the other voters.
 	ctx, cancel := context.WithTimeout(epoch, 3*limit)
 	defer cancel()
 	survey := dialSurvey{w.ServerID(): nil}

@@ -25,12 +25,12 @@ type Queue struct {
 	Admission *overload.Admission
 
 	maxCommands int
-	wake        chan struct{} // holds a token when something was added
+	wake        chan struct{} // signals that a proposal was added
 	filled      chan struct{} // signals that enough proposals are queued to start another log entry
 
 	mu           sync.Mutex
 	small, large lanes
-	tookSmall    bool // the last group was of small proposals
+	tookSmall    bool // the last batch taken held small proposals, so large ones are next
 	count        int  // number of queued proposals
 	bytes        int
 }
@@ -45,8 +45,9 @@ func newQueue(maxCommands, maxBytes int) *Queue {
 	}
 }
 
-// Admit returns the CodeQueueFull error that add would return for a new proposal of an account at
-// this node, or nil if it would be accepted. bodies are requests that are still being read.
+// Admit checks whether the queue would accept a new proposal of an account at this node, without adding one. It
+// returns nil or a CodeQueueFull error. bodies is the load of HTTP requests whose bodies are still being read, and
+// which will become proposals too.
 func (q *Queue) Admit(account string, bodies overload.Load) *command.Error {
 	return queueFull(q.Admission.Refusal(account, 0, bodies, false))
 }
@@ -86,7 +87,8 @@ func (q *Queue) add(p *Proposal) *command.Error {
 	return nil
 }
 
-// recordResponseTime reports to Admission how long the oldest proposal of a finished group has waited.
+// recordResponseTime reports the latency of a finished batch of proposals to the overload control (Admission). The
+// latency is the time since the oldest of them was queued.
 func (q *Queue) recordResponseTime(ps []*Proposal) {
 	if len(ps) == 0 {
 		return

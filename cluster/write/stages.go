@@ -45,7 +45,7 @@ func anyTraced(ps []*Proposal) bool {
 	return slices.ContainsFunc(ps, func(p *Proposal) bool { return p.stages != nil })
 }
 
-// enterStage begins the next stage of all proposals that record theirs.
+// enterStage starts the trace span of the stage next for each proposal that is traced.
 func enterStage(next Stage, ps ...*Proposal) {
 	for _, p := range ps {
 		if p.stages != nil {
@@ -54,8 +54,8 @@ func enterStage(next Stage, ps ...*Proposal) {
 	}
 }
 
-// enterApplyStage starts the trace span for the state machine's work on the command, at the time begun. It does
-// nothing if that time is zero. Call it before handleResult.
+// enterApplyStage starts the trace span for applying the proposal's command to the state machine. begun is the time
+// at which applying started; if it is zero, no span is started. Call it before handleResult finishes the proposal.
 func (p *Proposal) enterApplyStage(begun time.Time) {
 	if p.stages != nil && !begun.IsZero() {
 		p.enterStage(applying, begun)

@@ -104,8 +104,8 @@ const adviceRejoin = `If the other nodes of the cluster are ready, move DATA_DIR
 With a cluster key or certificates, it may need a join token (dapple join-token); its log says so.
 If no majority of nodes is ready, empty no folder: a copy on another node may be damaged too.`
 
-// These texts replace adviceRejoin if the node is the only voter, or if its data folder no longer shows the
-// voters.
+// These texts replace the usual advice for a damaged data folder, which is to empty it and rejoin the cluster. They
+// apply if the node is the only voter, or if the folder no longer shows whether other voters exist.
 const (
 	adviceRecover = `Do not empty DATA_DIR: it has the only copy of the catalogue.
 Run 'dapple cluster recover --data-dir DATA_DIR'. It changes nothing, and says how many writes a recovery would lose.
@@ -140,7 +140,9 @@ To let it join again as a new member, move DATA_DIR aside, run dapple cluster jo
 	{node.ErrMachineFailed, exitMachine, `Do not simply start it again. ` + adviceRejoin},
 }
 
-// adviceFor returns the advice of a row. It advises a rejoin only if the folder names other voters.
+// adviceFor returns the operator's advice for the row's exit code. It advises emptying the data folder and
+// rejoining only if the folder shows that other voters exist, because it may otherwise hold the only copy of the
+// catalogue.
 func (row exitRow) adviceFor(dataDir string) string {
 	first, rejoins := strings.CutSuffix(row.advice, adviceRejoin)
 	if !rejoins {

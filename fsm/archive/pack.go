@@ -24,9 +24,9 @@ type Packer struct {
 	// the stream ends with that error before the file's checksum.
 	Verify func(path string) error
 
-	err  error  // the error of Verify
+	err  error  // the error that Verify returned for a file, which ends the stream
 	path string // path of the open file
-	next []byte // header or checksum, to be read first
+	next []byte // pending bytes of a header or checksum, which Read returns before more file data
 	file vfs.File
 	left int64
 	sum  hash.Hash32

@@ -8,7 +8,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// The state has password hashes and signing seeds, so only the user that runs the node may read it.
+// The modes of the folders and files of a node's state. The state holds password hashes and the seeds of signing
+// keys, so only the user that runs the node may read it.
 const (
 	FolderMode  = 0o700
 	privateFile = 0o600

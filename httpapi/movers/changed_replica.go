@@ -21,7 +21,8 @@ func reportChanged(req *edge.Request) {
 		Reason: body.RequiredString("reason"), Version: body.OptionalUint("if_version", math.MaxInt64, 0),
 		Modified: int64(body.OptionalUint("modified_us", math.MaxInt64, 0)), Clock: int64(body.OptionalUint("clock_us", math.MaxInt64, 0)),
 	}
-	// Both times are required. Without Modified, the command would declare the replica bad instead of changed.
+	// Require the file's modification time and the mover's clock. The same command also reports damage, so without a
+	// modification time it would declare the replica bad instead of marking it as changed.
 	if c.Modified == 0 || c.Clock == 0 {
 		body.Check(command.Errorf(command.CodeInvalidObject, "modified_us and clock_us are required, and must be above 0"))
 	}

@@ -35,7 +35,8 @@ type deletionResponse struct {
 	// path below the RSE's prefix.
 	Purge bool   `json:"purge"`
 	Path  string `json:"path"`
-	// UnchangedSince is the time, in microseconds since 1970, after which nothing should have modified the file.
+	// UnchangedSince is the time at which the replica's file arrived or was last verified, in microseconds since
+	// 1970. A later modification time tells the mover that the stored file has been changed.
 	UnchangedSince int64 `json:"unchanged_since"`
 	// NeverArrivedSince is the time at which the replica was requested, if it has never been available.
 	NeverArrivedSince int64             `json:"never_arrived_since,omitempty"`

@@ -75,8 +75,9 @@ type childItem struct {
 	file  fileItem
 }
 
-// nextChild appends an empty child, and returns its file. Children are allocated in growing chunks, because
-// most lists are short but some have thousands.
+// nextChild appends an empty entry to the list of DIDs to attach, and returns the entry's file fields for the
+// scanner to fill in. Entries are allocated in growing chunks, because most lists are short but some have
+// thousands.
 func (s *childScanner) nextChild() *fileItem {
 	if len(s.chunk) == 0 {
 		s.chunk = make([]childItem, min(max(len(s.children), 4), 128))
@@ -123,7 +124,8 @@ var childFields = map[string]itemFields{
 	"md5": fieldMD5, "pfn": fieldPFN, "type": fieldType, "meta": fieldMeta, "rules": fieldRules,
 }
 
-// readNull reads a null, which counts as a missing field.
+// readNull consumes a JSON null as the value of a field, which then counts as missing. In strict mode, or for the
+// scope or the name, it returns errNeedsSlowPath instead.
 func (s *childScanner) readNull(field itemFields) error {
 	if s.strict || field == fieldScope || field == fieldName {
 		return errNeedsSlowPath

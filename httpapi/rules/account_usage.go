@@ -49,7 +49,8 @@ type usage struct {
 	Unlocked uint64 `json:"bytes_unlocked,omitempty"`
 }
 
-// newUsage returns an account's usage at some RSEs. used is the data that its rules lock there, and bytes is its limit.
+// newUsage returns the usage of the account with the number holder at the RSEs at. used is the data that the
+// account's rules lock there, and bytes is its quota, or negative for no limit.
 func newUsage(v state.View, holder uint32, used rse.Tally, bytes int64, at ...*rse.RSE) (usage, error) {
 	u := usage{Bytes: used.Bytes, Files: used.Files, Limit: limitAsJSON(bytes), Remaining: limitAsJSON(bytes)}
 	if bytes >= 0 {

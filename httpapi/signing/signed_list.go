@@ -94,8 +94,8 @@ func (l *List) storeOf(element *rse.RSE) *listedStore {
 	return store
 }
 
-// prepareStore checks that the account and this node can sign at an RSE, and loads the RSE's key. It runs once
-// per list and RSE.
+// prepareStore prepares signing URLs for the object store behind an RSE. It checks the account's permission and
+// this node's clock, and loads the RSE's signing key. It runs once per replica list and RSE.
 func (l *List) prepareStore(element *rse.RSE, service string) (*listedStore, error) {
 	if err := account.AuthorizeOn(l.v, l.req.Issuer(), account.ActionSignURL, element, element.Name); err != nil {
 		return nil, err

@@ -44,8 +44,8 @@ type Reader interface {
 	View() (View, error)
 	// AppliedIndex is the index of the last entry that this node has applied. It never falls.
 	AppliedIndex() uint64
-	// Generation changes with each change of accounts, identities, scopes, tokens and RSEs. If it is
-	// the same as before, none of them has changed. 0 means that it is not known.
+	// Generation returns a number that changes whenever an account, identity, scope, token or RSE changes. If two
+	// calls return the same number, none of them has changed in between. 0 means that the number is not known.
 	Generation() uint64
 	// WaitApplied returns nil once AppliedIndex is at least index, or the context's error.
 	WaitApplied(ctx context.Context, index uint64) error
@@ -67,7 +67,7 @@ type Freshness interface {
 
 // Clock is the time of the cluster. A Freshness may implement it. Otherwise the node uses its own clock.
 type Clock interface {
-	// CheckTime returns the time of the cluster, and an error with a command.Error in its chain if this node's own clock
-	// is wrong. Callers ignore the result held. CheckTime does not block.
+	// CheckTime returns the time of the cluster, and an error with a command.Error in its chain if this node's own
+	// clock is wrong. The result held is unused: a cluster node always returns 0. CheckTime does not block.
 	CheckTime() (now time.Time, held time.Duration, err error)
 }

@@ -7,9 +7,9 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 )
 
-// A rule that locks an existing replica only borrows it, unless the rule has the right to make the replica deletable
-// (Rights.MayGiveUp). A borrowed replica remembers its previous tombstone, or that it had none, and returns to that
-// state when its last lock is removed.
+// A replica's tombstone is the time from which it may be deleted. A rule that locks an existing replica only
+// borrows it, unless the rule has the right to make the replica deletable (Rights.MayGiveUp). A borrowed replica
+// remembers its previous tombstone, or that it had none, and returns to that state when its last lock is removed.
 
 // Lock is the lock of a rule on a replica of a file.
 type Lock struct {
@@ -25,14 +25,15 @@ type Lock struct {
 // zero value is ready to use.
 type Rights struct {
 	deleters map[deleter]bool
-	owners   map[kv.Ref]uint32 // cached owner of each rule's DID, or 0 if the DID no longer exists
+	// owners caches the number of the account that owns each rule's DID, or 0 if the DID no longer exists.
+	owners map[kv.Ref]uint32
 }
 
 type deleter struct{ account, scope, rse uint32 }
 
-// MayGiveUp reports whether the end of a lock may make its replica deletable. The account of the rule must have the
-// right to delete the replica. So must the owner of the rule's collection, who could otherwise delete any file by
-// attaching and detaching it.
+// MayGiveUp reports whether removing a rule's lock may make the locked replica deletable. The rule's account must
+// have the right to delete the replica. If the rule is on a collection, so must the collection's owner, who could
+// otherwise delete any file by attaching and detaching it.
 func (r *Rights) MayGiveUp(v kv.View, l *Lock) (bool, error) {
 	if l.Replica.Claimant == l.Account {
 		return true, nil
@@ -60,7 +61,8 @@ func (r *Rights) MayGiveUp(v kv.View, l *Lock) (bool, error) {
 	return r.mayDelete(v, owner, l)
 }
 
-// mayDelete reports whether an account owns the file or its scope, or may delete replicas at the RSE, or is trusted there.
+// mayDelete reports whether the account with the number id has the right to delete the replica of a lock. It has
+// that right if it owns the file or its scope, may delete replicas at the RSE, or is trusted there (IsTrusted).
 // Below feature level 11, the only trusted accounts that count are administrators.
 func (r *Rights) mayDelete(v kv.View, id uint32, l *Lock) (bool, error) {
 	if id == l.Record.Account {
@@ -99,23 +101,25 @@ func (r *Rights) mayDelete(v kv.View, id uint32, l *Lock) (bool, error) {
 	return may, err
 }
 
-// IsStrangers reports whether a verified, locked replica still belongs to the untrusted account that registered it.
-// That account can make the replica deletable by ending its rule, until a trusted account or the file's owner
-// registers the replica too.
+// IsStrangers reports whether a replica is a stranger's: an untrusted account registered it and still controls it,
+// although it has since been verified and a rule locks it. That account can make the replica deletable by removing
+// its rule, until a trusted account or the file's owner registers the replica too.
 func IsStrangers(r *did.Replica) bool {
 	return r.Claimant == 0 && r.Registrant != 0 && len(r.Locks) > 0 && !r.Borrowed
 }
 
-// Borrow runs before a rule locks an existing replica. If the rule's end must not delete the replica, Borrow sets
-// Borrowed and saves the tombstone that the replica gets after its last lock. first is the account of a rule that
-// already locks the replica, or 0. Call Borrow only from feature level 10 on.
+// Borrow keeps a rule from causing the deletion of an existing replica that it has no right to delete. Call it
+// before the rule locks the replica, and only from feature level 10 on. If removing the rule must not delete the
+// replica, Borrow marks it as Borrowed and saves the tombstone (earliest deletion time) that it gets when its last
+// lock is removed. first is the account of a rule that already locks the replica, or 0.
 func (r *Rights) Borrow(v kv.View, l *Lock, first uint32) error {
 	may, err := r.MayGiveUp(v, l)
 	if err != nil {
 		return err
 	}
 	replica, cache := l.Replica, max(l.Replica.Created, l.Replica.Accessed)
-	// The replica now counts against the rule's quota, unless the rule is its Claimant's own (see IsStrangers).
+	// Stop charging the replica to the account that registered it, because it now counts against the quota of the
+	// rule's account. The exception is an unverified replica that the rule's own account registered (Claimant).
 	if may && (replica.Claimant == 0 || replica.Claimant != l.Account) {
 		replica.Registrant = 0
 	}

@@ -11,18 +11,20 @@ import (
 
 // Effect describes a stored setting whose effect starts or stops when the feature level rises.
 type Effect struct {
-	// Level is the feature level at which the change happens.
+	// Level is the cluster feature level at which the setting starts or stops having an effect.
 	Level uint64 `json:"level"`
-	// RSE is "" for a setting of the whole catalogue.
+	// RSE names the RSE that has the setting, or is "" for a setting of the whole catalogue.
 	RSE     string `json:"rse"`
 	Setting string `json:"setting"`
 	// Action describes the effect in a sentence for the operator.
 	Action string `json:"action"`
-	// Files and Bytes are the totals of the affected files, and Records counts anything else.
+	// Files and Bytes are the number and total size of the files that the setting affects. Records counts the
+	// affected catalogue records that are not files.
 	Files   uint64 `json:"files"`
 	Bytes   uint64 `json:"bytes"`
 	Records uint64 `json:"records"`
-	// AtLeast is set if the count has stopped at its limit.
+	// AtLeast is set if counting stopped at the limit on records to read, so that Files, Bytes and Records are lower
+	// bounds.
 	AtLeast bool `json:"at_least"`
 }
 
@@ -62,8 +64,9 @@ var finders = []struct {
 	{kv.Level11, (*survey).checkLogTime},
 }
 
-// List returns the effects of raising the feature level to the level to. now is in microseconds. Every setting is
-// listed, but each count of affected files stops after about looks records.
+// List returns the stored settings that start or stop having an effect if the cluster's feature level is raised to
+// the level to. now is the current time in microseconds. Every such setting is listed, but counting the files that
+// it affects stops after about looks records.
 func List(v kv.View, to uint64, now int64, looks int) (Plan, error) {
 	from, err := kv.FeatureLevel(v)
 	if err != nil {
@@ -86,8 +89,9 @@ func List(v kv.View, to uint64, now int64, looks int) (Plan, error) {
 	return plan, nil
 }
 
-// checkLogTime returns an effect if the log time is over a minute ahead of the clock, the condition of the alarm
-// log_time_ahead. An upgraded leader then refuses writes, which earlier releases accept.
+// checkLogTime returns a warning for the upgrade plan if the last log entry's timestamp is over a minute ahead of
+// the clock, the condition of the alarm log_time_ahead. An upgraded leader then refuses writes, which earlier
+// releases accept.
 func (s *survey) checkLogTime() ([]Effect, error) {
 	_, written, err := kv.Clock(s.v)
 	if err != nil || written-s.now <= time.Minute.Microseconds() {
@@ -97,7 +101,8 @@ func (s *survey) checkLogTime() ([]Effect, error) {
 		time.UnixMicro(written).UTC().Format(time.RFC3339) + ", because the log time is in the future: see docs/operate/clocks.md"}}, nil
 }
 
-// scanRecords visits the records with a prefix, and sets AtLeast if there are more than looks.
+// scanRecords visits up to looks records whose keys have the prefix. If there are more, it sets e.AtLeast to mark
+// the counts in e as lower bounds.
 func (s *survey) scanRecords(e *Effect, prefix []byte, looks int, visit func(key, value []byte) error) error {
 	return s.v.Scan(prefix, kv.PrefixEnd(prefix), func(key, value []byte) (bool, error) {
 		if looks--; looks < 0 {

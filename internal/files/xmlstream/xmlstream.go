@@ -20,7 +20,8 @@ var errTooLarge = fmt.Errorf("the XML has a text or nested tags of more than %d 
 type Reader struct {
 	decoder *xml.Decoder
 	limited io.LimitedReader
-	// held is a stack with the total size of the open tags at each nesting depth.
+	// held has one element per nesting depth: the total bytes of the start tags that are open at that depth, which
+	// the decoder keeps in memory.
 	held []int64
 }
 

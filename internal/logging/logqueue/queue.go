@@ -15,7 +15,8 @@ import (
 )
 
 const (
-	// entryBytes is added to the size of each entry, so that short lines are bounded too.
+	// entryBytes is the overhead that each entry counts against the queue's byte limit, in addition to its text. It
+	// keeps very many short lines from using much more memory than the limit.
 	entryBytes = 128
 	// batchBytes is the size up to which lines are joined into one write. On Linux, a pipe does not
 	// mix a write of this size with those of other writers.
@@ -51,7 +52,7 @@ type Queue struct {
 	mu         sync.Mutex
 	entries    []entry
 	size       int
-	running    bool      // the goroutine exists
+	running    bool      // the goroutine that writes the queued entries is running
 	busySince  time.Time // start of the write in progress; zero if there is none
 	dropped    uint64
 	unreported int
@@ -146,7 +147,8 @@ func (q *Queue) enqueueAndWait(e entry, timeout time.Duration) error {
 func (q *Queue) enqueue(e entry) {
 	var evicted []entry
 	q.mu.Lock()
-	// An entry without content evicts nothing: a flush must not drop lines.
+	// Drop the oldest entries until the new one fits. An entry without text, such as the marker that Flush queues,
+	// drops none, because a flush must not lose lines.
 	for e.size > 0 && len(q.entries) > 0 && q.size+e.size+entryBytes > q.cfg.Bytes {
 		evicted = append(evicted, q.popEntry())
 	}
@@ -183,8 +185,9 @@ func (q *Queue) drainQueue() {
 	}
 }
 
-// nextBatch removes one function from the queue, or the texts for one write. If it returns nothing,
-// drainQueue must return.
+// nextBatch dequeues the next work for the writing goroutine: either one entry with a function to run, or as many
+// text entries as fit into one write. If the queue is empty, it returns nil and marks the goroutine as stopped, so
+// the caller must exit.
 func (q *Queue) nextBatch() []entry {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -215,7 +218,8 @@ func (q *Queue) writeBatch(batch []entry) error {
 	return err
 }
 
-// finishEntries counts the lines of entries as dropped if err is set, and wakes callers that wait for them.
+// finishEntries completes entries that have left the queue, and sends err to the callers that wait for them. If err
+// is not nil, the entries were not written, and their log lines count as dropped.
 func (q *Queue) finishEntries(entries []entry, err error) {
 	lines := 0
 	for _, e := range entries {
@@ -237,8 +241,9 @@ func (q *Queue) finishEntries(entries []entry, err error) {
 	}
 }
 
-// reportDrops calls Resumed if lines were dropped. While lines are queued, it does so once per
-// reportInterval, so that the reports do not add to an overload.
+// reportDrops passes the number of log lines dropped since the last report, if any, to the callback Config.Resumed.
+// While lines are queued, it reports at most once per reportInterval, so that the reports do not add to an
+// overload.
 func (q *Queue) reportDrops() {
 	q.mu.Lock()
 	dropped := q.unreported

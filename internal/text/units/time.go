@@ -24,15 +24,16 @@ var (
 	unixTime = regexp.MustCompile(`^(1[0-9]{9})(\.[0-9]+)?$`)
 )
 
-// namedMonths are the layouts of further unambiguous dates, most of which name the month.
+// namedMonths lists the accepted date layouts in which day and month cannot be confused, besides those with
+// separated numbers. All but the last spell out the month.
 var namedMonths = []string{"2 Jan 2006", "2 January 2006", "2-Jan-2006", "Jan 2, 2006", "January 2, 2006", "Jan 2 2006", "20060102"}
 
 // ParseTime reads a date, or a date with a time of the day, such as 2024-03-04, 2024-03-04 06:00 or
 // 2024-03-04T06:00:00+02:00. Without a zone, the time is in UTC. The result is in UTC.
 func ParseTime(text string) (time.Time, error) { return ParseTimeAt(text, time.UTC) }
 
-// ParseTimeAt is ParseTime for a user in the time zone clock. If that zone differs from UTC, it refuses
-// a time without a zone.
+// ParseTimeAt parses a date with an optional time of day, for a user whose local time zone is clock. If that zone
+// differs from UTC, it refuses a time without a zone, because the user could mean either.
 func ParseTimeAt(text string, clock *time.Location) (time.Time, error) {
 	plain := strings.Join(strings.Fields(text), " ")
 	if part := unixTime.FindStringSubmatch(plain); part != nil {

@@ -75,7 +75,8 @@ var (
 	date        = regexp.MustCompile(`^[0-9]{4}-[0-9]{2}-[0-9]{2}`)
 	// month matches YYYY-MM, which sorts correctly among dates even as text.
 	month = regexp.MustCompile(`^[0-9]{4}-[0-9]{2}$`)
-	// comparisons split a condition at its first equals sign or, if it has none, at < or >.
+	// comparisons are the patterns that split a condition into key, spaces, operator and value. The first splits at
+	// the first equals sign. The second, for a condition without one, splits at < or >.
 	comparisons = []*regexp.Regexp{regexp.MustCompile(`(?s)^([^=]*?)( *)([!<>]?=)(.*)$`), regexp.MustCompile(`(?s)^(.*?)( *)([<>])(.*)$`)}
 	// commaNumber matches a number with a comma. The API would compare it as text, so that 9 is above 10,5.
 	commaNumber = regexp.MustCompile(`^[-+]?[0-9.]+,[0-9.,]+$`)

@@ -31,12 +31,12 @@ type part struct {
 	folder      *storage.Root
 	name, final string
 	file        *os.File
-	size        int64 // when it was opened or last measured
+	size        int64 // the file's size in bytes when it was opened or last measured
 	busy        func() (done func())
-	// resumed is set once an attempt has appended to earlier bytes, which makes the download check the MD5. It
-	// stays set, so that no later attempt accepts content whose MD5 was wrong.
+	// resumed is set once a download attempt has continued a partial file. The finished file's MD5 is then verified
+	// too. The flag stays set across retries, so that no later attempt accepts content whose MD5 was wrong.
 	resumed bool
-	// modified is the modification time of the source, or the zero time if that is no file of this host.
+	// modified is the modification time of the file that is downloaded, or the zero time if that file is not local.
 	modified time.Time
 }
 

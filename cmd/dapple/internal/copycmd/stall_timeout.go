@@ -49,8 +49,8 @@ func (s *storages) checkResponsive(rse string) error {
 	return nil
 }
 
-// noteResult records the result of a transfer. before is the RSE's health at its start. A transfer without a response
-// does not count against the RSE if another transfer got one meanwhile.
+// noteResult updates an RSE's count of consecutive transfers that stalled or could not connect. before is the RSE's
+// health when this transfer started. The failure is not counted if another transfer got a response meanwhile.
 func (s *storages) noteResult(rse string, before health, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -16,8 +16,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/text/units"
 )
 
-// Mappers replaces kong's own parsers. A size is an integer with the tag type:"size", or with a name
-// that ends in -bytes.
+// Mappers returns an option that makes kong, the command-line parser, read durations, times and sizes with package
+// units. A flag is a size if it is an integer with the tag type:"size", or with a name that ends in -bytes.
 func Mappers() kong.Option {
 	return kong.OptionFunc(func(k *kong.Kong) error {
 		for _, option := range []kong.Option{
@@ -60,7 +60,8 @@ func isSize(flag *kong.Flag) bool {
 func isInteger(flag *kong.Flag) bool { return flag.Target.CanInt() || flag.Target.CanUint() }
 
 func setDuration(text string, target reflect.Value) error {
-	d, err := time.ParseDuration(text) // also a negative one, which turns some things off
+	// Try Go's syntax first, because it also accepts negative durations, which some flags use to mean "off".
+	d, err := time.ParseDuration(text)
 	if err != nil {
 		d, err = units.ParseDuration(text)
 	}

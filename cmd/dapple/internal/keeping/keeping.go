@@ -1,4 +1,5 @@
-// Package keeping protects the replicas that add and put find in the catalogue from deletion.
+// Package keeping is for the commands `dapple add` and `dapple put`. If they find that a file's replica is
+// registered already, it makes sure that the replica is protected from deletion.
 package keeping
 
 import (
@@ -13,12 +14,12 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 )
 
-// Replica holds the fields that decide whether a replica is safe.
+// Replica holds the fields of a replica that decide whether it is safe from deletion.
 type Replica struct {
 	RSE, State string
-	// Tombstone is the replica's current tombstone. If Borrowed is set, removing the replica's last rule
-	// restores the tombstone that it had before it was locked. Returns is that earlier tombstone, or "" for
-	// none.
+	// Tombstone is the time from which the replica may be deleted, or "" for never. If Borrowed is set, removing the
+	// replica's last rule restores the tombstone that it had before it was locked. Returns is that earlier tombstone,
+	// or "" for none.
 	Tombstone, Returns     string
 	Locked, Borrowed, Good bool
 	// Copied is set if a transfer or an upload has added the replica to a file that already existed.

@@ -21,7 +21,7 @@ type Config struct {
 	Token string
 	// TLS is the configuration of https connections, nil for the default.
 	TLS *tls.Config
-	// Workload is one of Workloads.
+	// Workload is the name of the kind of requests to send. Workloads lists the valid names.
 	Workload string
 	// Clients is the number of connections, each with one request at a time. The default is 8.
 	Clients int

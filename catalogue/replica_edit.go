@@ -126,8 +126,8 @@ func (r EditedReplica) mayBecome(state command.ReplicaState) bool {
 		r.Replica.State == command.StateAvailable || r.Replica.State == command.StateTemporarilyUnavailable
 }
 
-// SetState changes the state of a replica. BEING_DELETED also sets its tombstone to did.Obsolete, and AVAILABLE marks
-// its BAD declarations as recovered.
+// SetState changes the state of a replica. BEING_DELETED also sets its tombstone so that it is deleted at once.
+// AVAILABLE marks the records that declared the replica bad as recovered.
 func (e *ReplicaEdits) SetState(r EditedReplica, state command.ReplicaState) {
 	e.counters.Move(r.rse.ID, r.Replica.State, state, r.file.d.Bytes)
 	if state != r.Replica.State {
@@ -195,8 +195,8 @@ func (e *ReplicaEdits) Write(tx changes.Tx) error {
 	return rse.AdjustCounters(tx, e.at, &e.counters)
 }
 
-// updateLostState updates a file's BadSince and Lost fields. If a lost file has a good copy again, it clears that
-// copy's tombstone and marks its declarations as recovered.
+// updateLostState updates whether a file is lost, and since when it has had only bad replicas. If a lost file has a
+// good replica again, it clears that replica's tombstone, and marks the records that declared it lost as recovered.
 func (e *ReplicaEdits) updateLostState(tx changes.Tx, ref kv.Ref, f *editedFile) error {
 	lost := f.d.Lost
 	if err := followCopies(tx, e.at, ref, f.d, f.bad); err != nil || !lost || f.d.Lost {
@@ -224,8 +224,8 @@ func (e *ReplicaEdits) emitChanges(tx changes.Tx, ref kv.Ref, f *editedFile) err
 		custody.Track(tx, &e.counters, ref, f.d.Bytes, was, r)
 		noteVouched(tx, e.at, ref, f.d, was, r)
 		element := e.rses[r.RSE]
-		// Skip replicas that these edits did not change. The revision alone is not enough: earlier edits
-		// of the same command may have set it on a replica at another RSE.
+		// Skip replicas that e did not change. Having the current command's revision does not prove a change by e:
+		// an earlier step of the same command may have changed a replica at an RSE that e has not touched.
 		if r.Revision != e.at.Revision || element == nil {
 			continue
 		}

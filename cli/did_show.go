@@ -69,8 +69,8 @@ func (c *didShowCmd) Run(ctx context.Context, s *Streams) error {
 			fields = append(fields, field{"complete", shown.Completeness.String()})
 		}
 		var more []field
-		// Nodes cannot count the verifications of a container. If the user has asked for them, send the request
-		// anyway, so that the user sees the node's explanation.
+		// The server cannot report how many replicas of a container were verified, so skip that request. If the
+		// user has passed --verification, send it anyway, so that the user sees the server's explanation.
 		if d.Type != "CONTAINER" || c.Verification {
 			more, err = c.readFacts(ctx, s, api, &c.Format, &shown.safetyFacts, client.VerificationQuery{Scope: c.DID.Scope, Name: c.DID.Name}, d.Type == "FILE")
 		}
@@ -100,8 +100,8 @@ func (c *didShowCmd) fetchCompleteness(ctx context.Context, s *Streams, api *cli
 	return &completeness{found.Complete(), found}, err
 }
 
-// factsFlag holds --verification, which adds verification lines to piped output. They are off by default,
-// because scripts parse the output of earlier releases.
+// factsFlag holds --verification, which makes piped output also say when replicas were last verified. That is off
+// by default, because scripts parse the output format of earlier releases.
 type factsFlag struct {
 	Verification bool `env:"-" help:"Show when replicas were last verified, even in JSON or piped output, and even if counting them is slow."`
 }

@@ -62,7 +62,7 @@ func (a *ruleAddCmd) missingQuota(ctx context.Context, api *client.Client) (stri
 	slices.SortStableFunc(rses, func(a, b string) int { return cmp.Compare(left(b), left(a)) })
 	best := rses[min(max(int(a.Copies), 1), len(rses))-1]
 	most := left(best)
-	// This RSE has enough quota, so the cause is a limit that spans several RSEs.
+	// The account has enough quota at this RSE, so the rule was refused because of a quota that spans several RSEs.
 	if most >= int64(min(*did.Bytes, math.MaxInt64)) {
 		return "", nil
 	}

@@ -7,10 +7,11 @@ type Type uint16
 
 // The commands. 1 to 9 belong to the state machine itself, the others to the catalogue.
 const (
-	// TypeTermStart is the first command of a leader's term. It changes nothing but the log time: once it is applied, the
-	// leader's state holds everything that was committed in earlier terms.
+	// TypeTermStart is the first command of a leader's term. It only advances the state's clock. Once it is
+	// applied, the leader knows that its state holds everything that was committed in earlier terms.
 	TypeTermStart Type = 1
-	// TypeRegisterSession opens a session for a node that has started, and closes the earlier sessions of the same node name.
+	// TypeRegisterSession opens a session for a node that has started, and closes the earlier sessions of the same
+	// node name. A session numbers the node's commands, so that a retried command takes effect only once.
 	TypeRegisterSession Type = 2
 	// TypeGenesis makes the empty catalogue of a new cluster: its id, the account root and the first signing key.
 	TypeGenesis Type = 3
@@ -66,9 +67,9 @@ const (
 	TypeDetachDIDs   Type = 52
 	TypeSetDIDStatus Type = 53
 	TypeSetMetadata  Type = 54
-	// TypeExpireDIDs removes expired DIDs, TypeResurrectDIDs restores them, TypeForgetExpired deletes the
-	// data saved for that, and TypeIndexLifetimes backfills the index with lifetimes that were set below
-	// feature level 8.
+	// TypeExpireDIDs removes DIDs whose lifetime has ended, and saves their records. TypeResurrectDIDs restores
+	// DIDs from those records, and TypeForgetExpired deletes the records. TypeIndexLifetimes adds the lifetimes
+	// that were set below feature level 8 to the index of expiry times.
 	TypeExpireDIDs     Type = 55
 	TypeResurrectDIDs  Type = 56
 	TypeForgetExpired  Type = 57
@@ -90,7 +91,8 @@ const (
 	// replicas still have the versions that the command names.
 	TypeUpdateReplicaStatesIf Type = 80
 	TypeDeleteReplicasIf      Type = 81
-	// TypeReleaseQuarantined removes the records that TypeQuarantine has added.
+	// TypeReleaseQuarantined removes records of quarantined files: files on storage that the catalogue has no
+	// replica for.
 	TypeReleaseQuarantined Type = 82
 	// TypeLoseFiles declares files lost whose last copy has been bad for the grace time. Only the leader
 	// proposes it.
@@ -110,7 +112,8 @@ const (
 	// TypeCarryOutRules continues the background work of rules. Only the leader proposes it.
 	TypeCarryOutRules    Type = 106
 	TypeAddDIDsWithRules Type = 107
-	// TypeAddFilesWithParents registers files as DIRAC does, with the collections that their paths name.
+	// TypeAddFilesWithParents registers files whose names are paths, and creates the dataset and containers that
+	// the directories of each path name. It serves Rucio's API for the DIRAC grid middleware.
 	TypeAddFilesWithParents Type = 108
 
 	TypeSetAccountLimit    Type = 120

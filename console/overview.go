@@ -226,7 +226,7 @@ func showOverview(p *page) (err error) {
 	}
 	page.Paused = settings["pause-deletions"] == "true"
 	page.Stuck, _, err = readList[rule](p, "/rules", url.Values{"state": {"STUCK"}, "page_size": {strconv.Itoa(countedRules)}})
-	p.explainCauses(page.Stuck, shownConcerns) // only a few, because an open page refreshes every few seconds
+	p.explainCauses(page.Stuck, shownConcerns) // explain only a few stuck rules: an open page refreshes every few seconds
 	page.findConcerns()
 	return p.renderUnless(err, "overview", page)
 }

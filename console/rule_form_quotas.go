@@ -23,7 +23,9 @@ const shownRooms = 8
 // readRuleOffer reads the size, locations and quotas that the form for a new rule shows. It returns nil if the DID
 // does not exist.
 func (p *page) readRuleOffer(did, account string) *ruleOffer {
-	defer func(noted []call) { p.Calls = noted }(p.Calls) // the page lists only the request that its form sends
+	// p.Calls lists the API requests that the page shows to the user. Restore it afterwards, so that the page shows
+	// only the request that the form sends, and not the reads below.
+	defer func(noted []call) { p.Calls = noted }(p.Calls)
 	name, whole := form.DID(did)
 	if !whole {
 		return nil

@@ -66,8 +66,8 @@ type queue struct {
 	Size float64 `json:"-"`
 }
 
-// Rest estimates the time that the pending copies need at the rate of the last 24 hours. That rate is too low if
-// movers were mostly idle, so there is no estimate until a copy has waited for youngQueue.
+// Rest estimates the time that the pending copies need at the transfer rate of the last 24 hours. That rate is too
+// low if movers were mostly idle, so there is no estimate until some copy has waited for 5 minutes (youngQueue).
 func (q queue) Rest() string {
 	switch {
 	case q.Size == 0:

@@ -14,12 +14,13 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// keptDigests is the maximum number of digests kept, and also of pending digests.
+// keptDigests is the maximum number of finished digests (hashes of the state) that a node keeps. It also limits the
+// number of digests that are pending.
 const keptDigests = 16
 
 const (
-	// A background digest sleeps for digestRest after each digestWork, so it uses a tenth of a processor.
-	// The digest of a backup sleeps for copyRest, and uses half of a processor.
+	// Hashing the state in the background sleeps for digestRest after each digestWork of work, so it uses a tenth
+	// of a processor. Hashing it for a backup sleeps for copyRest instead, and uses half of a processor.
 	digestWork = 10 * time.Millisecond
 	digestRest = 9 * digestWork
 	copyRest   = digestWork

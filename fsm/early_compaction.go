@@ -9,17 +9,19 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// Every read checks each sorted run (sublevel) of level 0, and Pebble compacts that level only at 32
-// runs. DESIGN.md says when the machine compacts it earlier, and where these figures come from.
+// Every read checks each sorted run (sublevel) of Pebble's level 0, and Pebble compacts that level only at 32 runs.
+// To keep reads fast, the state machine compacts it earlier. DESIGN.md says when, and where these figures come
+// from.
 const (
 	compactionInterval = 2 * time.Second
-	runReadCost        = 1500 * time.Nanosecond // cost that each run adds to one read
+	runReadCost        = 1500 * time.Nanosecond // time that each sorted run of Pebble's level 0 adds to one read
 	compactionByteCost = 12 * time.Nanosecond
-	// Writes count as paused after pauseTime in which no memtable was flushed, and fewer than pauseEntries log
-	// entries were applied per compactionInterval.
+	// A pause in writes is an occasion to compact level 0. Writes count as paused after pauseTime in which no
+	// memtable was flushed, and fewer than pauseEntries log entries were applied per compactionInterval.
 	pauseTime, pauseEntries = 10 * time.Second, 50
 	pauseRuns               = 3
-	// Level 0 is not compacted below this size, because it stays in the caches, where its runs cost little.
+	// leastCompactedBytes is the size below which Pebble's level 0 is not compacted early. A smaller level stays in
+	// the caches, so its sorted runs add little to reads.
 	leastCompactedBytes = 8 << 20
 )
 
@@ -36,7 +38,7 @@ func (l storeLoad) compactionCost() time.Duration { return time.Duration(l.bytes
 // compactionPlan decides when level 0 is worth compacting.
 type compactionPlan struct {
 	last         storeLoad
-	readOverhead time.Duration // estimated time that the runs have added to reads
+	readOverhead time.Duration // estimated total time that the sorted runs of level 0 have added to reads
 	paused       time.Duration
 }
 
@@ -117,8 +119,8 @@ func (m *Machine) compactRuns(ctx context.Context, s *store, load storeLoad) err
 	if usage, err := m.disk.GetDiskUsage(m.cfg.Dir); err == nil && usage.AvailBytes < 4*uint64(load.bytes) {
 		return nil
 	}
-	// Every sorted run of level 0 contains this key. Compacting only this key therefore selects all of level 0,
-	// but only one table of each deeper level.
+	// Every batch writes this key, the applied log position, so every sorted run of level 0 contains it. Compacting
+	// only this key therefore selects all of level 0, but only one table of each deeper level.
 	key := kv.LocalKey(localApplied)
 	// Pebble may panic if the context is cancelled while it picks the compaction, so Compact does not get ctx.
 	// Its context is cancelled only if the machine fails, because Compact would then wait forever for a flush.

@@ -14,7 +14,8 @@ import (
 // errLocalRecord is returned if one of the machine's own records does not parse.
 var errLocalRecord = errors.New("malformed record of the state machine")
 
-// readLocal reads position and membership. Both are zero in an empty store.
+// readLocal reads the position of the last applied log entry and the Raft membership from the store. Both are zero
+// in an empty store.
 func readLocal(get func(key []byte) ([]byte, bool, error)) (p position, m membership, err error) {
 	value, found, err := get(kv.LocalKey(localApplied))
 	if err != nil || !found {

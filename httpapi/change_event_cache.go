@@ -53,7 +53,8 @@ type sharedWindow struct {
 	window eventWindow
 }
 
-// windowAt returns the window as of the given log index or a later one.
+// windowAt returns the cached range of the newest change events, first updating it if it is older than the log
+// index.
 func (s *sharedWindow) windowAt(reader state.Reader, index uint64) (eventWindow, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -69,16 +70,16 @@ func (s *sharedWindow) windowAt(reader state.Reader, index uint64) (eventWindow,
 	return s.window, err
 }
 
-// dropWindow frees the window's memory.
+// dropWindow empties the shared cache of the newest change events, to free its memory.
 func (s *sharedWindow) dropWindow() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.window = eventWindow{}
 }
 
-// extendWindow returns the window with the new events of a view. If they do not fit, or some have been
-// trimmed, it returns an empty window at the newest revision. After an error, it returns the zero
-// window.
+// extendWindow returns w, a cached range of change events, extended by the newer events in v. If those do not fit,
+// or some have already been trimmed from the feed, it returns an empty window at the newest revision. After an
+// error, it returns the zero window.
 func (w eventWindow) extendWindow(v state.View) (eventWindow, error) {
 	newest, _, err := kv.Clock(v)
 	if err != nil {
@@ -96,7 +97,7 @@ func (w eventWindow) extendWindow(v state.View) (eventWindow, error) {
 		if err != nil {
 			return eventWindow{}, err
 		}
-		kept := *e // the next event overwrites e
+		kept := *e // copy the event, because the iterator reuses e
 		json := appendEventJSON(nil, e)
 		w.events, w.bytes = append(w.events, encodedEvent{&kept, json}), w.bytes+len(json)
 		for len(w.events) > windowEvents || w.bytes > windowBytes {
@@ -110,8 +111,8 @@ func (w eventWindow) extendWindow(v state.View) (eventWindow, error) {
 	return w, nil
 }
 
-// appendNext appends the next events, from the shared window if it has them, and otherwise from the
-// store. tail is true if there are no more for now.
+// appendNext appends the reader's next change events to b, from the cache that readers share if it has them, and
+// otherwise from the store. tail is true if there are no more for now.
 func (f *feedReader) appendNext(b []byte) (_ []byte, tail bool, err error) {
 	if !f.follow || f.filter.stale || f.feeds.readers.Load() < sharingReaders {
 		return f.readChunk(b)

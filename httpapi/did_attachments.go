@@ -97,7 +97,8 @@ func listContent(req *edge.Request) {
 // listParents serves GET /dids/<scope>/<name>/parents. The list is empty if the DID does not exist.
 func listParents(req *edge.Request) {
 	scope, name := req.DID()
-	// Page by item, not by store key, because the first parent is read from the DID's record and not by a scan.
+	// A page cannot resume at a store key, because the first parent comes from the DID's own record and not from a
+	// scan of keys. So each page reads the list from its start.
 	req.PageByItem()
 	req.ReadRows(func(v state.View, st *edge.Stream) error {
 		for parent, err := range did.Parents(v, scope, name) {
@@ -142,7 +143,8 @@ func listFilesOfMany(req *edge.Request) {
 		req.Fail(err)
 		return
 	}
-	// Page by item, not by store key, because one requested DID may contain another, so keys can repeat.
+	// A page cannot resume at a store key, because one requested DID may contain another, and the same keys are
+	// then read twice. So each page reads the list from its start.
 	req.PageByItem()
 	req.StreamLines(func(v state.View, st *edge.Stream) error {
 		for _, did := range rucio.Unique(dids) {

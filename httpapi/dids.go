@@ -177,7 +177,8 @@ func listScope(req *edge.Request) {
 		return
 	}
 	if recursive {
-		// Page by item, because a recursive list is not in key order: children follow all their parent's siblings.
+		// A page cannot resume at a store key, because a recursive list is not in key order: children follow all
+		// their parent's siblings. So each page reads the list from its start.
 		req.PageByItem()
 	}
 	scope := req.Param("scope")

@@ -181,7 +181,8 @@ func (l *existenceLines) appendRSEs(b []byte, replicas []did.Replica) []byte {
 	return append(b, ']')
 }
 
-// idOf returns the id of a DID's line for paging. The result is valid until the next call.
+// idOf returns SCOPE:NAME, which identifies the DID's response line when the list is split into pages. The result
+// is valid until the next call.
 func (l *existenceLines) idOf(did did.FullName) []byte {
 	l.id = append(append(append(l.id[:0], did.Scope...), ':'), did.Name...)
 	return l.id

@@ -82,9 +82,9 @@ func (d *knownDID) checkAgrees(f *client.NewFile) error {
 	return nil
 }
 
-// completeFromCatalogue looks up the items that refer to an existing file. Items without a size get
-// the stored size, and items without replicas are marked as accepted. It returns the items that are
-// not refused.
+// completeFromCatalogue looks up the input items that have no size or no replicas, and so must refer to a file that
+// the catalogue already has. An item without a size gets the stored size. An item without replicas has nothing to
+// register, and is added to accepted. It returns the items that are not refused.
 func (r *importRun) completeFromCatalogue(ctx context.Context, items []*item, accepted map[*item]bool) ([]*item, error) {
 	depends := func(i *item) bool { return i.unsized != nil || len(i.replicas) == 0 }
 	var dids []client.DIDName

@@ -16,8 +16,9 @@ const whySource = "another rule needs it as a source, and its own rules expire f
 
 const whyLastGood = "the copy that stays without a rule is not good, so a pin keeps this one in Rucio when its rules expire"
 
-// checkSourceHasDetails sets Reaping.Unprotected if the source is too old to report replica details. It tries
-// one file of the scope.
+// checkSourceHasDetails checks, in a migration back to Rucio, whether the source cluster can report which replicas
+// it keeps. If it is too old for that, the last copies of files get no protective rule in Rucio, and
+// Reaping.Unprotected is set. It tries one file of the scope.
 func (r *run) checkSourceHasDetails(ctx context.Context, scope string) error {
 	if !r.isMigratingBack() || r.guard.reaping.Unprotected {
 		return nil
@@ -83,19 +84,20 @@ func filesBelow(ctx context.Context, api *client.Client, did client.DIDName) (di
 	return files, nil
 }
 
-// sourceReplicas are the locked replicas from which a file's other replicas must be copied. If they are good,
-// any one of them is enough.
+// sourceReplicas are the replicas of a file that rules lock, and that may still be needed as the source of a
+// transfer. If they are reliable (the field good), keeping any one of them is enough.
 type sourceReplicas struct {
 	rses []string
 	good bool
-	// until is the time up to which the source keeps an unreliable replica of the file without a rule, or the zero time.
-	// Until then, movers also keep a replica to repair it from, even after all rules have ended.
+	// until is the time up to which the cluster being migrated from keeps an unreliable replica of the file that no
+	// rule locks, or the zero time. Until then, its movers also keep a second replica from which to repair the
+	// unreliable one, even after all rules have ended.
 	until time.Time
 }
 
-// noteSources records in g.awaited the replicas from which a file may still have to be copied: for a waiting rule, or
-// to repair an unreliable replica that the source keeps. It skips a file that has a good copy which is kept forever
-// even without a rule.
+// noteSources records in g.awaited the replicas from which a file may still have to be copied: for a rule that
+// waits for a copy, or to repair an unreliable replica that the cluster being migrated from keeps. It skips a file
+// that has a good replica which is kept forever even without a rule.
 func (g *reaperGuard) noteSources(file client.DIDName, replicas map[string]replica) {
 	var good, doubtful []string
 	locked, until := 0, time.Time{}
@@ -158,7 +160,8 @@ func (g *reaperGuard) requestPinsForSources(ctx context.Context) error {
 	return nil
 }
 
-// lockedLongEnough reports whether the rules of Rucio lock a replica for as long as the source would keep it.
+// lockedLongEnough reports whether, in a migration back to Rucio, the rules in Rucio protect a replica from
+// deletion for as long as the Dapple cluster being migrated from would keep it.
 func (g *reaperGuard) lockedLongEnough(ctx context.Context, at replicaID) (bool, error) {
 	if outlives, borrowed := g.borrowed.get(at); borrowed {
 		if end, err := g.targetEnds.lockEndOfReplica(ctx, at); err != nil || !lastsAsLongAs(end, outlives) {

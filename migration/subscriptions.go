@@ -12,8 +12,8 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// subscriptionKinds are copied after the collections. Otherwise a subscription would add rules to the copied
-// collections, which get the source's rules.
+// subscriptionKinds describes how a migration copies subscriptions. They are copied after the collections, whose
+// rules are copied from the source server. Otherwise a subscription would add further rules to those collections.
 var subscriptionKinds = []referenceKind{{kind: "subscription", list: listSubscriptions}}
 
 // listSubscriptions lists a server's subscriptions. Ended ones of the source are left out. Ended ones of the

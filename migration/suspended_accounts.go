@@ -133,7 +133,8 @@ func (r *run) whileActive(ctx context.Context, account string, give func() error
 	defer r.activating.Unlock()
 	if err := r.activateAccount(ctx, account); err != nil {
 		if isRefusal(err) {
-			// Call give anyway: the target refuses its request too, and give reports that refusal.
+			// The target server has refused to activate the account. Run the callback anyway: its request is
+			// refused too, and the callback reports that for the item that it was to create.
 			return give()
 		}
 		return err

@@ -15,16 +15,18 @@ type copier struct {
 	// deleter removes a file that occupies the destination of a copy. scrubber examines the sources that fail.
 	deleter  *deleter
 	scrubber *scrubber
-	// silentCopies are the storages that have not responded to a copy.
+	// silentCopies lists the RSEs whose storage has not responded during a file transfer. The mover avoids them for
+	// a while.
 	silentCopies silences
-	// copied, direct and bytes are the counters of Progress.
+	// These count the files copied, those of them that went directly from storage to storage, and the bytes copied.
 	copied, direct, bytes atomic.Int64
 	// Both maps are keyed by job. unsynced has the copied files whose folders are not synced yet, and failures has
 	// the number of failed attempts.
 	unsynced, failures sync.Map
 }
 
-// copyAll makes copies, and examines the sources that fail.
+// copyAll leases transfer jobs and copies their files. In the background, it checks whether the source replicas
+// that seemed missing or corrupt during a transfer really are.
 func (c *copier) copyAll(ctx context.Context) error {
 	c.scrubber.suspects = make(chan client.Job, waitingProofs)
 	var proofs sync.WaitGroup

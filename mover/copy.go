@@ -26,8 +26,8 @@ type copyJob struct {
 	// md5OfSource is set if MD5 was computed from a source, and not taken from the catalogue. The source may be
 	// forged, so a mismatch with this MD5 does not prove that another file is damaged.
 	md5OfSource bool
-	// atSource is set while the copy waits for its source. It shows whether the source or the destination has
-	// stalled.
+	// atSource is set while the transfer waits for data from its source. If the transfer stalls, this tells whether
+	// the source or the destination is at fault.
 	atSource atomic.Bool
 }
 
@@ -36,7 +36,7 @@ func (c *copier) leaseCopies(ctx context.Context, limit int, except []string) (t
 	if err != nil {
 		return nil, false, err
 	}
-	now := time.Now().Round(0) // the wall clock also runs while the host sleeps
+	now := time.Now().Round(0) // strip the monotonic reading: only the wall clock advances while the host sleeps
 	var leased struct {
 		Jobs []client.CopyJob `json:"jobs"`
 		More bool             `json:"more"`
@@ -59,7 +59,8 @@ func (c *copier) leaseCopies(ctx context.Context, limit int, except []string) (t
 				return "", err
 			}
 			source, err := c.makeCopy(ctx, one)
-			// Check the marker again: the disk may have been unmounted during the copy.
+			// Check again that the marker file which identifies the RSE's storage is there: the disk may have been
+			// unmounted during the copy.
 			if err == nil {
 				err = c.markers.checkStorage(ctx, one.RSE)
 			}
@@ -110,13 +111,14 @@ func (c *copier) trySources(ctx context.Context, job *copyJob, to storage.Replic
 		if errors.Is(err, errCorrupt) || errors.Is(err, storage.ErrMissing) {
 			c.scrubber.queueSuspect(source.RSE, &job.Job)
 		}
-		// Do not try the next source after ErrDeleting: the pending deletion could remove the new copy.
+		// ErrDeleting means that the destination has not responded to a DELETE of a leftover file. Do not try the
+		// next source then: that DELETE may still take effect, and remove the new copy.
 		if err == nil || ctx.Err() != nil || errors.Is(err, errLeaseLost) || errors.Is(err, storage.ErrDeleting) {
 			return source.RSE, err
 		}
 		failures = append(failures, fmt.Errorf("%s: %w", side, err))
 		if errors.Is(err, errStalled) && (!job.atSource.Load() || c.hangs(to)) {
-			break // another source would not help
+			break // the destination has stalled, so another source would not help
 		}
 	}
 	return "", errors.Join(failures...)
@@ -158,7 +160,8 @@ func (c *copier) transferFile(ctx context.Context, from, to storage.Replica, job
 			}
 		}
 	}
-	// If the catalogue was out of reach, another mover may have made the copy, and an upload would truncate it.
+	// The job's lease may have expired, for example while the catalogue was unreachable. Another mover may then
+	// have made the copy, and an upload would truncate it.
 	if time.Since(job.leased) > c.cfg.Lease && !c.holdsLease(ctx, job) {
 		return errLeaseLost
 	}

@@ -14,10 +14,12 @@ import (
 const (
 	// longestReading is the time limit for reading a last copy, even after the lease has ended.
 	longestReading = 24 * time.Hour
-	// intactFor is the time for which an intact copy is not read again.
+	// intactFor is how long a mover remembers that a file's last replica was found intact although it was declared
+	// bad. During that time it does not read the replica again.
 	intactFor = 24 * time.Hour
-	// damagedFor is the time during which a damaged copy may be deleted without reading it again. It covers the
-	// 10 minutes after which the catalogue leases the deletion again.
+	// damagedFor is how long after a file's last replica was read and found damaged it may be deleted without
+	// reading it again. It exceeds the 10 minutes after which the catalogue offers the deletion job to a mover
+	// again.
 	damagedFor = 30 * time.Minute
 )
 

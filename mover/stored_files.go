@@ -11,7 +11,7 @@ import (
 
 // storedFile is an available replica, with its size, checksums and PFNs, and its version in the catalogue.
 type storedFile struct {
-	client.DeletionJob // without a lease
+	client.DeletionJob // reused for its fields that describe the replica; no job is leased
 	version            uint64
 }
 
@@ -39,7 +39,7 @@ func (w *worker) listStored(ctx context.Context, rse string, names []client.DIDN
 	}
 	query := client.ReplicaQuery{DIDs: names, RSEs: rse, Domain: "all", Versions: true, OnlyOwn: true}
 	for r, err := range w.cfg.Client.ListReplicas(ctx, query) {
-		if errors.Is(err, client.ErrNotFound) { // they have been deleted
+		if errors.Is(err, client.ErrNotFound) { // requested files have been deleted from the catalogue
 			return files, nil
 		}
 		if err != nil {

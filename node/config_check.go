@@ -90,9 +90,9 @@ func (c *Config) checkNumbers() error {
 func (c *Config) limitConnections(limit int) {
 	configured := c.Limits.Connections
 	budget := openfiles.ForNode(limit, configured)
-	// Derive the limit per client address from the configured total, not from the reduced one. A lower limit would
-	// refuse that client's new connections, such as health checks, whereas at the total limit the server closes idle
-	// connections to admit them.
+	// Derive the limit per client address from the configured total of connections, not from the total as reduced
+	// to fit the open-file limit. A client at its own limit has new connections refused, even health checks,
+	// whereas at the total limit the server closes idle connections to admit new ones.
 	c.Limits.ConnectionsPerSource = cmp.Or(c.Limits.ConnectionsPerSource, max(1, configured/4))
 	c.Limits.Connections = budget.Connections
 	log := c.Logger.With("max_connections", budget.Connections, "open_files_limit", limit, "reserve", budget.Reserve)

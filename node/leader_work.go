@@ -12,8 +12,9 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
-// The state machine has no clock, so the leader looks for work that is due in its own state and
-// proposes it. The commands carry the log time, which follows the time of the cluster.
+// The state machine has no clock, so the leader looks in its own state for work that is due, such as expired DIDs,
+// and proposes commands for it. Each command is applied with the timestamp of its log entry, which comes from the
+// cluster's clock.
 
 // chore is one periodic task of the leader.
 type chore struct {
@@ -99,7 +100,7 @@ func (n *Node) proposeAllDue(ctx context.Context, size *stepSize, find finder) e
 			return err
 		}
 		if pause := size.recordApplyTime(n.machine.OwnWork() - worked); pause > 0 {
-			before = r.Index // this command was slow, so wait for the members to apply it before the next one
+			before = r.Index // applying this command was slow, so let the members finish it before proposing the next
 			_ = timing.Sleep(ctx, pause)
 		}
 		if before > 0 {

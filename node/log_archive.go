@@ -21,17 +21,21 @@ import (
 )
 
 const (
-	// segmentBytes is the size of the entries at which a segment is written before the interval ends. A
-	// leader holds that much in memory.
+	// segmentBytes is the total size of unarchived log entries at which the leader writes them to an archive file
+	// (a segment) without waiting for the archive interval to end. A leader holds that much in memory.
 	segmentBytes = 16 << 20
-	// entryOverhead is the number of bytes counted for an entry in addition to its data.
+	// entryOverhead is the number of bytes added to the data size of each log entry when the size of an archive
+	// segment is estimated.
 	entryOverhead = 64
-	// longestArchiveCheck is the longest interval between the leader's reads of new entries.
+	// longestArchiveCheck is the longest interval at which the leader checks its Raft log for new entries to
+	// archive.
 	longestArchiveCheck = time.Second
-	// archiveLate is the number of intervals without a new segment after which the leader raises an alarm.
+	// archiveLate is the number of archive intervals for which log entries may wait to be archived. After that,
+	// the leader raises an alarm if a write to the archive fails.
 	archiveLate = 5
-	// followerHold is the minimum number of intervals for which a follower keeps applied entries. It may be
-	// the next leader, and does not know which entries are archived.
+	// followerHold is the minimum number of archive intervals for which a follower keeps applied entries in its
+	// Raft log. The follower may become the leader and have to archive them, and it does not know which ones are
+	// archived.
 	followerHold = 3
 	// segmentTimeout is the time limit of one request to the archive's storage.
 	segmentTimeout = 5 * time.Minute
@@ -220,8 +224,8 @@ func (a *logArchive) restartArchive(names []string) {
 	a.continueAfter(applied, 0, applied)
 }
 
-// continueAfter makes the archive continue after the entry with index last and the given term. before is the
-// index after which the archive has no gap.
+// continueAfter makes the archive continue after the log entry with index last and the given term. The parameter
+// before is the index that precedes the archive's unbroken sequence of entries.
 func (a *logArchive) continueAfter(last, term, before uint64) {
 	a.next, a.header.Before = last+1, term
 	a.begins.Store(before)
@@ -272,8 +276,8 @@ func (a *logArchive) writeSegment(ctx context.Context) error {
 	return nil
 }
 
-// minBackupIndex returns the minimum index of a backup that the archive continues without a gap, or 0 if a is
-// nil.
+// minBackupIndex returns the lowest log index that a backup may have for the archive to hold all entries after it.
+// It returns 0 if a is nil.
 func (a *logArchive) minBackupIndex() uint64 {
 	if a == nil {
 		return 0

@@ -22,10 +22,10 @@ const DefaultCacheBytes = fsm.DefaultCacheBytes
 // Config is everything that one node needs to know. NodeID, DataDir, HTTPAddr and ClusterAddr are
 // required.
 //
-// Each setting is declared once, here or in the package that it is for, and the tags make it a flag of
-// `dapple serve`, an environment variable and a key of the configuration file. Package settings
-// explains the tag shared. Names with acronyms are spelt out, since kong would take HTTPTLS for one
-// word; aliases and second variables are spellings of earlier versions.
+// Each setting is declared once, here or in the package that it is for. Its struct tags make it a flag of `dapple
+// serve`, an environment variable and a key of the configuration file. Package settings explains the struct tag
+// "shared". Flag names with acronyms are given explicitly, since the flag parser kong would take HTTPTLS for one
+// word. Flag aliases and additional environment variables keep the names of earlier versions working.
 type Config struct {
 	NodeID           string   `required:"" help:"The node's stable name in the cluster."`
 	DataDir          string   `required:"" help:"Folder for the node's log and state."`
@@ -115,9 +115,9 @@ type Config struct {
 	PasswordMinLength, ChangesReaders, ChangesReadersPerAccount          int               `kong:"-"`
 	OIDCIssuers                                                          map[string]string `kong:"-"`
 	NoConsole                                                            bool              `kong:"-"`
-	// These fields from release 0.1.0 have the same names as embedded settings. With the tag "-", kong would
-	// drop the flags of those settings too. They therefore have the tag "embed", which creates no flag for a
-	// number.
+	// These fields remain for compatibility with release 0.1.0, and must not become flags. Embedded structs have
+	// settings with the same field names, whose flags the parser kong would drop too if these fields had the tag
+	// "-". They therefore have the tag "embed", which creates no flag for a number.
 	TokenLifetime, LoginInterval, IdempotencyWindow, SnapshotInterval time.Duration `kong:"embed"`
 	LoginFailures, LogBytes                                           int           `kong:"embed"`
 	MinFreeDisk                                                       int64         `kong:"embed"`

@@ -98,7 +98,7 @@ func (m *Mailer) Send(ctx context.Context, messages []Message) (taken int, err e
 
 func (m *Mailer) composeMail(message *Message) (*gomail.Msg, error) {
 	var content Mail
-	text, err := json.Marshal(message.Payload) // the payload is a map if it comes from the state file
+	text, err := json.Marshal(message.Payload) // convert through JSON: a payload restored from disk is a map, not a Mail
 	if err == nil {
 		err = json.Unmarshal(text, &content)
 	}

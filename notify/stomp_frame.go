@@ -49,7 +49,8 @@ type frame struct {
 	body    string
 }
 
-// parseReceipt returns the number in the frame's receipt, or false if it has none below limit.
+// parseReceipt returns the index of the sent message that the frame acknowledges, from its receipt-id header. It
+// returns false unless that is a number in [0, limit).
 func (f *frame) parseReceipt(limit int) (int, bool) {
 	i, err := strconv.Atoi(f.headers["receipt-id"])
 	return i, err == nil && i >= 0 && i < limit

@@ -12,8 +12,8 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// Branches of a CASE expression that give the reason why no read returns a row t. $1 lists the copied scopes,
-// or is null for all.
+// Branches of an SQL CASE expression that give the reason why a migration skips a row of Rucio's table t. $1 lists
+// the scopes to migrate, or is null for all.
 const (
 	hiddenScope = ` WHEN t.scope NOT IN (SELECT scope FROM scopes WHERE status <> 'D') THEN 'in a deleted scope'
 		WHEN t.scope <> ALL($1::text[]) THEN 'in a scope that was not asked for'`
@@ -22,7 +22,8 @@ const (
 	hiddenNone    = ` WHEN false THEN ''`
 )
 
-// copiedTables maps each table that a migration reads to the CASE branches for the rows that it does not see.
+// copiedTables maps each Rucio table that a migration reads to branches of an SQL CASE expression. Each branch
+// matches rows that the migration skips, and gives the reason.
 var copiedTables = map[string]string{
 	"accounts":         ` WHEN status = 'DELETED' THEN 'deleted; it is added as suspended if it owns scopes or rules'`,
 	"account_attr_map": hiddenAccount, "account_map": hiddenAccount, "account_limits": hiddenAccount, "account_glob_limits": hiddenAccount,
@@ -37,7 +38,7 @@ var copiedTables = map[string]string{
 	"subscriptions": hiddenNone, "configs": hiddenNone, "transfer_limits": hiddenNone,
 }
 
-// whyNotCopied returns why a copy does not read a table.
+// whyNotCopied returns the reason why a migration does not read a table of Rucio's database.
 func whyNotCopied(table string) string {
 	switch table {
 	case "identities":
@@ -76,11 +77,12 @@ type tableRow struct {
 	Readable bool
 }
 
-// exactRows is the estimated size up to which a table that is not copied is counted exactly. History tables may
-// have billions of rows.
+// exactRows is the estimated number of rows up to which a Rucio table that is not migrated is counted exactly. For
+// a larger table the estimate is reported, because history tables may have billions of rows.
 const exactRows = 1_000_000
 
-// tableCount is the number of rows of a table. Hidden counts those that no read returns, by reason.
+// tableCount is the number of rows of a table in Rucio's database. Hidden counts the rows that a migration skips,
+// by the reason for skipping them.
 type tableCount struct {
 	Table     string           `json:"table"`
 	Records   int64            `json:"records"`
@@ -89,7 +91,8 @@ type tableCount struct {
 	Error     string           `json:"error,omitempty"`
 }
 
-// countTables counts the rows of all tables, so that a copy can account for each.
+// countTables counts the rows of all Rucio tables, so that a migration can report for each table how many rows it
+// has copied or skipped.
 func (d *Database) countTables(r *http.Request, out io.Writer) error {
 	all, err := queryRows(r.Context(), d, pgx.RowToStructByPos[tableRow], tablesQuery)
 	if err != nil {
@@ -132,7 +135,7 @@ func (d *Database) countTable(ctx context.Context, c *tableCount, scopes []strin
 	}
 	sql := `SELECT CASE` + hidden + ` ELSE '' END, count(*) FROM ` + pgx.Identifier{c.Table}.Sanitize() + ` t GROUP BY 1`
 	groups, err := queryRows(ctx, d, pgx.RowToStructByPos[group], sql, args...)
-	if failure := (*pgconn.PgError)(nil); errors.As(err, &failure) { // such as a table that is too large for statement_timeout
+	if failure := (*pgconn.PgError)(nil); errors.As(err, &failure) { // record PostgreSQL's error, such as a timeout, and continue
 		c.Error = failure.Message
 		return nil
 	}

@@ -60,7 +60,7 @@ func (s *Shadow) replayExchange(ctx context.Context, e *exchange) {
 	default:
 		found := s.compareResponses(e, got)
 		if s.recheckLater(e, got, found) {
-			return // recheckAll frees the exchange's bodies later
+			return // keep the bodies: the responses are compared again later, and recheckAll then frees them
 		}
 		s.report.addResult(e, got, found)
 	}
@@ -79,7 +79,8 @@ func (s *Shadow) sendToDapple(ctx context.Context, e *exchange) (*reply, error) 
 	return s.dapple.sendRequest(ctx, e.newRequest(token, s.ids))
 }
 
-// newRequest returns a copy of the client's request with another token. If known is not nil, it translates the ids for Dapple.
+// newRequest returns a copy of the client's recorded request with another token. If known is not nil, ids that
+// Rucio has issued, such as those of rules, are replaced by Dapple's ids for the same objects.
 func (e *exchange) newRequest(token string, known *ids) *request {
 	r := &request{
 		method: e.method, path: known.translateIDs(e.path), query: known.translateIDs(e.query), header: e.header.Clone(),
@@ -88,7 +89,8 @@ func (e *exchange) newRequest(token string, known *ids) *request {
 	for _, name := range [...]string{"Accept-Encoding", "Connection", "Content-Length", "Cookie", headerToken} {
 		r.header.Del(name)
 	}
-	// Rucio ignored Dapple's own media type and sent JSON, so make Dapple send JSON too.
+	// If the client asked for a Dapple-specific media type, Rucio ignored that and sent JSON. Make Dapple send JSON
+	// too, so that the responses can be compared.
 	if strings.Contains(r.header.Get("Accept"), "application/vnd.dapple.") {
 		r.header.Del("Accept")
 	}

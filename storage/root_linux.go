@@ -30,7 +30,7 @@ func (r *Root) resolveAtOnce(name string, flag int, mode fs.FileMode) (fd int, e
 }
 
 func (r *Root) openAtOnce(name string, flag int, mode fs.FileMode) (*os.File, error) {
-	if flag&os.O_EXCL != 0 { // a new file is a regular one, which package os need not try to poll
+	if flag&os.O_EXCL != 0 { // a newly created file is regular: drop O_NONBLOCK, or package os would try to poll it
 		flag &^= unix.O_NONBLOCK
 	}
 	fd, err := r.resolveAtOnce(name, flag|unix.O_LARGEFILE, mode)

@@ -22,7 +22,7 @@ func (r *webReplica) delegateAccess(ctx context.Context, activities string) stri
 	if macaroon := r.requestMacaroon(ctx, activities); macaroon != "" {
 		return macaroon
 	}
-	if login, withheld := r.findPassword(address); login != "" || withheld != "" { // the other storage must not see it
+	if login, withheld := r.findPassword(address); login != "" || withheld != "" { // never pass a password to the other storage
 		return ""
 	}
 	token, _ := r.findToken(address, address)

@@ -21,7 +21,7 @@ type webListing struct {
 	url    *url.URL // supplies the scheme and host for all requests
 	root   string   // with a slash at its end
 	group  *errgroup.Group
-	names  atomic.Int32 // how the server writes names with a % in them, once that is known
+	names  atomic.Int32 // whether the server percent-encodes the names in its listings, once that is known
 
 	mu    sync.Mutex
 	visit func(File) error
@@ -63,7 +63,7 @@ func (l *webListing) visitFolder(ctx context.Context, name string) error {
 		case !entry.isFolder():
 			err = l.visitFile(&entry)
 		case strings.Trim(entry.Href, "/") == strings.Trim(name, "/"): // the folder itself
-		case depthOf(entry.Href) <= depthOf(name): // following it could go in circles
+		case depthOf(entry.Href) <= depthOf(name): // a subfolder must be deeper than its parent, or the walk could loop
 			err = fmt.Errorf("the server lists the folder %q as part of %s", entry.Href, name)
 		case l.group.TryGo(func() error { return l.visitFolder(ctx, entry.Href) }):
 		default: // all goroutines are busy, so list the folder in this one
@@ -81,8 +81,9 @@ func depthOf(name string) int {
 	return strings.Count(strings.TrimSuffix(path.Clean(name), "/"), "/")
 }
 
-// checkDeleted returns an error unless a missing folder was deleted since its parent was read. Some servers also call a
-// folder missing that they may not read.
+// checkDeleted handles a folder that its parent listed, but that the server then reported as missing. It lists the
+// parent again, and returns nil if the folder is really gone. Otherwise it returns an error, because some servers
+// also report a folder as missing if they may not read it.
 func (l *webListing) checkDeleted(ctx context.Context, name string, missing error) error {
 	name = strings.TrimSuffix(name, "/")
 	siblings, err := l.listEntries(ctx, path.Dir(name))

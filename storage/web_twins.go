@@ -23,8 +23,8 @@ func OnlyLike(ctx context.Context, described Info) context.Context {
 	return context.WithValue(ctx, expectedKey{}, described)
 }
 
-// checkTwin runs before a DELETE follows a redirect to a data server. It returns an error if that server's file
-// differs from the description given to OnlyLike.
+// checkTwin runs before a DELETE follows a redirect to a data server, which may hold a different file of the same
+// name. It returns an error if that file differs from the one that the caller expects to delete (see OnlyLike).
 func (w *web) checkTwin(next, first *http.Request) error {
 	want, asked := first.Context().Value(expectedKey{}).(Info)
 	if !asked || first.Method != http.MethodDelete || sameServer(first.URL, next.URL) {
@@ -32,15 +32,16 @@ func (w *web) checkTwin(next, first *http.Request) error {
 	}
 	ctx := context.WithValue(first.Context(), pinnedKey{}, true)
 	status := 0
-	// Ask with a checksum first, and then without, because some servers refuse the first request: see sendHead.
+	// Send HEAD with a request for the checksum first, and then without it, because some servers refuse
+	// Want-Digest.
 	for _, header := range []http.Header{{"Want-Digest": {"adler32"}}, {}} {
 		request := next.Clone(ctx)
 		request.Method, request.Header = http.MethodHead, header
 		header.Set("Accept-Encoding", "identity")
 		w.addCredentials(request, first.URL)
 		response, err := w.http.Do(request)
-		// Do not wrap the error, so that callers do not conclude that an unanswered DELETE may still take
-		// effect.
+		// Only the HEAD request has failed, and no DELETE was sent to this server. Do not wrap the error, or
+		// callers would take it for an unanswered DELETE that may still take effect.
 		if err != nil {
 			return fmt.Errorf("%s does not describe its file: %s", next.URL.Host, withoutQueries(err).Error())
 		}
@@ -55,7 +56,7 @@ func (w *web) checkTwin(next, first *http.Request) error {
 	if status >= http.StatusInternalServerError && status != http.StatusNotImplemented {
 		return fmt.Errorf("%s does not describe its file: it answered %d", next.URL.Host, status)
 	}
-	return nil // the server lacks the file, redirects again, or takes this address only for a DELETE
+	return nil // allow the DELETE: the server lacks the file, redirects again, or accepts only DELETE at this URL
 }
 
 func compareTwin(response *http.Response, want Info) error {

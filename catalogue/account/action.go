@@ -9,7 +9,8 @@ type action struct {
 	// name identifies the action in settings and to users. If Rucio has the action, this is Rucio's name for it.
 	name  string
 	about About
-	// permission applies unless a setting overrides it. To change it, use permissionSince with a new feature level.
+	// permission says who may perform the action, unless a cluster setting overrides it. All nodes must agree on
+	// it, so a new default needs a new feature level (see permissionSince).
 	permission *permission
 	// refusal is the format of the access error's message: %[1]s is the account, and the names of the action's targets follow.
 	refusal string
@@ -49,8 +50,9 @@ func fixedAction(permission *permission, refusal string) Action {
 	return &action{permission: permission, refusal: refusal}
 }
 
-// The actions that need permission. Pass Authorize the names that the action's error message formats as %[2]s
-// and later arguments. For an action on a rule, pass the rule's account. Other exceptions have a comment.
+// The actions that need permission. When checking one with Authorize, pass the names of its targets in the order in
+// which its error message formats them (%[2]s and later). For an action on a rule, pass the rule's account. If an
+// action needs a name that its message does not show, a comment says so.
 var (
 	ActionAddAccount             = settableAction("add_account", 0, onlyRoot, "Account %[1]s can not add account. ")
 	ActionDeleteAccount          = settableAction("del_account", 0, onlyRoot, "Account %[1]s can not delete account. ")
@@ -76,9 +78,9 @@ var (
 	ActionSetRSELimit            = settableAction("set_rse_limits", AboutRSE, admins, "Account %[1]s can not update RSE limits for RSE %[2]s. ")
 	ActionSetScopeOwner          = settableAction("update_scope", AboutScope, ownersSince8, "Account %[1]s can not change ownership of scope %[2]s. ")
 	ActionAddDID                 = settableAction("add_did", AboutScope, ownersOrMock, "Account %[1]s can not add data identifier to scope %[2]s. ")
-	ActionAddDIDs                = settableAction("add_dids", AboutScope, ownersOrMock, "Account %[1]s can not bulk add data identifier. ") // pass Authorize the scope
+	ActionAddDIDs                = settableAction("add_dids", AboutScope, ownersOrMock, "Account %[1]s can not bulk add data identifier. ") // Authorize needs the scope as its argument, although the message omits it
 	ActionAttach                 = settableAction("attach_dids", AboutScope, ownersOrMock, "Account %[1]s can not add data identifiers to %[2]s:%[3]s. ")
-	ActionAttachMany             = settableAction("attach_dids_to_dids", AboutScope, owners, "Account %[1]s can not add data identifiers. ") // pass Authorize the scope
+	ActionAttachMany             = settableAction("attach_dids_to_dids", AboutScope, owners, "Account %[1]s can not add data identifiers. ") // Authorize needs the scope as its argument, although the message omits it
 	ActionDetach                 = settableAction("detach_dids", AboutScope, ownersOrMock, "Account %[1]s can not detach data identifiers from %[2]s:%[3]s. ")
 	ActionSetMetadata            = settableAction("set_metadata", AboutScope, owners, "Account %[1]s can not add metadata to data identifier %[2]s:%[3]s. ")
 	ActionCloseDID               = settableAction("set_status", AboutScope, owners, "Account %[1]s can not set status on data identifier %[2]s:%[3]s. ")

@@ -42,8 +42,9 @@ func parseTime(name string, b []byte) (int64, error) {
 // delete those of expired tokens.
 const expiredAtRevocation = 64
 
-// expiredTokens returns the keys of revocations whose tokens have expired. Since feature level 8, it examines only the few
-// revocations that sort after id. Ids are random, so every revocation is examined eventually.
+// expiredTokens returns the keys of stored revocations whose tokens have expired. Since feature level 8, it bounds
+// its work by examining only the few revocations that sort after id, the id of the token being revoked. Token ids
+// are random, so repeated calls eventually examine every revocation.
 func expiredTokens(v kv.View, id string, now int64) ([][]byte, error) {
 	bounded, err := kv.Reached(v, kv.Level8)
 	if err != nil {

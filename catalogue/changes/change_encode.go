@@ -19,11 +19,11 @@ func (n *changeNames) reset() { *n = changeNames{rses: n.rses[:0], rse: -1} }
 
 // The flags of an encoded event say which fields follow, in this order. The first seven flags fit into one byte.
 const (
-	changeSame    = 1 << iota // no field: the DID is that of the previous event
+	changeSame    = 1 << iota // flag without data: the event has the same DID as the previous event
 	changeRef                 // the DID's name: length of the prefix shared with the previous name, then the rest
 	changeScope               // the scope's number, if it differs from that of the previous event
-	changeSameRSE             // no field: the RSE is that of the previous event
-	changeRSE                 // the RSE's index among the record's RSEs, then its name if this is its first use
+	changeSameRSE             // flag without data: the event has the same RSE as the previous event
+	changeRSE                 // the RSE's index among those named in this feed record, then its name on first use
 	changeOld
 	changeNew
 	changeType

@@ -12,8 +12,9 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 )
 
-// checkCustody checks that a replica's fields on trust, verification and saved tombstones are consistent. It also adds
-// the replica to the recount of rse.Claims.
+// checkCustody checks that the fields of a replica agree which say who registered it, whether it is confirmed or
+// verified, and which tombstone it gets back when it is unlocked. It also adds the replica to a recount of the
+// bytes that unprivileged accounts have registered (rse.Claims).
 func (c *invariants) checkCustody(ref kv.Ref, d *did.DID, r *did.Replica) {
 	if r.Claimant == 0 && r.Registrant == 0 && r.Verified == 0 && !r.Adopted && !r.Offered && !r.Borrowed {
 		return
@@ -42,7 +43,8 @@ func (c *invariants) checkCustody(ref kv.Ref, d *did.DID, r *did.Replica) {
 	}
 }
 
-// checkClaimed checks that an entry in the index of replicas from untrusted accounts refers to a replica with a Claimant.
+// checkClaimed checks an entry in the index of unconfirmed replicas that untrusted accounts have registered. The
+// replica must exist, and must still name such an account as its Claimant.
 func (c *invariants) checkClaimed(key, value []byte) {
 	at, rest := mustGet2(kv.ParseID(key))
 	d := mustGet(did.MustLoad(c.v, mustGet(kv.ParseRef(rest))))

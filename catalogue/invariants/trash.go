@@ -31,7 +31,7 @@ func (c *invariants) checkTrashEntry(key, value []byte) {
 	require(found == e.IsReplica(), "it has a snapshot: %t, and was a replica: %t", found, e.IsReplica())
 }
 
-// trashEntryOf returns the entry whose ID ends a key.
+// trashEntryOf returns the trash entry that an index key refers to. The last 8 bytes of the key are the entry's ID.
 func (c *invariants) trashEntryOf(key []byte) *trash.Entry {
 	id, _ := mustGet2(kv.ParseNumber(key[max(len(key)-8, 0):]))
 	e := mustGet(trash.Load(c.v, id))
@@ -47,7 +47,8 @@ func (c *invariants) trashIndexCheck(table byte) func(key, value []byte) {
 	}
 }
 
-// requireAmong requires that an index entry has no value, and that its key is among keys, which its record should have.
+// requireAmong checks an index entry. Its value must be empty, and its key must be among keys, the index keys that
+// are expected for the record to which it refers.
 func requireAmong(keys [][]byte, table byte, key, value []byte) {
 	whole := append([]byte{table}, key...)
 	require(slices.ContainsFunc(keys, func(k []byte) bool { return bytes.Equal(k, whole) }), "the entry belongs elsewhere")

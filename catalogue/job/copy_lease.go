@@ -49,8 +49,9 @@ func LeaseCopies(tx changes.Tx, at kv.Stamp, c *command.LeaseTransfers) ([]byte,
 	return proto.MarshalOptions{Deterministic: true}.Marshal(l.leased)
 }
 
-// copyLooks is the maximum number of copies that a command skips because they may not run yet or the mover
-// cannot make them. At most half of them may be at one RSE.
+// copyLooks bounds the scan of the transfer queues by one lease command. It is the maximum number of queued copies
+// that the command skips because they may not run yet or the mover cannot make them. At most half of them may be at
+// one RSE.
 const copyLooks = 2000
 
 type copyLease struct {
@@ -65,13 +66,15 @@ type copyLease struct {
 	// level10 is set since feature level 10. From that level on, an RSE's restricted_read and restricted_write attributes
 	// also apply to movers that do not declare their schemes, hosts or folders.
 	level10 bool
-	// neighbours finds the movers with local access to a copy. It is nil until first needed.
+	// neighbours finds the movers that have a transfer's source or destination in their local folders. It is nil
+	// until first needed.
 	neighbours *transfer.Neighbours
 }
 
-// leaseAtRSE leases copies whose destination is one RSE, using at most half of the remaining scan budget. If it
-// skips too many copies, it stores a cursor, from which the next command of a mover with the same abilities
-// resumes. The cursor is kept while a transfer limit blocks all copies after it.
+// leaseAtRSE leases queued copies whose destination is one RSE. It examines at most half as many copies as the
+// command may still examine in total. If it skips too many, it stores its position in the queue, and the next
+// command of a mover that can reach the same storage resumes there. That position is kept while a transfer limit
+// blocks all copies after it.
 func (l *copyLease) leaseAtRSE(element *rse.RSE, lease uint64) error {
 	place := scanCursor{key: l.mover.PlaceKey(element.ID)}
 	if err := place.load(l.tx, l.now); err != nil {

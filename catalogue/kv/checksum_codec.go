@@ -13,7 +13,8 @@ func AppendChecksum(b, sum []byte, canonical bool, text string) []byte {
 	return AppendTexts(b, text)
 }
 
-// AppendTexts appends the texts that are not empty. The caller stores flags that say which they are.
+// AppendTexts encodes the non-empty texts into the record b, and omits the empty ones. The caller must store flags
+// that say which texts are present, so that the record can be decoded.
 func AppendTexts(b []byte, texts ...string) []byte {
 	for _, text := range texts {
 		if text != "" {

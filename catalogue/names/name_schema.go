@@ -20,7 +20,8 @@ type Schema struct {
 	scope, account, rse Syntax
 	// did is the syntax of DID names by type. Index 0 is for DIDs of unknown type.
 	did [4]Syntax
-	// enforced is false below feature level 8, where only the node that proposes a command checks names.
+	// enforced is set if every node checks names when it applies a command. It is false below feature level 8,
+	// where only the node that proposes the command checks them.
 	enforced bool
 	// strictPaths is set if names and paths must not lead out of their directories at the storage.
 	strictPaths bool
@@ -34,7 +35,8 @@ type Schema struct {
 	ofPathScope *Schema
 }
 
-// Lengths of names in bytes. Only DID names are longer in some schemas.
+// Maximum lengths of names in bytes. Some name schemas allow longer DID names; the other limits hold in all
+// schemas.
 const (
 	MaxScopeName   = 25
 	maxAccountName = 25
@@ -89,7 +91,8 @@ func schemaOf(name string, did Syntax) *Schema {
 	}
 }
 
-// startingWithSlash returns the check for names that begin with a slash.
+// startingWithSlash returns a function that accepts a name which consists of a slash, one of the characters in
+// first, and then only characters in rest.
 func startingWithSlash(first, rest string) func(name string) bool {
 	relative := startingWith(first, rest)
 	return func(name string) bool { return name != "" && name[0] == '/' && relative(name[1:]) }
@@ -207,7 +210,8 @@ func (s *Schema) Name() string { return s.name }
 // Enforced reports whether apply refuses commands with invalid names, as it does since feature level 8.
 func (s *Schema) Enforced() bool { return s.enforced }
 
-// HashInPath reports whether a # belongs to the path of a PFN. Below feature level 8 it ends the path.
+// HashInPath reports whether the character # in a PFN counts as part of its path. Below feature level 8 it starts
+// the URL's fragment, and so ends the path.
 func (s *Schema) HashInPath() bool { return s.enforced }
 
 // ComparesPlainPaths reports whether two paths count as the same file if they are equal after normalization

@@ -15,7 +15,8 @@ const keyGUID = metaindex.GUID
 // HasGUIDIndex reports whether the index of GUIDs is built.
 func HasGUIDIndex(v kv.View) (bool, error) { return metaindex.Has(v, keyGUID) }
 
-// guidCheckInterval is the number of metadata records that ParentsByGUID reads between two calls of proceed.
+// guidCheckInterval is the number of metadata records that a search by GUID reads between two calls of the callback
+// proceed, with which the caller can abort the search.
 const guidCheckInterval = 1024
 
 // ParentsByGUID returns the collections that contain files with a GUID, or CodeDIDNotFound if there is no such

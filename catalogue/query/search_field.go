@@ -23,7 +23,7 @@ const (
 	opGreaterEqual
 )
 
-// operators contains the suffixes of keys, indexed by operator.
+// operators contains the suffix that selects each comparison in a search key, such as "gte" in length.gte.
 var operators = [...]string{opEqual: "", opNotEqual: "ne", opLess: "lt", opLessEqual: "lte", opGreater: "gt", opGreaterEqual: "gte"}
 
 // keyScope is the key of a DID's scope. A condition on it applies in addition to the scope of the search.
@@ -38,7 +38,7 @@ type condition struct {
 	wild      bool
 	wildcards string
 	any       bool // the value is a single wildcard, which matches everything
-	none      bool // the condition asks for a missing value
+	none      bool // the condition matches DIDs that have no value for the key
 	number    did.Decimal
 	micros    int64 // the value in microseconds, if it is a time
 }
@@ -203,8 +203,9 @@ func (c *condition) holdsTime(value string) (bool, error) {
 	return c.acceptsOrder(cmp.Compare(micros, c.micros)), nil
 }
 
-// holdsJSON compares a user-defined value: as a number, time or boolean if the condition's value is one, and
-// otherwise as text. Values that are equal here must have the same did.SearchTerm.
+// holdsJSON reports whether the JSON value of a user-defined metadata key satisfies the condition. It compares as a
+// number, time or boolean if the condition's value is one, and otherwise as text. Values that are equal here must
+// have the same key in the metadata index (did.SearchTerm), or an indexed search would miss matches.
 func (c *condition) holdsJSON(value string) bool {
 	text := value
 	if strings.HasPrefix(value, `"`) && json.Unmarshal([]byte(value), &text) != nil {
@@ -222,7 +223,7 @@ func (c *condition) holdsJSON(value string) bool {
 		return isTime && c.acceptsOrder(cmp.Compare(t, want))
 	}
 	if strings.EqualFold(c.text, text) && (text == "true" || text == "false") {
-		return c.acceptsOrder(0) // treat as equal: Python clients write True and False
+		return c.acceptsOrder(0) // booleans are equal regardless of case, because Python clients write True and False
 	}
 	return c.acceptsOrder(strings.Compare(text, c.text))
 }

@@ -8,7 +8,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// searchCheckInterval is the number of DIDs that a search examines between two calls of proceed.
+// searchCheckInterval is the number of DIDs that a search examines between two calls of the callback proceed, with
+// which the caller can abort the search.
 const searchCheckInterval = 1024
 
 // scanCandidates visits the DIDs of a scope that may match, in order, skipping hidden ones. It filters by type
@@ -79,7 +80,8 @@ func (s *Search) findsType(t command.DIDType) bool {
 	return slices.ContainsFunc(s.groups, func(g conditionGroup) bool { return slices.Contains(g.types, t) })
 }
 
-// mayFind reports whether a type and a name satisfy the conditions on them in any group.
+// mayFind reports whether a DID with this type and name can match the search. A search has alternative groups of
+// conditions, and the type and name must satisfy at least one group.
 func (s *Search) mayFind(t command.DIDType, name string) bool {
 	for i := range s.groups {
 		if g := &s.groups[i]; slices.Contains(g.types, t) && g.fitsName(name) {

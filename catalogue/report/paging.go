@@ -15,7 +15,7 @@ const MaxPart = 20_000
 
 // Part selects the range of datasets that one request of a report reads.
 type Part struct {
-	// Scope is "" for all.
+	// Scope limits the report to the datasets of one scope. "" selects all scopes.
 	Scope string
 	// From is the cursor at which to continue: Read.Next of the previous request, or "" for the first request.
 	From string

@@ -129,8 +129,8 @@ func checkEmpty(v kv.View, r *RSE) error {
 		"RSE '%s' holds %d files, whose paths depend on 'deterministic': delete their replicas first, or add another RSE", r.Name, held.Total().Files)
 }
 
-// Delete executes command.DeleteRSE: it deletes an RSE that holds no files. The name becomes free, the
-// number does not.
+// Delete executes command.DeleteRSE: it deletes an RSE that holds no files. A new RSE may reuse its name, but never
+// gets its internal number.
 func Delete(tx changes.Tx, at kv.Stamp, c *command.DeleteRSE) ([]byte, error) {
 	r, err := findRSEToChange(tx, at, c.Name, account.ActionDeleteRSE)
 	if err != nil {

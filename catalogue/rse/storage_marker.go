@@ -16,7 +16,8 @@ import (
 const (
 	// AttributeMarker is the attribute with the id that the marker file of an RSE must have.
 	AttributeMarker = "storage_marker"
-	// AttributeAway is the attribute of an RSE whose marker was missing when a mover last looked.
+	// AttributeAway is the attribute of an RSE whose storage seems unmounted or replaced, because the marker file
+	// that identifies the storage was missing when a mover last looked.
 	AttributeAway = "storage_away"
 
 	// sightingLife is the time, in microseconds, for which a storage counts as mounted after a mover has seen its marker file.
@@ -24,7 +25,8 @@ const (
 	// markerDigits is the length of a marker's id, which is hexadecimal.
 	markerDigits   = 32
 	sightingFormat = 1
-	// maxMarkers is the maximum number of markers in one command.
+	// maxMarkers is the maximum number of storage marker files that a mover may report as seen or missing in one
+	// command.
 	maxMarkers = 100
 )
 
@@ -57,8 +59,10 @@ func MarkerSeen(v kv.View, element *RSE) (int64, error) {
 	return seen, kv.RecordError(r.Done(), "marker of", element.Name)
 }
 
-// IsPresent reports whether an RSE's storage counts as mounted, so that a purge elsewhere may rely on its copies. It does if
-// the RSE has no marker file, or a mover has seen that file within the hour. Below feature level 11, no mover reports markers.
+// IsPresent reports whether an RSE's storage counts as mounted, so that its replicas can be relied on when other
+// copies of their files are permanently deleted. It does if the RSE has no marker file to identify its storage, or
+// if a mover has seen that file within the last hour. Below feature level 11, movers report no marker files, and
+// every storage counts as mounted.
 func IsPresent(v kv.View, rse uint32, now int64) (bool, error) {
 	element, err := SharedByID(v, rse)
 	if err != nil || element.Marker() == "" {

@@ -23,13 +23,13 @@ type ruleBook struct {
 	order          []*Rule                      // in the order of first access
 	oldStates      map[uint64]command.RuleState // states before the command; a new rule has none
 	edited         map[uint64]bool              // rules with changed options
-	oldWaitingKeys map[uint64][]byte            // keys in kv.TableWaitingRule before the command
+	oldWaitingKeys map[uint64][]byte            // by rule, its key in the index of rules that wait for approval, before the command
 	oldIndexKeys   map[uint64][][]byte          // keys in kv.TableRuleIndex before the command
 
 	above          did.Ancestors
 	onDIDs         map[kv.Ref][]*Rule         // cache of rulesOn, for collections
 	applying       map[kv.Ref][]*Rule         // cache of collectionRules
-	reached        map[kv.Ref]map[kv.Ref]bool // the ancestors of each collection, since feature level 10
+	reached        map[kv.Ref]map[kv.Ref]bool // caches the collections above each collection, since feature level 10
 	withNewHistory []kv.Ref                   // DIDs whose history has a new entry
 
 	// usage and counters collect the changes to account usage and RSE counters that the locks cause.
@@ -133,7 +133,7 @@ func (b *ruleBook) rulesFor(ref kv.Ref, d *did.DID, most int) (rules []*Rule, co
 		return nil, most, err
 	}
 	for _, parent := range parents {
-		if parent == ref { // containers could form a cycle below feature level 8
+		if parent == ref { // skip the DID itself: below feature level 8, a container could be its own ancestor
 			continue
 		}
 		above, err := b.rulesOn(parent, 0)

@@ -64,7 +64,8 @@ func (r *Rule) authorize(v kv.View, at kv.Stamp, action account.Action) error {
 	return account.AuthorizeOn(v, at.Issuer, action, r, holder)
 }
 
-// Places implements account.Object with the RSEs among which the rule chooses.
+// Places returns the RSEs that the rule's expression selects, for permissions that depend on the RSE. It implements
+// account.Object.
 func (r *Rule) Places(v kv.View) ([]account.Place, error) {
 	rses, err := kv.NextID(v, kv.IDRSE)
 	if err != nil {

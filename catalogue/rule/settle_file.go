@@ -11,9 +11,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// settleFile makes the locks of a file agree with the rules: it releases the locks of rules that no longer apply, and
-// adds missing locks. dataset is the dataset through which the file was found, or the zero reference. waiting lists the
-// rules that wait for this update, or is nil to check all rules.
+// settleFile makes the locks of a file agree with the rules: it releases the locks of rules that no longer apply,
+// and adds missing locks. dataset is the dataset through which the file was found, or the zero reference. waiting
+// lists the numbers of the rules whose locks on this file are to be updated, or is nil to check all rules.
 func (s *settler) settleFile(ref, dataset kv.Ref, waiting []uint64) error {
 	s.budget--
 	d := &s.file
@@ -51,9 +51,11 @@ func (s *settler) settleFile(ref, dataset kv.Ref, waiting []uint64) error {
 }
 
 const (
-	// rulesPerFile is the number of rules on a file that take as long to handle as one more file.
+	// rulesPerFile converts rules into the unit of a command's work budget, which is counted in files: handling
+	// this many rules on a file takes as long as handling one more file.
 	rulesPerFile = 8
-	// collectionsPerFile is the number of collections above a file that take as long to handle as one more file.
+	// collectionsPerFile converts collections into the unit of a command's work budget, which is counted in files:
+	// handling this many collections above a file takes as long as handling one more file.
 	collectionsPerFile = 32
 )
 
@@ -62,18 +64,20 @@ func (s *settler) chargeBudget(rules, collections int) {
 	s.budget -= rules/rulesPerFile + collections/collectionsPerFile
 }
 
-// lockedFile is a file record whose locks a settler is changing. The caller stores the record if changed is set.
+// lockedFile is a file record whose replica locks are being updated to match the rules. The caller stores the
+// record if changed is set.
 type lockedFile struct {
 	*settler
 	ref          kv.Ref
 	d            *did.DID
 	changed      bool
 	firstSources map[string]bool // cache of hasFirstSource, by source expression
-	lockers      map[uint32]int  // rules with locks, by account; nil until checkRulesOnFile needs them
+	lockers      map[uint32]int  // number of rules that lock the file, by account; nil until first needed
 }
 
-// releaseUnwanted releases the locks of rules that were removed, are ending, or no longer apply. If all is
-// false, rules is an incomplete list, and the locks of other rules are left alone.
+// releaseUnwanted releases the file's locks whose rules were removed, are being deleted, or no longer apply to the
+// file. The parameter rules lists the rules that apply. If all is false, that list is incomplete, and the locks of
+// unlisted rules are left alone.
 func (f *lockedFile) releaseUnwanted(rules []*Rule, all bool) error {
 	applies, released := ruleSet(rules), 0
 	for i := range f.d.Replicas {
@@ -100,9 +104,10 @@ func (f *lockedFile) releaseUnwanted(rules []*Rule, all bool) error {
 	return nil
 }
 
-// releaseLock removes a rule's lock from replica i. After its last lock, the replica gets a tombstone: obsolete if the
-// rule purges replicas or the copy never arrived, and otherwise the time of its last access or creation. If a tombstone
-// was saved when the replica was locked (Borrowed), it gets that one instead. r may be nil.
+// releaseLock removes a rule's lock from replica i. After its last lock, the replica gets a tombstone, the time
+// from which it may be deleted. That is "at once" if the rule purges replicas or the copy never arrived, and
+// otherwise the time of the last access or creation. If the replica was locked by a rule with no right to make it
+// deletable (Borrowed), it gets back the tombstone that was saved then. r may be nil.
 func (f *lockedFile) releaseLock(i int, number uint64, r *Rule) error {
 	replica := &f.d.Replicas[i]
 	if err := f.giveUpBorrowed(r, replica); err != nil {
@@ -162,8 +167,8 @@ func (f *lockedFile) unlock(i int, number uint64) error {
 	return err
 }
 
-// obsoleteTombstone is the tombstone of a replica that may be deleted at once. It is the first time after 0,
-// which means no tombstone.
+// obsoleteTombstone is the tombstone (the time from which deletion is allowed) of a replica that may be deleted at
+// once. It is the earliest possible time, because 0 means no tombstone.
 const obsoleteTombstone = 1
 
 // addMissingLocks chooses RSEs and locks replicas until the rule has one lock per copy on the file, or gets stuck.
@@ -345,8 +350,8 @@ func (f *lockedFile) isOnlyBad(i int) (bool, error) {
 	return did.IsDeclaredBad(f.tx, replica.RSE, f.ref)
 }
 
-// missingSource is the error of a rule that wants a copy for which there is no source, or at an RSE
-// that cannot be written to. Clients know it from Rucio.
+// missingSource is the error text of a rule that needs a copy which has no source, or whose destination RSE is not
+// writable. Rucio uses the same text, so clients recognize it.
 const missingSource = "MissingSourceReplica"
 
 func (f *lockedFile) hasGoodCopy() bool { return f.d.HasGoodCopy() }

@@ -17,7 +17,8 @@ type confirmTimeCmd struct {
 	Time        time.Time `help:"The present time, such as 2026-03-01T09:12:00Z; by default, the clock of this host. The node's clock must agree within a minute." placeholder:"TIME"`
 }
 
-// Run confirms the time and prints it.
+// Run tells the node the correct time, by default that of this host, so that the node accepts writes again after a
+// jump of its clock. It prints the confirmed time.
 func (c *confirmTimeCmd) Run(ctx context.Context, s *cli.Streams) error {
 	s = c.Text(s)
 	return c.Do(s, func(api *client.Client) error {

@@ -74,7 +74,8 @@ type Config struct {
 	Features uint64
 	// Learner makes the node a read replica: it joins, forms no cluster, and never votes.
 	Learner bool
-	// PreferredLeaders are the names of the nodes to which the leadership returns, in any order.
+	// PreferredLeaders are the names of the nodes that should be the leader, in any order. Another leader transfers
+	// the leadership to one of them once it is healthy.
 	PreferredLeaders []string
 	// Settings holds the values of the settings that must be equal on all nodes, by name. The leader compares
 	// their digests.
@@ -84,7 +85,8 @@ type Config struct {
 	// Check returns an error if an entry with the command would stop the state machine of a member.
 	// The leader calls it before it appends a command, concurrently. Nil lets every command pass.
 	Check func(*command.Command) error
-	// Digests has the digests of the state, which members compare; nil compares none.
+	// Digests provides hashes of the state, which members compare to detect divergence. Nil disables the
+	// comparison.
 	Digests Digests
 	// Rules returns the rules by which the leader changes the membership; nil is voters.Defaults.
 	Rules func() voters.Rules
@@ -97,8 +99,8 @@ type Config struct {
 	// Now is the clock that gives log entries their timestamps, and that members compare. Nil means time.Now.
 	// Timeouts do not use it.
 	Now func() time.Time
-	// MayJournal reports whether small appends may go to the journal in front of the log. Nil disables the
-	// journal.
+	// MayJournal reports whether small appends to the Raft log may first be written to a separate write-ahead file,
+	// the journal. Nil disables the journal.
 	MayJournal func() bool
 	Port
 	Joining
@@ -123,11 +125,12 @@ type Port struct {
 	Resolver *net.Resolver
 	// TLS makes connections between nodes mutual TLS.
 	TLS *transport.TLSFiles
-	// Key makes both sides of a connection between nodes prove a cluster key; not together with TLS.
+	// Key is the cluster's shared secret. If it is set, both sides of a connection between nodes must prove that
+	// they have it. It cannot be combined with TLS.
 	Key *transport.KeyFile
 	// Insecure allows a port that other hosts reach without TLS or a cluster key.
 	Insecure bool
-	// Hook disturbs the network in tests.
+	// Hook lets tests inject faults into the network between nodes.
 	Hook transport.Hook
 }
 
@@ -166,12 +169,12 @@ type Timing struct {
 
 	ProposeTimeout time.Duration `kong:"-" default:"10s"`   // deadline of a proposal that has none
 	ForwardTimeout time.Duration `kong:"-" default:"5s"`    // limit of one call that forwards commands to the leader
-	PollInterval   time.Duration `kong:"-" default:"500ms"` // interval of the leader's polls while a node joins; doubled otherwise
-	RecallTime     time.Duration `kong:"-" default:"3s"`    // maximum wait of a starting node for the responses to MethodRecall
+	PollInterval   time.Duration `kong:"-" default:"500ms"` // how often the leader polls the members while a node joins; twice as long otherwise
+	RecallTime     time.Duration `kong:"-" default:"3s"`    // how long a starting node waits for peers to report which log entries it had acknowledged
 	SilentAfter    time.Duration `kong:"-" default:"3s"`    // a leader whose write of the log takes longer stops its heartbeats, so that another is elected
 	ApplyLimit     time.Duration `kong:"-" default:"30s"`   // a leader that takes longer to apply a batch stops its heartbeats
 	StallLimit     time.Duration `kong:"-" default:"10s"`   // a write of the log that takes longer is a failure of the node
-	PledgeTime     time.Duration `kong:"-" default:"10s"`   // lifetime of a promise to let another node form the cluster
+	PledgeTime     time.Duration `kong:"-" default:"10s"`   // during bootstrap, how long this node's promise to let another node form the cluster holds
 
 	// ReplicationStall is the maximum time that a responsive member may accept none of the pending
 	// entries. After that, an alarm is raised and, if this node is sending no entries, the replication is
@@ -182,7 +185,8 @@ type Timing struct {
 // Limits bounds the load that a node accepts and the data that it keeps. A zero field takes its default.
 type Limits struct {
 	LogBytes int `name:"log-bytes" help:"Approximate size at which Raft's log is truncated, in bytes; 0 is the built-in default, 64 MiB."`
-	// MinFreeDisk is 0 for auto, and negative to disable the check.
+	// MinFreeDisk is the free disk space in bytes below which writes are refused. 0 derives it from the size of the
+	// file system, and a negative value disables the check.
 	MinFreeDisk int64 `name:"min-free-disk" type:"free-disk" default:"auto" help:"Refuse writes that need space if the data folder's file system has less free space than this, in bytes. auto is 5 % of the file system, at most 1 GiB; 0 disables this."`
 	// FreeDisk returns the space on the file system of DataDir. If it is nil, the node asks the operating
 	// system.
@@ -190,14 +194,14 @@ type Limits struct {
 	// Reserve holds space on the disk of DataDir for when it is full; nil holds none.
 	Reserve *health.Reserve `kong:"-"`
 
-	// KeptEntries is, in tests, the number of entries that the log keeps before a snapshot. 0 derives it from
-	// LogBytes.
+	// KeptEntries lets tests set how many entries the Raft log keeps when it is truncated after a snapshot. 0
+	// derives the number from LogBytes.
 	KeptEntries uint64 `kong:"-"`
 
 	QueueCommands    int `kong:"-" default:"8192"`     // maximum number of pending commands
 	QueueBytes       int `kong:"-" default:"67108864"` // maximum size of the pending commands
 	GroupCommands    int `kong:"-" default:"512"`      // commands in one log entry, or in one call to the leader
-	GroupBytes       int `kong:"-" default:"262144"`   // bytes in one log entry before compression, unless one command has more
+	GroupBytes       int `kong:"-" default:"262144"`   // maximum uncompressed size of the commands in one log entry; a single command may exceed it
 	GroupsInFlight   int `kong:"-" default:"2"`        // entries that the leader has in flight at a time
 	ForwardsInFlight int `kong:"-" default:"4"`        // calls with commands to the leader at a time
 	MaxCommand       int `kong:"-" default:"8388608"`  // bytes of one command's payload

@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// lookupTime bounds the lookup of all names. It is as long as a connection may take, which
-	// resolves names too.
+	// lookupTime is the time limit for resolving all configured DNS names. It equals the timeout for connecting to
+	// a node, which includes a DNS lookup too.
 	lookupTime = 3 * time.Second
 	// maxHeard is the maximum number of addresses that are kept from other nodes' reports.
 	maxHeard = 64
@@ -121,8 +121,8 @@ func (b *AddressBook) Expected(expect int) (int, error) {
 		return 0, fmt.Errorf("bootstrap-expect is needed with %s: DNS may not have all nodes yet when the first ones start", b.names[0])
 	}
 	expect = cmp.Or(expect, n)
-	// Reject a quorum of at most half of the n addresses. A value above n is valid, because this node also
-	// learns the addresses of the nodes that contact it.
+	// Require more than half of the n configured addresses, so that two separate groups cannot each form a cluster.
+	// A value above n is valid, because this node also learns the addresses of the nodes that contact it.
 	if 2*expect <= n {
 		return 0, fmt.Errorf("bootstrap-expect %d: with %d addresses, this node's included, it must be at least %d", expect, n, n/2+1)
 	}

@@ -13,7 +13,7 @@ import (
 // read is linearizable once the state has applied that index. ReadIndex retries while leaders change, until
 // ctx ends or, without a deadline, for Config.ProposeTimeout. An error is always a *command.Error.
 func (r *Reader) ReadIndex(ctx context.Context) (uint64, error) {
-	if err := r.watch.Unable(); err != nil { // refuse cheaply, because clients may retry often
+	if err := r.watch.Unable(); err != nil { // fail at once if no leader can be asked, because clients may retry often
 		return 0, err
 	}
 	ctx, cancel := r.Bounded(ctx)
@@ -51,15 +51,16 @@ func (r *Reader) readIndex(ctx context.Context, v core.View) (uint64, *command.E
 	}
 }
 
-// askLeader asks the leader for a read index, on behalf of all callers that came before. The call
-// ends with the leader's epoch, because a leader that is cut off may never respond.
+// askLeader asks the leader for a read index, in one call for all reads that were waiting when it began. The call
+// is cancelled when the leader or the term changes, because a leader that is cut off may never respond.
 func (r *Reader) askLeader() (uint64, *command.Error) {
 	v := r.Leadership.Get()
 	if v.Leading || v.LeaderAddr == "" {
 		return 0, command.Errorf(command.CodeNoLeader, "the leader has just changed")
 	}
-	// The leader may have to finish one round of calls to the voters before it starts the one for this request. Its
-	// round trip to a voter is at most the sum of this node's round trips to both.
+	// Allow time for the leader to confirm its leadership with the voters: it may have to finish one round of calls
+	// before it starts the one for this request. Its round trip to a voter is at most the sum of this node's round
+	// trips to the leader and to that voter.
 	ctx, cancel := context.WithTimeout(v.Epoch, r.TimeFor(v.LeaderID, core.ProbeTime)+r.roundTime())
 	defer cancel()
 	code, body, err := r.CallMember(ctx, v.LeaderID, core.MethodReadIndex, nil)
@@ -77,8 +78,8 @@ func (r *Reader) askLeader() (uint64, *command.Error) {
 	return index, nil
 }
 
-// HandleReadIndex confirms this leader and responds with its commit index. It never asks another
-// node.
+// HandleReadIndex serves another node's request for a read index. It confirms with a majority of the voters that
+// this node is still the leader, and responds with its commit index. It never forwards the request.
 func (r *Reader) HandleReadIndex(ctx context.Context, _ []byte) (command.Code, []byte) {
 	index, err := r.Confirm(ctx)
 	if err != nil {

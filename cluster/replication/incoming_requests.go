@@ -16,8 +16,8 @@ import (
 // its leader's heartbeats at once, so that a slow disk does not delay them.
 type requests struct {
 	toRaft chan raft.RPC
-	// beat holds a heartbeat that has had its response, and that Raft has not seen yet. One is enough,
-	// because later heartbeats have the same content.
+	// beat holds a leader's heartbeat that the transport has already answered, but not yet passed to Raft. One slot
+	// is enough, because later heartbeats have the same content.
 	beat  chan raft.RPC
 	id    raft.ServerID // this server's id; empty if it is not known
 	owner atomic.Pointer[raft.Raft]
@@ -45,8 +45,8 @@ func (q *requests) passAll(arriving <-chan raft.RPC) {
 	}
 }
 
-// passToRaft corrects a request, and waits until Raft accepts it. After close, the request gets no response,
-// and its connection ends.
+// passToRaft adjusts a peer's request to work around defects of the Raft library, and waits until Raft accepts it.
+// Once q is closed, the request gets no response, and its connection ends.
 func (q *requests) passToRaft(rpc raft.RPC) {
 	switch asked := rpc.Command.(type) {
 	case *raft.AppendEntriesRequest:
@@ -75,8 +75,9 @@ func (q *requests) passToRaft(rpc raft.RPC) {
 		q.forgetLeader()
 		own := *asked
 		nameCandidate(&own.RPCHeader)
-		// Keep Raft's voter check for leadership transfers: a delayed transfer makes a server stand for
-		// election even if it has been demoted since.
+		// Raft refuses candidates that are not voters, and treatAsVoter bypasses that check. Keep the check if a
+		// leadership transfer started the election: a delayed transfer makes a server stand for election even if it
+		// has been demoted since.
 		if !own.LeadershipTransfer {
 			q.treatAsVoter(&own.RPCHeader)
 		}
@@ -99,7 +100,9 @@ func boundCommit(q *raft.AppendEntriesRequest) {
 // Raft v1.7.3 also refuses one that has no vote in this server's membership. But this server may have missed the
 // promotion, and the candidate may be the only one with the whole log: then a majority never elects a leader.
 //
-// Raft uses the id for that check only, and records a vote by the address, which nameCandidate extends.
+// To pass that check, treatAsVoter replaces the candidate's id in the request with that of a known voter. This is
+// safe because Raft uses the id for nothing else: it records its vote by the candidate's address, to which
+// nameCandidate appends the real id.
 func (q *requests) treatAsVoter(candidate *raft.RPCHeader) {
 	r := q.owner.Load()
 	if r == nil {

@@ -21,13 +21,13 @@ type Transport struct {
 	requests *requests
 	news     *notifier
 	early    *earlyAppends             // sends entries during the leader's own write; nil if that is disabled
-	refused  atomic.Pointer[time.Time] // when the last write of the log has failed, or nil
+	refused  atomic.Pointer[time.Time] // time of the last write to the Raft log if that write failed; otherwise nil
 	absent   sync.Map                  // maps each peer whose last heartbeat failed to the term of that heartbeat
-	beats    sync.Map                  // the *beat in flight to each distant peer
-	log      raft.LogStore             // set by Notifying
+	beats    sync.Map                  // maps each peer with a long round trip to its heartbeat in flight (*beat)
+	log      raft.LogStore             // this server's Raft log; set by the method Notifying
 }
 
-// errStuck fails the requests of a leader whose log is stuck.
+// errStuck fails the replication requests of a leader whose disk hangs, so that the followers elect another leader.
 var errStuck = errors.New("the disk of this leader hangs, so it is silent until another one leads")
 
 var (
@@ -37,7 +37,8 @@ var (
 
 // Hooks holds the settings and callbacks that a Transport needs from its node.
 type Hooks struct {
-	// ID is this server's id. If it is set, a server without a vote refuses leadership transfers.
+	// ID is this server's Raft id. If it is set, the server refuses a leadership transfer to itself while it is not
+	// a voter.
 	ID raft.ServerID
 	// RoundTrip, if set, returns the measured round-trip time to a server, or 0.
 	RoundTrip func(serverID string) time.Duration
@@ -65,14 +66,16 @@ func NewTransport(inner *raft.NetworkTransport, progress *Progress, hooks Hooks)
 // main goroutine is busy, for example with a slow disk.
 func (t *Transport) Serve(r *raft.Raft) { t.requests.owner.Store(r) }
 
-// SendEarly makes a leader send new entries while it writes them to its own log. Call it before Raft runs, and
-// call writing on Raft's main goroutine when the log is about to write entries.
+// SendEarly makes a leader send new entries to its followers while it still writes them to its own log. Call it
+// before Raft runs. Call the returned function on Raft's main goroutine each time the log is about to write
+// entries.
 func (t *Transport) SendEarly() (writing func(entries []*raft.Log)) {
 	t.early = newEarlyAppends(&t.requests.owner, t.hooks.Stuck)
 	return t.early.offerEntries
 }
 
-// Notify wakes the idle pipelines, because there may be a new commit index to send, or because their work has ended.
+// Notify wakes the replication pipelines that sleep for lack of new entries. Call it when there may be a new commit
+// index to send to the followers, or when the pipelines must stop.
 func (t *Transport) Notify() { t.news.notify() }
 
 // Notifying returns a log that notifies the transport of new entries. stored is called with the outcome of
@@ -82,7 +85,7 @@ func (t *Transport) Notifying(log *raft.LogCache, stored func(error)) raft.LogSt
 	return notifyingLog{log, t, stored}
 }
 
-// notifyingLog is a log that notifies of new entries.
+// notifyingLog is a Raft log that wakes the transport's idle replication pipelines when it has stored new entries.
 type notifyingLog struct {
 	*raft.LogCache
 	transport *Transport
@@ -102,8 +105,9 @@ func (l notifyingLog) StoreLogs(entries []*raft.Log) error {
 	return err
 }
 
-// Hurry keeps idle pipelines from sleeping, until slow is called. Call it during a leadership transfer, and
-// before Raft stops.
+// Hurry shortens the sleep of replication pipelines that have no entries to send, until the returned function is
+// called. Call it during a leadership transfer and before Raft stops, so that neither waits for a sleeping
+// pipeline.
 func (t *Transport) Hurry() (slow func()) { return t.news.shortenPauses() }
 
 // dialTarget returns the address to dial for a server, which may have moved.
@@ -114,8 +118,8 @@ func (t *Transport) dialTarget(id raft.ServerID, a raft.ServerAddress) raft.Serv
 // Consumer implements raft.Transport.
 func (t *Transport) Consumer() <-chan raft.RPC { return t.requests.toRaft }
 
-// SetHeartbeatHandler implements raft.Transport. It ignores Raft's handler, which races with Raft's main
-// goroutine. The type requests handles heartbeats instead.
+// SetHeartbeatHandler implements raft.Transport. It ignores Raft's handler, which races with Raft's main goroutine.
+// The transport handles heartbeats itself, in requests.handleHeartbeat.
 func (t *Transport) SetHeartbeatHandler(func(raft.RPC)) {}
 
 // Close implements raft.WithClose. Further calls do nothing.
@@ -142,7 +146,9 @@ func (t *Transport) AppendEntriesPipeline(id raft.ServerID, a raft.ServerAddress
 	return t.progress.Pipelined(id, inner), nil
 }
 
-// maySend returns nil once a request may go to a peer, or why it must not.
+// maySend returns nil if an AppendEntries request may be sent to a peer, and an error if this server's disk hangs
+// or it is no longer the leader. If the request demotes or removes the peer, maySend first waits for that change to
+// be committed.
 func (t *Transport) maySend(peer raft.ServerID, q *raft.AppendEntriesRequest) error {
 	if t.hooks.Stuck() {
 		return errStuck
@@ -164,7 +170,8 @@ func leadsIn(r *raft.Raft, term uint64) error {
 	return nil
 }
 
-// checkedPipeline is a pipeline that resizes requests, and sends only those that maySend allows.
+// checkedPipeline is a replication pipeline that cuts or fills each AppendEntries request to a target size in
+// bytes. It sends a request only while this server is the leader and its disk does not hang (see maySend).
 type checkedPipeline struct {
 	raft.AppendPipeline
 	transport *Transport
@@ -207,9 +214,9 @@ func (t *Transport) RequestVote(id raft.ServerID, a raft.ServerAddress, q *raft.
 	return retryVote(func() error { return t.NetworkTransport.RequestVote(id, t.dialTarget(id, a), q, r) })
 }
 
-// standBack is the time for which a server does not stand for election after its log has refused entries. A
-// leader whose write has failed is the first to notice that there is no leader, and would otherwise win every
-// election.
+// standBack is the time for which a server does not stand for election after a write to its Raft log has failed.
+// Such a failure makes a leader step down, so it is the first to know that there is no leader. Without the delay it
+// would win every election, although it cannot write.
 const standBack = 3 * time.Second
 
 // RequestPreVote implements raft.Transport.

@@ -14,7 +14,7 @@ type Proposal struct {
 	issuer    string // account that issued the command; "" for the cluster's internal commands
 	size      int
 	deadline  time.Time
-	checked   bool          // the leader has checked the command
+	checked   bool          // the leader has verified that the command will not stop a state machine
 	forwarded bool          // came from another node with its session and sequence number; that node does any retries
 	added     time.Time     // when it last entered the queue; guarded by Queue.mu
 	done      chan struct{} // closed when finished
@@ -38,8 +38,8 @@ func newProposal(ctx context.Context, c command.Command) *Proposal {
 	return p
 }
 
-// newForwarded returns a proposal for a command that another node has forwarded. It keeps the
-// session and the number that the command came with, and is never sent again from here.
+// newForwarded returns a proposal for a command that another node has forwarded. The command keeps that node's
+// session and sequence number, by which duplicates are detected. Only that node retries it.
 func newForwarded(ctx context.Context, c command.Command) *Proposal {
 	p := newProposal(ctx, c)
 	p.forwarded = true
@@ -56,8 +56,9 @@ func (p *Proposal) runCheck(check func(*command.Command) *command.Result) *comma
 	return check(&p.cmd)
 }
 
-// nextCopy returns the copy of the command to send next. It takes a number from s if the command has
-// none yet. It returns false if the proposal is finished.
+// nextCopy returns the command for the next attempt to send it, and counts that attempt. A command of this node
+// gets a sequence number from the session s if it has none yet, so that retries take effect only once. nextCopy
+// returns false if the proposal is finished.
 func (p *Proposal) nextCopy(s *Session) (command.Command, bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -89,8 +90,9 @@ func (p *Proposal) finish(r command.Result, err *command.Error) {
 	close(p.done)
 }
 
-// handleResult handles the state machine's result for a copy. It returns true if the command must be
-// sent again. If the state machine did not know the session, it returns that session as lost.
+// handleResult handles the state machine's result for one attempt to send the command. It returns true if the
+// command must be sent again. If the state machine did not know the session (by which it detects retried commands),
+// it returns that session as lost.
 func (p *Proposal) handleResult(r command.Result) (again bool, lost *Session) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -116,7 +118,8 @@ func (p *Proposal) handleResult(r command.Result) (again bool, lost *Session) {
 		p.finish(command.Result{}, command.Errorf(command.CodeUnknownOutcome, "the command had been declared answered"))
 		return false, nil
 	}
-	// This leader has refused the command, but an earlier leader may have appended an earlier copy of it.
+	// The outcome is unknown: this leader has refused the command without appending it, but an earlier leader may
+	// have appended an earlier attempt.
 	if r.Index == 0 && p.copies > 1 {
 		p.finish(command.Result{}, command.Errorf(command.CodeUnknownOutcome, "an earlier copy of the command is on its way, and the leader refuses it: %s", r.Message))
 		return false, nil
@@ -125,8 +128,8 @@ func (p *Proposal) handleResult(r command.Result) (again bool, lost *Session) {
 	return false, nil
 }
 
-// handleFailure handles a sent copy that got no result. sure says that the copy had no effect. It returns
-// true if the command must be sent again.
+// handleFailure handles an attempt to send the command that ended without a result. sure is set if that attempt
+// certainly had no effect. It returns true if the command must be sent again.
 func (p *Proposal) handleFailure(sure bool, why *command.Error) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -171,7 +174,8 @@ func (p *Proposal) giveUp(why *command.Error, cause error) {
 	p.finish(command.Result{}, err)
 }
 
-// abandon fails the proposal with why, or with CodeUnknownOutcome if a sent copy may have taken effect.
+// abandon fails the proposal with the error why, or with CodeUnknownOutcome if the command was already sent and may
+// have taken effect.
 func (p *Proposal) abandon(why *command.Error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -22,9 +22,11 @@ import (
 )
 
 const (
-	// FileName is the name of the file in the state folder.
+	// FileName is the name of the marker file in the state folder. It names the log entry that is being applied, so
+	// that the next start can tell at which entry the process died.
 	FileName = "applying"
-	// markDelay is the time that a batch must run before the file is written. Nearly all batches finish sooner.
+	// markDelay is how long a batch of log entries must have been applying before the current entry is recorded in
+	// a marker file, in case the process dies. Nearly all batches finish sooner, and so cost no file write.
 	markDelay = 100 * time.Millisecond
 	// Proof is the number of crashes at one entry that prove that the entry is the cause.
 	Proof = 2
@@ -45,11 +47,12 @@ type Watch struct {
 	mu      sync.Mutex
 	died    Entry // the entry at which an earlier run died; zero once it is applied
 	now     Entry // the entry being applied; zero between batches
-	late    bool  // the batch has run longer than markDelay
-	written bool  // the file names an entry of this run
+	late    bool  // the current batch has been applying for longer than markDelay, so its entries go to the marker file
+	written bool  // this process has written the marker file, which names the entry being applied
 }
 
-// New returns the watch of a state folder.
+// New returns a Watch that records the entry being applied in a marker file in the state folder dir. It reads the
+// marker that an earlier run may have left by dying.
 func New(fs vfs.FS, dir string) (*Watch, error) {
 	died, err := Read(fs, dir)
 	if err != nil {
@@ -68,12 +71,13 @@ func Read(fs vfs.FS, dir string) (e Entry, err error) {
 		return Entry{}, nil
 	}
 	if _, malformed := fmt.Sscanf(text, "%d %d %d", &e.Index, &e.Term, &e.Deaths); malformed != nil {
-		return Entry{}, err // a malformed file means that the process died while writing it
+		return Entry{}, err // ignore a malformed marker file: a crash has left it incomplete
 	}
 	return e, err
 }
 
-// Begin is called before a batch is applied.
+// Begin must be called before a batch of log entries is applied. It starts the timer after which a slow batch is
+// recorded in the marker file.
 func (w *Watch) Begin() { w.timer.Reset(markDelay) }
 
 // Next is called before each entry of the batch. It returns the number of runs that have died at the
@@ -89,9 +93,9 @@ func (w *Watch) Next(index, term uint64) (deaths int) {
 		return 0
 	}
 	if index < w.died.Index {
-		return 0 // leave the file unchanged until the replay reaches the entry that it names
+		return 0 // keep the marker file until the log replay reaches the entry at which the last run died
 	}
-	if index != w.died.Index || term != w.died.Term { // the suspect entry is in a snapshot, or was skipped or replaced
+	if index != w.died.Index || term != w.died.Term { // the entry at which the last run died is in a snapshot, or was skipped or replaced
 		w.died = Entry{}
 		w.removeMarker()
 		return 0
@@ -102,7 +106,8 @@ func (w *Watch) Next(index, term uint64) (deaths int) {
 	return w.now.Deaths
 }
 
-// Done is called when the batch is committed, or has failed without a crash.
+// Done must be called when a batch of log entries is committed, or has failed without a crash. It removes the
+// marker file if this run has written one.
 func (w *Watch) Done() {
 	w.timer.Stop()
 	w.mu.Lock()

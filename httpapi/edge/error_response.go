@@ -40,7 +40,8 @@ func (req *Request) Fail(err error) {
 	row, message := req.errorRowFor(CodeOf(err)), err.Error()+req.limitHint(err)
 	if errors.Is(err, state.ErrStopped) {
 		row = defaultErrorRow(command.CodeFailed)
-		// A command is already in the log, so report an unknown outcome: a 503 would claim that nothing changed.
+		// If this request has already committed a command to the Raft log, report an unknown outcome. A 503 would
+		// tell the client that nothing changed.
 		if req.committed {
 			row, message = defaultErrorRow(command.CodeUnknownOutcome), state.ErrStopped.Error()
 		}

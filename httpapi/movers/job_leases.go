@@ -135,8 +135,8 @@ func writeLeased(req *edge.Request, leased *command.Leased, jobs any) {
 	req.WriteJSON(200, answer)
 }
 
-// jobsWithFolders holds leased jobs together with the root folders of all file:// protocols. The mover checks these
-// folders for symbolic links.
+// jobsWithFolders holds leased deletion jobs together with the root folders of all file:// protocols. The mover
+// checks these folders for symbolic links, through which another replica could share the file to be deleted.
 type jobsWithFolders struct {
 	jobs    any
 	folders []string

@@ -136,7 +136,8 @@ type growthLine struct {
 	Complete   bool   `json:"complete"`
 }
 
-// reportGrowth responds with the data that was stored, or that one account locked, at the end of each week.
+// reportGrowth responds with the amount of data at the end of each week: all stored data or, if the request names
+// an account, the data that its rules lock.
 func reportGrowth(req *edge.Request) {
 	n, err := readWeeks(req)
 	if err != nil {
@@ -198,7 +199,8 @@ func reportMoved(req *edge.Request) {
 		req.Fail(err)
 		return
 	}
-	// Page by item, not by store key, because one stored record yields several lines.
+	// A page cannot resume at a store key, because one stored record yields several response lines. So each page
+	// reads the list from its start.
 	req.PageByItem()
 	req.ReadLines(func(v state.View, line func(any) error) error {
 		_, now, err := kv.Clock(v)

@@ -37,7 +37,8 @@ type usageResponse struct {
 	Accounts []rules.AccountShare `json:"account_usages,omitzero"`
 }
 
-// getRSEUsage responds with the catalogue's own count for an RSE, and then the latest report of each source.
+// getRSEUsage responds with an RSE's space usage: first as the catalogue counts it from the replicas, and then as
+// each external source, such as the storage system, last reported it.
 func getRSEUsage(req *edge.Request) {
 	perAccount, err := req.QueryBool("per_account")
 	if err != nil {
@@ -99,10 +100,11 @@ func newUsageResponse(r *rse.RSE, u *rse.Usage) usageResponse {
 	}
 }
 
-// listRSEUsageHistory lists the catalogue's count at the end of each day, and then the reports of each source.
-// Each list has the latest entry first.
+// listRSEUsageHistory lists an RSE's past space usage: first as the catalogue counted it at the end of each day,
+// and then as each external source reported it. Each list has the latest entry first.
 func listRSEUsageHistory(req *edge.Request) {
-	// Page by item, not by store key, because the list combines two tables.
+	// A page cannot resume at a store key, because the list combines two tables. So each page reads the list from
+	// its start.
 	req.PageByItem()
 	req.ReadLines(func(v state.View, line func(any) error) error {
 		r, err := rse.Get(v, req.Param("rse"))
@@ -116,7 +118,7 @@ func listRSEUsageHistory(req *edge.Request) {
 			}
 			for i, s := range slices.Backward(counted) {
 				if i == 0 && s.Files == 0 {
-					break // this sample only marks the start of the history
+					break // omit the oldest sample if it has no files: it is a placeholder for the start of the history
 				}
 				u := &rse.Usage{Source: rse.UsageSourceCatalogue, Used: &s.Bytes, Files: &s.Files, Reported: s.Time}
 				if err := line(newUsageResponse(r, u)); err != nil {

@@ -22,13 +22,14 @@ func ForDID(body rucio.Object, scope, name string, limit int) ([]*command.AddRul
 			return nil, err
 		}
 		if text := string(item["grouping"]); text != `"ALL"` && text != `"NONE"` {
-			delete(item, "grouping") // for the rules of a new DID, Rucio treats any other value as DATASET
+			delete(item, "grouping") // use the default, DATASET, as Rucio does here for any value but ALL and NONE
 		}
 		options, err := newOptions(item)
 		if err != nil {
 			return nil, err
 		}
-		// Rucio's default activity is "default" here. Only POST /rules uses a different one.
+		// As in Rucio, a rule that is created with its DID gets the transfer activity "default" if it names none.
+		// Rules from POST /rules have a different default.
 		options.Activity = cmp.Or(options.Activity, "default")
 		all[i] = &command.AddRules{Dids: []*command.DIDName{{Scope: scope, Name: name}}, Options: options, Ids: newIDs(1)}
 	}

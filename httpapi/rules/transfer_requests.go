@@ -61,7 +61,8 @@ func noRequest(scope, name, element string) error {
 	return command.Errorf(command.CodeRequestNotFound, "No request found for DID %s:%s at RSE %s", scope, name, element)
 }
 
-// requestStates are Rucio's letters for the states of requests. Dapple uses only Q, S, D and F.
+// requestStates are Rucio's one-letter codes for the states of transfer requests. Dapple uses only Q (queued), S
+// (submitted), D (done) and F (failed).
 const requestStates = "QSGFDLNOAMUWP"
 
 // requestQuery holds the parameters of GET /requests/list.

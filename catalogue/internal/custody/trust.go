@@ -38,7 +38,8 @@ func IsTrusted(v kv.View, name string, element *rse.RSE) (bool, error) {
 type Witness struct {
 	v    kv.View
 	name string
-	// ID is the number of the account. Trusted is the result of IsTrusted.
+	// ID is the number of the account. Trusted is set if the catalogue believes the account about all replicas at
+	// the RSE.
 	ID      uint32
 	Trusted bool
 	// scope and ownsScope cache whether the account owns the scope that was checked last.
@@ -48,14 +49,14 @@ type Witness struct {
 	sawTrash, hasTrash bool
 }
 
-// NewWitness returns the witness for an account at an RSE.
+// NewWitness returns a Witness, which decides how far the catalogue believes an account about replicas at an RSE.
 func NewWitness(v kv.View, a *account.Account, element *rse.RSE) (Witness, error) {
 	trusted, err := IsTrusted(v, a.Name, element)
 	return Witness{v: v, name: a.Name, ID: a.ID, Trusted: trusted}, err
 }
 
-// WitnessNamed is like NewWitness, but takes the account's name. For a trusted account, it does not read the record,
-// and ID stays 0.
+// WitnessNamed returns the Witness for the account with a name at an RSE. If the account is trusted about all
+// replicas there, it does not read the account's record, and the Witness's ID stays 0.
 func WitnessNamed(v kv.View, name string, element *rse.RSE) (Witness, error) {
 	if trusted, err := IsTrusted(v, name, element); err != nil || trusted {
 		return Witness{v: v, Trusted: trusted}, err
@@ -122,9 +123,10 @@ func MayVouch(v kv.View, id uint32, element *rse.RSE, file kv.Ref, d *did.DID) (
 	return w.Vouches(file, d)
 }
 
-// Says updates the trust in a replica r after the account has set its state or path. was is the replica before that
-// change. An account for which Vouches is true confirms the replica by making it available. Any other account becomes
-// the replica's Claimant if it changes the path, or declares an absent replica present.
+// Says updates whether the replica r counts as confirmed, after the account has set its state or path. was is the
+// replica before that change. An account that is trusted at the RSE, or owns the file or its scope, confirms the
+// replica by making it available. If any other account changes the path or declares an absent replica present, the
+// replica becomes unconfirmed, with that account as its Claimant.
 func (w *Witness) Says(file kv.Ref, d *did.DID, was, r *did.Replica) error {
 	vouches, err := w.Vouches(file, d)
 	switch {

@@ -16,7 +16,8 @@ const (
 	// Limit is the maximum difference between two clocks that are considered to agree.
 	Limit = 10 * time.Second
 	// JumpLimit is the largest backward jump of the wall clock that the only voter of a cluster accepts at once. A
-	// higher value raises fewer alarms, but lets lifetimes expire that much earlier.
+	// higher value raises fewer alarms, but a lifetime that is set while the clock is behind expires that much
+	// earlier.
 	JumpLimit = time.Minute
 	// catchUpLimit is the largest backward jump of the wall clock after which the only voter of a cluster resumes
 	// writes by itself, once its clock has caught up. It covers the steps of ntpd, which gives up at an offset of
@@ -27,8 +28,8 @@ const (
 	DowntimeLimit = 7 * 24 * time.Hour
 )
 
-// FileName is the name of the file with Saved in a data folder. The file is optional, and earlier
-// releases ignore it.
+// FileName is the name of the file in a node's data folder that keeps the clock state (Saved) across a restart. The
+// file is optional, and earlier releases ignore it.
 const FileName = "clock.json"
 
 // Saved is the clock state that a node keeps across a restart. The zero value means that nothing was saved.
@@ -54,7 +55,9 @@ type Keeper struct {
 // state holds the Keeper's latest decision about which time to trust. It is never modified once it is published.
 type state struct {
 	origin time.Time // the trusted time as of the Keeper's creation; zero until there is a trusted time
-	own    time.Time // the wall clock as of the Keeper's creation, computed at the last decision
+	// own is the time that the wall clock would have shown when the Keeper was made. It is computed whenever the
+	// Keeper decides which time to trust.
+	own time.Time
 	// alone is set if there is no other voter to ask.
 	alone bool
 	// held is set while the cluster's only voter ignores an implausible jump of its wall clock. heldAt is the age of
@@ -158,16 +161,17 @@ func (k *Keeper) Save() (Saved, bool) {
 	return Saved{Time: s.origin.Add(time.Since(k.started)).UTC()}, !s.origin.IsZero()
 }
 
-// Remembered returns the time that was saved before the start, or the zero time.
+// Remembered returns the last trusted time that the node saved before it restarted, or the zero time.
 func (k *Keeper) Remembered() time.Time { return k.saved.Time }
 
-// isPlausible reports whether a time is at most JumpLimit before the saved time, and at most DowntimeLimit
-// plus the uptime after it.
+// isPlausible reports whether t can be the current time, judging by the time that the node saved before it
+// restarted. t may be at most JumpLimit before the saved time, and at most DowntimeLimit plus the uptime after it.
 func (k *Keeper) isPlausible(t time.Time) bool {
 	return k.saved.Time.IsZero() || isWithinSlack(t, k.saved.Time, DowntimeLimit+time.Since(k.started))
 }
 
-// isWithinSlack reports whether t is at most JumpLimit before from, and at most slack after it.
+// isWithinSlack reports whether the clock reading t is close enough to the reference time from: at most JumpLimit
+// (the tolerated backward jump) before it, and at most slack after it.
 func isWithinSlack(t, from time.Time, slack time.Duration) bool {
 	d := t.Sub(from)
 	return d >= -JumpLimit && d <= slack

@@ -16,10 +16,11 @@ type Vote struct {
 	Sure bool
 }
 
-// Poll holds the votes of the other voters in one round.
+// Poll holds the clock readings that the other voters have reported in one round of comparing clocks.
 type Poll struct {
 	Votes []Vote
-	// Voters is the number of voters, without those whose release reports no clock.
+	// Voters is the number of Raft voters from which a majority is computed. It excludes voters that run a release
+	// too old to report their clock.
 	Voters int
 	// Voter is set if this node is a voter itself.
 	Voter bool
@@ -45,8 +46,8 @@ func (k *Keeper) Weigh(p Poll) {
 		if p.Voter || v.Trusted.IsZero() {
 			clocks = append(clocks, v.Wall)
 		} else if v.Sure {
-			// A learner uses the voter's trusted time instead of its wall clock, so that it does not follow a
-			// clock jump of the only voter.
+			// This node is a learner (it has no vote). It takes each voter's trusted time instead of that voter's
+			// wall clock, so that in a cluster with one voter it does not follow a jump of that voter's clock.
 			clocks = append(clocks, v.Trusted)
 		}
 	}

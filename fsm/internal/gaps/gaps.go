@@ -21,13 +21,14 @@ const (
 type gap struct {
 	low, high []byte
 	steps     int // estimated number of deleted keys in the range
-	// first and last are the lowest and the highest key that the current commit writes into the gap, or nil if
-	// it writes none.
+	// first and last are the lowest and the highest key that the store's current commit writes into this range,
+	// which then is no longer empty. They are nil if it writes none.
 	first, last []byte
 }
 
-// Set is a cache of gaps. It is correct only if it learns of each new key of the store, through Put and Commit.
-// The zero value is empty. A Set is not safe for concurrent use.
+// Set is a cache of gaps: key ranges that hold only deleted keys, and that scans can skip. It is correct only if it
+// learns of each new key of the store, through Put and Commit. The zero value is empty. A Set is not safe for
+// concurrent use.
 type Set struct {
 	gaps []gap // in order, and without overlap
 }
@@ -51,8 +52,8 @@ func (s *Set) Next(low, high []byte) (from, to []byte, found bool) {
 	return from, to, to == nil || bytes.Compare(from, to) < 0
 }
 
-// Add records that [low, high) has no keys. steps is the number of deleted keys that a scan passed
-// there, outside the known gaps.
+// Add records that the key range [low, high) has no live keys, so that later scans can skip it. steps is the number
+// of deleted keys that a scan passed there, outside the ranges that the Set already has.
 func (s *Set) Add(low, high []byte, steps int) {
 	if bytes.Compare(low, high) >= 0 {
 		return
@@ -75,7 +76,7 @@ func (s *Set) Add(low, high []byte, steps int) {
 	s.evictGaps()
 }
 
-// evictGaps drops the gaps that save the fewest steps.
+// evictGaps drops the cached ranges with the fewest deleted keys, until at most maxGaps remain.
 func (s *Set) evictGaps() {
 	for len(s.gaps) > maxGaps {
 		least := slices.MinFunc(s.gaps, func(a, b gap) int { return cmp.Compare(a.steps, b.steps) })
@@ -84,7 +85,8 @@ func (s *Set) evictGaps() {
 	}
 }
 
-// Put records a key that a commit writes. Until Commit is called, the caller may call only Put.
+// Put records a key that is being written to the store, so that Commit can remove it from the ranges cached as
+// empty. After a Put, call no method other than Put until Commit.
 func (s *Set) Put(key []byte) {
 	i := s.indexAfter(key)
 	if i == len(s.gaps) || bytes.Compare(key, s.gaps[i].low) < 0 {
@@ -99,8 +101,9 @@ func (s *Set) Put(key []byte) {
 	}
 }
 
-// Commit cuts the new keys out of their gaps. The parts before and after the keys remain gaps. Each
-// part gets half of the steps, so that parts without deleted keys are eventually evicted.
+// Commit cuts the keys that were passed to Put out of the ranges cached as empty. The parts before and after the
+// keys stay cached. Each part gets half of the range's estimated number of deleted keys, so that parts without any
+// are eventually evicted.
 func (s *Set) Commit() {
 	for i := len(s.gaps) - 1; i >= 0; i-- {
 		g := s.gaps[i]

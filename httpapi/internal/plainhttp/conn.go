@@ -19,8 +19,8 @@ const (
 	// smallBuffer is the size of an idle connection's read buffer. maxPlain is the maximum size of a request that this
 	// package serves itself, instead of handing it to net/http.
 	smallBuffer, maxPlain = 4 << 10, 16 << 10
-	// minRequestBytes is the number of bytes that must arrive after a response before net/http treats them
-	// as a request.
+	// minRequestBytes is the number of bytes that must arrive on a kept-alive connection before they count as the
+	// start of the next request. The value matches the behaviour of net/http.
 	minRequestBytes = 4
 	// bodyReadTimeout is the maximum time that this package waits for more of a body, and bodyTimeout the limit for the
 	// entire body. A slower request goes to net/http.
@@ -45,7 +45,7 @@ type conn struct {
 	from, to int    // bounds of the unparsed bytes in buffer
 	heads    heads
 	body     body
-	posted   bool // the last request was a POST
+	posted   bool // the last request was a POST, after which stray line breaks are skipped
 
 	cancel   context.CancelFunc // cancels the context of the request in progress
 	response response
@@ -145,7 +145,7 @@ func (c *conn) handshakeTLS() bool {
 		defer func() { _ = over.SetDeadline(time.Time{}) }()
 	}
 	if over.HandshakeContext(c.baseContext) != nil {
-		return false // net/http gets the same error, and handles it
+		return false // the connection goes to net/http, which sees the same handshake error and handles it
 	}
 	state := over.ConnectionState()
 	c.tls = &state
@@ -196,8 +196,8 @@ func (c *conn) readRequest() (*http.Request, error) {
 	}
 }
 
-// readBody reads more of a body. It returns errNotPlain for a slow body, unless the listener is closed
-// and net/http accepts no more connections.
+// readBody reads more of a request body. If the body arrives too slowly, it returns errNotPlain, so that the
+// connection is handed over to net/http. Once the listener is closed, that is not possible, and it waits longer.
 func (c *conn) readBody(by time.Time) error {
 	if !c.markBusy() {
 		return net.ErrClosed
@@ -270,7 +270,7 @@ func (c *conn) callHandler(r *http.Request) (again bool) {
 		c.buffer, c.from, c.to = c.small[:], 0, 0
 	}
 	if c.tls != nil {
-		c.writeBy.setTimeout(0) // clear the deadline, because TLS also writes while it reads
+		c.writeBy.setTimeout(0) // clear the write deadline, because TLS may also write while it reads the next request
 	}
 	c.state.Store(idle)
 	c.reportState(http.StateIdle)
@@ -303,8 +303,8 @@ type readConn struct {
 	headBy time.Time // zero if the header has no deadline yet
 }
 
-// SetReadDeadline replaces the first deadline that net/http sets with the deadline of the partly read
-// header, so that the handover does not restart the timeout.
+// SetReadDeadline sets the read deadline. If the connection was handed over to net/http in the middle of a request
+// header, the first call keeps that header's original deadline instead of t, so that its timeout does not restart.
 func (c *readConn) SetReadDeadline(t time.Time) error {
 	if !c.headBy.IsZero() {
 		t, c.headBy = c.headBy, time.Time{}

@@ -2,8 +2,9 @@ package plainhttp
 
 import "time"
 
-// deadline avoids updates of a connection's deadline, which cost as much as a short response. It keeps
-// the current deadline if that is earlier than the wanted one by less than an eighth of the timeout.
+// deadline is a connection's deadline that skips small updates, because each update costs as much as sending a
+// short response. It keeps the current deadline if that is earlier than the wanted one by less than an eighth of
+// the timeout.
 type deadline struct {
 	set     func(time.Time) error
 	current time.Time

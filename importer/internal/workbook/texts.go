@@ -44,7 +44,7 @@ func unescapeText(text string) string {
 	return escaped.ReplaceAllStringFunc(text, func(run string) string {
 		var units []uint16
 		for ; run != ""; run = run[len("_x000D_"):] {
-			unit, _ := strconv.ParseUint(run[2:6], 16, 16) // the pattern has matched
+			unit, _ := strconv.ParseUint(run[2:6], 16, 16) // cannot fail: the regexp has matched four hexadecimal digits
 			units = append(units, uint16(unit))
 		}
 		return string(utf16.Decode(units))

@@ -1,8 +1,8 @@
-// Package share limits each account's use of common resources: the time of apply, the rules and
-// collections above a DID, the queue of approvals, and subscriptions.
+// Package share limits each account's use of common resources: the time that the state machine spends on its
+// commands, the rules and collections above a DID, the queue of approvals, and subscriptions.
 //
-// Apply enforces the shares since feature level 10, so they are cluster settings, and the code of this package
-// must be deterministic. Data that is above a limit stays valid.
+// Since feature level 10, every node enforces these limits when it applies a command. So they are cluster settings,
+// and the code of this package must be deterministic. Existing data that exceeds a limit stays valid.
 package share
 
 import (

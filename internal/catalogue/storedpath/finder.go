@@ -16,7 +16,8 @@ import (
 type Question struct {
 	// PFNs are the URLs of the file.
 	PFNs []string
-	// RSE and File name the replica that the caller knows to be there, if there is one.
+	// RSE and File name the replica that the caller already knows to be stored at the PFNs, if there is one. It is
+	// left out of the result.
 	RSE  uint32
 	File kv.Ref
 	// Found is set by Find to the other replicas that are stored at the PFNs.
@@ -56,8 +57,8 @@ type finder struct {
 	opaque map[*rse.RSE]map[string][]lookup
 }
 
-// Find sets Found in each question. If a path matches a template that contains only a digest of the name,
-// it scans all DIDs once.
+// Find looks up the replicas that are stored at each question's PFNs, and sets Found. If an RSE builds its paths
+// from only a hash of the file name, the name cannot be derived from a path, and Find scans all DIDs once.
 func Find(v kv.View, questions []Question) error {
 	if len(questions) == 0 {
 		return nil
@@ -110,8 +111,8 @@ func Questions(v kv.View, name string, pfns []string) ([]Question, error) {
 	return all, nil
 }
 
-// WithSpellings returns the PFNs of a file together with their other spellings. These are the PFNs of replicas
-// whose names lead to the same path, but contain repeated slashes.
+// WithSpellings returns pfns together with the PFNs of other replicas that lead to the same stored file, because
+// their names differ only in repeated slashes, such as a//b and a/b.
 func WithSpellings(v kv.View, pfns []string) ([]string, error) {
 	q := []Question{{PFNs: pfns}}
 	err := Find(v, q)
@@ -182,8 +183,8 @@ func (f *finder) lookUpPath(l lookup) (err error) {
 		case name != "":
 			err = f.lookInScopes(l, one)
 		case !own:
-			// The path contains only a digest of the name, so it needs a scan. Skip that if the path is the
-			// known file's own, because no other name has the same digest.
+			// The path contains only a hash of the file name, so queue it for a scan of all DIDs. The path of the
+			// file that the caller already knows needs no scan, because no other name has the same hash.
 			if f.opaque[l.rse] == nil {
 				f.opaque[l.rse] = map[string][]lookup{}
 			}
@@ -227,8 +228,9 @@ func (f *finder) lookInScopes(l lookup, name did.FullName) error {
 	return nil
 }
 
-// findSpellings finds the files whose names consist of the prefix begun followed by parts, with any number of
-// slashes before, between and after the parts. It follows only prefixes with which some DID's name begins.
+// findSpellings finds the files whose names differ only in repeated slashes, and so lead to the same stored path.
+// Such a name is the prefix in the parameter begun, followed by the path components in parts, with any number of
+// slashes before, between and after them. It follows only prefixes with which some DID's name begins.
 func (f *finder) findSpellings(l lookup, begun kv.Ref, parts []string) error {
 	for {
 		var err error
@@ -249,7 +251,8 @@ func (f *finder) findSpellings(l lookup, begun kv.Ref, parts []string) error {
 	}
 }
 
-// addIfAtPath notes the replica of a file if it has the path of a lookup.
+// addIfAtPath adds a file's replica at the lookup's RSE to the results, if it is stored at the path being looked
+// up.
 func (f *finder) addIfAtPath(l lookup, file kv.Ref) error {
 	if l.rse.ID == l.RSE && file == l.File {
 		return nil

@@ -67,8 +67,8 @@ func Compare(got, want Sums) *Mismatch {
 // Hasher computes the Sums of the content that is written to it.
 type Hasher struct {
 	bytes   uint64
-	adler32 *adler.Sum // may be nil
-	md5     hash.Hash  // may be nil
+	adler32 *adler.Sum // nil if no Adler-32 is wanted
+	md5     hash.Hash  // nil if no MD5 is wanted
 }
 
 // NewHasher returns a Hasher of both checksums.

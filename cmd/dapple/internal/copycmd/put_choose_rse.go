@@ -33,8 +33,8 @@ type destination struct {
 }
 
 // keepsCutUploads reports whether an interrupted upload can leave a partial file under the final name. Only WebDAV
-// servers do that. It returns false for a folder that was catalogued in place, where a shorter file may belong to
-// the folder's owner.
+// servers do that. It returns false if the RSE is a person's existing folder, whose files were catalogued without
+// being moved. A shorter file there may be that person's own, and must not be taken for a partial upload.
 func (d *destination) keepsCutUploads() bool {
 	return d.protocol.Scheme != "file" && !strings.HasPrefix(d.protocol.Scheme, "s3") && d.attributes[locations.InPlace] != true
 }

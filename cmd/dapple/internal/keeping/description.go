@@ -21,8 +21,8 @@ type Description struct {
 	Meta    map[string]any `json:"meta"`
 }
 
-// Descriptions returns the descriptive metadata of DIDs. It leaves out the keys that an import
-// cannot set or would act on, such as lifetime.
+// Descriptions returns the metadata that only describes DIDs. It leaves out the built-in keys that control their
+// state or handling, such as lifetime: importing such a key would fail, or change how the DID is treated.
 func Descriptions(ctx context.Context, api *client.Client, dids []client.DIDName) (map[client.DIDName]Description, error) {
 	found := make(map[client.DIDName]Description, len(dids))
 	for some := range slices.Chunk(dids, descriptionBatch) {

@@ -18,7 +18,8 @@ type Step struct {
 	Seconds float64 `json:"seconds"`
 }
 
-// runWithBackground runs the load until the workload's background function returns, and also returns that function's steps.
+// runWithBackground sends the benchmark's requests while the workload's background task, such as creating a large
+// rule, runs. It stops when that task returns, and also returns the task's timed steps.
 func (p *plan) runWithBackground(ctx context.Context, load httpload.Load, clients []httpload.Client) (result httpload.Result, steps []Step, err error) {
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() (err error) {
@@ -36,14 +37,16 @@ func (p *plan) runWithBackground(ctx context.Context, load httpload.Load, client
 		return err
 	})
 	err = group.Wait()
-	if p.Rate > 0 { // the run ended early, so count only the requests that were due
+	// The run stopped when the background task returned, before its planned end. Count as unsent only the requests
+	// that the fixed rate had scheduled by then.
+	if p.Rate > 0 {
 		due := int64(p.Rate * result.Seconds)
 		result.Unsent = max(0, min(result.Unsent, due-result.Requests-result.Rejected))
 	}
 	return result, steps, err
 }
 
-// untilOver wraps a generator so that it stops when the background function has returned.
+// untilOver wraps a request generator so that it stops when the workload's background task has finished.
 func (p *plan) untilOver(next httpload.Generator) httpload.Generator {
 	return func(r *httpload.Request) bool { return !p.over.Load() && next(r) }
 }

@@ -63,7 +63,9 @@ func (p *credentials) get(ctx context.Context, target string) (*credential, erro
 	}
 	fresh, err := p.logIn(ctx, target)
 	if err != nil {
-		if now != nil { // the old token may still be valid, and the next request tries again
+		// The renewal has failed, but the old token may still be valid. Use it, and let the next request retry the
+		// login.
+		if now != nil {
 			return now, nil
 		}
 		return nil, err

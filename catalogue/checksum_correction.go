@@ -12,8 +12,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// planChecksumCorrection plans the correction of a file's checksums if an administrator sets the metadata keys adler32 or md5,
-// since feature level 11. It returns the other keys. For all other accounts, the two keys stay reserved.
+// planChecksumCorrection plans the correction of a file's checksums if an administrator sets the metadata keys
+// adler32 or md5, since feature level 11. It returns the remaining metadata to set. For any other account it
+// returns set unchanged, so the two keys are refused later as reserved.
 func (c *didChanges) planChecksumCorrection(d *changedDID, set map[string]string) (rest map[string]string, err error) {
 	if cmp.Or(set["adler32"], set["md5"]) == "" || d.did.Type != command.TypeFile {
 		return set, nil

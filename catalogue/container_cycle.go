@@ -16,7 +16,8 @@ func (c *didChanges) checkCycles() error {
 		return nil
 	}
 	work := c.work
-	// Raise the work limit by the cost of scanning the parent and the child of each new attachment.
+	// Give the cycle search enough extra budget to scan the parent and the child of each new attachment once, so
+	// that the number of attachments alone cannot exhaust it.
 	work.Left += 2 * did.ScanWork * len(c.written)
 	above := graph.NewCycleSearch(c.storedParents, up, work)
 	below := graph.NewCycleSearch(c.storedChildren, down, work)

@@ -66,8 +66,10 @@ func (c *didChanges) checkWithdrawable(d *changedDID) error {
 	return err
 }
 
-// IsReplaceable reports whether a file's content may be replaced now. The file must be withdrawn, and its only replicas must be
-// unlocked ones in folders that were catalogued in place. Such replicas are dropped without moving a file to the trash.
+// IsReplaceable reports whether a file's content may be replaced now. An administrator must have withdrawn the
+// file, which releases it from its rules. Its only replicas must be unlocked ones at RSEs with the attribute
+// in_place: existing folders whose files were registered without being copied. Such replicas are dropped without
+// moving a file to the trash.
 func IsReplaceable(v kv.View, d *did.DID) (bool, error) {
 	if !d.Withdrawn || d.Availability() != did.Withdrawn {
 		return false, nil

@@ -21,7 +21,9 @@ const md5sumBatch = 1000
 // printMD5Sums prints the files of a DID for md5sum -c. It fails if a file has no MD5, because md5sum would report
 // success without having checked that file.
 func printMD5Sums(ctx context.Context, s *Streams, api *client.Client, did client.DIDName) error {
-	var files []client.DIDName // the replica list of a collection would lack the files that have no replica
+	// List the files first, instead of using the collection's replica listing, which omits files without a
+	// replica.
+	var files []client.DIDName
 	for f, err := range api.ListFiles(ctx, did) {
 		if err != nil {
 			return err
@@ -51,7 +53,8 @@ func printMD5Sums(ctx context.Context, s *Streams, api *client.Client, did clien
 // md5sumLine formats one line of input for md5sum -c. The line has the path under which dapple get stores the
 // file.
 func md5sumLine(md5, name string) string {
-	if name = path.Clean("/" + name)[1:]; name == "-" { // md5sum would read its standard input
+	// md5sum treats the name "-" as its standard input, so a file with that name is written as "./-".
+	if name = path.Clean("/" + name)[1:]; name == "-" {
 		name = "./-"
 	}
 	line := strings.ToLower(md5) + "  " + name

@@ -62,10 +62,11 @@ type ChangeQuery struct {
 // silence is the longest time that Changes waits for an event or a heartbeat before it treats the connection as broken.
 const silence = time.Minute
 
-// Changes yields events in order, each exactly once. If the connection breaks, it resumes at the
-// next node after the last revision. The list ends with an error if ctx ends, or if a retry cannot
-// help, as with ErrChangesGone when the feed has been trimmed beyond the reader's position. It also
-// ends with an error if no node responds to the first request, or to a query with Present.
+// Changes yields the events of the change feed in order, each exactly once. If the connection breaks, it
+// reconnects to the next node and resumes after the last revision received. The list ends with an error if ctx
+// ends, or if a retry cannot help, as with ErrChangesGone when the feed has been trimmed beyond the reader's
+// position. It also ends with an error if no node responds to the first request, or to any request if q.Present is
+// set, which reads only up to the current state.
 func (c *Client) Changes(ctx context.Context, q ChangeQuery) iter.Seq2[Change, error] {
 	return func(yield func(Change, error) bool) {
 		f := &changeFeed{client: c, query: q, yield: yield}

@@ -39,7 +39,8 @@ var omittedFields = map[protoreflect.FullName]uint64{
 	"dapple.command.AddIdentity.proved":    10,
 	"dapple.command.JobReport.adler32":     10,
 	"dapple.command.JobReport.md5":         10,
-	// Without this field, the leader assumes that the mover can do every job.
+	// The field mover describes the mover that asks for jobs. If it is omitted, the leader assumes that the mover
+	// can do every job.
 	"dapple.command.LeaseTransfers.mover": 9,
 	"dapple.command.LeaseDeletions.mover": 9,
 }
@@ -50,7 +51,9 @@ func LeaveOutNewer(c protoreflect.Message, level uint64) {
 		switch {
 		case omittedFields[field.FullName()] > level:
 			c.Clear(field)
-		case field.IsMap() || field.Kind() != protoreflect.MessageKind: // the maps hold no messages
+		// There are no nested fields to clear in a scalar, nor in a map: no command has a map whose values are
+		// messages.
+		case field.IsMap() || field.Kind() != protoreflect.MessageKind:
 		case field.IsList():
 			for i := range value.List().Len() {
 				LeaveOutNewer(value.List().Get(i).Message(), level)

@@ -10,7 +10,9 @@ const backupPath = "/cluster/backup"
 
 // sendBackup streams a backup from the API to the browser.
 func sendBackup(p *page) error {
-	if !p.Admin { // the browser would show the API's raw error response
+	// Refuse non-admins here with an error page. The API would refuse them too, but the browser would show its raw
+	// response.
+	if !p.Admin {
 		return &apiError{Status: http.StatusForbidden, Message: "only root and admins may have a backup"}
 	}
 	r, err := p.newAPIRequest(p.r.Context(), call{Method: http.MethodGet, Path: backupPath}, nil)

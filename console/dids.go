@@ -16,14 +16,15 @@ import (
 type didLine struct {
 	Scope, Name string
 	Type        string `json:"did_type"`
-	// Kind holds the type in lists of a collection's contents, where Type is empty.
+	// Kind is the DID type as the API's listing of a collection's contents reports it. That listing uses the JSON
+	// key "type" instead of "did_type", so the field Type is then empty.
 	Kind   string `json:"type"`
 	Bytes  *int64
 	Length *int64
 	// CreatedAt is set by searches, and created is the parsed time.
 	CreatedAt string `json:"created_at"`
 	created   time.Time
-	// Places are the RSEs where rules keep a dataset, and States counts the replicas of a file.
+	// Places are the RSEs where rules keep a dataset. States counts a file's replicas per state.
 	Places []string     `json:"-"`
 	States []stateCount `json:"-"`
 	// Near is set if the file has the same scope as the dataset that lists it, so that the page omits the scope.
@@ -211,8 +212,8 @@ type datasetReplica struct {
 	Length     int64   // number of files in the dataset
 	Whole      int64   `json:"bytes"`
 	AccessedAt *string `json:"accessed_at"`
-	// Keepers are the accounts whose rules keep the dataset at the RSE. Tone shows whether copies are
-	// pending or stuck.
+	// Keepers are the accounts whose rules keep the dataset at the RSE. Tone is the row's highlight style, which
+	// shows whether copies are pending or stuck.
 	Keepers []string `json:"-"`
 	Tone    string   `json:"-"`
 }
@@ -308,7 +309,9 @@ func (d *didPage) readDatasetReplicas(p *page) (err error) {
 		query.Set("first_files", strconv.Itoa(countedFiles))
 	}
 	d.Datasets, err = getAll[datasetReplica](p, apiPath("replicas", d.Scope, d.Name, "datasets"), query)
-	if len(d.Datasets) > 0 { // dataset replicas have the current size of an open dataset
+	// Take the dataset's file count and size from any per-RSE row. Unlike the DID's own record, these rows have
+	// current totals even while the dataset is open.
+	if len(d.Datasets) > 0 {
 		one := d.Datasets[0]
 		d.Length, d.Bytes = &one.Length, &one.Whole
 		if len(query) > 0 && one.Length > countedFiles {

@@ -148,7 +148,8 @@ func (l *replicaList) addDeclarations(p *page, scope, name string) error {
 		case slices.Contains(openDeclarations, all[i].State):
 			r := &l.Replicas[at]
 			if r.Declared = &all[i]; r.State == "UNAVAILABLE" || r.State == stateNotCopied {
-				// Show the declared state. A rule that requests a new copy has overwritten it in the replica.
+				// Show the declared state, such as BAD. The replica's own state no longer has it, because a rule
+				// that requests a new copy resets the replica to UNAVAILABLE.
 				r.State = all[i].State
 			}
 		}
@@ -160,8 +161,9 @@ func (l *replicaList) addDeclarations(p *page, scope, name string) error {
 // never made. The API uses the same state for such a replica and for one that once existed.
 const stateNotCopied = "NOT_COPIED_YET"
 
-// markNotCopied sets stateNotCopied on the unavailable replicas that were never copied. It stops after a time limit.
-// Each file must have been listed with its Versions.
+// markNotCopied changes the displayed state of UNAVAILABLE replicas whose copy was never made to stateNotCopied.
+// It stops after a time limit. Each file must have its field Versions set, which locates each replica's last event
+// in the change feed.
 func (p *page) markNotCopied(files ...listedReplicas) {
 	_, _ = p.withTimeout(searchTime/2, func() error { // after a timeout, the remaining replicas stay UNAVAILABLE
 		for _, file := range files {
@@ -175,9 +177,9 @@ func (p *page) markNotCopied(files ...listedReplicas) {
 	})
 }
 
-// neverArrived reports whether an unavailable replica was added in that state, or its copy failed. It
-// checks the replica's last change or, if the feed has dropped that change, the last attempt of a
-// mover.
+// neverArrived reports whether an UNAVAILABLE replica has never held data: it was registered in that state, or the
+// copy to it failed. It checks the replica's last event in the change feed, at the revision version. If the feed
+// no longer has that event, it checks whether the last transfer attempt failed.
 func (p *page) neverArrived(file didName, rse string, version uint64) bool {
 	events, _ := p.changesOf(file, max(version, 1)-1, version)
 	if at := slices.IndexFunc(events, func(e change) bool { return e.RSE == rse && e.Old != e.New }); at >= 0 {

@@ -32,7 +32,8 @@ func suggestDIDs(p *page) error {
 			query := url.Values{"name": {name + "*"}, "type": {kind}, "long": {"true"}, "limit": {"20"}}
 			got, err := p.callAPI(call{Method: http.MethodGet, Path: apiPath("dids", scope, "dids", "search") + "?" + query.Encode()}, nil)
 			if statusOf(err) == http.StatusNotFound {
-				return nil // there is no such scope yet
+				// The typed scope does not exist, so there are no names to suggest.
+				return nil
 			}
 			if err != nil {
 				return err

@@ -11,13 +11,14 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// errNestedUnknown refuses a command with unknown fields in a nested message. Only the leader checks
-// this, and apply accepts such fields.
+// errNestedUnknown refuses a command with unknown protobuf fields in a nested message. Only the leader checks
+// this, before it appends the command to the log. A command that is already in the log is applied despite such
+// fields.
 var errNestedUnknown = errors.New("unknown fields in a message of it")
 
-// Check returns nil if a command is safe to append to the log. It returns a *command.Error if applying the
-// command would stop some member, or if a text field exceeds its limit. Any other error is a failure of the
-// machine. The leader calls Check before it appends.
+// Check returns nil if a command is safe to append to the log. It returns a *command.Error if some member could
+// not apply the command and would halt, or if a text field exceeds its limit. Any other error is a failure of this
+// node's state machine. The leader calls Check before it appends.
 func (m *Machine) Check(c *command.Command) error {
 	if len(c.Issuer) > command.MaxIssuer {
 		return command.Errorf(command.CodeInvalidValue, "%s: the name of its issuer has %d bytes, %d are allowed", c.Type, len(c.Issuer), command.MaxIssuer)
@@ -30,7 +31,9 @@ func (m *Machine) Check(c *command.Command) error {
 		return command.Errorf(command.CodeInvalidValue, "%s: %v", c.Type, err)
 	}
 	if once.Type < uint32(firstCatalogue) || once.Type > math.MaxUint16 {
-		return nil // an invalid wrapped type is safe to append, because apply refuses it
+		// The idempotency wrapper (command.Once) holds a type that is not a catalogue command. That is safe to
+		// append: every member refuses it when applying the entry, and none halts.
+		return nil
 	}
 	return m.checkBody(command.Type(once.Type), once.Payload)
 }

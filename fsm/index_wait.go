@@ -44,7 +44,8 @@ func (w *waiters) awaitIndex(ctx context.Context, index uint64) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if self.heapIndex < 0 {
-		return <-self.done // it was woken in the meantime
+		// The waiter was woken just as ctx ended, so return that result instead of the context's error.
+		return <-self.done
 	}
 	heap.Remove(&w.heap, self.heapIndex)
 	return ctx.Err()

@@ -17,7 +17,9 @@ const (
 	outcomeDone     = "done"
 	outcomeRefused  = "refused"
 	outcomeRepeated = "repeated" // a duplicate that got its stored result
-	outcomeVoid     = "void"     // not executed: its session is unknown, or its sequence number is stale
+	// outcomeVoid is a command that was not executed, because the session with which its proposer detects
+	// duplicates is unknown, or its sequence number in that session is stale.
+	outcomeVoid = "void"
 )
 
 type metrics struct {
@@ -30,9 +32,12 @@ type metrics struct {
 	installed    prometheus.Counter
 	flushSeconds prometheus.Histogram
 	sentBytes    prometheus.Counter
-	views        atomic.Int64  // number of open views
-	reads        atomic.Uint64 // reads of the store by closed views and by the scans of commands
-	keysRead     atomic.Uint64 // keys that closed views have read
+	views        atomic.Int64 // number of open views
+	// reads counts the reads of the store by commands' scans and by read views. A view adds its count when it
+	// closes.
+	reads atomic.Uint64
+	// keysRead counts the keys read through read views of the store. A view adds its count when it closes.
+	keysRead atomic.Uint64
 }
 
 func newMetrics() *metrics {

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// firstWindow is the number of changes that a scan initially copies from each sorted run. Many scans stop at
-// their first key.
+// firstWindow is the size of the first chunk of uncommitted writes that a scan copies, counted per sorted list
+// (run) of such writes. It is small because many scans stop at their first key.
 const firstWindow = 16
 
 // Scan implements kv.View. It visits the keys that exist when it begins and still exist, with their
@@ -51,7 +51,7 @@ func (o *overlay) changesBetween(low, high []byte) []scannedChange {
 	return all
 }
 
-// scannedChange is a change as it was when a Scan began.
+// scannedChange is an uncommitted write of the overlay, as it was when a Scan began.
 type scannedChange struct {
 	key   []byte
 	place int
@@ -65,14 +65,15 @@ type mergeScan struct {
 	changes []scannedChange
 	visit   func(key, value []byte) (bool, error)
 	stopped bool
-	// The scan copies the overlay's changes in chunks. Those with keys in [rest, high) are not copied yet, and
-	// rest is nil if none remain. window is the number of changes that the next chunk takes from each sorted
-	// run.
+	// The scan copies the overlay's uncommitted writes in chunks. Those with keys in [rest, high) are not copied
+	// yet, and rest is nil if none remain. The overlay keeps its writes in several sorted lists, and window is the
+	// number that the next chunk takes from each list.
 	rest, high []byte
 	window     int
 }
 
-// copyWindow replaces the changes, which have all been visited, with the next ones.
+// copyWindow loads the next chunk of the overlay's uncommitted writes into m.changes, and doubles the chunk size.
+// The scan must have visited all of the previous chunk.
 func (m *mergeScan) copyWindow() {
 	end := m.o.order.windowEnd(m.o.changes, m.rest, m.high, m.window)
 	if end == nil {
@@ -90,7 +91,8 @@ func (m *mergeScan) hasChange() bool {
 	return len(m.changes) > 0
 }
 
-// visitBaseKey is the visitor for the scan of the base. It first visits the changes before key.
+// visitBaseKey is called for each key of the underlying store. To keep the merged scan in key order, it first
+// visits the overlay's uncommitted writes with smaller keys.
 func (m *mergeScan) visitBaseKey(key, value []byte) (bool, error) {
 	if err := m.visitChangesBefore(key); err != nil || m.stopped {
 		return false, err
@@ -127,7 +129,8 @@ func (m *mergeScan) visitChangesBefore(key []byte) error {
 	return nil
 }
 
-// visitChange visits a key that the overlay held when the scan began.
+// visitChange passes a key from the overlay's uncommitted writes to the scan's callback, with its current value.
+// It skips a key that was absent when the scan began, or has been deleted since.
 func (m *mergeScan) visitChange(c scannedChange) (bool, error) {
 	now := &m.o.changes[c.place]
 	if c.kind != changePut || now.kind != changePut {

@@ -230,7 +230,8 @@ func appendEventJSON(b []byte, e *changes.Event) []byte {
 	return append(appendChangedValue(b, e), '}')
 }
 
-// appendChangedValue appends a key's new value, null if the key was deleted, or the reason of a declaration.
+// appendChangedValue appends the value field of a change event as JSON. For a change of a key, such as a metadata
+// key, that is "value", which is null if the key was deleted. For a declaration of a bad replica, it is "reason".
 func appendChangedValue(b []byte, e *changes.Event) []byte {
 	switch {
 	case e.Value != "" && e.Key == "":

@@ -57,8 +57,8 @@ func splitMemberships(pairs []membership, most int) (all [][]membership) {
 	return all
 }
 
-// estimateBytes estimates the size of a membership in a request. The dataset counts each time,
-// because it may differ from the last one.
+// estimateBytes estimates the bytes that attaching one file to a dataset adds to a request. It always includes the
+// dataset's name, because the previous file in the request may belong to another dataset.
 func (m membership) estimateBytes() int {
 	const keys = 50
 	return keys + len(m.dataset.Scope) + len(m.dataset.Name) + len(m.item.file.Scope) + len(m.item.file.Name)
@@ -144,7 +144,9 @@ func (r *importRun) refuseUnattached(ctx context.Context, pairs []membership, wh
 	}
 	there := map[client.DIDName]bool{}
 	for file, err := range r.nextClient().ListReplicas(ctx, query) {
-		if isRefusal(err) { // none of the files is there any more
+		// The server refuses the listing if none of the files exists any more. Treat them all as not in the
+		// dataset.
+		if isRefusal(err) {
 			break
 		}
 		if err != nil {

@@ -25,7 +25,8 @@ type Expiry struct {
 // file, such as lifetime or account. All other keys only describe the file.
 func IsControl(key string) bool { return mirror.IsControl(key) }
 
-// checkControl refuses a key that controls the catalogue, unless Config.Meta names it explicitly.
+// checkControl refuses a built-in metadata key that changes how the catalogue handles a file, such as lifetime,
+// unless the user has asked for that key explicitly (Config.Meta, the flag --meta).
 func (o parseOptions) checkControl(key string) error {
 	if slices.Contains(o.meta, key) || !mirror.IsControl(key) {
 		return nil
@@ -54,8 +55,9 @@ func parseLifetime(value any) (seconds int64, err error) {
 	return seconds, nil
 }
 
-// convertLifetime converts the lifetime of an item to seconds. Config.Meta must name the key lifetime
-// explicitly, unless the value is null, which removes a lifetime.
+// convertLifetime converts the metadata value "lifetime" of an imported file to seconds. A lifetime schedules the
+// file's deletion, so it is refused unless the user has asked for that key explicitly (Config.Meta). The value
+// null, which removes a lifetime, is always allowed.
 func (o parseOptions) convertLifetime(i *item) (err error) {
 	value, found := i.meta[lifetimeKey]
 	if raw, _ := value.(json.RawMessage); !found || string(raw) == "null" {
@@ -68,7 +70,8 @@ func (o parseOptions) convertLifetime(i *item) (err error) {
 	return err
 }
 
-// announceLifetimes passes the lifetimes of some items to Config.Expiring.
+// announceLifetimes passes the lifetimes that the import is about to set to the callback Config.Expiring, which
+// can stop the import by returning an error.
 func (r *importRun) announceLifetimes(ctx context.Context, items []*item) error {
 	var all []Expiry
 	for _, i := range items {

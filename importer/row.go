@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// row holds the table columns that have no direct counterpart in the JSON line format. A JSON line that was converted
-// from a table may have them too.
+// row holds the columns of an imported table that have no direct counterpart in the importer's other input format,
+// one JSON object per line. A JSON line that was converted from a table may have these fields too.
 type row struct {
 	DID      string      `json:"did"`
 	Size     json.Number `json:"size"`
@@ -21,7 +21,7 @@ type row struct {
 	dataset string // SCOPE:NAME, or a name in the scope of the file
 	listed  bool   // set if the PFN comes from a replica listing
 	dumped  bool   // set if the row comes from a replica dump
-	// pathIsName is set if the row has no other name.
+	// pathIsName is set if the row has neither a name nor a DID, so that its path serves as the file's name.
 	pathIsName bool
 	meta       map[string]any
 }

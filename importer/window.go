@@ -51,7 +51,8 @@ func runConcurrently[T any](ctx context.Context, r *importRun, list []T, do func
 	group, groupCtx := errgroup.WithContext(ctx)
 	for _, one := range list {
 		if r.requests.Acquire(groupCtx, 1) != nil {
-			break // the error is returned below, from the group or from ctx
+			// A call has failed or ctx has ended, so start no more calls. That error is returned after the loop.
+			break
 		}
 		group.Go(func() error {
 			defer r.requests.Release(1)

@@ -63,7 +63,8 @@ func (r *run) eachBatch(
 func (r *run) findGone(ctx context.Context, scope, kind string, there *nameList, remove func(context.Context, []client.DIDName) error) error {
 	var missing []string
 	check := func() error {
-		// The list lacks DIDs that were created after it was read, and suppressed DIDs.
+		// Look up each name at the source before treating it as deleted. The source's listing omits DIDs that were
+		// created after it was read, and DIDs with the flag suppressed.
 		found, err := r.readMetadata(ctx, r.source, didNames(scope, missing), false)
 		if err != nil {
 			return sourceError(err)
@@ -140,8 +141,8 @@ type fileBatch struct {
 	arrived []replicaID
 	// lost are the files to add as LOST, which happens before replicas are added.
 	lost []client.NewFile
-	// pending counts each file's new replicas that the target has not refused. left has the reason for each file
-	// that is not copied.
+	// pending counts, by file name, the replicas to add that the target has not refused. left holds, by file name,
+	// the reason why a file is not migrated.
 	pending map[string]int
 	left    map[string]string
 }
@@ -166,7 +167,9 @@ func (r *fileCopier) changeFiles(ctx context.Context, b *fileBatch) error {
 		return err
 	}
 	for _, at := range b.arrived {
-		if !r.system.rucio { // a Dapple cancels the transfer itself
+		// Only a target Rucio needs its transfers of these replicas stopped. Dapple cancels a transfer itself when
+		// the replica becomes available.
+		if !r.system.rucio {
 			break
 		}
 		stopped, err := r.stopTransfers(ctx, at.file)
@@ -243,7 +246,8 @@ func (r *fileCopier) compareFile(b *fileBatch, file client.DIDName, there, here 
 			return
 		}
 	case !sameContent(from, to):
-		// Another file has taken the name. It can be added once this one is gone.
+		// The source now has different content under this name. Remove the target's old file: the new one can be
+		// added only after that.
 		const why = "the target has another file with this name, which must go first"
 		if r.system.rucio {
 			present = r.protectRewrittenFile(b, file, from, replicas, present)
@@ -291,8 +295,8 @@ func (r *fileCopier) compareReplicas(b *fileBatch, file client.DIDName, from fie
 	gone := map[string]replica{}
 	for rse, one := range present {
 		want, kept := replicas[rse]
-		// Keep a replica that a rule of the target is waiting for: that rule has chosen a different RSE than at
-		// the source.
+		// Keep a replica that a rule at the target is waiting for, even if the source lacks it. The same rule may
+		// choose different RSEs in the two catalogues.
 		waits := one.state == stateCopying || one.state == stateUnavailable && one.locked
 		if !waits && (!kept || want.state == stateBeingDeleted && r.system.rucio) {
 			gone[rse] = one
@@ -327,7 +331,8 @@ func (r *fileCopier) removeFiles(ctx context.Context, files []client.DIDName) er
 
 const whyStays = "only Rucio has it, and it stays: it may never have been copied"
 
-// removeFile queues the removal of a file's replicas. In a Rucio it keeps uploads in progress, which were never copied.
+// removeFile queues the removal of a file's replicas from the target. If the target is Rucio, it keeps COPYING
+// replicas: they are uploads in progress there, which did not come from the migration.
 func (r *fileCopier) removeFile(file client.DIDName, replicas map[string]replica) {
 	if r.system.rucio {
 		maps.DeleteFunc(replicas, func(_ string, one replica) bool { return one.state == stateCopying })

@@ -90,8 +90,9 @@ func (r *fileCopier) isNewlyLost(from, to fields, replicas, present map[string]r
 	return !r.system.rucio && isGivenUp(from, replicas) && !isGivenUp(to, present)
 }
 
-// queueLoss makes the target lose a file that the source has lost since it was copied. The change is queued
-// with the removals, because the file must leave its datasets first.
+// queueLoss marks a file as lost at the migration's target, because the source has lost it since it was migrated.
+// The change is deferred to the migration's removal phase, because the file must be detached from its datasets
+// first.
 func (r *fileCopier) queueLoss(file client.DIDName, from fields, replicas, present map[string]replica) {
 	if r.system.rucio {
 		r.queueLossAtRucio(file, isGivenUp(from, replicas), replicas, present)
@@ -109,16 +110,19 @@ func (r *fileCopier) queueLoss(file client.DIDName, from fields, replicas, prese
 			}
 		}
 		b := newFileBatch()
-		for rse, want := range replicas { // movers delete the remaining replicas
+		// Register at the target the replicas that the source still lists for the lost file. Movers delete them
+		// later.
+		for rse, want := range replicas {
 			r.addReplica(b, replicaID{file, rse}, from, want)
 		}
 		return r.changeReplicas(ctx, b)
 	}})
 }
 
-// queueLossAtRucio declares the replicas of a lost file bad, so that Rucio marks the file LOST. Removing them
-// would make Rucio forget the file and free its name. During the source's grace time they only become
-// unavailable, because Rucio would delete bad replicas at once.
+// queueLossAtRucio declares the replicas of a lost file bad in a target Rucio, so that Rucio marks the file LOST.
+// Removing them would make Rucio forget the file and free its name. While the source still allows that a bad
+// replica may prove good (givenUp is false), they only become unavailable, because Rucio would delete bad replicas
+// at once.
 func (r *fileCopier) queueLossAtRucio(file client.DIDName, givenUp bool, replicas, present map[string]replica) {
 	for rse := range replicas {
 		if _, found := present[rse]; !found {
@@ -132,7 +136,9 @@ func (r *fileCopier) queueLossAtRucio(file client.DIDName, givenUp bool, replica
 		switch at := (replicaID{file, rse}); {
 		case !givenUp && one.isStored():
 			r.reportDifference(Difference{Kind: kindReplica, Item: at.String(), Change: Update, Detail: one.state + " instead of " + stateUnavailable})
-			if replicas[rse].last { // the reaper also deletes unavailable replicas
+			// The source keeps this replica as the file's last copy. Pin it with a rule before it becomes
+			// unavailable, because Rucio's reaper also deletes unavailable replicas.
+			if replicas[rse].last {
 				r.pinRequests.put(at, pinRequest{then: stateUnavailable})
 				continue
 			}
@@ -215,8 +221,8 @@ func (r *declarationCopier) declareLoss(ctx context.Context, d client.Declaratio
 	return err
 }
 
-// leaveOutLost deletes from known the files that are lost or have no replica in any state. It checks only bare,
-// the files without an available replica.
+// leaveOutLost removes from the set known the files that, at the migration's target, are lost or have no replica
+// in any state. It checks only the files in the list bare, which are those without an available replica.
 func (r *run) leaveOutLost(ctx context.Context, known didSet, bare []client.DIDName) error {
 	for some := range byScope(bare) {
 		here, err := r.readFiles(ctx, r.target, some, false)

@@ -9,7 +9,8 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// fileUse describes how the source uses the stored file of a replica that Rucio has.
+// fileUse describes whether the migration's source catalogue still needs the physical file behind a replica in the
+// target Rucio. Both catalogues share the storage, so Rucio must not delete a file that the source needs.
 type fileUse int
 
 const (
@@ -17,20 +18,25 @@ const (
 	useCache                 // the source deletes the replica when it needs space
 	useKept                  // the source keeps the replica without a rule
 	useLocked                // a rule locks the replica
-	useOther                 // another replica, or a file with other content, is stored there
+	// useOther means that the source catalogue uses the same physical file for another replica, or for other
+	// content.
+	useOther
 )
 
-// storedFile is a replica in Rucio, with the source's use of its stored file.
+// storedFile is a replica in the target Rucio of a migration. Its field use says whether the source catalogue,
+// which shares the storage, still needs the physical file.
 type storedFile struct {
 	replicaID
 	path  string
 	bytes uint64
 	use   fileUse
-	// user describes the other use, if use is useOther.
+	// user explains, for messages, which other replica or content the source catalogue has in this physical file.
+	// It is set only if use is useOther.
 	user string
 }
 
-// findUses returns Rucio's replicas of some files, each with the source's use of its stored file.
+// findUses returns the target Rucio's replicas of the given files. For each, it determines whether the source
+// catalogue, which shares the storage, still needs the physical file.
 func (g *reaperGuard) findUses(ctx context.Context, files []client.DIDName) (all []*storedFile, err error) {
 	for some := range byScope(files) {
 		there, here, err := fromBoth(ctx, g.run, func(ctx context.Context, api *client.Client) (fileData, error) {
@@ -55,8 +61,9 @@ func (g *reaperGuard) findUses(ctx context.Context, files []client.DIDName) (all
 	return all, nil
 }
 
-// findOwnUse sets s.use from the source's replicas of the file with the same name. same is true if that file
-// has the same content.
+// findOwnUse sets s.use, which says whether the source catalogue needs the physical file of s. It considers only
+// replicas, the source's replicas of the file with the same name. same is true if that file has the same content
+// in both catalogues.
 func (g *reaperGuard) findOwnUse(s *storedFile, replicas map[string]replica, same bool) {
 	at := g.rses[s.rse]
 	own, found := replicas[s.rse]
@@ -91,7 +98,8 @@ func useOf(r replica) fileUse {
 
 const unknownUser = "the source may have it under another name, because its path cannot be looked up"
 
-// findOtherUses asks the source which files with other names it has at the PFNs of replicas.
+// findOtherUses asks the source catalogue whether it has files with other names at the PFNs of the target's
+// replicas in batch, and marks such replicas as useOther, so that their physical files are not deleted.
 func (g *reaperGuard) findOtherUses(ctx context.Context, batch []*storedFile) error {
 	asked := map[string]map[string][]*storedFile{} // by the source's RSE and PFN
 	for _, s := range batch {
@@ -142,7 +150,9 @@ func (g *reaperGuard) askSource(ctx context.Context, rse string, byPFN map[strin
 	}
 	for pfn, file := range found {
 		for _, s := range byPFN[pfn] {
-			if file != s.file { // findOwnUse has already handled the file with the same name
+			// The source has a file with another name at this PFN. A file with the same name was already handled
+			// by findOwnUse.
+			if file != s.file {
 				s.use, s.user = useOther, "the source has it as "+replicaID{file, rse}.String()
 			}
 		}

@@ -45,10 +45,10 @@ func (c *copier) inspectDestination(ctx context.Context, job *copyJob, to storag
 	return "", false, c.checkReplaceable(ctx, job, to, info, wrong)
 }
 
-// readDestination returns nil if the existing file at the destination has the right content, and is not the file
-// of a source. It requires an MD5, because anyone who can write there may have forged the Adler-32. The exception
-// is a job without sources whose replica an untrusted account has registered: the catalogue then does not rely on
-// that replica to delete another copy.
+// readDestination returns nil if the existing file at a copy's destination has the right content, and is not the
+// same stored file as a source. It requires an MD5, because anyone who can write there may have forged the
+// Adler-32. Adler-32 suffices only if the job has no sources and an untrusted account registered the replica: the
+// catalogue never relies on such a replica when it deletes another copy.
 func (c *copier) readDestination(ctx context.Context, job *copyJob, to storage.Replica) error {
 	if job.MD5 == "" && (job.Adler32 == "" || !job.Unvouched || len(job.Sources) > 0) {
 		return errors.New("no MD5 proves it")
@@ -71,14 +71,15 @@ func (c *copier) readDestination(ctx context.Context, job *copyJob, to storage.R
 	return c.probeShared(ctx, to, c.findFiles(pfns))
 }
 
-// checkReplaceable returns errChanged if a person has edited the file at the destination, and the copy was
-// requested only because clients reported that file as wrong. The catalogue then makes the replica available
-// again.
+// checkReplaceable decides whether a copy may overwrite the file at its destination, whose content differs from
+// the catalogue. It returns errChanged if a person has edited that file, and the copy was requested only because
+// clients reported it as wrong. The edit is then kept, and the catalogue makes the replica available again.
 func (c *copier) checkReplaceable(ctx context.Context, job *copyJob, to storage.Replica, info storage.Info, wrong error) error {
 	if info.Modified.UnixMicro() <= 0 || ctx.Err() != nil {
 		return ctx.Err()
 	}
-	// Stat the file again to get the storage's current clock: reading the file may have taken a long time.
+	// Stat the file again, because the response also carries the storage's current time. The time in info is stale
+	// if reading the file took long.
 	info, err := c.describeFile(ctx, to)
 	if err != nil {
 		return nil
@@ -114,7 +115,9 @@ func (c *copier) learnChecksums(ctx context.Context, job *copyJob) (source strin
 			return one.RSE, nil
 		case errors.Is(err, errDisputed):
 			c.cfg.Logger.Warn("a file is copied without a checksum", "file", job.Scope+":"+job.Name, "error", err)
-			job.Sources = []client.Source{one} // the others have not been checked for changes
+			// The sources have different content. Copy only from this one, because the others have not been
+			// checked for edits.
+			job.Sources = []client.Source{one}
 			return "", nil
 		case errors.Is(err, errChanged):
 			c.found.countResult(f, err)

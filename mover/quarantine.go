@@ -15,7 +15,8 @@ import (
 )
 
 const (
-	// quarantineBatch is the number of quarantined files that are released together.
+	// quarantineBatch is the number of quarantined files that the mover deletes and then removes from the
+	// catalogue's quarantine list in one request.
 	quarantineBatch = 100
 	// quarantineInterval is the interval at which the mover looks for quarantined files.
 	quarantineInterval = 10 * time.Minute
@@ -47,7 +48,8 @@ func (del *deleter) emptyEachQuarantine(ctx context.Context) error {
 		switch {
 		case err == nil, errors.Is(err, client.ErrNotFound): // an RSE may have been deleted
 			allowed = true
-		case errors.Is(err, client.ErrDenied): // the account may be the mover of other RSEs
+		// A denial at one RSE is expected: the mover's account may have permission only at other RSEs.
+		case errors.Is(err, client.ErrDenied):
 			denied = err
 		case ctx.Err() != nil:
 			return err
@@ -125,7 +127,8 @@ func (del *deleter) deleteQuarantined(ctx context.Context, rse string, files []c
 	return del.cfg.Client.ReleaseQuarantined(ending, rse, done)
 }
 
-// errNotDark is the error for a file that is not the one that was quarantined. It leaves the quarantine, and a storage check finds it again.
+// errNotDark is the error for a stored file that has changed since it was quarantined as unknown to the catalogue.
+// The file is not deleted, only removed from the quarantine list. A later storage check finds it again.
 var errNotDark = errors.New("it has changed since it was quarantined, and leaves the quarantine")
 
 // deleteDarkFile moves a quarantined file to the trash. It returns false for one that has become a replica.
@@ -159,7 +162,8 @@ func (del *deleter) trashDarkFile(ctx context.Context, dark *client.QuarantinedF
 	case err != nil:
 		return false, err
 	}
-	// CreatedAt is rounded down to whole seconds, so the comparison adds one second.
+	// Do not delete a file that was modified after it was quarantined. If only CreatedAt gives that time, the
+	// comparison adds one second, because CreatedAt is rounded down to whole seconds.
 	since, err := time.Parse(time.RFC1123, dark.CreatedAt)
 	if err != nil {
 		return false, err
@@ -171,7 +175,8 @@ func (del *deleter) trashDarkFile(ctx context.Context, dark *client.QuarantinedF
 	if err != nil {
 		return false, err
 	}
-	if entry.ID == 0 { // the cluster has no trash yet
+	// The cluster's feature level has no trash for deleted files yet, so delete the file permanently.
+	if entry.ID == 0 {
 		return true, del.purgeFile(ctx, file)
 	}
 	moved, err := del.moveToTrash(ctx, entry, file, pfn, info)

@@ -25,12 +25,14 @@ const (
 	// witnesses is the number of an RSE's replicas that the mover looks for on a storage, to confirm that it is
 	// the right storage before writing a marker file there.
 	witnesses = 10
-	// recentSighting is the time for which deletions rely on a marker that was seen on a server. One more request for
-	// each file would slow down evictions.
+	// recentSighting is the time for which deletions skip the check of a remote storage's marker file, which
+	// proves that the right storage is mounted, after the mover has last seen it. A check for each file would slow
+	// down evictions.
 	recentSighting = time.Second
 )
 
-// surveyor checks and writes the markers of the storages that the mover can reach. It is safe for concurrent use.
+// surveyor checks and writes marker files on the storages that the mover can reach. A marker file identifies the
+// storage of an RSE, so that an unmounted or wrong disk is detected. It is safe for concurrent use.
 type surveyor struct {
 	*worker
 
@@ -38,7 +40,8 @@ type surveyor struct {
 	known map[string]*knownStorage
 	// away has, by RSE, the error for each storage that lacks its marker file, as an unmounted disk does.
 	away map[string]error
-	// unmarkable are the storages that have not accepted a marker lately.
+	// unmarkable holds the RSEs at which the mover recently failed to write a marker file. It does not retry them
+	// for a while.
 	unmarkable silences
 }
 
@@ -47,7 +50,8 @@ type knownStorage struct {
 	client.MarkedStorage
 	// seen is the time at which the mover last saw the marker, in nanoseconds since the epoch.
 	seen atomic.Int64
-	// surveyed lets Verify check the marker once, and cause is the result.
+	// surveyed ensures that a verification run checks this storage's marker file only once. cause is the error of
+	// that check, or nil.
 	surveyed sync.Once
 	cause    error
 }
@@ -91,8 +95,8 @@ func (sv *surveyor) watchMarkers(ctx context.Context) {
 func (sv *surveyor) learnMarkers(ctx context.Context) error {
 	for {
 		err := sv.surveyStorages(ctx)
-		// Do not retry a refusal: either the node is too old to know markers, or it will refuse the first lease
-		// request too.
+		// Do not retry if the node refuses to list the storages. Either its release has no marker files, or it
+		// will also refuse the mover's first request for jobs, which reports the error.
 		if err == nil || ctx.Err() != nil || isRefusal(err) {
 			return nil
 		}
@@ -104,7 +108,8 @@ func (sv *surveyor) learnMarkers(ctx context.Context) error {
 	}
 }
 
-// loadStorages asks the catalogue for the storages, and remembers and returns those that the mover can reach.
+// loadStorages asks the catalogue for the RSEs' storage roots and marker file ids. It caches and returns, by RSE,
+// those that the mover can reach.
 func (sv *surveyor) loadStorages(ctx context.Context) (map[string]*knownStorage, error) {
 	all, err := sv.cfg.Client.MarkedStorages(ctx)
 	if err != nil {
@@ -128,8 +133,9 @@ func (sv *surveyor) loadStorages(ctx context.Context) (map[string]*knownStorage,
 	return known, nil
 }
 
-// surveyStorages checks the marker files of the mover's RSEs, and writes a marker for those that have none. A
-// mover that deletes also checks the markers of other RSEs when the catalogue needs that for purges.
+// surveyStorages checks the marker files, which identify each RSE's storage, at the mover's RSEs, and writes one
+// for an RSE that has none. A mover that deletes also checks other RSEs whose marker no mover has seen recently,
+// because the catalogue needs that confirmation before it purges files from the trash.
 func (sv *surveyor) surveyStorages(ctx context.Context) error {
 	known, err := sv.loadStorages(ctx)
 	if err != nil || len(known) == 0 {
@@ -150,11 +156,13 @@ func (sv *surveyor) surveyStorages(ctx context.Context) error {
 			work.Go(func() error { return sv.surveyStorage(ctx, s, own[rse]) })
 		}
 	}
-	_ = work.Wait() // the jobs at a storage report its faults
+	// Ignore the errors of the marker checks: a job that uses a faulty storage reports the fault itself.
+	_ = work.Wait()
 	return nil
 }
 
-// reachableRoots returns the roots of an RSE that are within the mover's folders, and then those on servers.
+// reachableRoots filters the root URLs of an RSE down to those that the mover can access. Local paths inside the
+// mover's configured folders come first, then URLs of remote servers.
 func (sv *surveyor) reachableRoots(pfns []string) []string {
 	var local, remote []string
 	for _, pfn := range pfns {
@@ -171,8 +179,9 @@ func (sv *surveyor) reachableRoots(pfns []string) []string {
 	return append(local, remote...)
 }
 
-// surveyStorage checks a marker, and reports the result. If the RSE is not one of the mover's own, a missing marker
-// proves nothing, because the folder may be on another host.
+// surveyStorage checks that a storage has its marker file, and reports the result to the catalogue. own is set if
+// the mover serves the RSE. Otherwise a missing marker is not reported, because the RSE's folder may be on another
+// host.
 func (sv *surveyor) surveyStorage(ctx context.Context, s *knownStorage, own bool) error {
 	seen, err := sv.checkMarker(ctx, s, "")
 	if errors.Is(err, errStalled) { // a host that is switched off may not even refuse the connection
@@ -196,14 +205,15 @@ func (sv *surveyor) surveyStorage(ctx context.Context, s *knownStorage, own bool
 
 // useMarker calls a function that reads or writes the marker of a storage, and gives up if the storage hangs.
 func (sv *surveyor) useMarker(ctx context.Context, s *knownStorage, use func(context.Context, *marker.Storage) error) error {
-	// Ignore an error from Find: use then fails at once with the same error.
+	// Ignore a failure to resolve the marker file's URL: the callback use then fails at once with the same error.
 	file, _ := sv.replicas.Find([]string{s.PFNs[0] + marker.Path})
 	return sv.awaitWithin(ctx, min(sv.cfg.Stall, spaceTimeout), func(ctx context.Context) error {
 		return use(ctx, &marker.Storage{RSE: s.RSE, Root: s.PFNs[0], ID: s.Marker, Files: sv.replicas, HasFiles: func() bool { return s.HasFiles }})
 	}, file)
 }
 
-// checkMarker is marker.Storage.Check with a time limit.
+// checkMarker reports whether a storage has its marker file, and gives up if the storage hangs. missing is the
+// path of a file that should exist and was not found, or "". See marker.Storage.Check for the errors.
 func (sv *surveyor) checkMarker(ctx context.Context, s *knownStorage, missing string) (bool, error) {
 	var seen atomic.Bool
 	err := sv.useMarker(ctx, s, func(ctx context.Context, at *marker.Storage) error {
@@ -218,7 +228,8 @@ func (sv *surveyor) checkMarker(ctx context.Context, s *knownStorage, missing st
 	return true, nil
 }
 
-// checkStorage returns an error if the storage of an RSE must not be used now. Every job calls it.
+// checkStorage returns an error if the storage of an RSE must not be used now, for example because its marker file
+// is missing, as on an unmounted disk. Every job calls it.
 func (sv *surveyor) checkStorage(ctx context.Context, rse string) error {
 	s := sv.findStorage(rse)
 	if s == nil {
@@ -230,7 +241,9 @@ func (sv *surveyor) checkStorage(ctx context.Context, rse string) error {
 			return fmt.Errorf("the location or the marker of %s has changed during the job", rse)
 		}
 	}
-	if errors.Is(err, marker.ErrEmpty) { // the RSE's last file may have gone since the survey
+	// The storage looks like an empty mount point. That is correct if the RSE's last file was deleted since the
+	// storages were loaded, so ask the catalogue again.
+	if errors.Is(err, marker.ErrEmpty) {
 		if now, _ := sv.loadStorages(ctx); now[rse] != nil && !now[rse].HasFiles {
 			return nil
 		}
@@ -238,7 +251,8 @@ func (sv *surveyor) checkStorage(ctx context.Context, rse string) error {
 	return err
 }
 
-// checkStorageForDeletion is checkStorage, but relies on a marker that the mover has just seen on a server.
+// checkStorageForDeletion returns an error if the storage of an RSE must not be used now, as checkStorage does.
+// For a remote storage it skips the check if the mover has seen the marker file there within recentSighting.
 func (sv *surveyor) checkStorageForDeletion(ctx context.Context, rse string) error {
 	if s := sv.findStorage(rse); s != nil && marker.LocalPath(s.PFNs[0]) == "" && time.Since(time.Unix(0, s.seen.Load())).Abs() < recentSighting {
 		return nil
@@ -262,14 +276,17 @@ func (sv *surveyor) markStorage(ctx context.Context, s *knownStorage) {
 			return sv.cfg.Client.ReportMarker(ctx, s.RSE, id, false)
 		})
 	}
-	if err != nil { // the storage may be read-only
+	// Writing a marker file can fail for harmless reasons, such as a read-only storage, so log only at debug
+	// level.
+	if err != nil {
 		sv.cfg.Logger.Debug("the storage gets no marker", "rse", s.RSE, "error", err)
 		sv.unmarkable.avoidRSE(s.RSE)
 	}
 }
 
-// chooseMarkerID returns the id for the first marker of a storage. On a server that is the id of the RSE, so that movers
-// that write at the same time write the same. A folder gets a random id, because another host may have a clone at its path.
+// chooseMarkerID returns the id to write into the first marker file of a storage. A remote storage gets the id of
+// the RSE, so that concurrent movers write the same content. A local folder gets a random id, because another host
+// may have a clone of the folder at the same path, and the two must be distinguishable.
 func (sv *surveyor) chooseMarkerID(ctx context.Context, s *knownStorage) (string, error) {
 	if marker.LocalPath(s.PFNs[0]) != "" {
 		return marker.RandomID(), nil

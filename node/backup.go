@@ -22,7 +22,7 @@ type backupSource struct {
 	machine       *fsm.Machine
 	node, version string
 	busy          atomic.Bool
-	// made records the start time of a complete backup.
+	// made is called after a backup has completed, with the time at which it began.
 	made func(begun time.Time)
 }
 

@@ -10,8 +10,8 @@ type stepSize struct {
 	failed   bool // whether the last command was refused
 }
 
-// nextLimit returns the maximum number of items for the next command, at most full. It doubles after each
-// successful command.
+// nextLimit returns the maximum number of items for the leader's next background command, at most full. After a
+// refused or slow command has reduced the limit, it doubles again with each successful command.
 func (s *stepSize) nextLimit(full int) uint32 {
 	s.halved = max(s.halved-1, 0)
 	if !s.failed {
@@ -30,8 +30,8 @@ func (s *stepSize) recordRefusal() {
 const (
 	// longStep is the apply time from which one of the leader's periodic commands delays clients' writes noticeably.
 	longStep = 50 * time.Millisecond
-	// shortestHalved is the maximum number of times that slow commands halve the number of items, because a part of
-	// each command's cost does not shrink with that number.
+	// shortestHalved is the maximum number of times that slow applies may halve the batch size of the leader's
+	// background commands. Smaller batches would gain little, because each command also has a fixed cost.
 	shortestHalved = 5
 )
 
@@ -42,7 +42,9 @@ func (s *stepSize) recordApplyTime(apply time.Duration) (pause time.Duration) {
 	if apply < longStep {
 		return 0
 	}
-	more := 1 // one halving keeps the size unchanged, because nextLimit undoes one
+	// more is the number of times to halve the batch size. nextLimit doubles the size before each command, so 1
+	// keeps it unchanged and 2 halves it.
+	more := 1
 	if apply >= 2*longStep {
 		more = 2
 	}

@@ -44,7 +44,9 @@ func (w *catalogueWriter) writeReplica(ctx context.Context, e *client.Change, em
 	switch {
 	case e.New == e.Old:
 		return nil
-	case e.New == "BEING_DELETED": // after the deletion, the file's size may be unknown
+	// Remember the file's details for the later deletion-done message: once the replica is deleted, the catalogue
+	// may no longer know the file's size.
+	case e.New == "BEING_DELETED":
 		file, err := w.lookUpFile(ctx, e)
 		w.doomed.Add(replicaOf(e), file)
 		return err
@@ -90,7 +92,8 @@ func textOrNil(text string) any {
 	return text
 }
 
-// writeQueued emits transfer-queued. It skips a COPYING replica without a request, which is a client's upload.
+// writeQueued emits the message transfer-queued for a replica that has become COPYING. It emits nothing if the
+// replica has no transfer request, because it is then a client's upload.
 func (w *catalogueWriter) writeQueued(ctx context.Context, e *client.Change, emit emit) error {
 	r, there, err := w.getRequest(ctx, e)
 	if err != nil || !there {
@@ -112,8 +115,8 @@ func (w *catalogueWriter) writeQueued(ctx context.Context, e *client.Change, emi
 	})
 }
 
-// writeCopied emits transfer-done. If it has not seen the request and the file has no other copy, it assumes an
-// upload and emits nothing.
+// writeCopied emits the message transfer-done for a replica that has changed from COPYING to AVAILABLE. If w has
+// seen no transfer request for it and the file has no other copy, it assumes a client's upload and emits nothing.
 func (w *catalogueWriter) writeCopied(ctx context.Context, e *client.Change, emit emit) error {
 	file, err := w.lookUpFile(ctx, e)
 	if err != nil {
@@ -130,8 +133,9 @@ func (w *catalogueWriter) writeCopied(ctx context.Context, e *client.Change, emi
 	return nil
 }
 
-// writeFailed emits transfer-failed after movers have given up a copy. The request no longer exists, so the
-// reason comes from the stuck rule. Without such a reason, it emits nothing.
+// writeFailed emits the message transfer-failed after movers have given up copying a file. The transfer request no
+// longer exists, so the failure reason is the error of a STUCK rule on the file. If there is no such error, it
+// emits nothing.
 func (w *catalogueWriter) writeFailed(ctx context.Context, e *client.Change, emit emit) error {
 	reason := ""
 	for r, err := range w.api.RulesOfFile(ctx, client.DIDName{Scope: e.Scope, Name: e.Name}) {

@@ -52,7 +52,8 @@ func (b *Broker) Send(ctx context.Context, messages []Message) (taken int, err e
 	taken, err = b.sendBatch(ctx, messages)
 	var refusal *Refusal
 	if reused && taken == 0 && err != nil && !errors.As(err, &refusal) && ctx.Err() == nil {
-		return b.sendBatch(ctx, messages) // the broker has closed an idle connection
+		// The broker has probably closed the reused connection while it was idle. Retry once on a new connection.
+		return b.sendBatch(ctx, messages)
 	}
 	return taken, err
 }
@@ -73,7 +74,9 @@ func (b *Broker) sendBatch(ctx context.Context, messages []Message) (taken int, 
 	go func(c *stompConn) { written <- b.writeMessages(c, messages) }(b.conn)
 	taken, err = b.awaitReceipts(messages)
 	if err != nil {
-		b.Close() // otherwise the writer might block on a broker that has stopped reading
+		// Close the connection, or the goroutine that writes the messages might block on a broker that has stopped
+		// reading.
+		b.Close()
 	}
 	if failed := <-written; err != nil && failed != nil {
 		return taken, fmt.Errorf("%w (%w)", err, failed)

@@ -8,7 +8,8 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// replicasQuery returns a row for each replica of some files. A file without one has a row too.
+// replicasQuery is the SQL that reads the replicas of the requested files from Rucio's database, one row per
+// replica. A file without replicas gets one row, with NULL in the replica's columns.
 const replicasQuery = `
 	SELECT d.did_type = 'F', d.scope, d.name, d.bytes, d.adler32, d.md5, s.rse, r.path, ` + replicaState + `,
 		coalesce(r.lock_cnt > 0, false), to_char(r.tombstone, 'YYYY-MM-DD"T"HH24:MI:SS.US')
@@ -92,7 +93,9 @@ func (f *fileReplicas) addReplica(row *replicaRow, storages map[string]*storage)
 	}
 	f.States[*row.RSE] = *row.State
 	at := storages[*row.RSE]
-	if at == nil { // the RSE is newer than the cache: a later list has the PFN
+	// The RSE was created after the RSEs' protocols were cached, so its PFN cannot be built. A later listing, with
+	// a refreshed cache, includes the PFN.
+	if at == nil {
 		return
 	}
 	if pfn := at.buildPFN(f.Scope, f.Name, row.Path); pfn != "" {
@@ -100,7 +103,8 @@ func (f *fileReplicas) addReplica(row *replicaRow, storages map[string]*storage)
 	}
 }
 
-// replicaDetail is a replica in the form in which Dapple reports details to a migration. Path is "" if it is unknown.
+// replicaDetail is a replica read from Rucio's database, in the JSON form of Dapple's detailed replica listing,
+// which a migration reads. Path is "" if it is unknown.
 type replicaDetail struct {
 	RSE       string  `json:"rse"`
 	State     *string `json:"state"`

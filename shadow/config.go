@@ -18,7 +18,8 @@ const (
 	maxBody = 16 << 20
 	// maxHeld is the maximum total size in bytes of the bodies that wait to be replayed.
 	maxHeld = 256 << 20
-	// parallelReads is the maximum number of reads played concurrently between two writes.
+	// parallelReads is the maximum number of read requests that the proxy replays to Dapple concurrently. Only
+	// reads between the same two writes overlap.
 	parallelReads = 16
 	// replayTimeout is the timeout of a request at Dapple, over all attempts.
 	replayTimeout = 30 * time.Second

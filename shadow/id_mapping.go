@@ -13,8 +13,8 @@ const maxIDs = 1_000_000
 
 var (
 	idPattern = regexp.MustCompile(`^[0-9a-f]{32}$`)
-	// word matches a whole word. An id must be a whole word: inside a host name or file name, it is text that
-	// both servers share.
+	// word matches a whole word, including dots and hyphens. Only a whole word is translated from Rucio's id to
+	// Dapple's: the same digits inside a host name or file name are data, which is equal on both servers.
 	word = regexp.MustCompile(`[\w.-]+`)
 )
 
@@ -24,7 +24,8 @@ type ids struct{ known *lru.Cache[string, string] }
 func newIDs() *ids {
 	known, err := lru.New[string, string](maxIDs)
 	if err != nil {
-		panic(err) // only for a size below 1
+		// lru.New fails only for a size below 1.
+		panic(err)
 	}
 	return &ids{known}
 }

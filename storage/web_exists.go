@@ -13,8 +13,9 @@ import (
 	"time"
 )
 
-// exists reports whether there is a file or folder with a name. It returns false only if the server that was
-// asked says so itself. Without a clear answer it returns an error, because a "no" may lead to deletions.
+// exists reports whether a file or folder exists at a URL. It returns false only if the URL's own server reports
+// it missing, not a server reached through a redirect. Without a clear response it returns an error, because false
+// may lead to deletions.
 func (w *web) exists(ctx context.Context, u *url.URL) (bool, error) {
 	server, err := w.findServer(ctx, u)
 	return server != "", err
@@ -40,7 +41,8 @@ func (w *web) findServer(ctx context.Context, u *url.URL) (server string, err er
 		refused := err
 		found, err := w.getProperties(ctx, u, "0")
 		switch {
-		// Do not trust a 404 that follows a 403: EOS also reports a file as missing if it may not access it.
+		// Do not trust a 404 to PROPFIND after a 403 to the first request: the storage system EOS also responds
+		// with 404 if access to the file is denied.
 		case isMissing(err) && hasWebStatus(refused, http.StatusForbidden):
 			return "", refused
 		case isMissing(err):

@@ -43,7 +43,8 @@ func findOverlaps(ctx context.Context, c *client.Client, own *client.RSEDetails)
 	}
 	for _, name := range names {
 		other, err := c.GetRSE(ctx, name)
-		if errors.Is(err, client.ErrNotFound) { // it has just been deleted
+		// Skip an RSE that was deleted after the RSEs were listed.
+		if errors.Is(err, client.ErrNotFound) {
 			continue
 		}
 		if err != nil {
@@ -73,8 +74,9 @@ func (o *overlaps) add(name string, own, other *client.Protocol) {
 	}
 }
 
-// sameServer reports whether two protocols may reach the same files. Two ports of a host are
-// different servers if they have the same scheme, and otherwise two endpoints of one storage.
+// sameServer reports whether two RSE protocols may reach the same files. On one host, different ports with the
+// same scheme count as separate servers. Different schemes, such as https and root, count as two ways to access
+// one storage.
 func sameServer(a, b *client.Protocol) bool {
 	if a.Scheme == "file" || b.Scheme == "file" {
 		return a.Scheme == b.Scheme

@@ -74,5 +74,7 @@ func groupByPath(sorted <-chan string, visit func(*entry) error) error {
 			return err
 		}
 	}
-	return visit(current) // without any records, this entry is empty and counts as neither lost nor dark
+	// Visit the last path. If there were no records, the entry is empty, and visit reports it neither as missing
+	// from the storage nor as unknown to the catalogue.
+	return visit(current)
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/files/textfile"
 )
 
-// minKey is the minimum length of a cluster key. A short key could be guessed offline from one recorded
-// proof.
+// minKey is the minimum length of a cluster key. An attacker who has recorded the HMAC from one handshake could
+// guess a short key offline.
 const minKey = 32
 
 // keyInterval is the interval at which the file of keys is read again.
@@ -158,9 +158,9 @@ func (t *Transport) closeConnsOfRemovedKeys() {
 	}
 }
 
-// Proofs of the key are 32 bytes each way, over TLS 1.3 with a certificate that proves nothing by
-// itself. They are bound to the connection by its exporter (RFC 9266), so a man in the middle
-// cannot relay them.
+// Each side of a connection proves that it has the cluster key by sending a 32-byte HMAC of one of these labels.
+// The connection uses TLS 1.3, but its certificate authenticates no one. The HMAC also covers the TLS exporter
+// value (RFC 9266), which is unique to the connection, so a man in the middle cannot relay it.
 const (
 	proofOfClient = "dapple cluster key: client"
 	proofOfServer = "dapple cluster key: server"

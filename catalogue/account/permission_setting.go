@@ -60,7 +60,8 @@ func CheckPermission(name, value string) error {
 	return CheckPermissionAt(kv.NewestFeatureLevel, name, value)
 }
 
-// CheckPermissionAt is CheckPermission with the actions of a feature level.
+// CheckPermissionAt validates the value of a permission setting. name is "policy", or the name of an action that
+// exists at the given feature level.
 func CheckPermissionAt(level uint64, name, value string) error {
 	if name == namedPolicy {
 		if _, found := policies[value]; !found {

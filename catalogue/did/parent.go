@@ -22,7 +22,8 @@ func PutParent(tx changes.Tx, child kv.Ref, d *DID, parent kv.Ref) (changed bool
 	return false
 }
 
-// DeleteParent undoes PutParent. It reports whether it has changed d.
+// DeleteParent removes the link from a child to a collection that contains it. It reports whether it has changed
+// d, the child's record, which the caller must then store.
 func DeleteParent(tx changes.Tx, child kv.Ref, d *DID, parent kv.Ref) (changed bool) {
 	if d.LivesIn(parent) {
 		d.Home = nil
@@ -104,8 +105,9 @@ func ScanParentRefs(v kv.View, child kv.Ref, d *DID, visit func(parent kv.Ref) (
 // Ancestors finds the collections above DIDs. It caches the parents of collections, because all files of one
 // dataset share that dataset's ancestors. It is not safe for concurrent use.
 type Ancestors struct {
-	View    kv.View
-	hiding  *HiddenCollections  // filters out hidden collections; loaded on first use
+	View kv.View
+	// hiding filters out the collections that are being removed or restored. It is loaded on first use.
+	hiding  *HiddenCollections
 	parents map[kv.Ref][]kv.Ref // cached parents by collection; allocated on first use
 	// first and last bound the files that LookAhead scanned. several holds those that are in more than one
 	// dataset.
@@ -125,7 +127,9 @@ func (l *Ancestors) LookAhead(files []ChildRef) error {
 	err := l.View.Scan(ParentsPrefix(first), kv.PrefixEnd(ParentsPrefix(last)), func(key, _ []byte) (bool, error) {
 		child, _, err := kv.ParseRef0(key[1:])
 		several[child] = true
-		left-- // give up after as many entries as files: the range may cover other files too, and a long scan saves nothing
+		// Give up after reading as many parent links as there are files. The key range may also cover unrelated
+		// files, and a longer scan is no cheaper than one lookup per file.
+		left--
 		return left > 0, err
 	})
 	if err == nil && left > 0 {
@@ -134,7 +138,9 @@ func (l *Ancestors) LookAhead(files []ChildRef) error {
 	return err
 }
 
-// LivesAlone reports whether the last LookAhead found that a DID has no parent besides the one in its own record (DID.Home).
+// LivesAlone reports whether a DID is known to have no parent besides the one stored in its own record (DID.Home).
+// It uses the result of the last LookAhead, which scans the parent links of a range of files, and returns false
+// for a DID outside that range.
 func (l *Ancestors) LivesAlone(ref kv.Ref) bool {
 	return l.several != nil && !l.several[ref] && CompareRefs(l.first, ref) <= 0 && CompareRefs(ref, l.last) <= 0
 }
@@ -197,7 +203,8 @@ func (l *Ancestors) Through(ref kv.Ref, d *DID) (map[kv.Ref]kv.Ref, error) {
 	return through, nil
 }
 
-// directParents returns the collections that a DID is directly attached to, except for hidden ones.
+// directParents returns the collections that a DID is directly attached to, except for those that are being
+// removed or restored.
 func (l *Ancestors) directParents(ref kv.Ref, d *DID, most int) (parents []kv.Ref, err error) {
 	if l.hiding == nil {
 		hiding, err := FindHidden(l.View)

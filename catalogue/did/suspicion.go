@@ -12,8 +12,9 @@ import (
 // can be read.
 const OnlyCopy = command.ReasonOnlyCopy
 
-// ReportReason removes the prefix OnlyCopy from the reason in a client's report. That prefix marks proven damage, which
-// a client must not be able to claim.
+// ReportReason sanitizes the reason text with which a client reports a replica as suspicious, by removing the
+// prefix OnlyCopy. That prefix means that a mover has proved the replica damaged, which a client must not be able
+// to claim.
 func ReportReason(text string) string {
 	for strings.HasPrefix(text, OnlyCopy) {
 		text = text[len(OnlyCopy):]
@@ -36,8 +37,9 @@ type Suspicion struct {
 	Damaged bool
 	// ByStrangers counts the Reports from accounts that are not trusted at the RSE and own neither the file nor its scope.
 	ByStrangers uint64
-	// found is set if a mover or dapple verify has reported the file as damaged or missing. Since feature level 11,
-	// SuspicionOf then sets Damaged.
+	// found is set if a mover or dapple verify has reported the file as damaged or missing. Since feature level
+	// 11, SuspicionOf then also sets the field Damaged, so that the replica stays suspect after the report
+	// expires.
 	found bool
 }
 
@@ -57,7 +59,8 @@ func (s *Suspicion) Count(d *BadReplica, now int64) {
 	}
 }
 
-// ProvesDamage reports whether a mover has read the replica and found it damaged, but no other copy could be read.
+// ProvesDamage reports whether this declaration records that a mover has read the replica and found it damaged.
+// Such a replica is declared only suspicious, not bad, because no other copy of the file could be read.
 func (r *BadReplica) ProvesDamage() bool {
 	return r.State == command.BadStateSuspicious && strings.HasPrefix(r.Reason, OnlyCopy)
 }

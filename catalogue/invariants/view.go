@@ -72,7 +72,8 @@ func (v *view) Scan(low, high []byte, visit func(key, value []byte) (bool, error
 	return v.findGap(low)
 }
 
-// findGap records the empty range of a table that begins at low.
+// findGap finds the range without keys from low to the next key of the same table, and caches it, so that later
+// reads in that range skip the store.
 func (v *view) findGap(low []byte) error {
 	g := gap{bytes.Clone(low), kv.PrefixEnd(low[:1])}
 	err := v.store.Scan(g.low, g.high, func(key, _ []byte) (bool, error) {

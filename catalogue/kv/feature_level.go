@@ -52,9 +52,9 @@ const (
 // cluster.
 const NewestFeatureLevel = Level11
 
-// The low bits of the stored number are the schema version, the high bits the feature level. A
-// program without feature levels reads a schema version that it does not know, and refuses the
-// store.
+// The store keeps its schema version and its feature level in one number: the version in the low bits, the level
+// in the high bits. A release that predates feature levels reads the whole number as an unknown schema version,
+// and so refuses to open the store.
 const (
 	schemaBits = 8
 	schemaMask = 1<<schemaBits - 1

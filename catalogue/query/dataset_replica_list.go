@@ -103,7 +103,7 @@ func tallyDataset(v kv.View, dataset kv.Ref, deep bool, most int) ([]rseTally, e
 	return append(own.rses, archived.rses...), nil
 }
 
-// datasetTally sums up the available files by RSE, in ascending order of number.
+// datasetTally sums up a dataset's available files per RSE. rses is sorted by the RSEs' internal numbers.
 type datasetTally struct{ rses []rseTally }
 
 type rseTally struct {

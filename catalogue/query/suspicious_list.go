@@ -30,8 +30,9 @@ type Suspicious struct {
 	Created int64
 }
 
-// SuspiciousReplicas returns the replicas that were declared suspicious or unavailable more often than the filter's
-// attempts, and not bad, recovered or deleted in the same time. They are ordered by RSE, scope number and name.
+// SuspiciousReplicas returns the replicas that were declared suspicious or unavailable more than filter.Attempts
+// times since filter.YoungerThan, and were not declared bad, recovered or deleted in that period. They are ordered
+// by RSE, scope number and name.
 func SuspiciousReplicas(v kv.View, filter SuspiciousFilter) iter.Seq2[Suspicious, error] {
 	return kv.Rows(func(yield func(Suspicious) bool) error {
 		rses, err := catalogue.RsesOf(v, filter.Expression)

@@ -42,7 +42,9 @@ func CarryOut(tx changes.Tx, at kv.Stamp, c *command.CarryOutRules) ([]byte, err
 		return nil, err
 	}
 	if s.level9 {
-		s.queue.queued = nil // leave the remaining queue entries to later commands, so that finish skips them
+		// The DIDs that still await lock updates are left to later commands. Drop them from the in-memory list, so
+		// that s.finish does not process them now.
+		s.queue.queued = nil
 	}
 	return nil, s.finish()
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// EndedWithDID returns the rules that ended when a collection, since restored, was last deleted. It finds only those
-// that are still in the rule history or are still releasing their locks.
+// EndedWithDID returns, for a collection that was deleted and then restored, the rules that its last deletion
+// ended. It finds only those that are still in the rule history or are still releasing their locks.
 func EndedWithDID(v kv.View, scope, name string) iter.Seq2[*Rule, error] {
 	return kv.Rows(func(yield func(*Rule) bool) error {
 		ref, d, err := did.Find(v, scope, name)
@@ -27,7 +27,8 @@ func EndedWithDID(v kv.View, scope, name string) iter.Seq2[*Rule, error] {
 			}
 			rules = append(rules, past.Rule)
 		}
-		// A rule that ends at the moment when another one begins has been replaced by it.
+		// Collect the rules' creation times. A rule that ended exactly when another was created was replaced by
+		// that rule, not ended by the collection's deletion, so it is left out.
 		replacements := map[int64]bool{}
 		for _, r := range rules {
 			replacements[r.Created] = true
@@ -38,7 +39,9 @@ func EndedWithDID(v kv.View, scope, name string) iter.Seq2[*Rule, error] {
 			last = max(last, r.Updated)
 		}
 		for _, r := range rules {
-			r.Child = 0 // the child rule that r waited for has ended too
+			// Clear the link to the child rule (the successor that r was waiting for), because that rule has ended
+			// too.
+			r.Child = 0
 			if r.Updated == last && !yield(r) {
 				break
 			}

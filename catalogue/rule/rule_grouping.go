@@ -15,7 +15,8 @@ func (s *settler) targetRSEs(r *Rule, ref kv.Ref, d *did.DID, dataset kv.Ref) ([
 	if r.Type == command.TypeFile || r.Grouping == command.GroupNone {
 		return s.chooseOrMarkUnmet(r, singleFileGroup(ref, d))
 	}
-	if s.level10 && r.Type == command.TypeDataset { // the rule applies, so the file is in that dataset
+	// A rule on a dataset applies only to that dataset's files, so there is no need to search the file's parents.
+	if s.level10 && r.Type == command.TypeDataset {
 		return s.targetsIn(r, r.DID, nil)
 	}
 	if dataset != (kv.Ref{}) {
@@ -38,8 +39,9 @@ func (s *settler) targetRSEs(r *Rule, ref kv.Ref, d *did.DID, dataset kv.Ref) ([
 	return nil, nil
 }
 
-// targetsThrough returns the RSEs of the first dataset through which a rule applies to a file. It reads the
-// file's ancestors once for all rules.
+// targetsThrough returns the RSEs where a rule on a collection wants a file. They are the RSEs chosen for the
+// first of the file's datasets that is, or lies below, that collection. It reads the file's ancestors once for all
+// rules.
 func (s *settler) targetsThrough(r *Rule, ref kv.Ref, d *did.DID) (_ []uint32, err error) {
 	if s.through == nil {
 		if s.through, err = s.above.Through(ref, d); err != nil {
@@ -95,7 +97,9 @@ func (s *settler) targetsIn(r *Rule, dataset kv.Ref, err error) ([]uint32, error
 	if err != nil {
 		return nil, err
 	}
-	if len(rses) > 0 || s.level9 { // if no RSE was found, none will be found for the dataset's other files
+	// Cache the RSEs for the dataset's next file. Since feature level 9, an empty result is cached too, because
+	// the choice would fail for the other files as well.
+	if len(rses) > 0 || s.level9 {
 		s.lastTargets = datasetTargets{r, dataset, rses}
 	}
 	return rses, nil
@@ -166,7 +170,9 @@ func (s *rseSelector) allRSEsExist(rses []uint32) (bool, error) {
 // markUnmet) and returns no RSEs.
 func (s *settler) chooseOrMarkUnmet(r *Rule, u *fileGroup) ([]uint32, error) {
 	c, err := s.selector.chooserOf(r)
-	if err != nil { // this refusal holds for all files of the rule
+	// The rule's candidate RSEs cannot be determined. That affects all its files, so halt the rule's background
+	// work.
+	if err != nil {
 		if err := s.markUnmet(r, err, 0); err != nil {
 			return nil, err
 		}
@@ -180,8 +186,9 @@ func (s *settler) chooseOrMarkUnmet(r *Rule, u *fileGroup) ([]uint32, error) {
 	return targets, nil
 }
 
-// markUnmet makes a rule stuck because of a refusal, until it is retried. size is the number of bytes that the
-// rule tried to lock. If a client's command is creating the rule, markUnmet returns the refusal instead.
+// markUnmet makes a rule stuck until it is retried, because no RSEs could be chosen for some of its files. refusal
+// is the cause, such as a lack of quota, and size is the number of bytes that the rule tried to lock. If a
+// client's command is creating the rule, markUnmet returns refusal instead.
 func (s *settler) markUnmet(r *Rule, refusal error, size uint64) error {
 	if command.CodeOf(refusal) == command.CodeInternal || s.strict && s.isNew(r) {
 		return refusal
@@ -225,7 +232,9 @@ func (u *fileGroup) addFile(d *did.DID) {
 		case command.StateBeingDeleted:
 			u.blocked[r.RSE] = true
 		case command.StateBad:
-			if d.BadSince != 0 { // during the file's grace time, a BAD replica may still turn out to be good
+			// BadSince is set during the grace period after a file's last copy was declared bad. That copy may
+			// still prove good, so it counts as present.
+			if d.BadSince != 0 {
 				u.present[r.RSE] += max(d.Bytes, 1)
 			}
 		case command.StateAvailable, command.StateCopying, command.StateTemporarilyUnavailable:
@@ -241,8 +250,8 @@ const (
 	// Since feature level 9, a command samples up to maxSurveyedFiles files in its first maxFullSurveys collections, and
 	// shortSurveyFiles files in each further collection.
 	maxFullSurveys, shortSurveyFiles = 50, 50
-	// surveyedPerFile is the number of files that can be read to find their RSEs in the time that it takes to update
-	// one file's locks.
+	// surveyedPerFile converts sampled files to a command's work budget, whose unit is the update of one file's
+	// locks. Reading this many files to find their RSEs takes as long as one such update.
 	surveyedPerFile = 4
 )
 
@@ -266,8 +275,8 @@ func (s *rseSelector) surveyCollection(ref kv.Ref, d *did.DID) (*fileGroup, erro
 	return u, err
 }
 
-// surveyUncached samples the files of a collection to find the RSEs that hold them. The parameter most limits the files
-// that it reads. datasets limits the datasets, but it reads at least one.
+// surveyUncached samples the files of a collection to find the RSEs that hold them. It reads up to most files. The
+// parameter datasets is the work budget for visiting the collection's datasets, of which it reads at least one.
 func (s *rseSelector) surveyUncached(ref kv.Ref, d *did.DID, most int, datasets *did.WorkLimit) (*fileGroup, error) {
 	u, files := newFileGroup(ref), 0
 	var file did.DID

@@ -8,9 +8,10 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Update executes command.UpdateRule: it changes the options that the command names. If the rule moves to
-// another account, that account's quota is not checked. An ordinary update can set only the states STUCK and
-// SUSPENDED. An update that imports locks can set other states too, and may be refused after it has written.
+// Update executes command.UpdateRule: it changes the options that the command names. If the rule moves to another
+// account, that account's quota is not checked. An ordinary update can set only the states STUCK and SUSPENDED. An
+// update that imports a rule's locks from another catalogue can set other states too. It may return an error after
+// it has written to tx.
 func Update(tx changes.Tx, at kv.Stamp, c *command.UpdateRule) ([]byte, error) {
 	found, err := authorizedRule(tx, at, c.Id, updateAction(c))
 	if err != nil {
@@ -147,8 +148,9 @@ func (b *ruleBook) changeAccount(r *Rule, holder uint32) {
 	r.Account = holder
 }
 
-// setChild keeps r from ending until the rule in the parameter found is satisfied. It does nothing if that rule is
-// already satisfied. If found is nil, r stops waiting for its current child rule, and its expiry time is cleared.
+// setChild makes the rule found the child of r: its successor, which must be satisfied before r may end. It does
+// nothing if found is already satisfied. If found is nil, r stops waiting for its current child rule, and its
+// expiry time is cleared.
 func (b *ruleBook) setChild(r, found *Rule) error {
 	if found != nil && found.State == command.RuleOK {
 		return nil
@@ -187,7 +189,8 @@ func (b *ruleBook) setTimes(r *Rule, c *command.UpdateRule) {
 	}
 }
 
-// setOptions applies the options of an update that need no further work.
+// setOptions copies the simple options of an update, such as the comment and the priority, into the rule. It
+// changes no locks or transfer requests.
 func setOptions(r *Rule, c *command.UpdateRule) {
 	setIfGiven(&r.Comment, c.Comment)
 	setIfGiven(&r.Meta, c.Meta)

@@ -2,17 +2,20 @@ package subscription
 
 import "sync"
 
-// maxCached bounds the cache's size: the bytes of text plus the instructions of all filters. A full cache is emptied.
+// maxCached bounds the size of the cache of subscription filters: the bytes of their texts plus the instructions
+// of their compiled patterns. A full cache is emptied.
 const maxCached = 2_000_000
 
-// filters caches parsed filters by their text. kv.ReferenceCache is not used, because any account can cause it to be emptied.
+// filters caches parsed subscription filters by their text. It is separate from kv.ReferenceCache, the cache of
+// accounts, scopes and RSEs, because any account can make a change that empties that cache.
 var filters struct {
 	sync.Mutex
 	byText map[string]*Filter
 	size   int
 }
 
-// cachedFilter is a cached ParseFilter with level9 set. The result is shared and must not be modified.
+// cachedFilter parses a subscription filter by the rules of feature level 9 and later, and caches the result. The
+// result is shared and must not be modified.
 func cachedFilter(text string) (*Filter, error) {
 	filters.Lock()
 	defer filters.Unlock()

@@ -15,15 +15,16 @@ type Direction byte
 const (
 	FromRSE Direction = 'S'
 	ToRSE   Direction = 'D'
-	// onLink is the Direction under which copies from one RSE to another are counted. Limits of links have
-	// the direction ToRSE.
+	// onLink is the Direction of the counters for a link, which is a pair of a source and a destination RSE. Only
+	// counters use it: a transfer limit on a link has the direction ToRSE.
 	onLink Direction = 'L'
 )
 
 // AllActivities stands for the copies of all activities together. The name is Rucio's.
 const AllActivities = "all_activities"
 
-// activityID represents an activity in keys, because the name may be long and is shared by many copies.
+// activityID is the hash of a transfer activity's name. Store keys use it instead of the name, which may be long
+// and is shared by many copies.
 type activityID uint64
 
 func activityIDOf(activity string) activityID {
@@ -40,12 +41,14 @@ func activityKey(table byte, rse uint32, activity activityID) []byte {
 // Running counts the running copies of an activity at an RSE, in one direction, or on a link.
 type Running struct {
 	Copies uint64
-	// Bytes is the backlog of leased bytes at the log time Since. It is counted only under a speed limit.
+	// Bytes is the size of the copies handed to movers that the speed limit has not yet paid off, as of the log
+	// time Since. This backlog drains at the limit's speed, and is counted only if there is a speed limit.
 	Bytes uint64
 	Since int64
 }
 
-// backlogAt returns the backlog that remains at a log time, if it drains at speed bytes per second.
+// backlogAt returns how many of the bytes handed to movers still count against a speed limit at the log time now.
+// This backlog drains at speed bytes per second.
 func (r *Running) backlogAt(speed uint64, now int64) uint64 {
 	passed := uint64(max(now-r.Since, 0))
 	if passed >= maxBacklogSeconds*second {
@@ -73,8 +76,9 @@ func ParseRunning(b []byte) (Running, error) {
 type counterKey struct {
 	direction Direction
 	rse       uint32
-	source    uint32 // set only for a link
-	activity  activityID
+	// source is the source RSE if the counter is for copies between one pair of RSEs (a link), and otherwise 0.
+	source   uint32
+	activity activityID
 }
 
 // countersOf returns the two counters of a copy at an RSE or link: that of all activities, and that of its own.

@@ -11,8 +11,8 @@ type Tx struct {
 	// MemStore holds the records. Its counter Writes also counts each event that a command emits, so that a test can
 	// check that a refused command has changed neither the store nor the change feed.
 	*kv.MemStore
-	// changes buffers the events of the current command, whose stamp is in the field running. They are stored when the
-	// feed is read, or when the next command emits an event.
+	// changes buffers the change feed events of the current command, and running holds that command's revision and
+	// time. The events are stored when the feed is read, or when the next command emits an event.
 	changes changes.Log
 	running kv.Stamp
 	before  uint64 // size of the feed in bytes before the current command
@@ -76,7 +76,8 @@ func (t *Tx) Trim(through uint64) {
 	t.through = through
 	low, high := changes.Range(through)
 	t.writeUncounted(func() {
-		_ = t.MemStore.Scan(low, high, func(key, _ []byte) (bool, error) { // a map does not fail
+		// The error is ignored because a scan of the in-memory store cannot fail.
+		_ = t.MemStore.Scan(low, high, func(key, _ []byte) (bool, error) {
 			t.Delete(key)
 			return true, nil
 		})
@@ -100,8 +101,8 @@ func (t *Tx) flushEvents() uint64 {
 	return feed.Total
 }
 
-// writeUncounted runs write without counting its writes: the feed belongs to the state machine, not to the
-// command.
+// writeUncounted runs write without adding to the counter Writes, with which tests check what a command has
+// written. It is for writes to the change feed, which in production the state machine makes, not the command.
 func (t *Tx) writeUncounted(write func()) {
 	writes := t.Writes
 	write()

@@ -14,7 +14,8 @@ type Security struct{ Key, Certificates bool }
 
 // Proof holds the facts that the connection of a joining node has proved.
 type Proof struct {
-	// Self is set if the node is already the member that it claims to be.
+	// Self is set if the connection shows that the node is an existing member of this cluster, with the server id
+	// that its request names.
 	Self bool `json:"self,omitempty"`
 	// Listed is set if the node's certificate is for a host that the contacted member knows, or has a name that
 	// matches --cluster-tls-names.
@@ -32,9 +33,9 @@ type Node struct {
 }
 
 // Join returns an error if a node may not become a member, and reports whether the node must spend a join token.
-// replaces lists the addresses of earlier members with the node's name. A node may join while a cluster with a
-// key is forming, or with a join token, or with a certificate that is Proof.Listed and valid for its own address
-// and all of replaces. Without a key or certificates, any node may join.
+// replaces lists the addresses of earlier members with the node's name. A node may join while a cluster with a key
+// is forming, or with a join token, or with a certificate for a known or allowed host (Proof.Listed) that is valid
+// for its own address and all of replaces. Without a key or certificates, any node may join.
 func (s Security) Join(n Node, replaces []string, forming bool) (useToken bool, err *command.Error) {
 	all := append(slices.Clone(replaces), n.Address)
 	isFor := n.Proof.Listed && !slices.ContainsFunc(all, func(a string) bool { return !slices.Contains(n.Proof.Covers, a) })
@@ -78,8 +79,8 @@ func (s Security) Certificate(n Node) *command.Error {
 	return command.Errorf(command.CodeAccessDenied, "the certificate is not for %s and does not match --cluster-tls-names, which a join token does not replace", n.Address)
 }
 
-// WhyNotYet describes the error of a join request, as the rest of a sentence that begins with the contacted
-// member's name.
+// WhyNotYet explains why a join request has failed, with a phrase such as "knows no leader yet". The caller prints
+// it after the name of the member that was contacted.
 func WhyNotYet(err error) string {
 	var refused *command.Error
 	switch {

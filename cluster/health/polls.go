@@ -15,8 +15,8 @@ type Poll struct {
 	Stays    string    // why the member must stay a learner; empty if it may vote
 	At       time.Time // when the member last responded
 	OK       bool      // the last poll got a response
-	// State compares the member's applied index with the commit index. Log compares the end of its log with
-	// the leader's.
+	// State and Log track whether the member keeps up with the leader. State compares its applied index with the
+	// leader's commit index, and Log its last log index with the leader's.
 	State, Log Pace
 }
 
@@ -56,7 +56,8 @@ func (p *Polls) Heard(id string, response Poll, committed, end uint64) {
 }
 
 // Doubt sets the reason why a member must stay a learner ("" for none), and counts the member as not caught up
-// until it has responded to two more polls. A response in flight may predate the member's promotion or demotion.
+// until it has responded to two more polls. One poll is not enough, because a response that is already in flight
+// may predate the member's promotion or demotion.
 func (p *Polls) Doubt(id, stays string) {
 	p.updatePoll(id, func(m *Poll) { m.State.Target, m.State.CaughtUp, m.Stays = 0, false, stays })
 }

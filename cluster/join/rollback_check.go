@@ -30,16 +30,16 @@ const (
 	RecallGrace = 300 * time.Millisecond
 	// recallPause is the pause before a starting node repeats its RecallQuestion to a member that does not respond.
 	recallPause = 100 * time.Millisecond
-	// recallTrips is the number of round trips added to Config.RecallTime while a starting node waits for responses
-	// to its RecallQuestion. The question needs a dial, and so does the other member's check for a second process
-	// with the same id.
+	// recallTrips extends, in network round trips, the time (Config.RecallTime) for which a starting node waits
+	// for the other members to report how much of the log it had acknowledged. It covers two connection setups:
+	// one for the request, and one for the other member's check for a second process with the same server id.
 	recallTrips = 12
 )
 
-// checkOwnProgress asks the other members which progress they remember for this node. It returns an error if
-// another process runs as this node. If the node lacks entries that it had acknowledged, it gets a new
-// incarnation and must rejoin. The wait ends when the responding members and this node are a majority, or
-// after Config.RecallTime plus their distance.
+// checkOwnProgress detects a start from an outdated data folder: it asks the other members how much of the log
+// this node had acknowledged. If the node now lacks such entries, it gets a new server id and must rejoin. It
+// returns an error if another process runs as this node. The wait ends when the responding members and this node
+// are a majority, or after Config.RecallTime plus an allowance for network latency.
 func (j *Joiner) checkOwnProgress() error {
 	q, err := j.RecallQuestion()
 	if err != nil {
@@ -69,8 +69,9 @@ func (j *Joiner) checkOwnProgress() error {
 	return nil
 }
 
-// Held returns this node's current term and the index of its last entry. It reads the term last, so if the
-// log is truncated meanwhile, the term is the later one.
+// Held returns this node's current Raft term and the index of its last entry. It reads the term last: if a new
+// leader truncates the log meanwhile, the result has that leader's term, and not the old term with the shorter
+// log.
 func (j *Joiner) Held() (replication.Mark, error) {
 	last, err := j.Store.LastIndex()
 	if err != nil {
@@ -105,8 +106,8 @@ func (j *Joiner) AskRecall(q RecallQuestion) (all []RecallAnswer) {
 	for _, address := range addresses {
 		asking.Go(func() { j.askMember(ctx, address, q, responses) })
 	}
-	// endAfter cancels the questions after onLAN plus a number of round trips. It reads the round-trip time only
-	// after onLAN has passed, because the questions' own dials measure it.
+	// endAfter cancels the requests to the other members after the wait onLAN plus trips network round trips. It
+	// reads the round-trip time only after onLAN has passed, because connecting for these requests measures it.
 	endAfter := func(onLAN time.Duration, trips time.Duration) {
 		asking.Go(func() {
 			j.Sleep(onLAN, ctx.Done())
@@ -125,7 +126,9 @@ func (j *Joiner) AskRecall(q RecallQuestion) (all []RecallAnswer) {
 			}
 			all = append(all, a)
 			if a.replacedBy != "" {
-				continue // the responder belongs to a recovered cluster, so it does not count towards the majority
+				// The responder has left for a new cluster, which a disaster recovery made from this one. It does
+				// not count towards this cluster's majority.
+				continue
 			}
 			j.Addresses.Told(a.ServerID, j.AddressOf(a.ServerID), a.at)
 			if members[a.ServerID] = true; len(members) == enough {
@@ -147,8 +150,9 @@ func (j *Joiner) askMember(ctx context.Context, address string, q RecallQuestion
 			responses <- RecallAnswer{replacedBy: address}
 			return
 		}
-		// An earlier version does not know the call and remembers nothing. A node that refuses it may not have
-		// its cluster yet.
+		// CodeUnknownMethod counts as an empty response: the member runs an earlier release, which does not track
+		// the progress of others. Any other refusal is retried, because that node may not have joined its cluster
+		// yet.
 		if err == nil && (code == command.CodeOK || code == command.CodeUnknownMethod) {
 			if a.ServerID == j.ServerID() && a.Run != j.Run {
 				a.Elsewhere = address
@@ -162,9 +166,9 @@ func (j *Joiner) askMember(ctx context.Context, address string, q RecallQuestion
 	}
 }
 
-// Displaced returns an error if another process with a copy of the folder runs as this node, or if the cluster was
-// recovered from another member and continues without this one. If a member of the old cluster has a leader, nothing
-// was lost: the recovery was a mistake, and this node continues.
+// Displaced returns an error if this node must not run: another process with a copy of its data folder runs as
+// this node, or a disaster recovery on another member has formed a new cluster without it. If a member of the old
+// cluster still has a leader, that cluster works and the recovery was a mistake, so this node may continue.
 func (j *Joiner) Displaced(responses []RecallAnswer) error {
 	replacedBy, led := "", false
 	for _, a := range responses {
@@ -231,7 +235,8 @@ func (j *Joiner) Reconsider(had replication.Mark, by string) {
 	if c == nil || !(replication.Mark{Term: c.CurrentTerm(), Index: c.LastIndex()}).Before(had) {
 		return
 	}
-	held, err := j.Held() // slower than the check above, but exact
+	// Confirm with the term and last index on disk. That is slower than asking the running Raft, but exact.
+	held, err := j.Held()
 	if err != nil || !nodefile.IsLost(held, had, j.KnownVoters()) {
 		return
 	}
@@ -265,7 +270,8 @@ func (j *Joiner) rejoinCluster() error {
 	for j.Ctx.Err() == nil {
 		var members []helloMessage
 		responses, _ := j.greetAll()
-		// The responses may include this node's own, from an address that DNS has returned.
+		// Collect the other members of this cluster. Skip this node's own response: a DNS name of the cluster may
+		// resolve to its address too.
 		for _, a := range responses {
 			if a.Cluster != "" && nodefile.PublicNameOf(a.Cluster) == own && a.Name != j.Config.NodeID {
 				members = append(members, a)
@@ -287,8 +293,8 @@ func (j *Joiner) rejoinCluster() error {
 type RecallQuestion struct {
 	ServerID string `json:"server_id"`
 	Run      string `json:"run"`
-	// Running is set if the member runs Raft. It may then have acknowledged entries after Held, which are not
-	// lost.
+	// Running is set if the sender is already running Raft. It may then acknowledge more entries while this
+	// request is in flight, so acknowledged entries beyond the field Held do not mean that it has lost data.
 	Running bool `json:"running,omitempty"`
 	// Held is the sender's current term and the index of its last stored entry.
 	Held replication.Mark `json:"held"`
@@ -308,8 +314,8 @@ type RecallAnswer struct {
 	Voters int `json:"voters,omitempty"`
 	// Address is the address that the membership lists for the asking member; empty if unknown.
 	Address string `json:"address,omitempty"`
-	// Led is set if the responding member has a leader, and Last is then the end of its log. Earlier versions
-	// send only Last.
+	// Led is set if the responding member has a leader, and Last is then the last entry of its log. Earlier
+	// releases do not send Led, so a non-nil Last also means that the member has a leader.
 	Led  bool       `json:"led,omitempty"`
 	Last *EntryMark `json:"last,omitempty"`
 	// Later is the responding member's membership, if its log ends later than that of the asking member.
@@ -318,8 +324,8 @@ type RecallAnswer struct {
 	Contradicts bool `json:"contradicts,omitempty"`
 	// Elsewhere is the address at which another process responds with the asking member's server id, or empty.
 	Elsewhere string `json:"elsewhere,omitempty"`
-	// replacedBy is the address of a node that refused the question because its cluster was recovered from
-	// this one. No other field is set then.
+	// replacedBy is the address of a node that refused the request because it now belongs to a new cluster, which
+	// a disaster recovery made from this one. No other field is set then.
 	replacedBy string
 	at         string // the address that was asked
 }

@@ -9,8 +9,8 @@ import (
 	"slices"
 )
 
-// The node's small files are JSON objects whose last member is a checksum of all before it. Earlier
-// versions wrote none, and ignore it when they read.
+// The node's small state files, such as its identity, are JSON objects whose last field is a CRC-32C of the bytes
+// before it. Earlier releases write no checksum, and ignore the field when they read.
 const (
 	sumMember = `,"crc32c":"`
 	sumBytes  = len(sumMember) + 8 + len(`"}`)

@@ -24,7 +24,8 @@ import (
 // StateMachine is the state machine as this package uses it. No Raft runs on it.
 type StateMachine interface {
 	raft.FSM
-	// Snapshots lists the position up to which the state is durable without the log.
+	// Snapshots returns the state machine's Raft snapshot store. Its snapshot marks the log position up to which
+	// the state is on disk, and so needs no replay of the log.
 	Snapshots() raft.SnapshotStore
 	// Position is the last entry whose effect is in the state.
 	Position() (index, term uint64)
@@ -35,8 +36,9 @@ type StateMachine interface {
 	Refound(ctx context.Context, id [16]byte, replace bool) error
 }
 
-// Found turns a data folder that has only a state into the first node of a new cluster, and returns the
-// cluster's id. Begin must have marked the folder.
+// Found turns a data folder that has the catalogue's state but no Raft log, as after a restore, into the first
+// node of a new cluster, and returns the cluster's id. The caller must first call Begin, which marks the folder as
+// unfinished.
 func Found(ctx context.Context, dir string, m StateMachine) (cluster string, err error) {
 	next, err := nodefile.LoadIdentity(dir)
 	if err != nil {
@@ -57,8 +59,8 @@ func Begin(dir, node, command string) error {
 	return nodefile.SaveIdentity(dir, identity)
 }
 
-// foundCluster makes next the only voter of a new cluster. It applies the log up to the entry last, and then empties
-// the log: members that join get the state.
+// foundCluster makes the node with the identity next the only voter of a new cluster. It applies the Raft log up
+// to the entry last, and then empties the log, so members that join later receive a snapshot of the state.
 func foundCluster(ctx context.Context, dir string, m StateMachine, next nodefile.Identity, last replication.Mark, replace bool) (cluster string, err error) {
 	var id [16]byte
 	if _, err := rand.Read(id[:]); err != nil {
@@ -85,8 +87,8 @@ func foundCluster(ctx context.Context, dir string, m StateMachine, next nodefile
 	if err := m.Refound(ctx, id, replace); err != nil {
 		return "", err
 	}
-	// The remembered progress of the old cluster's members says nothing about the new cluster. The saved
-	// time is removed too: it may be the wrong time that the recovery is to correct.
+	// Delete two files of the old cluster: the log positions that its members had acknowledged, which mean nothing
+	// in the new cluster, and the saved clock time, which may be the wrong time that this recovery must correct.
 	for _, name := range [...]string{nodefile.MemoryName, clock.FileName} {
 		if err := os.Remove(filepath.Join(dir, name)); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return "", err

@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	// requestBytes is the size after which a request takes no further entry. A higher value lets a
-	// distant member catch up faster, and makes progress on a slow link visible later.
+	// requestBytes is the size at which an AppendEntries request gets no further log entries. A higher value lets
+	// a distant member catch up faster, but on a slow link the leader waits longer for each acknowledgement.
 	requestBytes = 1 << 20
 	// entryOverhead is the approximate size of an entry without its data.
 	entryOverhead = 128
@@ -22,7 +22,8 @@ const (
 	// MostInFlight is the maximum number of requests in flight to a peer, and the value for
 	// raft.NetworkTransportConfig.MaxRPCsInFlight.
 	MostInFlight = 64
-	// leastInFlight is the window on a LAN: the peer stores one request while the next one waits.
+	// leastInFlight is the minimum limit on AppendEntries requests in flight to a peer, which applies on a LAN:
+	// the peer stores one request while the next one waits.
 	leastInFlight = 2
 	// leastService is the minimum time that a peer is assumed to need to store one request. A lower value sends more
 	// and smaller requests to distant peers.
@@ -36,9 +37,9 @@ func sizeOf(entries ...*raft.Log) (bytes int) {
 	return bytes
 }
 
-// resizeRequest cuts a request to requestBytes, or fills it up to that size from the log. Raft v1.7.3 reads
-// the request after it was sent, and continues behind its last entry. The caller must check
-// afterwards that this server still leads.
+// resizeRequest truncates an AppendEntries request to requestBytes, or extends it to that size with further log
+// entries. That is safe because hashicorp/raft v1.7.3 inspects the request after sending it, and continues after
+// its last entry. The caller must check afterwards that this server is still the leader.
 func (t *Transport) resizeRequest(peer raft.ServerID, q *raft.AppendEntriesRequest) {
 	bytes := 0
 	for i, e := range q.Entries {
@@ -62,9 +63,9 @@ func (t *Transport) resizeRequest(peer raft.ServerID, q *raft.AppendEntriesReque
 	}
 }
 
-// window is a pipeline that keeps as many requests in flight as the peer can store during one round
-// trip. Fewer would leave the peer idle. More would queue in front of its disk, each with a sync of
-// its own, whereas entries that wait here go out together.
+// window is a Raft replication pipeline that keeps as many AppendEntries requests in flight as the peer can store
+// during one round trip. Fewer would leave the peer idle. More would queue at its disk and each need an fsync,
+// whereas entries that wait at the leader are sent together in one request.
 type window struct {
 	raft.AppendPipeline
 	roundTrip func() time.Duration
@@ -117,7 +118,8 @@ func (w *window) isFull() bool {
 	return w.requests >= min(size, MostInFlight) || w.bytes >= windowBytes
 }
 
-// passResponses hands on the responses until the pipeline is closed.
+// passResponses forwards the peer's AppendEntries responses to Raft until the pipeline is closed. Each response
+// frees its request's slot in the window.
 func (w *window) passResponses() {
 	for {
 		select {

@@ -8,8 +8,9 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/voters"
 )
 
-// unreachableAlarmPolls is the time that a member must have reported that it cannot dial the leader before the alarm begins,
-// in multiples of Config.PollInterval: 3 s. The reports of the others arrive meanwhile, and may lead to a transfer instead.
+// unreachableAlarmPolls is the number of poll intervals (3 s in total) for which a member must report that it
+// cannot connect to the leader before the leader raises an alarm. The delay lets the other members' reports
+// arrive, which may make the leader transfer leadership instead.
 const unreachableAlarmPolls = 6
 
 // cannotDialLeader reports whether a member has told this leader, in its last response, that it cannot dial it.

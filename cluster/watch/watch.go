@@ -47,22 +47,28 @@ type Term struct {
 	stalls *Stalls
 	seen   *termNotes
 
-	began    time.Time
-	surveyed time.Time // when the voters last said whom they can dial
-	polled   bool      // all members have been polled once
+	began time.Time
+	// surveyed is the time at which the voters last reported which members they can connect to.
+	surveyed time.Time
+	polled   bool // all members have been polled once
 }
 
 // termNotes holds the state that a leader keeps from one check to the next.
 type termNotes struct {
-	members          map[string]*memberNotes // by server id
-	unknownPreferred string                  // the preferred leaders that were logged as unknown
-	preferredCut     bool                    // set once the leader has logged that too few voters can reach the preferred leaders
+	members map[string]*memberNotes // by server id
+	// unknownPreferred holds the names in --preferred-leaders that were not voters at the last check, so that the
+	// warning about them is not repeated.
+	unknownPreferred string
+	// preferredCut is set once this node has logged that it stays the leader because it is connected with more
+	// voters than any node in --preferred-leaders. It prevents repeats of that message.
+	preferredCut bool
 }
 
 type memberNotes struct {
-	polling    atomic.Bool // a poll is in flight
-	healthy    time.Time   // since when it has been healthy; zero if it is not
-	cannotDial time.Time   // since when it reports that it cannot dial this leader; zero if it does not
+	polling atomic.Bool // a poll is in flight
+	healthy time.Time   // since when it has been healthy; zero if it is not
+	// cannotDial is the time since which the member has reported that it cannot connect to this leader, or zero.
+	cannotDial time.Time
 }
 
 func (t *Term) notesOf(id string) *memberNotes {
@@ -72,7 +78,8 @@ func (t *Term) notesOf(id string) *memberNotes {
 	return t.seen.members[id]
 }
 
-// Lead begins the supervision of a term. Call it once this leader has applied all entries of earlier terms.
+// Lead returns the state with which this node, as the new leader, monitors the other members during its Raft term.
+// Call it once this node has applied all entries of earlier terms.
 func (w *Watcher) Lead(epoch context.Context) *Term {
 	now := time.Now()
 	w.LeadSince.Store(&now)
@@ -94,7 +101,8 @@ func (t *Term) Look() {
 	t.stalls.checkMembers(t.epoch, t.w.Raft().LastIndex())
 }
 
-// End clears the alarms that only a leader can judge. The next leader makes its own checks.
+// End is called when this node stops being the leader. It clears the alarms that only a leader can evaluate, such
+// as those about replication to members. The next leader makes its own checks.
 func (t *Term) End() {
 	t.w.Alarms.ClearAll(alarm.Replication)
 	t.w.Alarms.ClearAll(alarm.LeaderUnreachable)

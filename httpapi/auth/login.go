@@ -17,7 +17,7 @@ const (
 	methodOIDC     = "oidc"
 )
 
-// loginUserpass issues a token for a user name and a password. It writes nothing to the log.
+// loginUserpass issues a token for a user name and a password. It appends nothing to the Raft log.
 func (s *Service) loginUserpass(req *edge.Request) {
 	username := req.GetHeader("X-Rucio-Username")
 	s.respondToLogin(req, methodUserpass, func() (*issuedToken, error) {
@@ -25,7 +25,8 @@ func (s *Service) loginUserpass(req *edge.Request) {
 		if err != nil {
 			return nil, err
 		}
-		failed := true // a panic counts as a failed attempt
+		// failed starts as true, so that a login that panics still counts towards the limit on failed attempts.
+		failed := true
 		defer func() { attempt.finish(failed) }()
 		grant, err := s.loginWithPassword(req, attempt, req.GetHeader("X-Rucio-Account"), username, req.GetHeader("X-Rucio-Password"))
 		failed = edge.CodeOf(err) == command.CodeCannotAuthenticate && !isAmbiguousAccount(err)

@@ -42,7 +42,7 @@ func sendFiles(v state.View, st *edge.Stream) error {
 type fileLines struct {
 	rses  dumpRSEs
 	texts kv.TextArena
-	// pathScopes are the scopes whose names are paths.
+	// pathScopes is the set of scopes that accept any file path as a DID name.
 	pathScopes map[string]bool
 }
 
@@ -71,7 +71,9 @@ func (l *fileLines) appendFile(b []byte, f *query.FileInDatasets) []byte {
 func (l *fileLines) appendName(b []byte, name did.FullName) []byte {
 	b = rucio.AppendJSONString(append(b, `"scope":`...), name.Scope)
 	b = rucio.AppendJSONString(append(b, `,"name":`...), name.Name)
-	if l.pathScopes[name.Scope] { // so that an import creates the same kind of scope
+	// Flag a scope that accepts file paths as DID names, so that an import of the dump creates it with that
+	// setting.
+	if l.pathScopes[name.Scope] {
 		b = append(b, `,"path_names":true`...)
 	}
 	return b

@@ -43,7 +43,8 @@ type page struct {
 	// size is the number of lines, 0 for all.
 	size  int
 	after listPosition
-	// until is the time at which a search ends the page even if it is not full; zero for never.
+	// until is the deadline that the client has set for this page. A search that reaches it returns the lines
+	// found so far, even if the page is not full. It is zero if there is no deadline.
 	until time.Time
 	// hasCursor is set if the request has a cursor. fingerprint identifies the request that the cursor belongs to.
 	hasCursor   bool
@@ -67,7 +68,8 @@ type listPosition struct {
 	count uint64
 }
 
-// hasSameKeys reports whether two lines come from the same keys. A page must not end between such lines.
+// hasSameKeys reports whether two lines of a list were produced from the same keys of the store. A page must not
+// end between such lines: the next page resumes after those keys, and would skip the second line.
 func (a listPosition) hasSameKeys(b listPosition) bool {
 	return len(a.keys) > 0 && slices.EqualFunc(a.keys, b.keys, bytes.Equal)
 }
@@ -191,8 +193,9 @@ func newPagedView(v state.View, p *page) *pagedView {
 	return &pagedView{View: v, page: p, resumed: !p.hasCursor, seen: map[string]uint64{}}
 }
 
-// PageByItem tells the paging that this list does not follow the order of its keys, for example
-// because it removes duplicates. Each page then reads the list from its start.
+// PageByItem marks the request's list as one whose lines do not follow the order of the store's keys, for example
+// because it removes duplicates. A page then cannot resume at a key, so it reads the list from its start and skips
+// the lines of earlier pages.
 func (req *Request) PageByItem() { req.byItem = true }
 
 // ReferenceCache returns the reference cache of the underlying view.
@@ -216,8 +219,8 @@ func (v *pagedView) ScanFrom(source kv.Source, low, high []byte, visit func(key,
 	}
 	err := source(v.View, low, high, func(key, value []byte) (bool, error) {
 		if goal != nil && !last && !bytes.Equal(key, goal) {
-			// The scan is past the cursor, because the cursor's key was deleted or the scans nested under it are
-			// done.
+			// This scan has moved past the key stored in the page cursor: that key was deleted, or the scans
+			// nested under it are done. All further rows are new to the client.
 			v.resumed = true
 		}
 		v.stack[depth] = append(v.stack[depth][:0], key...)
@@ -229,8 +232,9 @@ func (v *pagedView) ScanFrom(source kv.Source, low, high []byte, visit func(key,
 	return err
 }
 
-// resumeKey returns the key to which a scan must skip, or nil. If last is true, this is the cursor's
-// innermost scan, and the list continues after that key.
+// resumeKey returns the key to which a scan of the store must skip so that the list continues where the previous
+// page ended, or nil if it skips nothing. depth is the scan's nesting level. If last is true, this is the
+// innermost scan that the page cursor records, and the list continues after that key instead of at it.
 func (v *pagedView) resumeKey(depth int, low, high []byte) (goal []byte, last bool) {
 	keys := v.page.after.keys
 	if v.resumed || v.byItem || depth >= len(keys) {
@@ -248,10 +252,10 @@ func (v *pagedView) resumeKey(depth int, low, high []byte) (goal []byte, last bo
 	return goal, depth == len(keys)-1
 }
 
-// inTableOf returns the cursor's key with the table prefix of read, a key of the table that is being scanned. A
-// search switches from the DID table to the collection index once that index is complete. That may happen between
-// two pages, and at different times on different nodes. The keys of both tables differ only in their first byte.
-// Keys of other tables are returned unchanged.
+// inTableOf translates key, a store key from a page cursor, to the table that is being scanned. read is any key of
+// that table. A DID search scans the DID table until the index of collections is complete, and then scans that
+// index. The switch may happen between two pages, and at different times on different nodes. The keys of both
+// tables differ only in their first byte. Keys of other tables are returned unchanged.
 func inTableOf(read, key []byte) []byte {
 	isDID := func(k []byte) bool { return len(k) > 0 && (k[0] == kv.TableDID || k[0] == kv.TableCollection) }
 	if !isDID(read) || !isDID(key) || read[0] == key[0] {

@@ -75,7 +75,9 @@ func makePFNs(v state.View, r *rse.RSE, p *rse.Protocol, lfns []string) (any, er
 			return nil, err
 		case found:
 			pfns[lfn] = p.PFN(path)
-		case r.PathAlgorithm() == rse.AlgorithmName && names.CheckPathName(name) == nil: // the path that a new file would get
+		// The catalogue has no path for the file here, but this RSE derives paths from file names. Return the path
+		// at which a new file of this name would be stored.
+		case r.PathAlgorithm() == rse.AlgorithmName && names.CheckPathName(name) == nil:
 			pfns[lfn] = p.PFN(r.Path(scope, name))
 		case !slices.Contains(unknown, lfn):
 			unknown = append(unknown, lfn)

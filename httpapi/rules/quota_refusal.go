@@ -33,7 +33,8 @@ func ExplainQuota(v state.View, issuer string, refused proto.Message, code comma
 	if slices.ContainsFunc(wanted, func(o *command.RuleOptions) bool {
 		return cmp.Or(o.Account, issuer) != holder || o.RseExpression != expression
 	}) {
-		// The rules differ in account or RSEs, and the refusal does not name one, so give only general advice.
+		// The requested rules differ in account or RSE expression, and the quota error does not say which rule
+		// caused it. So give general advice instead of one account's quotas.
 		if code == command.CodeRSEOverQuota {
 			return raiseSpace, nil
 		}

@@ -59,7 +59,8 @@ func newFilter(key, value string) (ruleFilter, error) {
 		if value == "" {
 			return nil, refused("expected the name of an RSE")
 		}
-		return func(*rule.Listed) bool { return true }, nil // rule.Select applies this filter
+		// Accept every rule here: the query that lists the rules (rule.Select) already filters them by RSE.
+		return func(*rule.Listed) bool { return true }, nil
 	}
 	i := slices.IndexFunc(columns[:], func(c column) bool { return c.name == key })
 	if i < 0 {

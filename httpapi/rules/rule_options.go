@@ -49,8 +49,8 @@ func newRules(body rucio.Object, limit int) (*command.AddRules, error) {
 	return add, err
 }
 
-// refuseNull returns CodeMissingKey if one of the keys is present with the value null. Rucio refuses null only for
-// boolean options.
+// refuseNull returns CodeMissingKey if one of the keys is present with the value null. It is meant for
+// boolean options, the only ones for which Rucio refuses null.
 func refuseNull(body rucio.Object, keys ...string) error {
 	for _, key := range keys {
 		if _, given := body[key]; given && !body.Has(key) {
@@ -60,7 +60,8 @@ func refuseNull(body rucio.Object, keys ...string) error {
 	return nil
 }
 
-// refuseEmpty refuses an empty account, activity or weight. An empty string does not mean that the option is missing.
+// refuseEmpty refuses a rule whose account, activity or weight is given as an empty string, instead of treating
+// that option as omitted.
 func refuseEmpty(body rucio.Object, o *command.RuleOptions) error {
 	switch {
 	case body.Has("account") && o.Account == "":
@@ -73,7 +74,8 @@ func refuseEmpty(body rucio.Object, o *command.RuleOptions) error {
 	return nil
 }
 
-// newOptions reads the options of a rule. It reads the booleans first, because Rucio refuses them with a different error.
+// newOptions reads the options of a rule. It reads the boolean options first, because Rucio reports an invalid
+// boolean with a different error than other invalid options.
 func newOptions(body rucio.Object) (*command.RuleOptions, error) {
 	fields := rucio.Fields{Object: body}
 	o := &command.RuleOptions{
@@ -109,7 +111,8 @@ func newOptions(body rucio.Object) (*command.RuleOptions, error) {
 	return o, readNumbers(body, o)
 }
 
-// readNumbers reads the options that are numbers or letters.
+// readNumbers reads the rule options that the command stores as numbers: copies, priority, delay_injection,
+// lifetime, and the one-letter codes of grouping and notify.
 func readNumbers(body rucio.Object, o *command.RuleOptions) error {
 	if raw, given := body["copies"]; given {
 		copies, err := decodeCopies(raw)

@@ -93,7 +93,8 @@ var updateReaders = map[string]func(u *command.UpdateRule, options rucio.Object,
 	"priority": func(u *command.UpdateRule, options rucio.Object, key string) error {
 		priority, err := decodePriority(unquoteNumber(options[key]))
 		if err != nil {
-			return command.Errorf(command.CodeUnsupportedOperation, "%v", err) // the exception class that clients expect
+			// Rucio's clients expect the exception UnsupportedOperation for an invalid priority.
+			return command.Errorf(command.CodeUnsupportedOperation, "%v", err)
 		}
 		u.Priority = &priority
 		return nil

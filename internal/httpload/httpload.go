@@ -27,7 +27,8 @@ type Request struct {
 	Method string
 	// Path is appended to the target's path, and must already be escaped.
 	Path, Body []byte
-	// Items is the number of items that a successful request counts for.
+	// Items is the number of items, such as files in a bulk request, that a successful request adds to the
+	// result's throughput.
 	Items int
 	// Lines is the number of lines that the response must have, or 0 for any number.
 	Lines int

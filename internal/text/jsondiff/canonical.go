@@ -44,7 +44,7 @@ func withoutEqual(want, got []any) (restWant, restGot []any) {
 			restWant = append(restWant, item)
 		}
 	}
-	// The items of got that are still in count have no equal in want.
+	// count now holds how many items of got, per canonical text, have no match in want. Collect those items.
 	for _, item := range got {
 		if key := Canonical(item); count[key] > 0 {
 			count[key]--

@@ -106,7 +106,7 @@ func ParseLifetime(text string) (int64, error) {
 	return int64(seconds), nil
 }
 
-// longestLifetime is the limit of the API, in seconds.
+// longestLifetime is the longest lifetime that the API accepts, in seconds: about 1,000 years.
 const longestLifetime = 1000 * 366 * 24 * 3600
 
 // FormatExpiry describes when a lifetime that starts now ends, such as "in 30d (2026-03-04 06:00:00 UTC)".

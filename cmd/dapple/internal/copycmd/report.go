@@ -16,7 +16,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 )
 
-// maxNamed is the maximum number of failures, and also of notes, that a command prints. It counts all failures.
+// maxNamed is the maximum number of per-file failures that a command prints, and separately of per-file notes. The
+// summary still counts all failures.
 const maxNamed = 100
 
 // conflictError is the error for a file whose name or path is already in use for other content.
@@ -34,7 +35,8 @@ type summary struct {
 	Present int64  `json:"present"`
 	// Skipped counts the entries that put has left out because they are not regular files.
 	Skipped int64 `json:"skipped"`
-	// Excluded counts the files and folders that put has left out because they are not data.
+	// Excluded counts the files and folders that dapple put has left out because they match --exclude, or are
+	// system files such as .DS_Store.
 	Excluded int64 `json:"excluded,omitempty"`
 	// Unverified counts the files that get could check only by size, because the catalogue has no checksum.
 	Unverified int64     `json:"unverified"`

@@ -22,7 +22,7 @@ type attacher struct {
 	// named holds the kinds of change for which the issuer's permission has already been checked. It applies
 	// only to the collections that the request names.
 	named    didEffect
-	rses     []*filesAtRSE // in the order of the request
+	rses     []*filesAtRSE // the files to register, grouped by RSE in the order of the request
 	atRSEs   map[string]*filesAtRSE
 	firstRSE map[did.FullName]*filesAtRSE // the first RSE at which a file is registered
 	plans    []*replicaPlan
@@ -181,8 +181,8 @@ func (a *attacher) attachOnce(parent, child *changedDID, twice command.Code, nam
 	case err != nil:
 		return err
 	case !there && child.did.Withdrawn:
-		// A withdrawn file gets no copies, so the dataset would look complete although it lacks the file's
-		// data.
+		// The file is withdrawn: its content is being replaced, and rules make no copies of it meanwhile. If it
+		// were attached, the dataset would look complete although it lacks the file's data.
 		return command.Errorf(command.CodeUnsupportedOperation, "File '%s' is withdrawn and cannot be attached", child.ref.Name)
 	case !there:
 		return a.attachChild(parent, child)
@@ -330,7 +330,8 @@ func (a *attacher) addConstituent(child *command.Child) (*changedDID, error) {
 	return file, nil
 }
 
-// checkConstituent refuses an invalid name of a new file. Below feature level 8 the generic schema applies.
+// checkConstituent refuses an invalid name for a new file inside an archive. From feature level 8 on, the name must
+// fit the naming schema of its scope. Below that level, the generic schema applies.
 func (a *attacher) checkConstituent(f *command.NewFile) error {
 	if !a.schema.Enforced() {
 		return a.schema.CheckDID(command.TypeFile, f.Name)

@@ -157,8 +157,8 @@ func (w *didWork) restoreCollection(ref kv.Ref, d *did.DID) error {
 	return nil
 }
 
-// restoreChildren reattaches the former children to a hidden collection, up to the command's limit. It
-// reports whether it has handled all of them.
+// restoreChildren reattaches the former children to an expired collection, which is hidden while it is being
+// restored. It stops at the command's work limit, and reports whether it has handled all children.
 func (w *didWork) restoreChildren(ref kv.Ref, d *did.DID) (whole bool, err error) {
 	rows, err := did.KeptAttachments(w.tx, did.EndedChildrenPrefix(ref), w.left)
 	if err != nil {
@@ -232,12 +232,15 @@ func (w *didWork) restoreParents(ref kv.Ref, d *did.DID) (whole bool, err error)
 			return false, err
 		}
 		there, fits := found && !parent.Hidden, true
-		if there && d.Type == command.TypeContainer { // only a container can be above another collection
+		// Check that the attachment forms no cycle. Only a container can cause one, because a dataset contains no
+		// collections.
+		if there && d.Type == command.TypeContainer {
 			if fits, err = w.canAttachWithoutCycle(&search, row.Other, parent); err != nil {
 				return false, err
 			}
 			if search.work.Exceeded() && i > 0 {
-				return false, nil // the next command continues here
+				// The search for cycles has used up its work limit. The next command resumes with this parent.
+				return false, nil
 			}
 		}
 		w.left--
@@ -343,7 +346,9 @@ func (w *didWork) canAttachWithoutCycle(s *ancestorSearch, parent kv.Ref, d *did
 	}
 	if !fits {
 		for _, ref := range seen {
-			delete(s.none, ref) // the search stopped early, so it has not ruled out these collections
+			// The search stopped early, so these collections may still be below the searched one. Remove them from
+			// the cache of collections that are known not to be.
+			delete(s.none, ref)
 		}
 	}
 	return fits, nil

@@ -16,13 +16,14 @@ import (
 // complete. Registering a new replica in that time cancels the removal.
 
 type fileStep struct {
-	// Gone is set if the file's record is deleted. Otherwise the file only leaves its datasets.
+	// Gone is set if the removal ends by deleting the file's record. Otherwise the file is only detached from its
+	// datasets.
 	Gone bool
 	// endsEmptied is set if a closed dataset expires when this file, its last one, is removed. The command that began
 	// the removal decides that.
 	endsEmptied bool
-	// after is the last dataset examined. The next step resumes after it, because the file stays in some
-	// datasets.
+	// after is the last of the file's datasets that the removal has examined. The next command resumes after it
+	// instead of starting over, because the file stays attached to some datasets.
 	after kv.Ref
 }
 
@@ -89,7 +90,9 @@ func (w *didWork) resumeFiles() error {
 	return w.forEachDID(begun, func(ref kv.Ref) error {
 		step, found, err := LoadFileStep(w.tx, ref)
 		if err != nil || !found {
-			return err // no progress record: this command has already removed the file together with an archive
+			// A file without a progress record needs no more work: this command has already removed it, together
+			// with an archive that contained it.
+			return err
 		}
 		d, err := did.MustLoad(w.tx, ref)
 		if err != nil {
@@ -135,7 +138,8 @@ func (w *didWork) keepsRecord(d *did.DID) bool { return w.level9 && d.Lost }
 // all is set, the file stays in monotonic and hidden datasets. last is the last dataset examined, and out is
 // true if no datasets remain to be examined.
 func (w *didWork) leaveDatasets(ref kv.Ref, d *did.DID, after kv.Ref, all bool) (last kv.Ref, out bool, err error) {
-	limit := 1 // read one extra parent to find out whether more remain
+	// limit is the number of the file's datasets to read. It includes one extra, to find out whether more remain.
+	limit := 1
 	switch {
 	case all:
 		limit += max(w.left, 0)
@@ -216,7 +220,9 @@ func (w *didWork) removeFiles(ref kv.Ref, d *did.DID) error {
 			return err
 		}
 		if !found || len(d.Replicas) > 0 || d.Constituent {
-			continue // an archive that contained itself is already deleted
+			// Skip a file that still has a replica, is in another archive, or is already deleted. The last happens
+			// to an archive that contained itself.
+			continue
 		}
 		if err := w.removeFile(orphan, d); err != nil {
 			return err

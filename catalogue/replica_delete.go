@@ -57,8 +57,9 @@ func planDeletion(v kv.View, at kv.Stamp, c *command.DeleteReplicas) (*rse.RSE, 
 	if err != nil {
 		return nil, nil, err
 	}
-	// In a folder that was catalogued in place, closing the RSE for deletion is meant to protect the
-	// stored files. This command only removes records, so since feature level 11 it is allowed there.
+	// An RSE with the attribute in_place is an existing folder whose files were registered where they lie. Closing
+	// such an RSE for deletion is meant to protect the stored files. This command only removes catalogue records,
+	// so since feature level 11 it is allowed there.
 	level11, err := kv.Reached(v, kv.Level11)
 	if err != nil {
 		return nil, nil, err
@@ -119,8 +120,9 @@ func checkDeletion(v kv.View, at kv.Stamp, rse *rse.RSE, names []*command.Replic
 	return files, nil
 }
 
-// removalWork is the maximum number of datasets and constituents of files without replicas that one command
-// handles, in addition to two for each named file. ExpireDIDs handles the rest.
+// removalWork bounds the cleanup in a command that deletes the last replicas of files. The command detaches those
+// files from their datasets and, if they are archives, from the files inside. It removes at most this many such
+// links, plus two per named file. Later ExpireDIDs commands remove the rest.
 const removalWork = 1000
 
 // deleteReplicas removes replicas that checkDeletion has accepted. An error is a failure of the store. If inTrash is
@@ -142,7 +144,8 @@ func deleteReplicas(tx changes.Tx, at kv.Stamp, element *rse.RSE, files []doomed
 	}
 	for _, f := range files {
 		if f.d.Constituent {
-			// An earlier file of this command may have been an archive that contained this one.
+			// Reload the file's record. It may have changed, if this command has already removed an archive that
+			// contained the file.
 			d, err := did.MustLoad(tx, f.ref)
 			if err != nil {
 				return err

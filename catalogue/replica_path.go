@@ -19,7 +19,8 @@ type pathCheck struct {
 	// taken maps the paths that the command has used so far to their files. Since feature level 9, the paths are
 	// normalized.
 	taken map[string]kv.Ref
-	// overlaps are the other RSEs on the same storage at which the issuer is not trusted. It may not register their paths.
+	// overlaps are the other RSEs that share this RSE's storage, and at which the issuing account is not trusted.
+	// That account may not register a path that belongs to one of them.
 	overlaps custody.Overlaps
 	// scopeSchema caches the name schema of lastScope, because most commands use only one scope.
 	lastScope   string
@@ -105,8 +106,8 @@ func (c *pathCheck) reservePath(v kv.View, ref kv.Ref, path string) error {
 		path, c.rse.Name, scope, other.Name, change)
 }
 
-// claimMade is like reservePath for the computed path of a new replica at a deterministic RSE whose
-// algorithm may map two files to one path.
+// claimMade reserves the computed path of a new replica, and refuses it if another file has the same path. It
+// applies only at a deterministic RSE whose path algorithm may map two files to one path.
 func (c *pathCheck) claimMade(v kv.View, ref kv.Ref, scope string) error {
 	if !c.rse.Deterministic || !c.schema.ComparesPlainPaths() || !c.rse.SharesPaths() {
 		return nil

@@ -40,8 +40,8 @@ func explainEmpty(ctx context.Context, api *client.Client, search client.DIDSear
 	for _, text := range conditions {
 		c, err := where.Parse(text)
 		if c = c.Plain(); err != nil || c.Value == "None" || c.Key == "guid" || c.Key == "created_after" || c.Key == "created_before" {
-			// A search by GUID is cheap, and explaining it would scan the scope. created_after and
-			// created_before are search options, not metadata keys.
+			// Give no hint for these conditions. A search by GUID is cheap, but finding out why it is empty would
+			// scan the whole scope. created_after and created_before are search options, not metadata keys.
 			continue
 		}
 		var warning string

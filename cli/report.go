@@ -26,7 +26,7 @@ type reportCmd struct {
 	Space     reportSpaceCmd     `cmd:"" help:"Show the size of all datasets by project or another key of the metadata."`
 }
 
-// reportFormat is Format for reports, which people also open in spreadsheets.
+// reportFormat holds the output flags of reports: the usual ones, and --csv for spreadsheets.
 type reportFormat struct {
 	Format `embed:""`
 	CSV    bool `name:"csv" help:"Print CSV, for spreadsheets."`

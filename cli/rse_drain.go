@@ -57,8 +57,8 @@ type drain struct {
 	report func(*drainedRule) error
 	// stays holds the rules that cannot move, by id. They are not tried again in this run.
 	stays map[string]*drainedRule
-	// before maps each successor rule to the RSEs that its predecessor used before this run moved it. own
-	// holds the RSEs of the rule that was examined last.
+	// before has the RSEs that each rule used before this run moved it, by the id of the rule that replaces it (its
+	// successor). own has the RSEs of the rule that is about to move, and is stored in before once it does.
 	before map[string]rseSet
 	own    rseSet
 	began  time.Time
@@ -153,8 +153,8 @@ func (d *drain) startMoves(ctx context.Context) (moving, waiting int, err error)
 			moving++
 			continue
 		case !d.DryRun && !dids[did] && (files >= maxFilesMoving || !d.isWithinRate()):
-			// This rule must wait. Rules on a DID that is already moving are exempt from the limits, because
-			// they share the new copies.
+			// Too many files are in transit, or --rate is used up, so this rule must wait. A rule whose DID already
+			// has a moving rule does not wait, because the two share the new copies.
 			waiting++
 			continue
 		}
@@ -173,8 +173,8 @@ func (d *drain) startMoves(ctx context.Context) (moving, waiting int, err error)
 	return moving, waiting, nil
 }
 
-// countMoving returns the number of files in transit, and the DIDs of the rules that are moving. It
-// marks a rule as staying while its successor is stuck or suspended.
+// countMoving returns the number of files in transit, and the DIDs of the rules that are moving off the drained
+// RSE. It marks a rule as unable to move while its successor, the rule that replaces it, is stuck or suspended.
 func (d *drain) countMoving(ctx context.Context) (files int64, dids map[client.DIDName]bool, err error) {
 	halted, stays := map[string]string{}, d.stays
 	for _, state := range [...]string{"STUCK", "SUSPENDED"} {
@@ -310,9 +310,9 @@ type drainTargets struct {
 	api *client.Client
 	// rules are the rules that have copies at the drained RSE.
 	rules        []client.Rule
-	predecessors map[string]string   // ids of the moving rules, by successor id
-	writable     map[string]bool     // by RSE
-	selected     map[string][]string // names of RSEs, by expression
+	predecessors map[string]string   // id of each rule that is being replaced, by the id of its replacement
+	writable     map[string]bool     // whether each RSE accepts writes, by RSE name
+	selected     map[string][]string // names of the RSEs that each RSE expression selects
 }
 
 // rseSet is a set of RSE names.
@@ -403,7 +403,8 @@ func (d *drain) findOccupiedRSEs(ctx context.Context, r *client.Rule) (rseSet, e
 	taken := rseSet{}
 	for id, at := range all {
 		before, moved := d.before[id]
-		// An earlier drain has created this rule as the successor of a rule at the drained RSE.
+		// If an earlier drain created this rule to replace a rule at the drained RSE, treat it as moved too, and
+		// use the replaced rule's RSEs as its former ones.
 		if left := all[d.predecessors[id]]; !moved && left[d.RSE] {
 			before, moved = left, true
 		}

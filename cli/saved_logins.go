@@ -29,7 +29,7 @@ type contexts struct {
 	path string
 }
 
-// savedLogin is a context: the nodes of a cluster, and a login there.
+// savedLogin holds the node URLs of a cluster and the credentials for it. The command line calls it a context.
 type savedLogin struct {
 	URLs    []string  `yaml:"urls,flow"`
 	CA      string    `yaml:"ca,omitempty"`
@@ -45,7 +45,7 @@ func readContexts() (*contexts, error) {
 	c := &contexts{Saved: map[string]*savedLogin{}}
 	folder, err := os.UserConfigDir()
 	if err != nil {
-		return c, nil // a service without a home has no logins either
+		return c, nil // a process without a home folder, such as a service, has no saved logins
 	}
 	c.path = filepath.Join(folder, "dapple", "config.yaml")
 	text, err := os.ReadFile(c.path)

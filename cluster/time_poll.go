@@ -11,14 +11,15 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// timeCallLimit bounds core.MethodTime. It allows for the handshakes with a distant node.
+// timeCallLimit is the timeout of a call that asks another node for its clock (core.MethodTime). It allows for the
+// connection handshakes with a distant node.
 const timeCallLimit = 3 * time.Second
 
 // timeMessage is the response to core.MethodTime. The response to core.MethodPoll has the first two fields too.
 type timeMessage struct {
 	ServerID string `json:"server_id"`
 	Clock    int64  `json:"clock,omitempty"`   // the wall clock, in microseconds since 1970
-	Trusted  int64  `json:"trusted,omitempty"` // the trusted time, if there is one
+	Trusted  int64  `json:"trusted,omitempty"` // the time that the node trusts after comparing clocks with the voters, if any
 	Sure     bool   `json:"sure,omitempty"`
 	Learner  bool   `json:"learner,omitempty"` // the node will never vote
 }
@@ -60,7 +61,8 @@ func (t *timekeeper) compareClocks() {
 	if poll.Voters == 0 {
 		return
 	}
-	// A node that forms a cluster is the only voter at first. The nodes that wait to join count instead.
+	// A node that forms a new cluster is its only voter at first, so it has no other voter's clock to compare with.
+	// It asks the nodes that wait to join instead.
 	forming := len(calls) == 0 && t.core.Identity().Forming > 1
 	if forming {
 		for _, address := range t.join.JoinAddresses(t.core.Ctx) {
@@ -94,7 +96,9 @@ func (t *timekeeper) compareClocks() {
 	switch {
 	case poll.Voters > 1 || poll.Voters == 1 && !poll.Voter:
 		t.Weigh(poll)
-	case running: // until Raft runs, the saved membership may be stale, and other voters may exist
+	// This node is the only voter, so it judges its clock alone. It does so only once Raft runs: until then, the
+	// saved membership may be stale, and other voters may exist.
+	case running:
 		t.WeighAlone(t.logTime())
 	}
 }

@@ -13,7 +13,8 @@ import (
 // executed each time that it arrives. Only TermStart, RegisterSession, Genesis and Digest may be sent without a session.
 type SessionID [16]byte
 
-// Command is one numbered command with its envelope.
+// Command is one write in the Raft log: its type and payload, its issuer, and the session and sequence number that
+// identify it.
 type Command struct {
 	Type Type
 	// Session and Seq identify the command uniquely. Package fsm uses them to return the first result for
@@ -49,7 +50,7 @@ const (
 // MaxIssuer is the longest name of an issuer in bytes.
 const MaxIssuer = 1 << 10
 
-// Errors of the framing. ErrEntry wraps every way in which stored bytes can be wrong.
+// Errors from encoding and decoding log entries. Every error about malformed stored bytes wraps ErrEntry.
 var (
 	ErrEntry         = errors.New("malformed log entry")
 	ErrEntryTooLarge = errors.New("log entry too large")

@@ -45,7 +45,7 @@ func stateWord(text string) string {
 // stateTone returns the colour of a state. Normal states are plain text.
 func stateTone(state string) string {
 	if state == stateNotCopied {
-		return toneSoon // nothing is damaged
+		return toneSoon // a copy that was never made is not damage, so it is amber, not red
 	}
 	switch severity.Of(state) {
 	case severity.Bad:
@@ -53,7 +53,7 @@ func stateTone(state string) string {
 	case severity.Pending:
 		switch state {
 		case "WAITING_APPROVAL", "SUSPICIOUS", "TEMPORARY_UNAVAILABLE":
-			return toneSoon // a person has to decide
+			return toneSoon // these states wait for a person's decision, so they are amber
 		case "BEING_DELETED":
 			return tonePlain
 		}

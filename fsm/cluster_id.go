@@ -17,9 +17,9 @@ func (m *Machine) ClusterID() ([16]byte, bool) {
 	return [16]byte{}, false
 }
 
-// Refound gives the state a new cluster id, without a log entry, and returns when that is on disk. Call
-// it only on a machine without Raft. With replace, the state remembers the old cluster (see Replaced).
-// Refound pauses deletions, because the state may lack the latest writes of the old cluster.
+// Refound gives the state a new cluster id, without a log entry, and returns when that is on disk. Call it only on
+// a machine without Raft. With replace, the state records the old id as that of a cluster that it has replaced.
+// Refound pauses the deletion of files, because the state may lack the latest writes of the old cluster.
 func (m *Machine) Refound(ctx context.Context, id [16]byte, replace bool) error {
 	m.mu.Lock()
 	err := m.setClusterID(id, replace)

@@ -38,13 +38,16 @@ const (
 // cost tracks the cost of the running command. It counts records and bytes of the catalogue, so it is
 // the same on every node. Reference data is not counted, since it may come from a cache.
 type cost struct {
-	limited       bool // whether maxWork, maxWritten and maxResult apply (from feature level 9 on)
-	finished      bool // the command has ended; the machine's own reads and writes do not count
+	limited bool // whether maxWork, maxWritten and maxResult apply (from feature level 9 on)
+	// finished is set once the command has ended. Later reads and writes are the state machine's bookkeeping, and
+	// are not charged to the command.
+	finished      bool
 	work, written int
 	extra         int   // work that counts against the issuing account's limits, but not against maxWork
 	exceeded      error // the refusal once a limit is exceeded; the command then reads and writes nothing
-	// most is the issuing account's limit on the sum of the fields work and extra, or 0 for none. It is read before
-	// the command begins, because a later read would invalidate a value that the command holds.
+	// most is the number of records that one command of the issuing account may cost (work plus extra), or 0 for no
+	// limit. It is loaded before the command begins, because a read from the store during the command would
+	// invalidate a value that the command has read and still uses.
 	most int
 	// ownBytes counts the written bytes that are subject to the issuer's limit on bytes: all except those under ExemptBytes.
 	ownBytes int

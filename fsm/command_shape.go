@@ -65,7 +65,9 @@ func (all shapes) fieldShapeOf(field protoreflect.FieldDescriptor) fieldShape {
 	case protoreflect.Fixed64Kind, protoreflect.Sfixed64Kind, protoreflect.DoubleKind:
 		return numberShape(field, protowire.Fixed64Type)
 	case protoreflect.GroupKind:
-		return fieldShape{} // not checked here: isWellFormed returns false, and the decoder decides
+		// The fast check of encodings does not support protobuf groups. The zero shape leaves a message with this
+		// field to the full decoder.
+		return fieldShape{}
 	default:
 		return numberShape(field, protowire.VarintType)
 	}
@@ -78,7 +80,9 @@ func numberShape(field protoreflect.FieldDescriptor, wire protowire.Type) fieldS
 	case wire == protowire.VarintType:
 		return fieldShape{kind: kindPacked, wire: protowire.BytesType}
 	default:
-		return fieldShape{} // not checked here: isWellFormed returns false, and the decoder decides
+		// The fast check of encodings does not support packed fixed-size numbers. The zero shape leaves a message
+		// with this field to the full decoder.
+		return fieldShape{}
 	}
 }
 

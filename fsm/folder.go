@@ -39,8 +39,9 @@ type folder struct {
 	last int // highest number given to a store or checkpoint
 }
 
-// openFolder locks the folder, finds the live store and removes everything else. It returns halt.ErrInUse
-// if it is open elsewhere, and halt.ErrStoreDamaged if the pointer names no store.
+// openFolder locks the state folder, finds the live store (the Pebble database in use) and removes everything else.
+// It returns halt.ErrInUse if the folder is open elsewhere, and halt.ErrStoreDamaged if the pointer file, which
+// holds the live store's name, names no store.
 func openFolder(fs vfs.FS, dir string) (*folder, error) {
 	if err := fs.MkdirAll(dir, disk.FolderMode); err != nil {
 		return nil, err
@@ -73,8 +74,8 @@ func lockError(err error) error {
 	return fmt.Errorf("%w: %w", halt.ErrInUse, err)
 }
 
-// recoverFolder reads the pointer file, or creates it in a new folder, and removes leftover stores and
-// checkpoints.
+// recoverFolder reads the pointer file, which names the live store, or creates that file in a new state folder. It
+// removes leftover stores and checkpoints.
 func (f *folder) recoverFolder() error {
 	names, err := f.fs.List(f.dir)
 	if err != nil {
@@ -92,7 +93,8 @@ func (f *folder) recoverFolder() error {
 	return f.removeLeftovers(names)
 }
 
-// findLive finds the store that the pointer names, or none in a new folder. It changes nothing on disk.
+// findLive reads the name of the live store (the database in use) from the state folder's pointer file. A new
+// folder has no live store. findLive changes nothing on disk.
 func (f *folder) findLive(names []string) error {
 	pointer, err := disk.ReadFile(f.fs, f.path(currentFile), maxPointerBytes)
 	if errors.Is(err, os.ErrNotExist) {
@@ -154,8 +156,8 @@ func (f *folder) nextName(prefix string) string {
 	return prefix + strconv.Itoa(f.last)
 }
 
-// writePointer atomically makes a store the live one. After a crash, the pointer names either the old
-// or the new store.
+// writePointer makes a store the live one, by atomically replacing the file that holds the live store's name. After
+// a crash, that file names either the old or the new store.
 func (f *folder) writePointer(name string) error {
 	temporary := f.path(currentTemporary)
 	if err := disk.WriteFile(f.fs, temporary, []byte(name+"\n")); err != nil {

@@ -82,8 +82,8 @@ func (d *referenceData) beginGeneration() {
 	d.current.Store(&referenceGeneration{number: d.last, values: map[string]referenceValue{}})
 }
 
-// readThrough reads a key, and caches it in g if it is reference data. g must belong to the same state
-// as r, or be nil.
+// readThrough reads a key from r, through the cache g if the key holds reference data (accounts, identities,
+// scopes, RSEs). g must be nil, or cache the same version of the state that r reads.
 func readThrough(g *referenceGeneration, r *dbReader, key []byte) ([]byte, bool, error) {
 	if g == nil || !kv.IsReference(key) {
 		return r.Get(key)

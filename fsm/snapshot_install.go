@@ -33,7 +33,8 @@ func (m *Machine) Restore(stream io.ReadCloser) error {
 	return fmt.Errorf("restore from %T, which is not of this state machine's snapshot store", stream)
 }
 
-// installSnapshot makes a received store live. An error before the pointer is switched changes nothing.
+// installSnapshot replaces the live store with a store received as a snapshot. An error changes nothing if it
+// occurs before the pointer file, which names the live store, is rewritten.
 func (m *Machine) installSnapshot(from *receivedSnapshot) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -55,8 +56,8 @@ func (m *Machine) installSnapshot(from *receivedSnapshot) error {
 	if err != nil {
 		err = fmt.Errorf("open received snapshot: %w", err)
 		if errors.Is(err, errUnknownVersion) {
-			// This version can never read the snapshot. Unless the machine stops, the leader would resend the whole
-			// state forever.
+			// This release can never read the snapshot's format. Stop the state machine, or the leader would resend
+			// the whole state forever.
 			m.latchFailure(err)
 		}
 		return errors.Join(err, m.folder.remove(name))
@@ -70,7 +71,8 @@ func (m *Machine) installSnapshot(from *receivedSnapshot) error {
 		return errors.Join(err, s.close(), m.folder.remove(name))
 	}
 	if err := m.folder.writePointer(name); err != nil {
-		// A restart may find either store, so the machine must not continue with either.
+		// The file that names the live store may or may not have been replaced. A restart may therefore find the
+		// old store or the received one, so the state machine must not continue with either.
 		m.latchFailure(fmt.Errorf("switch to received snapshot: %w", err))
 		return errors.Join(m.Err(), s.close())
 	}

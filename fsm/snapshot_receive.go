@@ -114,8 +114,8 @@ func (s *sink) Cancel() error {
 	return errors.Join(s.unpack.Abandon(), s.m.folder.remove(s.name))
 }
 
-// receivedSnapshot is a snapshot that has arrived and is not live yet. Its stream is empty, because
-// Restore uses its folder directly.
+// receivedSnapshot is a snapshot from another node that is unpacked in a folder, but not installed yet. Reading it
+// yields no bytes, because Machine.Restore uses that folder directly.
 type receivedSnapshot struct {
 	m       *Machine
 	id      string
@@ -128,8 +128,8 @@ func (r *receivedSnapshot) Read([]byte) (int, error) { return 0, io.EOF }
 
 func (r *receivedSnapshot) Close() error { return nil }
 
-// Install loads the stream of a Copy into this machine, which must be empty. If the stream is damaged,
-// the error is archive.ErrMalformed, and the machine stays empty.
+// Install loads a state from a backup stream, as the type Copy produces it, into this machine, which must be empty.
+// If the stream is damaged, the error is archive.ErrMalformed, and the machine stays empty.
 func (m *Machine) Install(stream io.Reader) error {
 	if m.AppliedIndex() > 0 {
 		return errors.New("the state is not empty")

@@ -56,7 +56,8 @@ func (s *snapshotStore) List() ([]*raft.SnapshotMeta, error) {
 	return []*raft.SnapshotMeta{snapshotMeta(liveID, at, members, 0)}, nil
 }
 
-// Open makes a checkpoint of the live store, whose index may be later than List reported.
+// Open implements raft.SnapshotStore. For liveID, it makes a checkpoint of the live store, whose log index may be
+// later than the one that List reported. Any other id opens a snapshot received from another node.
 func (s *snapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	if err := s.m.checkUsable(); err != nil {
 		return nil, nil, err
@@ -113,8 +114,8 @@ const minMemTable = 256 << 10
 type snapshotStreams struct {
 	mu     sync.Mutex
 	closed bool
-	open   []any             // *sink and *checkpoint
-	latest *receivedSnapshot // at most one waits for Restore
+	open   []any             // the open streams: a *sink receives a snapshot, a *checkpoint sends one
+	latest *receivedSnapshot // the last received snapshot, until it is installed; a newer one replaces it
 }
 
 func (s *snapshotStreams) addStream(stream any) error {

@@ -28,7 +28,7 @@ type Stopped struct {
 	folder *folder
 	cache  *pebble.Cache
 	store  *store    // nil if it cannot be opened
-	reader *dbReader // nil until everything is verified
+	reader *dbReader // reads the store; nil until the store has passed verification
 	// members is a pointer, because the exported type must stay comparable.
 	members *[]raft.Server
 }

@@ -86,7 +86,9 @@ func listQuarantined(req *edge.Request) {
 		req.Fail(err)
 		return
 	}
-	if err := req.Supported(command.TypeReleaseQuarantined); err != nil { // or a reaper would delete files that cannot be released yet
+	// Refuse to list files until the cluster's feature level supports releasing them from quarantine. Otherwise a
+	// reaper would delete the listed files, and then be unable to remove them from the list.
+	if err := req.Supported(command.TypeReleaseQuarantined); err != nil {
 		req.Fail(err)
 		return
 	}
@@ -119,8 +121,9 @@ func listQuarantined(req *edge.Request) {
 			for i, p := range protocols {
 				pfns[i] = p.PFN(file.Path)
 			}
-			// Add the other spellings of each PFN. A mover of release 0.2.0 looks these PFNs up, and keeps the
-			// file only if one of them belongs to a replica.
+			// Add the other URL spellings that name the same stored file. Before a mover of release 0.2.0 deletes a
+			// quarantined file, it looks these PFNs up, and spares the file only if one of them belongs to a
+			// replica.
 			if before != 0 {
 				if pfns, err = storedpath.WithSpellings(v, pfns); err != nil {
 					return err

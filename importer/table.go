@@ -29,7 +29,7 @@ const separators = ",;\t|"
 
 // table reads rows under a header line, whose titles say what the columns mean.
 type table struct {
-	offset, line int // position of the header
+	offset, line int // byte offset and line number of the header in the input
 	separator    rune
 	titles       []string
 	// columns has the parser of each column. For an ignored column, the function set is nil.
@@ -232,8 +232,8 @@ func (t *table) parseRow(cells []string, text []byte, wrong *csv.ParseError) (*i
 	}
 	i, err := t.parseCells(cells, false)
 	if spaced := t.spacedCells(cells, text); err == nil && spaced != nil {
-		// Parse the row again with its spaces. If its columns then contradict each other, the spaces are only
-		// padding, and i.spaced stays nil.
+		// Spaces around the file's name or path may be part of it, so parse the row a second time with them. If the
+		// columns then contradict each other, the spaces were only padding, and the second result stays nil.
 		i.spaced, _ = t.parseCells(spaced, true)
 	}
 	return i, err

@@ -90,8 +90,8 @@ func (r *fileCopier) protectRewrittenFile(b *fileBatch, file client.DIDName, fro
 // addRequestedPins adds each requested pin (a protective rule in Rucio), unless another rule locks the replica for
 // long enough. It runs after all other rule changes.
 func (g *reaperGuard) addRequestedPins(ctx context.Context) error {
-	// A comparison has already reported each removal, and cannot know which ones a copy would hold back. So it
-	// assumes here that no rule or attachment is removed.
+	// A run that only compares has already reported each rule and attachment to remove, and cannot know which of
+	// these removals a copying run would hold back. So it decides on pins as if none of them were removed.
 	if !g.copies {
 		clear(g.ending)
 		clear(g.leaving)
@@ -110,7 +110,9 @@ func (g *reaperGuard) addRequestedPins(ctx context.Context) error {
 var errPinWaits = errors.New("its rule has no lock yet; " + adviceDaemons)
 
 func (g *reaperGuard) pinReplica(ctx context.Context, at replicaID, d pinRequest) error {
-	if d != (pinRequest{}) && !g.copies { // the different state is already reported
+	// A run that only compares has already reported that the replica's state differs, so it does not report the
+	// missing protective rule too.
+	if d != (pinRequest{}) && !g.copies {
 		return nil
 	}
 	if there, err := g.makeAvailable(ctx, at, d); err != nil || !there {
@@ -141,8 +143,9 @@ func (g *reaperGuard) pinReplica(ctx context.Context, at replicaID, d pinRequest
 	return err
 }
 
-// keepsStuckLock reports whether a locked replica stays locked when it becomes unavailable. If a rule may use another RSE,
-// Rucio's repairer moves the lock there, and the reaper then deletes the replica.
+// keepsStuckLock reports whether a locked replica in Rucio stays locked when it becomes unavailable. It does not if
+// its rule may use another RSE: Rucio's rule repairer moves the lock there, and Rucio's reaper then deletes the
+// replica.
 func (g *reaperGuard) keepsStuckLock(ctx context.Context, at replicaID) (bool, error) {
 	rules, err := client.Collect(g.target.RulesOfFile(ctx, at.file))
 	if err != nil {
@@ -159,15 +162,16 @@ func (g *reaperGuard) keepsStuckLock(ctx context.Context, at replicaID) (bool, e
 	return keeps, nil
 }
 
-// makeAvailable sets a replica in Rucio to AVAILABLE if d.was is set, after cancelling any transfer to it. It reports
-// whether Rucio now lists the replica as stored.
+// makeAvailable sets a replica in Rucio to AVAILABLE, after cancelling any transfer to it. It does so only if
+// d.was, the state that the replica must leave, is set. It reports whether Rucio now lists the replica as stored.
 func (g *reaperGuard) makeAvailable(ctx context.Context, at replicaID, d pinRequest) (bool, error) {
 	here, err := g.readFiles(ctx, g.target, []client.DIDName{at.file}, false)
 	is := here.replicas[at.file.Name][at.rse]
 	if err != nil || d.was == "" {
 		return is.isStored(), err
 	}
-	// A rule that this run has added may have requested a transfer to the replica.
+	// A rule that this migration run has added may have made Rucio request a transfer to the replica. Cancel that
+	// transfer before marking the replica available.
 	if is.state == stateCopying {
 		if stopped, err := g.stopTransfers(ctx, at.file); !stopped {
 			return false, err
@@ -218,7 +222,8 @@ func (g *reaperGuard) keepsPin(ctx context.Context, is *rule) (bool, error) {
 		if g.pinKey(s.replicaID).expression != key.expression || s.use < useKept {
 			continue
 		}
-		// Count the pin's locks instead of testing for the state OK: a pin on a bad last copy never becomes OK.
+		// Report the pin (the rule that protects the replica from deletion) only if it holds no lock. Testing for
+		// the state OK would be wrong: a pin on a file's last copy never becomes OK if that copy is bad.
 		if g.noteInexact(kindRule, key.String(), whyPin); countLocks(&is.Rule) == 0 {
 			g.reportDifference(Difference{Kind: kindRule, Item: key.String(), Change: Update, Detail: is.State + " instead of " + ruleOK})
 		}

@@ -44,14 +44,14 @@ type ruleEnds struct {
 	listed  map[ruledSet]bool
 }
 
-// ruledSet is a dataset with the id of a rule on or above it.
+// ruledSet pairs a dataset with the id of a replication rule on that dataset or on a container above it.
 type ruledSet struct {
 	dataset client.DIDName
 	rule    string
 }
 
-// newSourceEnds returns a ruleEnds for a Dapple source. For a rule that cannot expire, it looks up one file per
-// dataset instead of each file.
+// newSourceEnds returns a ruleEnds, which finds out when rules release files, for the Dapple that a migration
+// copies from. To save requests, it looks up a rule that cannot expire for one file per dataset, not for each file.
 func newSourceEnds(api *client.Client) *ruleEnds {
 	e := newRuleEnds(api, nil)
 	e.endless, e.listed = map[replicaID]bool{}, map[ruledSet]bool{}
@@ -66,14 +66,14 @@ func newRuleEnds(api *client.Client, names map[string]string) *ruleEnds {
 }
 
 // lockEndsOfFile returns the time until which each replica of a file is locked, by RSE, and the time when the
-// file's last rule ends. unmet are further rules of the file, which may have no lock on it.
+// file's last rule ends. unmet are rules that cover the file but may hold no lock on it yet. They count too.
 func (e *ruleEnds) lockEndsOfFile(ctx context.Context, file client.DIDName, unmet []*client.Rule) (locked map[string]time.Time, last time.Time, err error) {
 	rules, ends, err := e.releaseTimes(ctx, file, unmet)
 	if err != nil {
 		return nil, last, err
 	}
-	// A rule lasts until its child rule has the file. Children can form a chain, so repeat the pass once per
-	// rule.
+	// A rule with a child rule cannot end until the child has a copy of the file, so extend its end to the child's.
+	// Children can form a chain, so repeat the pass once per rule.
 	for range rules {
 		for _, one := range rules {
 			ends[one.ID] = laterTime(ends[one.ID], ends[stringOrEmpty(one.ChildID)])
@@ -93,7 +93,8 @@ func (e *ruleEnds) lockEndsOfFile(ctx context.Context, file client.DIDName, unme
 	return locked, last, nil
 }
 
-// lockEndOfReplica returns the time until which a replica is locked, assuming that all child rules are satisfied at once.
+// lockEndOfReplica returns the time until which rules lock a replica. A rule with a child rule cannot end until the
+// child is satisfied. lockEndOfReplica assumes that this happens at once, so no child extends a lock.
 func (e *ruleEnds) lockEndOfReplica(ctx context.Context, at replicaID) (last time.Time, err error) {
 	if e.endless[at] {
 		return never, nil
@@ -114,8 +115,8 @@ func (e *ruleEnds) lockEndOfReplica(ctx context.Context, at replicaID) (last tim
 	return last, nil
 }
 
-// releaseTimes returns the rules that lock a file, followed by the extra rules in unmet. ends has the time at which
-// each rule releases the file, by rule id.
+// releaseTimes returns the rules that lock a file, followed by those in unmet, which cover the file but may hold no
+// lock on it yet. ends has the time at which each of these rules stops protecting the file, by rule id.
 func (e *ruleEnds) releaseTimes(ctx context.Context, file client.DIDName, unmet []*client.Rule) (rules []*client.Rule, ends map[string]time.Time, err error) {
 	locking, err := client.Collect(e.api.RulesOfFile(ctx, file))
 	if err != nil && !errors.Is(err, client.ErrNotFound) {
@@ -138,7 +139,8 @@ func (e *ruleEnds) releaseTimes(ctx context.Context, file client.DIDName, unmet 
 	return rules, ends, nil
 }
 
-// noteEndless adds to e.endless the replicas in some datasets that a rule locks forever.
+// noteEndless finds the replicas of the given datasets' files that the rule locks forever, and caches them in
+// e.endless.
 func (e *ruleEnds) noteEndless(ctx context.Context, one *client.Rule, datasets []client.DIDName) error {
 	for _, dataset := range datasets {
 		if e.listed[ruledSet{dataset, one.ID}] {
@@ -189,7 +191,8 @@ func (e *ruleEnds) lockedAt(ctx context.Context, id string, file client.DIDName)
 func (e *ruleEnds) releaseTime(ctx context.Context, one *client.Rule, file client.DIDName) (time.Time, error) {
 	top := keyOf(one).did
 	end, err := e.connectedUntil(ctx, file, top)
-	// A locked rule never expires, and also keeps its DID from expiring. Pins are treated the same way.
+	// A locked rule never expires, and also keeps its DID from expiring. Treat a pin, a rule that the migration
+	// added to protect a replica from deletion, in the same way.
 	if err != nil || one.Locked || stringOrEmpty(one.Comment) == pinComment {
 		return end, err
 	}

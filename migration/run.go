@@ -26,7 +26,8 @@ type run struct {
 	self string
 	// system describes the target's server, and origin the source's.
 	system targetInfo
-	// zeroPriority is the meaning of protocol priority 0 at the source.
+	// zeroPriority says how the source server reads a protocol priority of 0. Depending on the server and its
+	// version, 0 may mean the first choice, or that the operation is disabled.
 	zeroPriority zeroPriority
 	origin       sourceInfo
 	owners       owners
@@ -108,11 +109,14 @@ func (r *run) compareAll(ctx context.Context) error {
 		}
 		return err
 	}
-	if r.system.rucio { // new rules lock replicas before old ones release them
+	// In a Rucio, add the new rules before removing anything, so that they lock replicas before the old rules
+	// release them to Rucio's reaper.
+	if r.system.rucio {
 		steps = append(steps, each(rules.compareRules), each(tombstones.compareTombstones),
 			func(ctx context.Context) error { return r.guard.requestPinsForBorrowed(ctx) }, func(ctx context.Context) error { return r.guard.requestPinsForSources(ctx) },
 			remove, func(ctx context.Context) error { return r.guard.addRequestedPins(ctx) })
-	} else { // a rule must not lock a file that is about to be detached
+	} else {
+		// In a Dapple, do the removals first, so that no new rule locks a file that is about to be detached.
 		steps = append(steps, remove, each(rules.compareRules), each(tombstones.compareTombstones))
 	}
 	steps = append(steps, func(ctx context.Context) error { return declarations.compareOutages(ctx, outages) },

@@ -17,7 +17,8 @@ type targetInfo struct {
 	rucio bool
 	// historyKeys are the metadata keys with a DID's times and access counts that the target lets a client set.
 	historyKeys []string
-	// zeroPriority is the meaning of protocol priority 0 at the target.
+	// zeroPriority says how the target server reads a protocol priority of 0. Depending on the server and its
+	// version, 0 may mean the first choice, or that the operation is disabled.
 	zeroPriority zeroPriority
 }
 
@@ -128,8 +129,8 @@ func (r *collectionCopier) detachableChildren(ctx context.Context, parent client
 			switch from := there.fixed[did.Name]; {
 			case from != nil && !isLost(from) || r.wasCopied(files.replicas[did.Name]):
 				may = append(may, did)
-			// A collection that is gone at the source needs no note here, because it is queued for removal
-			// separately.
+			// The child stays attached in Rucio, so note that difference in the report. A collection that is gone
+			// at the source needs no such note, because it is queued for removal separately.
 			case from != nil || !r.coversScope(did.Scope) || here.fixed[did.Name].text("did_type") == typeFile:
 				r.noteInexact(kindAttachment, nameOf(did)+" in "+nameOf(parent), "only Rucio has it, and it stays: the DID is lost, or may never have been copied")
 			}

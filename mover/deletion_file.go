@@ -46,7 +46,9 @@ func (del *deleter) deleteFile(ctx context.Context, job *deletionJob) error {
 	d := &deletion{deletionJob: job, file: file, pfn: pfn}
 	d.info, err = del.describeOwnFile(ctx, file)
 	switch {
-	case errors.Is(err, storage.ErrMissing) && d.mayDiffer(): // such a replica may never have had a file or a folder
+	// A replica that is bad or has never arrived may never have had a file or a folder. Its absence is thus no sign
+	// of an unmounted disk, and the general check of the storage is enough.
+	case errors.Is(err, storage.ErrMissing) && d.mayDiffer():
 		err = del.markers.checkStorage(ctx, d.RSE)
 	case errors.Is(err, storage.ErrMissing):
 		err = del.markers.confirmMissing(ctx, d.RSE, pfn, d.Path)
@@ -57,7 +59,8 @@ func (del *deleter) deleteFile(ctx context.Context, job *deletionJob) error {
 		err = del.deleteLink(ctx, d)
 	case err == nil:
 		chosen, refusal := del.chooseFate(ctx, d)
-		// The error may concern another storage. This RSE has responded, so do not avoid it.
+		// A refusal to touch the file may come from another RSE's storage. This RSE has responded, so take it off
+		// the list of unresponsive RSEs that deletions avoid.
 		if refusal != nil {
 			del.silentDeletions.Delete(job.RSE)
 			return refusal
@@ -110,8 +113,8 @@ func (del *deleter) applyFate(ctx context.Context, d *deletion, chosen fate) err
 	case spared:
 		return nil
 	case purged:
-		// Behind a redirector, several servers may have a file of this name. Delete only those that match
-		// d.info.
+		// Behind a redirector (a server that forwards requests to data servers), several data servers may have a
+		// file of this name. Delete only files that match d.info, the description of the file that was checked.
 		if !d.mayDiffer() {
 			ctx = storage.OnlyLike(ctx, d.info)
 		}
@@ -128,7 +131,8 @@ func (del *deleter) applyFate(ctx context.Context, d *deletion, chosen fate) err
 	}
 }
 
-// checkKnown returns an error if the file should have the catalogue's size and checksum, and does not.
+// checkKnown returns an error if the stored file that is to be deleted lacks the size or checksum that the
+// catalogue records. A replica that is bad or has never arrived passes, because its file may have any content.
 func (del *deleter) checkKnown(ctx context.Context, d *deletion) error {
 	err := checkDescription(d.info, &d.DeletionJob)
 	switch {
@@ -173,8 +177,9 @@ func (del *deleter) checkUnedited(ctx context.Context, d *deletion) error {
 func (del *deleter) checkLeftover(ctx context.Context, d *deletion) error {
 	written := d.info.Modified
 	if d.Survivor != nil && len(d.Survivor.PFNs) > 0 || hasChecksum(&d.DeletionJob) {
-		// A time in whole seconds cannot show whether a file was written before or after a request in the same
-		// second. Assume after, and let the comparison of the content decide.
+		// A modification time in whole seconds cannot show whether the file was written before or after the
+		// transfer was requested in the same second. Assume after, and let the later comparison of the content
+		// decide whether the file is a leftover of that transfer.
 		written = endOfSecond(written)
 	}
 	if written.UnixMicro() < d.NeverArrivedSince && !written.IsZero() {
@@ -204,7 +209,8 @@ func (del *deleter) checkRightOrPart(ctx context.Context, d *deletion, unknown e
 
 // isBrokenLink reports whether the error failure, from a stat of a PFN, is caused by a dangling symbolic link.
 func isBrokenLink(pfn string, failure error) bool {
-	// Continue only after a PathError, which shows that the disk responds and that the next call will not hang.
+	// Read the link only if the stat failed with a PathError. Such an error shows that the disk responds, so
+	// reading the link will not hang.
 	var answered *fs.PathError
 	name := marker.LocalPath(pfn)
 	if name == "" || !errors.As(failure, &answered) {

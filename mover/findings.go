@@ -14,7 +14,8 @@ type Findings struct {
 	// to check files.
 	Read  int64 `json:"read"`
 	Bytes int64 `json:"bytes"`
-	// Damaged files differ from the catalogue, and Changed ones were modified after their registration.
+	// Damaged counts the stored files that do not match the catalogue's size or checksum. Changed counts those that
+	// were modified after their registration.
 	Damaged int64 `json:"damaged"`
 	Changed int64 `json:"changed"`
 	Missing int64 `json:"missing"`
@@ -43,7 +44,7 @@ func (m *Mover) Findings() Findings {
 	}
 }
 
-// findings has the counters of Findings.
+// findings holds the atomic counters for the results of a mover's file checks. Mover.Findings reports them.
 type findings struct {
 	bytes                                       byteCount
 	read, damaged, changed, missing, unreadable atomic.Int64

@@ -18,7 +18,7 @@ import (
 type task struct {
 	job client.Job
 	do  func(ctx context.Context) (source string, err error)
-	// done, if set, completes the report of a job that has succeeded.
+	// done, if set, adds details to the report that the catalogue gets about a job that has succeeded.
 	done func(report *client.JobReport)
 }
 
@@ -32,7 +32,7 @@ type leaseJobs func(ctx context.Context, limit int, except []string) (tasks []ta
 // queue does the jobs of one kind, Config.Parallel at a time.
 type queue struct {
 	lease leaseJobs
-	// renew is nil if leases are not renewed.
+	// renew extends the leases of jobs. It is nil for a queue that does not renew its leases.
 	renew  func(ctx context.Context, jobs []client.Job, last time.Duration) ([]client.Job, error)
 	report func(ctx context.Context, reports []client.JobReport) error
 	// avoided returns the RSEs at which the queue leases no jobs for now.
@@ -80,7 +80,8 @@ func (q *queue) run(ctx context.Context) error {
 	err := q.leaseAndStart(ctx)
 	stopped, cancel := context.WithCancel(ctx)
 	cancel()
-	// With a cancelled context, startTasks returns the postponed jobs to the catalogue.
+	// Give the leased jobs that were postponed back to the catalogue. startTasks does that instead of starting
+	// them, because the context is cancelled.
 	q.startTasks(stopped, q.later)
 	q.workers.Wait()
 	close(q.reports)
@@ -90,11 +91,11 @@ func (q *queue) run(ctx context.Context) error {
 }
 
 const (
-	// searchPause is the time after which a mover without jobs asks again while the catalogue still searches. The
-	// pause grows with each empty response, up to Config.Idle.
+	// searchPause is how long an idle mover waits before it asks for jobs again, if the catalogue returned none but
+	// has not finished searching for them. The pause grows with each empty response, up to Config.Idle.
 	searchPause = time.Second
-	// vainSearches is the number of empty responses after which a mover with Config.Once ends, although the catalogue
-	// still searches. lastPause is the pause between these requests.
+	// vainSearches is the number of lease responses without jobs after which a mover with Config.Once exits, even
+	// if the catalogue has not finished searching for jobs. lastPause is the pause between those lease requests.
 	vainSearches = 100
 	lastPause    = 200 * time.Millisecond
 	// largestLease is the maximum number of jobs that the catalogue leases at once.
@@ -124,8 +125,8 @@ func (q *queue) leaseAndStart(ctx context.Context) error {
 			continue
 		}
 		if most := largestLease / q.cfg.Parallel; q.cfg.Once && len(leased) > 0 && ahead < most {
-			// All leased jobs were for other movers, and the catalogue will offer them first again. Lease more
-			// at once, to reach the jobs behind them.
+			// This mover can do none of the jobs that it has leased, and the catalogue will offer the same jobs
+			// first again. Lease a larger batch, to reach the jobs queued behind them.
 			ahead = min(4*ahead, most)
 			continue
 		}
@@ -133,8 +134,8 @@ func (q *queue) leaseAndStart(ctx context.Context) error {
 			if !running {
 				return nil
 			}
-			// Wait until a running job is reported: the catalogue may be holding back further jobs because of a
-			// limit.
+			// Do not exit yet: a limit on concurrent jobs may make the catalogue hold back further ones. Ask again
+			// once the result of a running job has been reported.
 			select {
 			case <-ctx.Done():
 			case <-q.reported:
@@ -159,7 +160,8 @@ func extendContext(ctx context.Context, by time.Duration) (context.Context, cont
 func (q *queue) filterLeaseError(ctx context.Context, err error, excludesRSEs bool) error {
 	switch {
 	case err == nil, ctx.Err() != nil:
-	// The request excluded all of the mover's RSEs, so the catalogue's refusal is temporary.
+	// The lease request excluded some RSEs for now, and may have left none that this mover can use. The catalogue's
+	// refusal is then temporary, so the mover keeps running.
 	case excludesRSEs && (errors.Is(err, client.ErrNoRSE) || errors.Is(err, client.ErrDenied)):
 	case q.cfg.Once || isRefusal(err):
 		return err
@@ -177,7 +179,8 @@ func (q *queue) nextPause(searches int, more, crowded bool) time.Duration {
 		return lastPause
 	case q.cfg.Once:
 		return min(q.cfg.Idle, searchPause)
-	// Back off: each search is work for all nodes, and a limit may hold back the jobs for a long time.
+	// The catalogue has not finished searching for jobs. Back off: each lease request is work for all nodes, and a
+	// transfer limit may hold back the jobs for a long time.
 	case more:
 		return min(q.cfg.Idle, time.Duration(searches)*searchPause)
 	}
@@ -225,8 +228,9 @@ func (q *queue) nextJobsAhead(ahead int, took time.Duration) int {
 	return min(2*ahead, mostAhead)
 }
 
-// hasQuickJobs reports whether the queue may lease and report its jobs in larger batches. It returns false for
-// copies, which other movers may want too, unless Config.OnlyToFolders is set.
+// hasQuickJobs reports whether the queue may lease and report its jobs in larger batches. It returns false for a
+// queue of copies, the only jobs whose leases are renewed, because a large batch would keep work from other movers.
+// The exception is a mover that copies only into its own folders (Config.OnlyToFolders).
 func (q *queue) hasQuickJobs() bool { return q.renew == nil || q.cfg.OnlyToFolders }
 
 // isRefusal reports whether the catalogue has responded with a status 4xx, so that a retry would not help.

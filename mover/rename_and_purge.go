@@ -7,8 +7,9 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// Only renameFile and purgeFile take a file away from its final name. Writes never overwrite: they reach these two
-// through storage.Content.Displace. TestOnlyThePurgeDestroysFiles fails if another caller appears.
+// Only renameFile and purgeFile move or delete a file that is stored under its final, non-temporary name. A write
+// never overwrites such a file: it calls one of the two, through the callback storage.Content.Displace, to free the
+// name. TestOnlyThePurgeDestroysFiles fails if another caller appears.
 
 const (
 	// slowestMove is the assumed minimum speed of a storage that cannot rename, in bytes per second.

@@ -32,13 +32,15 @@ type Config struct {
 	Quarantined time.Duration
 	// Scrub is the time in which the mover reads each file at its RSEs in full, to find damaged ones; 0 for never.
 	Scrub time.Duration
-	// OtherWork allows a configuration without any job for the mover, for a caller that has work of its own.
+	// OtherWork lets New accept a configuration that enables no copying, deleting or other job. It is for a caller
+	// that does work of its own beside the mover.
 	OtherWork bool
 	// OtherWorkDone, if set, is called in a run with Once when the mover has nothing left to do. It must wait for
 	// the caller's own work, and report whether that work has declared replicas bad. If so, the mover repairs them
 	// before it ends.
 	OtherWorkDone func() bool
-	// Greedy also deletes replicas that may stay as a cache while there is space.
+	// Greedy also deletes replicas that no rule needs, but that would otherwise stay as a cache until their RSE
+	// runs short of space.
 	Greedy bool
 	// Parallel is the number of concurrent copies, and also of concurrent deletions. The default is 8.
 	Parallel int
@@ -68,7 +70,8 @@ type Config struct {
 	// Hosts are the storage servers that the mover may use, or domains such as .example.org. If it is empty, all
 	// servers are allowed.
 	Hosts []string
-	// Web configures HTTP access to storage. Its client should have no timeout, because of Stall.
+	// Web configures HTTP access to storage. Its HTTP client should have no overall timeout: a large copy may take
+	// long, and Stall already ends one that makes no progress.
 	Web storage.WebAccess
 	// HTTP and Token, a bearer token for all storage, are kept for callers of release 0.1.0. Each applies only if
 	// Web lacks the corresponding field.
@@ -139,7 +142,8 @@ type TrashProgress struct {
 	Trashed  int64 `json:"trashed"`
 	Restored int64 `json:"restored"`
 	Purged   int64 `json:"purged"`
-	// Abandoned is the number of failed jobs that are not retried: restores, and files that have left the quarantine.
+	// Abandoned counts the failed jobs that are not retried. These are restores from the trash, and deletions of
+	// quarantined files that have changed since they were quarantined.
 	Abandoned int64 `json:"abandoned"`
 }
 
@@ -168,8 +172,8 @@ func (m *Mover) Run(ctx context.Context) error {
 	}
 	err := m.repairOnce(ctx)
 	if m.copier.copied.Load() > 0 {
-		// Survey again, because a folder that has just received its first copy needs a marker file. If that
-		// fails, the next run writes the marker.
+		// Check the storages again, because a folder that has just received its first copy needs a marker file,
+		// which identifies the RSE's storage. If writing it fails, the next run writes it.
 		_ = m.markers.surveyStorages(ctx)
 	}
 	return cmp.Or(err, m.markers.awayError(ctx), m.missing.firstError())

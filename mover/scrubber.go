@@ -21,15 +21,16 @@ type scrubber struct {
 	*worker
 	// name is a random id that distinguishes this mover from others that scrub the same RSEs.
 	name string
-	// suspects are the sources of copies that have sent wrong content, or none.
+	// suspects queues replicas for verification that delivered wrong content, or none, as the source of a copy.
 	suspects chan client.Job
-	// intactFiles has the smallest *storedFile that was intact, by RSE: see findIntactFile.
+	// intactFiles has the smallest *storedFile that was found intact at each RSE. findIntactFile reads it again to
+	// tell a damaged file from a broken storage.
 	intactFiles sync.Map
 	// damagedAt has the time at which the only copy of a file was found damaged, by the key of its storedFile.
 	damagedAt sync.Map
 	// scrubErrors has the last error of the scrub, by RSE, so that the error is logged once.
 	scrubErrors sync.Map
-	// silentReads are the storages that have not responded to a read.
+	// silentReads tracks the RSEs whose storage has not responded to a read of a file.
 	silentReads silences
 	level10     levelRoutes
 	// declared counts the replicas that the scrubber has declared damaged.
@@ -44,8 +45,8 @@ const (
 	scrubInterval = 10 * time.Minute
 	// scrubFiles is the number of files that the scrub requests at a time.
 	scrubFiles = 10
-	// largeFile is the size above which the mover reports the files that it has verified before it begins the long
-	// read.
+	// largeFile is the size in bytes above which reading a file takes long. Before it reads such a file, the mover
+	// reports the files that it has verified so far to the catalogue.
 	largeFile = 100 << 20
 	// longestBreak limits how much missed scrubbing a mover catches up on after downtime. If the interval
 	// between two files of an RSE is longer than this, that interval is the limit.
@@ -65,7 +66,8 @@ type scrubCursor struct {
 	Read time.Time `json:"read"`
 	// Next is the position of the next files to read, or "" for the first ones.
 	Next string `json:"next"`
-	// Reader is the mover that reads files there now, "" for none. After Until, another one may do so.
+	// Reader names the mover that has reserved the scrub of this RSE, or is "" if none has. The reservation expires
+	// at Until, and another mover may then take over.
 	Reader string    `json:"reader,omitempty"`
 	Until  time.Time `json:"until,omitzero"`
 }
@@ -107,7 +109,9 @@ func (scr *scrubber) scrubEachRSE(ctx context.Context, reading *scrubs) error {
 			defer reading.rses.Delete(rse.RSE)
 			err := scr.scrubRSE(ctx, rse.RSE)
 			switch {
-			case errors.Is(err, client.ErrDenied) && scr.cfg.RSEExpression == "": // the RSE of another site
+			// This mover is not restricted to certain RSEs, so it also tries those of other sites. Being denied
+			// access to one of them is no failure.
+			case errors.Is(err, client.ErrDenied) && scr.cfg.RSEExpression == "":
 				return
 			case errors.Is(err, errElsewhere):
 				scr.found.unreached.Add(1)
@@ -153,8 +157,9 @@ func (scr *scrubber) scrubRSE(ctx context.Context, rse string) error {
 	place.Reader = ""
 	run := &scrubRun{verified: verifiedBatch{rse: rse}}
 	err = errors.Join(scr.scrubDue(ctx, run, &place, began, each), scr.sendVerified(ctx, &run.verified))
-	// Save the cursor only if this mover has reserved the RSE, or if this is the RSE's first scrub. The first
-	// cursor starts the schedule, even if no file is due yet.
+	// Save the cursor (the scrub's progress) only if this mover has reserved the RSE, or if this is the RSE's first
+	// scrub. The first saved cursor sets the time from which files become due for reading, so it is needed even if
+	// no file was read.
 	if place.Reader == "" && (err != nil || !first) {
 		return err
 	}
@@ -164,8 +169,9 @@ func (scr *scrubber) scrubRSE(ctx context.Context, rse string) error {
 	return errors.Join(err, scr.cfg.Client.SetOption(ctx, scrubSection, rse, place))
 }
 
-// scrubDue reads the files that have become due since the cursor place, and advances the cursor. One file becomes
-// due per interval each. Before the first file, scrubDue reserves the RSE for this mover.
+// scrubDue reads the files of an RSE that are due for verification, and advances place, the scrub's cursor. The
+// parameter each is the interval at which one more file becomes due. Before it reads the first file, scrubDue
+// reserves the RSE, so that other movers skip it.
 func (scr *scrubber) scrubDue(ctx context.Context, run *scrubRun, place *scrubCursor, began time.Time, each time.Duration) error {
 	rse := run.verified.rse
 	for ctx.Err() == nil && (scr.cfg.Once || time.Since(began) < scrubInterval) {
@@ -242,9 +248,11 @@ type scrubRun struct {
 	claims   map[client.DIDName]bool
 }
 
-// scrubFile reads a file. It returns an error only if the storage or the catalogue fails, and not the file alone.
+// scrubFile reads a stored file to verify it. It returns an error only if the whole storage or the catalogue fails.
+// A problem with this one file is not an error.
 func (scr *scrubber) scrubFile(ctx context.Context, f *storedFile, run *scrubRun) error {
-	if run.claims[f.name()] { // readClaims reads it
+	// Skip a replica that an untrusted account has registered, because readClaims verifies those separately.
+	if run.claims[f.name()] {
 		return nil
 	}
 	if run.verified.isDue() || f.Bytes > largeFile {

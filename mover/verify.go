@@ -84,7 +84,8 @@ func (m *Mover) Verify(ctx context.Context, v Verification) (recorded int64, err
 	return count.Load(), err
 }
 
-// verifier reads one copy at a time.
+// verifier reads stored copies one at a time for Mover.Verify, and compares them with the catalogue's sizes and
+// checksums.
 type verifier struct {
 	*scrubber
 	Verification
@@ -147,7 +148,8 @@ func (v *verifier) verifyCopy(ctx context.Context, f *storedFile) (Result, error
 	if v.silentReads.isSilent(f.RSE) {
 		return Unreadable, errors.New("the storage did not answer for an earlier file")
 	}
-	// Check the marker file only on servers: the caller of Verify has already checked the local folders.
+	// Check the marker file, whose absence shows that a storage is unmounted or replaced. Do that only on servers:
+	// the caller of Verify has already checked the local folders.
 	if s := v.markers.findStorage(f.RSE); s != nil && s.Marker != "" && !storage.InFolder(replica) {
 		if s.surveyed.Do(func() { s.cause = v.markers.surveyStorage(ctx, s, v.Records(f.RSE)) }); errors.Is(s.cause, marker.ErrAway) {
 			return Unreadable, s.cause
@@ -208,7 +210,8 @@ func (v *verifier) explainMismatch(ctx context.Context, f *storedFile, replica s
 			return Changed, fmt.Errorf("it was modified after its registration, and %s", how)
 		}
 	}
-	// Report the file even if its whole folder is missing, so that its dataset is not shown as complete.
+	// Declare the replica suspicious even if the file's whole folder is missing. Otherwise its dataset would still
+	// be shown as complete.
 	v.reportFinding(ctx, f, how)
 	return result, errors.New(how)
 }

@@ -42,9 +42,12 @@ func (f *folder) checkPresent(ctx context.Context) error {
 		return f.noAnswer()
 	}
 	looked := make(chan error, 1)
-	go func() { // ends when the disk answers
+	// Check the folder in a goroutine, because a hanging disk blocks the check. The goroutine ends when the disk
+	// responds, which may be after this function has returned.
+	go func() {
 		err := f.reopenIfReplaced()
-		// Clear the flag before sending the result, because the caller may start the next check at once.
+		// Mark the folder check as finished before sending its result, because the caller may start the next check
+		// at once.
 		f.setLooking(false)
 		looked <- err
 	}()
@@ -124,8 +127,8 @@ func (f *folder) close() {
 	}
 }
 
-// InFolder reports whether one of the files is in a folder of this host. Only calls that use such a file may outlast their
-// context.
+// InFolder reports whether one of the files is in a local folder rather than on a server. Only operations on local
+// files may keep running after their context ends, because a system call on a hanging disk cannot be cancelled.
 func InFolder(files ...Replica) bool {
 	return slices.ContainsFunc(files, func(file Replica) bool {
 		_, is := file.(*folderReplica)

@@ -27,7 +27,9 @@ func (r *webReplica) Write(ctx context.Context, c Content) error {
 		if !errors.Is(err, errNotRenamed) {
 			return err
 		}
-		if !c.Mine(ctx) { // the first upload may have taken hours
+		// The failed upload under a temporary name may have taken hours. Before writing to the final name, check
+		// that the file has not been assigned to another mover since.
+		if !c.Mine(ctx) {
 			return fmt.Errorf("%s is not written in place, because another mover may have made the copy: %w", formatURL(r.url), err)
 		}
 	}
@@ -41,7 +43,8 @@ func (r *webReplica) Write(ctx context.Context, c Content) error {
 // Destination.
 func (r *webReplica) isRenamable() bool { return r.url.EscapedPath() == r.url.Path }
 
-// renameFailureKey returns the key under which wayFailures counts the failed MOVE requests of this server.
+// renameFailureKey returns the key under which this server's failed MOVE requests are counted, so that uploads can
+// avoid renaming there for a while.
 func (r *webReplica) renameFailureKey() string { return "rename " + r.url.Host }
 
 // writeBeside calls write to upload the file under a temporary name, checks the upload, and renames it. So a late or
@@ -54,7 +57,9 @@ func (r *webReplica) writeBeside(ctx context.Context, c *Content, prove bool, wr
 		err = part.checkUpload(ctx, c, prove)
 	}
 	if err == nil {
-		err = c.Progress(0) // after the rename, the server may compute the checksum again
+		// Signal progress, so that the copy does not count as stalled: after the rename, the server may take long
+		// to compute the checksum again.
+		err = c.Progress(0)
 	}
 	if err == nil && c.Displace != nil {
 		err = part.renameNew(ctx, r, c)
@@ -162,8 +167,8 @@ func (r *webReplica) checkOwnName(ctx context.Context, c *Content) error {
 	return nil
 }
 
-// finishInPlace takes the result of an upload under the final name, checks the file, and removes it if it is
-// incomplete.
+// finishInPlace completes an upload that went directly to the final name, and whose result is err. It checks the
+// uploaded file, and removes it if it is incomplete.
 func (r *webReplica) finishInPlace(ctx context.Context, c *Content, err error) error {
 	if hasWebStatus(err) {
 		return err
@@ -208,7 +213,8 @@ func (r *webReplica) sendPut(ctx context.Context, c *Content, header http.Header
 	if err != nil {
 		return err
 	}
-	// Query the server before opening the source, so that the source does not wait for that request.
+	// Learn the server's properties (an OPTIONS request) before opening the source of the upload, so that the open
+	// source does not sit idle during that request.
 	if err := r.learnTraits(ctx, request.URL); err != nil {
 		return err
 	}
@@ -255,7 +261,8 @@ func (s watchedSource) Read(b []byte) (int, error) {
 const (
 	// cleanupTimeout is the time limit for deleting the remains of a broken upload.
 	cleanupTimeout = 10 * time.Second
-	// inspectTimeout is the part of cleanupTimeout that may be spent inspecting those remains.
+	// inspectTimeout is the part of cleanupTimeout that may be spent checking whether a failed upload has left an
+	// incomplete file.
 	inspectTimeout = 3 * time.Second
 )
 

@@ -99,8 +99,8 @@ func (w *Witnesses) add(path string, number int64) {
 	}
 }
 
-// checkAnyExists returns an error unless at least one witness exists. Others may have been deleted
-// since they were listed.
+// checkAnyExists returns an error unless the storage still has at least one of the paths in w, which were sampled
+// from its listing. One is enough, because the others may have been deleted since.
 func (w Witnesses) checkAnyExists(ctx context.Context, exists storage.Exists) (err error) {
 	for _, path := range slices.Backward(w) {
 		there, failed := exists(ctx, path)
@@ -118,7 +118,8 @@ func (w Witnesses) checkAnyExists(ctx context.Context, exists storage.Exists) (e
 	return err
 }
 
-// checkMissing returns an error unless the storage says that a file with a random name is missing.
+// checkMissing returns an error unless the storage says that a file with a random name is missing. It detects a
+// storage that claims to have every file.
 func checkMissing(ctx context.Context, exists storage.Exists) error {
 	there, err := exists(ctx, "dapple-check-"+uuid.NewString())
 	if there && err == nil {

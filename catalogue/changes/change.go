@@ -90,8 +90,8 @@ func KindNames() []string {
 type Change struct {
 	Kind Kind
 	RSE  string
-	// Old and New are the values before and after the event: the letters of states, OPEN or CLOSED for a collection, or
-	// the values that the comment on the event's Kind names.
+	// Old and New are the changed value before and after the event. Each is a one-letter code of a state, OPEN or
+	// CLOSED for a collection, or a value specific to the Kind, such as a scope's owner or a cluster setting.
 	Old, New string
 	// DID is the type of the DID that the event is about. For an attachment, it is the type of the child.
 	DID command.DIDType
@@ -104,7 +104,8 @@ type Change struct {
 	Type string
 	// Key and Value are a metadata entry or an attribute. Value is JSON, or "" if the key has been removed.
 	Key, Value string
-	// Path and Tombstone describe a replica. Path may also be the path of a quarantined file, or a PFN.
+	// Path is the storage path of a replica or a quarantined file, or a PFN. Tombstone is the time from which the
+	// replica may be deleted.
 	Path      string
 	Tombstone int64
 
@@ -113,7 +114,8 @@ type Change struct {
 	Ref, child kv.Ref
 	// OwnerID is the number of the account that owns a new collection.
 	OwnerID uint32
-	// Locked is set for a change of a file that rules protect. It is not stored.
+	// Locked is set if replication rules protect the file. Rules are notified of added and changed replicas only
+	// for such files. Locked is not stored in the change feed.
 	Locked bool
 }
 
@@ -142,7 +144,7 @@ func BadChange(kind Kind, ref kv.Ref, rse string, from, to command.BadState) Cha
 
 const stateLetters = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 
-// StateText returns a state letter as a text, or "" for 0.
+// StateText converts the one-letter code of a state, such as a replica's, to a string. It returns "" for 0.
 func StateText(letter byte) string {
 	if letter < 'A' || letter > 'Z' {
 		return ""
@@ -180,7 +182,7 @@ func (e *Event) Cleared() bool {
 	}
 }
 
-// The values of Change.Type.
+// The values of Change.Type, which say what aspect of an RSE or account has changed.
 const (
 	ChangedSettings  = "settings"
 	ChangedName      = "name"
@@ -191,5 +193,5 @@ const (
 	ChangedLimit     = "limit"
 )
 
-// PathScope is the Type of a new scope whose names are paths.
+// PathScope is the value of Change.Type in the event for a new scope whose DID names are file paths.
 const PathScope = "path_names"

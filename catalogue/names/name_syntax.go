@@ -33,7 +33,8 @@ const mismatchFormat = "Problem validating %s: '%s' does not match '%s'"
 
 // explainMismatch names the character that makes a name invalid, or returns "" if no single character does.
 func (s *Syntax) explainMismatch(name string) string {
-	// Find a valid name to append each character to; every syntax for files accepts one of these.
+	// To find the invalid character, append each character of name to a short valid name and test the result. Every
+	// syntax for file names accepts one of these short names.
 	for _, start := range [...]string{"a", "/a", "/store/aa"} {
 		if !s.fits(start) {
 			continue

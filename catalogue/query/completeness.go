@@ -11,8 +11,9 @@ type Completeness struct {
 	// Files is the number of files. Missing counts those with neither a good nor a suspect copy, of their own
 	// or in an archive. Both numbers include the lost files that were detached from the datasets.
 	Files, Missing uint64
-	// SuspectReplicas counts the available replicas that are not good, except those that only an untrusted account has
-	// registered. Suspect counts the Files whose best copy is suspect or changed.
+	// Suspect counts the Files whose best copy is suspected of damage, or was modified on the storage.
+	// SuspectReplicas counts the available replicas with either problem, or at an RSE that is closed for reading or
+	// seems unmounted. It omits those that only an untrusted account has registered.
 	Suspect, SuspectReplicas uint64
 	// CompleteAt is the number of RSEs that have a good copy of each of the Files.
 	CompleteAt uint64
@@ -82,11 +83,13 @@ func (c *missingCount) addCollection(ref kv.Ref) (err error) {
 	return err
 }
 
-// addLostFiles counts the lost files that have left a dataset. If the limit on attachments is used up, it counts only
-// the first one.
+// addLostFiles counts the files that were detached from a dataset because they are lost. If the count has already
+// visited as many attachments as it may, addLostFiles counts only the first such file.
 func (c *missingCount) addLostFiles(dataset kv.Ref) error {
 	return did.ScanLostChildren(c.v, dataset, func(file kv.Ref, d *did.DID) (more bool, err error) {
-		if d.Lost { // otherwise the file is only withdrawn: it is still attached, so addFile counts it
+		// The scan also yields files whose content is being replaced. Skip those: they are still attached to the
+		// dataset, so addFile counts them.
+		if d.Lost {
 			c.Files++
 			c.Missing++
 		}
@@ -105,7 +108,8 @@ func FindLost(v kv.View) (Completeness, error) {
 	return c.Completeness, err
 }
 
-// spendStep counts one attachment against the limit, and reports whether it may be followed.
+// spendStep counts one parent-child attachment against the limit on attachments to visit. It reports whether the
+// limit allows the visit, and otherwise marks the result as partial.
 func (c *missingCount) spendStep() bool {
 	c.left--
 	c.Partial = c.left < 0
@@ -148,7 +152,8 @@ func (c *missingCount) addFile(file kv.Ref) error {
 	return err
 }
 
-// examineFile judges the replicas of a file, and adds the good ones to goodAt.
+// examineFile returns the condition of a file's best replica, and the number of its suspect replicas. It counts
+// each good replica in goodAt, by RSE.
 func (c *missingCount) examineFile(file kv.Ref, goodAt map[uint32]uint64) (best soundness, suspects uint64, err error) {
 	found, err := did.LoadInto(c.v, file, &c.d)
 	for i := 0; found && !c.d.Withdrawn && err == nil && i < len(c.d.Replicas); i++ {

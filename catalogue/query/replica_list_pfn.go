@@ -99,7 +99,8 @@ func newListedProtocol(p *rse.Protocol, domain string) listedProtocol {
 	return listedProtocol{domain: domain, scheme: p.Scheme, host: p.Host(), priority: priority, pfns: p.PFNBuilder()}
 }
 
-// maxListedKey bounds the length of the texts in a listedKey, because clients send them.
+// maxListedKey is the maximum length of the query's texts in a key of the cache of RSE details (listedKey). Clients
+// choose these texts, so their length must be bounded.
 const maxListedKey = 128
 
 // listedKey is the cache key of a listedRSE: the RSE and all parts of the query that affect its PFNs.
@@ -175,5 +176,6 @@ func sortPFNs(pfns []ListedPFN) {
 	}
 }
 
-// InArchive reports whether the PFN is that of an archive, with a query that names the file.
+// InArchive reports whether the PFN points into an archive: it is the archive's URL, with a URL query that names
+// the file inside.
 func (p *ListedPFN) InArchive() bool { return p.Domain == domainZip }

@@ -4,11 +4,13 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// canExpire reports whether a rule has an expiry time that takes effect: it is not locked, has no child and is not yet ending.
+// canExpire reports whether a rule has an expiry time that takes effect. It does not if the rule is locked, is
+// already being removed, or waits for a child rule to be satisfied.
 func (r *Rule) canExpire() bool { return r.Expires != 0 && !r.Locked && r.Child == 0 && !r.Ending }
 
-// endExpiredRules ends the cached rules that have expired, and reports whether there were any. Either this
-// command set their expiry time, or it satisfied their child rule.
+// endExpiredRules starts to remove the expired rules among those that this command has loaded, and reports whether
+// there were any. Such a rule has just become removable: this command set its expiry time, or satisfied the child
+// rule that it waited for.
 func (s *settler) endExpiredRules() (found bool, err error) {
 	for _, r := range s.order {
 		if s.rules[r.Number] == nil || !r.canExpire() || r.Expires > s.at.Time {
@@ -40,7 +42,9 @@ func (s *settler) endRule(r *Rule) error {
 func (s *settler) expireWhenSatisfied(r, other *Rule) error {
 	s.markEdited(r)
 	r.Expires = s.at.Time
-	if other.addsLocks() && other.stateOfLocks() == command.RuleOK { // a rule that has not started has no locks, and only looks OK
+	// If other is already satisfied, r need not wait for it. Also check that other has started to add locks: a rule
+	// without locks only looks satisfied.
+	if other.addsLocks() && other.stateOfLocks() == command.RuleOK {
 		return nil
 	}
 	return s.setChild(r, other)

@@ -67,8 +67,9 @@ func replaceIndexKeys(tx kv.Writer, old, keys [][]byte) {
 	}
 }
 
-// indexedSets returns the numbers of the matching rules for each indexed condition of w, or nil while the index is
-// incomplete. element is the number of the RSE in w, or 0.
+// indexedSets returns one set of matching rule numbers for each condition of the filter w that the rule index
+// covers. It returns nil while that index is still being built. element is the number of the RSE that w names, or
+// 0.
 func (w Where) indexedSets(v kv.View, element uint32) (sets []idset.Set, err error) {
 	if complete, err := kv.Indexed(v); err != nil || !complete {
 		return nil, err

@@ -20,7 +20,8 @@ const (
 	// maxComparison is the maximum cost of comparing one collection with one filter, in record reads. A comparison
 	// cannot be split across commands, so a more expensive one is skipped.
 	maxComparison = 100_000
-	// recordsPerWork is the comparison cost, in record reads, that counts as one unit of the budget workPerCommand.
+	// recordsPerWork converts the cost of comparing a collection with a filter, measured in record reads, into the
+	// units of a command's work budget (workPerCommand). This many record reads count as one unit.
 	recordsPerWork = pausePrice / workPerCommand
 )
 
@@ -38,7 +39,8 @@ func countInstructions(r *syntax.Regexp) int {
 		size += countInstructions(sub)
 	}
 	if r.Op == syntax.OpRepeat {
-		size = (size-1)*max(r.Min+1, r.Max) + max(r.Max-r.Min, 0) // each optional repetition branches
+		// A repetition x{min,max} compiles to copies of x, plus one branch instruction for each optional copy.
+		size = (size-1)*max(r.Min+1, r.Max) + max(r.Max-r.Min, 0)
 	}
 	return size
 }

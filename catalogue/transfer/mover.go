@@ -27,7 +27,8 @@ type Mover struct {
 	// Expression selects the RSEs to which the mover copies.
 	Expression string
 
-	// Asked is the log time at which a mover with these abilities last asked for copies. It may lag by up to askedStep.
+	// Asked is the log time at which a mover with these abilities last asked for copy jobs. It is updated at most
+	// once per minute (askedStep), so it may lag by that much.
 	Asked int64
 
 	remembered  bool

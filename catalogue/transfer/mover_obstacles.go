@@ -15,8 +15,8 @@ import (
 // Obstacles explains why no mover makes a waiting copy.
 type Obstacles struct {
 	now int64
-	// known is set if all active movers have a record, so that the lack of a suitable record proves that no mover can
-	// make a copy.
+	// known is set if the catalogue has recorded the abilities of all active movers. Only then does the lack of a
+	// suitable recorded mover prove that no mover can make a copy.
 	known        bool
 	all, working []*Mover
 }

@@ -7,5 +7,6 @@ import (
 	"os"
 )
 
-// allocate is not supported on this system, so the node has no reserve.
+// allocate cannot preallocate disk blocks on this system, so the node sets no space aside for when its disk is
+// full.
 func allocate(*os.File, int64) error { return errors.ErrUnsupported }

@@ -18,7 +18,8 @@ type Joiner struct {
 	*core.Core
 	// TakeIn handles a join request as the leader. It must be set before the node starts.
 	TakeIn func(context.Context, Request) (Answer, error)
-	// Moved is always empty. Core.Locate finds members that have moved.
+	// Moved would hold the new addresses of members, but is always empty: Core.Locate finds members whose address
+	// has changed.
 	Moved discovery.Moved
 
 	book    *discovery.AddressBook
@@ -40,7 +41,7 @@ func (j *Joiner) ReadAddresses() (err error) {
 		return errors.New("join has a name in DNS, which does not say whose certificates to trust: set cluster-tls-names too")
 	}
 	if j.Config.Learner {
-		j.Config.BootstrapExpect = 0 // it forms no cluster
+		j.Config.BootstrapExpect = 0 // a learner (a non-voting node) only joins a cluster, and never forms one
 		return nil
 	}
 	j.Config.BootstrapExpect, err = j.book.Expected(j.Config.BootstrapExpect)
@@ -71,8 +72,9 @@ func (j *Joiner) BecomeMember() error {
 // JoinAddresses returns the addresses at which this node looks for other nodes, members or not.
 func (j *Joiner) JoinAddresses(ctx context.Context) []string { return j.book.All(ctx) }
 
-// Stay starts the background work of a member: it announces its address, looks for a second process with its
-// id, and saves Memory.
+// Stay starts the background work of a member. It announces the node's address to leaders, and looks for a second
+// process with the node's id. It also saves the commit index and the membership periodically, so that the node
+// notices later if its log was rolled back.
 func (j *Joiner) Stay() {
 	j.Tasks.Go(j.announceToLeaders)
 	j.Tasks.Go(j.watchOwnMembership)

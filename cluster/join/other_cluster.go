@@ -8,12 +8,14 @@ import (
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
-// otherClusterGrace is added to two idle rounds of searchMembers to give the lifetime of the alarm about
-// another cluster. It covers a slow dial, so that the alarm does not end between two contacts.
+// otherClusterGrace extends the alarm that this node is in contact with a different cluster. After a contact, the
+// alarm lasts for two idle intervals of the periodic search for members, plus this time. It covers a slow dial, so
+// that the alarm does not end between two contacts.
 const otherClusterGrace = 5 * time.Second
 
-// NoteForeign records that a node of another cluster has dialled this one. With TLS, only the
-// certificate of a node counts, because the authority may also issue them to people and services.
+// NoteForeign records that a node of another cluster has dialled this one. With TLS, it ignores a peer whose
+// certificate is not a node's, because the certificate authority may also issue certificates to people and
+// services.
 func (j *Joiner) NoteForeign(p transport.Peer, source string) {
 	if j.isListed(p) || p.IsNamed() {
 		j.Addresses.SawOtherCluster(cmp.Or(source, "an unknown address"))

@@ -15,11 +15,11 @@ import (
 type dispatcher struct {
 	w         *Writer
 	local     chan struct{}   // semaphore for the groups being appended to this node's log
-	groupDone chan struct{}   // holds a token when a group in the log has finished
+	groupDone chan struct{}   // signals that a group of commands in this node's log has finished
 	remote    chan struct{}   // semaphore for the groups being forwarded to the leader
 	large     atomic.Int32    // number of forwarded groups with large commands
 	failures  atomic.Int32    // number of consecutive groups that failed
-	epoch     context.Context // the leadership (View.Epoch) during which failures were counted
+	epoch     context.Context // identifies the leadership period that the field failures refers to
 	sending   sync.WaitGroup
 }
 
@@ -55,7 +55,8 @@ func (d *dispatcher) sendNextGroup() {
 		d.awaitChange(v, false)
 		return
 	default:
-		// A forwarded command is not forwarded again: its own node finds the leader.
+		// This node is not the leader, so refuse the commands that other nodes have forwarded to it. They are not
+		// forwarded again: the node that sent each one finds the leader itself.
 		for _, p := range w.Queue.takeForwarded() {
 			p.abandon(command.Errorf(command.CodeNotLeader, "this node does not lead"))
 		}
@@ -92,7 +93,8 @@ func (d *dispatcher) sendNextGroup() {
 	}
 }
 
-// awaitChange returns when the view changes or, if added is set, when something was added to the queue.
+// awaitChange blocks until v, this node's view of who leads, is outdated. If added is set, it also returns when a
+// proposal is queued.
 func (d *dispatcher) awaitChange(v core.View, added bool) {
 	wake := d.w.Queue.wake
 	if !added {

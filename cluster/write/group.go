@@ -19,8 +19,8 @@ func prepareGroup(ps []*Proposal, s *Session) ([]*Proposal, []command.Command) {
 	return live, commands
 }
 
-// withResult returns the proposals for which the leader has returned a result. Refusals are fast, and would
-// distort the measured response times.
+// withResult returns the proposals for which the leader has returned a result, so that only their response times
+// are measured. Proposals that were rejected without a result return quickly, and would distort the measurement.
 func withResult(ps []*Proposal, outcomes []Outcome) (answered []*Proposal) {
 	for i, p := range ps {
 		if outcomes[i].err == nil {

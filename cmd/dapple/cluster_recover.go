@@ -107,7 +107,8 @@ func showRemains(w io.Writer, r *node.Remains) error {
 		text = fmt.Sprintf("node %s of cluster %s, which was its only voter\n", r.Node, r.Cluster)
 	}
 	state := "Its state is from " + r.Written.Format(time.RFC3339)
-	if r.Written.Unix() <= 0 { // a young node that was killed before its first flush
+	// The state has no timestamp if the node was killed before it first flushed its state to disk.
+	if r.Written.Unix() <= 0 {
 		state = "Its state is still empty"
 	}
 	text += fmt.Sprintf("It has everything up to index %d of term %d. %s, and the log has up to %d entries after that.\n",

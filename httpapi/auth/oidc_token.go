@@ -142,7 +142,8 @@ func (s *Service) authenticateOIDC(req *edge.Request, issuer, text string) (*edg
 		from, err := account.TokensValidFrom(v, accountName)
 		return from == 0 || token.IssuedAt.Add(-clockLeeway).UnixMicro() >= from, err
 	}
-	// The filter skips accounts for which this token is revoked, so that the response does not reveal their names.
+	// Choose only among the identity's accounts for which this token is not revoked, so that an error response does
+	// not reveal the names of the others.
 	account, err := chooseAccount(v, identity, req.GetHeader("X-Rucio-Account"), stands)
 	if edge.CodeOf(err) == command.CodeCannotAuthenticate && !isAmbiguousAccount(err) {
 		return nil, errCannotAuthenticate("the identity %.512s may not act as account %.64s", name, account)

@@ -29,20 +29,21 @@ type Request struct {
 
 	// wanted is the page that the request asks for, or nil for the whole list.
 	wanted *page
-	// byItem is set if the list's pages resume after a line's content instead of a key of the store. See PageByItem.
+	// byItem is set if the response is a list that does not follow the order of the store's keys. The next page
+	// then resumes after the last item sent instead of after a key. PageByItem sets it.
 	byItem bool
 	// asArray is set if the client accepts a list only as one JSON array.
 	asArray bool
 
 	body   heldBody
-	fields rucio.Fields // see Fields
+	fields rucio.Fields // the decoded JSON body, for handlers that read it field by field
 	// bodyEnded is set when the body is read to its end, or broke off.
 	bodyEnded bool
 	// maxKeys is the maximum number of JSON keys in the body. 0 means rucio.MaxKeys.
 	maxKeys int
 	// digest is the SHA-256 of the body. It is nil unless the request has an idempotency key or asks for a page of a list.
 	digest []byte
-	id     string // see ID
+	id     string // the request's id in responses and logs; read it with ID
 	// headerValues is the shared backing array for the values of response headers that Tell sets. It saves one
 	// allocation per header.
 	headerValues []string

@@ -99,7 +99,7 @@ type linkLine struct {
 	lastDay
 }
 
-// reportLinks lists the links with copies or failures in the last day.
+// reportLinks lists the pairs of source and destination RSE that had successful or failed copies in the last day.
 func reportLinks(req *edge.Request) {
 	req.ReadLines(func(v state.View, line func(any) error) error {
 		_, now, err := kv.Clock(v)

@@ -32,7 +32,8 @@ func subscriptionRoutes() []edge.Route {
 	}
 }
 
-// addSubscription serves POST /subscriptions/<account>/<name> with the id.
+// addSubscription serves POST /subscriptions/<account>/<name>. It creates the subscription and responds with its
+// id.
 func addSubscription(req *edge.Request) {
 	options, ok := decodeSubscription(req)
 	if !ok {
@@ -204,7 +205,7 @@ func countRulesOfSubscriptions(req *edge.Request) {
 		if name != "" {
 			err := states.writeCounts(v, owner, name, details, line)
 			if edge.CodeOf(err) == command.CodeSubscriptionNotFound {
-				return nil // not an error here, unlike in listSubscriptions
+				return nil // an unknown subscription yields an empty list instead of an error
 			}
 			return err
 		}

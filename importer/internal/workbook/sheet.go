@@ -243,7 +243,8 @@ func (r *sheetReader) fillMerged() error {
 	return nil
 }
 
-// isUncomputed reports whether the current cell is a formula without a result. Libraries write no value, or 0.
+// isUncomputed reports whether the current cell is a formula whose result was never computed. Libraries that write
+// workbooks without evaluating formulas store no value, or 0, in such a cell.
 func (r *sheetReader) isUncomputed(stored string) bool {
 	return r.formula && (!r.value || stored == "" && r.kind != "str" || stored == "0" && r.kind != "s" && r.book.uncomputed)
 }

@@ -10,7 +10,7 @@ import (
 	"slices"
 )
 
-// Reasons that several settings share.
+// Reasons why a setting of Rucio has no effect in Dapple. Several settings share each of them.
 const (
 	noFTS      = "movers make the copies, not FTS"
 	noTool     = "movers make the copies, and use neither Globus nor BitTorrent"

@@ -25,7 +25,7 @@ func entryOf(texts *kv.TextArena, rse uint32, file kv.Ref) string {
 	return texts.Join(string(kv.AppendID(kv.AppendID(ids[:0], rse), file.Scope)), file.Name)
 }
 
-// Batch collects the changes of a command to the index. The zero value is empty.
+// Batch collects one command's changes to the index of files by RSE. The zero value is empty.
 type Batch struct {
 	added, removed []string
 	texts          kv.TextArena
@@ -55,8 +55,8 @@ func (b *Batch) Write(tx kv.Writer) error {
 	return addEntries(tx, b.added)
 }
 
-// addEntries adds sorted entries to the index. It looks up a run at most once per minRun entries, so that
-// scattered names stay cheap.
+// addEntries adds sorted entries to the index of files by RSE. It packs neighbouring entries into runs, records
+// that hold many entries. It looks up a run at most once per minRun entries, so that scattered names stay cheap.
 func addEntries(tx kv.Writer, entries []string) error {
 	for len(entries) > 0 {
 		var r run
@@ -85,7 +85,8 @@ func addEntries(tx kv.Writer, entries []string) error {
 	return nil
 }
 
-// removeEntries removes sorted entries from both tables.
+// removeEntries removes sorted entries from the index of files by RSE. It looks in both of the index's tables: that
+// of single entries, and that of runs (records that pack many entries).
 func removeEntries(tx kv.Writer, entries []string) error {
 	for len(entries) > 0 {
 		r, n, err := findRun(tx, entries)
@@ -112,8 +113,9 @@ func removeEntries(tx kv.Writer, entries []string) error {
 	return nil
 }
 
-// findRun returns the run that the first of the sorted entries belongs in, and how many of the entries belong in it.
-// After the last run of an RSE, it returns the zero run.
+// findRun returns the run (a record that packs neighbouring index entries) that the first of the sorted entries
+// belongs in, and how many of the entries belong in it. If the first entry sorts after all runs of its RSE, findRun
+// returns the zero run.
 func findRun(v kv.View, entries []string) (r run, n int, err error) {
 	high := kv.PrefixEnd(kv.TextKey(kv.TableRSERun, entries[0][:rseBytes]))
 	after := string(high[1:])

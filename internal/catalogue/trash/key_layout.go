@@ -5,7 +5,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 )
 
-// Key returns the key of an entry.
+// Key returns the store key of the trash entry with an id.
 func Key(id uint64) []byte { return kv.AppendNumber([]byte{kv.TableTrash}, id) }
 
 func duePrefix(element uint32, purge bool) []byte {

@@ -53,7 +53,7 @@ func (p Patterns) Match(relative string, isFolder bool) bool {
 		if strings.Contains(pattern, "/") {
 			pattern, subject = path.Clean("/"+pattern), "/"+relative
 		}
-		matches, _ := path.Match(pattern, subject) // Check has reported the error
+		matches, _ := path.Match(pattern, subject) // Patterns.Check has already rejected malformed patterns
 		return matches && (isFolder || !onlyFolders)
 	})
 }

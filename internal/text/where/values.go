@@ -54,7 +54,8 @@ func (c Condition) withAPIValue() Condition {
 	return c
 }
 
-// doubtOfValue returns a warning if the value of a plain condition is likely to be mistyped, and otherwise "".
+// doubtOfValue returns a warning if the value of a search condition is likely to be mistyped, and otherwise "". The
+// condition must have its comparison as an operator (a>1), not as a key suffix (a.gt=1).
 func (c Condition) doubtOfValue() string {
 	switch _, err := convertValue(c.Key, c.Value); {
 	case secondCondition.MatchString(c.Value):

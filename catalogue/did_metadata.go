@@ -62,7 +62,8 @@ func (c *didChanges) setEvents(d *changedDID, set []did.MetadataEntry) error {
 	return nil
 }
 
-// storedEvents returns the number of events in a DID before the command.
+// storedEvents returns the value that a DID's "events" metadata (its number of physics events) had before the
+// command.
 func (c *didChanges) storedEvents(d *changedDID) (int64, error) {
 	if d.did.HoldsEvents() {
 		return did.StoredEvents(c.v, d.ref, d.did)

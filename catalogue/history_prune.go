@@ -77,8 +77,8 @@ func ForgetOld(tx changes.Tx, at kv.Stamp, table byte, added int, forget func(ke
 	return nil
 }
 
-// forgetDeclarations prunes old declarations about bad replicas. It keeps those that describe a replica's
-// current state.
+// forgetDeclarations deletes old records of replicas having been declared bad or suspicious. It keeps those that
+// still describe a replica's current state. added is the number of such records that the command has added.
 func forgetDeclarations(tx changes.Tx, at kv.Stamp, added int) error {
 	looks := 10 * looksPerRecord * added
 	return ForgetOld(tx, at, kv.TableBadReplica, added, func(key, value []byte, before int64) error {
@@ -110,8 +110,8 @@ func forgetDeclarations(tx changes.Tx, at kv.Stamp, added int) error {
 	})
 }
 
-// isDamaged reports whether the replica of a declaration exists and was found damaged. looks is the
-// remaining budget of record reads; if it runs out, the replica counts as damaged.
+// isDamaged reports whether the replica that a bad-replica record refers to exists and was found damaged. looks is
+// the remaining budget of record reads; if it runs out, the replica counts as damaged.
 func isDamaged(v kv.View, at kv.Stamp, k did.BadKey, looks *int) (bool, error) {
 	d, found, err := did.Load(v, k.Ref)
 	if err != nil || !found {
@@ -125,7 +125,7 @@ func isDamaged(v kv.View, at kv.Stamp, k did.BadKey, looks *int) (bool, error) {
 	return suspicion.Damaged || *looks <= 0, err
 }
 
-// forgetBadPFNs prunes old declarations about PFNs that have no known replica.
+// forgetBadPFNs deletes old records of PFNs that were declared bad or unavailable but match no known replica.
 func forgetBadPFNs(tx changes.Tx, at kv.Stamp, added int) error {
 	return ForgetOld(tx, at, kv.TableBadPFN, added, func(key, value []byte, before int64) error {
 		r, err := did.ParseBadPFN(value)

@@ -19,10 +19,11 @@ import (
 // before it is declared lost.
 const SettingLostGrace = "lost-grace"
 
-// DefaultLostGrace is the grace time if the setting is not changed.
+// DefaultLostGrace is the default time for which a file without a good copy is kept before it is declared lost.
 const DefaultLostGrace = 24 * time.Hour
 
-// maxLostGrace is the longest grace time, so that sums of times cannot overflow.
+// maxLostGrace is the maximum configurable time for which a file without a good copy is kept before it is declared
+// lost. The bound keeps sums of times from overflowing.
 const maxLostGrace = maxResurrectWindow
 
 func checkLostGrace(_, value string) error {
@@ -54,8 +55,10 @@ func FilesToLose(v kv.View, now int64, limit int) ([]kv.Ref, error) {
 	return did.FirstTimes(v, kv.TableBadSince, now-grace, limit)
 }
 
-// followCopies updates a file's BadSince and Lost fields after a command has changed its replicas, since feature level 9. declared is
-// set if the command has made a replica BAD. If the file has a good copy again, it emits FileFound. The caller stores d.
+// followCopies records whether a file still has a good copy after a command has changed its replicas, since feature
+// level 9. declared is set if the command has made a replica BAD. If that leaves no good copy, followCopies sets
+// d.BadSince. If the file has a good copy again, it clears BadSince and Lost, and emits the event FileFound. The
+// caller stores d.
 func followCopies(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID, declared bool) error {
 	good := d.HasGoodCopy()
 	if good && !d.Lost && d.BadSince == 0 || !good && (!declared || d.Lost || d.BadSince != 0) {
@@ -135,7 +138,7 @@ func (c *planCheck) checkBadCopy(p *plannedFile, r *did.Replica, lost bool) erro
 func checkComparableChecksum(f *command.NewFile, d *did.DID) error {
 	var known []string
 	for _, sum := range [...]struct{ name, known, given string }{{"adler32", d.Adler32, f.Adler32}, {"md5", d.MD5, f.Md5}} {
-		if sum.known != "" && sum.given != "" { // checkKnown has already verified that the two checksums are equal
+		if sum.known != "" && sum.given != "" { // both have this checksum, and an earlier check has refused any mismatch
 			return nil
 		}
 		if sum.known != "" {

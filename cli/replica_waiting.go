@@ -66,8 +66,9 @@ func (l *replicaListWaitingCmd) listCopies(ctx context.Context, api *client.Clie
 	}
 }
 
-// listRules yields the rules in a state that may wait for copies to the RSE. If the node refuses
-// that filter, because it does not know the filter or the RSE, it yields all rules in the state.
+// listRules yields the rules in the given state. If l.RSE is set, it asks the node for only those that may wait for
+// copies to that RSE. If the node refuses, because it does not know that filter or the RSE, listRules yields all
+// rules in the state.
 func (l *replicaListWaitingCmd) listRules(ctx context.Context, api *client.Client, state string) iter.Seq2[client.Rule, error] {
 	all := api.ListRules(ctx, map[string]string{"state": state})
 	if l.RSE == "" {

@@ -29,7 +29,7 @@ func (c *Client) DeleteRSE(ctx context.Context, rse string) error {
 // and port.
 func (c *Client) UpdateProtocol(ctx context.Context, rse string, p Protocol) error {
 	body := p.requestBody()
-	p.Hostname = cmp.Or(p.Hostname, "localhost") // a URL path cannot have an empty segment
+	p.Hostname = cmp.Or(p.Hostname, "localhost") // the host name is a segment of the request's path, so it must not be empty
 	return c.sendWrite(ctx, http.MethodPut, protocolPath(rse, p), body)
 }
 

@@ -95,8 +95,9 @@ func (q VerificationQuery) queryParams() url.Values {
 	return values
 }
 
-// Verification counts the verified, unvouched and changed replicas at an RSE. It covers the
-// replicas that are available or temporarily unavailable.
+// Verification counts the replicas at an RSE that a mover has verified, that only an untrusted account has
+// registered, or that were modified after their registration. It covers the replicas that are available or
+// temporarily unavailable.
 type Verification struct {
 	RSE   string `json:"rse"`
 	Files int64  `json:"files"`

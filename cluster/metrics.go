@@ -92,7 +92,7 @@ func (n *Node) Collectors() []prometheus.Collector {
 		n.newGauges(), n.core.Collectors())
 }
 
-// firstIndex returns the index of the first entry that is kept, or -1 if the store cannot tell.
+// firstIndex returns the index of the oldest entry in the Raft log, or -1 if reading it fails.
 func (n *Node) firstIndex() float64 {
 	index, err := n.core.Store.FirstIndex()
 	if err != nil {

@@ -109,8 +109,9 @@ func (t *timekeeper) compareSoon() <-chan struct{} {
 
 func (t *timekeeper) isKnown() bool { return t.Read().Known }
 
-// awaitTrustedTime reports whether there is a trusted time, after one comparison if there was none. A node that has
-// been a follower has one already, so a failover does not wait.
+// awaitTrustedTime reports whether the node has a trusted time, one that a majority of the voters' clocks confirms.
+// If it has none, it first waits for one comparison of these clocks. Followers compare clocks too, so a new leader
+// normally does not wait.
 func (t *timekeeper) awaitTrustedTime(ctx context.Context) bool {
 	if t.isKnown() {
 		return true
@@ -135,8 +136,8 @@ func (t *timekeeper) entryTime() time.Time {
 }
 
 // mayDate returns an error while the time is too uncertain to give writes a timestamp, which cannot be corrected
-// later. After a jump of the clock, it first waits for the next comparison with the voters, because the trusted
-// time stands still while a host sleeps.
+// later. After a jump of the wall clock, it first waits for the next comparison with the voters' clocks. The jump
+// may be real: the monotonic clock, by which the node advances its own time, stops while a host sleeps.
 func (t *timekeeper) mayDate() *command.Error {
 	r := t.Read()
 	for r.Undecided {
@@ -176,8 +177,9 @@ func (t *timekeeper) checkClock(ctx context.Context) error {
 	return clockFault(t.Read())
 }
 
-// clockFault returns an error if the wall clock of a reading is wrong. The code is CodeNoLeader if the node
-// has no trusted time either, because that takes a majority.
+// clockFault returns an error if a reading shows that the node's wall clock is wrong. The code is CodeNotReady if
+// the node knows the cluster's time. Otherwise it is CodeNoLeader, because learning that time requires a majority
+// of the voters, as electing a leader does.
 func clockFault(r clock.Reading) error {
 	switch {
 	case !r.Wrong:
@@ -209,7 +211,8 @@ func (t *timekeeper) logAhead(r clock.Reading) time.Duration {
 	return 0
 }
 
-// updateAlarms raises or clears the alarms about a jump and about the log time.
+// updateAlarms raises or clears two alarms: that the node is ignoring a jump of its wall clock, and that the
+// timestamp of the last log entry is ahead of the leader's time.
 func (t *timekeeper) updateAlarms() {
 	id, name, r := t.core.ServerID(), t.core.Config.NodeID, t.Read()
 	if r.Held {

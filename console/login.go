@@ -176,7 +176,7 @@ func logOut(p *page) error {
 		_, err := p.callAndRecord(http.MethodPost, "/auth/revoke", map[string]string{"token": p.token})
 		if err != nil && statusOf(err) >= http.StatusInternalServerError {
 			return fmt.Errorf("you are still logged in, since the token could not be revoked: %w; try again", err)
-		} // an expired token need not be revoked
+		} // ignore a refusal (4xx), as for a token that has already expired
 	}
 	gone := p.newTokenCookie("", time.Time{})
 	gone.MaxAge = -1

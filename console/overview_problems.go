@@ -70,8 +70,8 @@ func (o *overview) pausedDeletions() []concern {
 	}}
 }
 
-// lostFiles returns one concern if any dataset is incomplete because a file is lost or withdrawn. The state of the
-// dataset's rules does not reveal this.
+// lostFiles returns one problem for the overview page if any dataset is incomplete because a file is lost, or was
+// withdrawn so that its content can be replaced. The state of the dataset's rules does not reveal this.
 func (o *overview) lostFiles() []concern {
 	scope, name, found := strings.Cut(o.Lost, ":")
 	if !found {

@@ -180,10 +180,11 @@ const (
 	headerRedirect = "X-Dapple-Redirect" // the page that the script must open
 )
 
-// fromScript reports whether a script requests a part of a page that is already open.
+// fromScript reports whether the request comes from the JavaScript of an open page, not from a browser navigation.
 func (p *page) fromScript() bool { return p.r.Header.Get(headerPage) != "" }
 
-// redirectTo sends the browser to another page. A script gets the target in headerRedirect.
+// redirectTo sends the browser to another page. If the request comes from a page's JavaScript, it responds with 204
+// and puts the target in a header (headerRedirect) instead.
 func (p *page) redirectTo(to string) error {
 	if p.fromScript() {
 		p.w.Header().Set(headerRedirect, to)

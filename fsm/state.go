@@ -12,7 +12,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/share"
 )
 
-// state is the part of the store that the machine keeps in memory. It runs ahead of the store between two commits.
+// state holds the bookkeeping that the state machine keeps in memory, such as the applied log position and the
+// membership. Between two commits to the store, it is newer than the stored copy.
 type state struct {
 	applied  position
 	terms    timeline
@@ -21,10 +22,10 @@ type state struct {
 	feed     changes.Feed
 	time     int64 // log time of the last entry, microseconds
 	sessions sessions
-	// timeStands is set if the running entry has advanced the log time by only a microsecond, because the
-	// log time is ahead of the leader's clock.
+	// timeStands is set if the log time (the timestamp of the last log entry) is ahead of the leader's clock. The
+	// entry being applied has then advanced the log time by only a microsecond.
 	timeStands bool
-	// clusterID is nil before Genesis.
+	// clusterID is nil until the Genesis command, which creates the cluster's catalogue, has been applied.
 	clusterID *[16]byte
 	// bounded is set once the feature level is known to be at least 9, from which the limits on a command's cost apply.
 	bounded bool
@@ -93,7 +94,7 @@ func loadState(v kv.View) (*state, error) {
 	return s, err
 }
 
-// advanceTo moves the state to a later log position, and extends the timeline.
+// advanceTo records p as the last applied log position, and adds it to the history of Raft terms.
 func (s *state) advanceTo(p position) {
 	s.applied = p
 	terms, begins := s.terms.extendTo(p)

@@ -23,7 +23,7 @@ type dbReader struct {
 	// unflushed is a filter of the keys in the memtables, which lets most reads skip them. It is nil except in the
 	// reader that applies commands.
 	unflushed *unflushedFilter
-	gaps      gaps.Set // known empty ranges of the live store; only apply uses them
+	gaps      gaps.Set // key ranges known to hold no live keys; only the reader that applies commands uses them
 	// gets and scans count the searches in the store.
 	gets, scans uint64
 	// keys counts the keys that lookups have asked for, and that scans have visited.
@@ -106,11 +106,12 @@ type emptyRange struct {
 	gaps    *gaps.Set
 	low     []byte
 	steps   int  // steps over deleted keys
-	skipped bool // the range includes a known gap
+	skipped bool // the range includes keys that the scan skipped because they were known to be deleted
 	stopped bool // the scan's visitor has ended the scan
 }
 
-// endAt ends the range at a key, and begins the next range after that key.
+// endAt closes the current range of deleted keys at key, and starts a new range after it. If stepping over the
+// deleted keys was costly, it records the closed range as a gap that later scans skip.
 func (e *emptyRange) endAt(key []byte) {
 	if e.steps >= gaps.MinSteps || e.skipped && e.steps > 0 {
 		e.gaps.Add(e.low, key, e.steps)
@@ -132,7 +133,7 @@ func (r *dbReader) scanRange(low, high []byte, visit func(key, value []byte) (bo
 		return err
 	}
 	if closing := iter.Close(); err == nil {
-		err = closing // do not replace a visitor's error
+		err = closing // report the error of Close only if the scan itself succeeded
 	}
 	return err
 }
@@ -157,7 +158,8 @@ func (r *dbReader) visitAll(iter *pebble.Iterator, visit func(key, value []byte)
 	for valid := iter.First(); ; valid = iter.Next() {
 		if empty != nil {
 			steps := stepsOf(iter)
-			// Count only steps over deleted keys. The "+1" excludes the next step, which moves off a live key.
+			// Add the iterator's internal steps over deleted keys, which measure the cost of scanning the empty
+			// range. The "+1" excludes the next step, which moves off a live key.
 			empty.steps, counted = empty.steps+max(steps-counted, 0), steps+1
 		}
 		if !valid {
@@ -205,15 +207,17 @@ func (r commandReader) Get(key []byte) ([]byte, bool, error) {
 	return readThrough(r.reference.current.Load(), r.dbReader, key)
 }
 
-// ReferenceCache returns the decoded reference data, or nil while it is changing.
+// ReferenceCache returns the cache of decoded, rarely changing records such as accounts, scopes and RSEs. It
+// returns nil while one of these records is being changed.
 func (r commandReader) ReferenceCache() *kv.ReferenceCache {
 	return r.reference.current.Load().memoOrNil()
 }
 
-// rseCounters are the counters of RSEs as last committed, by key. Only apply uses them.
+// rseCounters caches the committed file and byte counters of the RSEs, by store key. Only the goroutine that
+// applies log entries uses it.
 type rseCounters map[string][]byte
 
-// recordChange updates the cache with a change that is about to be committed.
+// recordChange updates the cached RSE counters with a write or deletion that is about to be committed.
 func (c rseCounters) recordChange(written *change) {
 	switch {
 	case !kv.IsCounter(written.key):

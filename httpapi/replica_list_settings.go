@@ -11,8 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// maxSiteName is the maximum length of a site's name in an option's key. It bounds the keys that
-// clients make a node look up.
+// maxSiteName is the maximum length of a client's site name for which a node looks up that site's caching proxy in
+// the /config options. It bounds the size of the keys that clients can make a node look up.
 const maxSiteName = 250
 
 // readOptions reads the /config options that affect a replica list: the caching proxy of the client's site, and the
@@ -46,7 +46,8 @@ func siteCache(v kv.View, site string) (string, error) {
 	return "root://" + address + "//", nil
 }
 
-// applySettings adds the prefix of the site's cache and the RSEs' multirange options to a file's sorted PFNs.
+// applySettings rewrites a file's sorted PFNs. It prepends the address of the client site's caching proxy, and
+// appends the options that turn off multi-range HTTP requests at RSEs with the multirange attribute.
 func (l *replicaListing) applySettings(pfns []query.ListedPFN) {
 	// Clients of the protobuf format treat everything after the host as the path, so their PFNs get no options appended.
 	changed, hasOptions := false, l.contentType != edge.TypeReplicas

@@ -25,7 +25,8 @@ const rememberedFiles = 200_000
 type rehearsal struct {
 	run   *importRun
 	visit func(File)
-	// schemas holds the cluster's name schema, or all schemas if there is no cluster.
+	// schemas holds the cluster's rules for valid DID names, or all known sets of rules if the dry run has no
+	// cluster.
 	schemas []*names.Schema
 	// earlier caches the files and datasets that the import would have added or found. paths caches
 	// the file that owns each path, by RSE and path.
@@ -67,8 +68,9 @@ func (h *rehearsal) checkAnySchema(check func(*names.Schema) error) (first error
 	return itemError{first}
 }
 
-// checkPermission returns an error if the account lacks a permission. It returns nil if an object
-// does not exist yet, or if the node refuses the query.
+// checkPermission returns an error if the importing account lacks the permission for an action on objects, such as
+// scopes or RSEs. It skips the check if the import has yet to create one of the objects, or if the node refuses the
+// permission query.
 func (h *rehearsal) checkPermission(ctx context.Context, action string, objects ...string) error {
 	if h.run.destinations == nil || slices.ContainsFunc(objects, func(o string) bool { return h.added[o] }) {
 		return nil
@@ -109,7 +111,8 @@ func (h *rehearsal) handleCheckResult(i *item, where string, err error) (bool, e
 	return err == nil, err
 }
 
-// checkWindow is the dry run of importWindow: it checks a group of items and writes nothing.
+// checkWindow checks that the server would accept a group of items: their replicas, dataset attachments and
+// metadata. It replaces importWindow in a dry run, and writes nothing.
 func (h *rehearsal) checkWindow(ctx context.Context, items []*item, accepted map[*item]bool) error {
 	for some := range slices.Chunk(items, h.run.cfg.Batch) {
 		if err := h.checkRegistration(ctx, some, accepted); err != nil {

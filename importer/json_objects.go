@@ -45,7 +45,7 @@ func (o objectList) eachObject(name string, from *bufio.Reader, visit func(entry
 	return fmt.Errorf("%s: %w", at.formatIn(name), err)
 }
 
-// endArray reads the end of an array and of the list.
+// endArray reads the closing bracket of a JSON array, and returns an error if more input follows.
 func endArray(decoder *json.Decoder) error {
 	if _, err := decoder.Token(); err != nil {
 		return err

@@ -16,15 +16,17 @@ type Config struct {
 	Scopes []string
 	// Clients is the number of batches compared concurrently, from 1 to 64. The default is 4.
 	Clients int
-	// MaxDelete is the maximum number of items that Copy removes from the target. If more are gone at the source,
-	// it removes none. It also limits the stored files that Rucio's reaper deletes at once because of the copy.
+	// MaxDelete is the maximum number of items that Copy removes from the target because the source no longer has
+	// them. If there are more, it removes none. If the target is Rucio, MaxDelete also limits the stored files that
+	// Rucio's deletion daemon (the reaper) deletes at once as a result of the migration.
 	MaxDelete int
 	// FixedMetadata copies only the built-in metadata keys of files. Rucio reads user-defined keys much more slowly.
 	FixedMetadata bool
 	// UnlockedAsCache gives a tombstone to each available replica that no rule locks, so that movers delete it when
 	// they need space. It is for a copy from Rucio's API, which does not report tombstones.
 	UnlockedAsCache bool
-	// Reaping, if set, is called once if the target is a Rucio, before any of its rules is ended or any tombstone is set.
+	// Reaping, if set, is called once if the target is Rucio, with the files that Rucio will delete from storage as
+	// a result of the migration. The call comes before any rule is deleted or any tombstone is set there.
 	Reaping func(Reaping)
 	// Differs, if set, is called with each difference, one at a time.
 	Differs func(Difference)

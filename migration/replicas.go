@@ -19,7 +19,7 @@ const (
 	// migration skips such replicas, because the target's rules request their own.
 	stateCopying     = "COPYING"
 	stateUnavailable = "UNAVAILABLE"
-	// stateTemporary is a state that only an available replica can get.
+	// stateTemporary marks a replica as unreachable for a limited time. It can be set only on an available replica.
 	stateTemporary = "TEMPORARY_UNAVAILABLE"
 )
 
@@ -70,8 +70,9 @@ func (r *fileCopier) compareReplica(b *fileBatch, at replicaID, meta fields, wan
 	r.planStateChange(b, at, want, is, change)
 }
 
-// planStateChange schedules a replica's state change for the step where it is safe: with the batch b, with the queued
-// removals, or with the protective rules that are added to Rucio last.
+// planStateChange schedules a replica's state change for the step of the migration at which it is safe. That is
+// normally the batch b. A change that must follow the removal of rules is queued with the removals. In a Rucio
+// target, some changes wait for the last step, which adds rules that protect replicas from Rucio's reaper.
 func (r *fileCopier) planStateChange(b *fileBatch, at replicaID, want, is replica, change client.NewState) {
 	switch {
 	// Queue this change with the removals, so that it runs after the rules that lock the replica are removed.
@@ -92,15 +93,16 @@ func (r *fileCopier) planStateChange(b *fileBatch, at replicaID, want, is replic
 	}
 }
 
-// isBeingHandled reports whether the target's replica has already moved on from the state want by itself. For
-// example, a replica that is unavailable at the source is being copied at the target.
+// isBeingHandled reports whether the target's replica differs from the source's state (want) only because the
+// target is already acting on that state. For example, a replica that is unavailable at the source is being copied
+// at the target.
 func (r *fileCopier) isBeingHandled(want string, is replica) bool {
 	switch want {
 	case stateUnavailable:
 		return is.state == stateCopying
-	case stateBad: // Dapple replaces or gives up a bad replica at once, Rucio when its necromancer runs
+	case stateBad: // a target recopies a bad replica; Dapple may also have marked it unavailable already
 		return is.state == stateCopying || is.state == stateUnavailable && !r.system.rucio
-	case stateBeingDeleted: // a Rucio gets a tombstone instead
+	case stateBeingDeleted: // in a Rucio target, the migration sets a tombstone instead of this state
 		return is.state == stateCopying || r.system.rucio
 	}
 	return false
@@ -190,7 +192,8 @@ func (r *fileCopier) addReplicas(ctx context.Context, rse string, files []client
 	}, refuse)
 }
 
-// removeReplicas queues the removal of some replicas of a file. They count as one item.
+// removeReplicas queues the removal of some replicas of a file from the target. Together they count as one item
+// towards the limit on removals (Config.MaxDelete).
 func (r *fileCopier) removeReplicas(kind string, file client.DIDName, gone map[string]replica) {
 	// Skip replicas that Rucio is already deleting, and replicas at volatile RSEs, which the migration never
 	// copies.
@@ -219,10 +222,11 @@ func (r *fileCopier) removeReplicas(kind string, file client.DIDName, gone map[s
 	}})
 }
 
-// removeReplica removes a replica from the target. If a rule locks the replica, the same rule at the source has
-// chosen another RSE. In a Dapple, removeReplica then ends the file's rules, and compareRules recreates them
-// later. In a Rucio, it keeps the rules and returns an error: ending them could delete other replicas, and the
-// lock usually belongs to a rule that has already ended.
+// removeReplica removes a replica that the source lacks from the target. If a rule at the target locks the replica,
+// the source's version of that rule has chosen another RSE. If the target is Dapple, removeReplica then deletes the
+// file's rules, and a later step (compareRules) recreates them. If the target is Rucio, it keeps the rules and
+// returns an error: deleting them could delete other replicas, and the lock usually belongs to a rule that has
+// already expired.
 func (r *fileCopier) removeReplica(ctx context.Context, file client.DIDName, rse string) error {
 	drop := func() error { return r.dropReplica(ctx, file, rse) }
 	err := drop()

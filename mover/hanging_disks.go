@@ -16,8 +16,8 @@ const (
 	// stopTime is the maximum time that work on files may take to end after the mover was stopped. It is shorter
 	// than reportTimeout, so that there is still time to report the jobs to the catalogue.
 	stopTime = 12 * time.Second
-	// mostHanging is the number of hanging jobs at which the mover stops starting jobs in folders. Each keeps
-	// a thread, and a process with 10,000 threads crashes.
+	// mostHanging is the number of jobs stuck on unresponsive disks at which the mover stops starting jobs in local
+	// folders. Each stuck job blocks an OS thread, and the Go runtime crashes at 10,000 threads.
 	mostHanging = 1000
 )
 
@@ -51,7 +51,8 @@ func (w *worker) awaitWork(ctx context.Context, work func() error, files ...stor
 	})
 }
 
-// mayStillEnd reports whether the mover keeps waiting for work on files whose context has ended.
+// mayStillEnd reports whether a canceled job on these files can still be expected to return, so that it is worth
+// waiting for. It returns false if the disk of a file hangs, or if the mover's time for stopping is over.
 func (w *worker) mayStillEnd(ctx context.Context, files []storage.Replica) bool {
 	select {
 	case <-w.overdue:

@@ -64,7 +64,7 @@ func (s *Shadow) Stop() { s.stopOnce.Do(func() { close(s.stop) }) }
 func (s *Shadow) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	e := newExchange(r, &s.held)
 	defer e.freeUnlessQueued()
-	proxy := s.proxy // a copy, with a hook for this request
+	proxy := s.proxy // copy the proxy, so that ModifyResponse can be set for this request only
 	proxy.ModifyResponse = func(response *http.Response) error {
 		makeRedirectRelative(response.Header, s.upstream)
 		// Close the connection if the request body is unfinished. Otherwise net/http would discard the rest of the
@@ -93,7 +93,8 @@ func (s *Shadow) queueExchange(e *exchange) {
 	}
 }
 
-// whyNotReplayed returns the outcome of a request that is not replayed, or "".
+// whyNotReplayed returns the reason why a request that was proxied to Rucio is not repeated at Dapple for
+// comparison, or "" if it is to be repeated.
 func (s *Shadow) whyNotReplayed(e *exchange) Outcome {
 	switch {
 	case e.route == nil || e.rucio.isUnrouted():

@@ -81,7 +81,8 @@ func HasKeys() bool {
 	return err == nil && keys.AccessKeyID != ""
 }
 
-// Put implements Place. The store makes the object when the last part has arrived.
+// Put implements Place: it uploads the output of write as an object, in parts. The object appears in the store only
+// after the last part has arrived.
 func (b *bucket) Put(ctx context.Context, name string, write func(w io.Writer) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -125,7 +126,7 @@ func (b *bucket) List(ctx context.Context) (names []string, err error) {
 		}
 		names = append(names, strings.TrimPrefix(object.Key, b.prefix))
 	}
-	return names, ctx.Err() // a canceled listing just ends
+	return names, ctx.Err() // a canceled listing ends without an error of its own, and would look complete
 }
 
 // listFiles calls visit for each object below the bucket's prefix. It returns an error if the listing is incomplete.
@@ -134,7 +135,7 @@ func (b *bucket) listFiles(ctx context.Context, visit func(File) error) error {
 		if object.Err != nil {
 			return b.explainError("", object.Err)
 		}
-		if strings.HasSuffix(object.Key, "/") { // stands for a folder
+		if strings.HasSuffix(object.Key, "/") { // a placeholder object for a folder, not a file
 			continue
 		}
 		name := strings.TrimPrefix(object.Key, b.prefix)
@@ -159,7 +160,7 @@ func (b *bucket) exists(ctx context.Context, name string) (bool, error) {
 	if minio.ToErrorResponse(err).Code != minio.NoSuchKey { // no other error proves that it is missing
 		return err == nil, b.explainError(name, err)
 	}
-	found, err := b.client.BucketExists(ctx, b.name) // the response is the same if the bucket is gone
+	found, err := b.client.BucketExists(ctx, b.name) // a missing bucket also causes NoSuchKey, so rule that out
 	if err == nil && !found {
 		err = errors.New("there is no such bucket")
 	}

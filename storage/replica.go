@@ -81,24 +81,24 @@ type Content struct {
 	// Mine reports whether this mover is still assigned to write the file. If not, another mover may have written the
 	// file, and it must not be deleted.
 	Mine func(ctx context.Context) bool
-	// Displace, if it is set, frees the file's name or refuses to. Write then never overwrites or
-	// deletes a file of that name: it calls Displace when the new content is complete and the name is
-	// in use, and again if the name is still in use afterwards.
+	// Displace, if set, is called to move an existing file away from the destination path, and returns an error if
+	// that file must stay. Write then never overwrites or deletes a file at that path. It calls Displace when the
+	// new content is complete and the path is occupied, and again if it is still occupied afterwards.
 	Displace func(ctx context.Context) error
 
-	// Resumable is for a writer that repeats its work after it was killed. The temporary file then gets a name that
-	// RemoveParts can find. In a local folder, Write also deletes the file's older temporary files, and syncs the folder
-	// before it returns.
+	// Resumable is set if the caller repeats the write after its process was killed. The temporary file then gets a
+	// recognizable name, so that RemoveParts can delete it if it is left behind. In a local folder, Write also
+	// deletes the file's older temporary files, and syncs the folder before it returns.
 	Resumable bool
 	// SyncLater makes a Resumable write skip the sync of the folder. The caller must then call SyncNames.
 	SyncLater bool
-	// Writer, if set, determines the temporary name of a Resumable upload to a WebDAV server, so that the next upload
-	// overwrites a leftover even if the server does not list it. Two processes must never use one Writer at the same
-	// time.
+	// Writer, if set, identifies the writing process. A Resumable upload to a WebDAV server derives the name of its
+	// temporary file from it, so that a retry overwrites the file that a killed upload left behind, even if the
+	// server does not list that file. Two processes must never use the same value at the same time.
 	Writer string
 
-	// duplicate is set if the source keeps the content until the copy is verified, so that a broken upload may be deleted
-	// without calling Displace.
+	// duplicate is set if the source keeps the content until the copy is verified. A broken upload may then be
+	// deleted directly, instead of being moved aside by the callback Displace.
 	duplicate bool
 }
 
@@ -126,19 +126,20 @@ func OpenReplicas(folders []string, access WebAccess) (*Replicas, error) {
 		}
 		r.folders = append(r.folders, f)
 	}
-	// Open the folders. Missing ones are ignored here, because the next call of Folders reports them again.
+	// Open the local folders now. A missing folder is ignored here, because every call of Folders reports it.
 	_, _ = r.Folders(context.Background())
 	return r, nil
 }
 
-// Close closes the folders.
+// Close closes the local folders that were opened for file:// PFNs.
 func (r *Replicas) Close() {
 	for _, f := range r.folders {
 		f.close()
 	}
 }
 
-// Find returns the file of the first PFN that can be used. S3 comes last, because it needs keys of its own.
+// Find returns the file at the first usable PFN in a list of alternatives. It tries S3 PFNs last, because they need
+// separate S3 credentials.
 func (r *Replicas) Find(pfns []string) (Replica, error) {
 	if len(pfns) == 0 {
 		return nil, errors.New("no protocol of the RSE allows it")

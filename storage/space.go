@@ -54,7 +54,7 @@ func (r *Replicas) folderSpace(ctx context.Context, u *url.URL, holds bool) (Spa
 		err error
 	}
 	answers := make(chan answer, 1)
-	go func() { // no context ends a system call
+	go func() { // query in a goroutine, because a context cannot interrupt a system call on a hung disk
 		defer r.asked.Delete(clean)
 		s, err := spaceIn(r.folders, clean, holds)
 		answers <- answer{s, err}

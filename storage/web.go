@@ -22,8 +22,9 @@ type WebAccess struct {
 	// PlainToken also sends tokens and passwords over http://, where others can read them. To localhost they are always
 	// sent.
 	PlainToken bool
-	// Password returns USER:PASSWORD for a server that has one, else "". A server is HOST at the usual port of its scheme, else
-	// HOST:PORT. It gets its password instead of a token. No other server gets it, also not after a redirect.
+	// Password returns USER:PASSWORD for a server, or "" if none is configured. server is HOST if the port is the
+	// default of the URL's scheme, and otherwise HOST:PORT. The password is sent instead of a token, and only to
+	// that server, even after a redirect.
 	Password func(server string) (string, error)
 }
 
@@ -64,7 +65,7 @@ func formatURL(u *url.URL) string {
 	return short.Redacted()
 }
 
-// withoutQueries takes the queries of URLs out of an error of package http.
+// withoutQueries removes the query strings, which may contain tokens, from the URLs in an error of net/http.
 func withoutQueries(err error) error {
 	var failed *url.Error
 	if !errors.As(err, &failed) {
@@ -110,7 +111,8 @@ func hasWebStatus(err error, statuses ...int) bool {
 // becomes a statusError.
 func (w *web) sendRequest(request *http.Request) (*http.Response, error) {
 	if request.Header.Get("Accept-Encoding") == "" {
-		// Otherwise package http unpacks files that are stored packed, if a server labels them so.
+		// Without this header, net/http would decompress a file that is stored compressed, if the server labels it
+		// with Content-Encoding: gzip.
 		request.Header.Set("Accept-Encoding", "identity")
 	}
 	if isChangingMethod(request.Method) {

@@ -59,8 +59,8 @@ func IsRedirected(ctx context.Context, file Replica) bool {
 	return !sameServer(webAddress(r.url), response.Request.URL)
 }
 
-// checkWhole returns an error if the body of a response may be something else than the file, or only a part of it.
-// It closes the body then.
+// checkWhole returns an error if the response to a GET may not contain the complete requested file, for example
+// because its status is not 200 or its length is unknown. On error, it closes the body.
 func checkWhole(response *http.Response, asked *url.URL) error {
 	err := checkPath(asked, response)
 	switch {
@@ -156,10 +156,11 @@ func sameAdler32(a, b string) bool {
 	return strings.EqualFold(strings.TrimLeft(a, "0"), strings.TrimLeft(b, "0"))
 }
 
-// lockedAttempts is the maximum number of MKCOL requests for a collection that another request is making.
+// lockedAttempts is the maximum number of attempts to create a WebDAV folder (MKCOL) while the server responds with
+// 423 Locked, because another request is creating the same folder.
 const lockedAttempts = 10
 
-// makeCollection makes a collection and those above it that are missing.
+// makeCollection creates a WebDAV collection (a folder) and its missing parents.
 func (r *webReplica) makeCollection(ctx context.Context, u *url.URL) error {
 	err := r.sendMKCOL(ctx, u)
 	if !hasWebStatus(err, http.StatusConflict, http.StatusNotFound) || path.Clean(u.Path) == "/" {
@@ -171,7 +172,7 @@ func (r *webReplica) makeCollection(ctx context.Context, u *url.URL) error {
 	return r.sendMKCOL(ctx, u)
 }
 
-// sendMKCOL creates one collection. It retries while the server has locked the name for another request.
+// sendMKCOL creates one WebDAV collection (a folder). It retries while the server responds with 423 Locked.
 func (r *webReplica) sendMKCOL(ctx context.Context, u *url.URL) error {
 	for attempt := 1; ; attempt++ {
 		err := drainResponse(r.sendWithoutBody(ctx, "MKCOL", u, nil))
@@ -234,8 +235,9 @@ func (r *webReplica) Confirm(ctx context.Context, shown error) error {
 	return nil
 }
 
-// checkPages returns an error unless the server says that a file with a random name beside this one is missing.
-// Otherwise it may send a page for every name, such as that of a login, which would look like a damaged file.
+// checkPages requests a random file name next to this file, and returns an error unless the server reports it as
+// missing. A server that fails this check may respond to every URL with an HTML page, such as a login form, which
+// would be mistaken for a damaged file.
 func (r *webReplica) checkPages(ctx context.Context) error {
 	other := webAddress(r.url)
 	other.Path, other.RawPath = strings.TrimSuffix(r.url.Path, "/")+"-dapple-check-"+rand.Text(), ""
@@ -252,7 +254,7 @@ func (r *webReplica) checkPages(ctx context.Context) error {
 
 func (r *webReplica) IsFolder(ctx context.Context) (bool, error) { return r.isFolder(ctx, r.url) }
 
-// parentOf returns the collection of a file, with a slash at its end.
+// parentOf returns the URL of the folder that contains u, with a trailing slash.
 func parentOf(u *url.URL) *url.URL {
 	parent := *u
 	parent.Path, parent.RawPath = strings.TrimSuffix(path.Dir(strings.TrimSuffix(u.Path, "/")), "/")+"/", ""

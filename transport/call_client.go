@@ -54,7 +54,7 @@ func (t *Transport) CallServer(ctx context.Context, serverID, address string, me
 	}
 	start := time.Now()
 	code, response, reusable, err := t.exchangeFrames(ctx, c.Conn, method, body)
-	if !errors.Is(err, context.Canceled) { // a caller that cancels says nothing about the peer
+	if !errors.Is(err, context.Canceled) { // a call that the caller canceled is no evidence of the peer's health
 		t.cfg.Observe(Contact{ServerID: serverID, Address: address, Method: method, RoundTrip: time.Since(start), Err: err})
 	}
 	if err != nil {

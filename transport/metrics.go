@@ -2,7 +2,8 @@ package transport
 
 import "github.com/prometheus/client_golang/prometheus"
 
-// metrics holds the transport's Prometheus metrics. The table of methods bounds the values of their labels.
+// metrics holds the transport's Prometheus metrics. Labels name only the known call methods, so the number of label
+// values is bounded.
 type metrics struct {
 	calls    *prometheus.CounterVec
 	served   *prometheus.HistogramVec

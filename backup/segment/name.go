@@ -44,8 +44,8 @@ func Of(cluster string, names []string) (all []Named) {
 	return all
 }
 
-// Chain returns the first and the last index of the latest run of entries without a gap, or zeros if there are
-// no segments. all must be ordered as Of returns it.
+// Chain returns the first and the last Raft log index of the newest gap-free sequence of backed-up log segments, or
+// zeros if there are no segments. all must be in log order, as Of returns it.
 func Chain(all []Named) (first, last uint64) {
 	for _, s := range slices.Backward(all) {
 		switch {

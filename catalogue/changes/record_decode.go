@@ -33,7 +33,7 @@ func readChangeHeader(r *kv.RecordReader) recordHeader {
 	return recordHeader{index: r.Uvarint(), time: r.Varint(), Total: r.Uvarint(), issuer: r.Text(), count: r.Uvarint()}
 }
 
-// Record is a record of the feed that is being read.
+// Record decodes one stored record of the change feed, which holds the events of one command.
 type Record struct {
 	recordHeader
 	Last  uint64 // revision of the last event
@@ -56,7 +56,7 @@ func OpenRecord(key, value []byte) (*Record, error) {
 	return c, c.readError()
 }
 
-// RecordSize returns the number of bytes that a record adds to Feed.Total.
+// RecordSize returns the number of bytes that a record adds to the total size of the change feed (Feed.Total).
 func RecordSize(key, value []byte) uint64 { return uint64(len(key) + len(value)) }
 
 func (c *Record) readError() error {
@@ -144,7 +144,8 @@ func (c *Record) readEvent() Change {
 	return e
 }
 
-// readRSE reads the index of an RSE and, if it is new in the record, its name.
+// readRSE decodes an event's RSE, which is stored as an index into the record's list of RSE names. The first use of
+// an index is followed by the name.
 func (c *Record) readRSE() {
 	n := &c.names
 	place := c.r.Uvarint()

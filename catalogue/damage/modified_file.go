@@ -72,9 +72,10 @@ func declareChanged(tx changes.Tx, at kv.Stamp, c *command.DeclareDamaged, eleme
 	return encodeResult(command.BadStateSuspicious)
 }
 
-// isEdited reports whether a person may have edited the stored file of a replica, judging by its modification
-// time. A replica that is already marked as changed stays so, unless it was marked wrongly below feature level 11:
-// its RSE has hashed paths, or its file dates from before the RSE was created.
+// isEdited reports whether a person may have edited the stored file of a replica, judging by its modification time.
+// It also returns true for a replica that is already marked as changed, except in two cases that were marked by
+// mistake below feature level 11: the RSE has hashed paths, where people edit no files, or the file was last
+// modified before the RSE was created.
 func isEdited(v kv.View, now int64, c *command.DeclareDamaged, element *rse.RSE, r *did.Replica) (bool, error) {
 	if level11, err := kv.Reached(v, kv.Level11); err != nil || !level11 {
 		return r.Changed || modifiedAfter(c, now, r.WrittenAt()), err

@@ -50,7 +50,8 @@ func ScanArchiveRefs(v kv.View, file kv.Ref, visit func(archive kv.Ref) (more bo
 	return ScanRefs(v, ArchivesPrefix(file), visit)
 }
 
-// ScanRefs visits the references at the end of all keys with a prefix until visit returns false or an error.
+// ScanRefs scans the keys that consist of prefix and a DID reference (scope number and name). It calls visit with
+// each reference until visit returns false or an error.
 func ScanRefs(v kv.View, prefix []byte, visit func(ref kv.Ref) (more bool, err error)) error {
 	return v.Scan(prefix, kv.PrefixEnd(prefix), func(key, _ []byte) (bool, error) {
 		ref, err := kv.ParseRef(key[len(prefix):])
@@ -61,7 +62,8 @@ func ScanRefs(v kv.View, prefix []byte, visit func(ref kv.Ref) (more bool, err e
 	})
 }
 
-// FirstRefs returns up to limit references that ScanRefs visits.
+// FirstRefs returns up to limit DID references (scope number and name) from the keys that consist of prefix and
+// such a reference, in key order.
 func FirstRefs(v kv.View, prefix []byte, limit int) (refs []kv.Ref, err error) {
 	if limit <= 0 {
 		return nil, nil

@@ -35,12 +35,14 @@ const (
 // can be read, and not suspected of damage.
 type CopySearch struct {
 	View kv.View
-	// Now is the log time in microseconds. If it is 0, it is read from the View for the first copy that has reports.
+	// Now is the log time in microseconds. If it is 0, the search reads it from View when it first meets a copy
+	// that was reported as suspicious.
 	Now int64
 	// Trusts decides whether a copy is still good despite the reports that call it suspicious. It is not called for
 	// copies without reports.
 	Trusts func(s *Suspicion) bool
-	// Looks is the number of replicas and declarations that may still be read. Once none are left, no copy is found.
+	// Looks is the search's remaining budget of record reads, for replicas and for reports that they are bad or
+	// suspicious. Once it is used up, the search finds no good copy.
 	Looks int
 	// Adopted makes the search also accept files of untrusted accounts that were verified only by their adler32, which
 	// can be forged (see Replica.Adopted).
@@ -105,7 +107,7 @@ func (c *CopySearch) computeVerdict(ref kv.Ref, r *Replica) (Verdict, error) {
 			return Away, err
 		}
 	}
-	if r.Verified != 0 { // a later report that counts would have cleared Verified
+	if r.Verified != 0 { // a trusted report of damage clears Verified, so there was none since the verification
 		return Good, nil
 	}
 	reported, err := kv.HasPrefix(c.View, kv.AppendRef0(BadStatePrefix(byte(command.BadStateSuspicious), r.RSE), ref))
@@ -140,7 +142,7 @@ func (d *DID) CheckDeletable(v kv.View, now int64, ref kv.Ref, element *rse.RSE,
 		return err
 	}
 	isGood := func(r *Replica) (bool, error) {
-		const looks = 100 // each copy gets its own read budget, so many reports about one cannot hide that another is good
+		const looks = 100 // a budget of record reads per copy, so that many reports of damage about one copy cannot hide a good one
 		copies := CopySearch{View: v, Now: now, Trusts: Unsuspected, Looks: looks}
 		return copies.IsGood(ref, r)
 	}

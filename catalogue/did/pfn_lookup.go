@@ -209,7 +209,7 @@ func (f *PFNFinder) resolvePath(m *PFNMatch) error {
 	var failed error
 	looks := 0
 	steps, err := m.RSE.FilesAt(m.path, splitsIdentity, func(scope, name string) bool {
-		f.steps += looks // charge every lookup except the first, which any PFN needs
+		f.steps += looks // charge the search budget for each candidate file that is looked up, except the first
 		looks = rse.LookSteps
 		at := PFNMatch{RSE: m.RSE, path: m.path, Scope: scope, Name: name}
 		failed = f.lookUp(&at)
@@ -220,7 +220,7 @@ func (f *PFNFinder) resolvePath(m *PFNMatch) error {
 	})
 	if f.steps += steps; f.level >= kv.Level8 && f.steps > rse.MaxMatchSteps && err == nil && failed == nil {
 		refusal := command.Errorf(command.CodeTooManyItems, "the paths of so many PFNs take too long to be taken apart: name fewer at once, or files by scope and name")
-		if f.level >= kv.Level10 { // the message is replicated state, so only a new feature level may change it
+		if f.level >= kv.Level10 { // all nodes must produce the same error text, so it changes only with a feature level
 			refusal.Message += fmt.Sprintf(" (the limit is %d steps)", rse.MaxMatchSteps)
 		}
 		return refusal

@@ -15,8 +15,8 @@ func (r *Replica) IsPresent() bool { return command.LockOf(r.State) == command.L
 // registered or confirmed it.
 func (r *Replica) IsSource() bool { return r.State == command.StateAvailable && r.Claimant == 0 }
 
-// IsProven reports whether copies may be made from the replica, and a mover has verified it. For the file of an
-// untrusted account, a matching adler32 alone is not enough (see Adopted).
+// IsProven reports whether copies may be made from the replica, and a mover has verified it. For a file that an
+// untrusted account registered, a matching adler32 alone is not enough, because that checksum can be forged.
 func (r *Replica) IsProven() bool { return r.IsSource() && r.Verified != 0 && !r.Adopted }
 
 // Vouch marks the replica as confirmed by a trusted account: it clears Claimant, Adopted and Offered.
@@ -38,8 +38,8 @@ func (r *Replica) BlocksRules() bool {
 	return r.State == command.StateBeingDeleted && (r.Claimant == 0 || r.Leased)
 }
 
-// custodyFlags returns the replica's record flags for trust and verification. These need the format
-// didFormatCustody.
+// custodyFlags returns the flag bits of the replica's stored record that describe its trust and verification. A DID
+// record that has any of them must be encoded in the format didFormatCustody.
 func (r *Replica) custodyFlags() (flags uint64) {
 	flags = r.releaseFlags() | r.changeFlags()
 	if r.Claimant != 0 {

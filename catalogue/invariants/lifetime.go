@@ -21,7 +21,8 @@ func (c *invariants) checkHidden(ref kv.Ref, d *did.DID) {
 	c.requireValue(did.EndingKey(ref), nil, "the mark of a collection that is being removed or restored")
 }
 
-// checkLifetime checks that an expiry time is in its index, if IndexLifetimes has reached the DID.
+// checkLifetime checks that a DID with an expiry time is listed in the index of expiry times. It skips DIDs that
+// the backfill of that index (the command IndexLifetimes) has not reached yet.
 func (c *invariants) checkLifetime(key []byte, ref kv.Ref, d *did.DID, meta []did.MetadataEntry) {
 	at, found := mustGet2(did.ExpiryOf(meta))
 	if !found || !mustGet(did.IndexesEnds(c.v)) || d.Hidden || d.Kept {
@@ -67,7 +68,8 @@ func (c *invariants) checkEndedAt(key, value []byte) {
 	requireCanonical(value, nil)
 }
 
-// checkEndingMark checks that a collection that is marked as being removed or restored has a phase record.
+// checkEndingMark checks an entry in the list of collections that are being removed or restored: the collection's
+// did.Ended record must exist and show that this work is unfinished.
 func (c *invariants) checkEndingMark(key, value []byte) {
 	e, found := mustGet2(did.LoadEnded(c.v, mustGet(kv.ParseRef(key))))
 	require(found && e.Phase != did.PhaseEnded, "the collection is not being removed or restored")

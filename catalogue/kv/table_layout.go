@@ -127,16 +127,17 @@ const (
 	// TableMetadataIndex indexes DIDs by their metadata values, since feature level 10.
 	// Layout: metadata key 0 digest(6) of the value, scope id(4) name -> nothing.
 	TableMetadataIndex byte = 0xc0
-	// TableIndexQueue holds chunks of entries that have yet to be moved into TableMetadataIndex, since feature level 10.
-	// Each chunk has two records, which part tells apart: the digests of the values, and the files.
+	// TableIndexQueue buffers entries for the metadata index (TableMetadataIndex) in chunks until they are moved
+	// there, since feature level 10. Each chunk has two records, which the key's byte "part" distinguishes: one
+	// holds the digests of the metadata values, and the other the files.
 	// Layout: part(1) chunk number(8) -> digests or files.
 	TableIndexQueue byte = 0xc1
 
 	// TableRSEFile indexes files by the RSEs of their replicas, since feature level 11.
 	// Layout: rse id(4) scope id(4) name -> nothing.
 	TableRSEFile byte = 0xc2
-	// TableRSERun is the packed form of TableRSEFile, since feature level 11. One record lists several adjacent files,
-	// up to the name in its key.
+	// TableRSERun indexes files by the RSEs of their replicas, like TableRSEFile but more compactly, since feature
+	// level 11. One record lists several files that are adjacent in name order, up to the name in its key.
 	// Layout: rse id(4) scope id(4) name -> list of files.
 	TableRSERun byte = 0xc4
 	// TableRSELock indexes dataset locks by RSE, since feature level 11.
@@ -153,8 +154,8 @@ const (
 	// TableRSEPath maps paths at non-deterministic RSEs to their files.
 	// Layout: rse id(4) path -> scope id(4) name.
 	TableRSEPath byte = 0x41
-	// TablePlainPath indexes the paths in TableRSEPath that are not normalized by their normalized form, since
-	// Level9.
+	// TablePlainPath indexes the replica paths at non-deterministic RSEs by their normalized form (/a/b for /a//b),
+	// since feature level 9. It omits paths that are already normalized.
 	// Layout: rse id(4) normalized path 0 scope id(4) name -> nothing.
 	TablePlainPath byte = 0x48
 	// TableBadReplica holds the declarations that a replica is bad, suspicious or temporarily unavailable.
@@ -163,7 +164,7 @@ const (
 	// TableBadState indexes the declarations in TableBadReplica by their state.
 	// Layout: state(1) rse id(4) scope id(4) name 0 revision(8) -> nothing.
 	TableBadState byte = 0x43
-	// TableBadPFN holds the declarations about PFNs that have no known replica.
+	// TableBadPFN holds the PFNs that were declared bad or unavailable but match no known replica.
 	// Layout: state(1) PFN -> bad PFN record.
 	TableBadPFN byte = 0x44
 	// TableQuarantine holds the quarantined files: stored files that are not replicas.
@@ -214,19 +215,22 @@ const (
 	// Layout: scope id(4) name 0 time(8) rule number(8) -> snapshot.
 	TableRuleHistory byte = 0x67
 
-	// TableTurn schedules pending work on locks round-robin by account and rule, since feature level 9: account id(4) rule number(8)
-	// scope id(4) name -> nothing, for each DID in TableUnsettled that a rule waits for. Both numbers are 0 if no rule waits.
+	// TableTurn schedules the queued updates of locks (TableUnsettled) round-robin by account and rule, since
+	// feature level 9. It has a key for each queued DID and each rule that waits for it. Both numbers are 0 if no
+	// rule waits.
+	// Layout: account id(4) rule number(8) scope id(4) name -> nothing.
 	TableTurn byte = 0x6c
 
-	// TableRuleIndex indexes rules by account, state, subscription and RSE, since feature level 11:
-	// letter of the field(1) value of the field, rule number(8) -> nothing.
+	// TableRuleIndex indexes rules by account, state, subscription and RSE, since feature level 11. A letter in the
+	// key says which of these fields is indexed.
+	// Layout: letter(1) value of the field, rule number(8) -> nothing.
 	TableRuleIndex byte = 0xc8
 
 	// TableWaitingRule indexes the rules that wait for approval by account, since feature level 10.
 	// Layout: account id(4) rule number(8) -> nothing.
 	TableWaitingRule byte = 0xb6
-	// TableComparing stores where the matching of a collection against the subscriptions resumes, since
-	// Level10.
+	// TableComparing stores the progress of matching a collection against the subscriptions, if that takes several
+	// commands, since feature level 10.
 	// Layout: key of TableUnmatched or TableEdited -> the next subscription.
 	TableComparing byte = 0xb7
 
@@ -265,7 +269,8 @@ const (
 	// TableRunning counts the running copies from or to each RSE, since feature level 9.
 	// Layout: direction(1) rse id(4) activity(8) -> running copies.
 	TableRunning byte = 0x92
-	// TableMover holds one record for all movers with the same abilities, since feature level 9.
+	// TableMover holds one record for all movers with the same abilities (the URL schemes, hosts, folders and RSEs
+	// that they can use), since feature level 9.
 	// Layout: digest(16) of the abilities -> when such a mover last asked for copies, and with rse id(4)
 	// appended -> its position in that RSE's queues.
 	TableMover byte = 0x6f
@@ -332,8 +337,8 @@ const (
 	// TableUnmatched lists the new collections that have yet to be matched against the subscriptions.
 	// Layout: scope id(4) name -> nothing.
 	TableUnmatched byte = 0x79
-	// TableEdited indexes collections with changed metadata by the time at which subscriptions match them
-	// again, since feature level 9.
+	// TableEdited lists the collections whose metadata has changed, by the time at which they are due to be matched
+	// against the subscriptions' filters again, since feature level 9.
 	// Layout: time(8) scope id(4) name -> the previous metadata.
 	TableEdited byte = 0x7a
 )

@@ -127,7 +127,8 @@ var All = []Command{
 	newCommand(command.TypeVerifyReplicas, damage.Verify),
 }
 
-// Commands are the commands up to feature level 9. It cannot grow, because the array's length is part of its released type.
+// Commands lists the commands up to feature level 9. Later commands are missing, because a longer array would
+// change this variable's type and break the released Go API.
 //
 // Deprecated: Use All.
 var Commands = [79]Command(slices.DeleteFunc(slices.Clone(All), func(c Command) bool { return c.Number.Features() > kv.Level9 }))

@@ -25,8 +25,8 @@ func (r *RSE) noteRelocation(tx kv.Writer, at kv.Stamp, before ...Protocol) erro
 	return err
 }
 
-// IsRelocatedSince reports whether an RSE has lost or changed an address after a revision. A mover with an earlier
-// lease may have written to the old address.
+// IsRelocatedSince reports whether the address of one of an RSE's protocols was removed or changed after a
+// catalogue revision. A mover that leased a copy job before that change may have written to the old address.
 func IsRelocatedSince(v kv.View, element *RSE, revision uint64) (bool, error) {
 	b, found, err := v.Get(relocationKey(element.ID))
 	if err != nil || !found {

@@ -127,8 +127,8 @@ func DeleteDistance(tx changes.Tx, at kv.Stamp, c *command.DeleteDistance) ([]by
 	return nil, nil
 }
 
-// emitDistanceChange emits the change event of a distance, or of its deletion if distance is "". back is set for
-// the opposite direction.
+// emitDistanceChange adds an event to the change feed that gives the new distance between two RSEs, or "" if the
+// distance was deleted. If back is set, source and destination are swapped.
 func emitDistanceChange(tx changes.Tx, at kv.Stamp, source, destination string, back bool, distance string) {
 	if back {
 		source, destination = destination, source

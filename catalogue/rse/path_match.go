@@ -45,7 +45,8 @@ func (t *pathTemplate) filesAt(path string, visit func(scope, name string) bool)
 	return t.filesWithin(matchSteps, path, visit)
 }
 
-// filesWithin does the same as filesAt, but gives up after a number of steps.
+// filesWithin calls visit with each scope and name that the template maps to a path, until visit returns false or
+// the search has used the given number of steps. It returns the number of steps taken.
 func (t *pathTemplate) filesWithin(steps int, path string, visit func(scope, name string) bool) (taken int) {
 	if len(path) > maxTemplatePath {
 		return 0 // no template makes such a path
@@ -63,10 +64,10 @@ type pathMatch struct {
 	visit       func(scope, name string) bool
 	scope, name string // the fields matched so far, or "" while unknown
 	digest      lastDigest
-	digestOf    [2]string // scope and name that the digest belongs to
+	digestOf    [2]string // the scope and name from which the cached digest was computed
 	steps       int
-	// loose is set for Candidates. Slices of fields and digests then match any text of their length, and results are
-	// not verified.
+	// loose makes the match approximate, for RSE.Candidates. Template pieces that stand for a part of the scope or
+	// name, or for a digest, then match any text of their length, and results are not verified.
 	loose bool
 }
 

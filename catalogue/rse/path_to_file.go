@@ -7,10 +7,11 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// FilesAt calls visit with the scopes and names that this deterministic RSE may map to a path, the most likely first,
-// until visit returns false. It returns the number of search steps, which the caller counts against MaxMatchSteps. It
-// returns CodeInvalidPath if the algorithm's paths do not reveal scope and name. With the algorithm "identity", it
-// tries more than one split only if splitsIdentity is set, as it is since feature level 8.
+// FilesAt calls visit with the scopes and names that this deterministic RSE may map to a path, the most likely
+// first, until visit returns false. It returns the number of search steps, which the caller counts against
+// MaxMatchSteps. It returns CodeInvalidPath if the RSE's paths do not reveal scope and name. With the path
+// algorithm "identity" (scope/name), a path may divide into scope and name in several ways. FilesAt tries more than
+// one only if splitsIdentity is set, as it is since feature level 8.
 func (r *RSE) FilesAt(path string, splitsIdentity bool, visit func(scope, name string) bool) (steps int, err error) {
 	switch {
 	case r.template != nil && !r.template.isReversible():
@@ -45,8 +46,8 @@ func (r *RSE) TellsScope() bool {
 // because commands search once per file.
 const sharingSteps = 1 << 9
 
-// FilesSharing calls visit with the files that a deterministic RSE would keep at a path, until visit returns false. It
-// does not find those of a template whose paths do not reveal scope and name.
+// FilesSharing calls visit with each scope and name that a deterministic RSE would map to a path, until visit
+// returns false. It finds none if the RSE's path template does not allow recovering scope and name from a path.
 func (r *RSE) FilesSharing(path string, visit func(scope, name string) bool) {
 	switch {
 	case !r.SharesPaths():
@@ -57,8 +58,9 @@ func (r *RSE) FilesSharing(path string, visit func(scope, name string) bool) {
 	}
 }
 
-// identityFilesAt calls visit with the files that "identity" keeps at a path. If the scope begins with user
-// or group, any number of leading directories may be the scope.
+// identityFilesAt calls visit with each scope and name that the path algorithm "identity" (scope/name) maps to a
+// path. There may be several: in a scope that begins with "user" or "group", dots become slashes, so any number of
+// leading directories may form the scope.
 func identityFilesAt(path string, visit func(scope, name string) bool) {
 	parts := strings.Split(strings.TrimLeft(path, "/"), "/")
 	for i := 1; i < len(parts) && i <= templateScope; i++ {
@@ -72,8 +74,9 @@ func identityFilesAt(path string, visit func(scope, name string) bool) {
 	}
 }
 
-// scopeNameFromPath returns the scope and name of the file at a path of this deterministic RSE. With the algorithm
-// "hash", it picks the split whose digest matches the path's two hash directories. If no split matches, the first
+// scopeNameFromPath returns the scope and name of the file at a path of this deterministic RSE. With the path
+// algorithm "hash", a path is scope/xx/yy/name, where xx and yy come from a digest of scope and name. Both may span
+// several directories, so it tries each division of the path until the digest matches. If none does, the first
 // directory is the scope and the last segment is the name.
 func (r *RSE) scopeNameFromPath(path string) (scope, name string, ok bool) {
 	parts := strings.Split(strings.TrimLeft(path, "/"), "/")

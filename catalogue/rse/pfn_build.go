@@ -28,7 +28,7 @@ func (p *Protocol) Host() string {
 	return p.Hostname
 }
 
-// prefixDirectory returns the prefix with a slash at both ends.
+// prefixDirectory returns the protocol's path prefix with a slash at both ends.
 func (p *Protocol) prefixDirectory() string {
 	d := p.Prefix
 	if !strings.HasPrefix(d, "/") {
@@ -82,13 +82,13 @@ func (b *PFNBuilder) pathAfterPrefix(path string) string {
 	return strings.TrimPrefix(path, "/")
 }
 
-// PFN returns the same PFN as Protocol.PFN, allocated in an arena.
+// PFN returns the PFN of the file at a path. It allocates the string in the arena texts.
 func (b *PFNBuilder) PFN(texts *kv.TextArena, path string) string {
 	return texts.Join(b.prefix, b.pathAfterPrefix(path))
 }
 
-// EscapePFN returns the URL by which HTTP reaches a PFN without a query. It does not change PFNs of other schemes, whose
-// clients do not decode paths.
+// EscapePFN percent-encodes the path of an HTTP, WebDAV or S3 PFN, so that it can be used as a URL. The PFN must
+// have no query string. PFNs of other schemes are returned unchanged, because their clients do not decode paths.
 func EscapePFN(pfn string) string {
 	scheme, rest, _ := strings.Cut(pfn, "://")
 	address, path, found := strings.Cut(rest, "/")

@@ -53,7 +53,8 @@ const trashSizeFormat = 1
 
 // TrashSizeOf returns the size of the trash of an RSE.
 func TrashSizeOf(v kv.View, rse uint32) (TrashSize, error) {
-	// Skip the read below feature level 10: it would add to the work that old commands are charged.
+	// There is no trash below feature level 10. Do not even read the record there: reads count against a command's
+	// work limit, so an extra one could change the result of an old log entry.
 	if exists, err := kv.Reached(v, kv.Level10); err != nil || !exists {
 		return TrashSize{}, err
 	}
@@ -77,7 +78,8 @@ func PutTrashSize(tx kv.Writer, rse uint32, s TrashSize) {
 	tx.Put(key, binary.AppendUvarint(binary.AppendUvarint(b, s.Bytes), s.Purging))
 }
 
-// checkNoTrash refuses a change after which the files in the trash of an RSE could not be restored.
+// checkNoTrash returns CodeRSENotEmpty if the RSE's trash contains files. Call it before a change to the RSE that
+// would make these files impossible to restore.
 func checkNoTrash(v kv.View, r *RSE) error {
 	s, err := TrashSizeOf(v, r.ID)
 	if err != nil || s.Files == 0 {

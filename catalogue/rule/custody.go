@@ -28,9 +28,9 @@ func (f *lockedFile) countClaim(replica *did.Replica, n int64) {
 	}
 }
 
-// saveTombstone must be called before a rule locks an existing replica. If removing the rule later must not make the
-// replica deletable, it saves the replica's current tombstone, which is restored after the last lock. It
-// does nothing below feature level 10.
+// saveTombstone must be called before a rule locks an existing replica. If the rule has no right to cause the
+// replica's deletion, it saves the replica's tombstone (earliest deletion time), which is restored when the last
+// lock is removed. It does nothing below feature level 10.
 func (f *lockedFile) saveTombstone(r *Rule, replica *did.Replica) error {
 	if !f.level10 {
 		return nil
@@ -46,8 +46,9 @@ func (f *lockedFile) saveTombstone(r *Rule, replica *did.Replica) error {
 	return f.rights.Borrow(f.tx, f.custodyLock(r, replica), first)
 }
 
-// giveUpBorrowed runs before a rule releases a replica. If the replica has a saved tombstone (Borrowed) and this rule
-// has the right to make it deletable, the saved tombstone becomes the time of the replica's last access or creation.
+// giveUpBorrowed runs before a rule removes its lock from a replica. A replica that existed before it was locked
+// may have a saved tombstone (earliest deletion time), which it gets back after its last lock. If this rule has the
+// right to make the replica deletable, the saved tombstone becomes the time of its last access or creation.
 func (f *lockedFile) giveUpBorrowed(r *Rule, replica *did.Replica) error {
 	f.countClaim(replica, -1)
 	defer f.countClaim(replica, 1)
@@ -64,10 +65,10 @@ func (f *lockedFile) giveUpBorrowed(r *Rule, replica *did.Replica) error {
 	return err
 }
 
-// restoreBorrowed runs after a replica's last lock was removed, and restores the state and tombstone that were
-// saved when rules first locked it. The parameter was is the replica as it was while still locked. The result
-// is false if no tombstone was saved (Borrowed is not set), or if the replica has no data and was already
-// deletable.
+// restoreBorrowed runs after a replica's last lock was removed. It restores the state and tombstone (earliest
+// deletion time) that were saved when a rule first locked the replica. The parameter was is the replica before the
+// lock's removal. It returns false, and restores nothing, if no tombstone was saved (Borrowed is not set), or if
+// the replica has no data and its saved tombstone has already passed.
 func (f *lockedFile) restoreBorrowed(i int, was *did.Replica, r *Rule, next command.ReplicaState) (given bool, err error) {
 	if !was.Borrowed {
 		return false, nil
@@ -80,7 +81,8 @@ func (f *lockedFile) restoreBorrowed(i int, was *did.Replica, r *Rule, next comm
 	case was.Offered:
 		next = command.StateAvailable
 	case was.IsPresent(), was.State == command.StateCopying && !requested && next != command.StateBad:
-		// A replica that is COPYING without a transfer request is being uploaded by a client.
+		// Keep the state of a replica that has its data, or that a client is uploading (COPYING without a transfer
+		// request).
 		next = was.State
 	case was.Returns != 0 && was.Returns <= f.at.Time:
 		return false, nil
@@ -182,8 +184,9 @@ func (f *lockedFile) unlockAndKeep(i int) error {
 	return nil
 }
 
-// leaveClaimedPath moves a replica from the path that an untrusted account chose to the RSE's own path for the file,
-// after copies for another account's rule have failed. The chosen path may be one that cannot be written.
+// leaveClaimedPath changes the path of a replica that an untrusted account registered to the path that the RSE
+// generates for the file. It is called after copies to that replica for another account's rule have failed, because
+// the untrusted account may have chosen a path that cannot be written.
 func (f *lockedFile) leaveClaimedPath(r *Rule, i int, element *rse.RSE) error {
 	replica := &f.d.Replicas[i]
 	if element.Deterministic || replica.Claimant == 0 || replica.Claimant == r.Account || !f.hasGoodCopy() {

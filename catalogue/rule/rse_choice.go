@@ -22,7 +22,7 @@ type rseSelector struct {
 	selections map[string][]*rse.RSE          // cached results of RSE expressions
 	sources    map[string]func(*rse.RSE) bool // cached filters of source expressions
 	allowances map[uint32]*limit.Allowance    // remaining quota by account; nil if the account needs none
-	surveys    map[kv.Ref]*fileGroup          // cached results of surveyCollection; used since feature level 9
+	surveys    map[kv.Ref]*fileGroup          // cached size and locations of each collection's files; used since feature level 9
 	crowded    map[uint32]bool                // whether an RSE is below its minimum free space, since feature level 9
 }
 
@@ -57,7 +57,8 @@ type chooser struct {
 type candidate struct {
 	*rse.RSE
 	weight float64
-	// crowded is set if the RSE lacks free space or is an in-place folder. Such an RSE is the last choice.
+	// crowded is set if the RSE lacks free space, or is an existing folder whose files were catalogued where they
+	// are. A rule chooses such an RSE only if there is no other.
 	crowded bool
 	// reserved lists the only scopes that the RSE accepts from this rule, or is nil if it accepts all.
 	reserved []string
@@ -84,18 +85,20 @@ func (s *rseSelector) chooserOf(r *Rule) (*chooser, error) {
 }
 
 const (
-	// comparisonsPerFile is the number of characters of an expression that can be compared with an RSE in the time that
-	// it takes to update one file's locks.
+	// comparisonsPerFile converts the cost of evaluating an RSE expression (its length times the number of RSEs)
+	// into a command's work budget, which is counted in files. This many comparisons of a character take as long as
+	// updating one file's locks.
 	comparisonsPerFile = 10_000
-	// maxEvaluationCost caps the cost of evaluating one RSE expression, in units of the command's budget of
-	// files. The cap leaves budget for locking files, so that a rule with a long expression still makes
-	// progress.
+	// maxEvaluationCost caps the cost charged for evaluating one RSE expression. The unit is that of a command's
+	// work budget: the time to update one file's locks. The cap leaves budget for locking files, so that a rule
+	// with a long expression still makes progress.
 	maxEvaluationCost = 100
 	// recordsPerFile is the number of records that can be read in the time that it takes to update one file's locks.
 	recordsPerFile = 50
 )
 
-// resolveExpression returns the RSEs that an expression selects. Since feature level 9, the evaluation is charged to the budget.
+// resolveExpression returns the RSEs that an expression selects. Since feature level 9, the evaluation reduces the
+// number of files whose locks the command may still update.
 func (s *rseSelector) resolveExpression(expression string) ([]*rse.RSE, error) {
 	if known, found := s.selections[expression]; found {
 		return known, nil
@@ -107,8 +110,8 @@ func (s *rseSelector) resolveExpression(expression string) ([]*rse.RSE, error) {
 		}
 		price := len(expression) * int(next)
 		s.budget -= min(price/comparisonsPerFile, maxEvaluationCost)
-		// A command that creates rules also charges its work limit. For other commands, the budget of files is
-		// the only bound.
+		// A command that creates rules is refused if it does too much work, so charge the evaluation to that limit
+		// too. For other commands, it only reduces the number of files that they process (s.budget).
 		if s.strict {
 			if err := kv.Spend(s.tx, price/rse.EvaluationSpeed); err != nil {
 				return nil, err
@@ -275,7 +278,8 @@ func (c *chooser) chooseRSEs(u *fileGroup, seed [16]byte) ([]uint32, error) {
 	return targets, nil
 }
 
-// preferUncrowded returns the candidates that have free space or hold the entire group, or all if none does.
+// preferUncrowded returns the candidate RSEs that have free space or already hold all files of the group. If there
+// are none, it returns all candidates.
 func (u *fileGroup) preferUncrowded(candidates []candidate) []candidate {
 	crowded := func(one candidate) bool { return one.crowded && (u.size == 0 || u.present[one.ID] < u.size) }
 	if !slices.ContainsFunc(candidates, crowded) {
@@ -287,7 +291,8 @@ func (u *fileGroup) preferUncrowded(candidates []candidate) []candidate {
 	return candidates
 }
 
-// preferHolders returns the candidates that hold the most bytes of the group, or all if none holds any.
+// preferHolders returns the candidate RSEs that already hold the most bytes of the group's files. If none holds
+// any, it returns all candidates.
 func (u *fileGroup) preferHolders(candidates []candidate) []candidate {
 	most := uint64(0)
 	for _, one := range candidates {
@@ -314,7 +319,7 @@ func drawCandidate(candidates []candidate, ref kv.Ref, seed [16]byte, copies int
 	}
 	sum := sha256.Sum256(kv.AppendRef(kv.AppendID(slices.Clone(seed[:]), uint32(copies)), ref))
 	even := float64(binary.BigEndian.Uint64(sum[:8])>>11) / (1 << 53)
-	point := float64(even * total) // the conversion keeps the compiler from fusing the product with a later sum
+	point := float64(even * total) // the conversion prevents a fused multiply-add, whose rounding differs between CPUs
 	for _, one := range candidates {
 		if point < one.weight {
 			return one.ID

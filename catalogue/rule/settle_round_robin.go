@@ -13,8 +13,9 @@ import (
 // records for the same number of files.
 const turnsPerStep = 4
 
-// noRule stands in for a rule number in entries of kv.TableUnsettled that no rule waits for. It also marks entries that
-// remove locks, and so must be processed even if their rules are gone.
+// noRule stands in for a rule number in the queue of DIDs whose locks need updating (kv.TableUnsettled), if no rule
+// waits for the update. It also marks queue entries that remove locks, and so must be processed even if their rules
+// are gone.
 const noRule = 0
 
 // turn identifies one rule, and its account, in the round robin that shares the work of updating locks among
@@ -26,13 +27,14 @@ type turn struct {
 
 func (t turn) prefix() []byte { return kv.AppendNumber(kv.IDKey(kv.TableTurn, t.account), t.rule) }
 
-// systemTurn is the system key that stores the account that had the last turn. Accounts take turns, and so do
-// the rules of each account.
+// systemTurn is the system key that stores the account whose queued lock updates were processed last. These updates
+// are processed round-robin among accounts, and among the rules of each account.
 const systemTurn = "turn"
 
 func systemTurnOf(account uint32) string { return fmt.Sprint(systemTurn, "/", account) }
 
-// turnKey returns the key in kv.TableTurn that schedules a DID's entry for a rule, or for noRule.
+// turnKey returns the key that schedules the queued update of a DID's locks in the round robin among rules
+// (kv.TableTurn). number is the rule that waits for the update, or noRule if none does.
 func (q *settleQueue) turnKey(number uint64, ref kv.Ref) ([]byte, error) {
 	r, err := q.loadRule(number)
 	if err != nil {
@@ -45,7 +47,8 @@ func (q *settleQueue) turnKey(number uint64, ref kv.Ref) ([]byte, error) {
 	return kv.AppendRef(t.prefix(), ref), nil
 }
 
-// addWaitingRule makes a rule, or noRule, wait for an entry. The caller stores the entry.
+// addWaitingRule records that a rule waits for u, a queued update of the locks below a DID. number may be noRule,
+// the placeholder for updates that no rule waits for. The caller stores u.
 func (q *settleQueue) addWaitingRule(u *Unsettled, number uint64) error {
 	r, err := q.loadRule(number)
 	if err != nil || r == nil && (number != noRule || !q.level9) {
@@ -65,8 +68,9 @@ func (q *settleQueue) addWaitingRule(u *Unsettled, number uint64) error {
 	return err
 }
 
-// maxSkippedTurns is the maximum number of rules that a command skips in the round robin of lock updates. The
-// field command.CarryOutRules.Turn requests such skipping after a refused command.
+// maxSkippedTurns is the maximum number of rules that a command skips in the round robin of lock updates. One
+// rule's updates may cost so much that the command is refused. The leader then retries with one rule at a time, and
+// skips the rules before it (command.CarryOutRules.Turn).
 const maxSkippedTurns = 1000
 
 // settleInTurns processes the queued lock updates round-robin, one rule at a time, until none is left or the
@@ -183,8 +187,8 @@ func (s *settler) takeTurn(t turn) error {
 	return nil
 }
 
-// allHalted reports whether all rules that wait for a queue entry can lock no more files (Rule.Halted). The entry can
-// then be dropped, because a retry starts again at the rule's DID.
+// allHalted reports whether all rules that wait for a queued lock update have stopped locking files (Rule.Halted).
+// The update can then be dropped, because a retry of such a rule starts again at the rule's DID.
 func (q *settleQueue) allHalted(rules []uint64) (bool, error) {
 	for _, number := range rules {
 		r, err := q.loadRule(number)
@@ -195,10 +199,12 @@ func (q *settleQueue) allHalted(rules []uint64) (bool, error) {
 	return true, nil
 }
 
-// systemTurnsGiven is the system key that stores the position in kv.TableUnsettled at which backfillTurns continues.
+// systemTurnsGiven is the system key that stores the progress of backfillTurns, which adds lock updates queued
+// below feature level 9 to the round robin among rules. The value is the next key of kv.TableUnsettled to visit.
 const systemTurnsGiven = "turns-given"
 
-// rangeWithoutTurns returns the key range of kv.TableUnsettled in which entries may lack keys in kv.TableTurn.
+// rangeWithoutTurns returns the key range of the queue of lock updates (kv.TableUnsettled) that may hold entries
+// from before feature level 9 that are not yet scheduled in the round robin among rules (kv.TableTurn).
 func rangeWithoutTurns(v kv.View) (from, end []byte, err error) {
 	from, found, err := v.Get(kv.SystemKey(systemTurnsGiven))
 	if !found {
@@ -207,14 +213,16 @@ func rangeWithoutTurns(v kv.View) (from, end []byte, err error) {
 	return from, kv.PrefixEnd([]byte{kv.TableUnsettled}), err
 }
 
-// AllHaveTurns reports whether all entries of kv.TableUnsettled from before feature level 9 have got their keys in kv.TableTurn.
+// AllHaveTurns reports whether all lock updates that were queued before feature level 9 (in kv.TableUnsettled) have
+// been added to the round-robin schedule that shares this work among rules (kv.TableTurn).
 func AllHaveTurns(v kv.View) (bool, error) {
 	from, end, err := rangeWithoutTurns(v)
 	return bytes.Equal(from, end), err
 }
 
-// backfillTurns adds about most keys to kv.TableTurn for entries that were written before feature level 9. Each
-// command continues where the previous one stopped. Newer entries get their keys when they are queued.
+// backfillTurns adds lock updates that were queued before feature level 9 to the round-robin schedule among rules
+// (kv.TableTurn). The parameter most roughly limits the number of keys that it writes. Each command continues where
+// the previous one stopped. Newer updates are scheduled when they are queued.
 func (q *settleQueue) backfillTurns(most int) error {
 	from, end, err := rangeWithoutTurns(q.tx)
 	if err != nil || bytes.Equal(from, end) {
@@ -248,8 +256,9 @@ func (q *settleQueue) backfillTurns(most int) error {
 	return nil
 }
 
-// backfillTurn adds the keys in kv.TableTurn for one entry that lacks them. It adds noRule too, because locks
-// below the entry may need to be released.
+// backfillTurn adds one queued lock update to the round-robin schedule (kv.TableTurn), once per rule that waits for
+// it. It also schedules the update independently of any rule (noRule), because locks below its DID may need to be
+// released even if those rules are gone.
 func (q *settleQueue) backfillTurn(u *Unsettled) error {
 	for i, number := range u.Rules {
 		key, err := q.turnKey(number, u.DID)

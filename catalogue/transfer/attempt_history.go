@@ -69,13 +69,13 @@ func (t *Totals) add(one *Try) {
 	}
 }
 
-// AppendTotals appends the record of totals, which ParseTotals reads.
+// AppendTotals appends the encoded totals of an RSE's copy attempts to b. ParseTotals decodes them.
 func AppendTotals(b []byte, t *Totals) []byte {
 	b = binary.AppendUvarint(binary.AppendUvarint(append(b, tryFormat), t.Tries), t.Bytes)
 	return t.Failed.appendTo(b)
 }
 
-// ParseTotals decodes the record of totals.
+// ParseTotals decodes the stored totals of an RSE's copy attempts.
 func ParseTotals(b []byte) (Totals, error) {
 	r := kv.NewRecordReader(b, tryFormat)
 	t := Totals{Tries: r.Uvarint(), Bytes: r.Uvarint()}

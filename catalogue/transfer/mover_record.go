@@ -59,14 +59,15 @@ func ParseMover(b []byte) (*Mover, error) {
 	return m, kv.RecordError(d.Done(), "record of", "a mover")
 }
 
-// MoverKey returns the key of the record that all movers with the abilities of m share.
+// MoverKey returns the key of a mover's record. Movers that can use the same URL schemes, hosts, folders and RSEs
+// share one record.
 func MoverKey(m *Mover) []byte {
 	sum := sha256.Sum256(m.appendAbilities(nil))
 	return append(kv.TableKey(kv.TableMover, 20), sum[:moverKeySize-1]...)
 }
 
-// PlaceKey returns the key that stores where the mover's last search stopped in the queues of an RSE. Movers
-// without a record share one key per RSE.
+// PlaceKey returns the key that stores where the mover's last search for copy jobs stopped in an RSE's transfer
+// queues. Movers that the catalogue has not recorded share one key per RSE.
 func (m *Mover) PlaceKey(rse uint32) []byte {
 	if !m.remembered {
 		return kv.SystemKey(fmt.Sprintf("mover/%d", rse))
@@ -78,7 +79,7 @@ func (m *Mover) PlaceKey(rse uint32) []byte {
 func Movers(v kv.View) (all []*Mover, err error) {
 	low := []byte{kv.TableMover}
 	err = v.Scan(low, kv.PrefixEnd(low), func(key, value []byte) (bool, error) {
-		if len(key) != moverKeySize { // a queue position, not a mover
+		if len(key) != moverKeySize { // skip the longer keys, which store a mover's position in an RSE's transfer queues
 			return true, nil
 		}
 		m, err := ParseMover(value)

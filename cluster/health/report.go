@@ -11,7 +11,8 @@ type Report struct {
 	Free   uint64 `json:"free"`
 	Wanted uint64 `json:"wanted"`
 	Low    bool   `json:"low,omitempty"`
-	// Held is the part of Free that the node's reserve file occupies.
+	// Held is the size of the node's reserve file, which sets disk space aside for when the disk is full. Free
+	// includes these bytes.
 	Held uint64 `json:"held,omitempty"`
 	// Tight is set if the free space, not counting the reserve file, is below the threshold for a nearly full disk.
 	// It raises an alarm, but refuses no writes.

@@ -17,7 +17,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
-// MemoryName is the name of the file of a Memory.
+// MemoryName is the file in which a node records its progress outside the Raft log, to detect a rolled-back log.
 const MemoryName = "memory.json"
 
 const memoryVersion = 1
@@ -29,7 +29,7 @@ type memoryFile struct {
 	Commit replication.Mark `json:"commit"`
 	// Peers holds the progress that each member is known to have acknowledged, by server id.
 	Peers map[string]replication.Mark `json:"peers,omitempty"`
-	// Members are the latest membership, so that a start can ask the others before Raft runs.
+	// Members is the last known membership, so that a starting node can contact the other members before Raft runs.
 	Members []memberMemory `json:"members,omitempty"`
 }
 
@@ -156,7 +156,7 @@ func (m *Memory) SetMembers(servers []raft.Server) {
 	}
 }
 
-// Save replaces the file atomically if the memory has changed.
+// Save atomically rewrites memory.json if its content has changed.
 func (m *Memory) Save() error {
 	m.mu.Lock()
 	if !m.dirty {
@@ -181,10 +181,10 @@ func (m *Memory) Exists() bool {
 	return m.kept
 }
 
-// IsLost reports whether a member must rejoin as a new member because its stored progress (held) is behind the
-// progress that it once acknowledged (had). It returns false with two voters, because both take part in every
-// decision and the longer log wins, and with one voter, because no other could admit it. voters is 0 if the
-// number is not known.
+// IsLost reports whether a member has lost log entries and must therefore rejoin as a new member: its stored log
+// position (held) is behind the one that it once acknowledged (had). With two voters it returns false, because
+// every election needs both, and the one with the longer log wins. With one voter it returns false, because no
+// other member could admit it again. voters is 0 if the number is not known.
 func IsLost(held, had replication.Mark, voters int) bool {
 	return held.Before(had) && voters != 1 && voters != 2
 }

@@ -17,8 +17,8 @@ func (s *Store) runTransaction(transaction func() error) error {
 	if err == nil || isBenign(err) {
 		return err
 	}
-	// Check whether the failed transaction took effect. bbolt exposes its changes if only the last sync has
-	// failed.
+	// Check whether the failed transaction took effect, by comparing the log's first and last index with those
+	// before it. If only the final fsync failed, bbolt returns an error but makes the changes visible.
 	after, _ := s.boltEnds()
 	return s.noteFailure(err, after != before)
 }

@@ -19,8 +19,9 @@ func nameCandidate(h *raft.RPCHeader) {
 	}
 }
 
-// DecodePeer implements raft.Transport. It drops the server id that a vote request has after the
-// address, so that Raft still recognizes its leader in a candidate.
+// DecodePeer implements raft.Transport. Vote requests carry the candidate's server id after its address. DecodePeer
+// strips the id, because Raft compares the address with its current leader's to tell whether the candidate is that
+// leader.
 func (t *Transport) DecodePeer(encoded []byte) raft.ServerAddress {
 	address, _, _ := bytes.Cut(encoded, candidateSeparator)
 	return t.NetworkTransport.DecodePeer(address)

@@ -5,9 +5,9 @@ import "fmt"
 // Action is a membership change that concerns one server: its promotion, demotion or removal.
 type Action string
 
-// The actions.
+// The membership changes that can be made to one server.
 const (
-	Remove  Action = "remove"  // it leaves the cluster
+	Remove  Action = "remove"  // the server leaves the cluster
 	Promote Action = "promote" // a learner gets a vote
 	Demote  Action = "demote"  // a voter becomes a learner
 )

@@ -20,8 +20,8 @@ type Rules struct {
 // Defaults are the rules of a cluster that has set none.
 var Defaults = Rules{PromoteAfter: time.Minute, RemoveDeadAfter: 72 * time.Hour, MinQuorum: 3}
 
-// Next returns the next change that the rules ask for. It returns false if there is none. forming
-// says that the cluster still waits for its first voters.
+// Next returns the next automatic membership change (a promotion, demotion or removal) and its server, or false if
+// none is due. forming is set while a new cluster still waits for its expected number of voters.
 func (r Rules) Next(servers []Server, forming bool) (Action, Server, bool) {
 	for _, s := range servers {
 		switch {

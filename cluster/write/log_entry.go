@@ -27,11 +27,11 @@ func (c *Clock) nextStamp() int64 {
 	return c.last
 }
 
-// Entry is an encoded log entry with some commands of a group.
+// Entry is an encoded Raft log entry that holds one or more commands.
 type Entry struct {
 	data  []byte
 	count int            // how many commands it has
-	err   *command.Error // if set, the only command cannot be encoded and there is no data
+	err   *command.Error // set if the entry's single command could not be encoded; data is then empty
 }
 
 // encodeEntries encodes commands as one log entry. It halves a group that is too large, so only a

@@ -96,8 +96,9 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (code int
 	if done { // help was asked for and printed
 		return code
 	}
-	// An unknown variable is only a warning, because other programs also set variables such as
-	// DAPPLE_VERSION. The warning may explain why a required flag is missing.
+	// An unknown DAPPLE_* environment variable causes only a warning, because other programs also set variables
+	// such as DAPPLE_VERSION. Warn even if parsing failed: a misspelt variable may be why a required flag is
+	// missing.
 	if parsed == nil || parsed.Command() != "version" {
 		for _, line := range variableWarnings(parser) {
 			fmt.Fprintln(stderr, "dapple: warning:", line)

@@ -22,8 +22,9 @@ import (
 	"github.com/dapple-catalogue/dapple/storagecheck"
 )
 
-// filesPerSlot is the number of file descriptors that a mover needs per unit of --parallel. A copy needs two, and
-// a deletion and a quarantined file one each. The sum is doubled, because new jobs start alongside stalled ones.
+// filesPerSlot is the number of file descriptors that a mover needs per unit of --parallel. Each unit may run a
+// copy (two descriptors), a deletion (one) and a job on a quarantined file (one) at once. The sum is doubled,
+// because new jobs start while stalled ones still hold their descriptors.
 const filesPerSlot = 8
 
 // moverCmd copies and deletes files for a catalogue.
@@ -95,7 +96,8 @@ func (m *moverCmd) runMover(ctx context.Context, v *serviceOutput, log *slog.Log
 	if err != nil {
 		return err
 	}
-	// Ignore the error: if the nodes are unavailable, the mover itself reports that.
+	// Warn if deletions are paused. Ignore an error of this query: if the nodes are unavailable, the running mover
+	// reports that.
 	if paused, _ := catalogue.DeletionsPaused(ctx); paused && (m.Delete || m.Dark > 0) {
 		log.Warn(client.DeletionsPausedHelp)
 	}
@@ -118,7 +120,8 @@ func (m *moverCmd) runMover(ctx context.Context, v *serviceOutput, log *slog.Log
 	return m.printOutcome(v, summary, err)
 }
 
-// allowNamedFolders adds the folders of --named-folders to those of --folder. It leaves out paths that no RSE has any more.
+// allowNamedFolders implements --named-folders: it lets the mover also use the RSE folders that this user has named
+// with dapple add or rse add. It skips folders that no longer belong to an RSE.
 func (m *moverCmd) allowNamedFolders(ctx context.Context, catalogue *client.Client) error {
 	if !m.Named {
 		return nil
@@ -200,7 +203,7 @@ func newMoverSummary(work *mover.Mover, checks *checkTotals) *moverSummary {
 // countLeft counts the copies that are still missing or not good at the RSEs of an expression.
 func (s *moverSummary) countLeft(ctx context.Context, c *client.Client, work *mover.Mover, rses string) error {
 	for at, failed := range c.ReportTransfers(ctx, rses) {
-		if failed != nil { // older nodes have no such report
+		if failed != nil { // nodes of older versions lack the transfer report, so leave the counts as they are
 			break
 		}
 		s.Waiting, s.Retrying = s.Waiting+at.Waiting, s.Retrying+at.Failed
@@ -236,7 +239,7 @@ func (m *moverCmd) printOutcome(v *serviceOutput, s *moverSummary, err error) er
 		return fmt.Errorf("%d storage checks failed; the log says why", s.Check.Failed)
 	case m.Strict && s.Scrub.Unfinished+s.Scrub.Unreached > 0:
 		return fmt.Errorf("%d RSEs were not read to the end; select those to read with --rses", s.Scrub.Unfinished+s.Scrub.Unreached)
-	case m.Scrub+m.Check > 0 && !m.Strict: // the findings of a scrub or a check fail only with --fail-on-findings
+	case m.Scrub+m.Check > 0 && !m.Strict: // with --scrub-every or --check-every, the cases below need --fail-on-findings
 	case s.Retrying > 0:
 		return fmt.Errorf("%d copies are still missing, because they have failed before; they are tried again later, and dapple rule wait says why", s.Retrying)
 	case s.NotGood > 0:

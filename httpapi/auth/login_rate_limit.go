@@ -60,7 +60,7 @@ func newLoginLimit(burst int, interval time.Duration, queue int) (*loginLimit, e
 // many attempts have failed. If the result depends on attempts in flight, it waits for them until the
 // context ends.
 func (l *loginLimit) reserveAttempt(ctx context.Context, source, user string) (settle func(failed bool), err error) {
-	digest := sha256.Sum256([]byte(user)) // a name may be long
+	digest := sha256.Sum256([]byte(user)) // hash the user name to bound the size of the cache key
 	pairKey := source + string(digest[:])
 	for {
 		l.mu.Lock()
@@ -136,7 +136,7 @@ func (l *loginLimit) finishAttempt(counted map[string]*attemptCounter, failed bo
 		a.open--
 		if failed {
 			a.failures.AllowN(l.now(), 1)
-			l.seen.Add(key, a) // it may have been evicted
+			l.seen.Add(key, a) // the counter may have been evicted from the cache during the attempt
 		}
 		close(a.settled)
 		a.settled = make(chan struct{})
@@ -144,8 +144,8 @@ func (l *loginLimit) finishAttempt(counted map[string]*attemptCounter, failed bo
 	}
 }
 
-// dropIfIdle drops an entry that has no recent failures and no open or waiting attempts. The caller holds the
-// lock.
+// dropIfIdle removes a counter of login attempts from the cache if it has no recent failures, and no attempts that
+// are running or waiting. The caller holds the lock.
 func (l *loginLimit) dropIfIdle(key string, a *attemptCounter) {
 	if a.open == 0 && a.waiting == 0 && a.failures.TokensAt(l.now()) >= float64(a.failures.Burst()) {
 		l.seen.Remove(key)

@@ -33,7 +33,8 @@ func (t *tokens) claimsOf(req *edge.Request, text string) (*claims, error) {
 func (t *tokens) verifyUncached(req *edge.Request, text string) (*claims, error) {
 	held, err := t.parseToken(text)
 	if errors.Is(err, errUnknownKey) {
-		// A lagging node may lack the key. Wait for the token's unverified index, then parse it again.
+		// A lagging node may not have the token's signing key yet. Wait until it has applied the log index at which
+		// the token claims to have been issued, then verify the token again.
 		if err = req.WaitApplied(held.Index); err == nil {
 			held, err = t.parseToken(text)
 		}
@@ -102,7 +103,8 @@ func (t *tokens) parseToken(text string) (*claims, error) {
 	case !slices.Contains(held.Audience, t.clusterID()):
 		// A restored or recovered cluster has its predecessor's keys, so a valid signature is not enough.
 		return nil, errCannotAuthenticate("the token is not one of this cluster")
-	// Compare with the time of the last log entry too, because this node's clock may be the one that is wrong.
+	// Refuse a token whose issue time is in the future. It must also be later than the last log entry, because this
+	// node's clock may be the one that is wrong.
 	case held.isFromTheFuture(t.now()) && held.isFromTheFuture(logTime(v)):
 		return nil, errCannotAuthenticate("the token was issued by a node whose clock was ahead: log in again")
 	}

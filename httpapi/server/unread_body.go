@@ -20,8 +20,8 @@ const anonymousDrainLimit = 4 << 20
 // read deadline stays in force for net/http's own reads.
 func drainRefusedBody(req *edge.Request) {
 	r, refused, ended := req.Request, req.Writer.Status() >= http.StatusBadRequest, req.BodyEnded()
-	// Set the deadline for a refused request even if its body has ended: the body may have stalled, and net/http
-	// would block on it again.
+	// Set a read deadline for a refused request even if the handler has stopped reading its body: the client may
+	// have stalled in the middle of the body, and net/http would block when it tries to read the rest.
 	if !refused && ended || setUnreadBodyDeadline(req) != nil {
 		return
 	}

@@ -76,9 +76,9 @@ func (w *Witness) CheckRoom(element *rse.RSE, bytes uint64) error {
 		return err
 	}
 	if !limited {
-		// Without this limit, an account could register nonexistent files until the RSE's byte counters reach
-		// their maximum. The addition below cannot overflow, because its operands are bounded by those
-		// counters.
+		// The account has no quota here, so apply the limit UnlockedTerabytes. Otherwise it could register
+		// nonexistent files until the RSE's byte counters reach their maximum. The addition below cannot overflow,
+		// because its operands are bounded by those counters.
 		most, err := w.exceededTerabytes(share.UnlockedTerabytes, max(held.Unlocked, held.Unread)+bytes)
 		if most == 0 {
 			return err

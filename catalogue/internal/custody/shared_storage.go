@@ -119,9 +119,10 @@ func (all Overlaps) Check(v kv.View, element *rse.RSE, file kv.Ref, scope, path 
 		if !below {
 			continue
 		}
-		// Refuse any path inside the other RSE's folder, unless this RSE's folder is nested in it, or this RSE
-		// is deterministic and has the same folder. In the last case a file has the same path at both, which
-		// movers detect.
+		// The path lies inside the other RSE's folder. Refuse it, with two exceptions, in which only a path that
+		// the other RSE already uses is refused: this RSE's folder is nested in the other's, or this RSE is
+		// deterministic and both have the same folder. In the latter case a file has the same path at both RSEs,
+		// which movers detect.
 		if o.inner != "" || o.outer == "" && !element.Deterministic {
 			return command.Errorf(command.CodeInvalidPath, "Path %.512s of %s:%s at %s lies below a protocol of %s: choose another path, "+
 				"or ask an administrator to register it", path, scope, file.Name, element.Name, o.other.Name)
@@ -136,12 +137,13 @@ func (all Overlaps) Check(v kv.View, element *rse.RSE, file kv.Ref, scope, path 
 	return nil
 }
 
-// overlapsPerRecord is the number of overlaps that can be compared with a path in the time that it takes to
-// read a record.
+// overlapsPerRecord converts path comparisons into units of a command's work limit. Comparing a path with the
+// folders of this many RSEs that share its storage takes as long as reading one record.
 const overlapsPerRecord = 4
 
-// hasReplicaAt reports whether the overlapping RSE has a replica at a path, or may have one. made is set if a
-// path algorithm computed the path. In that case, a replica of the given file is ignored.
+// hasReplicaAt reports whether the other RSE on the same storage has, or may have, a replica at a path. made is set
+// if the path was computed from the file's name, not chosen by a client. In that case, a replica of that same file
+// does not count.
 func (o *overlap) hasReplicaAt(v kv.View, path string, file kv.Ref, made bool) (taken bool, err error) {
 	if !made {
 		file = kv.Ref{}

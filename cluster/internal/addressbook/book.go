@@ -25,7 +25,7 @@ type Book struct {
 
 	mu           sync.Mutex
 	members      map[string]*member
-	trips        map[string]*samples // by server id, or by address for calls to any node
+	trips        map[string]*samples // round-trip times by server id, or by address for calls that name no server
 	otherCluster sighting
 }
 
@@ -129,9 +129,9 @@ func (b *Book) Failed(id, listed, address string, dial bool) {
 	}
 }
 
-// Found records that a member has proved to be at an address, and reports whether the book now uses
-// that address instead of another. An address that works is never replaced, so a process with a copy
-// of the member's folder cannot draw calls away.
+// Found records that a member has proved its identity at an address, and reports whether calls to the member now go
+// to that address instead of another. An address that works is never replaced, so a process started from a copy of
+// the member's data folder cannot divert the calls to itself.
 func (b *Book) Found(id, listed, address string) (changed bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -173,8 +173,8 @@ func (b *Book) Hints(id, listed string) (addresses []string) {
 	return addresses
 }
 
-// News receives a value when a search may help: a member has stopped responding, a peer has reported
-// a new address, or another cluster has appeared.
+// News returns a channel that signals when it is worth searching for members that have moved to another address: a
+// member has stopped responding, a peer has reported a new address, or another cluster has appeared.
 func (b *Book) News() <-chan struct{} { return b.news }
 
 func (b *Book) signalNews() {

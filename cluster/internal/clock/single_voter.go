@@ -2,9 +2,10 @@ package clock
 
 import "time"
 
-// WeighAlone updates the trusted time of a node that has no other voter to ask. It follows the wall clock if
-// that is plausible. Otherwise it keeps the trusted time, and marks it as held, until the clock is plausible
-// again or is confirmed. logTime is the time of the last log entry.
+// WeighAlone updates the trusted time (the node's estimate of the true time) if there is no other voter to compare
+// clocks with. It adopts the wall clock if that is plausible. Otherwise it ignores the wall clock, and keeps
+// advancing the trusted time by the monotonic clock, until the wall clock is plausible again or an operator
+// confirms it. logTime is the time of the last log entry.
 func (k *Keeper) WeighAlone(logTime time.Time) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -13,7 +14,8 @@ func (k *Keeper) WeighAlone(logTime time.Time) {
 	if next.origin.IsZero() {
 		next.origin = k.timeBeforeStart(own, logged)
 	}
-	// If the trusted time is behind the log, a jump to the time of the log is a correction.
+	// If the node's trusted time is behind the last log entry, accept a jump of the wall clock to about that
+	// entry's time: the clock was wrong before and has been corrected.
 	corrected := logged.Sub(next.origin) > JumpLimit && isWithinSlack(own, logged, DowntimeLimit)
 	switch {
 	case next.followsClock(own, elapsed) || corrected:
@@ -25,11 +27,12 @@ func (k *Keeper) WeighAlone(logTime time.Time) {
 	k.state.Store(&next)
 }
 
-// followsClock reports whether the cluster's only voter accepts its wall clock. own is the time that this
-// clock would have shown when the Keeper was created.
+// followsClock reports whether the cluster's only voter accepts its wall clock as correct. It compares the wall
+// clock with the trusted time, which advances by the monotonic clock. own is the wall clock minus the time elapsed
+// since the Keeper was created.
 //
-// The clock must be at most DowntimeLimit ahead of the trusted time. After a backward jump, it must have
-// caught up with the trusted time at which the jump happened. That works for jumps of up to catchUpLimit.
+// The wall clock must be at most DowntimeLimit ahead of the trusted time. After a backward jump, it is accepted
+// again once it has reached the trusted time at which it jumped, provided the jump was at most catchUpLimit.
 func (s *state) followsClock(own time.Time, elapsed time.Duration) bool {
 	var waited time.Duration
 	if s.held {
@@ -45,7 +48,8 @@ func (k *Keeper) timeBeforeStart(own, logged time.Time) time.Time {
 	switch {
 	case k.saved.Time.IsZero():
 		return own
-	// The log can be later than the saved time if an earlier release, which saves no time, has run since.
+	// The last log entry can be later than the time saved in the data folder if an earlier release, which does not
+	// save the time, has run since.
 	case logged.After(k.saved.Time) && own.After(logged):
 		return logged
 	}

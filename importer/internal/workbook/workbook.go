@@ -34,7 +34,7 @@ type Book struct {
 
 	parts    map[string]*zip.File // by their names in lower case
 	texts    sharedTexts
-	formats  []format // by the style of a cell
+	formats  []format // number formats, indexed by a cell's style number
 	from1904 bool
 	// uncomputed is set if the program that wrote the file asks for all formulas to be computed
 	// when the file is opened.
@@ -59,8 +59,8 @@ func Open(ctx context.Context, from io.ReaderAt, size int64) (*Book, error) {
 	return b, nil
 }
 
-// directoryReader fails after left bytes, to bound the list of parts that archive/zip keeps in
-// memory. A left of -1 means no limit.
+// directoryReader limits the bytes that archive/zip reads while it loads the archive's list of files into memory.
+// It fails after left bytes. If left is -1, there is no limit.
 type directoryReader struct {
 	from io.ReaderAt
 	left int
@@ -100,7 +100,8 @@ func (b *Book) readWorkbook(ctx context.Context) error {
 	}
 	err = b.walkPart(ctx, main, maxKept, visitor{start: func(_ string, e *xml.StartElement) error {
 		switch e.Name.Local {
-		// An extension may add a second workbookPr element, which must not reset from1904.
+		// workbookPr says whether dates count from 1904 instead of 1900. An extension may add a second such element
+		// without that attribute, which must not reset the flag.
 		case "workbookPr":
 			b.from1904 = b.from1904 || isTrue(attributeOf(e, "date1904"))
 		case "calcPr":

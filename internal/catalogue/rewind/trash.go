@@ -5,8 +5,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
-// rewindTrashEntry corrects the time at which a file went to the trash. The file is not purged earlier as a
-// result, because a purge also requires that the mover's clock shows the entry as expired.
+// rewindTrashEntry caps the time at which a file went to the trash, after the log time was set back. The file is
+// not purged earlier as a result, because a purge also requires that the mover's clock shows the entry as expired.
 func (r rewinder) rewindTrashEntry(key, value []byte) error {
 	id, _, err := kv.ParseNumber(key[1:])
 	if err != nil {
@@ -26,8 +26,8 @@ func (r rewinder) rewindTrashEntry(key, value []byte) error {
 	return nil
 }
 
-// rewindTrashSnapshot corrects the times in a trash snapshot in the same way as the DID's own record, so that a
-// restore still recognizes the file.
+// rewindTrashSnapshot caps the times in the saved records of a trashed file, after the log time was set back. They
+// must change in the same way as those in the DID's own record, so that a restore still recognizes the file.
 func (r rewinder) rewindTrashSnapshot(key, value []byte) error {
 	s, err := trash.ParseSnapshot(value)
 	if err != nil {

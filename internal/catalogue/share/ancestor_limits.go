@@ -12,11 +12,12 @@ import (
 )
 
 const (
-	// maxRead is the maximum number of collections and rules of other accounts that one census reads. maxSteps limits
-	// its visits to collections that it has already read. A census that reaches one of these is incomplete.
+	// maxRead and maxSteps bound the work of a Census, which counts an account's rules and collections above DIDs.
+	// maxRead is the maximum number of collections and rules of other accounts that it reads. maxSteps limits its
+	// visits to collections that it has already read. A Census that reaches either bound is incomplete.
 	maxRead, maxSteps = 100_000, 2_000_000
-	// maxFiles is the maximum number of files that a census visits below the given DIDs. For collections, the
-	// maximum is half of the limit CollectionsAbove.
+	// maxFiles is the maximum number of files below a command's DIDs for which a Census checks the account's limits
+	// on rules and parent collections. For collections, the maximum is half of the limit CollectionsAbove.
 	maxFiles = 2000
 	day      = 24 * 3600 * second
 	// stepsPerRecord is the number of in-memory steps through the DID graph that take as long as reading one
@@ -38,11 +39,11 @@ type Census struct {
 
 	ahead         did.Ancestors // filled by lookAhead: which of the checked DIDs have only one parent
 	nodes         map[kv.Ref]*node
-	skipped       map[kv.Ref]bool // parents that skipsParent has found to belong to other accounts
+	skipped       map[kv.Ref]bool // parents of other accounts that the census ignores because it has read too many of them
 	next, reached []*node         // buffers that countAbove reuses
 	round         int
 	read, steps   int
-	foreign       int                     // records counted towards maxForeign
+	foreign       int                     // rules and collections of other accounts read so far; maxForeign limits them
 	below         map[command.DIDType]int // by parent type, how many more children the census may visit
 }
 
@@ -59,10 +60,11 @@ type node struct {
 	own     bool
 	rules   int
 	parents []*node
-	round   int // the last round of countAbove that reached this node
+	round   int // the number of the last walk up the DID graph (countAbove) that reached this DID
 }
 
-// NewCensus returns a Census for an account, or nil if the account is exempt from the limits: see Applies.
+// NewCensus returns a Census for an account. It returns nil if the per-account limits do not apply, for example to
+// an admin (see Applies).
 func NewCensus(v changes.Tx, name string, rulesOn RuleCounter) (*Census, error) {
 	if limited, err := Applies(v, name); err != nil || !limited {
 		return nil, err
@@ -81,7 +83,8 @@ func NewCensus(v changes.Tx, name string, rulesOn RuleCounter) (*Census, error) 
 	return c, err
 }
 
-// UseScope notes, before Check, that the command has attached something to a collection of a scope.
+// UseScope records that the command has attached DIDs to a collection in a scope. If the account owns that scope,
+// other accounts' collections in it then count towards the account's limits. Call it before Check.
 func (c *Census) UseScope(scope uint32) { c.usedScopes[scope] = true }
 
 // Check returns CodeTooManyItems if the account has too many rules or collections above one of the DIDs in refs,
@@ -135,9 +138,10 @@ func (c *Census) lookAhead(refs []kv.Ref) error {
 	return c.ahead.LookAhead(children)
 }
 
-// checkDescendants checks the account's limits for all descendants of refs. It checks refs too, unless pass is
-// set, which means that they are known to be within the limits. It reports whether it has reached every
-// collection. It need not reach every file, because a separate limit applies when a rule locks a file.
+// checkDescendants checks that no descendant of refs has too many of the account's rules or collections above it.
+// It checks refs too, unless pass is set, which means that they are known to be within the limits. It reports
+// whether it has reached every collection. It need not reach every file, because a separate limit applies when a
+// rule locks a file.
 func (c *Census) checkDescendants(refs []kv.Ref, pass bool) (complete bool, err error) {
 	complete = true
 	for i, named := 0, len(refs); i < len(refs); i++ {
@@ -175,10 +179,10 @@ func (c *Census) checkDescendants(refs []kv.Ref, pass bool) (complete bool, err 
 	return complete, nil
 }
 
-// allowUnchecked handles a command whose census was incomplete. It adds n, the number of rules or collections
-// that could not be checked against the limit l, to the account's daily allowance of most, and returns an error
-// if the allowance is used up. The allowance refills continuously: the stored value is the log time at which it
-// is full again.
+// allowUnchecked handles a command that affects too many DIDs to check them all against the per-account limit l. It
+// charges n, the number of rules or collections that were not checked, to the account's daily allowance, whose size
+// is most. It returns an error if the allowance is used up. The allowance refills continuously: the stored value is
+// the log time at which it is full again.
 func (c *Census) allowUnchecked(l Limit, most, n int, now int64) error {
 	if n == 0 {
 		return nil
@@ -189,7 +193,7 @@ func (c *Census) allowUnchecked(l Limit, most, n int, now int64) error {
 		return err
 	}
 	owed := int64(stored) - now
-	if owed < 0 || owed > day { // owed > day only after log time was set back
+	if owed < 0 || owed > day { // the allowance refills within a day, so more means that log time was set back
 		owed = 0
 	}
 	if owed += int64(n) * day / int64(most); owed > day {
@@ -249,9 +253,9 @@ func (c *Census) countAbove(from ...*node) (t tally, err error) {
 	return t, kv.Spend(c.tx, (c.steps-before)/stepsPerRecord)
 }
 
-// ownAttachments counts the links between the DIDs that the last countAbove reached and those of their parents
-// that count for the account. Every command that walks up from a DID reads all these links, so the limit counts
-// two links as one collection.
+// ownAttachments counts the child-to-parent links that the last walk up the DID graph (countAbove) has seen and
+// whose parent counts towards the account's limit on collections. Every command that walks up from a DID must read
+// all these links, so that limit also charges for them: two links count as one collection.
 func (c *Census) ownAttachments() (n int) {
 	for _, child := range c.reached {
 		for _, parent := range child.parents {
@@ -301,9 +305,10 @@ func (c *Census) loadNode(n *node) error {
 	return c.loadParents(n, d)
 }
 
-// countsForAccount reports whether a DID counts towards the account's limit. Besides its own DIDs, those of other
-// accounts in its scopes count, because it can attach to them. They count only if the command uses that scope,
-// because an account can be given a scope without its consent.
+// countsForAccount reports whether a DID counts towards the account's limit on the collections above a DID. The
+// account's own DIDs always count. Other accounts' DIDs in a scope that it owns count too, because it can attach to
+// them, but only if the command attaches to a collection in that scope: an account can be given a scope without its
+// consent.
 func (c *Census) countsForAccount(ref kv.Ref, d *did.DID) (bool, error) {
 	if d.Account == c.holder.ID {
 		return true, nil

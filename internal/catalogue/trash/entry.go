@@ -17,16 +17,17 @@ import (
 // Folder is the name of the trash on a storage.
 const Folder = names.TrashFolder
 
-// Task is the work that an entry waits for. The letters are stored.
+// Task is the job that a mover has yet to do for a file in the trash. Its values are letters that are stored in
+// records, so they must not change.
 type Task byte
 
-// The tasks. An entry without one waits until it expires.
+// The jobs that a mover can have for a file in the trash. A file without a job stays there until it expires.
 const (
 	TaskNone    Task = 0
 	TaskConfirm Task = 'C' // no mover has confirmed that the file is in the trash
 	TaskRestore Task = 'R'
-	TaskPurge   Task = 'P' // delete permanently; since feature level 11, only if an account has emptied the entry
-	TaskExpire  Task = 'E' // a purge because of age or space, which the catalogue checks again at each lease
+	TaskPurge   Task = 'P' // delete permanently; since feature level 11, only for deletions that an account has requested
+	TaskExpire  Task = 'E' // delete because the entry is old or space is short; rechecked whenever a mover leases the job
 )
 
 // Entry is a file in the trash.
@@ -34,7 +35,8 @@ type Entry struct {
 	// ID is the revision of the command that added the entry. It is stored in the key.
 	ID  uint64
 	RSE uint32
-	// File is zero for a quarantined file. Owner is the number of the account that owned the DID.
+	// File identifies the DID. It is zero for a quarantined file, which is on the storage but has no DID. Owner is
+	// the number of the account that owned the DID.
 	File  kv.Ref
 	Owner uint32
 	// Path is the file's original path, and TrashPath its current path, in the form that rse.Protocol.PFN takes.
@@ -53,7 +55,8 @@ type Entry struct {
 	// Until is the log time before which no mover can lease the task.
 	Lease uint64
 	Until int64
-	// Permanent is set if the restored replica gets no tombstone.
+	// Permanent is set if restoring the file creates a replica without a tombstone, so that movers do not delete
+	// it.
 	Permanent bool
 	// Error is the reason why the last task failed.
 	Error string
@@ -110,8 +113,8 @@ func (e *Entry) PathIn(folder string) string {
 	return fmt.Sprintf("%s%s/%s-%d%s", folder, Folder, deleted, e.ID, rest)
 }
 
-// NamelessPathIn is the variant of PathIn for feature levels below feature level 11. Its result does not contain
-// the file's original path.
+// NamelessPathIn returns the path of the entry's file in the trash below a folder, in the form used below feature
+// level 11. Unlike the result of PathIn, it does not contain the file's original path.
 func (e *Entry) NamelessPathIn(folder string) string {
 	return fmt.Sprintf("%s%s/%02x/%d-%d", folder, Folder, e.ID%256, e.Deleted/1_000_000, e.ID)
 }

@@ -50,7 +50,8 @@ const pastPerDID = 100
 // setting cannot be changed below feature level 9.
 func (s *survey) historyCutoff() int64 { return s.now - catalogue.DefaultHistory.Microseconds() }
 
-// countOldRuleHistory counts the entries that are too old, or too many for their DID.
+// countOldRuleHistory counts the entries of the rule history that will be deleted after the upgrade, because they
+// are too old or their DID has too many.
 func (s *survey) countOldRuleHistory() ([]Effect, error) {
 	e := Effect{Setting: catalogue.SettingHistory, Action: fmt.Sprintf("the history of rules loses entries after 90 days, and beyond %d per DID", pastPerDID)}
 	var (
@@ -77,7 +78,8 @@ func (s *survey) countOldRuleHistory() ([]Effect, error) {
 	return dropEmptyEffects(e), err
 }
 
-// countOldDeclarations counts the old declarations that no longer describe a replica's current state.
+// countOldDeclarations counts the records about suspicious, recovered and lost replicas that will be deleted after
+// the upgrade because of their age.
 func (s *survey) countOldDeclarations() ([]Effect, error) {
 	e := Effect{Setting: catalogue.SettingHistory, Action: "declarations about suspicious, recovered and lost replicas are deleted after 90 days"}
 	err := s.scanRecords(&e, []byte{kv.TableBadReplica}, s.looks, func(_, value []byte) error {
@@ -113,9 +115,9 @@ func (s *survey) listWidenedSubscriptions() (found []Effect, err error) {
 	return found, nil
 }
 
-// countStrangerLocks counts the files that are protected only by rules of accounts that may not delete them.
-// Such a file loses its last copy when those rules are deleted. The upgrade prevents that only for locks that
-// are created after it.
+// countStrangerLocks counts the files whose replicas are locked only by rules of accounts that may not delete them.
+// Such a file still loses its last copy when those rules are deleted, because the upgrade's protection against that
+// covers only locks that are created after the upgrade.
 func (s *survey) countStrangerLocks() ([]Effect, error) {
 	e := Effect{Setting: "rules of other accounts", Action: "these files still lose their last copy when the rules end, " +
 		"although the accounts may not delete them; add a rule of the owner"}

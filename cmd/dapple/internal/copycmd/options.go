@@ -67,7 +67,8 @@ func (o *options) openReplicas(api *client.Client, web storage.WebAccess) (*stor
 	return storage.OpenReplicas(append(named, o.Folder...), web)
 }
 
-// pfnFilter returns those PFNs of an RSE that may be used.
+// pfnFilter returns those of a file's PFNs at an RSE that the command may access, for example under
+// --storage-hosts.
 type pfnFilter func(rse string, pfns []string) []string
 
 // usablePFNs returns a filter that drops the same PFNs as a mover would, such as those outside --storage-hosts.

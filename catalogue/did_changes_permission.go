@@ -129,8 +129,9 @@ func (c *didChanges) actionsFor(effect didEffect) []account.Action {
 	}
 }
 
-// authorizeOwner refuses a new collection in the name of another account, since feature level 10: subscriptions choose
-// collections by their account. An issuer that may create collections in every scope may name any account.
+// authorizeOwner refuses a new collection whose owner is an account other than the issuer, since feature level 10.
+// Subscriptions select collections by owner, so a false owner could trigger rules meant for that account's data. An
+// issuer that may create collections in every scope may name any owner.
 func (c *didChanges) authorizeOwner(n *command.NewCollection) error {
 	if n.Account == c.at.Issuer {
 		return nil

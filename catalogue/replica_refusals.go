@@ -19,7 +19,8 @@ const maxRefusalText = 120
 // refusals collects refusals of single items. If it is nil, the first refusal fails the whole command.
 type refusals struct {
 	list []*command.AddReport_Refusal
-	// pathKept contains the items whose replicas exist and keep their paths.
+	// pathKept holds the positions in the request of replicas that were already registered with another path. They
+	// keep that path instead of the requested one.
 	pathKept []uint32
 }
 
@@ -46,7 +47,8 @@ func (r *refusals) encode() ([]byte, error) {
 	return proto.MarshalOptions{Deterministic: true}.Marshal(&command.AddReport{Refused: r.list, PathKept: r.pathKept})
 }
 
-// recordKeptPaths records the replicas of a plan that keep a path other than the given one.
+// recordKeptPaths records which replicas of a registration already exist with a path other than the requested one,
+// and so keep their existing path.
 func (r *refusals) recordKeptPaths(plan *replicaPlan) {
 	for i := range plan.files {
 		if plan.files[i].pathKept {

@@ -37,7 +37,9 @@ func SetTombstones(tx changes.Tx, at kv.Stamp, c *command.SetTombstones) ([]byte
 		if err := r.Replica.CheckUnlocked(tx, named.Scope, named.Name, rse.Name); err != nil {
 			return nil, err
 		}
-		if !r.Replica.HasReaper(at.Time) { // otherwise a second mover could lease the deletion
+		// Leave the tombstone alone while a mover holds a lease to delete the replica. It then marks the end of the
+		// lease, so moving it earlier would let a second mover lease the same deletion.
+		if !r.Replica.HasReaper(at.Time) {
 			r.Replica.Tombstone = did.Obsolete
 			if times != nil && r.Replica.State != command.StateBeingDeleted {
 				r.Replica.Tombstone = times[i]
@@ -77,7 +79,8 @@ func clearTombstone(v kv.View, r *did.Replica) (err error) {
 	case r.State == command.StateUnavailable && r.Tombstone == did.Obsolete:
 		stays, err = kv.Reached(v, kv.Level9)
 	case r.State == command.StateBeingDeleted && r.Unproven && r.Claimant == 0:
-		// A mover has read the stored file and refused to delete it, so the replica stays.
+		// The replica's copy was not known to have arrived, but the mover that leased its deletion has read the stored
+		// file and refused to delete it. So keep the replica, since feature level 10.
 		stays, err = kv.Reached(v, kv.Level10)
 	}
 	if stays {

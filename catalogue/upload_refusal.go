@@ -43,7 +43,8 @@ type assumedQuota struct{ *newReplicas }
 
 func (assumedQuota) HaveRoom(kv.View, string) (bool, error) { return true, nil }
 
-// assumedQuotaAndScope is an assumedQuota that also claims that the account owns the files' scopes.
+// assumedQuotaAndScope wraps a registration of replicas, and pretends that it fits the quota and that the account
+// owns the files' scopes. If the permission check passes only then, a foreign scope was the reason for the refusal.
 type assumedQuotaAndScope struct{ assumedQuota }
 
 func (assumedQuotaAndScope) AreOwnedBy(kv.View, string) (bool, error) { return true, nil }

@@ -80,7 +80,8 @@ func (l *didListCmd) buildSearch(s *Streams) (client.DIDSearch, error) {
 	if l.Sort != "size" {
 		search.Limit = l.Limit
 	}
-	// Ask for current sizes and times where they are needed. Otherwise an open dataset would have no size.
+	// By default, the API returns a dataset's size as of its last close, so an open dataset would have none. Ask for
+	// current sizes, and for creation and access times, if the search may need them.
 	search.Current = l.Type != "file" || len(l.Where) > 0 || l.UnreadFor > 0 || l.Sort == "size"
 	return search, nil
 }

@@ -21,7 +21,9 @@ type Mistakes struct {
 // any error.
 func (m *Mistakes) Add(err error, place ...string) error {
 	var refusal *Error
-	if !errors.As(err, &refusal) || len(m.texts) == maxMistakes { // once the list is full, err may be the combined refusal from an earlier call
+	// Return err unchanged if it is not a refusal, or if the list is full. In the latter case, err may be the
+	// combined refusal that an earlier call returned, which must not be recorded again.
+	if !errors.As(err, &refusal) || len(m.texts) == maxMistakes {
 		return err
 	}
 	if len(m.texts) == 0 {

@@ -30,8 +30,9 @@ func (t Type) Frees() bool {
 	return false
 }
 
-// Frees reports whether the leader appends c although disks are nearly full (see Type.Frees). For TypeOnce, the wrapped
-// command decides. A SetMetadata command that only sets lifetimes is accepted too, because it can free space.
+// Frees reports whether the leader accepts c even while disks are nearly full, because it frees space or is
+// essential (see Type.Frees). A TypeOnce command wraps another to make it idempotent, so the wrapped command
+// decides. A SetMetadata command that only sets lifetimes is accepted too, because it can free space.
 func (c *Command) Frees() bool {
 	t, payload := c.Type, c.Payload
 	if t == TypeOnce {

@@ -84,7 +84,7 @@ func (a *actionPage) addField(f form.Field, settled bool) {
 		a.Open = append(a.Open, in)
 		return
 	}
-	if f.Kind == "hidden" { // its value stays in the URL
+	if f.Kind == "hidden" { // a hidden field needs no input, because the form's URL carries its value
 		return
 	}
 	if a.Values.Has(f.Name) {
@@ -116,7 +116,9 @@ func showAction(p *page) error {
 	}
 	page.recordRequest(p)
 	if len(p.Calls) == 0 && p.fromScript() {
-		return p.sendNoContent() // a value is incomplete, so the page keeps its current shell commands
+		// The page's script asked for the shell commands equivalent to the form, but the values form no valid request
+		// yet. Send no content, so that the page keeps the commands that it shows.
+		return p.sendNoContent()
 	}
 	return page.renderForm(p, nil)
 }
@@ -170,7 +172,8 @@ func (a *actionPage) assignProblems(refusal error) (status int) {
 const (
 	// namesPerPage is the number of RSE or account names that one request reads, and that a form offers.
 	namesPerPage = 1000
-	// mostNames is the maximum number of such names that a page reads.
+	// mostNames is the maximum number of RSE or account names that one page reads in total, over all its API
+	// requests.
 	mostNames = 50_000
 )
 
@@ -221,7 +224,9 @@ func doAction(p *page) error {
 	if err != nil {
 		return err
 	}
-	if page.Name == "add-node" { // the join token must not be stored in the cookie of a notice
+	// Other actions pass their result to the next page in a cookie. The result of add-node is a secret join token,
+	// which must not be stored there, so addNode renders it directly.
+	if page.Name == "add-node" {
 		return addNode(p)
 	}
 	said, err := page.submitAll(p)

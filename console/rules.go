@@ -80,7 +80,8 @@ var ruleTabs = []ruleTab{
 // ruleList is a list of rules, the most urgent first.
 type ruleList struct {
 	State, Account, RSE string
-	// First is set on the first page, which has the rules that need attention.
+	// First is set on the first page of the list. Stuck rules and those that wait for approval sort first, so they
+	// appear there.
 	First bool
 	list[rule]
 }
@@ -206,7 +207,7 @@ type ruleTable struct {
 	Groups []ruleGroup
 	// Acts is set if the table offers actions: the user is an admin, and some rules are stuck or wait for approval.
 	Acts bool
-	// Whole is set if the list has no other page.
+	// Whole is set if the table holds the entire list of rules, so there is no previous or next page.
 	Whole bool
 }
 
@@ -287,7 +288,7 @@ type rulePage struct {
 	shownCopies
 	// Why explains some of the stuck copies, each reason once.
 	Why []stuckCopy
-	// Obstacles explain why copies are waiting although no mover has tried them.
+	// Obstacles are messages that explain why no mover has tried the rule's pending copies yet.
 	Obstacles []string
 	// Completeness counts the files of the rule's DID that lack a good copy. It is set only if the rule's state is OK,
 	// because that state ignores damaged replicas.
@@ -306,7 +307,8 @@ type stuckCopy struct{ Scope, Name, RSE, Since, Reason, Help string }
 // Closed reports whether writes to the RSE are off.
 func (s stuckCopy) Closed() bool { return s.Reason == s.RSE+" cannot be written to" }
 
-// Closed reports whether the rule waits for an RSE whose writes are off, so that a retry cannot help.
+// Closed reports whether one of the rule's stuck copies is for an RSE at which writing is disabled. Retrying the
+// rule cannot help then.
 func (r rulePage) Closed() bool { return slices.ContainsFunc(r.Why, stuckCopy.Closed) }
 
 // shownStuck is the maximum number of stuck copies that a page explains.

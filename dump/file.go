@@ -32,7 +32,8 @@ const (
 	partSuffix = ".part"
 )
 
-// Open opens a file for reading, and returns its decompressed text, as Unpack does.
+// Open opens a file for reading, and returns its decompressed text. If the name ends in .gz or .zst, the file must
+// be compressed in that format.
 func Open(name string) (io.ReadCloser, error) {
 	file, err := os.Open(name)
 	if err != nil {

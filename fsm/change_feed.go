@@ -22,8 +22,8 @@ func (m *Machine) recordChanges(at kv.Stamp, index uint64) {
 	m.state.feedChanged = true
 }
 
-// trimChanges executes TrimChanges. It ends the batch with this entry, and commitBatch then deletes the
-// trimmed records.
+// trimChanges executes command.TrimChanges, which drops the oldest records of the change feed. It only advances the
+// feed's start, and forces a commit after the current log entry. That commit deletes the records.
 func trimChanges(m *Machine, at kv.Stamp, c *command.TrimChanges) ([]byte, error) {
 	feed, due, err := changes.Trim(m.state.feed, at, c)
 	if err != nil || !due {
@@ -33,7 +33,8 @@ func trimChanges(m *Machine, at kv.Stamp, c *command.TrimChanges) ([]byte, error
 	return nil, nil
 }
 
-// deleteTrimmed adds the deletion of the feed's trimmed records to a batch, after its other writes.
+// deleteTrimmed adds to a batch the deletion of the old change feed records that a TrimChanges command has dropped,
+// if any. Call it after the batch's other writes.
 func (m *Machine) deleteTrimmed(batch *pebble.Batch) error {
 	if !m.trimDue {
 		return nil

@@ -14,18 +14,20 @@ func (m *Machine) settleShare(c *command.Command, at kv.Stamp, work int, result 
 	debts, owes := m.state.debts, false
 	switch {
 	case result.Code != command.CodeOverloaded:
-		// An account that exceeds its rate limit while no other account writes becomes exempt from the limit
-		// (share.Lone). This requires a session, because only a session shows whether a node sends one command
-		// at a time.
+		// Charge the command's work to its account. An account that exceeds its rate limit while no other account
+		// writes becomes exempt from the limit (share.Lone), if its commands arrive one at a time. Only commands that
+		// are numbered in a node's session show that, so others do not qualify.
 		if err = debts.Charge(m.overlay, at, work); err == nil && debts[c.Issuer] > at.Time && c.Session != (command.SessionID{}) {
 			owes, err = kv.Reached(m.overlay, kv.Level11)
 		}
 	case m.state.lone.Is(c.Issuer):
-		// Drop the retry delay from the refusal. The account is the only writer, so the node may resend the
-		// command at once, provided that it has no other command pending.
+		// The command was refused by the rate limit, but its account is the only writer. Remove the retry delay (the
+		// payload) from the refusal, so that the node may resend the command at once if it has no other command
+		// pending.
 		result.Payload = nil
-	// The log time is not advancing, so the account would stay over its rate limit forever. Reset its excess
-	// work. The node still waits for the retry delay in the refusal.
+	// An account's excess work is paid off as log time passes. The log time is not advancing, so the account would
+	// stay over its rate limit forever: forgive the excess. The node that sent the command still waits for the retry
+	// delay in this refusal.
 	case m.state.timeStands:
 		debts.Forgive(m.overlay, c.Issuer)
 	}

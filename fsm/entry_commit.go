@@ -9,7 +9,9 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// commitBatch writes the overlay and the machine's own records in one batch, and publishes them.
+// commitBatch writes the buffered changes of the applied commands (the overlay) to Pebble in one batch, together
+// with the state machine's own records, such as sessions and the applied index. It then makes the new state visible
+// to readers.
 func (m *Machine) commitBatch() error {
 	s, err := m.stores.acquire()
 	if err != nil {
@@ -44,7 +46,8 @@ func (m *Machine) commitBatch() error {
 	if err := batch.Commit(pebble.NoSync); err != nil {
 		return err
 	}
-	if err := m.Err(); err != nil { // Pebble logs some failures instead of returning them
+	// Pebble only logs some failures instead of returning them from Commit, so check whether one was recorded.
+	if err := m.Err(); err != nil {
 		return err
 	}
 	if tx.referenceChanged {
@@ -53,8 +56,8 @@ func (m *Machine) commitBatch() error {
 	m.reader.gaps.Commit()
 	st.membersChanged, st.feedChanged, st.termsChanged = false, false, false
 	m.stats.observeCommit(keys)
-	// Count only scans as reads that a compaction would speed up. Most point lookups are for new names, which
-	// Bloom filters rule out cheaply.
+	// stats.reads counts the reads that a compaction would speed up, so add only the range scans. Most point lookups
+	// are for names that do not exist yet, which Bloom filters rule out cheaply.
 	m.stats.reads.Add(m.reader.scans)
 	m.reader.scans = 0
 	tx.reset()
@@ -89,6 +92,6 @@ func (m *Machine) afterCommit(s *store) error {
 	return nil
 }
 
-// commitBytes is the size of the overlay at which a batch is committed early, so that large entries cannot
-// exhaust memory.
+// commitBytes is the size of the buffered, uncommitted writes at which the state machine commits them before the
+// end of the batch of log entries, so that large entries cannot exhaust memory.
 const commitBytes = 16 << 20

@@ -11,8 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// maxClosed is the maximum number of closed sessions remembered per node name, so that a late registration
-// does not reopen them.
+// maxClosed is the number of closed session ids that are remembered per node name. A delayed RegisterSession
+// command for one of these ids is refused, instead of reopening the session.
 const maxClosed = 16
 
 type session struct {
@@ -100,7 +100,8 @@ func (all *sessions) registerSession(c *command.RegisterSession) error {
 
 // Member holds the details that a node gave when it registered its session.
 type Member struct {
-	// Node is the stable name, ServerID the Raft server id of the incarnation.
+	// Node is the node's name. ServerID is its Raft server id, which changes if the node rejoins with an empty data
+	// folder.
 	Node, ServerID string
 	// HTTPAddress is the URL at which clients reach the node.
 	HTTPAddress string

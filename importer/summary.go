@@ -13,7 +13,8 @@ type Summary struct {
 	Read, Lines int64
 	// Files counts the files with at least one accepted replica. Replicas counts the accepted replicas.
 	Files, Replicas int64
-	// Datasets counts the datasets created. Attached counts the requested attachments that now exist.
+	// Datasets counts the datasets created. Attached counts the files that are now in the dataset that the input
+	// names for them, once per dataset.
 	Datasets, Attached int64
 	// Refused counts refused items: lines, replicas, and files in datasets. It includes those from before the import
 	// resumed.

@@ -16,7 +16,8 @@ const (
 
 	typeContainer = "CONTAINER"
 
-	// contentsSize is the number of collections whose contents are in memory at a time, per client.
+	// contentsSize is the number of collections whose lists of children each concurrent worker of a migration holds
+	// in memory at a time.
 	contentsSize = 50
 	// attachSize is the maximum number of DIDs attached with one request. A server takes 10,000 at least.
 	attachSize = 5000
@@ -131,8 +132,9 @@ func setDifference(set, other didSet) (rest []client.DIDName) {
 	return rest
 }
 
-// leaveOutUnknown drops the missing children that the target does not have, such as files without replicas and newly
-// created DIDs. It reports the other differences. The next run attaches the dropped children if it can.
+// leaveOutUnknown removes from each collection's list of children to attach the DIDs that do not exist at the
+// target, such as files without replicas and DIDs created during the run. It reports each remaining child as a
+// missing attachment. The next run attaches the removed children if it can.
 func (r *collectionCopier) leaveOutUnknown(ctx context.Context, all []*contentDiff) error {
 	var children []client.DIDName
 	for _, c := range all {
@@ -284,7 +286,9 @@ func (r *collectionCopier) detachLater(c *contentDiff, gone []client.DIDName) {
 		r.queueRemoval(rankAttachment, removal{kind: kindAttachment, item: item, did: child, parent: c.did, do: func(ctx context.Context) error {
 			err := r.target.Detach(ctx, c.did, []client.DIDName{child})
 			if errors.Is(err, client.ErrConflict) {
-				return nil // a monotonic collection loses a child only when that is deleted
+				// Ignore the refusal: nothing can be detached from a monotonic collection. The child leaves it only when
+				// the child itself is deleted.
+				return nil
 			}
 			return err
 		}})

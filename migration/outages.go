@@ -8,7 +8,8 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// outage is a declaration that a replica is temporarily unavailable. Rucio's API does not report Ends.
+// outage is a declaration that a replica is temporarily unavailable. Its end time, Ends, is empty if it was read
+// from Rucio's API, which does not report it.
 type outage struct {
 	Scope, Name, RSE, Reason string
 	Ends                     string `json:"expires_at"`
@@ -39,7 +40,7 @@ func (r *fileCopier) stateToCopy(at replicaID, want replica) string {
 		return stateUnavailable
 	case want.state != stateTemporary:
 		return want.state
-	case hasEnded(end): // the source is about to make it available
+	case hasEnded(end): // the temporary unavailability has expired, so the source is about to make the replica available
 		return stateAvailable
 	case end == "":
 		r.noteInexact(kindReplica, at.String(), "the source does not tell when the temporary unavailability ends: it lasts until you set the state")

@@ -10,7 +10,7 @@ import (
 // Change is the operation that makes an item at the target equal to that at the source.
 type Change string
 
-// The changes.
+// The operations that make an item at the migration's target equal to that at the source.
 const (
 	Add    Change = "add"
 	Update Change = "update"
@@ -48,7 +48,8 @@ func (r Refusal) String() string { return fmt.Sprintf("%s %s: refused: %v", r.Ki
 type Count struct {
 	Kind     string `json:"kind"`
 	Compared int64  `json:"compared"`
-	// Added, Updated and Removed count differences. Copy has corrected them, except for those counted in Refused.
+	// Added, Updated and Removed count the items that the target lacked, had with other values, or had although the
+	// source does not. A run that copies has corrected these differences, except for those counted in Refused.
 	Added   int64 `json:"added"`
 	Updated int64 `json:"updated"`
 	Removed int64 `json:"removed"`
@@ -61,20 +62,23 @@ type Report struct {
 	Counts []Count `json:"counts"`
 	// Users are user names that have no password at the target yet: passwords cannot be copied.
 	Users []string `json:"users_without_login"`
-	// Unplaced counts files without a replica that are left out: they are being uploaded or in an archive, or the target
-	// is a Rucio.
+	// Unplaced counts the files that were not copied because they have no replica. They are still being uploaded, or
+	// exist only inside an archive, or the migration's target is a Rucio server.
 	Unplaced int64 `json:"files_without_replica"`
 	// Seconds is the duration of the run.
 	Seconds float64 `json:"seconds"`
-	// Tables accounts for every record of the source. It is empty if the run stopped early.
+	// Tables says, for each table of the source, how many records were copied and how many were left out. It is empty
+	// if the run stopped early.
 	Tables []Table `json:"tables,omitempty"`
 	// Changed lists the items that the target cannot store exactly as the source has them.
 	Changed []Note `json:"changed,omitempty"`
 	// WithoutEffect has settings that are copied, and have an effect only in Rucio.
 	WithoutEffect []Note `json:"without_effect,omitempty"`
-	// NotReadable lists the data that a server does not report, which is therefore neither copied nor counted.
+	// NotReadable lists the kinds of data that a server's API does not expose, so the migration neither copies nor
+	// counts them.
 	NotReadable []string `json:"not_readable,omitempty"`
-	// Reaper is nil unless the target is a Rucio.
+	// Reaper describes the stored files that Rucio's deletion daemon, the reaper, will delete because of this run. It
+	// is nil unless the migration's target is a Rucio server.
 	Reaper *Reaping `json:"reaper,omitempty"`
 }
 
@@ -101,7 +105,8 @@ type tally struct {
 	began    time.Time
 	compared int64
 	report   Report
-	// compares is set if the run only compares, so that missing items count as left out.
+	// compares is set if the run only compares source and target, and copies nothing. Items that the target lacks are
+	// then reported as left out instead of as copied.
 	compares bool
 	// notedOnce has the kind, item and reason of each call of noteInexactOnce.
 	notedOnce map[[3]string]bool

@@ -56,7 +56,8 @@ func (g *reaperGuard) lockingDIDs(ctx context.Context, at replicaID) (didSet, er
 	return found, nil
 }
 
-// staysLocked reports whether a replica will still be locked after Rucio's daemons have processed all removals.
+// staysLocked reports whether a rule at the Rucio target will still lock a replica after the migration has removed
+// the rules and attachments that the source no longer has, and Rucio's daemons have processed that.
 func (g *reaperGuard) staysLocked(ctx context.Context, at replicaID) (bool, error) {
 	ruled, err := g.lockingDIDs(ctx, at)
 	if err != nil {
@@ -65,8 +66,8 @@ func (g *reaperGuard) staysLocked(ctx context.Context, at replicaID) (bool, erro
 	return g.staysBelow(ctx, at.file, ruled)
 }
 
-// staysBelow reports whether did is one of the DIDs in others, or will still be a descendant of one of them after the
-// removals.
+// staysBelow reports whether did is one of the DIDs in others, or will still be a descendant of one of them at the
+// target after the migration's queued detachments and deletions.
 func (g *reaperGuard) staysBelow(ctx context.Context, did client.DIDName, others didSet) (bool, error) {
 	if len(others) == 0 || others[did] {
 		return others[did], nil
@@ -104,9 +105,9 @@ func parentsOf(ctx context.Context, api *client.Client, did client.DIDName) ([]c
 	return parents, err
 }
 
-// noteUnlocked records the replicas that a rule locks at the source, but not in Rucio. They keep any tombstone there,
-// so they need pins (protective rules) unless Rucio's injector or evaluator will still lock them. p.is is nil if
-// Rucio refused the rule.
+// noteUnlocked records the replicas that a rule locks at the source, but not at the Rucio target. In Rucio they
+// keep any tombstone, and so may be deleted. Each needs a pin (an extra rule that protects it), unless Rucio's
+// injector or evaluator daemon will still lock it. p.is, the rule at the target, is nil if Rucio refused the rule.
 func (g *reaperGuard) noteUnlocked(ctx context.Context, p rulePair) (err error) {
 	stopped := p.takesNoLocks()
 	if _, oneRSE := g.rses[p.want.RSEExpression]; p.want.LocksOK == 0 || !stopped && oneRSE && p.want.LocksOK == p.is.LocksOK {
@@ -152,7 +153,9 @@ func (g *reaperGuard) notePending(ctx context.Context, did client.DIDName, pendi
 		return err
 	}
 	for _, at := range pending {
-		if attached[at.file] || !g.copies { // a comparison already reports the missing attachment
+		// A run that only compares requests no pin (protective rule) for an unattached file, because it already reports
+		// the missing attachment as a difference.
+		if attached[at.file] || !g.copies {
 			g.pending.add(at)
 		} else {
 			g.pinRequests.add(at)
@@ -167,15 +170,17 @@ func (p rulePair) takesNoLocks() bool {
 	switch {
 	case p.is == nil:
 		return true
-	// The rule has not started yet. The run suspends a rule only after Rucio has created its locks.
+	// Rucio has not started the rule yet, and will still create its locks. That holds even if the source's rule is
+	// suspended, because the migration suspends a rule only after Rucio has created its locks.
 	case p.is.State == ruleInject || p.is.State == ruleWaiting:
 		return false
 	}
 	return p.is.State == ruleSuspended || p.want.State == ruleSuspended || p.is.State == ruleStuck && stringOrEmpty(p.is.Error) != ""
 }
 
-// stopTransfers cancels the transfers of a file, and reports whether Rucio has done so. If not, the replica
-// must stay COPYING, because that state is a later run's only sign of the transfer.
+// stopTransfers cancels the transfers that the Rucio target has queued for a file, and reports whether Rucio
+// accepted that. If not, the caller must leave the replica in state COPYING: only that state tells a later
+// migration run that a transfer remains to be cancelled.
 func (r *run) stopTransfers(ctx context.Context, file client.DIDName) (bool, error) {
 	err := r.cancelTransfers(ctx, file)
 	if isRefusal(err) {
@@ -185,8 +190,9 @@ func (r *run) stopTransfers(ctx context.Context, file client.DIDName) (bool, err
 	return err == nil, err
 }
 
-// cancelTransfers cancels the transfers that Rucio has queued for a file, which would overwrite the stored file that the source has
-// made meanwhile. The API cancels only all transfers of a rule, and Rucio's repairer queues the others again.
+// cancelTransfers cancels the transfers that the Rucio target has queued for a file. They would overwrite the copy
+// that the migration's source has stored in the meantime. Rucio's API can cancel only all transfers of a rule at
+// once. Its repairer daemon then queues those of the rule's other files again.
 func (r *run) cancelTransfers(ctx context.Context, file client.DIDName) error {
 	rules, err := client.Collect(r.target.RulesOfFile(ctx, file))
 	if err != nil {

@@ -20,11 +20,12 @@ import (
 // target chose RSEs again, it could choose others and move data. So a Dapple target gets each rule together with
 // the locks that the rule has at the source. A Rucio target does not, because Rucio's API cannot set locks.
 
-// chosenRSEs is an item of the request that sets a rule's locks on files and datasets.
+// chosenRSEs names the RSEs at which a rule locks one file or dataset. It is an item of the API request that sets
+// the rule's locks at the migration's target.
 type chosenRSEs struct {
 	client.DIDName
 	RSEs []string `json:"rses"`
-	// Stuck lists the entries of RSEs to which no transfer is in progress.
+	// Stuck is the subset of RSEs at which the source's lock is STUCK, so no transfer to them is in progress.
 	Stuck []string `json:"stuck,omitempty"`
 }
 
@@ -69,8 +70,9 @@ func (r *ruleCopier) readLocksOfPair(ctx context.Context, p rulePair, onDatasets
 	})
 }
 
-// compareAllLocks compares and copies the locks and states of the rules that have started at the source. old are the
-// target's rules from before this run.
+// compareAllLocks compares each rule's locks and state between source and target, and copies the differences. It
+// skips rules that wait for approval or for their start time. wanted are the rules to copy, there and here are the
+// source's and the target's rules, and old are the target's rules from before this run.
 func (r *ruleCopier) compareAllLocks(ctx context.Context, wanted []*rule, there, here, old ruleSet) error {
 	g, comparing := errgroup.WithContext(ctx)
 	g.SetLimit(r.cfg.Clients)
@@ -85,10 +87,11 @@ func (r *ruleCopier) compareAllLocks(ctx context.Context, wanted []*rule, there,
 // lockChanges are the changes that give a rule of the target the locks of the source.
 type lockChanges struct {
 	items []chosenRSEs
-	// moved are the DIDs that the target locks at other RSEs than the source does. The remaining items differ only in
-	// whether a transfer is in progress.
+	// moved are the DIDs in items that the rule locks at different RSEs on the target than on the source. For the
+	// other DIDs in items, the RSEs are the same, and the locks differ only in whether a transfer is in progress.
 	moved []client.DIDName
-	// unneeded are the files, by RSE, for which only the target has chosen to make a copy.
+	// unneeded lists, by RSE, the files that the target's rule wants to copy there although the source's rule does
+	// not.
 	unneeded map[string][]client.DIDName
 }
 
@@ -117,7 +120,9 @@ func (r *ruleCopier) planDatasetLocks(ctx context.Context, p rulePair, c *lockCh
 	for dataset, want := range there {
 		if len(want) >= p.want.Copies && !haveSameRSEs(want, here[dataset]) {
 			c.items = append(c.items, chosenRSEs{DIDName: dataset, RSEs: slices.Sorted(maps.Keys(want))})
-			if here[dataset] != nil { // otherwise the dataset is not attached, which is a difference of its own
+			// If the target has no lock on the dataset, the dataset is not attached there. That is reported separately as
+			// a missing attachment, so it does not count as moved.
+			if here[dataset] != nil {
 				c.moved = append(c.moved, dataset)
 			}
 		}
@@ -180,7 +185,8 @@ func (r *ruleCopier) setLocks(ctx context.Context, p rulePair, c *lockChanges) e
 		}
 	}
 	state := p.want.State
-	// The source is about to start a rule in state INJECT, so the target gets it as REPLICATING.
+	// INJECT means that the source is about to create the rule's locks and start it. So give the target's rule the
+	// state that follows, REPLICATING.
 	if state == ruleInject {
 		state = ruleReplicating
 	}
@@ -208,8 +214,9 @@ const settlePoll = 200 * time.Millisecond
 // reported as a difference.
 const settleTimeout = 10 * time.Minute
 
-// readSettledRules returns the target's rules once their states are up to date, or after settleTimeout. A large rule
-// that has resumed shows REPLICATING with no pending transfer until the leader has examined all its files.
+// readSettledRules polls the target's rules in a scope until their states are up to date or settleTimeout has
+// passed, and returns them. States can lag: after a large suspended rule resumes, it shows REPLICATING with no
+// pending transfer until the target has examined all its files.
 func (r *ruleCopier) readSettledRules(ctx context.Context, scope string) (ruleSet, error) {
 	for began := time.Now(); ; {
 		here, err := r.readRules(ctx, r.target, scope)

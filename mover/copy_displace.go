@@ -10,9 +10,9 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// newDisplacer returns the function for storage.Content.Displace, which moves an existing file out of the way of a
-// copy. While it runs, the function calls moved at intervals to keep the copy from timing out, because its steps
-// have their own time limits.
+// newDisplacer returns the callback (storage.Content.Displace) that moves an existing file away from the
+// destination of a copy. While it runs, the callback calls moved at intervals to report progress, so that the copy
+// does not time out as stalled. The callback's own steps have separate time limits.
 func (c *copier) newDisplacer(job *copyJob, from storage.Replica, moved func() error) func(context.Context) error {
 	return func(ctx context.Context) error {
 		file, pfn, err := c.findFile(job.PFNs)
@@ -94,7 +94,8 @@ func (c *copier) recordDisplaced(ctx context.Context, job *copyJob, file storage
 		return entry, err
 	case inPlace:
 		return none, errors.New("the folder was catalogued in place, and has no trash: move it away, or set trash_days")
-	case entry.Trash != trashOff: // the cluster has no trash yet
+	// The cluster does not support the trash yet, so the existing file gets no trash entry and is deleted outright.
+	case entry.Trash != trashOff:
 		return none, nil
 	case isRepair && (!entry.DeclaredBad || modifiedSince(info, entry.UnchangedSince)):
 		if err := c.checkContained(ctx, file, from); err != nil {
@@ -104,8 +105,9 @@ func (c *copier) recordDisplaced(ctx context.Context, job *copyJob, file storage
 	return none, c.probeShared(ctx, file, []storage.Replica{from})
 }
 
-// checkContents returns an error unless the source may replace a file. A repair needs a source that matches every known
-// checksum. For a first copy, the file must be the beginning of the source.
+// checkContents returns an error unless a copy from the source may overwrite the file at its destination. To repair
+// a replica, the source must match every known checksum. Otherwise the existing file must be a prefix of the
+// source, such as an interrupted copy leaves behind.
 func (c *copier) checkContents(ctx context.Context, job *copyJob, file storage.Stored, from storage.Replica, isRepair bool) error {
 	if !isRepair {
 		if err := c.checkContained(ctx, file, from); err != nil {

@@ -9,7 +9,7 @@ import (
 // The maximum number of records per command. Clients' writes wait while a command is applied.
 const (
 	expiryBatch = 1000   // records to expire
-	indexBatch  = 10_000 // metadata records to read for the index of lifetimes, which is cheap
+	indexBatch  = 10_000 // metadata records to scan when building the index of DID lifetimes; each is cheap
 )
 
 // unavailabilityDue returns the command that ends temporary unavailability of replicas, if any has expired by now.

@@ -40,7 +40,7 @@ type Target interface {
 // Refusal is the error for a message that a reachable target does not accept.
 type Refusal struct {
 	Reason string
-	// Final is set if the message is surely at fault, and not the target.
+	// Final is set if the refusal is certainly caused by the message itself, not by a problem at the target.
 	Final bool
 	// Later is set if the target may accept the message at a later time.
 	Later bool
@@ -151,7 +151,9 @@ func (n *Notifier) startCursor(ctx context.Context, target string) (start cursor
 		start.Revision = newest
 		n.cfg.Logger.Info("messages start with what happens from now on", "target", target, "revision", newest)
 	}
-	if start.Revision > newest { // the node may only be behind
+	// The start position is beyond the newest revision that the node reported. The node may only be lagging, so fail
+	// only if the change feed also rejects that position.
+	if start.Revision > newest {
 		if _, err := n.firstRevision(ctx, client.ChangeQuery{Since: start.Revision}); err != nil {
 			return start, fmt.Errorf("the catalogue has no revision %d, where %s says that this target is; its newest is %d. "+
 				"Is the file of another cluster, or was this one restored from a backup? To continue from here, remove the file: %w",
@@ -161,7 +163,8 @@ func (n *Notifier) startCursor(ctx context.Context, target string) (start cursor
 	return start, n.cursors.saveCursor(target, start)
 }
 
-// firstRevision returns the revision of the first event or heartbeat.
+// firstRevision opens the change feed with the query q, and returns the revision of the first event or heartbeat
+// that it receives.
 func (n *Notifier) firstRevision(ctx context.Context, q client.ChangeQuery) (uint64, error) {
 	q.Present, q.Heartbeats = true, true
 	for e, err := range n.cfg.Client.Changes(ctx, q) {

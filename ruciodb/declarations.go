@@ -7,7 +7,8 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// declarationsQuery returns the declarations in one state, at one RSE or at all.
+// declarationsQuery is the SQL that selects the declarations of replicas in one state, such as bad or suspicious,
+// at one RSE or at all.
 var declarationsQuery = `
 	SELECT row_to_json(t)::text FROM (
 		SELECT b.scope, b.name, r.rse, ` + timeText("b.created_at") + ` AS created_at, b.reason, ` + timeText("b.expires_at") + ` AS expires_at,
@@ -15,7 +16,8 @@ var declarationsQuery = `
 		FROM rses r JOIN bad_replicas b ON b.rse_id = r.id
 		WHERE NOT r.deleted AND $1 IN ('', r.rse) AND b.state = $2 AND b.created_at >= coalesce($3::text::timestamp, '-infinity')) t`
 
-// listDeclarations lists the declarations that are in force.
+// listDeclarations writes the current declarations of replicas as bad, suspicious, temporarily unavailable or lost,
+// one per line. The request's parameters select the state, the RSE and the age.
 func (d *Database) listDeclarations(r *http.Request, out io.Writer) error {
 	asked := r.URL.Query()
 	rse, state, since := asked.Get("rse"), asked.Get("state"), asked.Get("younger_than")

@@ -9,8 +9,9 @@ import (
 // items at once, Rucio only when a daemon runs.
 const expiredItem = "something that has expired"
 
-// dropExpired removes the expired items from both lists if Rucio's is longer, and reports whether it did. The
-// remaining items must still be equal.
+// dropExpired takes the lists that Rucio and Dapple returned for the same request. If Rucio's is longer and
+// contains expired DIDs or rules, it removes the expired items from both, and sets dropped. Rucio keeps listing
+// such items until a daemon removes them. The caller must still compare the remaining items.
 func dropExpired(rucio, dapple any) (theirs, ours any, dropped bool) {
 	ofRucio, listed := rucio.([]any)
 	ofDapple, both := dapple.([]any)

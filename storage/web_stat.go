@@ -68,7 +68,8 @@ func (r *webReplica) folderError() error {
 	return fmt.Errorf("%s is a folder: if the replica is a mistake, delete it from the catalogue", formatURL(r.url))
 }
 
-// sendHead returns the headers of this very file, with its checksum if the server has one (RFC 3230).
+// sendHead sends a HEAD request for the replica's file, and returns the response, which includes a checksum if the
+// server has one (RFC 3230). It fails if the response is for another path.
 func (r *webReplica) sendHead(ctx context.Context) (*http.Response, error) {
 	response, err := r.sendToHolder(ctx, http.MethodHead, http.Header{"Want-Digest": {"adler32"}})
 	// Retry without asking for a checksum: XRootD refuses the request if it has no checksums, and other servers respond
@@ -90,7 +91,8 @@ func (r *webReplica) sendHead(ctx context.Context) (*http.Response, error) {
 	return response, nil
 }
 
-// parseDigests returns the well-formed checksums of a response, as Info spells them.
+// parseDigests returns the checksums in a response's Digest header as lower-case hexadecimal. A checksum that is
+// missing or malformed is "".
 func parseDigests(header http.Header) (adler32, md5 string) {
 	for digest := range strings.SplitSeq(strings.Join(header.Values("Digest"), ","), ",") {
 		kind, value, _ := strings.Cut(strings.TrimSpace(digest), "=")

@@ -13,14 +13,16 @@ import (
 // connection. It reports the outcome to Config.Observe.
 func (t *Transport) dial(ctx context.Context, kind byte, address, to string) (net.Conn, error) {
 	c, took, err := t.establishConn(ctx, kind, address, to)
-	// Other refusals, such as "not ready yet", do not show which server is at the address.
+	// Report the outcome of the dial, unless the peer refused for a reason such as "not ready yet". Such a refusal
+	// does not show which server is at the address.
 	if refused := (*Refusal)(nil); !errors.As(err, &refused) || refused.fromOtherServer() {
 		t.cfg.Observe(Contact{ServerID: to, Address: address, RoundTrip: took, Err: err})
 	}
 	return c, err
 }
 
-// establishConn creates the connection for dial, and returns the round-trip time of its hello.
+// establishConn connects to a peer and completes the handshake. It also returns the round-trip time of the hello,
+// the message with which this node introduces itself.
 func (t *Transport) establishConn(ctx context.Context, kind byte, address, to string) (net.Conn, time.Duration, error) {
 	ctx, cancel := context.WithTimeout(ctx, t.cfg.DialTimeout)
 	defer cancel()
@@ -115,8 +117,8 @@ func (t *Transport) sendHello(ctx context.Context, c *trackedConn, kind byte, ad
 	return secure, took, nil
 }
 
-// checkServerID returns an error unless a peer is the wanted server. Earlier versions accept a
-// connection for calls whichever server it is meant for, so they are asked before the first call.
+// checkServerID asks a peer for its server id, and returns an error unless that is wanted. The check is for nodes
+// of earlier versions, which accept a connection even if it is meant for another server.
 func (t *Transport) checkServerID(c net.Conn, wanted string) error {
 	if t.cfg.WhoIs == nil {
 		return nil

@@ -17,8 +17,8 @@ import (
 	"os"
 )
 
-// keyTLSConfigs holds the TLS settings for both ends of a connection that a cluster key protects. TLS only
-// encrypts here.
+// keyTLSConfigs holds the TLS settings for both ends of a connection that a cluster key protects. TLS provides only
+// encryption here. The peers authenticate each other afterwards, by proving that they have the shared key.
 type keyTLSConfigs struct{ server, client *tls.Config }
 
 func newKeyTLSConfigs() (*keyTLSConfigs, error) {
@@ -43,7 +43,8 @@ func newKeyTLSConfigs() (*keyTLSConfigs, error) {
 	}, nil
 }
 
-// secureServer verifies the proof of a peer that has dialled this node, and then proves the same key to it.
+// secureServer sets up TLS on an accepted connection, and verifies the peer's proof that it has one of the shared
+// cluster keys. It then proves to the peer that this node has the same key.
 func (k *KeyFile) secureServer(ctx context.Context, c *trackedConn) (net.Conn, error) {
 	secure := tls.Server(c, k.configs.server)
 	exporter, err := handshakeAndBind(ctx, secure)

@@ -15,7 +15,7 @@ type Peer struct {
 	// SameCluster reports whether the peer named this node's cluster.
 	SameCluster bool
 
-	keyed bool              // the peer has proved a cluster key, which earlier versions do not know
+	keyed bool              // the peer has proved that it has the cluster key, which earlier versions cannot do
 	cert  *x509.Certificate // verified against the authorities; nil without TLS
 	files *TLSFiles
 }
@@ -31,15 +31,15 @@ func nodeOf(serverID string) string {
 	return name
 }
 
-// Covers reports whether the peer's certificate is for the host of an address, or matches a configured name
-// for the node. Without TLS it returns true.
+// Covers reports whether the peer's TLS certificate is valid for the host in address, or matches a certificate name
+// that is configured for the named node. Without TLS it returns true.
 func (p Peer) Covers(address, node string) bool {
 	return p.files == nil || p.files.coversNode(p.cert, address, node)
 }
 
-// IsNamed reports whether the common name of the peer's certificate is the node name in the server id that the
-// peer claims, as in certificates from 'dapple tls node'. Certificates that are not for servers, such as those
-// of people, do not count.
+// IsNamed reports whether the peer's certificate was issued for the node that the peer claims to be. Its common
+// name must equal NAME in the claimed server id NAME@..., as in certificates from 'dapple tls node'. Certificates
+// that are not valid for servers, such as those of people, do not count.
 func (p Peer) IsNamed() bool {
 	node, _, full := strings.Cut(p.Name, "@")
 	return full && p.cert != nil && p.cert.Subject.CommonName == node && slices.Contains(p.cert.ExtKeyUsage, x509.ExtKeyUsageServerAuth)

@@ -190,7 +190,8 @@ type accessRequest struct {
 	account string
 	objects []string
 	object  Object
-	// places caches the result of object.Places, which may be expensive. It is valid if placed is set.
+	// places caches the RSEs that the action concerns, because object.Places may be expensive. It is valid if placed
+	// is set.
 	places []Place
 	placed bool
 }

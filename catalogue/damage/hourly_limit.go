@@ -20,13 +20,13 @@ const (
 type declaredHour struct {
 	began int64 // log time in microseconds
 	count uint64
-	left  uint64 // remaining declarations in this window
+	left  uint64 // how many more replicas may be declared damaged in this hour
 }
 
 func hourKey(element *rse.RSE) []byte { return kv.SystemKey(fmt.Sprintf("damaged/%d", element.ID)) }
 
-// loadHour returns the count of an RSE's declarations in the one-hour window that contains the log time now. It
-// starts a new window if the stored one has ended.
+// loadHour returns how many replicas at an RSE were declared damaged in the one-hour window that contains the log
+// time now, and how many more may be. It starts a new window if the stored one has ended.
 func loadHour(v kv.View, now int64, element *rse.RSE) (declaredHour, error) {
 	hour := declaredHour{began: now, left: positiveAttribute(element, attributePerHour, defaultPerHour)}
 	b, found, err := v.Get(hourKey(element))

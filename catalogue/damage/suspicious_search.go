@@ -20,16 +20,18 @@ const (
 	// attributeReports is the RSE attribute with the number of reports after which a replica is declared bad.
 	attributeReports = "suspicious_file_nattempts"
 	defaultReports   = 5
-	// searchLooks is the maximum number of declarations that one search examines.
+	// searchLooks is the maximum number of declarations (reports that a replica is bad or suspicious) that one call
+	// of Search.Next examines.
 	searchLooks = 10_000
-	// longestReason is the maximum number of characters quoted from the last report.
+	// longestReason is the maximum number of characters of the last suspicion report's reason that are quoted when a
+	// replica is declared bad.
 	longestReason = 150
 )
 
 // Search finds replicas that were reported as suspicious often enough to be declared bad. It holds the position
 // of its scan, so the leader reuses one Search for all calls of Next.
 type Search struct {
-	// from is the key of the declaration at which the next search begins.
+	// from is the store key at which the next scan of the reports of bad and suspicious replicas resumes.
 	from  []byte
 	looks int
 }
@@ -124,7 +126,9 @@ func (s *suspect) decideDeclaration(v kv.View, element *rse.RSE, now int64) (*co
 	looks := math.MaxInt
 	own, err := did.SuspicionOf(v, s.ref, &file.Replicas[i], now, &looks)
 	if err != nil || own.Reports < needed {
-		return nil, err // too few reports remain without those about an earlier replica at this RSE
+		// Do not declare the replica bad. Too few of the reports concern it: the others are about an earlier replica of
+		// the file at this RSE.
+		return nil, err
 	}
 	if witnesses, err := countReports(v, element, s.ref, file, now); err != nil || witnesses < needed {
 		return nil, err
@@ -160,7 +164,9 @@ func countReports(v kv.View, element *rse.RSE, ref kv.Ref, file *did.DID, now in
 		if refuted || d.Created < file.Replicas[i].Created || d.State == command.BadStateSuspicious && strangers[d.Account] {
 			continue
 		}
-		if counted.Count(&d.BadReplica, now); counted.Reports == 0 { // this declaration has expired, or cancels the earlier reports
+		// If no report counts after this declaration, because it has expired or cancels the earlier ones, also forget
+		// which untrusted accounts have already reported.
+		if counted.Count(&d.BadReplica, now); counted.Reports == 0 {
 			clear(strangers)
 			continue
 		}

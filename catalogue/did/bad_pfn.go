@@ -6,8 +6,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// BadPFN is a declaration about a PFN that has no known replica. Its key contains the state and the
-// PFN.
+// BadPFN records that a PFN was declared bad or unavailable, although the catalogue knows no replica at it. The
+// declared state and the PFN are in the record's key.
 type BadPFN struct {
 	Account uint32
 	Reason  string
@@ -17,7 +17,7 @@ type BadPFN struct {
 
 const badPFNFormat = 1
 
-// AppendBadPFN appends the record of a declaration, which ParseBadPFN reads.
+// AppendBadPFN appends the stored encoding of p to b. ParseBadPFN decodes it.
 func AppendBadPFN(b []byte, p *BadPFN) []byte {
 	b = binary.AppendUvarint(append(b, badPFNFormat), uint64(p.Account))
 	b = binary.AppendVarint(b, p.Created)

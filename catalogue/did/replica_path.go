@@ -109,9 +109,10 @@ func hasPathName(v kv.View, file kv.Ref) (bool, error) {
 	return account.HasPathNames(v, scope)
 }
 
-// isAtOtherPath reports whether file, at path, and the replica of other are different stored files, although their
-// paths are equal after normalization. That happens if both are in scopes whose names are paths, where /a%20b and /a b
-// are two files. If file.Scope is 0, only the scope of other is checked.
+// isAtOtherPath reports whether two replicas at an RSE are different stored files, although their paths are equal
+// after normalization. One is that of file, at path, and the other is that of other. They can differ only if both
+// DIDs are in scopes whose DID names are literal paths, so that /a%20b and /a b are two files. If file.Scope is 0,
+// only the scope of other is checked.
 func isAtOtherPath(v kv.View, element *rse.RSE, file kv.Ref, path string, other kv.Ref) (bool, error) {
 	if schema, err := names.SchemaOf(v); err != nil || !schema.KnowsPathScopes() {
 		return false, err
@@ -166,7 +167,8 @@ func filesAtComputedPath(v kv.View, element *rse.RSE, file kv.Ref, path string, 
 		d      DID
 	)
 	element.FilesSharing(path, func(scope, name string) bool {
-		if len(scope) > names.MaxScopeName { // later candidates have longer scopes still
+		// Candidates come in order of increasing scope length, so stop at the first scope that is too long to exist.
+		if len(scope) > names.MaxScopeName {
 			return false
 		}
 		var (
@@ -193,7 +195,8 @@ func RSEPathKey(rse uint32, path string) []byte {
 	return append(kv.IDKey(kv.TableRSEPath, rse), path...)
 }
 
-// PlainPathKey returns the key that leads from the plain form of a path at a non-deterministic RSE to the file.
+// PlainPathKey returns the index key that maps the normalized form (names.PlainPath) of a path at a
+// non-deterministic RSE to the file stored there.
 func PlainPathKey(rse uint32, path string, file kv.Ref) []byte {
 	return kv.AppendRef(plainPathPrefix(rse, names.PlainPath(path)), file)
 }

@@ -24,7 +24,8 @@ func NewWorkLimit(v kv.View) (WorkLimit, error) {
 	return WorkLimit{Limited: limited, Left: MaxExtraWork}, err
 }
 
-// Spend subtracts n records and reports whether the command is still within its limit.
+// Spend subtracts n from the number of records that the command may still read, and reports whether the command is
+// still within its limit.
 func (w *WorkLimit) Spend(n int) bool {
 	w.Left -= n
 	return !w.Limited || w.Left >= 0
@@ -33,7 +34,8 @@ func (w *WorkLimit) Spend(n int) bool {
 // Exceeded reports whether the command has tried to do more than it may.
 func (w *WorkLimit) Exceeded() bool { return w.Limited && w.Left < 0 }
 
-// Allow raises the limit by two records for each item that the command names.
+// Allow lets the command read two more records for each of the items that it names explicitly, so that the limit
+// restricts only its additional work.
 func (w *WorkLimit) Allow(items int) { w.Left += 2 * items }
 
 // SpendOn is like Spend, but returns CodeTooManyItems if the limit is exceeded. The parameter what names the records in

@@ -16,9 +16,10 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// A replica may be deleted once its tombstone has passed. Leasing the deletion sets the replica to BEING_DELETED, so that no
-// rule or reader chooses it. It also moves the tombstone to the end of the lease, after which the deletion may be leased again.
-// The replica's new version is the lease's number. During the lease, clients cannot change the replica (did.Replica.HasReaper).
+// A replica may be deleted once its tombstone, the earliest time for its deletion, has passed. Leasing the deletion
+// to a mover sets the replica to BEING_DELETED, so that no rule or reader chooses it. It also moves the tombstone
+// to the end of the lease, after which the deletion may be leased again. The replica's new version number
+// identifies the lease. During the lease, clients cannot change the replica (did.Replica.HasReaper).
 
 // LeaseDeletions executes command.LeaseDeletions: it gives a mover the replicas that have been obsolete for longest. They may
 // be leased again when the lease ends, unless the mover has reported them. A file stays if a rule is about to lock it, or if a
@@ -93,9 +94,9 @@ type deletionLease struct {
 	// level9 is set since feature level 9. From that level on, a file keeps its last good copy if its other copies are
 	// unreachable or damaged.
 	level9 bool
-	// level10 and level11 are set if the cluster has reached these feature levels. Since feature level 10, each
-	// deletion reserves another copy of the file that must remain. eviction is the deletion cause recorded for
-	// replicas that are deleted only because they are cached.
+	// level10 and level11 are set if the cluster has reached these feature levels. Since feature level 10, a leased
+	// deletion reserves another replica of the same file, which cannot be deleted during the lease. eviction is the
+	// deletion cause recorded for unlocked replicas that are evicted, as from a cache.
 	level10, level11 bool
 	eviction         command.DeletionCause
 	pending          *rule.PendingLocks
@@ -115,8 +116,8 @@ func deletionCursorKey(element *rse.RSE, mustGo bool) []byte {
 const (
 	// deletionLooks is the maximum number of replicas that a command examines to find deletable ones.
 	deletionLooks = 2 * maxJobs
-	// otherLooks is the maximum number of other replicas of the same files, and declarations about them, that
-	// a command examines.
+	// otherLooks is the maximum number of records that a command reads to check that the files it deletes have other
+	// good copies. It counts their other replicas, and the declarations that call those bad or suspicious.
 	otherLooks = 10 * deletionLooks
 	// archiveLooks is the number of record reads charged to the budget for one search for a good archive that contains a file.
 	archiveLooks = 40
@@ -139,7 +140,8 @@ func (l *deletionLease) leaseAtRSE(element *rse.RSE, mustGo bool) error {
 	began := bytes.Clone(last)
 	place.last = began
 	last, err = l.leaseAfter(element, mustGo, began)
-	if err == nil && len(began) > 0 && !l.isBudgetSpent() && len(l.replicas) < l.limit { // reached the end of the index, so wrap around
+	// The scan began at a stored cursor and reached the end of the RSE's deletable replicas, so wrap around.
+	if err == nil && len(began) > 0 && !l.isBudgetSpent() && len(l.replicas) < l.limit {
 		place.last = nil
 		last, err = l.leaseAfter(element, mustGo, nil)
 	}
@@ -192,7 +194,7 @@ func (l *deletionLease) leaseReplica(element *rse.RSE, file kv.Ref, r catalogue.
 	if wanted, err := l.pending.Concern(file, r.File()); err != nil || wanted {
 		return false, err
 	}
-	// A mover may still be writing this replica, if its rule was deleted during the copy.
+	// Do not delete a replica that a mover is still writing. That can happen if its rule was deleted during the copy.
 	if l.level9 && r.Replica.State != command.StateAvailable {
 		if written, err := transfer.IsBeingWritten(l.v, l.now, file, element.ID); err != nil || written {
 			return false, err
@@ -230,8 +232,8 @@ func (l *deletionLease) isShared(element *rse.RSE, file kv.Ref, r catalogue.Edit
 	if !l.level9 || !element.SharesPaths() {
 		return false, nil
 	}
-	// Lease a lost file's replica as usual: the mover checks the stored file first, and keeps it if it is
-	// shared.
+	// If the file is marked as lost, treat its replica as not shared, so that its deletion is leased. The mover
+	// checks the stored file before it deletes, and keeps it if another replica uses it.
 	if l.level10 && r.File().Lost {
 		return false, nil
 	}
@@ -259,15 +261,19 @@ func (l *deletionLease) mustStay(file kv.Ref, r catalogue.EditedReplica) (bool, 
 		return true, nil
 	case !l.level9:
 		return state == command.StateAvailable && isLastSource(r), nil
-	case r.File().BadSince != 0: // the file has no good copy, and any of its replicas may yet turn out to be good
+	// The file has no good copy. Keep all of its replicas, because any of them may yet turn out to be intact.
+	case r.File().BadSince != 0:
 		return true, nil
-	case needsCopy(r) && l.level10: // chooseSurvivor checks later that another good copy remains
+	// r may be deleted only if another good copy remains. Since feature level 10, the caller checks that separately,
+	// in chooseSurvivor.
+	case needsCopy(r) && l.level10:
 		return false, nil
 	case needsCopy(r):
 		good, err := l.copies.HasOther(file, r.File(), r.Replica.RSE)
 		return !good, err
 	case r.File().Constituent && r.Replica.State == command.StateAvailable:
-		// The file is also in an archive, so its DID outlives this replica and needs another good copy.
+		// The file is also inside an archive, so it stays in the catalogue after this replica is deleted. Keep the
+		// replica unless another good replica or a good archive holds the data.
 		good, err := l.copies.HasOther(file, r.File(), r.Replica.RSE)
 		if err == nil && !good {
 			l.copies.Looks -= archiveLooks
@@ -279,15 +285,16 @@ func (l *deletionLease) mustStay(file kv.Ref, r catalogue.EditedReplica) (bool, 
 	}
 }
 
-// needsCopy reports whether r may be deleted only if the file has another good copy. That is the case if the
-// file has another replica that is to be kept: it may need an available r as its source, or it may prove
-// unreadable, so that r holds the only intact data. Deletable replicas are ignored, so that an unreachable RSE
-// does not keep an unwanted file on another disk.
+// needsCopy reports whether the replica r may be deleted only if its file has another good copy. That is the case
+// if the file has another replica that is to be kept. That replica may still have to be copied from an available r,
+// or it may prove unreadable, so that r holds the only intact data. Replicas that may themselves be deleted are
+// ignored, so that one at an unreachable RSE does not block the deletion of an unwanted file elsewhere.
 func needsCopy(r catalogue.EditedReplica) bool {
 	all := r.File().Replicas
 	for i := range all {
 		other := &all[i]
-		// An unlocked replica that came from an untrusted account is no reason to keep r.
+		// foreign is set if an untrusted account registered the other replica. Unless a rule locks such a replica, it
+		// does not prevent the deletion of r.
 		foreign := other.Claimant != 0 || other.Adopted && r.Replica.State == command.StateAvailable
 		mayGo := other.MustGo() || (other.Tombstone != 0 || foreign) && len(other.Locks) == 0
 		if other == r.Replica || mayGo {

@@ -22,13 +22,15 @@ func AppendID(b []byte, id uint32) []byte { return binary.BigEndian.AppendUint32
 // AppendNumber appends an eight-byte number, which ParseNumber reads.
 func AppendNumber(b []byte, n uint64) []byte { return binary.BigEndian.AppendUint64(b, n) }
 
-// AppendRef appends a reference that ends a key, which ParseRef reads.
+// AppendRef appends a DID's scope number and name to a key. The name has no terminator, so it must be the last part
+// of the key. ParseRef reads it.
 func AppendRef(b []byte, ref Ref) []byte { return append(AppendID(b, ref.Scope), ref.Name...) }
 
-// AppendRef0 appends a reference and a zero byte, so that more may follow. ParseRef0 reads it.
+// AppendRef0 appends a DID's scope number, its name and a zero byte to a key, so that more parts may follow.
+// ParseRef0 reads it.
 func AppendRef0(b []byte, ref Ref) []byte { return append(AppendRef(b, ref), 0) }
 
-// TextKey returns the key of a table with a text that ends it.
+// TextKey returns a store key that consists of the table's byte followed by text, without a terminator.
 func TextKey(table byte, text string) []byte { return append(TableKey(table, len(text)), text...) }
 
 // TextKey0 returns the prefix of the keys of a table that start with a text and a zero byte.
@@ -79,13 +81,14 @@ func ParseText0(b []byte) (string, []byte, error) {
 	return string(text), rest, nil
 }
 
-// ParseRef reads a reference that ends the key.
+// ParseRef decodes the last part of a key as a DID's scope number and name.
 func ParseRef(b []byte) (Ref, error) {
 	scope, rest, err := ParseID(b)
 	return Ref{scope, string(rest)}, err
 }
 
-// ParseRef0 reads a reference that ends with a zero byte and returns the rest of the key.
+// ParseRef0 decodes a DID's scope number and zero-terminated name from the start of b, and returns the rest of the
+// key.
 func ParseRef0(b []byte) (Ref, []byte, error) {
 	scope, rest, err := ParseID(b)
 	if err != nil {

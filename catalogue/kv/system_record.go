@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-// SchemaVersion is the version of the tables. All releases have the same.
+// SchemaVersion is the version of the store's table layout. It is the same in all releases of Dapple.
 const SchemaVersion = 4
 
 // Names of the system keys; they are stored.
@@ -15,14 +15,16 @@ const (
 	systemSchema  = "schema"  // schema version
 	SystemCluster = "cluster" // cluster id, 16 bytes
 	systemClock   = "clock"   // revision and log time
-	// systemReplaced holds the ids of clusters that were recovered into this one, 16 bytes each.
+	// systemReplaced names the record of the cluster's former ids, 16 bytes each. A cluster gets a new id whenever it
+	// is recovered from one member.
 	systemReplaced = "replaced"
 )
 
 // SystemFormat is the format number of records in the system table.
 const SystemFormat = 1
 
-// ClusterID returns the id that Genesis gave the cluster, or false before Genesis.
+// ClusterID returns the cluster's id. found is false until Genesis, the command that initializes a new cluster, has
+// been applied.
 func ClusterID(v View) (id [16]byte, found bool, err error) {
 	value, found, err := v.Get(SystemKey(SystemCluster))
 	if err != nil || !found {
@@ -71,7 +73,8 @@ func AddReplacedCluster(tx Writer, id [16]byte) error {
 	return nil
 }
 
-// Schema returns the schema version of the store, or 0 before Genesis.
+// Schema returns the schema version of the store, or 0 until Genesis, the command that initializes a new cluster,
+// has been applied.
 func Schema(v View) (uint64, error) {
 	n, err := systemNumber(v, systemSchema)
 	return n & schemaMask, err
@@ -101,7 +104,7 @@ func PutClock(tx Writer, revision uint64, time int64) {
 // names. The values of IDKind are stored.
 type IDKind string
 
-// The sequences of numbers.
+// The sequences from which accounts, scopes and RSEs get their numeric ids.
 const (
 	IDAccount IDKind = "account"
 	IDScope   IDKind = "scope"

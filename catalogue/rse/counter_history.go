@@ -7,9 +7,10 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// A history of counters begins with an empty sample when the RSE gets its first files, and ends with one when the RSE
-// is deleted. If the first sample is not empty, earlier data is missing: the RSE held files below feature level 9, or more
-// than a year ago.
+// An RSE's counter history is a series of samples of its file and byte counts. It begins with a sample of zero when
+// the RSE gets its first files, and ends with one when the RSE is deleted. So a first sample that is not zero tells
+// the reader that the start of the history is missing. The RSE then held files before feature level 9, which
+// introduced the history, or more than a year ago.
 
 func counterHistoryKey(rse uint32) []byte { return kv.IDKey(kv.TableRSEHistory, rse) }
 

@@ -82,7 +82,9 @@ func notMoverAt(place string) string {
 	return fmt.Sprintf(" at %.255s: the attribute %s of the RSE does not name it", place, account.AttributeMoverAccounts)
 }
 
-// isMoverEverywhere reports whether the issuer may operate the cluster. Below feature level 10, it refuses every other account.
+// isMoverEverywhere reports whether the issuer may act as the mover at every RSE, as an account that may operate
+// the cluster does. Per-RSE mover permissions exist only since feature level 10, so below that level any other
+// account gets an access-denied error.
 func isMoverEverywhere(v kv.View, issuer, what string) (bool, error) {
 	if everywhere, err := account.MayMove(v, issuer, nil); err != nil || everywhere {
 		return everywhere, err
@@ -93,8 +95,9 @@ func isMoverEverywhere(v kv.View, issuer, what string) (bool, error) {
 	return false, account.Authorize(v, issuer, account.ActionOperate, what)
 }
 
-// AuthorizeLost returns CodeAccessDenied unless the issuer may declare replicas bad by their DIDs. Since feature level 10,
-// a site's mover may do so if all are at one of its RSEs, because its storage check finds lost files.
+// AuthorizeLost returns CodeAccessDenied unless the issuer may declare replicas bad by their DIDs. Since feature
+// level 10, a site's mover may do so too if all the replicas are at the same RSE and it is a mover there. It needs
+// this to report the lost files that its storage check finds.
 func AuthorizeLost(v kv.View, issuer string, c *command.DeclareBad) error {
 	refused := account.Authorize(v, issuer, account.ActionDeclareBadOrSuspicious)
 	if command.CodeOf(refused) != command.CodeAccessDenied || len(c.Pfns) > 0 || len(c.Replicas) == 0 {

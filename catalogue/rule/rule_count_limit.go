@@ -14,22 +14,24 @@ import (
 )
 
 const (
-	// crowdedLimit is the maximum number of collections, and of rules, above a DID that a lock update reads. If
-	// a DID has more, the update handles only the rules that queued it.
+	// crowdedLimit is the maximum number of a DID's ancestor collections, and of the rules on them, that are read
+	// when the DID's locks are updated. If a DID has more, only the rules that requested the update are handled.
 	crowdedLimit = 64
 	// crowdedLimitForAll replaces crowdedLimit when a DID's locks must be checked against all rules, as after a
 	// detachment. It is many times the per-account limit on the rules and collections above a DID.
 	crowdedLimitForAll = 30_000
 )
 
-// rulesToSettle returns the rules whose locks on a DID must be updated. waiting lists the rules that queued
-// this update. If the result all is true, the list is complete, and the caller must release the locks of every
-// other rule. all is always true if waiting is nil or contains noRule, as after a detachment.
+// rulesToSettle returns the rules whose locks on a DID must be updated. waiting lists the numbers of the rules that
+// requested this update. If the result all is true, rules holds every rule that applies to the DID, and the caller
+// must release the locks of every other rule. all is always true if waiting is nil or contains the placeholder
+// noRule, as after a detachment.
 //
-// Since feature level 10, if very many rules or collections are above the DID, it does not read them all and starts
-// from the rules in waiting instead, so that one account's rules do not slow down another account's.
+// Since feature level 10, if the DID has very many ancestor collections or rules on them, rulesToSettle does not
+// read them all. It starts from the rules in waiting instead, so that one account's rules do not slow down another
+// account's.
 func (s *settler) rulesToSettle(ref kv.Ref, d *did.DID, waiting []uint64) (rules []*Rule, all bool, err error) {
-	s.through = nil // the cache belongs to the previous DID
+	s.through = nil // discard the cached ancestors of the previous DID
 	most := crowdedLimit
 	if all = waiting == nil || slices.Contains(waiting, noRule); all {
 		most = crowdedLimitForAll
@@ -52,8 +54,9 @@ func (s *settler) rulesToSettle(ref kv.Ref, d *did.DID, waiting []uint64) (rules
 	return rules, all, err
 }
 
-// stillApplying returns the rules in waiting, and those that lock the DID, if they are still on the DID or above it. It
-// reads no other rules.
+// stillApplying returns the rules that still apply to a DID, because they are on the DID itself or on an ancestor.
+// It reads only the rules whose numbers are in waiting, and those that already lock the DID. It also returns the
+// number of ancestors.
 func (s *settler) stillApplying(ref kv.Ref, d *did.DID, waiting []uint64) (rules []*Rule, collections int, err error) {
 	numbers := append(lockNumbers(d), waiting...)
 	locks, err := DatasetLocks(s.tx, ref)
@@ -144,7 +147,8 @@ func checkShareAbove(tx changes.Tx, at kv.Stamp, holder string, refs []kv.Ref, s
 	return census.Check(refs, at.Time)
 }
 
-// checkShareOfAttached checks the per-account limits on the rules and collections above each DID that the issuer has attached.
+// checkShareOfAttached refuses a command if a DID that it has attached now has more ancestor collections, or more
+// rules that cover it, than the issuer's per-account limits allow. followed lists the command's changes.
 func checkShareOfAttached(tx changes.Tx, at kv.Stamp, followed []changes.Followed) error {
 	if at.Issuer == account.Root {
 		return nil

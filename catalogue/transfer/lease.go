@@ -16,15 +16,17 @@ const (
 	second = 1_000_000
 	// leaseAheadSeconds is how many seconds' worth of bytes movers may lease in advance under a speed limit.
 	leaseAheadSeconds = 60
-	// maxBacklogSeconds is the longest time for which leased bytes count against a speed limit.
+	// maxBacklogSeconds caps how long the bytes of leased copies count against a limit on transfer speed, and so how
+	// long they can delay further copies.
 	maxBacklogSeconds = 30 * 24 * 60 * 60
 	// maxMovedPerCommand is the maximum number of requests that a command moves into the queues of their activities,
 	// either from the queue used below feature level 9 or because their lease has expired.
 	maxMovedPerCommand = 2000
 	// maxQueuesPerCommand is the maximum number of queues that a command reads. Each command starts at a different RSE.
 	maxQueuesPerCommand = 5000
-	// limitCost converts the evaluation of transfer limits into work: matching an RSE against this many bytes
-	// of the limits' RSE expressions costs as much as reading one queue.
+	// limitCost charges the evaluation of transfer limits to a command's budget of queue reads. Each limit selects
+	// RSEs by an expression. Matching one RSE against limitCost bytes of such expressions counts as reading one
+	// queue.
 	limitCost = 5 * rse.EvaluationSpeed
 )
 
@@ -39,15 +41,15 @@ type Leases struct {
 	shares map[activityID]uint64
 	draws  uint64
 	queues int // the number of queues that the command may still read
-	old    int // the number of requests that the command may still move out of the pre-kv.Level9 queue
+	old    int // how many more requests the command may migrate from the queue used below feature level 9
 	// full caches which counters of running copies are at their limits. links caches the limits of each pair of source
 	// and destination. Many copies need the same ones.
 	full  map[counterKey]bool
 	links map[Link]bounds
 	// sources are the source RSEs whose limits the command has already looked up.
 	sources map[uint32]bool
-	// Compared counts the source RSEs that were checked against the transfer limits, plus a surcharge for long
-	// expressions. The caller subtracts it from the command's work budget.
+	// Compared is the cost of finding the transfer limits of source RSEs: one for each RSE, plus more if the limits
+	// have long RSE expressions. The caller subtracts it from the amount of work that the command may still do.
 	Compared int
 }
 
@@ -80,8 +82,8 @@ func NewLeases(tx changes.Tx, at kv.Stamp, until int64, mover *Mover) (*Leases, 
 	return l, err
 }
 
-// Give leases a copy that Next has returned. It returns false if all of the copy's sources are at their limits.
-// job holds the file's name.
+// Give leases to the mover the waiting copy of a file that w.Next has returned. It returns false if every source
+// RSE of the copy has reached its transfer limit. job holds the file's name.
 func (w *Waiting) Give(file kv.Ref, job *command.Job) (given bool, err error) {
 	l := w.leases
 	was, err := MustLoad(l.tx, file, w.element)
@@ -114,7 +116,8 @@ func (w *Waiting) Give(file kv.Ref, job *command.Job) (given bool, err error) {
 	return true, w.closeFullQueues(activity)
 }
 
-// endpoint is an RSE or a link at which a copy is counted, with its limits.
+// endpoint is an RSE, or a link between two RSEs, together with the transfer limits that its running copies count
+// against.
 type endpoint struct {
 	counterKey
 	bounds
@@ -135,11 +138,12 @@ func (w *Waiting) closeFullQueues(activity activityID) error {
 	return nil
 }
 
-// chosenSource is the source RSE that a leased copy counts against. It is the zero value if no transfer limit
-// applies to sources or links, or if the file has no source. In the latter case, the mover reports the failure.
+// chosenSource is the source RSE whose transfer limits a leased copy counts against. It is the zero value if no
+// limit applies to sources or links, or if the file has no source. A copy without a source is still leased, and the
+// mover reports it as failed.
 type chosenSource struct {
 	rse  uint32
-	ends []endpoint // the source RSE and the link, against whose limits the copy also counts
+	ends []endpoint // the source RSE and its link to the destination; the copy counts against the limits of both
 }
 
 // chooseSource returns the nearest source that the mover can read and that is below its limits. free is false
@@ -178,7 +182,8 @@ func (w *Waiting) chooseSource(r *Request, file *did.DID, job *command.Job) (s c
 	return chosenSource{}, len(origins) == 0, nil
 }
 
-// linkBounds returns the limits of the link from a source to the RSE of w.
+// linkBounds returns the transfer limits for copies from the RSE source to the destination RSE of the waiting
+// copies w. there holds the limits of the source.
 func (l *Leases) linkBounds(source uint32, there *rseLimits, w *Waiting) bounds {
 	link := Link{source, w.element}
 	known, found := l.links[link]
@@ -212,7 +217,8 @@ func (l *Leases) hasCapacityAt(b bounds, p counterKey) (bool, error) {
 	return !l.full[p], err
 }
 
-// addBacklog adds the bytes of a leased copy to the backlog of an endpoint that has a speed limit.
+// addBacklog charges the bytes of a leased copy to each transfer speed limit of the RSE or link e. The charged
+// bytes form a backlog that drains at the allowed speed.
 func (l *Leases) addBacklog(e endpoint, activity activityID, bytes uint64) error {
 	for _, p := range countersOf(e.counterKey, activity) {
 		speed := e.bounds[counterKey{direction: p.direction, activity: p.activity}].speed

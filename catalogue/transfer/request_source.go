@@ -66,9 +66,11 @@ func (r *Request) sourceReplicas(v kv.View, file *did.DID, read string) (all []o
 	}
 	allowed := func(*rse.RSE) bool { return true }
 	if r.SourceExpression != "" {
-		selected, err := rse.ResolveExpression(v, r.SourceExpression) // cached: a command may need it for 10,000 requests
+		// The result is cached, because one command may resolve the same expression for 10,000 transfer requests.
+		selected, err := rse.ResolveExpression(v, r.SourceExpression)
 		if command.CodeOf(err) == command.CodeInvalidRSEExpression {
-			return nil, nil // the expression was valid once, but now selects nothing
+			// The source expression was valid once but now matches no RSE, so the copy has no source.
+			return nil, nil
 		}
 		if err != nil {
 			return nil, err
@@ -120,7 +122,8 @@ func (o *origin) adoptedRank() int {
 	return 0
 }
 
-// sourceRank returns 1 for the replica at Request.Source, and 0 for others.
+// sourceRank returns a sort key that prefers the source RSE already recorded in the transfer request (r.Source): 1
+// if the replica o is at that RSE, and otherwise 0.
 func (r *Request) sourceRank(o origin) int {
 	if o.element.ID == r.Source {
 		return 1

@@ -31,12 +31,13 @@ type Raft struct {
 	once     sync.Once
 }
 
-// pendingTimeout bounds how long a stopping node waits for Raft's pending futures. A leader that has lost its
-// followers fails its futures sooner, when its lease ends.
+// pendingTimeout bounds how long a stopping node waits for the entries that it has passed to Raft to commit or
+// fail. On a leader that has lost its followers, they fail sooner, when its leader lease ends.
 const pendingTimeout = 2 * time.Second
 
-// lonelyTimeout replaces pendingTimeout if a majority has already stopped, so that nothing can commit. It
-// only gives Raft time to read its queued futures, which it would never complete after its shutdown.
+// lonelyTimeout is how long a stopping node waits for its pending Raft entries if a majority has already stopped.
+// Nothing can commit then, so it is much shorter than pendingTimeout. It only lets Raft take the entries from its
+// queue, because futures that are still queued at shutdown never complete.
 const lonelyTimeout = 50 * time.Millisecond
 
 // Hooks holds the callbacks through which Raft gets and reports information about the other members.
@@ -62,7 +63,7 @@ func (c *Core) StartRaft(hooks Hooks) error {
 		return err
 	}
 	if err := c.Ctx.Err(); err != nil {
-		return err // the check of the log has ended early, and Raft must not read unverified entries
+		return err // the log check was cancelled, so do not start Raft on unverified entries
 	}
 	if err := c.Store.DropForeign(c.Config.Machine.Position()); err != nil {
 		return err
@@ -109,8 +110,9 @@ func (c *Core) StartRaft(hooks Hooks) error {
 	return nil
 }
 
-// quietWhenDeposed wraps a function that chooses log levels. It lowers Raft's messages about ErrNotLeader to the
-// debug level, because the transport refuses all requests with that error after a leadership has ended.
+// quietWhenDeposed wraps a function that chooses the log level of Raft's messages, and lowers those about
+// ErrNotLeader to the debug level. They are expected: once this node is no longer the leader, its transport fails
+// all remaining replication requests with that error.
 func quietWhenDeposed(level func(slog.Level, string, []any) slog.Level) func(slog.Level, string, []any) slog.Level {
 	return func(own slog.Level, message string, args []any) slog.Level {
 		if err, _ := logging.Args(args).Get("error").(error); errors.Is(err, raft.ErrNotLeader) {
@@ -138,7 +140,7 @@ func (c *Core) bootstrapLog(hooks Hooks) error {
 		return err
 	}
 	if c.Config.Machine.AppliedIndex() > 0 {
-		return nil // the log is empty only because a snapshot has replaced it
+		return nil // not a new node: its log is empty only because a snapshot has replaced the entries
 	}
 	if term, err := c.Store.Term(); err != nil {
 		return err

@@ -20,12 +20,13 @@ const (
 	installPause = 200 * time.Millisecond // first delay before a snapshot; it doubles with each further snapshot
 )
 
-// raftMachine is the state machine as Raft sees it. It trims the log after each installed snapshot, and
-// counts consecutive snapshots that end within the log.
+// raftMachine adapts the state machine to Raft. After it installs a snapshot, it drops the log entries that the
+// snapshot replaces. It also counts consecutive snapshots that reach no further than the node's log already does,
+// to detect a leader that sends snapshots in an endless loop.
 type raftMachine struct {
 	StateMachine
 	core  *Core
-	cache raft.LogStore // of the latest entries
+	cache raft.LogStore // Raft's in-memory cache of the latest log entries
 	trans *replication.Transport
 }
 
@@ -42,8 +43,8 @@ func (m raftMachine) ApplyBatch(entries []*raft.Log) []any {
 	begun := time.Now()
 	m.core.applying.Store(begun.UnixNano())
 	defer m.core.applying.Store(0)
-	// Count and skip the entries that Replay has already applied. Raft starts at the last flush of the state,
-	// so it passes them again.
+	// Skip the entries that the node already applied from its own log at startup (Replay). Raft does not know of
+	// that, and passes every entry after the state's last flush to disk.
 	known := 0
 	for known < len(entries) && entries[known].Index <= m.core.replayed {
 		known++
@@ -73,7 +74,8 @@ func (m raftMachine) Restore(stream io.ReadCloser) error {
 	if err := m.StateMachine.Restore(stream); err != nil {
 		return err
 	}
-	// Deleting the empty range 1 to 0 clears Raft's log cache, which drops all entries at any deletion.
+	// Drop the log entries that the snapshot replaces, and clear Raft's in-memory log cache. That cache empties
+	// itself on any DeleteRange call, so deleting the empty range 1 to 0 is enough.
 	if err := errors.Join(m.core.Store.DropReplaced(m.Position()), m.cache.DeleteRange(1, 0)); err != nil {
 		m.core.Fail(err)
 		return err
@@ -83,8 +85,9 @@ func (m raftMachine) Restore(stream io.ReadCloser) error {
 		return err
 	}
 	if last < m.AppliedIndex() {
-		// The snapshot took this node beyond the end of its log, which is progress, so reset the count of repeated
-		// snapshots. If another one follows, the leader has truncated its log during this installation.
+		// The snapshot reaches beyond the end of this node's log, so the node has made progress and is not in a
+		// snapshot loop: reset the count of consecutive snapshots. A further snapshot would only mean that the leader
+		// truncated its log during this installation.
 		inRow.Store(0)
 		return nil
 	}

@@ -19,8 +19,9 @@ const (
 	// it is, and costs fewer calls while a member is dead.
 	firstSearchPause = 250 * time.Millisecond
 	lastSearchPause  = 2 * time.Second
-	// calmPolls is the pause between two rounds while all members respond, in poll intervals. These
-	// rounds measure round trips and notice other clusters.
+	// calmPolls is the pause between two rounds of the search for moved members while all members respond, as a
+	// multiple of the poll interval. The search continues then, because it measures round-trip times and notices
+	// other clusters.
 	calmPolls = 20
 )
 
@@ -86,7 +87,8 @@ func (j *Joiner) searchRound(busy *sync.Map) (allFound bool) {
 			taken = append(taken, at)
 		} else {
 			candidates = append(candidates, j.Addresses.Hints(id, listed)...)
-			// Try this node's own address too, because its DNS name may still resolve to the missing member.
+			// Also look for the missing member at this node's own advertised address. If this node has taken over that
+			// DNS name, it may still resolve to the member's host.
 			candidates = append(candidates, j.Config.ClusterAdvertise)
 		}
 		allFound = allFound && slices.Contains(taken, at) && at == listed
@@ -114,12 +116,14 @@ func (j *Joiner) exchangeAddresses(id string) {
 	}
 }
 
-// probeAddress asks which member is at an address, and enters the result into the address book. A new
-// connection must confirm the response, because a pooled one may lead to a name's earlier host.
+// probeAddress asks which member is at an address, and records the result in the address book. It confirms the
+// response on a new connection, because a pooled connection may still lead to the host that a DNS name used to
+// resolve to.
 func (j *Joiner) probeAddress(address string) {
 	var a locateMessage
 	code, err := j.Ask(j.Ctx, address, core.MethodLocate, j.knownAddresses(), &a)
-	if err == nil && code == command.CodeUnknownMethod { // an earlier version has its server id in the response to a poll
+	// Nodes of earlier versions lack MethodLocate, so get the server id from their response to MethodPoll.
+	if err == nil && code == command.CodeUnknownMethod {
 		code, err = j.Ask(j.Ctx, address, core.MethodPoll, nil, &a)
 	}
 	id, listed := a.ServerID, addressbook.Plain(j.AddressOf(a.ServerID))
@@ -129,13 +133,15 @@ func (j *Joiner) probeAddress(address string) {
 	if address == j.Locate(id, listed) || address != listed && j.Addresses.Works(id, listed) {
 		return
 	}
-	// If address is the member's listed address, a successful dial already updates the address book.
+	// Confirm the member's identity on a new connection. If address is the one that the membership lists for it, a
+	// successful dial is enough to update the address book.
 	p, err := j.Transport.Meet(j.Ctx, id, address)
 	if err != nil {
 		return
 	}
-	// As in IsMember, a certificate that does not identify the member is accepted only if it is for a known host and
-	// this node has no leader.
+	// Accept the new address if the peer's certificate identifies the member, by its listed host or its node name.
+	// Any other certificate is accepted only if it is for a known host and this node has no leader. IsMember applies
+	// the same rule.
 	if !p.Covers(listed, core.NameOf(id)) && !p.IsNamed() && (j.Leadership.Get().LeaderID != "" || !j.isListed(p)) {
 		return
 	}
@@ -178,7 +184,9 @@ func (j *Joiner) HandleLocate(ctx context.Context, body []byte) (command.Code, [
 	case j.IsMember(p):
 		j.noteAddresses(q)
 		return core.Answer(j.knownAddresses())
-	case j.hasMoved(p): // the peer may report only its own address, because its certificate may be for a host that it has left
+	// The peer is a member whose certificate is not for its listed host, as after a move. Accept only its own new
+	// address, if the certificate covers it, and ignore the addresses that it reports for other members.
+	case j.hasMoved(p):
 		if address := q.Addresses[q.ServerID]; p.Covers(address, core.NameOf(q.ServerID)) {
 			j.Addresses.Told(q.ServerID, j.AddressOf(q.ServerID), address)
 		}

@@ -50,7 +50,9 @@ func (j *Joiner) lastEntry() (*EntryMark, error) {
 	case errors.Is(err, raft.ErrLogNotFound): // the log was truncated after LastIndex returned
 		return nil, nil
 	case err != nil:
-		return nil, err // report damage as an error, so that it is not mistaken for a diverged log
+		// Return a read failure as an error. Otherwise a damaged entry could be mistaken for one that differs from the
+		// other members' logs.
+		return nil, err
 	}
 	return &EntryMark{Index: l.Index, Term: l.Term, Seal: raftlog.Checksum(&l)}, nil
 }

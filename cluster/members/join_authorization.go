@@ -45,8 +45,9 @@ func (m *Members) votersToBe() (count int) {
 	return count
 }
 
-// authorizeRepeatedJoin checks a join request from a server that is already a member at that address. The
-// server may have missed the first response, and so cannot name the cluster id yet.
+// authorizeRepeatedJoin authorizes a join request from a server that is already a member at the requested address.
+// The server may have missed the response to its first request, which carries the cluster id. So it need not know
+// that id, and passing the certificate check is enough.
 func (m *Members) authorizeRepeatedJoin(q join.Request) *command.Error {
 	if q.Proof.Self {
 		return nil
@@ -79,7 +80,8 @@ func (m *Members) checkToken(q join.Request) *command.Error {
 	return nil
 }
 
-// useToken spends a join token through the log, so that it admits only one server.
+// useToken marks the request's join token as used with a command in the Raft log, so that the token admits only one
+// server.
 func (m *Members) useToken(q join.Request) *command.Error {
 	digest := sha256.Sum256([]byte(q.Token))
 	payload, err := proto.Marshal(&command.UseJoinToken{Digest: digest[:], ServerId: q.ServerID})

@@ -2,8 +2,9 @@ package overload
 
 import "sync"
 
-// accounts counts the pending commands of this node's own clients by account. It has its own lock, because a
-// command may finish while its caller holds locks that are acquired under Admission.mu.
+// accounts counts, by account, the pending commands that clients have sent to this node. It has its own mutex
+// instead of using Admission.mu, to avoid a deadlock: a command may finish while its caller holds locks that other
+// code acquires after Admission.mu.
 type accounts struct {
 	mu      sync.Mutex
 	pending map[string]Load
@@ -22,8 +23,9 @@ func (a *accounts) add(account string, commands, bytes int) {
 	}
 }
 
-// underShare reports whether an account's pending load, plus adds, is below an equal share of the limit among
-// the active accounts. It returns false for the only active account, to which the whole limit applies.
+// underShare reports whether an account's pending commands and bytes, plus the new load adds, stay below its fair
+// share: limit divided by the number of accounts with pending commands. If no other account has any, there is
+// nothing to share, so it returns false and only the overall limit applies.
 func (a *accounts) underShare(account string, adds, limit Load) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()

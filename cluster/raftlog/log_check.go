@@ -49,7 +49,7 @@ func (s *Store) checkEntry(index, held uint64) error {
 	err := s.GetLog(index, &l)
 	switch {
 	case errors.Is(err, raft.ErrLogNotFound) && index <= held:
-		return nil // a snapshot took the place of the entries
+		return nil // the entry may be missing, because a snapshot has replaced it and the state includes it
 	case errors.Is(err, raft.ErrLogNotFound):
 		return s.errMissing(index)
 	case err != nil || l.Type != raft.LogCommand:

@@ -9,8 +9,9 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
-// noteFailure reports a failed write to WriteFailed, and returns its error. That is ErrMustRestart, unless the disk
-// was full and the write has stored nothing: after any other failure, the content of the file is unknown.
+// noteFailure passes the error of a failed write to the callback WriteFailed, and returns it. stored says whether
+// the write may have changed the file. The result wraps ErrMustRestart, because the file's content is now unknown,
+// unless the disk was full and nothing was stored.
 func (s *Store) noteFailure(err error, stored bool) error {
 	if err = halt.Classify(err); stored || !errors.Is(err, halt.ErrDiskFull) {
 		err = fmt.Errorf("%w: %w", ErrMustRestart, err)
@@ -46,14 +47,15 @@ func (s *Store) checkFiles() error {
 		return s.noteFailure(fmt.Errorf("%w: %s was deleted or replaced", halt.ErrFolderIncomplete, s.path), true)
 	}
 	if j := s.journal; j != nil && j.file != nil && isGone(s.journalPath(), j.info) {
-		// The error omits ErrFolderIncomplete: Close moves the journal's entries from memory into bbolt, so
-		// the next start finds a complete folder.
+		// Unlike a lost database file, a lost journal file is not reported as ErrFolderIncomplete. Its entries are
+		// still in memory, and Close writes them to bbolt, so the next start finds a complete data folder.
 		return s.noteFailure(fmt.Errorf("%s was deleted or replaced", s.journalPath()), true)
 	}
 	return nil
 }
 
-// isGone reports whether a path no longer leads to an open file.
+// isGone reports whether the opened file that open describes has been deleted from path, or replaced by another
+// file.
 func isGone(path string, open os.FileInfo) bool {
 	info, err := os.Stat(path)
 	return errors.Is(err, fs.ErrNotExist) || err == nil && !os.SameFile(info, open)

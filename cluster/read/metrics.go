@@ -26,7 +26,8 @@ func (r *Reader) Collectors() []prometheus.Collector {
 	return []prometheus.Collector{r.metrics.rounds, r.metrics.roundCallers}
 }
 
-// roundObserver returns a function that counts a finished round of a kind.
+// roundObserver returns a function that records a finished round in the metrics, under the label kind. A round is
+// one request for a read index, which several concurrent reads share.
 func (m *metrics) roundObserver(kind string) func(*round) {
 	ok, failed := m.rounds.WithLabelValues(kind, "ok"), m.rounds.WithLabelValues(kind, "failed")
 	callers := m.roundCallers.WithLabelValues(kind)

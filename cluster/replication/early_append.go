@@ -16,8 +16,9 @@ import (
 // then leaves them out, and lets the response of the follower through. So before the leader has an entry
 // on disk, Raft counts neither the leader nor a follower for it, and commits and applies nothing.
 type earlyAppends struct {
-	raft  *atomic.Pointer[raft.Raft]
-	stuck func() bool // while it returns true, the leader sends nothing
+	raft *atomic.Pointer[raft.Raft]
+	// stuck reports whether this node's log write or state machine hangs. While it does, the leader sends nothing.
+	stuck func() bool
 
 	mu        sync.Mutex
 	pipelines map[*earlyPipeline]struct{}
@@ -27,10 +28,11 @@ func newEarlyAppends(r *atomic.Pointer[raft.Raft], stuck func() bool) *earlyAppe
 	return &earlyAppends{raft: r, stuck: stuck, pipelines: map[*earlyPipeline]struct{}{}}
 }
 
-// offerEntries offers entries to all pipelines. Raft's main goroutine calls it before it writes the entries
-// to the log, and they must not change afterwards. It does not wait for any peer.
+// offerEntries offers new log entries to the replication pipelines of all followers, so that they are sent while
+// the leader writes them to its own log. Raft's main goroutine calls it before that write, and the entries must not
+// change afterwards. It does not wait for any peer.
 //
-// Only commands are sent early. Raft takes a new configuration into account after it has written it.
+// Only commands are sent early, not membership changes: Raft adopts a new membership only after it has written it.
 func (e *earlyAppends) offerEntries(entries []*raft.Log) {
 	r := e.raft.Load()
 	if r == nil || r.State() != raft.Leader || e.stuck() || slices.ContainsFunc(entries, func(l *raft.Log) bool { return l.Type != raft.LogCommand }) {
@@ -42,7 +44,8 @@ func (e *earlyAppends) offerEntries(entries []*raft.Log) {
 	for p := range e.pipelines {
 		select {
 		case p.offers <- q:
-		default: // the peer is slow, and gets the entries when Raft asks for it
+		// The peer's queue is full, so skip it. It gets the entries later, through Raft's normal replication.
+		default:
 		}
 	}
 }
@@ -67,20 +70,21 @@ func (e *earlyAppends) wrapPipeline(inner raft.AppendPipeline) raft.AppendPipeli
 	return p
 }
 
-// earlyPipeline is a pipeline to one peer, in one term of the leader.
+// earlyPipeline replicates the log to one follower during one term of the leader. It wraps Raft's pipeline, and
+// also sends entries early: while the leader is still writing them to its own log.
 type earlyPipeline struct {
 	raft.AppendPipeline
 	raft      *atomic.Pointer[raft.Raft]
-	offers    chan *raft.AppendEntriesRequest // entries to send early
+	offers    chan *raft.AppendEntriesRequest // entries to send while the leader still writes them to its own log
 	responses chan raft.AppendFuture
-	asked     chan struct{} // signals that reached has increased
-	reached   atomic.Uint64 // the last entry that Raft has asked to send: it is in the leader's log
+	asked     chan struct{} // signals that Raft has asked to send further entries (see reached)
+	reached   atomic.Uint64 // highest log index that Raft has asked to send, and so has written locally
 	done      chan struct{}
 	leave     func()
 	running   sync.WaitGroup
 
-	// sending holds a token while a request is sent, which may wait for the peer. It is no mutex, because a wait for that
-	// stops the clock of simulated clusters (test/world).
+	// sending is a lock that is held while a request is sent, which may block on the peer. It is a channel, because a
+	// goroutine that waits for a sync.Mutex stops the virtual clock of the simulated clusters in test/world.
 	sending chan struct{}
 	last    *raft.AppendEntriesRequest // the last request that was sent; guarded by sending
 }
@@ -88,8 +92,9 @@ type earlyPipeline struct {
 // lastIndex returns the index up to which a peer has the leader's log if it accepts a request.
 func lastIndex(q *raft.AppendEntriesRequest) uint64 { return q.PrevLogEntry + uint64(len(q.Entries)) }
 
-// AppendEntries implements raft.AppendPipeline. It returns no future for entries that were sent early; Raft
-// takes responses from Consumer only.
+// AppendEntries implements raft.AppendPipeline. If the entries were already sent while the leader wrote them to its
+// own log, it sends nothing and returns a nil future. That is safe, because Raft reads responses only from
+// Consumer.
 func (p *earlyPipeline) AppendEntries(q *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
 	p.reached.Store(max(p.reached.Load(), lastIndex(q)))
 	select {
@@ -125,7 +130,8 @@ func (p *earlyPipeline) sendOffers() {
 	}
 }
 
-// sendEarly sends entries if they follow the last sent entry. After an error, Raft's next request fails too.
+// sendEarly sends entries that the leader is still writing to its own log, if they directly follow the last sent
+// entry. If sending fails, it closes the pipeline, so that Raft sees the failure at its next request.
 func (p *earlyPipeline) sendEarly(q raft.AppendEntriesRequest) {
 	p.sending <- struct{}{}
 	defer func() { <-p.sending }()

@@ -18,7 +18,8 @@ type Settings struct {
 	leads                      int // calls of PaceHeartbeats that have not been stopped
 }
 
-// NewSettings returns the settings of r. Nothing else may reload them.
+// NewSettings returns the Settings of the running Raft r. From then on, all changes to r's reloadable configuration
+// must go through the result.
 func NewSettings(r *raft.Raft) *Settings {
 	c := r.ReloadableConfig()
 	return &Settings{raft: r, follower: c.HeartbeatTimeout, election: c.ElectionTimeout}
@@ -52,13 +53,12 @@ func (s *Settings) Change(change func(*raft.ReloadableConfig)) error {
 // beatsPerLease is the minimum number of heartbeats that a leader sends before its lease expires.
 const beatsPerLease = 3
 
-// PaceHeartbeats makes a leader pause for a sixth to a third of its lease between heartbeats, until stop is
-// called. Raft's own pause, a tenth of the heartbeat timeout, cost an idle leader a quarter of its processor
-// time.
+// PaceHeartbeats makes a leader pause for a sixth to a third of its lease between heartbeats, until stop is called.
+// Raft's default pause, a tenth of the heartbeat timeout, costs an idle leader a quarter of its processor time.
 //
-// Raft derives the pauses of a leader and the timeout of a follower from the same setting, which may
-// change while it runs. Only a transfer of the leadership uses that timeout on a leader. The durations are
-// the settings that Raft was started with.
+// Raft has no setting for the pause, so PaceHeartbeats raises the heartbeat timeout, from which Raft derives it.
+// That is safe while this node leads: the timeout is meant for followers, and a leader uses it otherwise only in a
+// leadership transfer. timeout, election and lease are the settings that Raft was started with.
 func (s *Settings) PaceHeartbeats(timeout, election, lease time.Duration, log *slog.Logger) (stop func()) {
 	pace := func(leads int) {
 		err := s.changeTimeouts(func() {

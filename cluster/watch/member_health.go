@@ -27,15 +27,17 @@ func (w *Watcher) Members() []voters.Server {
 			// link. The sender aborts a snapshot that makes no progress.
 			if !r.Failing.IsZero() && w.Progress.Get(s.ID).Sending == 0 {
 				v.Away = min(now.Sub(r.Failing), w.silentFor(s.ID))
-				// Count only the time under this leader. Before that, the whole cluster may have been down.
+				// Count a member as unreachable only since this node became the leader. Before that, the whole cluster may
+				// have been down.
 				if since := w.LeadSince.Load(); since != nil {
 					v.Away = min(v.Away, now.Sub(*since))
 				}
 			}
 		}
 		if v.Voter && v.Stays == StaysByWord {
-			// An operator's promotion or demotion is in progress. The leader demotes a voter automatically
-			// only if the voter was started with --learner.
+			// The member reports that an operator demoted it, but it is still or again a voter, so an operator's change
+			// is in progress. Clear its reason to stay a learner, so that the leader does not demote it. The leader
+			// demotes a voter automatically only if the voter was started with --learner.
 			v.Stays = ""
 		}
 		all[i] = v
@@ -94,9 +96,9 @@ func (w *Watcher) HealthOf(id string) health.Health {
 	return signs.Health()
 }
 
-// PatientMembers returns this leader's observations of all members. Unlike in Members, voters that have only
-// just missed a call keep the health that they last reported. So one lost call refuses no writes, and does not
-// hide a full disk.
+// PatientMembers returns this leader's observations of all members, like Members, except that a voter that has only
+// just missed a call keeps the health that it last reported. The leader uses member health to decide whether to
+// accept writes, so one lost call must neither cause refusals nor hide a full disk.
 func (w *Watcher) PatientMembers() []voters.Server {
 	all := w.Members()
 	for i, s := range all {

@@ -30,13 +30,16 @@ func (w *Watcher) watchReach() {
 			continue
 		}
 		if v.LeaderID != "" && w.trackFault(&cause, w.presentFault(v, true)) {
-			// The leader or its fault has changed, so let writes proceed without waiting for the probe.
+			// The leader, or the reason why it does not respond, has changed, so the old reason to refuse writes no
+			// longer applies. Accept them again without waiting for the probe below, unless the majority is lost.
 			w.setQuorum(!loss.lost)
 		}
 		if w.Probe() {
 			w.suspected.Store(false)
 		}
-		w.updateCut() // recheck the majority here too, in case Probe had no other member to call
+		// Recheck whether this node, if it leads, reaches a majority. Probe does not trigger that check if there is no
+		// other member to call.
+		w.updateCut()
 		has := w.hasQuorum()
 		refuses := w.updateDiagnosis(&cause, has)
 		w.setQuorum(has && !refuses)
@@ -52,8 +55,10 @@ func (w *Watcher) watchReach() {
 	}
 }
 
-// checkLeader waits until there is a reason to probe, or for two poll intervals. Then a follower calls its leader.
-// Heartbeats come on connections that the leader has dialled, so they do not show that a write could be forwarded.
+// checkLeader waits until the leadership changes, the watcher is woken, or two poll intervals pass. In the last
+// case, a follower polls its leader, and starts to probe all members if the call fails. Receiving heartbeats is not
+// enough: they arrive on connections that the leader dialled, so they do not prove that this node can reach the
+// leader to forward a write.
 func (w *Watcher) checkLeader(v core.View) {
 	timer := time.NewTimer(w.pollIntervals(2))
 	defer timer.Stop()
@@ -71,8 +76,8 @@ func (w *Watcher) checkLeader(v core.View) {
 	}
 }
 
-// Suspect reports that a call to the leader of a view got no response. If the view is still current, this
-// node probes the members.
+// Suspect tells the watcher that a call to the leader named in v got no response. If the leadership has not changed
+// since v was taken, this node starts to probe all members.
 func (w *Watcher) Suspect(v core.View) {
 	if v.Epoch.Err() == nil {
 		w.suspectLeader()
@@ -88,7 +93,9 @@ func (w *Watcher) Probe() (leaderAnswers bool) {
 		asking.Go(func() {
 			limit := core.ProbeTime
 			if string(s.ID) == leader && w.Peer(leader).Failures > 1 {
-				limit = core.AskTime // a leader that is only busy must not be reported as unreachable
+				// The leader has missed several calls. Use the longer timeout, so that a leader that is only busy is not
+				// reported as unreachable.
+				limit = core.AskTime
 			}
 			if _, ok := w.callPoll(w.Ctx, s, nil, limit); ok && string(s.ID) == leader {
 				answers.Store(true)

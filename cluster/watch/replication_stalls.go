@@ -25,10 +25,10 @@ type Stalls struct {
 // Stall holds the observed replication progress of one member.
 type Stall struct {
 	Match    uint64
-	advanced time.Time // when Match last grew, or no entry was pending
+	advanced time.Time // when the member last acknowledged a new log entry, or had none outstanding
 	Moved    time.Time // when a request to the member last ended
 	acted    time.Time // when this leader last restarted the replication, or tried to transfer leadership
-	Restarts int       // number of restarts since Moved
+	Restarts int       // how often the leader has restarted the replication since a request last ended
 }
 
 func newRestarts() prometheus.Counter {

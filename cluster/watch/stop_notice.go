@@ -15,8 +15,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
-// noticeTime bounds the call that tells a member on a LAN of a stop: a stop must not wait long for
-// members that are away.
+// noticeTime is the timeout, on a LAN, of the call that tells another member that this node is stopping. It is
+// short, so that members that are down do not delay the shutdown.
 const noticeTime = 300 * time.Millisecond
 
 // Notify tells all other members that this node is stopping or has started, and reports whether all have
@@ -26,7 +26,9 @@ func (w *Watcher) Notify(ctx context.Context, stopping bool) bool {
 	message := noticeMessage{ServerID: w.ServerID(), Stopping: stopping}
 	if stopping {
 		limit = noticeTime
-		w.leaving.Store(true) // refuse polls from now on, because a response would make this node look restarted
+		// Refuse the other members' status polls from now on. After the stop notice, they would take a response as a
+		// sign that this node has restarted.
+		w.leaving.Store(true)
 		message.Alarm, message.Message = w.lastAlarm()
 	}
 	var telling sync.WaitGroup
@@ -48,8 +50,8 @@ func (w *Watcher) Notify(ctx context.Context, stopping bool) bool {
 	return !missed.Load()
 }
 
-// lastAlarm returns the alarm that the other members must raise after this node has failed, or "" if its
-// failure needs none.
+// lastAlarm returns the alarm that the other members must raise on behalf of this node when it stops. Only a node
+// whose state has diverged from the cluster's needs one. Otherwise both results are "".
 func (w *Watcher) lastAlarm() (reason, message string) {
 	if err := w.WhyFailed(); errors.Is(err, halt.ErrDiverged) {
 		return alarm.Diverged, w.Config.NodeID + " has stopped: " + err.Error()
@@ -57,8 +59,8 @@ func (w *Watcher) lastAlarm() (reason, message string) {
 	return "", ""
 }
 
-// notifyStart tells the others that this node has started, and repeats it for a while if some do not respond. A
-// follower calls only its leader, and would otherwise believe that this one is still away.
+// notifyStart tells the other members that this node has started, and retries for a while if some do not respond.
+// Followers call only their leader, so without the notice they would still consider this node stopped.
 func (w *Watcher) notifyStart() {
 	for end := time.Now().Add(startGrace); !w.Stopping.Load() && !w.Notify(w.Ctx, false) && time.Now().Before(end); {
 		if !w.Sleep(time.Second, nil) {
@@ -67,7 +69,8 @@ func (w *Watcher) notifyStart() {
 	}
 }
 
-// HandleNotice records that a member stops, so that failing calls to it are expected until it is back.
+// HandleNotice serves another member's notice that it is stopping or has started. Between the two notices, failed
+// calls to that member are expected. It also raises the alarm that the notice carries, if any.
 func (w *Watcher) HandleNotice(_ context.Context, body []byte) (command.Code, []byte) {
 	var m noticeMessage
 	if err := json.Unmarshal(body, &m); err != nil {

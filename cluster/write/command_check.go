@@ -10,8 +10,9 @@ import (
 // The leader checks each command before it appends it, because an entry that apply cannot read stops every member,
 // again after each restart. A refusal is a Result without an index, since it comes from no entry.
 
-// checkCommand returns the refusal of a command that the leader must not append, or nil. The causes are full
-// disks, an uncertain time, and a command that apply could not execute.
+// checkCommand returns the refusal of a command that the leader must not append to the log, or nil. It refuses a
+// command if disks are nearly full, if the leader's clock cannot be trusted, or if the state machine could not
+// execute the command.
 func (w *Writer) checkCommand(c *command.Command) *command.Result {
 	if r := w.watch.Refusal(); r != nil && !c.Frees() {
 		w.Metrics.NoSpace.Inc()
@@ -30,7 +31,8 @@ func (w *Writer) checkCommand(c *command.Command) *command.Result {
 		return nil
 	}
 	w.Metrics.checkedOut.Inc()
-	if now := time.Now().Unix(); w.unfitLogged.Swap(now) != now { // a sender that repeats it must not fill the log
+	// Log at most one refusal per second, so that a sender that repeats an invalid command cannot flood the log.
+	if now := time.Now().Unix(); w.unfitLogged.Swap(now) != now {
 		w.Log.Warn("a command was refused before the log", "command", c.Type, "issuer", c.Issuer, "reason", err)
 	}
 	if coded, ok := errors.AsType[*command.Error](err); ok {
@@ -39,15 +41,16 @@ func (w *Writer) checkCommand(c *command.Command) *command.Result {
 	return newRefusal(command.CodeFailed, "the command could not be checked: %v", err)
 }
 
-// datesRecords reports whether commands of a type store timestamps, and so must be refused while the time is
-// uncertain. A leader needs TermStart and RegisterSession to serve reads, and delays Genesis itself until it has
-// a trusted time.
+// datesRecords reports whether commands of a type store timestamps, and so must be refused while the leader's clock
+// cannot be trusted. Three types are exempt. A leader needs TermStart and RegisterSession to serve reads. Genesis,
+// which initializes a new cluster, is proposed only once the leader trusts its clock.
 func datesRecords(t command.Type) bool {
 	return t != command.TypeTermStart && t != command.TypeRegisterSession && t != command.TypeGenesis
 }
 
-// checkEarly checks a command on the goroutine of its caller if this node leads and has caught up. Otherwise dropRefused
-// checks it before it is appended.
+// checkEarly returns the refusal of a proposed command that must not enter the log, or nil. It checks on the
+// caller's goroutine, and only if this node is the leader and has caught up. Otherwise it returns nil, and the
+// command is checked later, just before it is appended (dropRefused).
 func (w *Writer) checkEarly(p *Proposal) *command.Result {
 	if v := w.Leadership.Get(); !v.Leading || !v.Ready {
 		return nil

@@ -36,8 +36,9 @@ func (w *Writer) keepSession() {
 	}
 }
 
-// registerSession registers a new session for this node through the log. Each attempt uses a new session id,
-// in case an earlier attempt is applied late. The late attempt then closes the session in use, which later
+// registerSession registers a new session for this node through the log. A session stores the results of the node's
+// commands, so that each executes only once. Every attempt uses a new session id, because an earlier attempt that
+// timed out may still be applied later. With its own id, that late attempt closes the session in use, which later
 // commands detect. With the same id, it would silently clear that session's stored results.
 func (w *Writer) registerSession(v core.View) (*Session, error) {
 	s, err := newSession()

@@ -26,8 +26,9 @@ const (
 )
 
 // issuerTransport is an http.RoundTripper that fetches an OIDC issuer's configuration and keys. If requests exceed
-// the rate limit or the issuer fails, it returns the last good response from its cache. That response may be at
-// most keysStale minus keysFresh old, because the caller caches it for another keysFresh.
+// the rate limit or the issuer fails, it returns the last good response from its cache. Keys must never be used
+// once they are older than keysStale, and the caller caches each response for another keysFresh. So the returned
+// response is at most keysStale minus keysFresh old.
 type issuerTransport struct {
 	base    http.RoundTripper
 	refused func() // counts a request that the rate limit suppressed
@@ -40,7 +41,7 @@ type issuerTransport struct {
 // cachedResponse holds the rate limiter and the last good response for one URL.
 type cachedResponse struct {
 	turns *rate.Limiter
-	last  *http.Response // without a body; nil if none was good
+	last  *http.Response // the last good response, without its body; nil if there was none
 	body  []byte
 	at    time.Time
 }

@@ -38,7 +38,8 @@ type oidcLogin struct {
 	// is redirected to the issuer.
 	Verifier string `json:"v,omitempty"`
 	Nonce    string `json:"n,omitempty"`
-	// Identity is set once the issuer has authenticated the user. Proved is the time of the last Raft log entry at that moment.
+	// Identity is the user's identity at the OIDC issuer, set once the issuer has authenticated the user. Proved
+	// records when that happened, as the timestamp of the latest Raft log entry.
 	Identity string `json:"s,omitempty"`
 	Proved   int64  `json:"t,omitempty"`
 }
@@ -47,9 +48,9 @@ type oidcLogin struct {
 type stage string
 
 const (
-	stageBegun    stage = "begun"     // the state is in the login URL that the user opens in a browser
-	stageAtIssuer stage = "at issuer" // the state is in the OAuth parameter "state"
-	stageDone     stage = "done"      // the state is in the code that the user's client redeems for a token
+	stageBegun    stage = "begun"     // the encrypted login state is in the URL that the user opens in a browser
+	stageAtIssuer stage = "at issuer" // the encrypted login state is in the OAuth parameter "state"
+	stageDone     stage = "done"      // the encrypted login state is the code that the client redeems for a token
 )
 
 // loginTime is the time limit for each stage of a login. Rucio's client polls for three minutes.

@@ -12,8 +12,8 @@ type jsonArray struct {
 	part          []byte
 }
 
-// convertLines returns the next part of the array, which is valid until the next call. If a is nil, it
-// returns the lines unchanged.
+// convertLines converts a chunk of newline-delimited JSON into the next part of a JSON array. The result is valid
+// until the next call. If a is nil, it returns the lines unchanged.
 func (a *jsonArray) convertLines(lines []byte) []byte {
 	if a == nil {
 		return lines

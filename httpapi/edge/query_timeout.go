@@ -31,10 +31,10 @@ type QueryView struct {
 	// untimed disables the time limit.
 	untimed bool
 
-	longReads *longReads // nil on routes that are never long
+	longReads *longReads // limits the concurrent long-running queries; nil on routes that have none
 	account   string
 	long      *longRead // the query's long-read slot; nil until it has read or sent much data
-	resting   bool      // set if the query yielded the CPU to other long reads while it waited for the client
+	resting   bool      // set if the query let other long-running queries use the CPU while it waited for its client
 }
 
 func newQueryView(ctx context.Context, v state.View, limit time.Duration) *QueryView {
@@ -108,8 +108,9 @@ func (v *QueryView) endTurn() {
 	}
 }
 
-// recordSend records that sending some bytes took the given time, and extends the deadline by that
-// time. It returns false if the client is too slow.
+// recordSend records that sending some bytes of the response took the given time, and extends the query's deadline
+// by that time. It returns false if the query holds a slot for long reads, and its client reads too slowly while
+// other queries lack a slot.
 func (v *QueryView) recordSend(bytes int, took time.Duration) bool {
 	v.extendDeadline(took)
 	return v == nil || v.long == nil || v.long.keepsUp(bytes, took)

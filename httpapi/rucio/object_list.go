@@ -64,7 +64,8 @@ func OptionalItems(fields Object, key string, limit int) ([]Object, error) {
 	return objects, nil
 }
 
-// RequiredItems decodes the list of at most limit items under a required key, as DecodeItems does.
+// RequiredItems decodes the JSON array under key into values of T. It returns an error if the key is missing, and a
+// LongListError if the array has more than limit items.
 func RequiredItems[T any](o Object, key string, limit int) ([]T, error) {
 	raw, err := o.Required(key)
 	if err != nil {
@@ -73,8 +74,9 @@ func RequiredItems[T any](o Object, key string, limit int) ([]T, error) {
 	return DecodeItems[T](raw, key, limit)
 }
 
-// LongListError reports a list that exceeds --max-items. Its message names only the limit that was left for this
-// list, which is lower if the request has other lists. The HTTP response adds the setting's name and value.
+// LongListError reports that a list in a request has more items than the server setting --max-items allows. All
+// lists of a request share that limit, and the message names only the part that was left for this list. The HTTP
+// response adds the setting's name and value.
 type LongListError struct{ refusal error }
 
 // Error implements error.
@@ -117,7 +119,8 @@ func DecodeItems[T any](raw json.RawMessage, what string, limit int) ([]T, error
 	return items, nil
 }
 
-// DecodeStrings decodes a list of strings, of which none may be null. See DecodeItems.
+// DecodeStrings decodes a JSON array of at most limit strings, of which none may be null. A longer array is a
+// LongListError. what names the list in errors.
 func DecodeStrings(raw json.RawMessage, what string, limit int) ([]string, error) {
 	items, err := DecodeItems[*string](raw, what, limit)
 	if err != nil {

@@ -6,9 +6,10 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 )
 
-// Inherit keeps a file from being deleted after its permanent replica (bad, which had no tombstone) has turned
-// out bad. No account has asked to delete the file, so Inherit removes the tombstone of another good replica.
-// If that replica is locked, it gets no tombstone when its locks end. The caller stores the file.
+// Inherit makes another good replica of a file permanent after its permanent replica, the parameter bad, has turned
+// out bad. A replica is permanent if it has no tombstone (time from which it may be deleted). No account has asked
+// to delete the file, so Inherit removes the other replica's tombstone. If that replica is locked, it gets no
+// tombstone when its locks end. The caller must store the file's record d.
 func Inherit(tx kv.Writer, counters *rse.CounterChanges, ref kv.Ref, d *did.DID, bad *did.Replica) error {
 	if bad.Tombstone != 0 || bad.Claimant != 0 || bad.Adopted {
 		return nil

@@ -35,13 +35,14 @@ func Above(ref kv.Ref, added map[kv.Ref][]kv.Ref, scan Neighbours) (map[kv.Ref]b
 	return all, nil
 }
 
-// CycleSearch looks for a cycle of attachments, up or down. It visits every collection once.
+// CycleSearch looks for a cycle of attachments among collections, by following either parents or children. It
+// visits every collection once.
 type CycleSearch struct {
 	// stored visits the stored neighbours of a collection, added has those that the command adds.
 	stored Neighbours
 	added  map[kv.Ref][]kv.Ref
 	work   did.WorkLimit
-	done   map[kv.Ref]bool // false while the collection is on the path
+	done   map[kv.Ref]bool // visited collections: false while on the current search path, true once finished
 	path   []cycleStep
 }
 

@@ -16,18 +16,21 @@ const (
 	// freeWork is the number of records that a command may read and write without counting against its account's
 	// Work rate. Small writes therefore need no extra record in Debts.
 	freeWork = 100
-	// credit is the time, in microseconds, by which an account may run ahead of its Work rate. Other accounts wait
-	// for at most that much of its work, and for one more command.
+	// credit is the burst allowance of the per-account limit on records read and written per second (Work). An
+	// account may use this many microseconds' worth of its rate in advance. Other accounts wait for at most that much
+	// of its work, and for one more command.
 	credit = second / 10
-	// maxDebt is the longest time that an account must wait after one command, in microseconds.
+	// maxDebt is the longest time, in microseconds, for which one expensive command makes the rate limit refuse its
+	// account's further commands.
 	maxDebt = 30 * second
 
 	systemDebt = "debt/"
 	debtFormat = 1
 )
 
-// Debts maps each account to the log time at which its Work rate will have covered its past commands. It
-// is an in-memory copy of stored records, so that admitting a command reads nothing.
+// Debts tracks the per-account limit on records read and written per second (Work). It maps each account to the log
+// time at which its past commands are paid off at that rate. It is an in-memory copy of stored records, so that
+// admitting a command reads nothing.
 type Debts map[string]int64
 
 // LoadDebts reads the stored Debts of all accounts.
@@ -44,7 +47,8 @@ func LoadDebts(v kv.View) (Debts, error) {
 // owedTime returns by how many microseconds the command's issuer is ahead of its Work rate.
 func (d Debts) owedTime(at kv.Stamp) int64 {
 	owed := d[at.Issuer] - at.Time
-	if owed < 0 || owed > maxDebt { // owed > maxDebt only after log time was set back
+	// Debts are capped at maxDebt, so a larger one means that the log time was set back. Ignore such a debt.
+	if owed < 0 || owed > maxDebt {
 		return 0
 	}
 	return owed
@@ -65,7 +69,8 @@ func (d Debts) Admit(v kv.View, at kv.Stamp) error {
 	return refusal
 }
 
-// TooMuchWork returns the error for an account that has exceeded the limit Work, whose value is rate.
+// TooMuchWork returns the CodeOverloaded error for the account name, whose commands have read and written more
+// records per second than the limit rate allows.
 func TooMuchWork(name string, rate int) *command.Error {
 	return command.Errorf(command.CodeOverloaded, "the writes of account %s cause too much work: the limit is %d records per second (cluster setting %s); try again later",
 		name, rate, Work.Setting())
@@ -122,7 +127,8 @@ func MostWork(v kv.View, name string) (int, error) {
 	return max(rate, UsualWork), err
 }
 
-// bytesPerWork is the number of bytes that a command may contain, and may write, for each record of MostWork.
+// bytesPerWork derives a command's size limit from its record limit (MostWork). For each record that it may read or
+// write, a command may contain this many bytes, and may write this many.
 const bytesPerWork = 30
 
 // CheckBytes returns an error if a command contains or writes too many bytes. most is the result of MostWork for
@@ -151,8 +157,9 @@ func Applies(v kv.View, name string) (bool, error) {
 // noAccount is a name that no account can have.
 const noAccount = "?"
 
-// isVoucher reports whether an account has the permission account.ActionVouch globally, or at an RSE that does not
-// grant it to all accounts. Otherwise one RSE that trusts all accounts would exempt them all from the limits.
+// isVoucher reports whether an account is trusted to vouch for replicas (account.ActionVouch), which exempts it
+// from the per-account limits. It needs that permission globally, or at an RSE that does not grant it to all
+// accounts. Otherwise one RSE that trusts all accounts would exempt them all.
 func isVoucher(v kv.View, name string) (bool, error) {
 	if may, err := account.May(v, name, account.ActionVouch, nil, ""); err != nil || may {
 		return may, err

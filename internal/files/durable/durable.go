@@ -34,7 +34,7 @@ func Replace(f *os.File, path string) error {
 		err = Rename(f.Name(), path)
 	}
 	if err != nil {
-		_ = os.Remove(f.Name()) // it is gone if only the sync of the folder failed
+		_ = os.Remove(f.Name()) // ignore the error: if only the folder's sync failed, f was already renamed
 	}
 	return err
 }

@@ -23,9 +23,10 @@ type Entry struct {
 	// Bytes is the size, if Sized is set.
 	Bytes uint64
 	Sized bool
-	// Adler32 and MD5 have all their digits in lower case, or are "".
+	// Adler32 and MD5 are checksums in lower-case hexadecimal with leading zeros, or "" if the listing gives none.
 	Adler32, MD5 string
-	// Unusable is set if the entry has only a rounded size, or only a checksum of another kind.
+	// Unusable is set if the listing gives a size or checksum that cannot be used: only a rounded size, or only a
+	// checksum that is neither Adler-32 nor MD5.
 	Unusable bool
 }
 
@@ -70,12 +71,13 @@ type Form struct {
 	// Name identifies the format in messages, usually by the program that writes it. It is "" for bare
 	// paths.
 	Name string
-	// Ambiguous is set if the lines can also be bare paths that begin with a number.
+	// Ambiguous is set if a line of this format could also be read as a bare path whose name begins with a number.
 	Ambiguous bool
 	// pattern matches one line. It has the named group "path" and, depending on the format, "size", "sum",
 	// "kind" and "more".
 	pattern *regexp.Regexp
-	// finish, if set, completes an entry from the pattern's other groups.
+	// finish, if set, fills in further fields of a parsed entry. group returns the text that a named group of pattern
+	// matched.
 	finish func(e *Entry, group func(string) string)
 }
 
@@ -112,7 +114,8 @@ func FindForm(head []byte) Form {
 // numbered matches the number at the start of a line and, if it follows, the time that rclone lsl prints.
 var numbered = regexp.MustCompile(`^([0-9]+) (` + dateTime + `\.)?`)
 
-// areNumbered reports whether all lines begin with the same number of digits, as dates and ids do.
+// areNumbered reports whether all lines begin with a number of the same length and a space. Such numbers are more
+// likely dates or ids in file names than file sizes.
 func areNumbered(lines []string) bool {
 	digits := strings.IndexByte(lines[0], ' ')
 	return !slices.ContainsFunc(lines, func(line string) bool {

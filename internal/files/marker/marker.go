@@ -23,13 +23,13 @@ import (
 )
 
 const (
-	// Path is the path of the marker file below the prefix of an RSE. It is in the trash folder, because all
-	// releases ignore the files there.
+	// Path is the path of the marker, the file that identifies an RSE's storage, relative to the RSE's prefix. It is
+	// in the trash folder, because no release of Dapple treats the files there as data.
 	Path = storage.TrashFolder + "/marker"
 	// Attribute is the attribute of an RSE that has the id of its marker.
 	Attribute = "storage_marker"
-	// AwayAttribute is the attribute that an RSE has while the catalogue records that its storage lacks the
-	// marker.
+	// AwayAttribute is the RSE attribute that is set while the RSE's storage is known to lack its marker file, as
+	// when its disk is not mounted.
 	AwayAttribute = "storage_away"
 
 	idBytes = 16
@@ -58,8 +58,9 @@ type Storage struct {
 // Check returns an error if the storage must not be used now, and reports whether it has seen the marker.
 // The error is ErrAway if the RSE has a marker, and the storage lacks it or its server accepts no connection.
 //
-// If the RSE has no marker, or a server hides it from this login, Check can only guess: the error is ErrEmpty if the
-// storage looks like an empty mount point. missing is the path of a file that should exist and was not found, or "".
+// If the catalogue records no marker, or a server denies this login access to it, Check can only guess: the error
+// is ErrEmpty if the storage looks like an empty mount point. missing is the path of a file that should exist and
+// was not found, or "".
 func (s *Storage) Check(ctx context.Context, missing string) (seen bool, err error) {
 	location := s.Location()
 	if s.ID != "" {
@@ -154,8 +155,8 @@ func RandomID() string {
 	return hex.EncodeToString(random)
 }
 
-// writeMarker writes a marker with the given id, and returns the id that it reads back. If a marker exists, the
-// write calls displace to remove it or to refuse, as storage.Content.Displace describes.
+// writeMarker writes a marker file with the given id, and returns the id that it reads back. If a marker file
+// already exists, it calls displace, which must either remove that file or return an error to abort the write.
 func (s *Storage) writeMarker(ctx context.Context, id string, displace func(context.Context) error) (string, error) {
 	file, err := s.Files.Find([]string{s.Root + Path})
 	if err != nil {

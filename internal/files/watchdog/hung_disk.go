@@ -32,15 +32,16 @@ func Await(ctx context.Context, work func() error, interval time.Duration, hangs
 	}
 }
 
-// Await runs work and returns its error. If the work still runs when grace has passed after the end
-// of the context, Await returns Err, and the work keeps running.
+// Await runs work and returns its error. Once the watchdog's context has ended, Await waits at most grace longer.
+// It then returns the reason why the context ended, and leaves the work running.
 func (w *Watchdog) Await(grace time.Duration, work func() error) error {
 	return Await(w.ctx, work, grace, func(time.Duration) error { return w.Err() })
 }
 
 type guardKey struct{}
 
-// guard tracks the Busy calls that are in flight.
+// guard tracks the disk operations in flight, which callers mark with Busy, so that Guard can detect one that
+// hangs.
 type guard struct {
 	mu    sync.Mutex
 	calls map[*call]bool
@@ -59,14 +60,16 @@ func Guard(ctx context.Context, limit time.Duration, work func(context.Context) 
 	working, cancel := context.WithCancel(context.WithValue(ctx, guardKey{}, g))
 	defer cancel()
 	atOnce, begin := context.WithCancel(ctx)
-	// Await starts its periodic checks only once its context is done, so cancel that context now.
+	// Await checks for hung calls only after its context is done. The checks must run from the start here, so give it
+	// a context that is already cancelled.
 	begin()
 	var suspect *call
 	return Await(atOnce, func() error { return work(working) }, min(limit/4+1, EndingTime/4), func(time.Duration) error {
 		if ctx.Err() != nil {
 			limit = min(limit, EndingTime)
 		}
-		// Require two consecutive checks, because every call seems slow after the process was suspended.
+		// Report a disk call as hung only if two consecutive checks find it overdue. After the process was suspended,
+		// every call looks overdue at the first check.
 		late := g.longerThan(limit)
 		if late != nil && late == suspect {
 			return hung(late.path, limit)
@@ -76,7 +79,7 @@ func Guard(ctx context.Context, limit time.Duration, work func(context.Context) 
 	})
 }
 
-// longerThan returns the oldest call if it has taken longer than limit.
+// longerThan returns the oldest disk call in flight if it has run for longer than limit, and otherwise nil.
 func (g *guard) longerThan(limit time.Duration) (oldest *call) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

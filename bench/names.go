@@ -8,7 +8,7 @@ import (
 
 const (
 	scope     = "bench"
-	runLength = 8 // hex digits
+	runLength = 8 // length of a benchmark run's random id, in hexadecimal digits
 )
 
 // newRun returns a random id for a run. It is part of each name, so that a server can be measured many times.
@@ -18,8 +18,9 @@ func newRun() string {
 	return hex.EncodeToString(b[:])
 }
 
-// appendName appends a file name of a realistic length, about 60 characters. Setup's files have series 0, and
-// each client registers files in a series of its own.
+// appendName appends a file name of a realistic length, about 60 characters. series keeps the names of concurrent
+// clients apart: files that the benchmark creates before it measures have series 0, and each client registers
+// files in a series of its own.
 func appendName(b []byte, run string, series, i int) []byte {
 	b = append(b, "mc26_14TeV."...)
 	b = append(b, run...)

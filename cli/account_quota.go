@@ -55,7 +55,7 @@ type accountLimitCmd struct {
 
 // Run sets or deletes the limit.
 func (l *accountLimitCmd) Run(ctx context.Context, s *Streams) error {
-	text := strings.Join(l.Bytes, " ") // 20 TB are two arguments
+	text := strings.Join(l.Bytes, " ") // the shell splits a size such as 20 TB into two arguments
 	if _, _, err := parseQuota(text); err != nil {
 		return err
 	}

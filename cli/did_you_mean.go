@@ -119,7 +119,8 @@ func noRSEMatches(err error, expression string) error {
 	return err
 }
 
-// explainExpressionErrors applies noRSEMatches to the errors of a list.
+// explainExpressionErrors passes a list through, and rewrites errors about an invalid or unmatched RSE expression
+// so that they quote the expression.
 func explainExpressionErrors[T any](items iter.Seq2[T, error], expression string) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		for item, err := range items {

@@ -17,7 +17,7 @@ const (
 	StateTemporarilyUnavailable ReplicaState = 'T'
 )
 
-// replicaStates is the only table of states and their names.
+// replicaStates lists every replica state with its name in the API. No other table of these names exists.
 var replicaStates = [...]struct {
 	state ReplicaState
 	name  string

@@ -5,8 +5,8 @@ import (
 	"errors"
 )
 
-// Result is the outcome of applying one command. It is the same on every node and is kept with the
-// session, so that a command sent twice gets the same result both times.
+// Result is the outcome of applying one command. It is the same on every node, and is stored with the sender's
+// session (its record for detecting retries), so that a command sent twice gets the same result both times.
 type Result struct {
 	// Code is CodeOK where the command took effect.
 	Code Code

@@ -21,7 +21,8 @@ var textLimits = []struct {
 	longest int
 	fields  string
 }{
-	// These limits are Rucio's. Users write these texts, and no handler checks them.
+	// The length limits of these fields are the same as in Rucio. Their values come from users, and no HTTP
+	// handler checks their length.
 	{255, "reason schemes hosts folder_expression"},
 	{1024, "password_hash previous_hash root_password folders"},
 	// Handlers enforce lower limits for these fields, with their own messages: see package names.

@@ -50,7 +50,8 @@ func (c change) Thing() string {
 	return stateLabel(thing)
 }
 
-// changePage holds the events of the feed up to revision Since, the latest first.
+// changePage holds a batch of events from the change feed, the latest first. Since is the revision at which the
+// batch ends, and from which the browser's next poll continues.
 type changePage struct {
 	Since  uint64
 	Events []change
@@ -132,8 +133,8 @@ const farBehind = 2000
 // filteredChanges is the number of past revisions that a page with a filter searches when it opens.
 const filteredChanges = 20_000
 
-// showNextChanges sends the events after a revision, and the revision to continue from. Without a
-// revision, it sends the latest events.
+// showNextChanges responds to a browser's poll with the change feed's events after the revision in the parameter
+// since, and with the revision to poll from next. Without that parameter, it sends the latest events.
 func showNextChanges(p *page) error {
 	filter := p.changeFilter()
 	query, back := filter.queryParams(), uint64(shownChanges)

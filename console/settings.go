@@ -43,7 +43,8 @@ func (p *page) clusterStatus() (*client.ClusterStatus, error) {
 	return &status, err
 }
 
-// currentValueReaders read, for each action, the current values of the form's fields, which become their defaults.
+// currentValueReaders maps the name of a console form to a function that reads the current values of its fields,
+// with which the form is prefilled.
 var currentValueReaders = map[string]func(p *page, settled url.Values) (map[string]string, error){
 	"change-subscription": readCurrentSubscription,
 	"set-setting":         func(p *page, v url.Values) (map[string]string, error) { return readCurrentSetting(p, v.Get("setting")) },

@@ -8,10 +8,10 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/rewind"
 )
 
-// Rewind sets the log time back to the given time in microseconds, without writing a log entry. It also sets
-// back the timestamps in records that are later than that time. It does nothing if the log time is not later.
-// Call it only on a machine without Raft, and then call Refound. An interrupted Rewind leaves the log time
-// unchanged, and can be repeated.
+// Rewind sets the log time, the state machine's clock, back to the given time in microseconds, without writing a
+// log entry. It also sets back the timestamps in records that are later than that time. It does nothing if the log
+// time is not later. Call it only on a machine without Raft, and then give the state a new cluster id with
+// Refound. An interrupted Rewind leaves the log time unchanged, and can be repeated.
 func (m *Machine) Rewind(ctx context.Context, to int64) (err error) {
 	v, err := m.View()
 	if err != nil {

@@ -26,9 +26,11 @@ var (
 	// ErrFailed is in the chain of the first error that stopped the machine. After it, this process applies, reads
 	// and snapshots nothing more.
 	ErrFailed = errors.New("state machine has failed")
-	// ErrReplayed is the result of an entry at or below the stored index, whose effect the state already has.
+	// ErrReplayed is the result of applying a log entry that the state has already applied: its index is at or
+	// below the applied index in the store.
 	ErrReplayed = errors.New("entry is in the state already")
-	// ErrNoDigest is returned if no digest of an index is kept.
+	// ErrNoDigest is returned if the machine keeps no digest (a hash of the whole state) for the requested log
+	// index.
 	ErrNoDigest = errors.New("no digest of this index")
 )
 
@@ -44,27 +46,31 @@ type Machine struct {
 	stats    *metrics
 	slow     slowLog
 	pace     share.Pace
-	// suspect records the entry that is being applied, in case the process dies.
+	// suspect notes in a file which log entry is being applied, if that takes long. After a crash, the next start
+	// can then tell which entry may have killed the process.
 	suspect *suspect.Watch
 
 	// mu serializes all changes of the state: applying entries, taking snapshots and installing received
 	// snapshots.
 	mu        sync.Mutex
 	state     *state
-	reader    *dbReader // reads the live store underneath the overlay
+	reader    *dbReader // reads the live store, without the uncommitted writes in overlay
 	overlay   *overlay
 	counters  rseCounters   // cache of the committed RSE counters, which commands read
 	reference referenceData // cache of the live store's accounts, scopes and RSEs
 	// snapshots caches the snapshot that views read.
 	snapshots snapshotCache
-	// digestDue is set by a Digest command until its entry is committed.
+	// digestDue is set if a Digest command has asked for a hash of the whole state. Hashing starts, and the flag
+	// is cleared, once the command's log entry is written to the store.
 	digestDue bool
-	// digestGently is set if the due digest is to be throttled, because no caller waits for it.
+	// digestGently is set if the requested hash of the state is to be computed at a throttled rate, because no
+	// caller waits for it.
 	digestGently bool
-	// onceFrom is the log time at which the search for expired results of idempotency keys begins. No
-	// stored result expires earlier.
+	// onceFrom is a log time before which no stored result of a request with an idempotency key expires. The
+	// cleanup of expired results starts its scan there.
 	onceFrom int64
-	// trimDue is set by a TrimChanges command until its entry is committed.
+	// trimDue is set if a TrimChanges command has dropped old events from the change feed, and their records have
+	// yet to be deleted. That happens when the command's log entry is written to the store.
 	trimDue bool
 
 	applied      atomic.Uint64
@@ -135,7 +141,8 @@ func (m *Machine) openStore(name string) (*store, *state, error) {
 		err = closing
 	}
 	if err == nil {
-		// A checkpoint needs the manifest of this Open, which Pebble does not create until the first flush.
+		// Flush now, so that a Pebble checkpoint can be taken. A checkpoint needs a manifest file written since
+		// the store was opened, and Pebble does not create one until the first flush.
 		err = m.flushStore(s)
 	}
 	if err != nil {

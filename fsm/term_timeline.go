@@ -9,10 +9,11 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
-// localTerms is the name of the timeline's local key. It is stored, so it must not change.
+// localTerms names the node-local key that stores the timeline, the history of the Raft terms that the state has
+// applied. The name is on disk, so it must not change.
 const localTerms = "terms"
 
-// maxSpans is the number of most recent terms that the timeline keeps.
+// maxSpans is the number of most recent Raft terms for which the state remembers the range of applied entries.
 const maxSpans = 1024
 
 // span records that the state has applied entries of one term from index first to last. The terms
@@ -23,7 +24,8 @@ type span struct{ term, first, last uint64 }
 // each other have applied different entries. Snapshots carry it; digests leave it out.
 type timeline []span
 
-// extendTo returns the timeline with a later position, and whether a term begins with it.
+// extendTo returns the history of applied Raft terms, extended to the later log position p. It also reports
+// whether p starts a new term.
 func (t timeline) extendTo(p position) (timeline, bool) {
 	if k := len(t); k > 0 && t[k-1].term == p.term {
 		t[k-1].last = max(t[k-1].last, p.index)
@@ -33,8 +35,9 @@ func (t timeline) extendTo(p position) (timeline, bool) {
 	return t[max(0, len(t)-maxSpans):], true
 }
 
-// contradictsEntry reports whether the timeline conflicts with a log that has an entry at position p.
-// Terms never decrease along a log, so it also detects conflicts between spans.
+// contradictsEntry reports whether the applied Raft terms in t conflict with a log that has an entry with the
+// index and term of p. Terms never decrease along a log, so it also detects conflicts at indexes between the
+// recorded ranges.
 func (t timeline) contradictsEntry(p position) bool {
 	for _, s := range t {
 		if (p.index >= s.first && p.term < s.term) || (p.index <= s.last && p.term > s.term) {
@@ -44,7 +47,8 @@ func (t timeline) contradictsEntry(p position) bool {
 	return false
 }
 
-// termAt returns the term of the entry at an index. An index between two spans counts for the later span.
+// termAt returns the Raft term of the entry at an index. An index between the recorded ranges of two terms counts
+// for the later term.
 func (t timeline) termAt(index uint64) (term uint64) {
 	for _, s := range t {
 		term = s.term
@@ -75,9 +79,9 @@ func parseTimeline(b []byte) (timeline, error) {
 	return t, checkRecordEnd(r, "timeline")
 }
 
-// loadTimeline reads the timeline of a store whose state is at the given position. Older releases do not update
-// the timeline, so it may be missing or end in another term. loadTimeline then starts a new one, and changed is
-// true.
+// loadTimeline reads the timeline (the history of applied Raft terms) of a store whose last applied entry is at
+// the given position. Older releases do not update the timeline, so it may be missing or end in another term.
+// loadTimeline then starts a new one, and changed is true.
 func loadTimeline(v kv.View, at position) (t timeline, changed bool, err error) {
 	value, found, err := v.Get(kv.LocalKey(localTerms))
 	if err == nil && found {
@@ -113,7 +117,8 @@ func (p *publishedPosition) set(at position, terms timeline) {
 	p.terms = append(p.terms[:0], terms...)
 }
 
-// advanceInTerm moves to a later position in the same term. Otherwise it does nothing and returns false.
+// advanceInTerm sets the published log position to at, if at is in the same Raft term and not earlier. Otherwise
+// it does nothing and returns false.
 func (p *publishedPosition) advanceInTerm(at position) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -71,8 +71,8 @@ func (p *destinations) ensureScope(ctx context.Context, scope string, pathNames 
 	return nil
 }
 
-// ensureRSE is like ensureScope for an RSE, and reports whether the RSE is deterministic. A new RSE
-// is deterministic and has no protocol.
+// ensureRSE checks that an RSE exists, and adds a missing one if Config.Create is set. It reports whether the RSE
+// is deterministic (computes a file's path from its name). A new RSE is deterministic and has no protocol.
 func (p *destinations) ensureRSE(ctx context.Context, rse string) (deterministic bool, err error) {
 	switch deterministic, known := p.rses[rse]; {
 	case known:

@@ -83,8 +83,8 @@ type item struct {
 	meta     map[string]any
 	// datasetMeta holds the metadata that the line sets on its datasets.
 	datasetMeta []client.DIDMetadata
-	// pathScopes are the scopes that the list marks as having paths as names. pathNames is set if the
-	// file's own scope is one of them.
+	// pathScopes are the scopes that the input line marks as accepting any file path as a DID name. pathNames is
+	// set if the file's own scope is one of them.
 	pathScopes []string
 	pathNames  bool
 	// spaced is a second parse of the same table row that keeps the spaces around the file's name and path. It
@@ -98,8 +98,8 @@ type item struct {
 	dumped, stored, unusable bool
 }
 
-// replica is one copy of a file. listed is set if it comes from a replica listing; its PFN is then sent
-// only if the RSE needs one.
+// replica is one copy of a file to import. listed is set if the input is a catalogue's listing of replicas. The
+// importer then registers the listed PFN only if the RSE cannot compute it from the file's name.
 type replica struct {
 	rse, state, pfn string
 	listed          bool

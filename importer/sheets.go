@@ -20,8 +20,8 @@ func IsWorkbook(file io.ReaderAt) bool {
 	return err == nil && string(begin[:]) == "PK\x03\x04"
 }
 
-// sheetContent is the Reader of a Source for a sheet. Its Read always fails: the importer reads the
-// typed cells directly.
+// sheetContent lets a spreadsheet's sheet stand in for the io.Reader of an import Source. Its Read always fails:
+// the importer unwraps the sheet and reads its typed cells directly.
 type sheetContent struct{ *workbook.Sheet }
 
 func (sheetContent) Read([]byte) (int, error) {
@@ -115,7 +115,8 @@ func (o parseOptions) readSheet(ctx context.Context, name string, sheet *workboo
 	return unreadableSheet(name, err)
 }
 
-// checkCell refuses a cell of a sheet that has no value, or that may have lost its value when a spreadsheet took it for a number.
+// checkCell refuses a spreadsheet cell that has no valid value. It also refuses a checksum or a file size that may
+// have lost digits because the spreadsheet converted it to a number. about names the cell's column.
 func checkCell(cell workbook.Cell, about string) error {
 	switch {
 	case cell.Kind == workbook.Invalid:

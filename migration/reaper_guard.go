@@ -13,24 +13,25 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// Reaping describes the files that Rucio's reaper deletes from storage because of a run. It deletes less if
-// rules of Rucio still lock some of the replicas.
+// Reaping describes the files that Rucio's reaper (its deletion daemon) will delete from storage because a
+// migration into Rucio removes items there. It deletes fewer if rules of Rucio still lock some of the replicas.
 type Reaping struct {
-	// Files and Bytes count the replicas that the source has deleted, or is about to delete.
+	// Files and Bytes count the replicas that Rucio will delete because the source catalogue of the migration has
+	// deleted them, or is about to.
 	Files int64  `json:"files"`
 	Bytes uint64 `json:"bytes"`
 	// CachedFiles and CachedBytes count replicas that lose their rules, and are deleted when their RSE needs space.
 	CachedFiles int64  `json:"cached_files"`
 	CachedBytes uint64 `json:"cached_bytes"`
-	// Items names the first 1000 replicas of both kinds.
+	// Items names the first 1000 replicas that Rucio will delete, either at once or when their RSE needs space.
 	Items []string `json:"items,omitempty"`
 	// Unruled and Unlocked count replicas that the source keeps, that get no protective rule in Rucio, and that may have
 	// an old tombstone there. Unruled replicas have no rule. Unlocked replicas have a rule in Rucio that has yet to lock
 	// them.
 	Unruled  int64 `json:"kept_without_rule"`
 	Unlocked int64 `json:"not_locked_yet"`
-	// Unprotected is set if the source is too old to report which replicas it keeps, so that last copies get no
-	// protective rule in Rucio.
+	// Unprotected is set if the source catalogue runs a release too old to report which replicas it keeps. The
+	// migration then adds no rule in Rucio to protect the last copy of a file from deletion.
 	Unprotected bool `json:"last_copies_unprotected,omitempty"`
 }
 
@@ -53,7 +54,8 @@ func (r Reaping) String() string {
 	return fmt.Sprintf("Rucio's reaper will delete %d files (%d bytes), and %d more (%d bytes) when it needs space", r.Files, r.Bytes, r.CachedFiles, r.CachedBytes)
 }
 
-// errHeldBack is wrapped by the errors that explain why an item is not removed from Rucio.
+// errHeldBack is wrapped by the errors that explain why a migration leaves an item in Rucio although the source
+// catalogue no longer has it: removing it could delete stored files that are still in use.
 var errHeldBack = errors.New("kept in Rucio")
 
 const adviceDaemons = "run rucio-judge-injector --run-once, rucio-judge-cleaner --run-once and rucio-judge-evaluator --run-once, then repeat the copy"
@@ -68,36 +70,40 @@ type attachmentLink struct{ child, parent client.DIDName }
 // items, but Rucio's daemons turn most of them into tombstones, and its reaper then deletes files by PFN.
 type reaperGuard struct {
 	*run
-	// rses are Rucio's RSEs. overlapping maps each of them to the source's RSEs that may hold the same stored files.
+	// rses are the RSEs of the target Rucio. overlapping maps each of them to the RSEs of the source catalogue
+	// that may hold the same stored files.
 	rses        storages
 	overlapping map[string][]string
 	names       map[string]string // RSE names by id, because lock listings keep an RSE's old name for a while
 	// temporary are the RSEs at which Rucio gives each new replica a tombstone.
 	temporary map[string]bool
-	// ending and held are the ids of the rules that will be removed and that are held back. leaving are the links
-	// that will be removed.
+	// ending has the ids of the rules that will be removed from Rucio, and held those of the rules that stay there
+	// to protect stored files. leaving has the parent-child attachments that will be removed.
 	ending, held map[string]bool
 	leaving      map[attachmentLink]bool
 	// locks caches the locks of Rucio's rules, and parents the parents of its collections.
 	locks   map[string]map[replicaID]bool
 	parents map[client.DIDName][]client.DIDName
-	// ruled are the DIDs with a rule whose removal is held back. cached are the DIDs and rules whose removal must not
-	// purge replicas, because the source keeps those replicas as a cache.
+	// ruled are the DIDs with a rule that stays in Rucio to protect stored files. cached are the DIDs and rules
+	// whose removal from Rucio must not delete replicas at once, because the source catalogue keeps those replicas
+	// as a cache.
 	ruled  map[client.DIDName]bool
 	cached map[string]bool
-	// spared are the replicas that must not get a tombstone, with the reason.
+	// spared are the replicas that must not be marked for deletion (get a tombstone) in Rucio, with the reason.
 	spared  map[replicaID]error
 	counted map[replicaID]bool
-	unused  map[string]bool // whether the source has no DID in a scope
+	unused  map[string]bool // by scope: true if the source catalogue has no DID in it
 	reaping Reaping
-	// unruled counts the replicas that the source keeps without a rule, for Reaping.Unruled. pending are the replicas
-	// that a rule of Rucio has yet to lock.
+	// unruled counts the replicas that the source catalogue keeps, and that no rule protects from deletion in
+	// Rucio. pending are the replicas for which Rucio has a rule that has yet to lock them.
 	unruled atomic.Int64
 	pending syncMap[replicaID, bool]
-	// borrowed maps each replica that the source keeps beyond the end of its rules to the time until which it is kept.
+	// borrowed maps each replica that the source catalogue keeps even after its rules expire to the time until
+	// which it is kept.
 	borrowed syncMap[replicaID, time.Time]
-	// unmet lists, by file, the source's rules that lack a lock on that file. awaited has, for each file that still needs
-	// a copy, the replicas to copy from. needed is the time until which such a replica may be needed.
+	// unmet lists, by file, the rules of the source catalogue that lack a lock on that file. awaited has, for each
+	// file that still needs a copy, the replicas to copy from. needed is the time until which such a replica may
+	// be needed as the source of a copy.
 	unmet                  map[client.DIDName][]*client.Rule
 	awaited                syncMap[client.DIDName, sourceReplicas]
 	needed                 map[replicaID]time.Time
@@ -130,8 +136,9 @@ func newGuard(ctx context.Context, r *run) (*reaperGuard, error) {
 	return g, targetError(err)
 }
 
-// checkRemovals holds back the removals that endanger a stored file, and reports the files that the other
-// removals will delete.
+// checkRemovals examines the items that the migration is about to remove from Rucio. It holds back each removal
+// that could make Rucio delete a stored file that is still in use, and reports the files that the other removals
+// will delete.
 func (g *reaperGuard) checkRemovals(ctx context.Context) error {
 	waiting := g.removals.waiting
 	for _, one := range waiting[rankRule] {
@@ -198,7 +205,8 @@ func (g *reaperGuard) checkRemoval(ctx context.Context, rank removalRank, one *r
 	return g.checkRelease(ctx, one.did)
 }
 
-// checkScope returns errHeldBack if the source has no DID in a scope, because the scope may never have been copied.
+// checkScope returns errHeldBack, which blocks a removal from Rucio, if the source catalogue has no DID in the
+// scope. The scope may never have been copied from Rucio, so its absence does not show that its DIDs were deleted.
 func (g *reaperGuard) checkScope(ctx context.Context, scope string) error {
 	if _, known := g.unused[scope]; !known {
 		g.unused[scope] = true
@@ -216,7 +224,8 @@ func (g *reaperGuard) checkScope(ctx context.Context, scope string) error {
 	return nil
 }
 
-// checkRule returns errHeldBack if a rule is Rucio's only protection for a stored file that the source uses.
+// checkRule returns errHeldBack, which blocks the rule's removal from Rucio, if the rule is Rucio's only
+// protection for a stored file that the source catalogue uses.
 func (g *reaperGuard) checkRule(ctx context.Context, one *removal) error {
 	locks, err := g.locksOf(ctx, one.rule)
 	if err != nil {
@@ -232,8 +241,8 @@ func (g *reaperGuard) checkRule(ctx context.Context, one *removal) error {
 	}
 	all = slices.DeleteFunc(all, func(s *storedFile) bool { return !locks[s.replicaID] })
 	for _, s := range all {
-		// In a comparison, skip replicas that the source locks: a copy would first add the source's rules, which
-		// protect them.
+		// In a dry run (Compare), skip replicas that the source catalogue locks. A real migration would first add
+		// the source's rules to Rucio, and those would protect the replicas.
 		if s.use < useKept || s.use == useLocked && !g.copies {
 			continue
 		}
@@ -249,8 +258,8 @@ func (g *reaperGuard) checkRule(ctx context.Context, one *removal) error {
 	return nil
 }
 
-// checkRelease returns errHeldBack if detaching or removing a DID would release the last lock on a stored file
-// that the source uses.
+// checkRelease returns errHeldBack, which blocks the change, if detaching or removing a DID in Rucio would release
+// the last lock on a stored file that the source catalogue uses.
 func (g *reaperGuard) checkRelease(ctx context.Context, did client.DIDName) error {
 	var files []client.DIDName
 	for file, err := range g.target.ListReplicas(ctx, client.ReplicaQuery{DIDs: []client.DIDName{did}, AllStates: true, IgnoreAvailability: true, OnlyOwn: true}) {
@@ -268,8 +277,8 @@ func (g *reaperGuard) checkRelease(ctx context.Context, did client.DIDName) erro
 	}
 	var released []*storedFile
 	for _, s := range all {
-		// In a comparison, skip replicas that the source locks: a copy would first add the source's rules, which
-		// protect them.
+		// In a dry run (Compare), skip replicas that the source catalogue locks. A real migration would first add
+		// the source's rules to Rucio, and those would protect the replicas.
 		if s.use == useLocked && !g.copies {
 			continue
 		}
@@ -303,8 +312,8 @@ func (s *storedFile) heldBackError() error {
 	return fmt.Errorf("%w, or its reaper would delete the stored file of %s: %s", errHeldBack, s.replicaID, why)
 }
 
-// checkReplicas examines the replicas that the removals would delete. It adds those whose stored files the source
-// uses to g.spared, and counts the others for the report.
+// checkReplicas examines the replicas that the migration is about to remove from Rucio. It adds those whose stored
+// files the source catalogue still uses to g.spared, which keeps them, and counts the others for the report.
 func (g *reaperGuard) checkReplicas(ctx context.Context, removals []removal) error {
 	doomed, files := map[replicaID]bool{}, didSet{}
 	for _, one := range removals {
@@ -321,8 +330,8 @@ func (g *reaperGuard) checkReplicas(ctx context.Context, removals []removal) err
 		case s.use >= useKept:
 			g.spared[s.replicaID] = s.heldBackError()
 			g.noteInexactOnce(kindReplica, s.String(), whyHeld)
-			// If the source uses the stored file for another replica, pin this replica: it may have an old
-			// tombstone, or rules that expire.
+			// If the source catalogue uses the same stored file for another replica, request a rule that protects
+			// this replica in Rucio: it may have an old tombstone there, or rules that expire.
 			if s.use == useOther && s.user != unknownUser {
 				g.pinRequests.add(s.replicaID)
 			}
@@ -334,8 +343,8 @@ func (g *reaperGuard) checkReplicas(ctx context.Context, removals []removal) err
 	return err
 }
 
-// countReaped counts the replicas that the reaper will delete, and reports whether the source keeps any of them as a
-// cached copy.
+// countReaped adds the replicas that Rucio will delete from storage to the migration's report. It reports whether
+// the source catalogue keeps any of them as a cached copy.
 func (g *reaperGuard) countReaped(all []*storedFile) (cached bool) {
 	for _, s := range all {
 		cached = cached || s.use == useCache
@@ -355,8 +364,8 @@ func (g *reaperGuard) countReaped(all []*storedFile) (cached bool) {
 	return cached
 }
 
-// keepsCache reports whether ending a rule or DID in Rucio must not purge its replicas, because the source
-// keeps them as a cache.
+// keepsCache reports whether removing a rule or DID from Rucio must not delete its replicas at once, because the
+// source catalogue of the migration keeps them as a cache.
 func (g *reaperGuard) keepsCache(item string) bool { return g != nil && g.cached[item] }
 
 // whyProtected returns why Rucio's reaper must not delete a replica, or nil. g may be nil.

@@ -13,7 +13,8 @@ import (
 
 const kindOption = "option"
 
-// clusterSections are the configuration sections that belong to one cluster and are not copied, with the reason.
+// clusterSections are the sections of the server configuration that a migration does not copy, because they apply
+// to only one installation. Each maps to the reason.
 var clusterSections = map[string]string{
 	"policy": "the policy is a setting of each installation",
 	"scrub":  "the progress of a mover",

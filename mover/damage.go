@@ -19,8 +19,8 @@ import (
 // RSE intact.
 
 const (
-	// waitingProofs is the maximum number of files that may wait to be proven damaged. Files that do not fit
-	// in the queue are found again later.
+	// waitingProofs is the maximum number of suspect files that may wait for the checks that confirm their damage.
+	// Files that do not fit in the queue are found again later.
 	waitingProofs = 100
 	// provers is the number of suspect files that the mover reads at a time.
 	provers = 2
@@ -34,8 +34,8 @@ const (
 	longestReason = 255
 )
 
-// queueSuspect queues the replica of a job's file at an RSE for proveSuspects, because it has sent wrong content
-// or none. If the queue is full, it does nothing.
+// queueSuspect queues the replica of a job's file at an RSE to be checked for damage, after the storage has sent
+// wrong content for it, or none. If the queue is full, it does nothing.
 func (scr *scrubber) queueSuspect(rse string, job *client.Job) {
 	select {
 	case scr.suspects <- client.Job{Scope: job.Scope, Name: job.Name, RSE: rse}:
@@ -60,7 +60,8 @@ func (scr *scrubber) proveSuspects(ctx context.Context) {
 	}
 }
 
-// errUnproven is the error for a file that looks damaged, although the storage may be the cause.
+// errUnproven is the error for a file that looks damaged but is not declared bad, because the fault may lie with
+// the storage server and not with the file.
 var errUnproven = errors.New("not declared bad")
 
 // examineFile reads a file, and adds it to the batch if it matches the catalogue. Otherwise it returns what is
@@ -105,8 +106,9 @@ func (scr *scrubber) examineFile(ctx context.Context, f *storedFile, batch *veri
 // errDeclared is the error for a damaged file that the mover has reported to the catalogue.
 var errDeclared = fmt.Errorf("%w, and was declared", storage.ErrDamaged)
 
-// judgeMismatch handles a file whose content differs from the catalogue. It returns errChanged for an edited file,
-// errDeclared after it has proven and declared the damage, and otherwise errUnproven.
+// judgeMismatch handles a stored file whose size or checksum differs from the catalogue's. It returns errChanged
+// if the file was edited after its registration, errDeclared after it has confirmed the damage and reported it to
+// the catalogue, and otherwise errUnproven.
 func (scr *scrubber) judgeMismatch(ctx context.Context, f *storedFile, replica storage.Replica, wrong error) error {
 	err := scr.confirmFinding(ctx, replica, wrong)
 	if err == nil {
@@ -131,8 +133,8 @@ func (scr *scrubber) judgeMismatch(ctx context.Context, f *storedFile, replica s
 	}
 	declaration := f.newDeclaration(command.ReasonReadTwice + describeDifference(wrong))
 	state, err := scr.cfg.Client.DeclareDamaged(ctx, declaration)
-	// The catalogue refuses if the RSE belongs to another site's mover, or if too many files have been declared.
-	// Declare the replica suspicious instead.
+	// The catalogue refuses to declare the replica bad if the RSE belongs to another site's mover, or if too many
+	// replicas there were declared bad recently. Declare the replica suspicious instead.
 	if errors.Is(err, client.ErrDenied) || errors.Is(err, client.ErrBlocked) {
 		err = errors.Join(err, scr.declareSuspicious(ctx, f, declaration.Reason))
 	}
@@ -163,7 +165,8 @@ func describeDifference(wrong error) string {
 	return strings.TrimPrefix(strings.TrimPrefix(wrong.Error(), storage.ErrDamaged.Error()+": "), errCorrupt.Error()+": ")
 }
 
-// logFinding logs what is wrong with a file, unless judgeMismatch has done so.
+// logFinding logs the problem that the check of a stored file has found. It skips damage that was reported to the
+// catalogue, which is already logged.
 func (scr *scrubber) logFinding(f *storedFile, found error) {
 	log := scr.cfg.Logger.With("file", f.Scope+":"+f.Name, "rse", f.RSE, "error", found)
 	switch {
@@ -205,8 +208,9 @@ func (scr *scrubber) rememberIntact(f *storedFile) {
 	}
 }
 
-// findIntactFile returns nil if the RSE has an intact file besides the given one, or has no other file. Otherwise
-// the storage may be broken, and not the given file.
+// findIntactFile tests whether a storage works, before the file but is declared damaged. It returns nil if another
+// file of the same RSE reads back intact, or if the RSE has no other file. An error means that the storage itself
+// may be broken.
 func (scr *scrubber) findIntactFile(ctx context.Context, but *storedFile) error {
 	if known, found := scr.intactFiles.Load(but.RSE); found {
 		if f := known.(*storedFile); f.key() != but.key() && scr.isIntact(ctx, f) {

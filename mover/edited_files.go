@@ -23,8 +23,9 @@ import (
 // errChanged is the error for a file that was modified after its registration.
 var errChanged = errors.New("the file was changed after its registration, and is left alone")
 
-// checkUnchanged returns errChanged if a file was modified after its registration, and marks the replica in the
-// catalogue. how says how the file differs.
+// checkUnchanged returns errChanged if a stored file was modified after its registration, and then marks the
+// replica as changed in the catalogue. The text how describes the file's difference from the catalogue, for
+// messages.
 func (scr *scrubber) checkUnchanged(ctx context.Context, f *storedFile, replica storage.Replica, how string) error {
 	info, err := scr.describeFile(ctx, replica)
 	// Some storages report no modification time.

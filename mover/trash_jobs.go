@@ -16,7 +16,8 @@ import (
 )
 
 const (
-	// trashReports is the maximum number of reports that the catalogue accepts at once if all are restores.
+	// trashReports is the maximum number of results of trash jobs that the mover sends in one request. The
+	// catalogue accepts no more if all of the jobs restore files.
 	trashReports = 50
 	// alarmInterval is the interval at which the mover logs that an RSE lacks space.
 	alarmInterval = time.Hour
@@ -37,13 +38,14 @@ type trashJob struct {
 // again before its last job has ended.
 type trashWork struct {
 	*deleter
-	jobs   sync.Map // by serial number
+	jobs   sync.Map // the leased *trashJob values that are not reported yet, by serial number
 	serial uint64
 	alarms map[string]time.Time
 }
 
-// runTrashJobs restores, confirms and purges files of the trash until the context ends, or with Once until nothing is left.
-// A mover that deletes nothing purges nothing.
+// runTrashJobs runs the jobs on files in an RSE's trash: it restores them, confirms that they have arrived there,
+// or deletes them permanently (purges them). It runs until the context ends or, with Config.Once, until no job is
+// left. A mover that is not configured to delete files purges none.
 func (del *deleter) runTrashJobs(ctx context.Context) error {
 	if !del.cfg.Copy && !del.cfg.Delete && !del.cfg.Restore && del.cfg.Quarantined == 0 {
 		return nil
@@ -65,8 +67,8 @@ func (w *trashWork) leaseJobs(ctx context.Context, limit int, except []string) (
 	}{w.newLeaseRequest(ctx, limit, except), !w.cfg.KeepTrash && (w.cfg.Delete || w.cfg.Quarantined > 0), now.UnixMicro()}
 	body.Greedy, body.Seconds = false, int(length.Seconds())
 	err := callTrashRoute(ctx, w.cfg.Client.WithKey(uuid.NewString()), "trash/lease", body, &leased)
-	// A refusal does not stop the mover here. If its cause also affects copies or deletions, their queues stop
-	// the mover.
+	// If the catalogue refuses to lease trash jobs, keep the mover running. If the cause also affects copies or
+	// deletions, the queues for those jobs stop the mover.
 	if isRefusal(err) {
 		w.cfg.Logger.Debug("no jobs of the trash", "error", err)
 		return nil, false, nil
@@ -114,7 +116,8 @@ func (w *trashWork) reportJobs(ctx context.Context, reports []client.JobReport) 
 	for batch := range slices.Chunk(reports, trashReports) {
 		var all []trashReport
 		for _, r := range batch {
-			if known, found := w.jobs.Load(r.Lease); found { // else an earlier attempt has reported it
+			// A job that is missing from w.jobs was already reported by an earlier attempt to send these reports.
+			if known, found := w.jobs.Load(r.Lease); found {
 				job := known.(*trashJob)
 				all = append(all, trashReport{ID: job.ID, Lease: job.Lease, Outcome: r.Outcome, Reason: r.Reason, Missing: r.Outcome == client.JobDone && job.missing})
 			}
@@ -129,8 +132,8 @@ func (w *trashWork) reportJobs(ctx context.Context, reports []client.JobReport) 
 	return nil
 }
 
-// trashedFile is the file of a trashJob, and place its original path. The two are the same if the storage could
-// not move the file.
+// trashedFile is a deleted file that a trash job works on. file is its location in the trash, and place its
+// original location. The two are the same if the storage could not move the file to the trash.
 type trashedFile struct {
 	*trashJob
 	file, place   storage.Stored
@@ -197,7 +200,8 @@ func (w *trashWork) restoreFile(ctx context.Context, f *trashedFile) error {
 func (w *trashWork) moveBack(ctx context.Context, f *trashedFile) error {
 	err := w.renameFile(ctx, f.file, f.place, f.info.Size)
 	if errors.Is(err, storage.ErrExists) {
-		// A server that renames by copying may have made the copy in an earlier attempt.
+		// The file at the original path may be from an earlier attempt to restore it, because some servers rename
+		// by copying. If it matches, only the copy in the trash remains to be deleted.
 		there, failed := w.describeOwnFile(ctx, f.place)
 		if failed != nil || storage.InFolder(f.file) || there.Size != f.info.Size || w.checkContained(ctx, f.file, f.place) != nil {
 			return errors.New("not restored: the path is in use by a file on the storage; move that file away")

@@ -14,8 +14,8 @@ const (
 	// silentFor is the time for which the mover avoids a storage that has not responded. Otherwise all
 	// workers would wait for it.
 	silentFor = 5 * time.Minute
-	// mostExcluded is the maximum number of silent RSEs that a request for copies excludes. The length of an
-	// RSE expression is limited.
+	// mostExcluded is the maximum number of unresponsive RSEs that the mover excludes when it asks for copy jobs.
+	// It lists them in an RSE expression, whose length is limited.
 	mostExcluded = 100
 )
 

@@ -16,11 +16,12 @@ const (
 	verifiedDelay = 2 * time.Second
 )
 
-// verifiedBatch collects the replicas of an RSE that were read and are right.
+// verifiedBatch collects the replicas of an RSE whose content was read and matches the catalogue, so that they can
+// be reported in one request.
 type verifiedBatch struct {
 	rse   string
 	files []client.VerifiedReplica
-	first map[client.DIDName]bool // files that get their first checksum
+	first map[client.DIDName]bool // files that have no checksum in the catalogue until this batch is reported
 	since time.Time
 }
 
@@ -65,7 +66,8 @@ func (scr *scrubber) reportVerified(ctx context.Context, b *verifiedBatch) (veri
 	return len(files) - len(others), nil
 }
 
-// sendVerified is reportVerified without an error if the catalogue does not record verifications.
+// sendVerified reports a batch of verified replicas to the catalogue. Unlike reportVerified, it returns nil if the
+// catalogue does not accept such reports from this mover.
 func (scr *scrubber) sendVerified(ctx context.Context, b *verifiedBatch) error {
 	if _, err := scr.reportVerified(ctx, b); !errors.Is(err, errNotRecorded) {
 		return err

@@ -24,7 +24,7 @@ type Point struct {
 	Time  time.Time // used only if Index is 0
 }
 
-// String returns the point as messages name it.
+// String returns the target of the restore for messages: "index N", or a time in RFC 3339 format.
 func (p Point) String() string {
 	if p.Index > 0 {
 		return fmt.Sprintf("index %d", p.Index)
@@ -102,7 +102,8 @@ type baseBackup struct {
 	header backup.Header
 }
 
-// chooseBackup returns the backup with that name, or the latest one that is not after a point.
+// chooseBackup returns the backup with the given name or, if name is empty, the latest backup that is not after
+// to, the target of the restore.
 func chooseBackup(ctx context.Context, place storage.Place, names []string, name string, to Point) (b baseBackup, err error) {
 	var candidates []string
 	if name == "" {
@@ -182,7 +183,8 @@ func (r *logReplay) planRange(from uint64) error {
 	return nil
 }
 
-// errEndsAt returns the error of an archive that ends at an index.
+// errEndsAt returns ErrNotArchived for an archived log that cannot be replayed beyond the index last. If the
+// archive continues after a gap, the message names the missing entries.
 func (r *logReplay) errEndsAt(last uint64) error {
 	next := uint64(0)
 	for _, s := range r.segments {
@@ -196,7 +198,8 @@ func (r *logReplay) errEndsAt(last uint64) error {
 	return fmt.Errorf("%w: the entries %d to %d are missing; you can restore up to index %d, or a backup that was made later", ErrNotArchived, last+1, next-1, last)
 }
 
-// replayLog applies the log to a state up to the point.
+// replayLog applies the archived Raft log to the state that was restored from a backup, up to the target index or
+// time of the restore.
 func (r *logReplay) replayLog(ctx context.Context, m *fsm.Machine) error {
 	r.index, r.term = m.Position()
 	r.done = r.to.Index > 0 && r.index >= r.to.Index
@@ -217,7 +220,8 @@ func (r *logReplay) replayLog(ctx context.Context, m *fsm.Machine) error {
 			return fmt.Errorf("%s: %w: it is another one than its name says", r.place.Locate(s.Name), segment.ErrDamaged)
 		}
 		if !r.continuesState(&h, entries) {
-			continue // entries that the cluster has lost
+			// Skip this segment: it is from another history of the log, with entries that the cluster later lost.
+			continue
 		}
 		if err := r.applyEntries(ctx, m, entries[r.index+1-h.First:]); err != nil {
 			return fmt.Errorf("%s: %w", r.place.Locate(s.Name), err)

@@ -10,8 +10,8 @@ import (
 // scanSize is the number of DIDs of a scope that one statement examines. A larger one is no faster.
 const scanSize = 20_000
 
-// namesQuery returns the next DIDs of a scope that have one of some types, and always the last DID
-// that it read, from which the next statement continues.
+// namesQuery reads the next $4 DIDs of the scope $1 after the name $2, and returns those whose type is in $3. It
+// also returns the last DID that it read, whatever its type, so that the next query can continue from there.
 var namesQuery = `
 	WITH next AS (
 		SELECT scope, name, did_type::text AS letter, bytes, length FROM dids WHERE scope = $1 AND name > $2 ORDER BY name LIMIT $4
@@ -20,7 +20,8 @@ var namesQuery = `
 		json_build_object('scope', scope, 'name', name, 'did_type', ` + didType("letter") + `, 'bytes', bytes, 'length', length)::text ELSE '' END
 	FROM next WHERE letter = ANY($3::text[]) OR name = (SELECT max(name) FROM next) ORDER BY name`
 
-// searchTypes are the letters of the types that a search can ask for.
+// searchTypes maps each DID type that a search can ask for to its letters in Rucio's database: F for file, D for
+// dataset, C for container.
 var searchTypes = map[string][]string{
 	"all": {"F", "D", "C"}, "collection": {"D", "C"}, "container": {"C"}, "dataset": {"D"}, "file": {"F"},
 }
@@ -47,5 +48,6 @@ func (d *Database) listNames(r *http.Request, out io.Writer) error {
 	}
 }
 
-// namedLine is a line of a response with the name of its DID. Line is "" for a DID that only marks the scan's position.
+// namedLine is one DID from the database: its name, and its line of JSON for the response. Line is "" if the DID
+// does not match the search, and was returned only so that the next query can continue after it.
 type namedLine struct{ Name, Line string }

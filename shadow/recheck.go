@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// recheckLength is the maximum number of differences that may wait to be checked again. Beyond it, they count at once.
+// recheckLength is the maximum number of reads with different responses from Rucio and Dapple that may wait to be
+// repeated. If the queue is full, a difference is reported without that second check.
 const recheckLength = 1000
 
 // recheck is a read whose responses from Rucio and Dapple differed, perhaps only because of timing. It waits to be
@@ -31,8 +32,8 @@ func (s *Shadow) recheckLater(e *exchange, got *reply, found findings) bool {
 	}
 }
 
-// recheckAll repeats the queued reads when they are due. Once the channel played is closed, it repeats the rest
-// without delay and returns.
+// recheckAll repeats the queued reads whose responses from Rucio and Dapple differed, each when it is due. played
+// is closed when no more requests will be replayed. recheckAll then repeats the rest without delay and returns.
 func (s *Shadow) recheckAll(ctx context.Context, played <-chan struct{}) {
 	for {
 		var r *recheck

@@ -83,8 +83,9 @@ func (r *bucketReplica) Delete(ctx context.Context) error {
 	return ignoreMissing(r.bucket.Delete(ctx, r.key))
 }
 
-// Confirm double-checks the error shown, and returns nil if it is credible. For ErrMissing, the bucket must exist and
-// the object must still be missing. For ErrDamaged, the store must report a random name as missing.
+// Confirm checks that shown, the error from reading the object, is not caused by a faulty store, and returns nil
+// if so. For ErrMissing, the bucket must exist and the object must still be missing. For ErrDamaged, the store
+// must report a random name as missing, which rules out a server that sends content for any name.
 func (r *bucketReplica) Confirm(ctx context.Context, shown error) error {
 	key := r.key
 	if errors.Is(shown, ErrDamaged) {

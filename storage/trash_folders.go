@@ -27,9 +27,9 @@ func RemoveTrashFolders(ctx context.Context, file Replica) {
 	}
 }
 
-// isEmptyAbove reports whether a WebDAV collection above this removed trash file is empty, so that a recursive DELETE
-// is safe. If the server cannot list collections, it assumes so, because the collection held only this file, unless
-// the server may have misread the file's name.
+// isEmptyAbove reports whether a WebDAV collection (folder) is empty after the trashed file r was removed from
+// below it. Only then is a DELETE safe, because it is recursive. If the server cannot list collections, the folder
+// counts as empty, because it was made for this file alone, unless the server may have misread the file's name.
 func (r *webReplica) isEmptyAbove(ctx context.Context, collection *url.URL) bool {
 	found, err := r.getProperties(ctx, collection, "1")
 	if hasWebStatus(err, http.StatusMethodNotAllowed, http.StatusNotImplemented) {

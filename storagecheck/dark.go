@@ -26,7 +26,8 @@ type darkPath struct {
 type darkPaths struct {
 	// waiting holds the undecided dark paths in ascending order.
 	waiting []*darkPath
-	// open holds the waiting paths that may still turn out to be folders. Each is a prefix of the next.
+	// open holds the undecided paths that may still turn out to be folders, if the storage listing has a later
+	// path below them. Each is a prefix of the next.
 	open []*darkPath
 }
 

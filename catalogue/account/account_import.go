@@ -35,7 +35,7 @@ func Import(tx changes.Tx, at kv.Stamp, c *command.UpdateAccount) error {
 	return err
 }
 
-// alreadyHas reports whether the account has everything that c would set.
+// alreadyHas reports whether the account already has the email, type and status that the update c would set.
 func (a *Account) alreadyHas(c *command.UpdateAccount) bool {
 	return (c.Email == nil || *c.Email == a.Email) && (c.Type == nil || *c.Type == a.Type.String()) &&
 		(c.Status == nil || *c.Status == a.Status.String())

@@ -27,8 +27,8 @@ const (
 // Ended is the record of a collection that has expired.
 type Ended struct {
 	Phase Phase
-	// At, DID and Meta are set only in PhaseEnded. They hold the time of the removal, the collection's record without
-	// attachments, and its metadata without the lifetime.
+	// At, DID and Meta are set only once the expired collection is completely removed (PhaseEnded). They hold the
+	// time of the removal, the collection's record without attachments, and its metadata without the lifetime.
 	At   int64
 	DID  *DID
 	Meta []MetadataEntry
@@ -98,7 +98,8 @@ type KeptAttachment struct {
 	Attachment Attachment
 }
 
-// KeptAttachments returns up to limit attachments whose keys start with prefix.
+// KeptAttachments returns up to limit of the parent-child attachments that are saved for restoring an expired
+// collection. It reads those whose keys start with prefix.
 func KeptAttachments(v kv.View, prefix []byte, limit int) (rows []KeptAttachment, err error) {
 	if limit <= 0 {
 		return nil, nil

@@ -184,7 +184,8 @@ func PutMetadataBatched(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, changes 
 	return putMetadata(tx, at, ref, d, old, changes, batch)
 }
 
-// maxEditsInPlace is the maximum number of changes that EditMetadata applies one by one.
+// maxEditsInPlace is the maximum number of metadata changes that EditMetadata applies one by one to the existing
+// list of entries. With more changes, it merges both into a new list.
 const maxEditsInPlace = 8
 
 // EditMetadata is like MergeMetadata, but may modify entries in place. If there are few changes, that avoids

@@ -15,7 +15,7 @@ const MaxMetadataBytes = 64 << 10
 // The cost of changing one key does not depend on the number of earlier changes.
 type MetadataEdits struct {
 	Sorted []MetadataEntry   // the first batch of changes, in ascending order of key
-	later  map[string]string // all later changes, by key; they override Sorted
+	later  map[string]string // changes after the first batch, by key; they override those in Sorted
 }
 
 // Lay adds changes on top of the earlier ones. They must be in ascending order of key.
@@ -61,7 +61,8 @@ func MetadataBytes(entries []MetadataEntry) (size int) {
 }
 
 const (
-	// FreeMetadata is the number of bytes of a DID's metadata that a command may read without a charge to its work limit.
+	// FreeMetadata is the number of bytes of a DID's metadata that a command may read for free. Further bytes
+	// count against the limit on the work that one command may do.
 	FreeMetadata = 4 << 10
 	// MetadataPerRecord is the number of bytes beyond FreeMetadata that are charged to the work limit as one record read.
 	MetadataPerRecord = 1 << 10

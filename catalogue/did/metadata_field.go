@@ -13,7 +13,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// reservedMetadata are the keys that describe the DID itself, in ascending order.
+// reservedMetadata are the metadata keys that clients cannot set, because they name the DID's own properties, such
+// as its scope and size. They are in ascending order.
 var reservedMetadata = [...]string{
 	"account", "adler32", "availability", "bytes", "complete", "created_at", "deleted_at", "did_type", "expired_at", "is_open",
 	"length", "md5", "monotonic", "name", "obsolete", "rule_evaluation_action", "rule_evaluation_required", "scope",

@@ -31,7 +31,8 @@ func EventsIn(meta []MetadataEntry) (int64, error) {
 	return n, nil
 }
 
-// HoldsEvents reports whether StoredEvents and AddEvents need only the DID's record, and not its metadata record.
+// HoldsEvents reports whether the dataset's number of physics events is stored in the DID's record, apart from its
+// other metadata. Reading or updating the number then does not need the metadata record.
 func (d *DID) HoldsEvents() bool { return d.holdsEvents && d.HasMetadata }
 
 // takeEvents moves a dataset's MetaEvents value from meta into its DID record d if the dataset has other

@@ -60,8 +60,9 @@ func (r *Replica) NoteTombstone(v kv.View, at kv.Stamp) error {
 	return err
 }
 
-// NoteRule records that the last rule has released the replica, since feature level 10. ended is true if the
-// rule was removed, and false if the file was detached from the rule's DID.
+// NoteRule records which rule was the last to lock the replica, and why that lock was released. ended is true if
+// the rule was removed, and false if the file was detached from the rule's DID. Below feature level 10, it does
+// nothing.
 func (r *Replica) NoteRule(v kv.View, id [ruleIDBytes]byte, owner uint32, ended bool) error {
 	if keeps, err := kv.Reached(v, kv.Level10); err != nil || !keeps {
 		return err

@@ -94,7 +94,8 @@ func (c *invariants) checkWantedLocks(ref kv.Ref, d *did.DID, has func(r *rule.R
 	require(applying == all, "%d rules lock it, and only %d of them are on it or above it", all, applying)
 }
 
-// checkLockCount checks the number of copies that a rule locks of one file or dataset.
+// checkLockCount checks that locks, the number of locks that a rule has on one file or dataset, agrees with the
+// number of copies that the rule asks for.
 func checkLockCount(r *rule.Rule, locks uint32) {
 	want := r.Copies
 	switch {

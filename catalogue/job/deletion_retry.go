@@ -10,9 +10,10 @@ import (
 // deletionRetryDelay is the delay before a failed deletion is retried, in microseconds.
 const deletionRetryDelay int64 = 10 * 60 * 1_000_000
 
-// failDeletion schedules the retry of a failed deletion. If rules lock the file and it has no other good copy any more,
-// the replica becomes available again as their source. It stays obsolete, and is deleted once another copy is good.
-// That applies only to deletions that reserved a remaining copy (Survivor), as they do since feature level 10.
+// failDeletion schedules the retry of a replica's failed deletion. If rules lock the file and it has no other good
+// copy any more, the replica instead becomes available again, so that the rules can copy from it. It stays marked
+// for deletion (obsolete), and is deleted once another copy is good. That applies only if the deletion named
+// another replica as the copy that must remain (Survivor), as deletions do since feature level 10.
 func failDeletion(edits *catalogue.ReplicaEdits, copies *did.CopySearch, job *command.Job, r catalogue.EditedReplica) error {
 	if r.Replica.Survivor != 0 && !r.Replica.Unproven && r.Replica.Claimant == 0 && r.File().IsLocked() && copies.Looks > 0 {
 		scope, _, err := new(did.ScopeIDs).Find(copies.View, job.Scope)

@@ -21,8 +21,8 @@ type Allowance struct {
 	cost    int
 }
 
-// Cost returns the work that the Allowance has done since the previous call of Cost, in record reads. The
-// evaluation of RSE expressions is included, in the units of kv.Spend.
+// Cost returns the work that the quota checks have done since the previous call of Cost. The unit is one record
+// read. The evaluation of RSE expressions counts as the number of reads that would take as long.
 func (a *Allowance) Cost() int {
 	cost := a.cost
 	a.cost = 0
@@ -140,8 +140,9 @@ func (a *Allowance) countAt(element uint32, r *budget) error {
 	return err
 }
 
-// applyChanges adds the running command's changes in locked and unlocked bytes at an RSE to the local and global
-// budgets.
+// applyChanges updates the account's usage under its quota at an RSE, and under each global quota that covers the
+// RSE. locked and unlocked are the running command's changes in the bytes that the account's rules lock, and in
+// the bytes of its replicas that no rule locks.
 func (a *Allowance) applyChanges(rse uint32, locked, unlocked int64) {
 	if p := a.byRSE[rse]; p != nil {
 		p.addLockedAndUnlocked(locked, unlocked)

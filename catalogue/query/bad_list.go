@@ -101,7 +101,8 @@ func verdictOnDeclared(v kv.View, d *did.Declaration) (did.Verdict, error) {
 	return "", nil
 }
 
-// declarationsIn returns the declarations in a state, or in all if it is 0, at an RSE, or at all if it is nil.
+// declarationsIn returns the declarations about replicas that have the given state, such as BAD, at the given RSE.
+// A state of 0 selects all states, and a nil RSE selects all RSEs.
 func declarationsIn(v kv.View, state command.BadState, rse *rse.RSE) iter.Seq2[did.Declaration, error] {
 	prefix := []byte{kv.TableBadReplica}
 	if state != 0 {
@@ -123,7 +124,8 @@ func declarationsIn(v kv.View, state command.BadState, rse *rse.RSE) iter.Seq2[d
 	})
 }
 
-// declarationsOf returns the declarations about the file of a filter, at an RSE, or at all if it is nil.
+// declarationsOf returns the declarations (bad, suspicious and so on) about the replicas of the file that filter
+// names. It searches the RSE element, or all RSEs if element is nil.
 func declarationsOf(v kv.View, filter *BadFilter, element *rse.RSE) iter.Seq2[did.Declaration, error] {
 	return func(yield func(did.Declaration, error) bool) {
 		scope, found, err := account.FindScopeID(v, filter.Scope)

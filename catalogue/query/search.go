@@ -99,7 +99,8 @@ func isNeutral(key string) bool {
 // isType reports whether a key names the type of a DID, in either of its spellings.
 func isType(key string) bool { return key == "type" || key == "did_type" }
 
-// newConditionGroup parses a group. onlyOwn is set if the search uses user-defined keys and no built-in ones.
+// newConditionGroup parses search conditions that must all be true. onlyOwn is set if the search uses user-defined
+// metadata keys and no built-in ones.
 func newConditionGroup(group []Condition, didType string, onlyOwn bool) (conditionGroup, error) {
 	var g conditionGroup
 	type criterion struct {
@@ -149,7 +150,8 @@ func searchTypes(name string) ([]command.DIDType, error) {
 		"%s is not a valid type. Valid types are all, collection, container, dataset, file", name)
 }
 
-// ByOwnKeys reports whether the search uses user-defined metadata keys, for which the API returns only names.
+// ByOwnKeys reports whether the search uses user-defined metadata keys. For such a search, the API returns only
+// the names of the matching DIDs.
 func (s *Search) ByOwnKeys() bool { return s.custom }
 
 // Counts reports whether the search has a limit or an offset. Such a search cannot resume in the middle.

@@ -119,7 +119,8 @@ func MayChangePathAlgorithm(v kv.View, name, value string) error {
 	})
 }
 
-// MayChangeDefaultPathAlgorithm refuses a default that does not exist, and a change that would move files.
+// MayChangeDefaultPathAlgorithm checks a new default for the algorithm that computes the storage paths of files.
+// It refuses an unknown algorithm, and a change that would alter the paths of files that an RSE already holds.
 func MayChangeDefaultPathAlgorithm(v kv.View, _, value string) error {
 	if value != "" {
 		if err := requirePathAlgorithm(v, value); err != nil {
@@ -145,8 +146,8 @@ func holdsFiles(v kv.View, r *RSE) (bool, error) {
 	return err == nil && held.Total().Files != 0, err
 }
 
-// refuseUsed returns CodeUnsupportedOperation if uses is true for any RSE. The message names these RSEs,
-// and the setting given in what.
+// refuseUsed refuses to change a path setting that RSEs depend on: it returns CodeUnsupportedOperation if uses is
+// true for any RSE. The message names these RSEs and the setting, whose name is passed as what.
 func refuseUsed(v kv.View, what string, uses func(*RSE) (bool, error)) error {
 	const named = 10
 	var users []string

@@ -147,9 +147,9 @@ func (q *settleQueue) anyUnsettled() (_ bool, err error) {
 	return q.foundUnsettled || q.level10 && len(q.queued) > 0, err
 }
 
-// enqueueUnderMany queues the lock update after an attachment to, or detachment from, a collection with many rules. A
-// queue entry per child would list all these rules. So an attachment queues the collection once, and a detachment
-// queues the child without a list of rules.
+// enqueueUnderMany queues the update of locks after a child DID was attached to, or detached from, a collection
+// with many rules. Queueing each child with the list of these rules would repeat the long list. So an attachment
+// queues the collection itself, once, and a detachment queues the child without a list of rules.
 func (q *settleQueue) enqueueUnderMany(e *changes.Followed, rules []*Rule) error {
 	switch {
 	case e.Kind == changes.AttachmentRemoved:

@@ -29,7 +29,8 @@ func authorizeImport(v kv.View, at kv.Stamp) error {
 	return err
 }
 
-// importedModel returns a template for imported rules. Unless they wait for approval or for their start, they are suspended.
+// importedModel returns the template for rules that are imported from another catalogue. They start as suspended,
+// unless they wait for approval or for a delayed start.
 func (s *settler) importedModel(holder uint32, o *command.RuleOptions) (*Rule, error) {
 	if err := authorizeImport(s.tx, s.at); err != nil {
 		return nil, err
@@ -148,7 +149,8 @@ func (f *lockedFile) setFileLocks(r *Rule, elements []*rse.RSE, stuck []string) 
 	for i := range f.d.Replicas {
 		replica := &f.d.Replicas[i]
 		if replica.LockedBy(r.Number) && !slices.ContainsFunc(elements, func(one *rse.RSE) bool { return one.ID == replica.RSE }) {
-			// Pass no rule, so that the rule's PurgeReplicas option does not apply to the released replica.
+			// Release the lock with a nil rule. Otherwise the rule's PurgeReplicas option could make the replica
+			// deletable at once.
 			if err := f.releaseLock(i, r.Number, nil); err != nil {
 				return err
 			}

@@ -38,7 +38,8 @@ type Rule struct {
 	Halted bool
 	// Surplus is set, since feature level 11, if an admin has given the rule more locks than copies on a file or dataset.
 	Surplus bool
-	// Lacks is the size in bytes of the smallest file or dataset for which a Halted rule lacked quota, or 0.
+	// Lacks is the size in bytes of the smallest file or dataset that the rule could not lock for lack of quota,
+	// or 0. It applies to a rule that has stopped locking files until its next retry (Halted).
 	Lacks uint64
 	// Tasks holds the operations, such as a retry, that are pending for all of the rule's locks.
 	Tasks Tasks

@@ -60,15 +60,17 @@ func (s *settler) postponeSplit(r *Rule, refusal error) error {
 		return refusal
 	}
 	r.Error = refusal.Error()
-	if r.Wake == 0 { // otherwise another dataset has scheduled the retry
+	// Schedule the container rule's retry, unless a refusal for another of its datasets has already done so.
+	if r.Wake == 0 {
 		r.Wake = s.at.Time + r.repairPause()
 		r.Retries++
 	}
 	return nil
 }
 
-// datasetRule returns the rule that splitting r creates on a dataset. As in Rucio, it needs no quota and allows any source.
-// Its id includes the revision, because an earlier rule from the same split may still be ending.
+// datasetRule returns the rule for one dataset when the container rule r is split into one rule per dataset. As in
+// Rucio, the new rule needs no quota and may copy from any RSE. Its id is also derived from the catalogue's
+// revision, because an earlier rule that r created on this dataset may still be being removed.
 func (r *Rule) datasetRule(dataset kv.Ref, at kv.Stamp) *Rule {
 	return &Rule{
 		ID: derivedID(r, kv.AppendNumber(kv.AppendRef0(nil, dataset), at.Revision)), DID: dataset, Type: command.TypeDataset, Account: r.Account, State: command.RuleReplicating,

@@ -15,13 +15,14 @@ import (
 
 // sweep is the stored progress of a scan of the stuck rules, with the request for the next scan.
 type sweep struct {
-	// Running is the change that caused the current scan. Asked is a change since that scan began, which calls for
-	// another scan.
+	// Running is the kind of change, such as more quota, that caused the current scan of the stuck rules. Asked is
+	// the kind of change that has happened since that scan began, and calls for another scan.
 	Asked, Running retryCause
 	// Began is the start of the sweep, and Next the time at which it continues or the next one starts. Both
 	// are log times in microseconds.
 	Began, Next int64
-	// After is the last key of kv.TableRuleWake that the sweep has examined.
+	// After is the position of the scan: the last key that it has examined in kv.TableRuleWake, the index of rules
+	// by retry time.
 	After []byte
 }
 
@@ -30,9 +31,11 @@ type retryCause byte
 
 const (
 	noRetryCause retryCause = iota
-	// newCapacity may help rules that lack locks: there may be more quota or free space, or another RSE to choose.
+	// newCapacity means that there may be more quota or free space, or another RSE to choose. Rules that could not
+	// lock all their files may now succeed.
 	newCapacity
-	// newAccess may also help stuck locks: an RSE can be read or written again.
+	// newAccess means that an RSE can be read or written again. That may help rules that could not lock all their
+	// files, and also rules whose locks are stuck because a copy failed.
 	newAccess
 )
 
@@ -44,7 +47,8 @@ const (
 	// sweptPerFile is the number of stuck rules that can be examined in the time that it takes to update one file's
 	// locks, excluding the cost of finding the RSEs where a rule may lock.
 	sweptPerFile = 8
-	// The scan of stuck rules may spend 1/sweepBudgetDivisor of a command's budget. The rest is for updating locks.
+	// The scan of stuck rules may use 1/sweepBudgetDivisor of a command's work budget, which is counted in files.
+	// The rest is for updating locks.
 	sweepBudgetDivisor = 2
 	// The pause between two scans of the stuck rules is sweepRest times the duration of the last scan, but at least
 	// sweepPause microseconds and at most repairPause.
@@ -108,9 +112,9 @@ func requestSweep(tx changes.Tx, what retryCause) error {
 	return nil
 }
 
-// sweepStuck continues the scan that retries stuck rules early, or starts the next scan if it is due. turn is
-// command.CarryOutRules.Turn, which is 0 unless the previous such command was refused. sweepRules describes its
-// effect.
+// sweepStuck continues the scan that retries stuck rules early, or starts the next scan if it is due. turn is 0
+// unless the leader's previous CarryOutRules command was refused, for example as too expensive. With turn 1 the
+// scan examines only one rule, and with a higher turn it skips that rule.
 func (s *settler) sweepStuck(turn int) error {
 	w, err := loadSweep(s.tx)
 	if err != nil || !w.isDue(s.at.Time) {
@@ -135,11 +139,13 @@ func (s *settler) sweepStuck(turn int) error {
 	return nil
 }
 
-// sweepRules retries the stuck rules in keys that may make progress, until the sweep's budget is spent. It
-// returns how many keys it examined: at least one, so that each command makes progress.
+// sweepRules retries those stuck rules in keys that may now make progress, until the scan has used its share of
+// the command's work budget. It returns how many keys it examined: at least one, so that each command makes
+// progress.
 //
-// After a refused command, turn is 1, and only one rule is examined. If that command is refused too, the rule may be too
-// expensive for any command. With a higher turn, the sweep skips the rule, which waits for its regular retry.
+// turn is normally 0. After the previous command was refused, it is 1, and only one rule is examined. If that
+// command is refused too, the rule may be too expensive for any command. So with a higher turn, the scan skips the
+// rule, which waits for its regular retry.
 func (s *settler) sweepRules(keys [][]byte, w *sweep, turn int) (looked int, err error) {
 	share := s.budget / sweepBudgetDivisor
 	rest := s.budget - share
@@ -169,7 +175,8 @@ func (s *settler) sweepRules(keys [][]byte, w *sweep, turn int) (looked int, err
 	return looked, nil
 }
 
-// wakeKeysAfter returns the next batch of keys in kv.TableRuleWake after a key.
+// wakeKeysAfter returns the next batch of keys after the given one from kv.TableRuleWake, the index of rules by
+// the time of their start or retry.
 func (s *settler) wakeKeysAfter(after []byte) (keys [][]byte, err error) {
 	low := []byte{kv.TableRuleWake}
 	end := kv.PrefixEnd(low)
@@ -208,7 +215,8 @@ func (s *settler) retryEarly(number uint64, w *sweep) (bool, error) {
 	return true, s.retryRule(r)
 }
 
-// canLockMore reports whether a rule has enough RSEs with quota for the smallest size that it lacked quota for (Rule.Lacks).
+// canLockMore reports whether a rule that ran out of quota could now lock another file: enough of its RSEs have
+// quota for the smallest file or dataset that did not fit before (Rule.Lacks).
 func (s *rseSelector) canLockMore(r *Rule) (bool, error) {
 	c, err := s.chooserOf(r)
 	if err == nil {

@@ -12,10 +12,12 @@ import (
 // subscription at which the next command resumes.
 const pausePrice = 25_000
 
-// resumeKey returns the key in kv.TableComparing for a key of kv.TableUnmatched or kv.TableEdited.
+// resumeKey returns the key that stores how far a collection's comparison with the subscriptions has got. queued
+// is the collection's key in the queue of new (kv.TableUnmatched) or edited (kv.TableEdited) collections.
 func resumeKey(queued []byte) []byte { return append([]byte{kv.TableComparing}, queued...) }
 
-// sortKey returns a key that sorts subscriptions in the order of activeMatchers.
+// sortKey returns a key that sorts subscriptions in the order in which they are matched: by priority, account and
+// name.
 func (s matcher) sortKey() []byte {
 	return append(kv.AppendID(kv.AppendID(nil, s.Priority), s.Account), s.Name...)
 }

@@ -8,14 +8,15 @@ import (
 	"sync"
 )
 
-// pattern is a regular expression that matches from the start of a text. Go's regexp runs in linear time, which
-// apply needs, but has no look-ahead. So a pattern with look-ahead becomes several expressions.
+// pattern is a regular expression that matches from the start of a text. The state machine evaluates patterns, so
+// matching must take linear time. Go's regexp guarantees that, but has no look-ahead. So a pattern with look-ahead
+// becomes several Go expressions.
 type pattern []branch
 
 // branch is one alternative of a pattern. It matches a text if all expressions in must match, and none in mustNot.
 type branch struct {
 	must, mustNot []expression
-	size          int // instructions of all expressions
+	size          int // total number of instructions in the branch's compiled regular expressions
 }
 
 // expression returns a regular expression that is compiled on first use, so that its size can be checked beforehand.
@@ -89,7 +90,9 @@ func newBranch(flags, text string, left *int) (b branch, ok bool) {
 		if *left < 0 || !hasFixedLength(before) {
 			return b, false
 		}
-		repeats = "*+?{" // a repeated look-ahead is refused: it might apply zero times
+		// Refuse a repetition operator right after the look-ahead, because the look-ahead might then apply zero
+		// times.
+		repeats = "*+?{"
 		if isAhead {
 			ok = add(&b.must, before+"(?:"+ahead)
 		} else {

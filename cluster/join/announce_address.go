@@ -23,7 +23,8 @@ func (j *Joiner) announceToLeaders() {
 			j.Sleep(duplicateCheckPause*j.Config.Heartbeat, v.Changed)
 			v = j.Leadership.Get()
 		}
-		// Only the leader keeps alarms about differing settings. The next leader compares the settings itself.
+		// Only the leader raises alarms about members whose settings differ from its own. A node that is not the
+		// leader clears its alarms, because the next leader compares the settings itself.
 		if !v.Leading {
 			j.Alarms.ClearAll(alarm.Settings)
 		}
@@ -56,13 +57,14 @@ func (j *Joiner) announceOnce() bool {
 		return err == nil
 	}
 	for _, address := range j.peerAddresses(v) {
-		// A new leader ends the attempt, which may be waiting at addresses that members have left.
+		// v.Epoch cancels the call when the leader changes. Otherwise the call could keep waiting at an address
+		// that its member no longer uses.
 		a, err := j.askJoin(v.Epoch, address, true)
 		if err != nil {
 			j.Log.Debug("address not announced", "to", address, "error", err)
 			j.recordAnnouncement(err)
-			// Only a leader that has just been elected refuses without a message. Do not try other members: they would
-			// forward to that leader.
+			// CodeNotReady without a message comes only from a leader that has just been elected. Do not send the
+			// announcement to other members: they would forward it to that same leader.
 			if command.CodeOf(err) == command.CodeNotReady && err.Error() == "" {
 				return false
 			}
@@ -86,7 +88,9 @@ func (j *Joiner) recordAnnouncement(err error) {
 		phase = fmt.Sprintf("not accepted at %s: %v (retrying)", j.Config.ClusterAdvertise, err)
 		j.Log.Log(j.Ctx, j.repeats.Level(slog.LevelWarn, phase), "the cluster does not accept this member at its address",
 			"address", j.Config.ClusterAdvertise, "error", err)
-		j.Transport.DropIdle() // new connections may present a renewed certificate
+		// Close idle connections, so that the next attempt dials again and presents this node's certificate if it
+		// has been renewed.
+		j.Transport.DropIdle()
 	}
 	if refused || err == nil {
 		j.SetPhase(phase)

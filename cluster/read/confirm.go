@@ -15,8 +15,8 @@ import (
 // can do without it do not dial it each time. A read whose round has failed waits as long before the next one.
 const confirmPause = 20 * time.Millisecond
 
-// confirmer asks the voters whether this node leads. It belongs to the goroutine that runs its
-// rounds.
+// confirmer asks the voters whether this node is still the leader, in rounds of one call per voter. Only the
+// goroutine that runs these rounds may use it.
 type confirmer struct {
 	r *Reader
 	// slots holds a semaphore for each voter, so that at most one call to it is in flight.
@@ -131,8 +131,9 @@ func (f *confirmer) slotOf(id raft.ServerID) chan struct{} {
 	return f.slots[id]
 }
 
-// askTerm sends a voter's term to terms, unless the round ends before the voter's slot is free. The call
-// outlives the round, because cancelling it would cost a connection whenever a voter is slow.
+// askTerm asks one voter for its Raft term, to confirm this node's leadership, and sends the term to terms. slot
+// allows one call to the voter at a time, and askTerm gives up if ctx ends before slot is free. Once started, the
+// call outlives ctx, because cancelling it would close a connection whenever a voter is slow.
 func (r *Reader) askTerm(ctx context.Context, slot chan struct{}, s raft.Server, terms chan<- uint64) {
 	select {
 	case slot <- struct{}{}:

@@ -14,10 +14,11 @@ const catchUpSilence = 2 * time.Minute
 type catchUp struct {
 	term  uint64
 	from  uint64    // the first entry that the member needs; 0 if it is not catching up
-	moved time.Time // time of the last progress: a snapshot began or ended, or from increased
+	moved time.Time // when a snapshot last began or ended, or the member last accepted more entries
 }
 
-// beginSnapshot records that a peer is receiving a snapshot at m, and will need the log entries after it.
+// beginSnapshot records that a peer is receiving a snapshot taken at the log position m, and will need the log
+// entries after it.
 func (p *Progress) beginSnapshot(id raft.ServerID, m Mark) {
 	p.changePeer(id, func(known *Peer) {
 		if known.catchUp.term != m.Term {
@@ -27,7 +28,8 @@ func (p *Progress) beginSnapshot(id raft.ServerID, m Mark) {
 	})
 }
 
-// endSnapshot notes how a snapshot ended.
+// endSnapshot records whether a peer has installed the snapshot that was sent to it. If it has not, the log
+// entries after that snapshot are no longer kept for it.
 func (p *Progress) endSnapshot(id raft.ServerID, installed bool) {
 	p.changePeer(id, func(known *Peer) {
 		if !installed {
@@ -39,7 +41,8 @@ func (p *Progress) endSnapshot(id raft.ServerID, installed bool) {
 	})
 }
 
-// recordAccepted notes a request that the peer has accepted. The caller holds the lock.
+// recordAccepted updates a peer's progress in catching up from a snapshot, after it has accepted the log entries
+// in q. The caller holds the lock.
 func (known *Peer) recordAccepted(q *raft.AppendEntriesRequest) {
 	switch last := lastIndex(q); {
 	case last >= q.LeaderCommitIndex:

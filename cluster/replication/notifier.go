@@ -7,28 +7,29 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// notifier tells idle pipelines that there may be something to send to peers.
+// notifier wakes the leader's idle replication pipelines (streams of AppendEntries requests to a peer) when there
+// may be something to send.
 type notifier struct {
 	mu       sync.Mutex
 	notified uint64
 	failures map[raft.ServerID]uint64 // how often each peer did not respond
 	last     uint64                   // index of the last entry in the log
 	wake     chan struct{}            // closed by the next notification; nil if no pipeline waits
-	rush     int                      // while it is above 0, pipelines wait for hurryPause at most
+	rush     int                      // number of active requests to shorten the sleep of idle pipelines to hurryPause
 }
 
 // hurryPause is the time that a pipeline sleeps during a leadership transfer. Raft keeps asking whether the next
 // leader has all entries; without the pause, that loop uses a whole processor until the next leader has caught up.
 const hurryPause = time.Millisecond
 
-// notify wakes all idle pipelines.
+// notify wakes all idle replication pipelines, so that they check for something to send to their peers.
 func (n *notifier) notify() { n.changeAndWake(func() {}) }
 
 // recordStored records the last entry of the log.
 func (n *notifier) recordStored(last uint64) { n.changeAndWake(func() { n.last = last }) }
 
-// recordFailure records that a peer did not respond. Its pipeline then sends the next request at once, to
-// check the connection.
+// recordFailure records that a peer did not respond. The replication pipeline to that peer then sends its next
+// request at once, to check the connection.
 func (n *notifier) recordFailure(id raft.ServerID) {
 	n.changeAndWake(func() {
 		if n.failures == nil {
@@ -38,7 +39,8 @@ func (n *notifier) recordFailure(id raft.ServerID) {
 	})
 }
 
-// shortenPauses limits the pauses of idle pipelines to hurryPause, until slow is called.
+// shortenPauses makes idle replication pipelines sleep for at most hurryPause between requests, until the caller
+// calls the returned function.
 func (n *notifier) shortenPauses() (slow func()) {
 	n.changeAndWake(func() { n.rush++ })
 	return sync.OnceFunc(func() { n.changeAndWake(func() { n.rush-- }) })
@@ -55,7 +57,8 @@ func (n *notifier) changeAndWake(f func()) {
 	}
 }
 
-// readCounts returns the number of notifications so far, and the number of a peer's failures.
+// readCounts returns how often the replication pipelines have been notified so far, and how often the given peer
+// did not respond.
 func (n *notifier) readCounts(id raft.ServerID) (told, failures uint64) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -71,7 +71,8 @@ func (p *Progress) Get(id raft.ServerID) Peer {
 	return Peer{}
 }
 
-// Marks returns the marks of all peers that have acknowledged anything.
+// Marks returns the last log position that each peer has acknowledged, by server id. It omits peers that have
+// acknowledged nothing.
 func (p *Progress) Marks() map[string]Mark {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -89,7 +90,8 @@ func isHeartbeat(q *raft.AppendEntriesRequest) bool {
 	return q.PrevLogEntry == 0 && len(q.Entries) == 0
 }
 
-// Appended records how a request for replication ended.
+// Appended records whether a peer has accepted the AppendEntries request q, and so how much of the log it has. It
+// ignores heartbeats.
 func (p *Progress) Appended(id raft.ServerID, q *raft.AppendEntriesRequest, succeeded bool) {
 	if isHeartbeat(q) {
 		return
@@ -129,13 +131,15 @@ func (known *Peer) recordOutcome(m Mark, succeeded bool) {
 	}
 }
 
-// Installing counts a snapshot to a peer as in flight, until end is called.
+// Installing records that a snapshot is being sent to a peer. Call the returned function when the transfer is
+// over.
 func (p *Progress) Installing(id raft.ServerID) (end func()) {
 	p.changePeer(id, func(known *Peer) { known.Sending++ })
 	return func() { p.changePeer(id, func(known *Peer) { known.Sending-- }) }
 }
 
-// Pipelined wraps a pipeline to a peer, so that its responses are recorded and Cut can close it.
+// Pipelined wraps Raft's replication pipeline to a peer, so that Progress records the peer's responses and can
+// close the pipeline (Cut).
 func (p *Progress) Pipelined(id raft.ServerID, inner raft.AppendPipeline) raft.AppendPipeline {
 	answered := func(f raft.AppendFuture) {
 		if err := f.Error(); err != nil {
@@ -165,7 +169,8 @@ func (p *Progress) Cut(id raft.ServerID) {
 	}
 }
 
-// CutAll closes the pipelines to all peers. Raft cannot shut down while a sender waits in a pipeline.
+// CutAll closes the replication pipelines to all peers. Shutdown needs that, because Raft cannot stop while one of
+// its goroutines is blocked in a pipeline.
 func (p *Progress) CutAll() {
 	p.mu.Lock()
 	peers := slices.Collect(maps.Keys(p.peers))

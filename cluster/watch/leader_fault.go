@@ -36,11 +36,13 @@ type leaderFault struct {
 	leader string // server id of the leader concerned; empty if the fault involves no particular leader
 }
 
-// confirmedFault is a leaderFault that has lasted for too long to be a part of a start or an election.
+// confirmedFault is a reason why this node cannot use a leader, once it has lasted too long to be explained by a
+// normal startup or election.
 type confirmedFault struct {
 	leaderFault
 	text string
-	// refuses is true if writes should not wait for the fault to end.
+	// refuses is true if the node should reject writes at once, instead of holding them until it can use a leader
+	// again.
 	refuses bool
 }
 
@@ -64,7 +66,8 @@ func (w *Watcher) LeaderFault() string {
 	return ""
 }
 
-// ReportedLeader returns the server id of the leader that the other members named in the last probe, or "" for none.
+// ReportedLeader returns the server id of the leader that the other members named when this node last polled them,
+// or "" for none.
 func (w *Watcher) ReportedLeader() string {
 	var latest Peer
 	for _, s := range w.Others() {
@@ -87,7 +90,8 @@ func (w *Watcher) liveLeader(v core.View) string {
 	return ""
 }
 
-// presentFault returns the fault that the last probe suggests.
+// presentFault returns the reason why this node cannot use a leader, if any, judging by its last poll of the other
+// members.
 func (w *Watcher) presentFault(v core.View, hasQuorum bool) leaderFault {
 	switch {
 	case v.Leading:
@@ -110,7 +114,8 @@ func (w *Watcher) presentFault(v core.View, hasQuorum bool) leaderFault {
 	return leaderFault{}
 }
 
-// updateDiagnosis updates the fault after a probe, and logs a new one once. It reports whether writes should be refused.
+// updateDiagnosis determines, after each poll of the other members, why this node cannot use a leader. It logs a
+// new reason once, and reports whether the node should refuse writes.
 func (w *Watcher) updateDiagnosis(d *diagnosis, hasQuorum bool) (refuses bool) {
 	v := w.Leadership.Get()
 	w.trackFault(d, w.presentFault(v, hasQuorum))
@@ -142,7 +147,8 @@ func (w *Watcher) trackFault(d *diagnosis, f leaderFault) bool {
 	return true
 }
 
-// endDiagnosis forgets the fault.
+// endDiagnosis clears the recorded reason why this node cannot use a leader. If that reason was logged and a
+// leader is known now, it logs the recovery.
 func (w *Watcher) endDiagnosis(d *diagnosis) {
 	if v := w.Leadership.Get(); d.logged && v.LeaderID != "" {
 		const over = "this node can use a leader again"
@@ -157,7 +163,7 @@ func (w *Watcher) hasLasted(d *diagnosis, v core.View) bool {
 	switch d.kind {
 	case noFault:
 		return false
-	case cannotDial: // require that heartbeats still arrive, because calls to a dead leader fail too
+	case cannotDial: // also require recent heartbeats: calls to a leader that has died fail too, and that is no dial fault
 		return w.Peer(d.leader).Failures > 1 && w.LastHeard(v).Sub(d.since) >= quorumPatience
 	case noWinner:
 		return time.Since(d.since) >= max(electionPatience, 10*w.Config.Election)

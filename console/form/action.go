@@ -22,8 +22,8 @@ type Action struct {
 	Fields []Field
 	// Request builds the request to the API. Its error has a Problem for each invalid value.
 	Request func(values url.Values) (Request, error)
-	// Stored normalises the values of a successful request as the catalogue has stored them, so that the confirmation
-	// Said shows them correctly. It may be nil.
+	// Stored rewrites the form's values, after a successful request, to the form in which the catalogue has stored
+	// them, so that the confirmation message shows them correctly. It may be nil.
 	Stored func(values url.Values)
 	// Command returns the arguments of the equivalent dapple command.
 	Command func(values url.Values) []string
@@ -31,7 +31,8 @@ type Action struct {
 	Done string
 	// Shows is the page of the created object, relative to the console's root, or "" if there is none.
 	Shows string
-	// Replaces is set if the request must be repeated as a PUT when the API responds with 409.
+	// Replaces is set if the action overwrites an existing object: when the API responds with 409 Conflict, the
+	// console repeats the request as a PUT.
 	Replaces bool
 	// Several has the texts for applying the action to several rules at once. It is nil if the action
 	// accepts only one.

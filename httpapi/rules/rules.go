@@ -34,7 +34,8 @@ func ruleRoutes() []edge.Route {
 	}
 }
 
-// addRules serves POST /rules with the ids of the new rules, as text/html like Rucio.
+// addRules serves POST /rules. It creates rules and responds with their ids, as JSON that is labelled text/html
+// like Rucio's.
 func addRules(req *edge.Request) {
 	body, ok := req.DecodeObject()
 	if !ok {

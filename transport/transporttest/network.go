@@ -22,8 +22,8 @@ type Network struct {
 type Fault struct {
 	// Cut refuses connections and closes those that exist.
 	Cut bool
-	// Drop discards the sent bytes, silently; the link is closed when it heals, since bytes are
-	// missing.
+	// Drop silently discards the sent bytes. When the fault is removed, connections that have lost bytes are
+	// closed, because their streams have a gap.
 	Drop bool
 	// Delay holds back every write.
 	Delay time.Duration
@@ -143,7 +143,7 @@ type conn struct {
 	net.Conn
 	n        *Network
 	from, to string
-	holed    bool // bytes were dropped; under the network's lock
+	holed    bool // set once a fault has discarded bytes of this connection; guarded by n.mu
 }
 
 func (c *conn) dropIfFaulty(f Fault) bool {

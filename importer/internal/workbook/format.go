@@ -27,7 +27,7 @@ const (
 	scientific
 	date
 	clock   // a time without a day
-	elapsed // hours that may exceed 24
+	elapsed // a duration, whose hours may exceed 24
 )
 
 // builtInFormat returns a format that workbooks use without declaring it (ECMA-376, part 1, 18.8.30). The numbers from 27
@@ -54,7 +54,8 @@ var (
 	subsecond   = regexp.MustCompile(`(s\]?)[.,]0+`)
 )
 
-// parseFormat reads the section of a format code that is for positive numbers (18.8.31).
+// parseFormat parses a spreadsheet's number format code, such as "0.00" or "yyyy-mm-dd". It reads only the section
+// for positive numbers (ECMA-376, part 1, 18.8.31).
 func parseFormat(code string) format {
 	if code != "" && len(code) <= math.MaxUint8 && strings.Trim(code, "0") == "" {
 		return format{width: uint8(len(code))}
@@ -97,8 +98,8 @@ func (b *Book) readFormats(ctx context.Context, part string) error {
 // Day numbers of spreadsheet dates. All spreadsheets agree from firstDay to lastDay. Before that,
 // Excel counts a 29 February 1900 and other programs do not.
 const (
-	firstDay = 61      // 1 March 1900
-	lastDay  = 2958465 // 31 December 9999
+	firstDay = 61      // day number of 1 March 1900, from which all spreadsheets agree on dates
+	lastDay  = 2958465 // day number of 31 December 9999, the last date of spreadsheets
 	day1904  = 1462    // 1 January 1904, which is day 0 in workbooks from old Macs
 )
 

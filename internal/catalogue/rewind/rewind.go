@@ -33,7 +33,8 @@ var sweepKey = kv.SystemKey("stuck-sweep")
 func Records(from kv.View, tx kv.Writer, now int64, next func() error) error {
 	r := rewinder{tx, now}
 	tx.Delete(sweepKey)
-	// These keys count the damaged replicas of an RSE in an hour that may not have begun yet.
+	// The "damaged/" keys count an RSE's damaged replicas per hour. Set their times back too, because that hour
+	// may now lie in the future.
 	hours := kv.SystemKey("damaged/")
 	err := from.Scan(hours, kv.PrefixEnd(hours), func(key, value []byte) (bool, error) { return true, r.rewindLeadingTime(key, value) })
 	if err != nil {
@@ -43,7 +44,8 @@ func Records(from kv.View, tx kv.Writer, now int64, next func() error) error {
 		table byte
 		fix   func(key, value []byte) error
 	}{
-		// An identity or revocation with a time in the future would make all new tokens invalid.
+		// Tokens issued before the time in an identity or revocation record are invalid. So a time in the future
+		// would invalidate all new tokens.
 		{kv.TableIdentity, r.rewindLeadingTime},
 		{kv.TableIdentityAccount, r.rewindLeadingTime},
 		{kv.TableSigningKey, r.rewindLeadingTime},
@@ -85,7 +87,8 @@ type rewinder struct {
 	now int64
 }
 
-// capTimes lowers the times that are later than most to most, and reports whether it changed any.
+// capTimes sets each of the times that is later than the limit most to that limit, and reports whether it changed
+// any.
 func capTimes(most int64, times ...*int64) (changed bool) {
 	for _, t := range times {
 		if *t > most {
@@ -107,7 +110,8 @@ func (r rewinder) capTimeAt(key, value []byte, offset int, most int64) error {
 	return nil
 }
 
-// rewindLeadingTime corrects a record whose only time follows its format number.
+// rewindLeadingTime sets a record's timestamp back to now if it lies in the future. It is for records whose only
+// timestamp comes right after the leading format byte.
 func (r rewinder) rewindLeadingTime(key, value []byte) error {
 	return r.capTimeAt(key, value, 1, r.now)
 }
@@ -116,7 +120,8 @@ func (r rewinder) rewindJoinToken(key, value []byte) error {
 	return r.capTimeAt(key, value, 1, r.now+account.MaxJoinTokenLifetime.Microseconds())
 }
 
-// rewindChange corrects a record of the change feed, whose time follows the format number and the log index.
+// rewindChange sets the timestamp of a change feed record back to now if it lies in the future. In the record, the
+// timestamp comes after the format byte and the log index.
 func (r rewinder) rewindChange(key, value []byte) error {
 	_, n := binary.Uvarint(value[min(1, len(value)):])
 	if n <= 0 {
@@ -127,7 +132,8 @@ func (r rewinder) rewindChange(key, value []byte) error {
 
 func (r rewinder) rewindSpaceReport(key, value []byte) error {
 	s, err := rse.ParseSpaceReport(value)
-	// Delete a report from the future, because its real age is unknown. Movers report again within minutes.
+	// Delete a report of an RSE's free space that is dated in the future, because its real age is unknown. Movers
+	// report again within minutes.
 	if err == nil && s.Reported > r.now {
 		r.tx.Delete(key)
 	}
@@ -163,7 +169,8 @@ func (r rewinder) rewindDID(key, value []byte) error {
 	return nil
 }
 
-// rewindExpiredCollection corrects an expired collection, which may be restored.
+// rewindExpiredCollection sets the future timestamps in the saved record of an expired collection back to now,
+// because a restore would bring them back into the catalogue.
 func (r rewinder) rewindExpiredCollection(key, value []byte) error {
 	e, err := did.ParseEnded(value)
 	if err == nil && e.DID != nil && capTimes(r.now, &e.DID.Created, &e.DID.Updated, &e.DID.ClosedAt, &e.DID.Accessed) {
@@ -212,7 +219,8 @@ func (r rewinder) rewindRequest(key, value []byte) error {
 	return nil
 }
 
-// moverKeyLen is the length of the key of a mover. Longer keys in its table have no time.
+// moverKeyLen is the length of the key of a mover's own record. Other records in the same table have longer keys,
+// and hold no timestamp to set back.
 const moverKeyLen = 1 + 16
 
 func (r rewinder) rewindMover(key, value []byte) error {
@@ -234,8 +242,8 @@ func (r rewinder) rewindRunningCopies(key, value []byte) error {
 	return err
 }
 
-// rewindSamples corrects the times in an RSE's history of samples, which must stay in time order when new samples
-// are appended.
+// rewindSamples sets the future timestamps in an RSE's usage history back to now, so that the history stays in
+// time order when new samples are appended.
 func (r rewinder) rewindSamples(key, value []byte) error {
 	all, err := rse.ParseSamples(value)
 	changed := false
@@ -267,8 +275,9 @@ func (r rewinder) rewindTraffic(key, value []byte) error {
 	return nil
 }
 
-// rewindEditedCollection moves a collection's pending subscription check from a future time to now. If the collection has
-// two entries, the first one is kept, because it has the older metadata.
+// rewindEditedCollection reschedules a collection that is queued to be matched against the subscriptions after a
+// metadata edit, from a future time to now. Each queue entry holds the metadata from before the edit. If the
+// collection has two entries, the first one is kept, because it has the older metadata.
 func (r rewinder) rewindEditedCollection(key, value []byte) error {
 	at, rest, err := kv.ParseNumber(key[1:])
 	if err != nil || int64(at) <= r.now {

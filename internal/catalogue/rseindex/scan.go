@@ -36,10 +36,11 @@ func Source(rses []uint32) kv.Source {
 	}
 }
 
-// refs is a sorted list of references, as kv.AppendRef writes them.
+// refs is a sorted sequence of references to files, each a scope id and a name as kv.AppendRef encodes them.
 type refs = iter.Seq2[string, error]
 
-// listTable lists the files of an RSE in kv.TableRSEFile or kv.TableRSERun, starting at the reference from.
+// listTable lists the files that have a replica at an RSE, starting at the encoded file reference from. table is
+// one of the two indexes of files by RSE: kv.TableRSEFile or kv.TableRSERun.
 func listTable(v kv.View, table byte, rse uint32, from []byte) refs {
 	return kv.Rows(func(yield func(string) bool) error {
 		prefix := kv.IDKey(table, rse)

@@ -6,18 +6,19 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// Any account can put collections and rules above another account's DIDs. A census skips most of these foreign
-// records, which would otherwise slow down the owner's writes and leave the census incomplete. As a result, it
-// misses the account's own rules and collections above a skipped collection. Those are still limited separately
-// for each such collection.
+// A census counts one account's rules and collections among the ancestors of a DID, to enforce the limits on them.
+// Any other account can add ancestors and rules too. The census skips most of these foreign records, which would
+// otherwise slow down the owner's writes and leave the count incomplete. As a result, it misses the account's own
+// rules and collections above a skipped collection. Those are still limited separately for each such collection.
 const (
-	// maxForeign is how many rules of other accounts, and collections in their scopes, one census reads.
+	// maxForeign is how many rules of other accounts, and collections in their scopes, a Census reads while it
+	// counts one account's rules and collections above DIDs. Beyond that, it skips most such records.
 	maxForeign = 1000
-	// leastForeignRules is the number of other accounts' rules that a census still reads per DID once
-	// maxForeign is used up.
+	// leastForeignRules is the number of other accounts' rules that are still read per DID, while looking for the
+	// counted account's rules, after maxForeign records of other accounts have been read.
 	leastForeignRules = 4
-	// seekCost is the number of parents that can be read for the cost of one seek past the rest of a
-	// scope.
+	// seekCost is the number of a DID's parent records that can be read in the time of one seek, which skips all
+	// its remaining parents in a scope.
 	seekCost = 4
 )
 
@@ -28,9 +29,9 @@ func (c *Census) loadRules(n *node) error {
 	return err
 }
 
-// loadParents finds the parents of a DID. Parents are stored in the order of their scopes, so it can seek past a
-// whole scope that the census skips. Most DIDs have few parents per scope, so it seeks only after seekCost of
-// them.
+// loadParents finds the parent collections of a DID. They are stored in the order of their scopes, so one seek can
+// skip all parents in another account's scope that the count ignores. Most DIDs have few parents per scope, so it
+// seeks only after it has read seekCost ignored parents in one scope.
 func (c *Census) loadParents(n *node, d *did.DID) error {
 	if len(d.Home) > 0 {
 		home, err := kv.ParseRef(d.Home)
@@ -78,22 +79,24 @@ func (c *Census) loadParents(n *node, d *did.DID) error {
 	return nil
 }
 
-// addParent adds a parent to a node, unless the census skips it.
+// addParent records a collection as a parent of the DID n, unless it is another account's collection that the
+// count ignores (skipsParent).
 func (c *Census) addParent(n *node, parent kv.Ref) (added bool, err error) {
 	if skip, err := c.skipsParent(parent); err != nil || skip {
 		return false, err
 	}
 	above := c.nodeOf(parent)
-	// Only other accounts' collections count towards maxRead. Otherwise an account could cut its own census
-	// short by creating many collections.
+	// Only other accounts' collections count towards the limit on records read, at which counting stops. Otherwise
+	// an account could create many collections to stop the count of its own ones early.
 	if n.parents = append(n.parents, above); !above.own {
 		c.read++
 	}
 	return true, nil
 }
 
-// skipsParent reports whether the census ignores a parent: maxForeign is used up, and neither the parent nor its
-// scope concerns the account.
+// skipsParent reports whether to ignore a parent collection when counting an account's rules and collections above
+// a DID. It does so once maxForeign records of other accounts have been read, if the account does not own the
+// parent, and neither owns its scope nor is known to use it.
 func (c *Census) skipsParent(parent kv.Ref) (bool, error) {
 	if c.nodes[parent] != nil || c.usedScopes[parent.Scope] || c.workScopes[parent.Scope] {
 		return false, nil

@@ -24,10 +24,11 @@ type Flags struct {
 	TokenOverHTTP bool     `name:"token-over-http" help:"Send tokens and passwords over http:// too, where others can read them."`
 }
 
-// TLSReader is the type of cli.TLSConfig. Callers pass it in, because package cli imports this one.
+// TLSReader builds a TLS configuration from CA, certificate and key files. Callers pass cli.TLSConfig, which this
+// package cannot import, because package cli imports this one.
 type TLSReader func(prefix, ca, cert, key string) (*tls.Config, error)
 
-// SecretReader is the type of cli.ReadSecret.
+// SecretReader reads a secret, such as a token or a password, from a file. Callers pass cli.ReadSecret.
 type SecretReader func(file string) (string, error)
 
 // Open reads the files that the flags name, and returns the access settings for storage servers.
@@ -45,8 +46,9 @@ func (f *Flags) Open(readTLS TLSReader, readSecret SecretReader) (web storage.We
 	return web, err
 }
 
-// OpenForUser is Open for a command that handles a person's own token. The catalogue names the servers, so
-// a token for all hosts is refused unless Hosts limits them.
+// OpenForUser returns the access settings for storage servers, like Open, for a command that uses a person's own
+// bearer token. The token would be sent to any server that the catalogue names, so OpenForUser refuses a token
+// file unless Hosts lists the allowed servers.
 func (f *Flags) OpenForUser(readTLS TLSReader, readSecret SecretReader) (storage.WebAccess, error) {
 	if f.TokenFile != "" && len(f.Hosts) == 0 {
 		return storage.WebAccess{}, errors.New("--storage-token-file would go to every server that the catalogue names: " +

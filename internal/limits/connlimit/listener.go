@@ -85,7 +85,9 @@ func (l *limitedListener) admitConn(c *limitedConn) (bool, error) {
 		return false, nil
 	}
 	for len(l.open) >= l.cfg.Max && !l.closed {
-		l.waiting.Store(true) // set before the search, so that a connection that becomes idle later wakes this one
+		// Set the flag before looking for idle connections to close, so that a connection that becomes idle
+		// afterwards sees it and wakes this goroutine.
+		l.waiting.Store(true)
 		if !l.evictIdle() {
 			l.slotFreed.Wait()
 		}

@@ -43,7 +43,8 @@ func (s *Slots) Take(ctx context.Context, name string) (free func(), err error) 
 	return s.TakeMany(ctx, name, 1)
 }
 
-// TakeMany is Take for a task that needs n of its client's slots, and at most all of them. It counts once in the total.
+// TakeMany waits for n of the client's slots, and returns the function that frees them, like Take. n must not
+// exceed the limit per client. The task takes only one slot of the total limit.
 func (s *Slots) TakeMany(ctx context.Context, name string, n int) (free func(), err error) {
 	c, own := s.registerTask(name), int64(n)
 	if err := c.slots.Acquire(ctx, own); err != nil {

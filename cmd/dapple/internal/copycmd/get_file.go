@@ -83,7 +83,9 @@ func (d *download) fetchFile(ctx context.Context, f *client.Replicas, last *subf
 		p.abandonFile(hasChecksum(f))
 		return false, err
 	}
-	if !hasChecksum(f) { // only the download tells whether a file in the target is the right one
+	// If the catalogue has no checksum, only a comparison with the downloaded content shows whether an existing
+	// file in the target folder is the right one.
+	if !hasChecksum(f) {
 		if same, _, err := d.hasContent(ctx, folder, name, got); same || err != nil {
 			p.abandonFile(false)
 			return false, err
@@ -256,8 +258,9 @@ func (d *download) readFrom(ctx context.Context, f *client.Replicas, from source
 	}
 }
 
-// sumsToCheck returns the size and the checksums that a download must have. It includes the MD5 if the replica's
-// verdict is not good: an untrusted account may have registered that replica, and forged its Adler-32.
+// sumsToCheck returns the size and the checksums that a download must have. It also includes the MD5 whenever the
+// catalogue does not rate the replica as a good copy: an untrusted account may have registered that replica, and
+// forged its Adler-32.
 func (d *download) sumsToCheck(f *client.Replicas, rse string, p *part) checksum.Sums {
 	want := sumsOf(f)
 	return want.ToCheck(want.Bytes <= md5UpTo || d.MD5 || p.resumed || f.Verdicts[rse] != client.VerdictGood)

@@ -91,8 +91,8 @@ func (u *upload) keepFiles(ctx context.Context, batch []*localFile) error {
 		case hasClass(err, "DuplicateRule") && len(some) == 1:
 			return u.keepKnown(ctx, some[0])
 		case hasClass(err, "InsufficientAccountLimit") && u.to.attributes["tombstone_delay"] == nil:
-			// The account has no quota for a rule, but the files are safe without one: at an RSE without
-			// tombstone_delay, new replicas get no tombstone.
+			// The account has no quota for a rule that protects the files, but they are safe without one: at an
+			// RSE without the attribute tombstone_delay, new replicas are not marked for deletion.
 			return nil
 		}
 		return err
@@ -109,7 +109,8 @@ func (u *upload) keepKnown(ctx context.Context, f *localFile) error {
 	return err
 }
 
-// finishRules makes the copies that the dataset's rules want, as far as this host can.
+// finishRules copies the dataset's files to the other RSEs that its replication rules require, as far as this host
+// can make those copies itself.
 func (u *upload) finishRules(ctx context.Context, s *cli.Streams, web storage.WebAccess) error {
 	ids, err := localcopies.RulesOf(ctx, u.api, u.dataset)
 	if err != nil || len(ids) == 0 {
@@ -118,7 +119,7 @@ func (u *upload) finishRules(ctx context.Context, s *cli.Streams, web storage.We
 	_, err = localcopies.Wait(ctx, localcopies.Config{
 		Client: u.api, Folders: u.Options.Folder, Web: web, Hosts: u.Options.Storage.Hosts, Err: s.Err, OnlyOwn: true,
 	}, ids)
-	if errors.As(err, new(*localcopies.Unfinished)) { // the upload itself is complete
+	if errors.As(err, new(*localcopies.Unfinished)) { // unfinished copies are no error: the upload is complete
 		fmt.Fprintln(s.Err, err)
 		return nil
 	}

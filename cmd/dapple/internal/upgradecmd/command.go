@@ -56,8 +56,9 @@ func describeEmptyPlan(plan upgrade.Plan) string {
 	return fmt.Sprintf("No stored setting starts to delete or declare anything when the feature level rises from %d to %d.", plan.From, plan.To)
 }
 
-// formatCount returns the table cell for n, one of an effect's counts. text is n already formatted. It appends +
-// if the count stopped at its limit, and returns "" if n is 0 while another count of the effect is not.
+// formatCount returns the table cell for n, a count of the files, bytes or records that the upgrade affects
+// through the setting e. text is n already formatted. It appends + if counting stopped at its limit, and returns
+// "" if n is 0 while another count of e is not.
 func formatCount(e *upgrade.Effect, n uint64, text string) string {
 	switch {
 	case n == 0 && e.Files+e.Records > 0:

@@ -167,7 +167,8 @@ func (c *rseShowCmd) Run(ctx context.Context, s *Streams) error {
 				return err
 			}
 			r.Usage = append(r.Usage, usage)
-			// Rename the source "rucio", because people mistake its figure for a report from the storage.
+			// The usage source "rucio" stands for the catalogue's own count of bytes. Give it a clearer label on a
+			// terminal, because people mistake it for a figure that the storage has reported.
 			if usage.Source == "rucio" && isTerminal(s.Out) {
 				usage.Source = "in the catalogue"
 			}

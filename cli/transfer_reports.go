@@ -41,8 +41,8 @@ func (r *reportTransfersCmd) Run(ctx context.Context, s *Streams) error {
 	})
 }
 
-// noteStuck prints the number of stuck rules per RSE expression to standard error, because their copies
-// are in no queue.
+// noteStuck prints the number of stuck rules per RSE expression to standard error. The copies that these rules
+// still need are in no transfer queue, so a report of pending transfers would not show them.
 func noteStuck(ctx context.Context, s *Streams, api *client.Client) error {
 	const most = 1000
 	rules := map[string]int{}

@@ -17,8 +17,9 @@ type MarkedStorage struct {
 	Marker string `json:"marker"`
 	// Away is set if the last report said that the marker file is missing, for example because the disk is unmounted.
 	Away bool `json:"away"`
-	// MayReport is set if the RSE has a marker file or may get one, and the account may call ReportMarker for it. Due is
-	// set if no mover has found the marker recently.
+	// MayReport is set if the account may report whether it has found the RSE's marker file (the file that
+	// identifies the storage), and the RSE has such a file or may get one. Due is set if a check is due, because no
+	// mover has found the file recently.
 	MayReport bool `json:"may_report"`
 	Due       bool `json:"due"`
 	// HasFiles is set if the RSE has available replicas.
@@ -30,7 +31,9 @@ type MarkedStorage struct {
 func (c *Client) MarkedStorages(ctx context.Context) (all []MarkedStorage, err error) {
 	r := request{method: http.MethodGet, path: escapePath("deletions", "storages"), query: url.Values{"markers": {"true"}}}
 	err = c.Reading(Reads{Level: Linearizable}).callJSON(ctx, r, &all)
-	if errors.Is(err, ErrNoRSE) || errors.Is(err, ErrNotFound) { // an earlier release has no RSEs yet, or lacks the route
+	// A node of an earlier release responds with ErrNoRSE if the catalogue has no RSEs, and with ErrNotFound if it
+	// lacks this route. Both mean an empty list.
+	if errors.Is(err, ErrNoRSE) || errors.Is(err, ErrNotFound) {
 		return nil, nil
 	}
 	return all, err

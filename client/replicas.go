@@ -106,7 +106,8 @@ func withLetters[T any](items []T, state func(*T) *string) []T {
 	return items
 }
 
-// Versioned names the replica of a file with the version that it must have.
+// Versioned names a file for a conditional write, which succeeds only if the file's replica still has the version
+// IfVersion.
 type Versioned struct {
 	Scope     string `json:"scope"`
 	Name      string `json:"name"`

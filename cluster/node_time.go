@@ -12,11 +12,12 @@ import (
 // voters have confirmed. The leader stamps entries with it. Now does not block.
 func (n *Node) Now() time.Time { return n.time.Read().Now }
 
-// CheckTime returns the time to use for logins, and a *command.Error if this node's clock is wrong. If the
-// error has CodeNoLeader, the voters have not confirmed any time yet, so now is unreliable too.
+// CheckTime returns the time by which login tokens are issued and checked, and a *command.Error if this node's
+// clock is wrong. If the error has CodeNoLeader, the voters have not confirmed any time yet, so now is unreliable
+// too.
 //
-// now is the result of Now, with one exception: if the cluster's only voter is ignoring a forward jump of its
-// wall clock, now is that wall clock. held is always 0.
+// now is the cluster's time, with one exception. If the wall clock of the cluster's only voter has jumped forward,
+// the cluster's time ignores the jump, but now follows the wall clock. The result held is unused, and always 0.
 func (n *Node) CheckTime() (now time.Time, held time.Duration, err error) {
 	r := n.time.Read()
 	if r.Held && r.Wall.After(r.Now) {
@@ -29,8 +30,9 @@ func (n *Node) CheckTime() (now time.Time, held time.Duration, err error) {
 // clock, or while the voters that respond cannot confirm a time. A leader then refuses writes.
 func (n *Node) TimeDoubt() time.Duration { return n.time.Read().Doubt }
 
-// ExpiryPaused reports whether lifetimes must not expire now, because the time is not confirmed or the
-// log time is ahead of it.
+// ExpiryPaused reports whether items with a lifetime, such as rules and DIDs, must not expire now, because a wrong
+// clock could expire them early. That is the case if the voters have not confirmed the cluster's time, or if the
+// timestamps in the Raft log are ahead of it.
 func (n *Node) ExpiryPaused() bool {
 	r := n.time.Read()
 	return !r.Sure() || n.time.logAhead(r) > 0

@@ -10,7 +10,8 @@ import (
 // and are stored.
 type BadState byte
 
-// The states of a declaration. Each declaration has its own record, which outlives the replica.
+// The states of a declaration that a replica is bad or suspicious. Each declaration has its own record, which
+// remains after the replica is deleted.
 const (
 	BadStateBad                    BadState = 'B'
 	BadStateDeleted                BadState = 'D'
@@ -27,19 +28,26 @@ const BadStates = "BDLRST"
 // place, a mover overwrites a file only after a person's declaration, whose reason has none of these prefixes. The
 // texts are stored, so they must not change.
 const (
-	// ReasonReadTwice begins the reason of a mover that has read the file twice and found it damaged.
+	// ReasonReadTwice is the prefix of the reason that a mover gives when it declares a replica bad, after it has
+	// read the file twice and found it damaged.
 	ReasonReadTwice = "read twice by a mover: "
-	// ReasonReported begins the leader's reason after clients have reported the replica as suspicious often enough.
+	// ReasonReported is the prefix of the reason that the leader gives when it declares a replica bad, because
+	// clients have reported that replica as suspicious often enough.
 	ReasonReported = "reported "
-	// ReasonMissing begins the reason of a storage check that has found no file.
+	// ReasonMissing is the prefix of the reason that a storage check gives when it reports a replica whose file is
+	// not on the storage.
 	ReasonMissing = "missing from the storage"
-	// ReasonVerify begins the reason of dapple verify, which has found the file damaged, missing or unreadable.
+	// ReasonVerify is the prefix of the reason that dapple verify gives when it reports a replica whose file is
+	// damaged, missing or unreadable.
 	ReasonVerify = "found by dapple verify: "
-	// ReasonReadOnce begins the reason of a mover that has found the file damaged, but has not proven the damage yet.
+	// ReasonReadOnce is the prefix of the reason that a mover gives when it reports a replica that seemed damaged
+	// in one read, before a second read has confirmed the damage.
 	ReasonReadOnce = "read by a mover: "
-	// ReasonOnlyCopy begins the reason for a damaged replica that is kept because no other copy can be read.
+	// ReasonOnlyCopy is the prefix of the reason recorded for a damaged replica that is kept, instead of being
+	// declared bad, because no other copy of the file can be read.
 	ReasonOnlyCopy = "the only copy is damaged: "
-	// ReasonNotFound begins the reason of a mover that has found no file.
+	// ReasonNotFound is the prefix of the reason that a mover gives when it reports a replica whose file it cannot
+	// find on the storage.
 	ReasonNotFound = "a mover does not find the file"
 )
 

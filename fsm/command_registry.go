@@ -107,8 +107,9 @@ func registerSession(m *Machine, _ kv.Stamp, c *command.RegisterSession) ([]byte
 	return nil, m.state.sessions.registerSession(c)
 }
 
-// requestDigest executes Digest. It ends the batch with this entry, and commitBatch then starts a
-// digest of the committed state. The digest is throttled if the cluster itself issued the command.
+// requestDigest executes the Digest command, which asks each node to hash its state at this log entry. It ends the
+// current batch of entries, and hashing starts once that batch is committed. Hashing is throttled if the cluster
+// itself issued the command, and not an account.
 func requestDigest(m *Machine, at kv.Stamp, _ *command.Digest) ([]byte, error) {
 	m.digestDue, m.digestGently = true, at.Issuer == ""
 	return nil, nil

@@ -19,7 +19,9 @@ type overlay struct {
 	memory  arena
 
 	order keyOrders
-	scans []*mergeScan // running scans that have not copied all their changes yet
+	// scans are the running range scans. Before a write, each of them copies the pending changes in the rest of its
+	// range, so that the write does not affect the scan.
+	scans []*mergeScan
 
 	journal          []undo      // undo log of the running command
 	cost             cost        // work and bytes that the running command has used
@@ -34,7 +36,7 @@ type overlay struct {
 type changeKind byte
 
 const (
-	changeNone   changeKind = iota // the change was rolled back, so the underlying store's value applies
+	changeNone   changeKind = iota // a write that was rolled back; reads of the key go to the underlying store
 	changePut                      // the key has a new value
 	changeDelete                   // the key is deleted
 )
@@ -42,7 +44,7 @@ const (
 type change struct {
 	key, value []byte
 	kind       changeKind
-	undo       uint32 // index in the journal, if the running command has made the change
+	undo       uint32 // index of the key's record in overlay.journal, the undo log; valid only if the running command has written the key
 }
 
 // undo holds a key's entry in the overlay as it was before the running command changed it, for rollback.
@@ -50,7 +52,7 @@ type undo struct {
 	place int
 	value []byte
 	kind  changeKind
-	size  uint32 // size of the longest value that the running command has written
+	size  uint32 // bytes of the longest value that the running command has written to the key; only growth beyond it is charged
 }
 
 // maxReusedIndexes is the largest number of keys at which the overlay reuses its key-to-change map for the next batch.
@@ -116,12 +118,12 @@ func (o *overlay) Get(key []byte) (value []byte, found bool, err error) {
 	return value, found, o.cost.chargeRead(key, value)
 }
 
-// Spend charges work that is equivalent to a number of records to the running command, for kv.Spend. It returns
-// an error once the command exceeds its work limit.
+// Spend charges the running command for work that is not a store access, converted to a number of record reads. It
+// returns an error once the command exceeds its work limit. kv.Spend calls it.
 func (o *overlay) Spend(records int) error { return o.cost.chargeRecords(records) }
 
-// ExemptBytes exempts the following writes from the issuing account's limit on bytes per command, until end is
-// called. They still count against that account's rate of work.
+// ExemptBytes stops counting written bytes against the limit on how much one command of an account may write, until
+// end is called. The bytes still count against that account's rate limit.
 func (o *overlay) ExemptBytes() (end func()) {
 	o.cost.exempt = true
 	return func() { o.cost.exempt = false }

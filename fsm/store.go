@@ -27,14 +27,15 @@ const storeFormat = pebble.FormatValueSeparation
 // compactions, because apply must not stall while a memtable rotates.
 const (
 	memTableCount = 8
-	l0CompactAt   = 64 // Pebble compacts level 0 at half this number of runs
+	l0CompactAt   = 64 // Pebble's threshold for compacting level 0, reached at half as many sorted runs
 	l0StopAt      = 1000
-	// throttleMaxRuns is the number of sorted runs in level 0 at which compactions stop being throttled,
-	// because each run slows every read.
+	// throttleMaxRuns is the number of sorted runs (overlapping layers of table files) in Pebble's level 0 at which
+	// compactions stop being throttled and run at full speed. Each run slows every read.
 	throttleMaxRuns = l0CompactAt / 2 * 3 / 2
-	baseBytes       = 512 << 20 // up to this size, level 0 is compacted directly into the last level
-	// baseTableBytes is the size of a table file in the base level. Level 0 instead has one file per sorted
-	// run, because random lookups would otherwise keep opening files.
+	baseBytes       = 512 << 20 // while the database is smaller than this, Pebble compacts level 0 directly into the last level
+	// baseTableBytes is the target size of a table file in Pebble's base level, the level into which level 0 is
+	// compacted. Level 0 itself has one large file per flush: with many small files, random lookups would keep
+	// opening files.
 	baseTableBytes    = 4 << 20
 	blockBytes        = 4 << 10  // a lookup that misses the cache reads and decompresses one block
 	indexBlockBytes   = 32 << 10 // in a large state, a lookup may also have to read an index block
@@ -95,8 +96,8 @@ func openStore(f *folder, name string, o storeOptions) (*store, error) {
 		ReadOnly:         o.readOnly,
 		ErrorIfNotExists: o.readOnly || name != firstStore || hasTables,
 	}
-	// Disable compactions that many deletions trigger. A sorted run of level 0 spans all keys, so such a
-	// compaction would rewrite the whole state.
+	// Disable the compactions that Pebble starts for files with many deleted keys. Each file in level 0 spans the
+	// whole key range, so such a compaction would rewrite the whole state.
 	options.Experimental.TombstoneDenseCompactionThreshold = -1
 	options.Experimental.CompactionScheduler = &disk.CompactionScheduler{}
 	for i := range options.Levels {
@@ -110,7 +111,8 @@ func openStore(f *folder, name string, o storeOptions) (*store, error) {
 		return nil, fmt.Errorf("%s: %w", name, halt.Classify(err))
 	}
 	db, err := openPebble(f.path(name), options)
-	// The error means damage. It cannot be a lock conflict, because this process holds the state folder's lock.
+	// Report a failure to open the database as damage. It cannot be a conflict with another process, because this
+	// process holds the lock on the state folder.
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, halt.Damaged(halt.ErrStoreDamaged, err))
 	}

@@ -53,7 +53,7 @@ func New(cfg Config) (*server.Server, error) {
 	return a.server, nil
 }
 
-// api holds the dependencies of the resources that need more than the request.
+// api holds the services that some HTTP handlers need in addition to their request, such as authentication.
 type api struct {
 	server      *server.Server
 	authService *auth.Service

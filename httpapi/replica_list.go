@@ -108,7 +108,8 @@ func (r *replicaLists) listReplicas(req *edge.Request) {
 
 // readQuery parses the query parameters of a list. sort is the sort order from the body, or "".
 func (l *replicaListing) readQuery(req *edge.Request, sort string) (err error) {
-	// The order can be given in the body, as "select" and as "sort". The last of these wins, but all must be valid.
+	// A client can give the sort order of PFNs in three places: the body, the query parameter "select", and the
+	// query parameter "sort". Later places in this list override earlier ones, but every given value must be valid.
 	for _, order := range [...]string{sort, req.DefaultQuery("select", sort), req.DefaultQuery("sort", req.DefaultQuery("select", sort))} {
 		if l.order, err = pfnOrder(order); err != nil {
 			return err
@@ -168,8 +169,8 @@ func (l *replicaListing) readBody(body *rucio.Fields, limit int, scopes rucio.Pa
 	l.client, err = geo.ReadClient(body.Object)
 	body.Check(err)
 	l.query.Site, l.cacheSite = l.client.Site, l.client.Site
-	// Sign URLs by default, as Rucio does, except in the protobuf format. Rucio lacks that format, and its clients
-	// store and publish the PFNs that they receive.
+	// Sign the URLs of object stores by default, as Rucio does, except in a protobuf response. Rucio has no such
+	// format, and the clients that use it store and publish the URLs, which therefore must not carry a signature.
 	if l.contentType != edge.TypeReplicas {
 		l.signedFor, l.signsByDefault = signing.DefaultSeconds, !body.Has("signature_lifetime")
 	}

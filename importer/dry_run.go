@@ -21,8 +21,9 @@ type File struct {
 // Replica is one copy of a File.
 type Replica struct{ RSE, State, PFN string }
 
-// ErrUnreached is returned, wrapped, by Rehearse if it cannot query the cluster. No source has been
-// read in that case, so the caller can pass the sources to Preview.
+// ErrUnreached is returned, wrapped, by Rehearse, the dry run of an import, if it cannot query the cluster. No
+// input has been read in that case, so the caller can still pass the same sources to Preview, which needs no
+// cluster.
 var ErrUnreached = errors.New("the cluster cannot be asked")
 
 // reachTimeout is the maximum time that Rehearse waits for the cluster's first responses.

@@ -158,8 +158,9 @@ func findLocal(i *item, listed string, folders []string) (first string) {
 	return first
 }
 
-// relativePath returns the path of a listed file relative to the folder of its RSE. local is the
-// file's path on this host, named is Config.Folder, and own is the RSE's folder on this host.
+// relativePath returns the path of a file from a storage listing, relative to the folder of its RSE. listed is the
+// path in the listing, and local the file's absolute path on this host. It tries two folders: own, the RSE's folder
+// on this host, and then named, the folder that the user has given (Config.Folder).
 func relativePath(listed, local, named, own string, at *rse.RSE) (string, bool) {
 	for _, folder := range []string{own, named} {
 		if absolute, err := filepath.Abs(folder); err == nil && folder != "" {

@@ -36,8 +36,9 @@ func (r *run) compareHistory(from, to fields) map[string]any {
 		case sameTime(at, is):
 		case isSafelyPast(at):
 			past[key] = at
-		// The source's time is too recent for the target to accept. Send a slightly earlier time that counts as
-		// equal, or else a later comparison would still find the target's old time.
+		// The source's timestamp is so recent that the target could refuse it as a future time. Send a slightly
+		// earlier one that is within the comparison's tolerance. Otherwise the target would keep its old timestamp,
+		// and a later comparison would report a difference.
 		case r.copies && is != "":
 			if near := time.Now().Add(-timeTolerance / 2).UTC().Format(timeLayouts[0]); sameTime(at, near) {
 				past[key] = near
@@ -54,8 +55,9 @@ func (r *run) compareHistory(from, to fields) map[string]any {
 	return past
 }
 
-// isSafelyPast reports whether a time is over half a minute ago, so that a target with a slightly slow clock
-// does not refuse it as a future time. More recent items get the target's current time, which counts as equal.
+// isSafelyPast reports whether a timestamp is over half a minute old, so that a migration target with a slightly
+// slow clock does not refuse it as a future time. A newer timestamp need not be copied: the target then uses its
+// current time, which is within the tolerance of later comparisons.
 func isSafelyPast(at string) bool { return at != "" && time.Since(parseTime(at)) > timeTolerance/2 }
 
 // countOf returns the integer value of a key, or 0 if there is none.
@@ -91,7 +93,9 @@ func (r *collectionCopier) compareHistoryBatch(ctx context.Context, dids []clien
 			continue
 		}
 		past := r.compareHistory(from, to)
-		if to.text(keyClosed) == "" { // the source has reopened the collection, and the target has never closed it
+		// Do not copy the time of closing if the target has never closed the collection. The source can still have
+		// that time, if the collection was closed and reopened there.
+		if to.text(keyClosed) == "" {
 			delete(past, keyClosed)
 		}
 		if len(past) > 0 {

@@ -108,14 +108,14 @@ var fixedKeys = [...]string{
 	"purge_replicas", "run_number", "stream_name", "task_id", "transient", "version",
 }
 
-// fileKeys are further built-in keys that are copied only for files.
+// fileKeys are the built-in metadata keys that a migration copies for files, but not for datasets or containers.
 var fileKeys = [...]string{"events", keyGUID}
 
 // metadata holds the built-in (fixed) and the user-defined (own) metadata of some DIDs, by DID name.
 type metadata struct{ fixed, own map[string]fields }
 
-// readMetadata reads the metadata of DIDs of one scope, including user-defined keys if own is set. A DID whose
-// name the target refuses counts as missing there.
+// readMetadata reads the metadata of DIDs of one scope from the migration's source or target, including
+// user-defined keys if own is set. If the target rejects a DID's name, that DID counts as missing there.
 func (r *run) readMetadata(ctx context.Context, api *client.Client, dids []client.DIDName, own bool) (m metadata, err error) {
 	m.fixed, err = metadataByName(api.MetadataOfMany(ctx, dids, client.FixedMetadata))
 	if err == nil && own {
@@ -141,7 +141,8 @@ func (r *run) readMetadata(ctx context.Context, api *client.Client, dids []clien
 
 const kindOwnMetadata = "metadata"
 
-// countUserMetadata counts the user-defined keys of a DID as one record. reason is why the DID is left out, or "".
+// countUserMetadata adds one item to the migration's summary if a DID has any user-defined metadata at the source.
+// The item counts as copied if reason is "", and otherwise as skipped for that reason.
 func (r *run) countUserMetadata(did client.DIDName, there metadata, reason string) {
 	switch {
 	case len(there.own[did.Name]) == 0:
@@ -215,7 +216,8 @@ func newMetadataChange(did client.DIDName, set map[string]any, drop []string) *m
 
 func (c *metadataChange) String() string { return c.Scope + ":" + c.Name }
 
-// compareMetadata returns the change that makes a DID's metadata equal, including the history keys in past, or nil.
+// compareMetadata returns the update that makes a DID's metadata at the target (here) equal to that at the source
+// (there), or nil if none is needed. past holds timestamps and access counts that the update must set as well.
 func (r *run) compareMetadata(did client.DIDName, there, here metadata, past map[string]any) *metadataChange {
 	set := map[string]any{}
 	maps.Copy(set, past)
@@ -244,8 +246,9 @@ func (r *run) compareMetadata(did client.DIDName, there, here metadata, past map
 	}
 	from, to = there.own[did.Name], here.own[did.Name]
 	for key, value := range from {
-		if to[key] == nil || !bytes.Equal(value, to[key]) && from.value(key) != to.value(key) { // for a user-defined key, null differs from missing
-			set[key] = value // as it is written, so that 3.0 stays a float
+		// A user-defined key that the target lacks is copied even if its value is null.
+		if to[key] == nil || !bytes.Equal(value, to[key]) && from.value(key) != to.value(key) {
+			set[key] = value // copy the source's JSON text unchanged, so that 3.0 does not become the integer 3
 		}
 	}
 	for key := range to {
@@ -259,7 +262,9 @@ func (r *run) compareMetadata(did client.DIDName, there, here metadata, past map
 	return newMetadataChange(did, set, drop)
 }
 
-// setMetadata reports metadata changes as differences and, in a copy, applies them. added marks the DIDs that are new.
+// setMetadata reports each metadata change as a difference between source and target. It also applies the changes
+// to the target, unless the run only compares. added holds the names of the DIDs that were missing at the target,
+// which are not reported a second time.
 func (r *run) setMetadata(ctx context.Context, kind string, added map[string]bool, changes []*metadataChange) error {
 	for _, c := range changes {
 		if !added[c.Name] { // a new DID is already reported as missing

@@ -24,7 +24,9 @@ const (
 	rankCollection
 	rankAttachment
 	rankReplica
-	rankReference // removed in reverse order, so that an owner's items go before the owner
+	// rankReference is for reference data, such as accounts and RSEs. These items are removed last, in the reverse
+	// of the order in which they were queued, so that an account's items, for example, go before the account.
+	rankReference
 )
 
 // removal removes one item from the target.
@@ -36,9 +38,10 @@ type removal struct {
 	did, parent client.DIDName
 	rule        string
 	rses        []string
-	// held is the reason that the item must stay, or nil.
+	// held is the reason why the item must not be removed from the migration's target after all, or nil.
 	held error
-	// keep, if set, is called when the removal is held back. It stops the item from expiring by itself.
+	// keep, if set, is called instead of the removal if the item must stay at the target. It clears the item's
+	// expiry time there, so that the item does not expire by itself.
 	keep func(context.Context) error
 }
 
@@ -47,8 +50,9 @@ type removalQueue struct {
 	most int
 	mu   sync.Mutex
 	n    int
-	// waiting holds the queued removals by rank. It becomes nil when Config.MaxDelete is exceeded, unless a reaperGuard
-	// needs the removals to count the files that they would delete.
+	// waiting holds the queued removals by rank, which is their order of execution. It becomes nil once their
+	// number exceeds Config.MaxDelete, because none will run. For a Rucio target it is kept, to count the stored
+	// files that Rucio's reaper would delete.
 	waiting map[removalRank][]removal
 }
 
@@ -58,8 +62,9 @@ func (r *run) queueRemoval(rank removalRank, one removal) {
 	r.addToRemovals(rank, one, true)
 }
 
-// queueWithRemovals queues a change that may delete stored files. The change runs with the removals, and only
-// if they run. It counts against Config.MaxDelete, unless a reaperGuard counts the files instead.
+// queueWithRemovals queues an update of the target that is no removal itself, but may cause stored files to be
+// deleted. It runs together with the removals, and only if they run. It counts as one item against the limit
+// Config.MaxDelete, except at a Rucio target, where the files that the reaper would delete are counted instead.
 func (r *run) queueWithRemovals(rank removalRank, one removal) {
 	r.addToRemovals(rank, one, r.guard == nil)
 }
@@ -119,8 +124,9 @@ func (r *run) removeAll(ctx context.Context) error {
 	return tooMany
 }
 
-// checkRemovalLimit returns ErrTooManyRemovals if too many items are gone, or if Rucio's reaper would delete
-// too many files. One rule can release any number of files.
+// checkRemovalLimit returns ErrTooManyRemovals if the migration would remove more items from the target than
+// allowed, or would make Rucio's reaper delete more files than that. The files are counted separately, because
+// removing a single rule can unlock any number of them.
 func (r *run) checkRemovalLimit() error {
 	switch q := &r.removals; {
 	case q.n > q.most:

@@ -13,7 +13,8 @@ import (
 // A folder that was catalogued in place belongs to a person, who may replace a registered file with an older one.
 // A mover cannot distinguish that from bit rot, so only a person may declare a file bad there.
 
-// isInPlace reports whether an RSE is a person's folder that was catalogued in place.
+// isInPlace reports whether an RSE has the attribute in_place. Such an RSE is a person's existing folder, whose
+// files were registered where they lie, and which that person may still edit.
 func (w *worker) isInPlace(ctx context.Context, rse string) (bool, error) {
 	attributes, err := w.cfg.Client.RSEAttributes(ctx, rse)
 	return attributes["in_place"] == true, err
@@ -27,8 +28,9 @@ func (scr *scrubber) checkDeclarable(ctx context.Context, rse string) error {
 	return errors.New("the folder was catalogued in place, and a person may have put an older file there: to replace it, run dapple replica bad")
 }
 
-// checkInPlace reports whether the RSE of a copy is a person's folder. There, it returns an error unless a person
-// has declared the file that is in the way bad, and has not modified it since.
+// checkInPlace is called when a file already exists at the destination of a copy. It reports whether the
+// destination RSE is a person's own folder (attribute in_place). If so, it returns an error to prevent the
+// overwrite, unless a person has declared that replica bad and the file has not been modified since.
 func (c *copier) checkInPlace(ctx context.Context, job *copyJob, info storage.Info) (inPlace bool, err error) {
 	if inPlace, err := c.isInPlace(ctx, job.RSE); err != nil || !inPlace {
 		return false, err
@@ -42,12 +44,14 @@ func (c *copier) checkInPlace(ctx context.Context, job *copyJob, info storage.In
 	return true, errors.New("it has other content, and the folder was catalogued in place: move it away")
 }
 
-// isGivenUpByPerson reports whether a person has declared a replica bad, and its file was not modified afterwards.
+// isGivenUpByPerson reports whether a person, and not a tool, has declared a replica bad, and its file was not
+// modified afterwards. Only then may a mover overwrite the file in a person's own folder.
 func isGivenUpByPerson(bad *client.Declaration, info storage.Info) bool {
 	if bad.Reason != nil && command.IsAutomaticReason(*bad.Reason) {
 		return false
 	}
-	// CreatedAt is rounded down to whole seconds, so the comparison adds one second.
+	// The declaration's time is rounded down to whole seconds. Add one second, so that a modification just before
+	// the declaration does not count as a later one.
 	declared, err := time.Parse(time.RFC1123, bad.CreatedAt)
 	return err == nil && !modifiedSince(info, declared.Add(time.Second).UnixMicro())
 }

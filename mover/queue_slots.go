@@ -23,8 +23,8 @@ type slot struct {
 
 type slotKey struct{}
 
-// takeSlot returns a slot for a job at an RSE, and a context through which noteProgress finds it. The caller has
-// reserved it in queue.slots.
+// takeSlot returns the slot (the permit to run one job) for a job at an RSE, and a context that carries the slot,
+// so that the job can report progress. The caller must already have reserved capacity in queue.slots.
 func (q *queue) takeSlot(ctx context.Context, rse string) (context.Context, *slot) {
 	s := &slot{queue: q, rse: rse}
 	s.lending = time.AfterFunc(q.slotTime, s.lendSlot)

@@ -45,8 +45,9 @@ func (s *stalledFiles) noteStall(job *client.Job, stalled bool) bool {
 	return len(s.names[job.RSE]) == manyStalls
 }
 
-// noteFileResult records the result of work on one file in s, so that the mover avoids an RSE that times out. If
-// only a single file stalls and its storage still responds, the mover does not avoid the RSE.
+// noteFileResult records the result of a job on one file in s, which tracks the RSEs that time out so that the
+// mover can avoid them for a while. A stalled file is not held against its RSE if the storage still responds to
+// another request, unless several files have stalled there in a row.
 func (w *worker) noteFileResult(ctx context.Context, s *silences, job *client.Job, file storage.Replica, err error) {
 	stalled := errors.Is(err, errStalled)
 	if many := s.stalled.noteStall(job, stalled); stalled && !many {

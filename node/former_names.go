@@ -1,7 +1,7 @@
 package node
 
-// applyFormerNames copies each non-zero Config field that has its name from release 0.1.0 to the setting that
-// has replaced it.
+// applyFormerNames supports the Config fields of release 0.1.0: it copies each one that is not zero to the field
+// that has replaced it.
 func (c *Config) applyFormerNames() {
 	overrideIfSet(&c.Limits.Write, c.WriteTimeout)
 	overrideIfSet(&c.Limits.Wait, c.IndexTimeout)

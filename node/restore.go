@@ -16,10 +16,12 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
-// restoreCommand marks a folder that Restore has not finished.
+// restoreCommand is the command name that is recorded in a data folder's identity file while a restore is running,
+// so that a folder left by an interrupted restore is recognized.
 const restoreCommand = "restore"
 
-// halfIdentity names the temporary file that remains if a crash or a full disk interrupts the writing of a node file.
+// halfIdentity names the temporary file that remains if a crash or a full disk interrupts the writing of the node's
+// identity file, which holds its server and cluster ids.
 const halfIdentity = nodefile.IdentityName + ".new"
 
 // ErrFolderNotEmpty is returned by Restore if the data folder holds anything.
@@ -34,12 +36,13 @@ type Restored struct {
 	Source string
 	// Cluster is the id of the new cluster.
 	Cluster string
-	// Index is the last log entry whose effect is in the state, Written its log time, and Digest that of
-	// the state. They are those of the backup unless the log was applied to it.
+	// Index is the index of the last log entry applied to the restored state, Written is that entry's timestamp,
+	// and Digest is the hash of the state. They equal the backup's values unless archived log entries were replayed
+	// on top of the backup.
 	Index   uint64
 	Written time.Time
 	Digest  string
-	// Ended is set if the archive ends before the requested time.
+	// Ended is set if a point-in-time restore ran out of archived log entries before it reached the requested time.
 	Ended bool
 }
 
@@ -53,7 +56,8 @@ func Restore(ctx context.Context, from io.Reader, dataDir, nodeID string) (Resto
 	})
 }
 
-// restoreFolder makes a data folder from a backup. It calls finish on the restored state before it founds the new cluster.
+// restoreFolder makes a data folder from a backup, for the first node of a new cluster. It calls finish on the
+// restored state before it initializes that cluster.
 func restoreFolder(ctx context.Context, from io.Reader, dataDir, nodeID string, finish func(*Restored, *fsm.Machine) error) (r Restored, err error) {
 	if err := nodefile.ValidateName(nodeID); err != nil {
 		return r, err
@@ -110,8 +114,8 @@ func newFolder(dir, nodeID string) error {
 	return halt.Classify(recovery.Begin(dir, nodeID, restoreCommand))
 }
 
-// emptyFolder removes the files that Restore creates. It removes the node file last, because that marks the
-// others as unfinished.
+// emptyFolder removes the files that Restore creates. It removes the node's identity file last, because that file
+// records that the restore is unfinished: if emptyFolder is interrupted, the folder is still recognized as such.
 func emptyFolder(dir string) error {
 	for _, name := range [...]string{"state", "raft.db", nodefile.MemoryName, halfIdentity, nodefile.IdentityName} {
 		if err := os.RemoveAll(filepath.Join(dir, name)); err != nil {
@@ -147,5 +151,6 @@ func withState(ctx context.Context, dir string, b *backup.Reader, work func(*fsm
 	return work(m)
 }
 
-// restoreCacheBytes is enough for reading a state once.
+// restoreCacheBytes is the size of the store's cache during a restore. It can be small, because the restored state
+// is read only once.
 const restoreCacheBytes = 32 << 20

@@ -56,8 +56,9 @@ const (
 // reads lists all routes that are one statement. To add one, add its row here, and add it to the comparison
 // with Rucio's own responses in test/migration.
 var reads = [...]simpleRead{
-	// The database does not store Rucio's version, and a migration needs it only to know what priority 0 means.
-	// So report 38.6.0 if 0 disables a protocol, and 39.0.0 if 0 is the first choice.
+	// The database does not store Rucio's version. A migration needs the version only to know what a protocol
+	// priority of 0 means, and the schema shows that. So report 38.6.0 if priority 0 disables a protocol, and
+	// 39.0.0 if it marks the preferred one.
 	{"GET /ping", nil, lines, `
 		SELECT CASE WHEN atthasdef THEN '38.6.0' ELSE '39.0.0' END || ' in PostgreSQL ' || current_setting('server_version') AS version ` + priorityColumn},
 	{"GET /accounts/{account}", anAccount, lines, `SELECT account, account_type, status, email FROM accounts WHERE account = $1`},
@@ -83,7 +84,8 @@ var reads = [...]simpleRead{
 			SELECT s.rse AS source, json_object_agg(t.rse, json_build_object('distance', d.distance)) AS destinations
 			FROM distances d JOIN rses s ON s.id = d.src_rse_id JOIN rses t ON t.id = d.dest_rse_id GROUP BY s.rse) t`},
 	{"GET /rules/{rule}/locks", aRule, lines, locksIn("locks")},
-	// Rucio's API lists the locks on datasets only by dataset or RSE.
+	// This route lists the dataset locks of one rule. Rucio's API has no such route: it lists them only by dataset
+	// or RSE.
 	{"GET /rules/{rule}/dataset_locks", aRule, lines, locksIn("dataset_locks")},
 	{"GET /subscriptions", nil, lines, `
 		SELECT account, name, CASE state::text WHEN 'A' THEN 'ACTIVE' WHEN 'I' THEN 'INACTIVE' WHEN 'N' THEN 'NEW' WHEN 'U' THEN 'UPDATED'

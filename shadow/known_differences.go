@@ -17,7 +17,8 @@ type knownDifference struct {
 	why string
 }
 
-// workOfDaemons explains differences in the progress of rules, locks and usage.
+// workOfDaemons is the explanation that the report gives when Rucio and Dapple show different progress of rules,
+// locks or usage.
 const workOfDaemons = "Rucio's daemons do later, or on their own, what Dapple does at once or leaves to movers"
 
 // knownDifferences lists the differences in docs/reference/rucio-differences.md that a single response can show. The first

@@ -14,7 +14,8 @@ import (
 // ErrShared means that two replicas are the same stored file.
 var ErrShared = errors.New("another replica is the same file")
 
-// CheckLinked returns ErrShared if a file of this host is one of the others, by a link or a mount.
+// CheckLinked returns ErrShared if the local replica r and one of the replicas in others are the same file on disk,
+// because a link or a mount makes their folders the same.
 func CheckLinked(r Replica, others []Replica) error {
 	if slices.ContainsFunc(others, func(other Replica) bool { return isSameInode(r, other, path.Dir) }) {
 		return ErrShared
@@ -68,8 +69,9 @@ func isSameInode(a, b Replica, part func(name string) string) bool {
 	return err == nil && os.SameFile(here, there)
 }
 
-// A prober creates an empty file in its own folder, calls look with that file's name, and deletes the file. If the
-// prober's own file does not exist, it does nothing.
+// A prober is a replica that can test whether another URL leads to its folder. probe creates an empty file next to
+// the replica, calls look with that file's name so that look can search for it elsewhere, and deletes the file. It
+// does nothing if the replica's file does not exist.
 type prober interface {
 	probe(ctx context.Context, look func(name string) error) error
 }
@@ -103,7 +105,8 @@ func (r *webReplica) probe(ctx context.Context, look func(name string) error) er
 		_ = probe.removeName(after)
 	}()
 	err := probe.sendPut(ctx, &Content{}, nil)
-	if hasWebStatus(err, http.StatusBadRequest, http.StatusForbidden) { // a server may refuse hidden names
+	// The test file's name begins with a dot, which some servers refuse. Retry without the dot.
+	if hasWebStatus(err, http.StatusBadRequest, http.StatusForbidden) {
 		name = strings.TrimPrefix(name, ".")
 		probe.url.Path = folder + name
 		err = probe.sendPut(ctx, &Content{}, nil)
@@ -114,7 +117,8 @@ func (r *webReplica) probe(ctx context.Context, look func(name string) error) er
 	return look(name)
 }
 
-// probeApart returns an error if the existing file that an upload would replace is the upload's own source, from.
+// probeApart returns an error if r, the destination of an upload, already exists and is the same stored file as the
+// upload's source, from. The upload would then overwrite its own source.
 func (r *webReplica) probeApart(ctx context.Context, from Replica) error {
 	// Ignore an error from the lookup: the upload that follows reports a fault of the storage.
 	if holder, _ := r.findHolder(ctx); holder == "" {
@@ -151,8 +155,9 @@ func hasBeside(ctx context.Context, r Replica, name string) (bool, error) {
 	return false, nil
 }
 
-// CheckSpelling returns ErrShared if a disk that ignores case stores a local file, or one of its folders, under a
-// name that differs in case. It skips files in the trash, because each has a folder of its own.
+// CheckSpelling returns ErrShared if a local replica's path matches a file or folder on disk only because the disk
+// ignores case. That file may belong to another replica. It skips files in the trash, where names cannot collide
+// because each file has a folder of its own.
 func CheckSpelling(file Replica) error {
 	r, local := file.(*folderReplica)
 	if !local || strings.Contains(r.path, "/"+TrashFolder+"/") {

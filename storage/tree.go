@@ -48,7 +48,9 @@ func OpenTree(location string, access Access) (*Tree, error) {
 	}
 	switch u.Scheme {
 	case "file":
-		if u.Path == "" || u.Host != "" && u.Host != "localhost" { // file://disk would be the current folder
+		// Refuse a URL such as file://disk. It has the host "disk" and an empty path, which would list the current
+		// folder.
+		if u.Path == "" || u.Host != "" && u.Host != "localhost" {
 			return nil, fmt.Errorf("%s is not file:///PATH: the path begins with a slash", location)
 		}
 		return folderTree(u.Path), nil

@@ -31,8 +31,8 @@ func poolKey(serverID, address string) string {
 // pools holds the connections of calls by poolKey.
 type pools struct {
 	idleTimeout time.Duration
-	// generation grows when this node's hello or certificate changes. Connections that were being
-	// dialled or used at that moment are not kept.
+	// generation is incremented when this node's certificate changes, or the ids with which it introduces itself on
+	// a new connection. Connections that were being dialled or used at that moment are not returned to the pool.
 	generation atomic.Uint64
 
 	mu     sync.Mutex

@@ -5,7 +5,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Followed is an event of the running command that package rule must react to.
+// Followed is a change to the catalogue, made by the running command, that may require replication rules to lock,
+// release or copy files. Package rule reacts to it.
 type Followed struct {
 	Kind Kind
 	// Ref is the DID that the event is about. Child is the DID that was attached to Ref or detached from it.
@@ -14,7 +15,8 @@ type Followed struct {
 	DID command.DIDType
 	// RSE is the name of the replica's RSE. Old and New are the letters of its states.
 	RSE, Old, New string
-	// Purge is set if a DID expires, and the replicas that only its rules lock may then be deleted at once.
+	// Purge is set if the event is the expiry of a DID, and the replicas that only this DID's rules lock may then
+	// be deleted at once, without a grace period.
 	Purge bool
 }
 
@@ -29,7 +31,7 @@ const FileFound Kind = 254
 // the previous value, or "".
 const MetadataEdited Kind = 253
 
-// Edit is a change to the metadata of a collection, as MetadataEdited describes it.
+// Edit records that the metadata key Key of the collection Ref has changed. Old is the previous value, or "".
 type Edit struct {
 	Ref      kv.Ref
 	Key, Old string
@@ -42,8 +44,8 @@ const RSEBack Kind = 252
 // registered. The file is locked, and its rules can now copy from that replica.
 const ReplicaVouched Kind = 251
 
-// collectFollowed queues an event for rules or subscriptions, which fetch it with Followed, Made or Edits. It
-// drops the events that neither reacts to, such as those of new files and of unlocked files' replicas.
+// collectFollowed queues a change to the catalogue if replication rules or subscriptions must react to it. It drops
+// the other changes, such as a new file, or a new or changed replica of a file that no rule locks.
 func (l *Log) collectFollowed(c *Change) {
 	switch c.Kind {
 	case ReplicaAdded, ReplicaChanged:
@@ -56,7 +58,9 @@ func (l *Log) collectFollowed(c *Change) {
 		}
 		return
 	case MetadataEdited:
-		if n := len(l.made); n == 0 || l.made[n-1] != c.Ref { // skip a collection just created: subscriptions will see its final metadata anyway
+		// Queue the metadata edit for the subscriptions, unless this command has just created the collection: they
+		// are compared with a new collection's final metadata anyway.
+		if n := len(l.made); n == 0 || l.made[n-1] != c.Ref {
 			l.edits = append(l.edits, Edit{c.Ref, c.Key, c.Old})
 		}
 		return

@@ -42,7 +42,9 @@ func Declare(tx changes.Tx, at kv.Stamp, c *command.DeclareDamaged) ([]byte, err
 		return nil, command.Errorf(command.CodeReplicaNotFound, "%s:%s has no replica at %s", c.Scope, c.Name, element.Name)
 	case r.Replica.State != command.StateAvailable || c.Version != 0 && r.Replica.Revision != c.Version:
 		return nil, command.Errorf(command.CodeVersionMismatch, "the replica of %s:%s at %s has changed since it was read", c.Scope, c.Name, element.Name)
-	case r.Replica.Changed: // older movers report a changed file as damaged
+	// A replica that is known to have been edited on its storage is not declared bad. Older movers cannot tell an
+	// edit from damage, and report both as damage.
+	case r.Replica.Changed:
 		return encodeResult(command.BadStateSuspicious)
 	case hour.left == 0:
 		return nil, command.Errorf(command.CodeRSEBlocked, "%d damaged replicas at %s were declared within an hour, and no more are: "+
@@ -50,7 +52,9 @@ func Declare(tx changes.Tx, at kv.Stamp, c *command.DeclareDamaged) ([]byte, err
 	}
 	declaration := did.BadReplica{State: command.BadStateBad, Account: holder.ID, Reason: c.Reason}
 	undamaged := did.CopySearch{View: tx, Now: at.Time, Trusts: func(s *did.Suspicion) bool { return !s.Damaged }, Looks: otherLooks}
-	undamaged.Adopted = true // a copy verified only by a forgeable adler32 is still better than this damaged one
+	// In the search for another good copy, also accept an untrusted account's copy that was verified only by its
+	// adler32. That checksum can be forged, but such a copy is still better than the damaged one.
+	undamaged.Adopted = true
 	other, err := undamaged.HasOther(r.Ref(), r.File(), element.ID)
 	if err != nil {
 		return nil, err

@@ -113,7 +113,9 @@ func (c *invariants) checkLinkLoad(key, value []byte) {
 }
 
 func (c *invariants) checkMover(key, value []byte) {
-	if len(key) == 20 { // a key with an RSE's number appended stores the mover's position in that RSE's queues
+	// A key of 20 bytes is a mover's id (16 bytes) and an RSE's number (4 bytes). Its record holds the mover's
+	// position in that RSE's transfer queues, so the mover's own record must exist.
+	if len(key) == 20 {
 		_, found := mustGet2(c.v.Get(append([]byte{kv.TableMover}, key[:16]...)))
 		require(found, "the place belongs to no mover")
 		return

@@ -21,9 +21,9 @@ func newPurgeGuard(v kv.View, now int64) *purgeGuard {
 	return &purgeGuard{did.CopySearch{View: v, Now: now, Trusts: did.Unsuspected, Looks: otherLooks}}
 }
 
-// isWanted reports whether a file is still needed: a rule locks it, a replica has no tombstone, or its last good copy
-// was declared bad and it is not lost yet. An unlocked replica that came from an untrusted account (Claimant, Adopted)
-// does not count.
+// isWanted reports whether a file is still needed. It is if a rule locks one of its replicas, if a replica has no
+// tombstone (a mark for deletion), or if its last good copy was declared bad and the file is not declared lost yet.
+// A replica that an untrusted account has supplied counts only if a rule locks it.
 func isWanted(d *did.DID) bool {
 	return d.BadSince != 0 || slices.ContainsFunc(d.Replicas, func(r did.Replica) bool {
 		return len(r.Locks) > 0 || r.Tombstone == 0 && r.Claimant == 0 && !r.Adopted
@@ -57,9 +57,10 @@ func (g *purgeGuard) keepsFile(ref kv.Ref, d *did.DID) (bool, error) {
 	return g.lacksCopy(ref, d)
 }
 
-// keepsEntry reports whether a file in the trash must not be purged, because the file is still needed and has
-// no good copy. It also keeps the copies of a lost file that were trashed before the loss, although a lost file
-// has no locks. Any of these copies may be the last intact one, even if it was not available.
+// keepsEntry reports whether a file in the trash must not be deleted permanently, because the file is still needed
+// and has no good copy. A file that was declared lost has no locks, so it would not count as needed. Its copies
+// that went to the trash before the loss are kept anyway: any of them may be the last intact one, even if it was
+// not available.
 func (g *purgeGuard) keepsEntry(e *trash.Entry) (bool, error) {
 	if e.File.Name == "" {
 		return false, nil
@@ -69,7 +70,9 @@ func (g *purgeGuard) keepsEntry(e *trash.Entry) (bool, error) {
 		return false, err
 	}
 	isBad := e.Release.Cause == command.DeletedAsBad
-	if !d.Lost || !e.IsReplica() || isBad && e.Task == trash.TaskConfirm { // a new entry has no snapshot yet
+	// For a lost file, the code below reads the entry's snapshot, which records whether the file was already lost
+	// when the bad replica went to the trash. An entry that no mover has confirmed has no snapshot yet.
+	if !d.Lost || !e.IsReplica() || isBad && e.Task == trash.TaskConfirm {
 		return g.keepsFile(e.File, d)
 	}
 	if isBad {

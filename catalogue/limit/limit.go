@@ -49,7 +49,7 @@ func getLimit(v kv.View, key []byte) (bytes int64, found bool, err error) {
 	return bytes, err == nil, err
 }
 
-// Local is the limit of an account at the RSE with a number.
+// Local is the storage quota of an account at one RSE, which is identified by its internal number.
 type Local struct {
 	RSE   uint32
 	Bytes int64

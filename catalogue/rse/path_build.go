@@ -12,8 +12,8 @@ import (
 const (
 	algorithmHash     = "hash"
 	algorithmIdentity = "identity"
-	// AlgorithmName is the algorithm that uses a file's name as its path, since feature level 10. Its name is its own
-	// template, so it cannot clash with an algorithm that a setting defines.
+	// AlgorithmName is the path algorithm that uses a file's name as its path, since feature level 10. It is named
+	// after its path template, so that the name cannot clash with an algorithm that a cluster setting defines.
 	AlgorithmName = "{name}"
 	// algorithmDefault stands for the cluster's default.
 	algorithmDefault = "default"

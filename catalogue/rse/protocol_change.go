@@ -78,8 +78,9 @@ func UpdateProtocols(tx changes.Tx, at kv.Stamp, c *command.UpdateProtocols) ([]
 	return nil, r.noteRelocation(tx, at, before)
 }
 
-// findProtocol returns the index of a protocol. Since feature level 10, localhost also names a protocol without a host, such as
-// file:///data, because a URL of the API cannot have an empty part.
+// findProtocol returns the index in r.Protocols of the protocol with key's scheme, host and port. API requests name
+// a protocol in their URL path, where the host cannot be empty. So since feature level 10, the host localhost also
+// matches a protocol without a host, such as file:///data.
 func (r *RSE) findProtocol(v kv.View, key Protocol) (i int, found bool, err error) {
 	if i, found = slices.BinarySearchFunc(r.Protocols, key, compareProtocols); found || key.Hostname != defaultHostname {
 		return i, found, nil
@@ -87,7 +88,8 @@ func (r *RSE) findProtocol(v kv.View, key Protocol) (i int, found bool, err erro
 	return r.findHostless(v, key)
 }
 
-// findHostless returns the index of the protocol that has the scheme and port of key and no host, since feature level 10.
+// findHostless returns the index in r.Protocols of the protocol that has no host, and the scheme and port of key.
+// Below feature level 10, it finds none.
 func (r *RSE) findHostless(v kv.View, key Protocol) (i int, found bool, err error) {
 	key.Hostname = ""
 	if i, found = slices.BinarySearchFunc(r.Protocols, key, compareProtocols); found {
@@ -130,7 +132,8 @@ func DeleteProtocols(tx changes.Tx, at kv.Stamp, c *command.DeleteProtocols) ([]
 	return nil, r.noteRelocation(tx, at, before...)
 }
 
-// checkPrefix refuses a new prefix that leads out of the directory that it names.
+// checkPrefix refuses to change a protocol's path prefix to one with the segment "." or "..", which could lead out
+// of the RSE's directory on the storage. An unchanged prefix is always accepted.
 func checkPrefix(v kv.View, old, prefix string) error {
 	if prefix == old {
 		return nil

@@ -24,7 +24,9 @@ func (s *rseSelector) checkCollectionQuota(ref kv.Ref, d *did.DID, r *Rule, c *c
 	if !s.level9 || !s.strict || c.allowance == nil || d.Type == command.TypeFile {
 		return nil
 	}
-	if r.SplitContainer && d.Type == command.TypeContainer { // the rules on its datasets need no quota
+	// Such a rule is split into one rule per dataset of the container, and those rules are exempt from quota, as in
+	// Rucio.
+	if r.SplitContainer && d.Type == command.TypeContainer {
 		return nil
 	}
 	few, err := did.HoldsFew(s.tx, ref, d, s.sizeWork)
@@ -117,9 +119,10 @@ func (c *chooser) withQuota(candidates []candidate, size uint64) ([]candidate, e
 	return roomy, err
 }
 
-// withQuotaForNewReplicas drops each candidate RSE that holds none of the files, if the files exceed the account's
-// quota there once its unlocked replicas are counted. If too few candidates would remain, it returns all, and
-// checkQuotaForLock decides for each file.
+// withQuotaForNewReplicas returns the candidate RSEs that already hold one of the files, or at which the rule's
+// account has enough quota for all of them. Replicas that the account has registered count against that quota even
+// if no rule locks them. If fewer RSEs would remain than the rule needs copies, it returns all candidates, and the
+// quota is checked later, when each file is locked.
 func (c *chooser) withQuotaForNewReplicas(candidates []candidate, u *fileGroup) ([]candidate, error) {
 	if c.allowance == nil {
 		return candidates, nil

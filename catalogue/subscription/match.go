@@ -17,9 +17,10 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Follow creates the rules that subscriptions ask for on the collections that the running command has created,
-// and queues those that it has edited. The state machine calls it after each command that was not refused. If
-// there are many collections, CarryOut handles the rest.
+// Follow creates the rules that subscriptions ask for on the collections that the running command has created.
+// Collections whose metadata it has edited are queued, and so are new ones that exceed the command's work budget; a
+// later CarryOutRules command compares those with the subscriptions. The state machine calls Follow after each
+// command that was not refused.
 func Follow(tx changes.Tx, at kv.Stamp) error {
 	if err := queueEdited(tx, at, tx.Edits()); err != nil {
 		return err
@@ -41,7 +42,8 @@ type matching struct {
 	at     kv.Stamp
 	active []matcher
 	names  kv.ScopeNames
-	// budget is the command's remaining work budget; see workPerCommand.
+	// budget is the work that the running command may still spend on subscriptions. Once it is used up, the
+	// remaining collections are queued for a later command.
 	budget int
 	// compared is the cost so far of comparing the current collection with the filters, in record reads.
 	compared int
@@ -68,7 +70,9 @@ func (m *matching) compareNew(made []kv.Ref) error {
 	for _, ref := range made {
 		if m.budget <= 0 {
 			m.tx.Put(waitingKey(ref), nil)
-			if m.level10 { // an earlier collection with this name may have left a resume position
+			// A deleted collection with the same name may have left a record of the subscription at which its
+			// comparison had paused. Remove it, so that the new collection is compared with all subscriptions.
+			if m.level10 {
 				m.tx.Delete(resumeKey(waitingKey(ref)))
 			}
 			continue
@@ -80,8 +84,9 @@ func (m *matching) compareNew(made []kv.Ref) error {
 	return nil
 }
 
-// compareCollection creates the rules that subscriptions ask for on a collection. For an edited collection,
-// only subscriptions that did not match before create rules, unless it was marked as new.
+// compareCollection creates the rules that matching subscriptions ask for on a collection. If the collection's
+// metadata was edited, only subscriptions that did not match before the edit create rules, unless a client has set
+// the metadata key is_new, which asks for a comparison with all subscriptions.
 func (m *matching) compareCollection(ref kv.Ref, edited *editedCollection) error {
 	queued := waitingKey(ref)
 	if edited != nil {
@@ -108,8 +113,9 @@ func (m *matching) compareCollection(ref kv.Ref, edited *editedCollection) error
 	return m.compareWith(rest, ref, c, edited, queued)
 }
 
-// compareWith compares a collection with some subscriptions. If the cost reaches pausePrice, it queues the
-// collection again under the key queued, with the position at which to resume.
+// compareWith matches a collection against the filters of some subscriptions, and creates the rules that they ask
+// for. If evaluating the filters has cost as much as pausePrice record reads, it pauses: it queues the collection
+// under the store key queued, and records the subscription at which a later command resumes.
 func (m *matching) compareWith(subscriptions []matcher, ref kv.Ref, c *collection, edited *editedCollection, queued []byte) error {
 	var before *collection
 	if edited != nil && !edited.isMarkedNew() {
@@ -223,8 +229,8 @@ func (m *matching) noteFailure(s matcher, ref kv.Ref, failure error) {
 // maxProblem is the maximum length of Subscription.Problem in bytes.
 const maxProblem = 512
 
-// storeProblem stores why a subscription could not create a rule on a collection. If problem is "", it clears the
-// subscription's flag Broken.
+// storeProblem marks a subscription as broken, and stores problem, the reason why it could not create a rule on a
+// collection. If problem is "", it removes the mark.
 func (m *matching) storeProblem(s *Subscription, ref kv.Ref, problem string) error {
 	if problem == "" && !s.Broken {
 		return nil
@@ -246,8 +252,9 @@ func (m *matching) storeProblem(s *Subscription, ref kv.Ref, problem string) err
 // since all other commands wait for them. The API limits replication_rules to the same number.
 const maxSplit = 100
 
-// addRule creates a rule or, with split_rule, one rule per copy. room is the number of rules that may still be created
-// for the collection, and a split into more is refused. It returns how many rules it attempted.
+// addRule creates one of a subscription's rules on a collection. If the subscription's filter sets split_rule, it
+// creates a separate rule for each copy instead, and fails if that needs more than room rules. It returns how many
+// rules it attempted.
 func (m *matcher) addRule(tx changes.Tx, at kv.Stamp, ref kv.Ref, id [16]byte, o *command.RuleOptions, room int) (tried int, err error) {
 	if !m.filter.split {
 		return 1, rule.AddFor(tx, at, ref, id, o, filesPerRule)
@@ -280,8 +287,9 @@ func (m *matcher) completeOptions(v kv.View, o *command.RuleOptions) error {
 	return nil
 }
 
-// ruleID derives the id of a subscription's rule number i, so that it is the same on every node. It includes
-// the revision, because an earlier collection with the same name may still have rules.
+// ruleID derives the id of rule number i of a subscription on a collection, so that the id is the same on every
+// node. The catalogue's current revision is hashed in as well, because a deleted collection with the same name may
+// still have rules, whose ids must not be reused.
 func (m *matcher) ruleID(at kv.Stamp, ref kv.Ref, i int) [16]byte {
 	sum := sha256.Sum256(kv.AppendNumber(kv.AppendNumber(kv.AppendRef0(m.ID[:], ref), uint64(i)), at.Revision))
 	return [16]byte(sum[:16])

@@ -5,8 +5,9 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// endLeases returns the copies of expired leases to their queues, the oldest first, and deletes those that were
-// canceled meanwhile. A mover may still report such a copy until another mover leases it.
+// endLeases takes back the transfer requests whose lease to a mover has expired, the oldest first. It queues them
+// again, or deletes them if they were canceled meanwhile. The first mover may still report the result of a requeued
+// transfer until another mover leases it.
 func endLeases(tx changes.Tx, now int64) error {
 	var over []*Request
 	for r, err := range kv.Records(tx, []byte{kv.TableCopyLease}, kv.TimeKey(kv.TableCopyLease, now+1), leaseEntryReader(tx)) {

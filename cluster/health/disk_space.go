@@ -15,8 +15,8 @@ const (
 	minFreeMost  = 1 << 30
 )
 
-// Space describes a file system, in bytes. Free is the space that this process may use. It includes Held, the
-// space that the node's reserve file occupies.
+// Space holds the size and the free space of a file system, in bytes. Free is the space that this process may use.
+// It includes Held, the size of a file with which the node sets space aside for when the disk is full.
 type Space struct{ Free, Held, Size uint64 }
 
 // FreeSpace returns the size and the free space of the file system that holds a folder.
@@ -37,9 +37,9 @@ func (s Space) watermark(minFree int64) uint64 {
 	return min(s.Size/minFreeShare, minFreeMost)
 }
 
-// Next returns the report with a new measurement of the file system. A low disk stays low until it has a
-// quarter more than the watermark, so that the state does not flap. minFree is the watermark in bytes, or 0
-// for the default.
+// Next returns the health report updated with s, a new measurement of the disk. A disk counts as low once its free
+// space falls below a threshold, and stays low until the free space is 25 % above it, so that the state does not
+// flap. minFree is that threshold in bytes, or 0 for the default.
 func (r Report) Next(s Space, minFree int64) Report {
 	r.Wanted = s.watermark(minFree)
 	below := func(free uint64, already bool) bool {

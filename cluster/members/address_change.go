@@ -13,8 +13,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// checkedMove is the result of the calls that a leader makes before it gives a member another address. The calls dial
-// and take several round trips, so they run outside the lock on the membership, and members can move together.
+// checkedMove holds the results of the checks that a leader makes before it changes a member's address: whether
+// another process runs as that member, and whether another member runs at the new address. The checks take several
+// network round trips, so they run without the membership lock, and several members can move at once.
 type checkedMove struct {
 	// from is the member's previously listed address. holders are the members that were listed at its new address.
 	from      string
@@ -23,14 +24,16 @@ type checkedMove struct {
 	taken     *command.Error
 }
 
-// checkMove makes the calls that must precede a member's change of address, and returns their results. It
-// returns nil if the request is no change of address, is not authorized, or needs a join token.
+// checkMove checks over the network that a member may move to a new address: no other process may run as that
+// member, and no other member at that address. It returns nil without checking if the request changes no address,
+// is not authorized, or needs a join token.
 func (m *Members) checkMove(ctx context.Context, q join.Request) *checkedMove {
 	listed := m.AddressOf(q.ServerID)
 	if listed == "" || listed == q.Address {
 		return nil
 	}
-	// A move that needs a join token is checked later, because tokens are used up under the membership lock.
+	// If the address change needs a join token, skip the checks for now. They run later under the membership lock,
+	// because a token may be consumed only under that lock.
 	if token, err := m.securityMode().Move(q.Asker()); token || err != nil {
 		return nil
 	}
@@ -47,7 +50,8 @@ func (m *Members) callForMove(ctx context.Context, q join.Request, listed string
 	return move
 }
 
-// holdersOf returns the members that are listed at an address, or at a placeholder for it.
+// holdersOf returns the members that Raft's configuration lists at an address, also if its port is written with
+// leading zeros (host:07080). That spelling frees an address for another member.
 func (m *Members) holdersOf(address string) (ids []raft.ServerID) {
 	for _, s := range m.Servers() {
 		if addressbook.Plain(string(s.Address)) == address {

@@ -26,7 +26,7 @@ type Change struct {
 	// Membership is Status.Membership as the operator saw it. If the membership has changed since, the change
 	// is refused. Empty accepts any membership.
 	Membership string `json:"membership,omitempty"`
-	// Force allows a change after which no further loss is tolerated.
+	// Force allows a membership change after which the failure of one more voter would stop all writes.
 	Force bool `json:"force,omitempty"`
 	// By is the account that requests it, for the log.
 	By string `json:"by,omitempty"`
@@ -127,7 +127,9 @@ func (m *Members) changeMember(ctx context.Context, v core.View, c Change) *comm
 			return m.ifStillLeader(ctx, nil)
 		case s.Stays == watch.StaysByFlag:
 			return refuseByFlag(s)
-		case s.Answers() && !s.CaughtUp: // the member lags, or this leader has not measured its progress yet
+		// Do not promote a reachable learner until it is known to have caught up with the log. It may lag, or this
+		// leader may not have measured its progress yet.
+		case s.Answers() && !s.CaughtUp:
 			return command.Errorf(command.CodeNotReady, "%s is still catching up: promote it when it has", s.Name)
 		}
 	}
@@ -207,11 +209,11 @@ func (m *Members) commitChange(a voters.Action, s voters.Server, why string) *co
 	return nil
 }
 
-// FollowRules makes the automatic membership changes that are due, and reports whether a learner is waiting
-// for its promotion.
+// FollowRules makes the membership changes that need no operator, such as promoting a learner that has caught up,
+// or demoting a voter. It reports whether a learner is waiting for its promotion.
 func (m *Members) FollowRules(epoch context.Context) (joining bool) {
 	if !m.membership.tryLock() {
-		return true // another change is in progress
+		return true // another membership change is in progress, so the membership is not final yet
 	}
 	defer m.membership.unlock()
 	rules := m.Config.Rules()
@@ -221,7 +223,8 @@ func (m *Members) FollowRules(epoch context.Context) (joining bool) {
 		if !due {
 			return slices.ContainsFunc(all, func(s voters.Server) bool { return !s.Voter && s.Stays == "" && s.Answers() })
 		}
-		if s.ID == m.ServerID() { // the leader must lose its vote: transfer leadership, and let the next leader demote it
+		// The member to demote is this leader. Transfer leadership, and let the next leader demote it.
+		if s.ID == m.ServerID() {
 			next, found := voters.Successor(all, s.ID)
 			return found && m.TransferTo(epoch, next.ID) == nil
 		}

@@ -14,7 +14,8 @@ import (
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
-// learnerTime bounds TellLearner on a LAN. The member syncs its node file and the folder before it responds.
+// learnerTime is the timeout, on a LAN, of the call that tells a member whether it must stay a learner (a
+// non-voting member). It includes disk syncs, because the member stores the setting before it responds.
 const learnerTime = 2 * time.Second
 
 // learnerMessage tells a member whether it must stay a learner.
@@ -34,12 +35,13 @@ func (m *Members) TellLearner(ctx context.Context, s voters.Server, learner bool
 	case err != nil:
 		return command.Errorf(command.CodeUnsupportedOperation, "%s cannot be reached: %v", s.Name, err)
 	case code == command.CodeUnknownMethod && !learner:
-		return nil // an earlier version stores no learner mark, so there is nothing to clear
+		return nil // a member of an earlier version cannot be set to stay a learner, so there is no setting to clear
 	case code == command.CodeUnknownMethod:
 		return command.Errorf(command.CodeUnsupportedOperation, "%s runs an earlier version, which cannot stay a learner: upgrade it first", s.Name)
 	case code == command.CodeUnsupportedOperation:
 		return refuseByFlag(s)
-	case code != command.CodeOK: // the member may not know yet that this node is the leader
+	// Any other refusal is worth a retry: the member may not know yet that this node is the leader.
+	case code != command.CodeOK:
 		return command.Errorf(command.CodeNotReady, "%s did not hear whether it is to vote (%s): repeat the command", s.Name, code)
 	}
 	return nil

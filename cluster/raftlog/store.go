@@ -21,9 +21,10 @@ import (
 // FileName is the name of the store's file in a data folder.
 const FileName = "raft.db"
 
-// ErrMustRestart is in the chain of every failed write, unless the disk was full and nothing was stored. It
-// also covers two writes to a full disk, after which Raft v1.7.3 would rely on entries that the log lacks:
-// entries that replace removed ones, and a membership change at the leader.
+// ErrMustRestart is wrapped by the error of a failed write to the Raft log after which the node must stop. That is
+// every failed write, except one that stored nothing because the disk was full. Even on a full disk, two appends
+// are fatal, because Raft v1.7.3 would afterwards rely on entries that the log lacks: entries that replace a
+// truncated end of the log, and a membership change at the leader.
 var ErrMustRestart = errors.New("the node cannot go on after this write of its log has failed")
 
 // Store is Raft's log and stable store in one bbolt file, with a journal in front of it. It measures the
@@ -44,41 +45,46 @@ type Store struct {
 	RefuseAppend func() error
 	// BeforeSync runs once for each sync, and makes the disk slow in tests; nil otherwise.
 	BeforeSync func()
-	// MayJournal, if set, reports whether appends may go to the journal.
+	// MayJournal, if set, reports whether appends may go to the journal, a write-ahead file that needs one sync per
+	// append where bbolt needs two. If it is nil or returns false, appends go straight to bbolt.
 	MayJournal func() bool
 	// Writing, if set, is called with entries that are about to be written.
 	Writing func([]*raft.Log)
 	// DiskFull, if set, is called when a write finds the disk full. It may free space, because the write is
 	// repeated once.
 	DiskFull func()
-	// MayTruncate may refuse to drop the end of the log, from low to last. It is nil before Raft
-	// runs.
+	// MayTruncate is called before Raft deletes the end of the log, the entries from index low to last. An error
+	// prevents the deletion. It is nil before Raft runs.
 	MayTruncate func(low, last uint64) error
 	// Leads, if set, reports whether this node leads.
 	Leads func() bool
-	// SnapshotsInRow counts the snapshots that were installed since the last append, and that ended within the
-	// log, so brought no progress.
+	// SnapshotsInRow counts the snapshots from the leader that were installed since the last append, although the
+	// log already reached their last index. They brought no progress, so a node with a high count stops.
 	SnapshotsInRow atomic.Int32
 
-	// Needed, if set, returns the first entry that a member needs to catch up, or 0. The log keeps the
-	// entries from there on, as it does for Hold.
+	// Needed, if set, returns the index of the first entry that a lagging member needs to catch up, or 0. When Raft
+	// truncates the beginning of the log, the entries from that index on are kept, up to heldBytes in total.
 	Needed func() uint64
 
-	voteTerm   atomic.Uint64 // term of a vote, kept here until Raft stores the vote's candidate
-	storedTerm atomic.Uint64 // the current term that this process has stored last
+	// voteTerm is the term of a vote that is not written to disk yet. It is written after the vote's candidate, so
+	// that a crash in between cannot give the new vote to the previous candidate.
+	voteTerm   atomic.Uint64
+	storedTerm atomic.Uint64 // the last value written for Raft's current term; an equal value is not written again
 	held       atomic.Uint64 // first index that Hold protects from truncation; 0 for none
 	cut        atomic.Bool   // the end of the log was dropped, and nothing has been appended since
 
-	writeLock     chan struct{}           // holds a token during each write that depends on the journal
+	writeLock     chan struct{}           // a mutex, as a channel of size 1, that every user of the journal file holds
 	journal       *journal                // nil if there is none
-	journalFailed time.Time               // when the journal last failed
+	journalFailed time.Time               // when the journal last failed; appends bypass it for journalPause after that
 	sync          func(*os.File) error    // syncData, except in tests
 	storeLogs     func([]*raft.Log) error // bolt.StoreLogs, except in tests
 
-	mu     sync.Mutex
-	tail   []*raft.Log      // the entries that are only in the journal
-	looked time.Time        // start of the running append, or the last call of Stuck during it; zero if no append runs
-	stuck  time.Duration    // duration of the running append up to looked
+	mu   sync.Mutex
+	tail []*raft.Log // the newest log entries, which are in the journal file but not yet in bbolt
+	// looked and stuck measure how long the running append has taken, to detect a hung disk. looked is the time of
+	// the last measurement, or zero if no append runs. stuck is the duration counted until then.
+	looked time.Time
+	stuck  time.Duration
 	mean   float64          // recent mean size of an entry in bytes
 	writes [2]time.Duration // durations of the last two write transactions, newest first
 }
@@ -89,8 +95,9 @@ func Open(dir string, seconds prometheus.Observer) (*Store, error) {
 	return openWritable(dir, seconds, (*Store).takeJournal)
 }
 
-// OpenRemains opens the store for a recovery. Unlike Open, it accepts a lost or damaged journal, and keeps the
-// entries before the damage. Open refuses the folder until the first write, EndJournal or ResetTerm.
+// OpenRemains opens the store for a disaster recovery. Unlike Open, it accepts a journal (the write-ahead file with
+// the newest entries) that is lost or damaged, and keeps the entries before the damage. Open still refuses such a
+// folder until the returned store has been written to, or EndJournal or ResetTerm has been called.
 func OpenRemains(dir string, seconds prometheus.Observer) (*Store, error) {
 	return openWritable(dir, seconds, (*Store).loadRemains)
 }
@@ -117,8 +124,8 @@ func OpenStopped(dir string) (*Store, error) {
 	return openStore(filepath.Join(dir, FileName), openStoppedBolt, (*Store).loadJournal)
 }
 
-// openStore verifies a file, opens it with way, and then calls prepare. Its errors begin with the name of the
-// faulty file.
+// openStore verifies the bbolt file at path, opens it with the function way, and then calls prepare on the new
+// Store. Its errors begin with the name of the faulty file.
 func openStore(path string, way func(path string) (*raftboltdb.BoltStore, error), prepare func(*Store) error) (*Store, error) {
 	garbled, err := verifyBolt(path)
 	if err != nil {
@@ -138,8 +145,8 @@ func openStore(path string, way func(path string) (*raftboltdb.BoltStore, error)
 	return s, nil
 }
 
-// accessBolt runs work on bbolt through catchFaults, and adds the file's name to errors. On a full disk, it
-// calls DiskFull and retries once.
+// accessBolt runs work, which uses the bbolt file, and converts a panic in it to an error. It adds the file's name
+// to errors. If the disk is full, it calls the DiskFull callback, which may free space, and retries once.
 func (s *Store) accessBolt(work func() error) error {
 	err := catchFaults(work)
 	if errors.Is(err, halt.ErrDiskFull) && s.DiskFull != nil {
@@ -158,8 +165,8 @@ func isBenign(err error) bool {
 	return errors.Is(err, raft.ErrLogNotFound) || errors.Is(err, raftboltdb.ErrKeyNotFound) || errors.Is(err, bbolterrors.ErrDatabaseNotOpen)
 }
 
-// Close ends the journal and closes the file. A store whose pages are damaged may never give back its locks, so the wait
-// is bounded; the lock on the file ends with the process.
+// Close closes the journal and the bbolt file. After a panic on a damaged page, bbolt may never release its
+// mutexes, so Close waits at most closeTimeout. The lock on the file is then released when the process exits.
 func (s *Store) Close() error {
 	done := make(chan error, 1)
 	go func() { done <- errors.Join(s.closeJournal(), s.accessBolt(s.bolt.Close)) }()
@@ -334,11 +341,12 @@ func (s *Store) Term() (uint64, error) {
 	return term, err
 }
 
-// The minimum and maximum number of entries that the log keeps before a snapshot.
+// The minimum and maximum number of entries that the log retains although a snapshot already covers them.
 const leastEntries, mostEntries = 1 << 10, 1 << 20
 
-// EntriesFor returns the number of entries of a mean size that fill half of limit bytes. The log keeps that
-// many before a snapshot, and the next snapshot is due after that many more.
+// EntriesFor returns how many log entries of mean bytes each fill half of limit, the log's size limit in bytes. The
+// log retains that many entries that the last snapshot covers, and the next snapshot is due after that many new
+// ones, so the two halves together stay near the limit.
 func EntriesFor(limit int, mean float64) uint64 {
 	if mean <= 0 {
 		return 8 << 10
@@ -350,12 +358,14 @@ func EntriesFor(limit int, mean float64) uint64 {
 // their total size is below heldBytes. If from is 0, no entries are protected.
 func (s *Store) Hold(from uint64) { s.held.Store(from) }
 
-// heldBytes bounds the log that Hold and Needed keep. A higher value rides out longer outages of the archive, but
-// the file grows with it and never shrinks.
+// heldBytes is the maximum size of the old entries that are kept from truncation because the log archive or a
+// lagging member still needs them. A higher value rides out longer outages of the archive, but the log's file grows
+// with it and never shrinks.
 const heldBytes = 512 << 20
 
-// lastRemovable returns the index, at most high, up to which Raft may truncate the beginning of the log without
-// losing entries that Hold or Needed keep. last is the log's last index.
+// lastRemovable returns the index, at most high, up to which Raft may truncate the beginning of the log. It spares
+// the entries that the log archive or a lagging member still needs, unless they exceed heldBytes. last is the log's
+// last index.
 func (s *Store) lastRemovable(high, last uint64) uint64 {
 	holds := []uint64{s.held.Load()}
 	if s.Needed != nil {
@@ -369,8 +379,9 @@ func (s *Store) lastRemovable(high, last uint64) uint64 {
 	return high
 }
 
-// DeleteRange removes entries. Raft truncates the beginning of the log after a snapshot, and its end if a
-// leader has other entries. MayTruncate can refuse the latter, so that no committed entry is removed.
+// DeleteRange removes the entries from index low to high. Raft truncates the beginning of the log after a snapshot,
+// and its end if that conflicts with the leader's log. The callback MayTruncate can refuse the latter, so that no
+// committed entry is removed.
 func (s *Store) DeleteRange(low, high uint64) error {
 	last, err := s.LastIndex()
 	if err != nil || last == 0 {

@@ -7,10 +7,10 @@ type Remedy int
 
 // The remedies.
 const (
-	RemedyUnknown Remedy = iota // the folder no longer says whether the cluster has other voters
-	RemedyRejoin                // other voters have the data
-	RemedyRecover               // the node is the only voter
-	RemedyRestore               // the node is the only member, and has lost the identity that a recovery needs
+	RemedyUnknown Remedy = iota // no repair can be advised: the data folder's record of the cluster's members is unreadable
+	RemedyRejoin                // join the cluster again with an empty data folder: other voters have the data
+	RemedyRecover               // recover the cluster from what remains in the data folder: the node is the only voter
+	RemedyRestore               // restore a backup: the node is the only member, and has lost the file with its server and cluster ids
 )
 
 // RemedyFor returns the remedy for a data folder, by the membership that it remembers.

@@ -28,13 +28,15 @@ func (t *Transport) noteHeartbeat(peer raft.ServerID, term uint64, answered bool
 		return
 	}
 	if before, _ := t.absent.Swap(peer, term); before != term {
-		t.progress.Cut(peer) // close the pipelines, because a large request in flight would take long to time out
+		// The peer has just stopped responding. Close the pipelined replication streams to it, because a large
+		// request in flight on one of them would take long to time out.
+		t.progress.Cut(peer)
 		t.progress.changePeer(peer, func(known *Peer) { known.Snapshots = 0 })
 	}
 }
 
-// awaitReturn waits while the heartbeats of a term to a peer fail, as long as this server leads in that term
-// and the peer is a member.
+// awaitReturn blocks while a peer does not respond to heartbeats. It returns early if this server is no longer the
+// leader in term, or if the peer is no longer a member.
 func (t *Transport) awaitReturn(peer raft.ServerID, term uint64) {
 	for r := t.requests.owner.Load(); r != nil && r.State() == raft.Leader && r.CurrentTerm() == term; time.Sleep(absencePoll) {
 		if in, _ := t.absent.Load(peer); in != term {
@@ -43,13 +45,14 @@ func (t *Transport) awaitReturn(peer raft.ServerID, term uint64) {
 		if !slices.ContainsFunc(r.GetConfiguration().Configuration().Servers, func(s raft.Server) bool { return s.ID == peer }) {
 			return
 		}
-		// Record the failure as the peer's, so that the stall is not blamed on this leader: a leadership
-		// transfer would not help.
+		// Record that the peer is at fault. Otherwise the stalled replication could be blamed on this leader, and
+		// cause a leadership transfer that would not help.
 		t.progress.recordFailure(peer, errNoHeartbeats)
 	}
 }
 
-// paceRefusal replaces Raft's growing pause with a fixed one, if a peer could not store the entries.
+// paceRefusal sleeps for refusalPause if a follower could not store the entries of an append request. It then marks
+// the response so that Raft retries at once, instead of backing off exponentially.
 func paceRefusal(q *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) {
 	if !r.Success && !r.NoRetryBackoff && r.Term <= q.Term {
 		time.Sleep(refusalPause)

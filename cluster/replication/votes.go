@@ -52,7 +52,8 @@ func (q *requests) refuseOvertakenPreVote(rpc raft.RPC, asked *raft.RequestPreVo
 		return false
 	}
 	began := time.Now()
-	// Measure how long Raft is busy. It refuses this append, which has term 0, as soon as it is free.
+	// Measure how long Raft's main loop stays busy, by sending it a dummy append request and timing the response.
+	// The request has term 0, so Raft rejects it without any effect as soon as the loop is free.
 	own := q.injectAppend(&raft.AppendEntriesRequest{RPCHeader: asked.RPCHeader})
 	if own == nil || time.Since(began) < busyVoting || own.Term != asked.Term || r.State() != raft.Candidate {
 		return false
@@ -63,8 +64,9 @@ func (q *requests) refuseOvertakenPreVote(rpc raft.RPC, asked *raft.RequestPreVo
 
 var errNoVote = errors.New("this server has no vote, so it cannot become the leader")
 
-// prepareTransfer reports whether Raft may get a leadership transfer, and otherwise refuses it.
-// Raft v1.7.3 would let a learner stand for election, and starts no election at a candidate.
+// prepareTransfer screens a leader's request that this server take over the leadership (TimeoutNow), and reports
+// whether to pass it on to Raft. It works around two faults of Raft v1.7.3. A learner would stand for election, so
+// the request is refused there. A candidate would start no election, so it first becomes a follower.
 func (q *requests) prepareTransfer(rpc raft.RPC) bool {
 	r := q.owner.Load()
 	if r == nil {
@@ -81,11 +83,12 @@ func (q *requests) prepareTransfer(rpc raft.RPC) bool {
 	return true
 }
 
-// staleConnections is the maximum number of connections to a peer that Raft's transport keeps.
+// staleConnections is the maximum number of retries of a vote request. It equals the number of pooled connections
+// that Raft's transport keeps to a peer, all of which are stale after that peer restarts.
 const staleConnections = 3
 
-// retryVote repeats a request for a vote that fails within a second. A pooled connection from before
-// the peer's restart fails at once, and would cost a whole round of the election.
+// retryVote sends a vote request, and retries it if it fails within a second. A pooled connection from before the
+// peer's restart fails at once, and without a retry the candidate would miss that vote for a whole election round.
 func retryVote(send func() error) error {
 	began := time.Now()
 	err := send()

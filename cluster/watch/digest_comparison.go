@@ -52,9 +52,10 @@ func (c *digestComparison) AgreedIndex() uint64 {
 // That voter could break the tie, but may be down for long.
 const silentVoterPolls = 3
 
-// evaluateDigests returns the digest of a majority of the voters, the members that have another one, and
-// whether that list has changed. A member that differed and is silent now still differs. If this node is no
-// longer the leader, the comparison ends, and no member differs.
+// evaluateDigests compares the members' digests of the replicated state. It returns the digest that a majority of
+// the voters has, the members that have another one, and whether that list has changed. A member that differed
+// before stays on the list while it sends no digest. If this node is no longer the leader, the comparison ends, and
+// the list is empty.
 func (c *digestComparison) evaluateDigests(self string, servers []raft.Server, leads bool) (agreed string, differ []string, news bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

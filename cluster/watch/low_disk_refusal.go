@@ -21,8 +21,8 @@ const (
 	// diskInterval is the interval at which a node checks its free space. It bounds how much is written before the
 	// node notices a nearly full disk.
 	diskInterval = 500 * time.Millisecond
-	// yieldTime is the time for which a leader on a LAN whose disk is low still accepts writes while it
-	// transfers leadership. A lower value refuses writes that the next leader could accept.
+	// yieldTime is how long a leader that is low on disk space keeps accepting writes while it tries to transfer
+	// leadership. The value is for a LAN. A lower one refuses writes that the next leader could accept.
 	yieldTime = 2 * time.Second
 )
 
@@ -38,7 +38,8 @@ type diskRefusal struct {
 // enough space.
 func (w *Watcher) Refusal() *command.Result { return w.disk.refusal.Load() }
 
-// WatchDisk calls MeasureDisk periodically until the node ends.
+// WatchDisk measures this node's free disk space periodically, and updates the low-disk alarms, until the node
+// stops.
 func (w *Watcher) WatchDisk() {
 	for w.Config.MinFreeDisk >= 0 && w.Sleep(diskInterval, nil) {
 		w.MeasureDisk()
@@ -61,9 +62,9 @@ func (w *Watcher) MeasureDisk() {
 	w.checkDisks()
 }
 
-// checkDisks raises and clears the disk alarms, and sets the leader's refusal. The leader refuses commands
-// that need space if low disks leave no majority that can write, or if its own disk is low and no other voter
-// can lead. One full follower stops nothing.
+// checkDisks raises and clears the low-disk alarms, and decides whether this node, as the leader, refuses commands
+// that need disk space. It refuses them if too few voters have free space to form a majority, or if its own disk is
+// low and no other voter can take over. A single follower with a full disk does not stop writes.
 func (w *Watcher) checkDisks() {
 	w.disk.mu.Lock()
 	defer w.disk.mu.Unlock()
@@ -72,7 +73,8 @@ func (w *Watcher) checkDisks() {
 	if !v.Leading || !v.Ready {
 		w.disk.refusal.Store(nil)
 		w.disk.low = time.Time{}
-		for _, a := range w.Alarms.All() { // only the leader watches the others' disks
+		// Only the leader watches the other members' disks, so any other node clears its alarms about them.
+		for _, a := range w.Alarms.All() {
 			if a.Reason == alarm.Disk && a.Member != self {
 				w.Alarms.Clear(alarm.Disk, a.Member)
 			}

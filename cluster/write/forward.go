@@ -9,8 +9,8 @@ import (
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
-// CallPropose forwards commands to the leader, with their traceparents if any is traced. After a failure,
-// sure reports whether the leader has certainly done nothing.
+// CallPropose forwards commands to the leader. parents are their W3C trace contexts, sent if any command is traced.
+// After a failure, sure is true if the leader has certainly not accepted any of the commands.
 func (w *Writer) CallPropose(ctx context.Context, v core.View, commands []command.Command, parents []string) (outcomes []Outcome, sure bool, failure *command.Error) {
 	code, body, err := w.sendCommands(ctx, v, EncodeCommands(commands), parents)
 	if err != nil {
@@ -44,7 +44,8 @@ func (w *Writer) sendCommands(ctx context.Context, v core.View, commands []byte,
 	return w.callLeader(ctx, v, core.MethodPropose, commands)
 }
 
-// callLeader calls the leader of a view: by its server id or, if the view has none, by its address alone.
+// callLeader calls the node that v, this node's view of the cluster, names as the leader. It addresses the leader
+// by its server id or, if that is unknown, by its network address alone.
 func (w *Writer) callLeader(ctx context.Context, v core.View, method byte, body []byte) (command.Code, []byte, error) {
 	if v.LeaderID == "" {
 		return w.Transport.Call(ctx, v.LeaderAddr, method, body)

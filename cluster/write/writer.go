@@ -22,8 +22,8 @@ type Writer struct {
 	watch       *watch.Watcher
 	clock       Clock
 	timeKnown   func() bool
-	session     atomic.Pointer[Session] // nil until one is registered
-	unfitLogged atomic.Int64            // second in which a refusal by Config.Check was last logged
+	session     atomic.Pointer[Session] // numbers this node's commands and tracks the pending ones; nil until registered
+	unfitLogged atomic.Int64            // Unix time of the last log message about an invalid command; allows one per second
 }
 
 // New returns a Writer, which works only after Start. It stamps entries with Config.Now.

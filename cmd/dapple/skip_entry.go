@@ -12,7 +12,8 @@ import (
 	"github.com/dapple-catalogue/dapple/node"
 )
 
-// skipEntryCmd skips a Raft log entry at which all nodes stop.
+// skipEntryCmd marks a Raft log entry to be skipped. It is the repair for an entry that makes the state machine of
+// every node fail when it is applied.
 type skipEntryCmd struct {
 	cli.Result `embed:""`
 	DataDir    string `required:"" help:"Folder with the node's log and state. The node must be stopped."`

@@ -12,12 +12,12 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Unpacker writes a stream into a folder as the bytes arrive.
+// Unpacker extracts the files of a state snapshot into a folder, as the bytes of the snapshot's stream arrive.
 type Unpacker struct {
 	fs    vfs.FS
 	dir   string
 	head  []byte // the bytes of the header or a checksum received so far
-	list  int    // length of the list; -1 before it is known
+	list  int    // length in bytes of the stream's list of files; -1 until the header has been read
 	files []streamFile
 	known bool // the list of files has been parsed
 
@@ -37,7 +37,8 @@ func (u *Unpacker) Write(b []byte) (int, error) {
 	return total - len(b), u.err
 }
 
-// consumeNext consumes a part of b and returns the rest.
+// consumeNext processes the bytes at the start of b that belong to the current section of the snapshot stream: the
+// header, the list of files, a file's content or its checksum. It returns the rest of b.
 func (u *Unpacker) consumeNext(b []byte) []byte {
 	switch {
 	case u.list < 0:

@@ -39,9 +39,9 @@ func (s *Service) hashPassword(ctx context.Context, account, secret string) (str
 	return password.Hash(secret)
 }
 
-// HashGranted returns the password hash for an identity that is about to be granted an account.
-// A new identity gets a new hash; for an existing one the password must match, or the error is
-// CodeIdentityExists. It checks the permission first, since hashing is expensive.
+// HashGranted returns the password hash to store when the user name identity is given access to the account
+// granted. A new user name gets a new hash of secret. For an existing one, secret must match its password, or the
+// error is CodeIdentityExists. The caller's permission is checked first, since hashing is expensive.
 func (s *Service) HashGranted(req *edge.Request, granted, identity, secret string) (string, error) {
 	if err := req.Permitted(account.ActionAddIdentity, granted); err != nil {
 		return "", err

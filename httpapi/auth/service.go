@@ -19,7 +19,7 @@ type Service struct {
 	issuers    map[string]*oidcIssuer
 	scopes     []string // scopes that OIDC tokens must have
 	clients    []*oidcClient
-	exchanges  *edge.Shares // logins that wait for an issuer, by source
+	exchanges  *edge.Shares // limits, per client network, the logins that wait for an OIDC issuer's response
 	// passwordLength is the minimum number of characters in a new password.
 	passwordLength int
 	logins         *prometheus.CounterVec

@@ -13,7 +13,8 @@ func (req *Request) WaitApplied(index uint64) error {
 	return req.WaitFor(func(context.Context) (uint64, error) { return index, nil })
 }
 
-// WaitFor is WaitApplied for the index that find returns. find and the wait share one timeout.
+// WaitFor calls find to get a Raft log index, and waits until this node has applied that index. Both steps together
+// may take at most Limits.Wait. It fails if the token is invalid or the client has too many requests waiting.
 func (req *Request) WaitFor(find func(ctx context.Context) (index uint64, err error)) error {
 	client, err := req.identifyWaiter()
 	if err != nil {
@@ -37,8 +38,8 @@ func (req *Request) WaitFor(find func(ctx context.Context) (index uint64, err er
 	return req.Node.waitUntil(ctx, index)
 }
 
-// identifyWaiter returns the owner of the request's token, for the limit on waiting requests. It
-// returns "" on a public route, or if this node cannot know the owner yet.
+// identifyWaiter returns the owner of the request's token, so that requests that wait for a Raft log index can be
+// limited per client. It returns "" on a public route, or if this node cannot know the owner yet.
 func (req *Request) identifyWaiter() (client string, err error) {
 	if req.Route != nil && req.Route.Access == AccessPublic {
 		return "", nil

@@ -20,7 +20,7 @@ const (
 type Metrics struct {
 	// InFlight is the number of requests that are being handled.
 	InFlight prometheus.Gauge
-	// Reads counts reads by level and outcome.
+	// Reads counts read requests by their consistency level, and by whether they were served or refused.
 	Reads *prometheus.CounterVec
 
 	requests      *prometheus.CounterVec

@@ -64,7 +64,9 @@ func (req *Request) proposeCommand(t command.Type, message proto.Message) (resul
 	if err := req.omitNewerFields(message); err != nil {
 		return result, err
 	}
-	administrative := t // the audit log needs the type from before wrapWithKey
+	// Keep the command's own type for the audit log. If the request has an idempotency key, t is replaced below by
+	// the type of the command that wraps it.
+	administrative := t
 	if err := req.chargeCommandBytes(int64(proto.Size(message))); err != nil {
 		return result, err
 	}

@@ -14,8 +14,8 @@ func upgradeRoutes() []edge.Route {
 	return []edge.Route{edge.Get("/cluster/upgrade", showUpgrade).Long()}
 }
 
-// showUpgrade responds with the existing settings that will take effect once the cluster reaches the newest
-// feature level that this node supports.
+// showUpgrade previews an upgrade. It responds with the stored settings whose effect will start or stop once the
+// cluster reaches the newest feature level that this node supports.
 func showUpgrade(req *edge.Request) {
 	if err := req.May(account.ActionOperate, "see the effects of an upgrade"); err != nil {
 		req.Fail(err)

@@ -167,7 +167,8 @@ func (t *pathTemplate) match(segments []string) (gin.Params, bool) {
 			got = strings.Join(segments[at-1:at+spare], "/")
 			at += spare
 		}
-		if want == "" || !isVariable(want) { // an empty segment occurs only in the template of the root path
+		// Skip fixed segments, which have no value to decode. The template of the root path has an empty one.
+		if want == "" || !isVariable(want) {
 			continue
 		}
 		value, err := url.PathUnescape(got)
@@ -179,8 +180,9 @@ func (t *pathTemplate) match(segments []string) (gin.Params, bool) {
 	return params, true
 }
 
-// matchLiterals compares the template's fixed segments. match calls it before decoding anything, because most
-// templates do not match.
+// matchLiterals reports whether a request's path has the template's fixed (non-variable) segments. spare is the
+// number of extra segments that the *name variable takes up. This cheap test runs before any variable is decoded,
+// because most templates do not match.
 func (t *pathTemplate) matchLiterals(segments []string, spare int) bool {
 	for i, want := range t.segments {
 		at := i

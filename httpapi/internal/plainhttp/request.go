@@ -166,8 +166,8 @@ func (h *heads) findHead(text []byte) *head {
 
 var readers = sync.Pool{New: func() any { return bufio.NewReader(nil) }}
 
-// parseHead parses and caches the header in text. line is the length of the request line. It returns nil if net/http
-// must serve requests with this header.
+// parseHead parses and caches the HTTP header in text, which begins with a request line of line bytes. It returns
+// nil if this package's fast path cannot handle such a header, so that net/http must serve the request.
 func (h *heads) parseHead(text []byte, line int) *head {
 	if hasBareNewline(text) {
 		return nil

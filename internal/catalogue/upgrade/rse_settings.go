@@ -16,14 +16,16 @@ const (
 	attributeRecovery = "enable_suspicious_file_recovery"
 )
 
-// rseEffect is an effect at an RSE whose affected files have not been counted yet.
+// rseEffect describes a setting of an RSE whose effect changes when the feature level rises. The files that the
+// change affects are counted later, by count.
 type rseEffect struct {
 	Effect
 	rse   uint32
 	count func(e *Effect, rse uint32, looks int) error
 }
 
-// listRSESettings lists the settings of RSEs, also those that affect no file yet.
+// listRSESettings lists the RSE settings that will make the cluster delete replicas or declare them bad after an
+// upgrade of the feature level. It includes settings that affect no file yet.
 func (s *survey) listRSESettings() ([]Effect, error) { return s.effectsAtRSEs(s.settingsOf) }
 
 // listWeakenedSettings lists the RSE settings that already delete replicas at feature level 9. From feature level 10 on,
@@ -43,7 +45,8 @@ func (s *survey) listWeakenedSettings() ([]Effect, error) {
 	})
 }
 
-// effectsAtRSEs counts the effects that find returns for each RSE.
+// effectsAtRSEs calls find for each RSE to get the settings whose effect an upgrade changes, and returns them all,
+// each with the number of files that it affects.
 func (s *survey) effectsAtRSEs(find func(*rse.RSE) ([]rseEffect, error)) ([]Effect, error) {
 	var found []rseEffect
 	for element, err := range rse.All(s.v) {
@@ -85,8 +88,8 @@ func (s *survey) settingsOf(element *rse.RSE) (found []rseEffect, err error) {
 	return found, err
 }
 
-// countUnlocked counts the unlocked replicas at an RSE, which lower feature levels kept as a cache however
-// full the RSE was.
+// countUnlocked adds to e the replicas at an RSE that no rule locks, and that movers may evict after the upgrade.
+// Lower feature levels keep such replicas even if the RSE is full. It examines at most looks replicas.
 func (s *survey) countUnlocked(e *Effect, id uint32, looks int) error {
 	entries, err := did.FirstObsolete(s.v, id, false, math.MaxInt64-1, nil, looks+1)
 	if err != nil {

@@ -27,7 +27,8 @@ type Node struct {
 	StoreFiles int
 	// Reserve is the number of descriptors for everything except client connections.
 	Reserve int
-	// Short is set if the limit does not cover the reserve. Clients still get an eighth of the limit.
+	// Short is set if the limit on open files is too low for the descriptors that the node reserves for itself.
+	// Client connections still get an eighth of the limit.
 	Short bool
 }
 

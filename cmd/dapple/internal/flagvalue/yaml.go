@@ -63,8 +63,9 @@ func resolveAlias(node *yaml.Node) *yaml.Node {
 	return node
 }
 
-// nanoseconds matches the durations without a unit that are read as nanoseconds: numbers that end
-// in at least eight zeros, and negative numbers, whose unit does not matter.
+// nanoseconds matches the bare numbers in a YAML configuration file that are accepted for a duration, and read as
+// nanoseconds. These are multiples of 100,000,000 (0.1 s), which are too large to be meant as seconds, and negative
+// numbers, whose unit does not matter.
 var nanoseconds = regexp.MustCompile(`^([1-9][0-9]*0{8}|-[0-9]+)$`)
 
 // scalarText returns the text of a scalar. It rewrites unambiguous YAML numbers that the flag would

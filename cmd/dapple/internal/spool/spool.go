@@ -79,7 +79,9 @@ func (f *tempFile) write(item any) (err error) {
 		if f.disk, err = os.CreateTemp("", ".dapple-*.part"); err != nil {
 			return err
 		}
-		_ = os.Remove(f.disk.Name()) // so that a kill leaves nothing; Windows removes it in close
+		// Unlink the open file now, so that a killed process leaves no temporary file behind. That fails on
+		// Windows, where the file is removed when it is closed.
+		_ = os.Remove(f.disk.Name())
 		f.buffer = bufio.NewWriter(f.disk)
 		f.encoder = gob.NewEncoder(f.buffer)
 	}

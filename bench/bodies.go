@@ -15,7 +15,8 @@ func appendAtRSE(b []byte, rse int) []byte {
 	return append(b, `","files":[`...)
 }
 
-// appendItems appends count items and the end of a body. number returns the file number of item i.
+// appendItems appends the JSON objects of count files to a request body, and closes the list and the body.
+// number(i) returns the number in the name of file i, and tail is the text that follows each name.
 func appendItems(b []byte, run string, series, count int, number func(i int) int, tail string) []byte {
 	for i := range count {
 		if i > 0 {

@@ -52,7 +52,7 @@ func Run(ctx context.Context, cfg Config) (Report, error) {
 	return report, nil
 }
 
-// newLoadClients makes all clients, each on the next target.
+// newLoadClients creates the clients that generate the load, and assigns them to the target servers round-robin.
 func (p *plan) newLoadClients(shared *credentials) (clients []httpload.Client) {
 	for i := range p.Clients {
 		target := p.Targets[i%len(p.Targets)]

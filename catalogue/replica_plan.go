@@ -45,15 +45,17 @@ type plannedFile struct {
 	item int
 	// claim is the replica, registered by an untrusted account, that this registration replaces, or nil.
 	claim *did.Replica
-	// adopts is set if the registration makes an existing replica trusted that was so far verified only by a
-	// forgeable checksum (did.Replica.Adopted).
+	// adopts is set if the registration makes an existing replica fully trusted. Until now, that replica came from
+	// an untrusted account and was verified only by its adler32, which can be forged (did.Replica.Adopted).
 	adopts bool
-	// lends is set if an untrusted account registered the replica first, and removing that account's rule must
-	// no longer make the replica deletable (did.Replica.Borrowed).
+	// lends is set if the request registers, without a tombstone, an existing replica that an untrusted account
+	// registered first. The replica must then be kept even when that account's rule is removed
+	// (did.Replica.Borrowed).
 	lends bool
 	// filled holds the missing checksums that the registration adds to an existing file.
 	filled custody.Checksums
-	// former is the record of a withdrawn file whose content the registration replaces, or nil.
+	// former is the file's record from before this command, if the registration gives an existing file a new size
+	// and new checksums. Otherwise it is nil.
 	former *did.DID
 }
 
@@ -167,8 +169,8 @@ type planCheck struct {
 	records  []did.DID
 	replicas []did.Replica
 	key      []byte
-	// reports is set if the command reports refused files one by one instead of failing. Otherwise, skipped is the
-	// refusal of the first file that was skipped because its replica is bad.
+	// reports is set if the command lists refused files in its result instead of failing. If it is not set, files
+	// whose replica is declared bad are still left out, and skipped holds the error for the first of them.
 	reports bool
 	skipped error
 }
@@ -208,7 +210,8 @@ func (c *planCheck) planFile(i int, n namedFile) error {
 			return err
 		}
 	}
-	// A registration may add missing checksums to a known file, but an attachment must not change the file.
+	// A command that registers replicas may add missing checksums to a known file, if the account is trusted for
+	// that file. A command that attaches the file to a collection must not change it.
 	if found && planned.vouches && c.attached == nil {
 		if err := c.fillChecksums(&planned, f); err != nil {
 			return err
@@ -311,8 +314,9 @@ func (c *planCheck) insertReplica(p *plannedFile, f *command.NewFile, path strin
 	if f.State != 0 {
 		r.State = command.ReplicaState(f.State)
 	}
-	// The request backdates the replica. Its file may have been written after that creation time, so record the
-	// registration as the arrival time: only a later modification counts as an edit.
+	// The request gives the replica an earlier creation time, and the stored file may have been written after that
+	// time. Movers treat a file that was modified after its arrival as edited, so record the time of this
+	// registration as the arrival.
 	if created != c.at.Time {
 		level, err := kv.FeatureLevel(c.v)
 		if err != nil {

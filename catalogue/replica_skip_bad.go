@@ -7,12 +7,13 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// At feature level 9, one bad replica fails a whole registration. At all other levels, the other files are registered.
+// A command that registers several files may name one whose replica at the RSE is declared bad. At feature level 9,
+// that fails the whole command. At all other levels, that file is skipped and the others are registered.
 
 // badCopyError refuses to register a file where its replica is bad.
 type badCopyError struct{ error }
 
-// Unwrap returns the refusal, which has the code.
+// Unwrap returns the wrapped error, which carries the command.Code.
 func (e badCopyError) Unwrap() error { return e.error }
 
 // skipBad leaves out a file whose replica is bad, so that it does not stop the other files of the command. The

@@ -109,8 +109,8 @@ func changePath(edits *ReplicaEdits, paths *pathCheck, r EditedReplica, scope, p
 	if err := paths.schema.CheckPath(path); err != nil {
 		return err
 	}
-	// An unchanged path needs no check. Another file may have the same normalized path, if both were registered below
-	// feature level 9.
+	// If the path is unchanged, do not check that no other file uses it. That check could fail: below feature level
+	// 9, two files could be registered with paths that are equal after normalization.
 	keeps := paths.schema.ComparesPlainPaths() && path == r.Replica.Path
 	if paths.rse.Deterministic || keeps {
 		return nil

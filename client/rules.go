@@ -129,7 +129,8 @@ type StuckCopy struct {
 	Help   string `json:"help"`
 }
 
-// WhyStuck returns some of the stuck copies of a rule, each with its current cause.
+// WhyStuck returns the stuck copies of a rule, each with its current cause. The parameter copies limits their
+// number.
 func (c *Client) WhyStuck(ctx context.Context, id string, copies int) ([]StuckCopy, error) {
 	var answer struct{ Transfers []StuckCopy }
 	query := url.Values{"reasons": {strconv.Itoa(copies)}}
@@ -142,7 +143,8 @@ func (c *Client) RuleObstacles(ctx context.Context, id string) ([]string, error)
 	var answer struct {
 		Obstacles []string `json:"obstacles"`
 	}
-	query := url.Values{"reasons": {"1"}} // without this limit, the response lists every stuck copy
+	// Only the obstacles are needed, so limit the response's list of stuck copies to one.
+	query := url.Values{"reasons": {"1"}}
 	return answer.Obstacles, c.callJSON(ctx, request{method: http.MethodGet, path: escapePath("rules", id, "analysis"), query: query}, &answer)
 }
 

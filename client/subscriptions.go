@@ -83,7 +83,7 @@ func (c *Client) AddSubscription(ctx context.Context, account, name string, o Su
 
 // UpdateSubscription changes a subscription. A subscription that has ended becomes active again.
 func (c *Client) UpdateSubscription(ctx context.Context, account, name string, o SubscriptionOptions) error {
-	if o.Lifetime != nil && *o.Lifetime == 0 { // the API treats 0 as no change
+	if o.Lifetime != nil && *o.Lifetime == 0 { // the API ignores a lifetime of 0, so send a negative one to expire it now
 		o.Lifetime = new(-time.Second)
 	}
 	return c.sendWrite(ctx, http.MethodPut, escapePath("subscriptions", account, name), o.addTo(map[string]any{}))

@@ -25,8 +25,8 @@ const (
 	// CodeSessionUnknown means that the state machine does not know the proposer's session, because the same node has restarted
 	// and opened a new one. This proposal had no effect, but an earlier proposal of the same command may have had one.
 	CodeSessionUnknown Code = 7
-	// CodeStaleSequence means that the proposer had already acknowledged this command's result, so the
-	// duplicate was not executed.
+	// CodeStaleSequence means that a duplicate of a command arrived after the proposing node had marked that
+	// command as finished. The duplicate was not executed.
 	CodeStaleSequence Code = 8
 	// CodeFailed means that the state machine has stopped after an error that it cannot recover from.
 	CodeFailed Code = 9

@@ -48,7 +48,7 @@ func withDIDFallback(route, whole func(*edge.Request)) func(*edge.Request) {
 	}
 }
 
-// listDatasetReplicas lists how much of a dataset is available at each RSE. It always counts the files.
+// listDatasetReplicas lists how much of a dataset is available at each RSE, by counting its files on every request.
 // With the parameter deep, it also counts copies in archives.
 func listDatasetReplicas(req *edge.Request) {
 	scope, name := req.DID()
@@ -62,7 +62,8 @@ func listDatasetReplicas(req *edge.Request) {
 		req.Fail(err)
 		return
 	}
-	// Page by item, not by store key, because a line is written only after all the dataset's files are counted.
+	// Each line needs the counts of all the dataset's files, so a later page cannot resume at a store key: it
+	// counts again and skips the lines already sent.
 	req.PageByItem()
 	sendDatasetReplicas(req, func(v state.View) iter.Seq2[*query.DatasetReplica, error] {
 		return query.DatasetReplicas(v, scope, name, deep, most)

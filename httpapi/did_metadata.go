@@ -240,7 +240,8 @@ func (p metadataPlugin) writeMany(v state.View, dids []did.FullName, line func(a
 // maxInheritance is the maximum number of ancestor levels from which metadata is inherited.
 const maxInheritance = 20
 
-// writeInherited writes the metadata of each DID, and fills in missing keys from its chain of first parents.
+// writeInherited writes the metadata of each DID. It takes missing keys from the first collection that contains the
+// DID, then from the first one that contains that collection, and so on.
 func (p metadataPlugin) writeInherited(v state.View, dids []did.FullName, line func(any) error) error {
 	for _, did := range rucio.Unique(dids) {
 		answer := map[string]any{"scope": did.Scope, "name": did.Name}

@@ -32,7 +32,9 @@ func searchDIDs(req *edge.Request) {
 		return
 	}
 	if recursive, _ := req.QueryBool("recursive"); recursive || search.Counts() {
-		// Page by item, not by store key, because removing duplicates and counting both need all earlier results.
+		// A recursive search removes duplicates, and a counting search counts its results. Both need all earlier
+		// results, so a later page cannot resume at a store key: it repeats the search and skips the lines already
+		// sent.
 		req.PageByItem()
 	}
 	req.ReadRows(func(v state.View, st *edge.Stream) error {
@@ -109,7 +111,7 @@ type foundForm byte
 const (
 	nameForm    foundForm = iota
 	longForm              // Rucio's long format
-	currentForm           // longForm with current sizes and times
+	currentForm           // Rucio's long format, with each dataset's current size and the DID's times
 )
 
 func parseForm(req *edge.Request) (foundForm, error) {

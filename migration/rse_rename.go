@@ -33,8 +33,9 @@ func (r *referenceCopier) renameRSEs(ctx context.Context) error {
 		r.reportDifference(Difference{Kind: kindRSE, Item: names[0], Change: Update, Detail: "named " + was})
 		changes := []request{{http.MethodPut, []string{"rses", was}, map[string]string{"name": names[0]}}}
 		if r.system.rucio {
-			// Rucio cannot change a rule whose expression selects nothing, so the old name becomes an attribute. The run
-			// removes it after the rules that use it.
+			// Rules may still select the RSE by its old name, and Rucio cannot change a rule whose expression
+			// selects nothing. So add the old name as an attribute of the RSE, which such expressions match. The
+			// migration removes the attribute after it has removed those rules.
 			changes = append(changes, request{http.MethodPost, []string{"rses", names[0], "attr", was}, map[string]any{"value": true}})
 		}
 		if _, err := r.sendChanges(ctx, kindRSE, names[0], changes...); err != nil {
@@ -44,7 +45,8 @@ func (r *referenceCopier) renameRSEs(ctx context.Context) error {
 	return nil
 }
 
-// rsesAtSameStorage returns the RSEs in side that store files at the same location as rse, and whose names are not in other.
+// rsesAtSameStorage returns the RSEs in side that store files at the same location as rse, and whose names are not
+// in other. side and other hold the RSEs of the two catalogues, so the result lists candidates for a renamed RSE.
 func rsesAtSameStorage(rse storage, side, other storages) (names []string) {
 	for name, s := range side {
 		if _, both := other[name]; !both && s.Deterministic == rse.Deterministic && s.sameFile("x", rse, "x") {

@@ -50,9 +50,9 @@ type ruleChange struct {
 	needed bool
 }
 
-// compareRule reports the differences of a rule. If no update can correct them, it ends the rule and returns
-// true, and the caller recreates it. It never does so in a Rucio, which refuses an identical rule until a
-// daemon has removed the ended one.
+// compareRule reports how a rule at the target differs from the source's. If no update can correct that, it ends
+// the target's rule and returns true, and the caller recreates it. It never does so if the target is a Rucio
+// server, which refuses an identical rule until a daemon has removed the ended one.
 func (r *ruleCopier) compareRule(ctx context.Context, p rulePair) (again bool, err error) {
 	otherState, err := r.hasOtherState(ctx, p)
 	if err != nil {
@@ -116,8 +116,9 @@ func (r *ruleCopier) unchangeableDifferences(p rulePair) (names []string) {
 	return names
 }
 
-// waitsOnlyForRepairs reports whether a rule of the target waits only for files with a bad or unavailable
-// replica. The source's rule stays satisfied until a daemon has processed that replica.
+// waitsOnlyForRepairs reports whether a rule of the target is unsatisfied only because of files with a bad or
+// unavailable replica. That explains a difference in state: the source's rule stays satisfied until a daemon of the
+// source has processed that replica.
 func (r *ruleCopier) waitsOnlyForRepairs(ctx context.Context, is *rule) (repairs bool, err error) {
 	if !r.anyDamaged.Load() {
 		return false, nil
@@ -150,12 +151,14 @@ func (r *ruleCopier) changesOf(p rulePair) (changes []ruleChange) {
 			changes = append(changes, ruleChange{names: []string{name}, set: ruleUpdate{key: value}})
 		}
 	}
-	// Only a Rucio needs a request for the rule's state. For a Dapple, setLocks sends the state with the locks.
+	// Only a Rucio target needs a separate request to change the rule's state. A Dapple target gets the state
+	// later, in the requests that set the rule's locks.
 	switch {
 	case !r.system.rucio:
 	case is.State == ruleWaiting && want.State != ruleWaiting:
 		changes = append(changes, ruleChange{set: ruleUpdate{"approve": true}})
-	case is.State == ruleSuspended && want.State != ruleSuspended: // Rucio's repairer resumes a stuck rule
+	// To resume a suspended rule in Rucio, mark it as stuck: Rucio's repair daemon then evaluates it again.
+	case is.State == ruleSuspended && want.State != ruleSuspended:
 		changes = append(changes, ruleChange{set: ruleUpdate{"state": "stuck"}})
 	}
 	change(stringOrEmpty(want.Comment) != stringOrEmpty(is.Comment), "comment", "comment", want.Comment)
@@ -169,7 +172,8 @@ func (r *ruleCopier) changesOf(p rulePair) (changes []ruleChange) {
 		"source_replica_expression", "source_replica_expression", want.SourceExpression)
 	change(!r.system.rucio && !sameTime(want.EndOfLife, is.EndOfLife), keyEndOfLife, keyEndOfLife, textOrNil(want.EndOfLife))
 	change(!r.system.rucio && isSafelyPast(want.CreatedAt) && !sameTime(want.CreatedAt, is.CreatedAt), keyCreated, keyCreated, want.CreatedAt)
-	// Suspend a rule only after Rucio's injector has started it, because a suspended rule creates no locks.
+	// Suspend a rule only after Rucio's daemon for new rules has created its locks, because a suspended rule
+	// creates none.
 	if r.system.rucio && want.State == ruleSuspended && !slices.Contains([]string{ruleSuspended, ruleInject, ruleWaiting}, is.State) {
 		changes = append(changes, ruleChange{set: ruleUpdate{"state": "suspended", "cancel_requests": true}})
 	}
@@ -185,8 +189,9 @@ func (r *rule) metaJSON() json.RawMessage {
 	return text
 }
 
-// expiryChanges returns the changes to a rule's child, lifetime and lock. They are ordered so that the rule
-// never has a past expiry time without the lock or child that keeps it.
+// expiryChanges returns the requests that change a rule's child rule, lifetime and "locked" flag. A rule whose
+// expiry time has passed is deleted unless it is locked or waits for a child rule, so the requests are ordered to
+// never leave it with a past expiry time and neither protection.
 func (p rulePair) expiryChanges() (changes []ruleChange) {
 	end, isEnd := stringOrEmpty(p.want.ExpiresAt), stringOrEmpty(p.is.ExpiresAt)
 	child := func(id any) {
@@ -224,7 +229,10 @@ func (r *ruleCopier) updateRules(ctx context.Context, wanted []*rule, there, her
 	g.SetLimit(r.cfg.Clients)
 	for _, want := range wanted {
 		p := pairOf(want, there, here)
-		if r.guard != nil && !r.origin.database && (p.is != nil || r.copies) { // a comparison already reports the missing rule
+		// Record the replicas that the rule locks at the source but not at the target, where Rucio might delete
+		// them. Skip a missing rule if the run only compares, because the rule itself is already reported as
+		// missing.
+		if r.guard != nil && !r.origin.database && (p.is != nil || r.copies) {
 			g.Go(func() error { return r.guard.noteUnlocked(updating, p) })
 		}
 		if p.is == nil {
@@ -246,7 +254,7 @@ func (r *ruleCopier) updateRule(ctx context.Context, p rulePair, changes []ruleC
 	}
 	for _, c := range changes {
 		switch err := r.setOptions(ctx, p.is.ID, c.set); {
-		case errors.Is(err, client.ErrNotFound): // it has ended by itself
+		case errors.Is(err, client.ErrNotFound): // the rule has expired at the target in the meantime
 			return nil
 		case isRefusal(err):
 			if r.reportRefusal(kindRule, p.want.key().String(), err); c.needed {

@@ -80,13 +80,15 @@ func (r *tombstoneCopier) compareTombstoneBatch(ctx context.Context, files []cli
 	}, func(one newTombstone, err error) { r.reportRefusal(kindTombstone, one.String(), err) }))
 }
 
-// guessTombstone returns the wanted tombstone of a replica if the source does not report tombstones, and
-// whether to change it. The target sets tombstones when a rule ends or a file is detached, although Rucio may
-// keep the replica. So the replica gets none, unless Config.UnlockedAsCache is set.
+// guessTombstone returns the tombstone (the mark that allows deletion) that a replica should have at the target,
+// and whether to change it, for a source that does not report tombstones. The target sets tombstones by itself when
+// a rule ends or a file is detached, although Rucio may keep that replica. To be safe, the replica therefore gets
+// no tombstone, unless Config.UnlockedAsCache allows unlocked replicas to be evicted.
 func (r *tombstoneCopier) guessTombstone(at replicaID, is replica) (want replica, changes bool) {
 	want.state = is.state
 	cache := r.cfg.UnlockedAsCache && is.state == stateAvailable
-	if cache && !r.lacksProtection() { // while a rule is missing, its replicas only seem to be unlocked
+	// Make no replica deletable while the target may lack a rule of the source: that rule might have locked it.
+	if cache && !r.lacksProtection() {
 		want.tombstone = time.Now().UTC().Format(tombstoneLayout)
 	}
 	switch {
@@ -133,8 +135,8 @@ func (r *tombstoneCopier) tombstoneDiffers(at replicaID, want, is replica) bool 
 	return true
 }
 
-// tombstonesToRucio queues tombstones for the replicas that the source would delete at once. Rucio's API can
-// set no other tombstones, and can read none.
+// tombstonesToRucio queues requests that mark replicas at a Rucio target for immediate deletion, if they have that
+// mark at the source. Rucio's API can set no other kind of tombstone, and can read none.
 func (r *tombstoneCopier) tombstonesToRucio(files []client.DIDName, there replicasByFile) {
 	for _, file := range files {
 		if r.isMigratingBack() {

@@ -35,7 +35,9 @@ func listTransferLimits(ctx context.Context, r *run, api *client.Client, _ strin
 		if r.system.rucio && most < 0 {
 			body["max_transfers"] = nil
 		}
-		if !r.system.rucio { // earlier versions of the migration did not copy Rucio's limits
+		// Delete extra limits only at a Dapple target. Earlier versions of the migration did not copy Rucio's
+		// limits to Dapple, so a limit that only Rucio has need not have been deleted by an operator.
+		if !r.system.rucio {
 			one.remove = request{http.MethodDelete, path, body}
 		}
 		r.extendLimit(&one, &l, body)
@@ -44,8 +46,9 @@ func listTransferLimits(ctx context.Context, r *run, api *client.Client, _ strin
 	return list, nil
 }
 
-// extendLimit adds a transfer limit's Dapple-only fields (source RSEs, speed) to the item one and to the request
-// body. It notes in one the fields that the target cannot store, including Rucio's volume and strategy.
+// extendLimit adds a transfer limit's Dapple-only fields (source RSEs, speed) to the request body and to the
+// parameter one, which describes the limit for comparing and copying. It also notes there which fields the target
+// cannot store, including Rucio's volume and strategy.
 func (r *run) extendLimit(one *reference, l *transferLimit, body map[string]any) {
 	if l.Volume > 0 || l.Strategy != "" && l.Strategy != "fifo" {
 		one.noEffect = []string{"volume, deadline and strategy are left out: only the number of transfers is limited"}

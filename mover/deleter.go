@@ -14,17 +14,19 @@ import (
 // away. It is safe for concurrent use.
 type deleter struct {
 	*worker
-	// scrubber proves that the last copy of a file is damaged.
+	// scrubber reads a file's last copy before it is deleted as bad, to confirm that it really is damaged.
 	scrubber *scrubber
-	// lastCopies caches the results of checkLastCopy: a *lastCopy for each deletionJob.key.
+	// lastCopies caches the results of reading a file's last copy to confirm that it is damaged before it is
+	// deleted. It maps deletionJob.key to *lastCopy.
 	lastCopies sync.Map
-	// silentDeletions are the storages that have not responded to a deletion. silentPairs are the pairs of RSEs that
-	// have not responded to a probe for shared storage.
+	// silentDeletions tracks the storages at which a deletion got no response. silentPairs tracks the pairs of RSEs
+	// that gave no response when the mover probed whether both store their files in the same place.
 	silentDeletions, silentPairs silences
 	// apartPairs has, for each pair of RSE names, the time at which a probe showed that the two do not share a
 	// storage.
 	apartPairs sync.Map
-	// resolving has the time since which the symbolic links of a prefix are being resolved, by that prefix.
+	// resolving maps each local RSE folder whose symbolic links are still being resolved to the time at which that
+	// began. A folder that takes too long, as on a hanging disk, is skipped instead of queried again.
 	resolving sync.Map
 	// halfMoved has the time at which a storage copied a file to the trash but kept the original, by its PFN.
 	halfMoved sync.Map
@@ -50,7 +52,8 @@ type deletionJob struct {
 	Others   []client.Source `json:"others"`
 	Unproven bool            `json:"unproven"`
 
-	// Trash is trashOn or trashOff. Nodes of release 0.2.0 send neither this field nor the following ones.
+	// Trash says whether deleted files go to the trash: trashOn or trashOff. Nodes of release 0.2.0 send neither
+	// this field nor the following ones.
 	Trash string `json:"trash"`
 	// Purge says whether the file may be destroyed at once, without going to the trash. Path is the file's path
 	// below the prefix of the RSE. Nodes of release 0.3.0 send neither.
@@ -90,8 +93,9 @@ func (del *deleter) leaseDeletions(ctx context.Context, limit int, except []stri
 	if err != nil {
 		return nil, false, err
 	}
-	// When the lease ends, another mover may delete the file, and a new copy may arrive. So the end is measured by
-	// the wall clock, which also runs while the host sleeps.
+	// The mover must not delete after its lease on a job has ended: by then another mover may have deleted the
+	// file, and a new copy may have arrived at its path. Round(0) makes the deadline use the wall clock, which
+	// unlike the monotonic clock keeps running while the host sleeps.
 	length := del.fixedLease()
 	end := time.Now().Round(0).Add(length)
 	request := del.newLeaseRequest(ctx, limit, except)
@@ -122,13 +126,14 @@ func (del *deleter) leaseDeletions(ctx context.Context, limit int, except []stri
 			}
 		}
 	}
-	// Pass on More only with Config.Once. Otherwise the mover would poll every second for as long as the
+	// The server's flag More says that it has further replicas to examine. Honor it only in a run that exits when
+	// no work is left (Config.Once). A continuous mover would otherwise poll every second for as long as the
 	// catalogue has many replicas that it must examine but cannot delete.
 	return tasks, leased.More && del.cfg.Once, err
 }
 
-// reportDeletions confirms the trash entries of the deletions, and then reports the jobs. It confirms all entries
-// in one request, because each request is a write on all nodes.
+// reportDeletions tells the catalogue which of the deleted files are now in the trash, and then reports the jobs.
+// It confirms all these files in one request, because each request is a write on all nodes.
 func (del *deleter) reportDeletions(ctx context.Context, reports []client.JobReport) error {
 	var entries []trashReport
 	for i := range reports {
@@ -140,8 +145,9 @@ func (del *deleter) reportDeletions(ctx context.Context, reports []client.JobRep
 	return del.cfg.Client.ReportDeletions(ctx, reports)
 }
 
-// deleteReplica deletes a replica, unless its lease has expired by then. Verifying a file's last copy may
-// outlast the lease; the next lease of the job then reuses the result.
+// deleteReplica deletes a replica, unless the job's lease expires first, at the time end. A file's last copy that
+// was declared bad is first read to confirm the damage. If that outlasts the lease, the result is kept for the next
+// lease of the job.
 func (del *deleter) deleteReplica(ctx context.Context, job *deletionJob, end time.Time) error {
 	held := func() error {
 		if !time.Now().Before(end) {
@@ -166,8 +172,8 @@ func (del *deleter) deleteReplica(ctx context.Context, job *deletionJob, end tim
 	if err != nil {
 		return err
 	}
-	// Skip the deletion if the last copy was missing: a file that has reappeared since then has not been
-	// verified.
+	// If the check of the file's last copy found no file, delete nothing. A file that has appeared at the path
+	// since then was not checked, and may be intact.
 	if !missing {
 		leased, stop := context.WithDeadlineCause(ctx, end, errLeaseLost)
 		defer stop()

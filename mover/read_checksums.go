@@ -17,8 +17,8 @@ import (
 
 func hasChecksum(job *client.DeletionJob) bool { return job.Adler32 != "" || job.MD5 != "" }
 
-// comparedSums returns the one checksum of a job that compareFile verifies, in lower case: the Adler-32, or else
-// the MD5.
+// comparedSums returns the single checksum against which the job's stored file is verified, in lower case: the
+// catalogue's Adler-32, or its MD5 if there is no Adler-32.
 func comparedSums(job *client.DeletionJob) checksum.Sums {
 	checked := sumsOf(job).ToCheck(false)
 	return checksum.Sums{Adler32: strings.ToLower(checked.Adler32), MD5: strings.ToLower(checked.MD5)}

@@ -36,7 +36,8 @@ func (scr *scrubber) listOpenReports(ctx context.Context) (open []client.Declara
 		slices.Reverse(reports)
 		open = append(open, slices.CompactFunc(reports, func(a, b client.Declaration) bool { return a.RSE == b.RSE && a.Scope == b.Scope && a.Name == b.Name })...)
 	}
-	// Drop reports without a verdict here, because an older node does not filter them out.
+	// A node that supports the query's Open filter gives each report a verdict on its replica. An older node does
+	// not filter, so drop the reports without a verdict here.
 	return slices.DeleteFunc(open, func(d client.Declaration) bool { return d.Verdict == "" }), err
 }
 
@@ -60,7 +61,8 @@ func (scr *scrubber) watchFindings(ctx context.Context) {
 }
 
 // declareFindings rechecks the copies that Verify has found damaged or missing, and declares the confirmed ones
-// bad. It skips folders that were catalogued in place.
+// bad. It skips RSEs that are a user's existing folder, whose files were registered where they are instead of being
+// copied.
 func (scr *scrubber) declareFindings(ctx context.Context) error {
 	open, err := scr.listOpenReports(ctx)
 	found := map[string][]client.DIDName{}
@@ -117,7 +119,9 @@ func (scr *scrubber) declareAt(ctx context.Context, rse string, names []client.D
 // the folder of the missing file.
 func (scr *scrubber) checkWorking(ctx context.Context, f *storedFile, result Result) error {
 	if s := scr.markers.findStorage(f.RSE); s != nil && s.Marker != "" {
-		return nil // the verifier has already checked the marker, after it read the file
+		// The storage has a marker file, which shows that the right disk is mounted. The code that read the suspect
+		// file has checked that marker afterwards, so the storage works.
+		return nil
 	}
 	if replica, err := scr.replicas.Find(f.PFNs); err == nil && result == Missing && scr.confirmFinding(ctx, replica, storage.ErrMissing) == nil {
 		return nil

@@ -64,8 +64,8 @@ type scheduledBackups struct {
 	// alarm raises an alarm with a message, or ends it with "".
 	alarm func(message string)
 	next  time.Time // no backup is attempted before this time
-	// archive is the log archive, or nil. least is the lowest log index that the latest backup may have, if the
-	// archived log is to continue it without a gap.
+	// archive saves the Raft log between backups, or is nil. The latest backup must include the log at least up to
+	// the index least, or entries would be missing between that backup and the archived log.
 	archive *logArchive
 	least   uint64
 }

@@ -18,7 +18,8 @@ import (
 type cursor struct {
 	// Revision is the revision after which the target resumes.
 	Revision uint64 `json:"revision"`
-	// Late holds earlier messages that the target has deferred.
+	// Late holds messages from before the cursor's revision that the target has deferred, and that must still be
+	// sent.
 	Late []Message `json:"late,omitempty"`
 }
 

@@ -80,7 +80,7 @@ func (d *Database) Close() { d.pool.Close() }
 
 // ClientConfig returns the settings of a client that reads from the database.
 func (d *Database) ClientConfig() client.Config {
-	// The database authenticates the user, but the client insists on a token.
+	// The token is a dummy: the database connection is already authenticated, but package client requires a token.
 	return client.Config{URLs: []string{"http://rucio"}, Transport: d, Token: "none", Attempts: 1}
 }
 

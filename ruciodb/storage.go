@@ -62,13 +62,15 @@ func (d *Database) getRSE(r *http.Request, out io.Writer) error {
 const (
 	algorithmHash     = "hash"
 	algorithmIdentity = "identity"
-	// algorithmDefault stands for the default of the configuration.
+	// algorithmDefault means that the RSE uses the default algorithm of Rucio's configuration
+	// (Config.PathAlgorithm).
 	algorithmDefault = "default"
 )
 
 // storage holds the data from which the PFNs of replicas at an RSE are derived.
 type storage struct {
-	// paths is nil if the paths of files do not follow from their names, or are not known.
+	// paths computes a file's path from its scope and name. It is nil if the RSE is not deterministic, or uses an
+	// algorithm that this package does not implement.
 	paths *rse.RSE
 	// protocol is nil if the RSE cannot be read from.
 	protocol *rse.Protocol

@@ -48,7 +48,8 @@ type exchange struct {
 	login func() (*reply, error)
 
 	asked, answered *recorder
-	// queued is set once the queue owns the bodies.
+	// queued is set once the exchange is in the queue for replay at Dapple. From then on, the replay frees the
+	// recorded bodies, not the proxy's handler.
 	queued bool
 }
 
@@ -78,8 +79,8 @@ func kindOf(method string, found *route) kind {
 	return write
 }
 
-// recordResponse records a response while the client receives it. done is called before the client sees the
-// end, so that the client's next request comes later in the queue.
+// recordResponse records Rucio's response while the client receives it. It calls done, which queues the exchange
+// for replay, before the client sees the end of the body. So the client's next request is queued after this one.
 func (e *exchange) recordResponse(response *http.Response, done func()) {
 	e.answered.ReadCloser, e.answered.length = response.Body, response.ContentLength
 	e.answered.done = func() {

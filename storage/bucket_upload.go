@@ -24,9 +24,9 @@ const (
 // maxParts parts.
 func partSize(size, least int64) int64 { return max(least, (size+maxParts-1)/maxParts) }
 
-// Write uploads large files in parts. The store makes the object when it has all of them, and
-// compares their MD5. The client's own PutObject would hold a whole file in memory for some stores,
-// and could not wait for Displace.
+// Write uploads large files in parts. The store makes the object when it has all of them, and compares their MD5.
+// It avoids the S3 library's PutObject, which holds a whole file in memory for some stores. PutObject also cannot
+// pause before the object appears, when Content.Displace must move an existing object out of the way.
 func (r *bucketReplica) Write(ctx context.Context, c Content) error {
 	source, err := c.Open()
 	if err != nil {
@@ -103,14 +103,14 @@ func (r *bucketReplica) inParts(ctx context.Context, c *Content, options minio.P
 	if err != nil {
 		after, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 		defer cancel()
-		_ = r.coreClient().AbortMultipartUpload(after, r.name, r.key, upload) // the first error is the cause
+		_ = r.coreClient().AbortMultipartUpload(after, r.name, r.key, upload) // report the upload's error instead
 	}
 	return err
 }
 
-// publishObject calls create, which makes the object. With Content.Displace, it frees the name first, and asks the
-// store to refuse a name that is in use. Stores without conditional writes, such as Swift, get only a check
-// beforehand.
+// publishObject calls create, which makes the object. If Content.Displace is set, an existing object must not be
+// overwritten: Displace moves it away first, and the store is asked to refuse the write if the name is in use. For
+// stores without such conditional writes, such as Swift, it only checks beforehand that the name is free.
 func (r *bucketReplica) publishObject(ctx context.Context, c *Content, create func(exclusive bool) error) error {
 	if c.Displace == nil {
 		return create(false)

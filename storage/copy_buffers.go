@@ -37,7 +37,7 @@ func NewTransport() *http.Transport {
 	transport.ReadBufferSize = answerBuffer
 	transport.Protocols = new(http.Protocols)
 	transport.Protocols.SetHTTP1(true) // with HTTP/2, all files would share one connection
-	transport.TLSClientConfig = nil    // the TLS configuration of http.DefaultTransport offers HTTP/2
+	transport.TLSClientConfig = nil    // drop the cloned TLS configuration, which would offer HTTP/2
 	dial := transport.DialContext
 	transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
 		connection, err := dial(ctx, network, address)

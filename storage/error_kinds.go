@@ -36,8 +36,8 @@ func IsUnanswered(err error) bool {
 	return errors.As(err, new(*url.Error)) || hasStatus(err, http.StatusBadGateway, http.StatusGatewayTimeout)
 }
 
-// badCopy is the error for a file that was just written and differs from its source. It matches ErrDamaged. A full
-// XRootD accepts an upload, and keeps a short file.
+// badCopy is the error for a file that was just written and differs from its source. It matches ErrDamaged. short
+// is set if the copy is too small, as happens when an XRootD server without free space accepts an upload.
 type badCopy struct{ short bool }
 
 func (b badCopy) Error() string {
@@ -55,8 +55,8 @@ func hasStatus(err error, statuses ...int) bool {
 	return hasWebStatus(err, statuses...) || errors.As(err, &object) && slices.Contains(statuses, object.StatusCode)
 }
 
-// Responds reports whether the storage of a file is reachable: it queries a random name, and any response counts. For
-// a local folder, it reports whether the disk responded to the last call of Folders.
+// Responds reports whether the storage of a file is reachable: it queries a random name, and any response counts.
+// For a local folder, it reports whether the disk has responded to the last availability check (Replicas.Folders).
 func Responds(ctx context.Context, file Replica) bool {
 	switch file := file.(type) {
 	case *webReplica:

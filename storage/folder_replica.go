@@ -44,8 +44,8 @@ func inFolders(folders []*folder, u *url.URL) (Replica, error) {
 	return nil, fmt.Errorf("%s is in none of the mover's folders", clean)
 }
 
-// Hangs reports whether one of the files is on a local disk that is still blocking the last check by Folders. Calls
-// that use such a file may never return.
+// Hangs reports whether one of the files is on a local disk that has not yet responded to the last availability
+// check (Replicas.Folders). Calls that use such a file may never return.
 func Hangs(files ...Replica) bool {
 	return slices.ContainsFunc(files, func(file Replica) bool {
 		local, is := file.(*folderReplica)
@@ -128,12 +128,13 @@ func (r *folderReplica) takeName(ctx context.Context, part string) error {
 }
 
 // modeAndTime returns the mode and the modification time (or the zero time) for a new local copy. A copy of a local
-// original keeps its restricted permissions and its time. A time in the future is dropped, because it would make
-// damage to the copy look like an edit.
+// original keeps its restricted permissions and its time. A time in the future is dropped: movers treat a file that
+// was modified after its arrival as edited by a user, so they would not recognize damage to that copy.
 func (c *Content) modeAndTime() (mode fs.FileMode, modified time.Time) {
 	mode, original := 0o644, c.Original
 	if from, local := c.From.(*folderReplica); local {
-		// If the original has disappeared since it was opened, assume that it was private.
+		// If the source file has disappeared since it was opened, its permissions are unknown. Let only the owner
+		// read the copy.
 		if original, _ = from.root.Stat(from.name); original == nil {
 			return 0o600, modified
 		}
@@ -150,7 +151,7 @@ func (c *Content) modeAndTime() (mode fs.FileMode, modified time.Time) {
 // replaceFile writes a file under the temporary name part, so that no reader sees half of it, syncs it, and calls
 // rename to give it its final name. After an error, it deletes the temporary file.
 func replaceFile(root *Root, part string, mode fs.FileMode, write func(*os.File) error, rename func() error) error {
-	// O_NONBLOCK only saves system calls: see openFolder.
+	// O_NONBLOCK has no effect on a regular file, but saves the calls in which package os would set and clear it.
 	file, err := root.OpenFile(part, os.O_CREATE|os.O_EXCL|os.O_WRONLY|syscall.O_NONBLOCK, mode)
 	if err != nil {
 		return err
@@ -174,8 +175,9 @@ func (r *folderReplica) Delete(ctx context.Context) error {
 	return checkLinks(r.name, r.root.Stat, r.root.Lstat)
 }
 
-// removeFile deletes the file, unless ctx has ended. It opens the parent folder before it checks ctx: that call
-// blocks while a disk hangs, and meanwhile another mover may have made a new copy.
+// removeFile deletes the file, unless ctx has ended. It checks ctx only after it has opened the parent folder,
+// because opening blocks while a disk hangs. By the time it returns, another mover may have taken over the job and
+// made a new copy at this path, which must not be deleted.
 func (r *folderReplica) removeFile(ctx context.Context) error {
 	folder, err := r.root.OpenRoot(path.Dir(r.name))
 	if err != nil {
@@ -188,8 +190,9 @@ func (r *folderReplica) removeFile(ctx context.Context) error {
 	return folder.Remove(path.Base(r.name))
 }
 
-// Confirm double-checks the error shown, and returns nil if it is credible. For ErrMissing, the file's folder must
-// exist and the name must still be absent. Other errors are always credible.
+// Confirm checks again that an error from an earlier access to the file, shown, is true of the file itself, and
+// returns nil if so. For ErrMissing, the file's folder must exist, which rules out an unmounted disk, and the name
+// must still be absent. It accepts all other errors without a check.
 func (r *folderReplica) Confirm(_ context.Context, shown error) error {
 	if !errors.Is(shown, ErrMissing) {
 		return nil

@@ -31,8 +31,9 @@ func (l *webListing) urlOf(path string) *url.URL {
 	return &u
 }
 
-// resolveHref returns the path that an href names. An href with a % may be escaped or not: the first file that
-// exists shows which spelling the server uses.
+// resolveHref returns the path that an href in a WebDAV listing names. Some servers percent-encode hrefs and others
+// do not, so an href with a % is ambiguous. The first such href for which one of the two readings names an existing
+// file decides for the whole listing.
 func (l *webListing) resolveHref(ctx context.Context, href string) string {
 	plain := href
 	if _, rest, whole := strings.Cut(href, "://"); whole {

@@ -200,7 +200,8 @@ func (t *Transport) CheckAddress(address string) error {
 		"issue a new certificate, or use --cluster-tls-names")
 }
 
-// matchName reports whether a name matches a pattern for the node.
+// matchName reports whether a name from a certificate matches a pattern, in which {node} stands for the given node
+// name.
 func matchName(pattern, node, name string) (bool, error) {
 	// Replace the separators with slashes, because the star of path.Match stops only at a slash.
 	parts := strings.NewReplacer(".", "/", ":", "/")

@@ -44,7 +44,8 @@ func AuthorizeOn(v kv.View, issuer string, action Action, object Object, objects
 	return err
 }
 
-// May is like AuthorizeOn, but returns false instead of a refusal.
+// May reports whether an account has the permission for an action on the named objects. The permission can also
+// test object, such as the attributes of its RSEs. A denial is false, not an error.
 func May(v kv.View, account string, action Action, object Object, objects ...string) (bool, error) {
 	if account == Root || account == "" {
 		return account == Root, nil
@@ -53,8 +54,8 @@ func May(v kv.View, account string, action Action, object Object, objects ...str
 	return allowedBy != nil, err
 }
 
-// AuthorizeNew is like AuthorizeOn, for new files at an RSE. needsRoom is true if the issuer may register the files
-// only because they fit into its free quota.
+// AuthorizeNew returns CodeAccessDenied unless the issuer may apply the action to new files at an RSE. needsRoom is
+// true if the issuer may register the files only because they fit into its free quota.
 func AuthorizeNew(v kv.View, issuer string, action Action, files Files, rse string) (needsRoom bool, err error) {
 	allowedBy, err := requirePermission(v, issuer, action, files, []string{rse})
 	return allowedBy != nil && allowedBy.quotaConditions() > 0, err

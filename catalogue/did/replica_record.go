@@ -46,12 +46,12 @@ type Replica struct {
 	// called claimed or unvouched, and is no source for copies. Claimant is 0 once a mover, another trusted account or
 	// the owner of the file or its scope has vouched for the replica.
 	Claimant uint32
-	// Verified is the log time at which a mover last wrote or read the whole file and found it intact,
-	// since feature level 10. It is 0 if no mover has, or if the verification has been revoked since, for
-	// example by a declaration.
+	// Verified is the log time at which a mover last wrote or read the whole file and found it intact, since
+	// feature level 10. It is 0 if no mover has, or if the verification has been revoked since, for example because
+	// the replica was declared bad.
 	Verified int64
-	// Written is the log time at which the file arrived, or 0 if Updated still holds that time. See
-	// WrittenAt.
+	// Written is the log time at which the file arrived at the RSE. It is 0 if that time equals Updated. WrittenAt
+	// returns the time in both cases.
 	Written int64
 	// Changed is set if a mover has found that the file was modified after it arrived, since feature level 10.
 	Changed bool
@@ -59,18 +59,19 @@ type Replica struct {
 	// its adler32, which can be forged. Such a replica is the last choice as a source, and does not count as the
 	// remaining copy when a fully trusted replica is deleted.
 	Adopted bool
-	// Offered is set if the untrusted account in Claimant registered the replica as available, but the replica is
-	// treated as absent because rules of other accounts wait for a mover to verify or replace it.
+	// Offered is set if an untrusted account (Claimant) has registered the replica as available while rules of
+	// other accounts need a copy at this RSE. The replica is treated as absent until a mover has verified or
+	// replaced it.
 	Offered bool
-	// Borrowed is set while the replica is locked by a rule that has no right to make it deletable, such as a
-	// rule on another account's file. Returns is the tombstone, or 0 for none, that the replica then gets when
-	// its last lock is removed.
+	// Borrowed is set while the replica is locked by a rule whose removal must not cause the replica's deletion,
+	// such as a rule on another account's file. When its last lock is removed, such a replica gets the tombstone
+	// saved in Returns, or none if that is 0.
 	Borrowed bool
 	Returns  int64
 	// Registrant is the number of the unprivileged account that registered the replica. While no rule locks the
-	// replica, it counts against that account's quota. The field is cleared when a rule that has the right to
-	// make the replica deletable locks it. If that rule belongs to Claimant, it is cleared only when the rule
-	// releases the replica.
+	// replica, it counts against that account's quota. The field is cleared when the replica is locked by a rule
+	// whose removal may cause its deletion. If that rule belongs to the untrusted account in Claimant, the field is
+	// cleared only when the rule's lock is removed.
 	Registrant uint32
 }
 

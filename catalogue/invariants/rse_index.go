@@ -9,7 +9,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/rseindex"
 )
 
-// rseIndexCheck returns the check that each entry in a table of the index by RSE names a replica, as far as the index is built.
+// rseIndexCheck returns a check for one table of the index that lists files by RSE: each entry must name an
+// existing replica. The index is built gradually, so the check skips files that the build has not reached yet.
 func (c *invariants) rseIndexCheck(table byte) func(key, value []byte) {
 	return func(key, value []byte) {
 		entries := mustGet(rseindex.Entries(append([]byte{table}, key...), value))

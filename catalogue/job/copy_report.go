@@ -32,7 +32,8 @@ func ReportCopies(tx changes.Tx, at kv.Stamp, c *command.ReportTransfers) ([]byt
 		if r == nil || r.Lease != report.Job.GetLease() {
 			continue
 		}
-		// The mover has stopped writing this canceled copy. Ending the request allows the file to be deleted.
+		// The copy was canceled while a mover was making it, and this report shows that the mover has stopped
+		// writing. End the transfer request, which has kept the file from being deleted until now.
 		if r.IsUnwanted() {
 			if err := transfer.End(tx, r.File, r.RSE); err != nil {
 				return nil, err
@@ -80,8 +81,9 @@ func ReportCopies(tx changes.Tx, at kv.Stamp, c *command.ReportTransfers) ([]byt
 	return nil, copied.write(at)
 }
 
-// copyOutcome returns the outcome of a report. If the RSE has changed its address since the lease, the outcome is
-// JobReturned, so that the next mover looks for the file at the new address.
+// copyOutcome returns the outcome of a mover's report on a copy. If the RSE's address has changed since the job was
+// leased, it returns JobReturned instead. That puts the job back into the queue, so that the next mover looks for
+// the file at the new address.
 func copyOutcome(v kv.View, element *rse.RSE, lease uint64, report *command.JobReport) (command.JobOutcome, error) {
 	if relocated, err := rse.IsRelocatedSince(v, element, lease); err != nil || relocated {
 		return command.JobReturned, err

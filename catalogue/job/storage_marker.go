@@ -22,8 +22,8 @@ type MarkedStorage struct {
 	// Marker is the id that the marker file must have, or "" if the RSE has no marker yet.
 	Marker string
 	Away   bool
-	// MayReport is set if the account is a mover of the RSE, and the RSE has a marker or may get one. Due
-	// is set if no mover has seen the marker recently.
+	// MayReport is set if the requesting account may report on the marker file: it is a mover of the RSE, and the
+	// RSE has a marker or may get one. Due is set if no mover has reported seeing the marker recently.
 	MayReport, Due bool
 	// HasFiles is set if the RSE has available replicas.
 	HasFiles bool

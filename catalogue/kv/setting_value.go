@@ -1,12 +1,13 @@
 package kv
 
-// Key prefixes of cluster settings, and of the options of Rucio's configuration, which are stored but do not affect apply.
+// Key prefixes of cluster settings, and of the options of Rucio's configuration. The options are only stored: they
+// do not affect how commands are applied.
 const (
 	systemSetting = "setting/"
 	systemOption  = "option/"
 )
 
-// Setting is a cluster setting whose value is not the default, or an option.
+// Setting is a cluster setting whose value is not the default, or a stored option of Rucio's configuration.
 type Setting struct{ Name, Value string }
 
 // GetSetting returns the value of a cluster setting, or "" if it has its default.
@@ -40,7 +41,7 @@ func listSettings(v View, prefix string) ([]Setting, error) {
 // PutSetting stores a setting. An empty value restores the default.
 func PutSetting(tx Writer, name, value string) { putSetting(tx, systemSetting+name, value) }
 
-// PutOption stores an option. An empty value removes it.
+// PutOption stores an option of Rucio's configuration. An empty value removes it.
 func PutOption(tx Writer, name, value string) { putSetting(tx, systemOption+name, value) }
 
 func putSetting(tx Writer, name, value string) {

@@ -79,7 +79,7 @@ type usageID struct{ account, rse uint32 }
 type UsageChanges struct {
 	changes    map[usageID]*usageDelta
 	unlocked   map[usageID]int64
-	allowances map[uint32]*Allowance // the Allowances created so far, by account number
+	allowances map[uint32]*Allowance // calculators of remaining quota created so far, by account number
 }
 
 type usageDelta struct{ files, bytes int64 }
@@ -100,9 +100,9 @@ func (c *UsageChanges) Add(account, rse uint32, files, bytes int64) {
 	}
 }
 
-// NoteUnlocked updates the cached Allowances after a change in an account's unlocked bytes at an RSE: the size
-// of the replicas that the account has registered and no rule locks. It stores nothing; the caller stores the
-// change in rse.Claims.Unlocked.
+// NoteUnlocked adjusts the remaining quota that this command has computed for an account, after a change in the
+// account's unlocked bytes at an RSE. These are the bytes of the replicas that it has registered and no rule locks,
+// which count against its quota too. It stores nothing; the caller stores the change in rse.Claims.Unlocked.
 func (c *UsageChanges) NoteUnlocked(account, rse uint32, bytes int64) {
 	if c.unlocked == nil {
 		c.unlocked = map[usageID]int64{}
@@ -123,7 +123,7 @@ func (c *UsageChanges) Frees() bool {
 	return false
 }
 
-// changedBytes returns the collected change of the bytes of an account at an RSE.
+// changedBytes returns the net change, not yet stored, in the bytes that an account's rules lock at an RSE.
 func (c *UsageChanges) changedBytes(account, rse uint32) int64 {
 	if change := c.changes[usageID{account, rse}]; change != nil {
 		return change.bytes
@@ -145,8 +145,8 @@ func (c *UsageChanges) Write(tx changes.Tx, at kv.Stamp) error {
 		if err != nil {
 			return err
 		}
-		// The bytes may overflow, since many rules can lock a large file. The sum wraps around, and is
-		// correct again once enough locks are removed.
+		// Check only the file count for underflow. The byte count may overflow, since many rules can lock a large
+		// file: it wraps around, and is correct again once enough locks are removed.
 		if d.files < 0 && uint64(-d.files) > u.Files {
 			return fmt.Errorf("%w: the usage of account %d at RSE %d falls below zero", kv.ErrRecord, h.account, h.rse)
 		}

@@ -56,8 +56,8 @@ type ListedFile struct {
 	ref        ListedRef
 }
 
-// AttributeMultirange marks an RSE whose storage cannot serve several ranges in one response. Its value
-// is the number of connections that ROOT opens instead.
+// AttributeMultirange marks an RSE whose storage cannot serve several byte ranges in one response. Its value is the
+// number of connections that clients based on ROOT, the physics analysis framework, open instead.
 const AttributeMultirange = "simulate_multirange"
 
 // ListedRef identifies a file in a list, so that ReplicaList.Again can return it again.
@@ -97,7 +97,8 @@ type ReplicaList struct {
 	// named contains the DIDs of the query, each once. Unknown DIDs at the start are dropped, so named[0]
 	// exists.
 	named []kv.Ref
-	// ahead is set while d already holds the record of named[0].
+	// ahead is set while the field d still holds the record of the query's first DID, named[0], so that it need not
+	// be read again.
 	ahead bool
 	names kv.ScopeNames
 	// direct contains the DIDs that the query names. visited contains the datasets whose files have been listed.
@@ -116,7 +117,8 @@ var replicaLists = sync.Pool{New: func() any {
 	return &ReplicaList{names: kv.ScopeNames{}, rses: map[uint32]*listedRSE{}, direct: map[kv.Ref]bool{}}
 }}
 
-// maxKeptNames is the maximum number of DIDs in a list whose memory is reused.
+// maxKeptNames is the maximum number of entries that each map of a closed ReplicaList may have for the list to be
+// pooled for reuse.
 const maxKeptNames = 64
 
 // Close returns the list's memory to a pool. Neither the list nor the strings of its files may be used afterwards.
@@ -208,7 +210,8 @@ func (l *ReplicaList) Files() iter.Seq2[*ListedFile, error] {
 	})
 }
 
-// Again lists files that Files has returned earlier once more, in the given order.
+// Again returns the listed files a second time, in the given order. The references come from ListedFile.Ref during
+// an earlier iteration over Files.
 func (l *ReplicaList) Again(files []ListedRef) iter.Seq2[*ListedFile, error] {
 	return kv.Rows(func(yield func(*ListedFile) bool) error {
 		for _, f := range files {
@@ -238,7 +241,8 @@ func (l *ReplicaList) yieldNamedFile(ref kv.Ref, yield func(*ListedFile) bool) (
 	return l.yieldRow(ref, yield)
 }
 
-// fillRow builds the row of the file in l.d. Replicas of archives are added only to files that the query names.
+// fillRow builds the result for the file whose record is loaded in l.d. It adds the replicas of archives that
+// contain the file only if the query names that file directly.
 func (l *ReplicaList) fillRow(f ListedRef) error {
 	if err := l.resetRow(f); err != nil {
 		return err
@@ -418,7 +422,8 @@ func (l *ReplicaList) judgeReplica(file kv.Ref, r *did.Replica) (did.Verdict, er
 	return did.VerdictOn(l.v, file, r)
 }
 
-// addState records the state and verdict of an archive's replica. They override those of the file's own replica at that RSE.
+// addState records the state and the verdict (good, or why not) of the replica of an archive that contains the file
+// being listed. They override those of the file's own replica at that RSE.
 func (l *ReplicaList) addState(rse *rse.RSE, state command.ReplicaState, verdict did.Verdict) {
 	for i := range l.row.Replicas {
 		if l.row.Replicas[i].RSE == rse {

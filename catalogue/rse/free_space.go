@@ -141,8 +141,8 @@ type Space struct {
 	Free  uint64
 	// Total is the size of the storage in bytes, or 0 if it is unknown.
 	Total uint64
-	// claimed is the number of bytes by which Free would rise if the unverified replicas of unprivileged accounts did
-	// not exist.
+	// claimed is the part of the used space, in bytes, that was subtracted from Free for replicas that unprivileged
+	// accounts have registered and no mover has verified. Their files may not exist.
 	claimed uint64
 	// measured is the time at which the storage was last queried, or 0 for never.
 	measured int64
@@ -175,8 +175,8 @@ func (s *Space) Deletable() uint64 {
 	return s.Missing()
 }
 
-// DeletableUnread is like Deletable, for evicting the unverified replicas of unprivileged accounts. It counts the space
-// that these replicas use, which Deletable ignores.
+// DeletableUnread returns how many bytes of unverified replicas to evict to reach MinFree. These are replicas that
+// unprivileged accounts have registered and no mover has read. Unlike Deletable, it counts their space as used.
 func (s *Space) DeletableUnread() uint64 {
 	all := *s
 	all.claimed = 0
@@ -188,7 +188,8 @@ func (s *Space) IsDue(now int64) bool {
 	return s.MinFree > 0 && (s.measured == 0 || now-s.measured >= measureInterval)
 }
 
-// mergeFigures merges one source's figures into s, keeping the smallest free and total space.
+// mergeFigures merges one estimate of the free and total space, from the storage's report or from the RSE's size
+// limit, into s. The smallest values win.
 func (s *Space) mergeFigures(free, total uint64) {
 	if !s.Known || free < s.Free {
 		s.Free = free
@@ -223,7 +224,9 @@ func measureSpace(v kv.View, rse uint32, now int64, forPurge bool) (s Space, err
 	if err != nil {
 		return s, err
 	}
-	claims, err := GetClaims(v, 0, rse) // unverified replicas may not exist, so leave them out until the storage's next report
+	// Replicas that no mover has verified (claims) may not exist. Count them as using space only once the storage
+	// has sent a later report.
+	claims, err := GetClaims(v, 0, rse)
 	if err != nil {
 		return s, err
 	}
@@ -240,7 +243,9 @@ func measureSpace(v kv.View, rse uint32, now int64, forPurge bool) (s Space, err
 	if total > 0 && (level >= kv.Level11 || !forPurge) {
 		s.mergeFigures(saturatingSubtract(uint64(total), staying), uint64(total))
 	}
-	if total > 0 && level >= kv.Level11 && !forPurge { // registrations count unverified replicas against LimitTotal, so subtract them from Free too
+	// Unverified replicas count against the RSE's size limit when files are registered. Subtract their size from
+	// the free space too, and keep the amount in s.claimed.
+	if total > 0 && level >= kv.Level11 && !forPurge {
 		s.claimed = saturatingSubtract(s.Free, saturatingSubtract(uint64(total), counters.remainingBytes()))
 		s.Free -= s.claimed
 	}

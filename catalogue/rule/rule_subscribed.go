@@ -11,8 +11,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// AddFor creates a rule on a collection for a subscription. If it returns a refusal, no rule was created. If quota is lacking,
-// the rule becomes stuck. The parameter files limits how many files are locked at once, and CarryOut locks the rest.
+// AddFor creates a rule on a collection for a subscription. If it returns a refusal, no rule was created. If quota
+// is lacking, the rule becomes stuck. The parameter files limits how many files this call locks; later
+// CarryOutRules commands of the leader lock the rest.
 func AddFor(tx changes.Tx, at kv.Stamp, ref kv.Ref, id [16]byte, o *command.RuleOptions, files int) error {
 	s, err := newSettler(tx, at, files)
 	if err != nil {
@@ -21,9 +22,10 @@ func AddFor(tx changes.Tx, at kv.Stamp, ref kv.Ref, id [16]byte, o *command.Rule
 	return s.finishAfterRefusal(s.addForAccount(ref, id, o))
 }
 
-// AddForCopies is like AddFor, but chooses the RSEs and creates one rule per copy. Earlier rules of the
-// subscription on the collection count as copies. If it returns a refusal, such as for an unwritable RSE, other
-// copies may have got rules.
+// AddForCopies creates a subscription's rules on a collection: it chooses the RSEs, and creates one single-copy
+// rule at each. RSEs that earlier rules of the subscription on the collection select count towards o.Copies. If it
+// returns a refusal, such as for an unwritable RSE, some of the rules may have been created. The parameter files
+// limits how many files this call locks.
 func AddForCopies(tx changes.Tx, at kv.Stamp, ref kv.Ref, id [16]byte, o *command.RuleOptions, files int) error {
 	s, err := newSettler(tx, at, files)
 	if err != nil {
@@ -32,8 +34,8 @@ func AddForCopies(tx changes.Tx, at kv.Stamp, ref kv.Ref, id [16]byte, o *comman
 	return s.finishAfterRefusal(s.addForCopies(ref, id, o))
 }
 
-// finishAfterRefusal stores the settler's changes even after a refusal, because the command that triggered the
-// subscription continues. It returns the refusal.
+// finishAfterRefusal stores the pending changes to rules and locks even if a subscription's rule was refused,
+// because that refusal does not fail or roll back the running command. It returns the refusal.
 func (s *settler) finishAfterRefusal(refusal error) error {
 	if command.CodeOf(refusal) == command.CodeInternal {
 		return refusal
@@ -94,9 +96,9 @@ func (s *settler) addForCopies(ref kv.Ref, id [16]byte, o *command.RuleOptions) 
 	return refusal
 }
 
-// coveredRSEs returns a fileGroup whose present field marks the RSEs for which a subscription already has rules on a
-// collection. Since feature level 10, only rules of the account holder count, because any account can name a subscription in
-// its own rules.
+// coveredRSEs returns a fileGroup whose present field marks the RSEs for which a subscription already has rules on
+// a collection. Since feature level 10, only rules of the account with the number holder count, because any account
+// can put a subscription's id into its own rules.
 func (s *rseSelector) coveredRSEs(ref kv.Ref, d *did.DID, holder uint32, subscription string) (*fileGroup, error) {
 	onlyHolder, err := kv.Reached(s.tx, kv.Level10)
 	if err != nil {
@@ -122,8 +124,9 @@ func (s *rseSelector) coveredRSEs(ref kv.Ref, d *did.DID, holder uint32, subscri
 	return u, nil
 }
 
-// missingCopies returns how many RSEs AddForCopies must choose, including those in covered, for which the subscription
-// already has rules. It returns 0 if these are enough, and fewer than o.Copies if too few RSEs are writable.
+// missingCopies returns at how many RSEs in total a subscription should have single-copy rules on a collection.
+// That includes the RSEs in covered, which already have such a rule. It returns 0 if those already provide o.Copies
+// copies, and fewer than o.Copies if too few RSEs are writable.
 func (s *rseSelector) missingCopies(o *command.RuleOptions, covered *fileGroup) (uint32, error) {
 	selected, err := rse.ResolveExpression(s.tx, o.RseExpression)
 	if err != nil {
@@ -142,8 +145,8 @@ func (s *rseSelector) missingCopies(o *command.RuleOptions, covered *fileGroup) 
 	case there >= o.Copies:
 		return 0, nil
 	case uint32(len(selected)) < o.Copies || open == 0:
-		// Too few RSEs are selected, or none is writable. Return the full number, so that uncheckedModel
-		// refuses the rule.
+		// The expression selects too few RSEs, or no writable one. Ask for all copies anyway, so that the later
+		// check of the rule (uncheckedModel) refuses it.
 		return o.Copies, nil
 	default:
 		return min(o.Copies, open), nil

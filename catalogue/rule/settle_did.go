@@ -10,14 +10,16 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Unsettled is an entry of kv.TableUnsettled: a DID below which locks may not agree with the rules.
+// Unsettled is an entry in the queue of lock updates (kv.TableUnsettled). It names a DID whose locks, or those of
+// the files below it, may not agree with the replication rules yet.
 type Unsettled struct {
 	// DID is the queued DID. It is stored in the key.
 	DID kv.Ref
-	// After is the last child that was handled, or the zero reference.
+	// After is the last child of the DID whose locks were updated, or the zero reference. Work resumes after it.
 	After kv.Ref
-	// Rules are the numbers of the rules that wait for the entry (Rule.Unsettled). It contains noRule if the DID's
-	// locks must be updated even after these rules are gone.
+	// Rules are the numbers of the rules that wait for this DID's locks to be updated; each counts the entry in
+	// Rule.Unsettled. The placeholder noRule among them means that the update is needed even if these rules are
+	// deleted.
 	Rules []uint64
 }
 
@@ -25,7 +27,7 @@ const unsettledFormat = 1
 
 func unsettledKey(ref kv.Ref) []byte { return kv.AppendRef([]byte{kv.TableUnsettled}, ref) }
 
-// AppendUnsettled appends the record of an entry, which ParseUnsettled reads.
+// AppendUnsettled appends the stored form of an entry in the queue of lock updates. ParseUnsettled decodes it.
 func AppendUnsettled(b []byte, u *Unsettled) []byte {
 	b = binary.AppendUvarint(append(b, unsettledFormat), uint64(u.After.Scope))
 	b = kv.AppendString(b, u.After.Name)
@@ -36,7 +38,7 @@ func AppendUnsettled(b []byte, u *Unsettled) []byte {
 	return b
 }
 
-// ParseUnsettled decodes an entry from its key and its value.
+// ParseUnsettled decodes an entry in the queue of lock updates from its key and its value.
 func ParseUnsettled(key, value []byte) (*Unsettled, error) {
 	ref, err := kv.ParseRef(key[1:])
 	if err != nil {
@@ -77,12 +79,13 @@ type settleQueue struct {
 	*commandState
 	// queued are the entries that the command itself has put into kv.TableUnsettled.
 	queued []kv.Ref
-	// foundUnsettled is the result of the last scan by anyUnsettled. It is valid if scannedUnsettled is set.
+	// foundUnsettled caches whether the queue of lock updates had any entry when it was last scanned. It is valid
+	// if scannedUnsettled is set.
 	foundUnsettled, scannedUnsettled bool
 }
 
-// enqueue queues a DID in kv.TableUnsettled, and makes the given rules wait for the entry. An existing entry
-// restarts at its first child.
+// enqueue adds a DID to the queue of lock updates (kv.TableUnsettled), and records that the given rules wait for
+// that update. If the DID is already queued, its update starts again from its first child.
 func (q *settleQueue) enqueue(ref kv.Ref, rules ...uint64) error {
 	u, found, err := loadUnsettled(q.tx, ref)
 	switch {
@@ -116,8 +119,8 @@ func (q *settleQueue) enqueue(ref kv.Ref, rules ...uint64) error {
 	return nil
 }
 
-// settleQueued updates the locks of the DIDs that this command has queued, until the budget is spent. It leaves other
-// entries alone, so that a client's command does not do other clients' work.
+// settleQueued updates the locks of the DIDs that this command has queued, until the command has examined as many
+// files as it may. It leaves other entries alone, so that a client's command does not do other clients' work.
 func (s *settler) settleQueued() error {
 	for s.budget > 0 && len(s.queue.queued) > 0 {
 		ref := s.queue.queued[len(s.queue.queued)-1]
@@ -136,9 +139,9 @@ func (s *settler) settleQueued() error {
 	return nil
 }
 
-// settleBacklog updates the locks of the DIDs that any command has queued, until none is left or the budget is
-// spent. Below feature level 9, it takes the DIDs in key order. Since feature level 9, it serves the rules round-robin: see
-// settleInTurns, which also documents the parameter named "only".
+// settleBacklog updates the locks of the DIDs that any command has queued, until none is left or the command has
+// examined as many files as it may. Below feature level 9, it takes the DIDs in key order. Since feature level 9,
+// it serves the rules round-robin: see settleInTurns, which also documents the parameter named "only".
 func (s *settler) settleBacklog(only int) error {
 	if s.level9 {
 		return s.settleInTurns(only)
@@ -225,8 +228,9 @@ func (s *settler) settleEntry(u *Unsettled) error {
 	return s.queue.completeEntry(u)
 }
 
-// settleWaitingFile updates the locks of a file that has a queue entry of its own. If rules of collections wait for the
-// entry, the file may have left these collections, so its locks are checked against all rules.
+// settleWaitingFile updates the locks of a file that is itself in the queue of lock updates. If a rule on a
+// collection waits for that update, the file may have been detached from the collection. Its locks are then checked
+// against all rules, not only the waiting ones.
 func (s *settler) settleWaitingFile(u *Unsettled) error {
 	waiting := u.Rules
 	if s.level10 {
@@ -245,8 +249,9 @@ func (s *settler) settleWaitingFile(u *Unsettled) error {
 // used up its budget.
 const maxBudgetAdvance = 100
 
-// budgetAdvance returns the extra budget for a dataset's files after choosing its RSEs. before is the budget before that
-// choice. Without the extra budget, each command could spend all of its own on the same choice, and never lock a file.
+// budgetAdvance returns how many files a command may lock beyond its budget (the number of files that it may still
+// examine), after choosing a dataset's RSEs has used up part of that budget. before is the budget before the
+// choice. Without the advance, each command could spend its whole budget on the same choice, and never lock a file.
 func (s *settler) budgetAdvance(before int) (files int) {
 	if !s.level9 {
 		return 0

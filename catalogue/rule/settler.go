@@ -9,7 +9,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/share"
 )
 
-// commandState is the state of the running command that a settler shares with its rseSelector and settleQueue.
+// commandState is the state of the running command that is shared by the types that update locks (settler), choose
+// RSEs (rseSelector) and queue DIDs for later lock updates (settleQueue).
 type commandState struct {
 	*ruleBook
 	// level9 is set if the cluster has reached feature level 9.
@@ -28,7 +29,7 @@ type settler struct {
 	*commandState
 	selector rseSelector
 	queue    settleQueue
-	// immobile caches the rules that allow no other RSE to which a stuck lock could move.
+	// immobile caches, by rule number, that a rule has no alternative RSE to try when one of its copies is stuck.
 	immobile    map[uint64]bool
 	lastTargets datasetTargets
 	rights      custody.Rights
@@ -36,13 +37,14 @@ type settler struct {
 	rulesAboveLimit int
 	// awaitingApproval counts each account's rules that wait for approval. It is nil until the command adds such a rule.
 	awaitingApproval map[uint32]int
-	// retryCause records the change made by this command that may let stuck rules succeed.
+	// retryCause records what this command has changed that may let stuck rules succeed, so that they are retried.
 	retryCause retryCause
-	// unverified are the files with an untrusted account's replica that this command made available while other
-	// accounts' rules lock it.
+	// unverified lists the files for which this command has made a replica available that an untrusted account
+	// registered, and that rules of other accounts lock.
 	unverified []kv.Ref
 	file       did.DID // reused for each file record
-	// through maps each ancestor of the current file to the dataset through which it is reached. It is nil until needed.
+	// through maps each collection above the file being processed to the file's dataset that lies on the path to
+	// that collection. It is nil until needed.
 	through map[kv.Ref]kv.Ref
 }
 
@@ -57,7 +59,8 @@ func newSettler(tx changes.Tx, at kv.Stamp, files int) (*settler, error) {
 	return s, err
 }
 
-// editRule returns a settler and a rule for a command that changes the rule's options.
+// editRule loads the rule with the given number for a command that changes its options, and marks it as edited. It
+// also returns a new settler, which updates the rule's locks and stores the changes when it finishes.
 func editRule(tx changes.Tx, at kv.Stamp, number uint64) (*settler, *Rule, error) {
 	s, err := newSettler(tx, at, clientFileBudget)
 	if err != nil {
@@ -108,7 +111,8 @@ func (s *settler) finish() error {
 // finishRule derives the state of a rule from its locks, or deletes the rule if it is ending and has none.
 func (s *settler) finishRule(r *Rule) error {
 	if r.Unsettled == 0 {
-		// A container rule ends once it has been split, because each of its datasets then has its own rule.
+		// taskSplit replaces a rule on a container with one rule on each of its datasets. When that is done, the
+		// container's rule ends.
 		r.Ending = r.Ending || r.Tasks&taskSplit != 0 && r.Wake == 0
 		r.Tasks = 0
 	}

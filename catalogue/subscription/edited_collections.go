@@ -6,8 +6,10 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// An edited collection is compared again after editPause, because programs set one key after another. All changes within
-// one editStep cause a single comparison. Both are in microseconds and affect the replicated state: never change them.
+// A collection whose metadata has changed is matched against the subscriptions again, but only after editPause,
+// because programs set one key after another. The due time is rounded up to a multiple of editStep, so all changes
+// within one step are matched together. Both are in microseconds and affect the replicated state: never change
+// them.
 const editPause, editStep = 2 * second, 2 * second
 
 // maxEarlier is the maximum length in bytes of a previous metadata value that is stored with an edit. A longer value is
@@ -22,7 +24,8 @@ type editedCollection struct {
 	earlier []did.MetadataEntry
 }
 
-// isMarkedNew reports whether a client has set is_new, which asks for a comparison with all subscriptions.
+// isMarkedNew reports whether a client has set the collection's metadata key is_new. That makes all subscriptions
+// treat the collection as new, including those that already matched it.
 func (e *editedCollection) isMarkedNew() bool {
 	_, marked := did.FindMetadata(e.earlier, did.MetaIsNew)
 	return marked
@@ -35,8 +38,9 @@ func (e *editedCollection) beforeEdits(c *collection) *collection {
 	return &earlier
 }
 
-// queueEdited queues the collections whose metadata the running command has changed, since feature level 9. If there
-// are no subscriptions, it queues only those that are marked as new, so that the mark gets cleared.
+// queueEdited queues the collections whose metadata the running command has changed, to be matched against the
+// subscriptions again, since feature level 9. If there are no subscriptions, it queues only those on which a client
+// has set is_new, because processing the queue entry clears that key.
 func queueEdited(tx changes.Tx, at kv.Stamp, edits []changes.Edit) error {
 	if len(edits) == 0 {
 		return nil
@@ -97,7 +101,8 @@ func ParseEdited(key, value []byte) (kv.Ref, []did.MetadataEntry, error) {
 	return ref, earlier, kv.RecordError(err, "edited collection", ref.Name)
 }
 
-// firstEdited returns the first collections whose comparison is due.
+// firstEdited returns up to limit collections whose metadata has changed and that are due to be matched against the
+// subscriptions again, the earliest first.
 func firstEdited(v kv.View, now int64, limit int) (all []editedCollection, err error) {
 	err = v.Scan([]byte{kv.TableEdited}, kv.TimeKey(kv.TableEdited, now+1), func(key, value []byte) (bool, error) {
 		ref, earlier, err := ParseEdited(key[1:], value)
@@ -107,7 +112,8 @@ func firstEdited(v kv.View, now int64, limit int) (all []editedCollection, err e
 	return all, err
 }
 
-// compareEdited compares the edited collections that are due, until the budget is spent.
+// compareEdited matches the collections whose metadata has changed against the subscriptions again, as far as they
+// are due. It stops when the command has used up its work limit, m.budget.
 func (m *matching) compareEdited() error {
 	if m.budget <= 0 {
 		return nil

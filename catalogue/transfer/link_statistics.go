@@ -84,7 +84,8 @@ func indexOfActivity(loads []ActivityLoad, activity string) int {
 	return slices.IndexFunc(loads, func(l ActivityLoad) bool { return l.Activity == activity })
 }
 
-// AppendLoads appends the record of a period, which ParseLoads reads.
+// AppendLoads appends the record with the transfer counts of one pair of RSEs in one ten-minute period, by
+// activity. ParseLoads decodes it.
 func AppendLoads(b []byte, period int64, loads []ActivityLoad) []byte {
 	b = binary.AppendUvarint(append(b, loadFormat), uint64(period))
 	for _, l := range loads {
@@ -94,7 +95,7 @@ func AppendLoads(b []byte, period int64, loads []ActivityLoad) []byte {
 	return b
 }
 
-// ParseLoads decodes the record of a period.
+// ParseLoads decodes the record with the transfer counts of one pair of RSEs in one ten-minute period, by activity.
 func ParseLoads(b []byte) (period int64, loads []ActivityLoad, err error) {
 	d := kv.NewRecordReader(b, loadFormat)
 	period = int64(d.Uvarint())

@@ -78,7 +78,7 @@ const (
 	MethodRecall    = 11 // returns the log position that the caller had acknowledged before it restarted
 	MethodChange    = 12 // changes the membership
 	MethodLearner   = 13 // tells a member whether it must stay a learner
-	MethodTraced    = 14 // MethodPropose with the traces that the commands belong to
+	MethodTraced    = 14 // appends commands to the log, and passes on their tracing contexts
 	MethodTime      = 15 // returns a node's clocks, even before it is a member
 	MethodLocate    = 16 // exchanges the addresses of members
 )

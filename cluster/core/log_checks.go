@@ -18,9 +18,9 @@ func (c *Core) DurableIndex() (uint64, error) {
 	return list[0].Index, nil
 }
 
-// checkLog returns an error if the log has a gap after the state, or lacks entries that this node knew to be
-// committed. It verifies the entries that Raft is about to apply. It verifies older entries, which only other
-// members may need, in the background.
+// checkLog returns an error if entries are missing between the last one in the durable state and the start of the
+// Raft log, or if the log lacks entries that this node knew to be committed. It checks the entries that Raft is
+// about to apply for damage. It checks older entries, which only other members may need, in the background.
 func (c *Core) checkLog() error {
 	durable, err := c.DurableIndex()
 	if err != nil {
@@ -57,8 +57,8 @@ func (c *Core) guardLog(low, last uint64) error {
 	if err := c.Store.GetLog(at, &l); err != nil {
 		return err
 	}
-	// The log may still hold uncommitted entries below the index of an installed snapshot. Their term differs from
-	// that of the applied entries, so they may be dropped.
+	// After a snapshot is installed, the log may still hold never-committed entries at indexes that the snapshot
+	// covers. Such an entry has another term than the committed one at its index, so truncating it is allowed.
 	if c.Config.Machine.Contradicts(at, l.Term) || (at == remembered.Index && l.Term != remembered.Term) {
 		return nil
 	}

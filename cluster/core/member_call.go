@@ -15,7 +15,8 @@ const (
 	// callTrips is the number of round trips that a timeout allows for. The first call on a connection
 	// takes five: TCP, TLS, the proof of the key, the hello and the call. One more is for DNS.
 	callTrips = 6
-	// dialTime bounds a dial. It is ten of the longest supported round trips, so a packet may be lost.
+	// dialTime is the timeout for connecting to a member. It is ten of the longest supported round trips, which
+	// leaves time to resend a lost packet.
 	dialTime = 4 * time.Second
 	// usualHeartbeat is the heartbeat timeout for which the time limits of calls are chosen.
 	usualHeartbeat = 500 * time.Millisecond
@@ -118,8 +119,8 @@ func isCheap(method byte) bool {
 	return method == MethodPoll || method == MethodConfirm || method == MethodCommit || method == MethodLocate || method == MethodTime
 }
 
-// askServerID asks a peer for its server id, which the handshake of earlier versions does not confirm. The id
-// follows the term in the response to MethodConfirm.
+// askServerID asks a peer for its server id, because peers of earlier versions do not confirm it in the handshake.
+// It calls MethodConfirm, whose response is the peer's Raft term as a varint, followed by the id.
 func askServerID(call func(method byte) (command.Code, []byte, error)) (string, error) {
 	code, body, err := call(MethodConfirm)
 	if err != nil {

@@ -21,20 +21,21 @@ type Identity struct {
 	// before.
 	Name        string `json:"name"`
 	Incarnation string `json:"incarnation"`
-	// Cluster is set, in hexadecimal, before Raft is started for the first time.
+	// Cluster is the cluster's id in hexadecimal. It is set before Raft is started for the first time.
 	Cluster string `json:"cluster,omitempty"`
 	// Forming is the number of voters that the new cluster waits for. It is set only in the node that forms
 	// the cluster, until the cluster has had that many.
 	Forming int `json:"forming,omitempty"`
-	// JoinedForming is the number of voters that the new cluster waits for, in a node that joined while the cluster
-	// was forming.
+	// JoinedForming is set only in a node that joined a new cluster before that had all its initial voters. It is
+	// the number of these initial voters.
 	JoinedForming int `json:"joined_forming,omitempty"`
 	// Started is set once Raft's store has a term. From then on, a store without a term means that the store was lost.
 	Started bool `json:"started,omitempty"`
-	// Remembers is set once memory.json exists. From then on, a missing file means that it was lost. Earlier
-	// versions wrote no such file.
+	// Remembers is set once the node has written memory.json, which records how far its log had got. From then on,
+	// a missing memory.json means that the file was lost. Earlier versions wrote no such file.
 	Remembers bool `json:"remembers,omitempty"`
-	// Rejoining is set while a node whose folder is an older copy asks to join as a new incarnation.
+	// Rejoining is set while the node asks to join the cluster again under a new server id (a new Incarnation),
+	// because its data folder turned out to be an outdated copy.
 	Rejoining bool `json:"rejoining,omitempty"`
 	// Unfinished names the command, restore or recover, that is changing the folder. A node does not
 	// start from it before that has ended.

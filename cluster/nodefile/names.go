@@ -28,17 +28,18 @@ func HexOf(id transport.ClusterID) string {
 	return hex.EncodeToString(id[:])
 }
 
-// publicPrefix begins the name of a cluster that nodes outside it may see.
+// publicPrefix begins a cluster's public name: a hash of its id that may be shown to nodes outside the cluster.
 const publicPrefix = "#"
 
-// PublicName returns a name that tells clusters apart and does not give the id away.
+// PublicName returns a hash of a cluster's id, for showing to nodes outside the cluster. It distinguishes clusters
+// without revealing the id.
 func PublicName(id transport.ClusterID) string {
 	digest := sha256.Sum256(append([]byte("dapple cluster "), id[:]...))
 	return publicPrefix + hex.EncodeToString(digest[:8])
 }
 
-// PublicNameOf returns the public name of a cluster from the field in a hello: earlier versions send
-// the id itself.
+// PublicNameOf returns a cluster's public name (a hash of its id) from the text that a peer sent in its hello
+// message. Current versions send that name, and earlier versions send the id itself, which is hashed here.
 func PublicNameOf(text string) string {
 	id, err := ParseClusterID(text)
 	if err != nil || strings.HasPrefix(text, publicPrefix) {

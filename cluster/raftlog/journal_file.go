@@ -25,9 +25,12 @@ const (
 	payloadBytes   = sectorBytes - sectorHeadLen
 	entryHeadLen   = 33
 	journalSectors = 2048
-	// A record begins at a page, so that no write touches a page with acknowledged entries.
+	// pageSectors is the number of sectors in a memory page. Each record begins at a page boundary, so that no
+	// write touches a page with acknowledged entries.
 	pageSectors = 8
-	// Larger appends go straight to bbolt: writing them twice would cost more than the second sync.
+	// largestRecord is the size in bytes of the largest append that goes through the journal. The journal needs one
+	// sync where bbolt needs two, but its entries are later written to bbolt as well. For larger appends, that
+	// costs more than it saves, so they go straight to bbolt.
 	largestRecord = 48 << 10
 )
 
@@ -115,8 +118,8 @@ func parseRecord(b []byte) (logs []*raft.Log, err error) {
 	return logs, nil
 }
 
-// fillJournal writes the sectors of a new journal. It writes page by page, because the kernel may cache and flush a
-// large write as one piece.
+// fillJournal writes the sectors of a new journal. It writes page by page, because the kernel may cache a large
+// write as one piece, and would then flush all of it after each later small write.
 func fillJournal(f *os.File) error {
 	var page []byte
 	for first := 0; first < journalSectors; first += pageSectors {
@@ -131,7 +134,7 @@ func fillJournal(f *os.File) error {
 // journalContent is the result of parseJournal.
 type journalContent struct {
 	pass uint64      // number of the latest pass of writes through the file, which is reused in a cycle
-	logs []*raft.Log // the entries in the complete records of that pass, up to the first damaged one
+	logs []*raft.Log // entries of the latest pass, from its complete records before any damage
 	last uint64      // index of the last entry in a complete record after the damage, or 0
 	// flaw describes the first damage in the file. lost is set if damage may have destroyed an acknowledged record.
 	flaw, lost error
@@ -184,13 +187,16 @@ func labelOf(sector []byte) label {
 	return label{binary.BigEndian.Uint64(sector[4:]), int(binary.BigEndian.Uint16(sector[12:])), int(binary.BigEndian.Uint16(sector[14:]))}
 }
 
-// mayHideRecord reports whether a complete record of a pass may have begun at a sector before the file was damaged.
+// mayHideRecord reports whether damage may conceal a completely written record that began at the sector at. It
+// considers only records of the given pass, which is one cycle of writes through the journal file.
 func mayHideRecord(b []byte, labels []label, at int, pass uint64) bool {
 	if l := labels[at]; l != (label{}) {
 		return l.pass == pass && slices.Contains(labels[at:min(at+l.count, journalSectors)], label{})
 	}
-	// The sector is damaged. Sector 0 may always have begun a record. Any other sector held none if its label still
-	// names a record of an earlier pass through the file, unless the pass number itself is the damaged part.
+	// The sector's checksum is wrong, so its label (the header that names its record and its pass through the file)
+	// is unreliable. If the label still names a record of an earlier pass, assume that the current pass wrote no
+	// record here. The exceptions are sector 0, where every pass begins, and a sector whose checksum becomes right
+	// with the current pass number: then only that number was damaged.
 	sector := slices.Clone(b[at*sectorBytes:][:sectorBytes])
 	l := labelOf(sector)
 	binary.BigEndian.PutUint64(sector[4:], pass)

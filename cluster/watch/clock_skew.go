@@ -12,8 +12,9 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/internal/clock"
 )
 
-// ReadClock records a member's clock, in microseconds since 1970, as of the moment when this node's clock
-// showed own. It ignores 0, which earlier versions send.
+// ReadClock records how far a member's clock is from this node's. showed is the member's time, in microseconds
+// since 1970, and own is this node's time at the same moment. It ignores a showed of 0, which earlier versions
+// send.
 func (r *Reach) ReadClock(id string, showed int64, own time.Time) {
 	if showed == 0 {
 		return
@@ -80,8 +81,8 @@ func (r *Reach) findWrongClocks(own string, servers []raft.Server) map[string]st
 	return wrong
 }
 
-// WeighClocks raises and clears the alarms for members with wrong clocks. Once epoch has ended, it clears
-// them all.
+// WeighClocks raises and clears the alarms for members with wrong clocks. The context epoch lasts as long as this
+// node's leadership; once it has ended, WeighClocks clears all these alarms.
 func (w *Watcher) WeighClocks(epoch context.Context) {
 	servers := w.Servers()
 	wrong := w.findWrongClocks(w.ServerID(), servers)

@@ -13,13 +13,15 @@ import (
 const (
 	// surveyPolls is the pause after the leader has asked the voters whom they can dial, and found no successor: 3 s.
 	surveyPolls = 6
-	// unreachablePausePolls is the first pause between two transfers by a leader that cannot be dialled: 5 s.
+	// unreachablePausePolls is the initial pause between two leadership transfers that a leader starts because
+	// other members cannot connect to it, in poll intervals: 5 s.
 	unreachablePausePolls = 10
-	// backoffResetPolls is the number of polls after the end of a pause until the backoff resets to the first pause: 10 minutes.
+	// backoffResetPolls is the number of poll intervals (10 minutes) after which the growing pause between
+	// automatic leadership transfers returns to its initial length. It counts from the end of the last pause.
 	backoffResetPolls = 1200
 )
 
-// maxBackoff is the longest pause, as a multiple of the first one.
+// maxBackoff is the longest pause between automatic leadership transfers, as a multiple of the initial pause.
 const maxBackoff = 64
 
 // transferIfUnhealthy transfers leadership if this node must not lead and another voter may. Without such a
@@ -47,7 +49,8 @@ type transferBackoff struct {
 	until time.Time
 }
 
-// afterTransfer returns the backoff after a transfer that starts now.
+// afterTransfer returns the backoff after a leadership transfer that starts now. The pause doubles, up to a limit.
+// It is set to first if there was no earlier pause, or if that ended more than resetAfter ago.
 func (b transferBackoff) afterTransfer(now time.Time, first, resetAfter time.Duration) transferBackoff {
 	pause := min(2*b.pause, maxBackoff*first)
 	if b.pause == 0 || now.Sub(b.until) > resetAfter {
@@ -78,7 +81,7 @@ func (t *Term) mayTransfer(reason transferReason) bool {
 		time.Since(t.surveyed) >= t.w.pollIntervals(surveyPolls) && (b == nil || !time.Now().Before(b.until))
 }
 
-// runSurvey asks the voters whom they can dial.
+// runSurvey asks each voter which members it can connect to, so that the leader can choose a reachable successor.
 func (t *Term) runSurvey(all []voters.Server) dialSurvey {
 	defer func() { t.surveyed = time.Now() }()
 	return t.w.surveyDials(t.epoch, all)

@@ -18,10 +18,11 @@ func (w *Watcher) isPreferredLeader(name string) bool {
 	return slices.Contains(w.Config.PreferredLeaders, name)
 }
 
-// returnToPreferred hands the leadership to a preferred voter, unless this node is one.
+// returnToPreferred transfers the leadership to a voter that the configuration names as a preferred leader, unless
+// this node is one.
 //
-// That voter must be preferred by its own settings too. It then keeps the leadership, so nodes with different settings
-// cannot pass it around.
+// That voter's own configuration must name it as preferred too, so that it keeps the leadership. Otherwise nodes
+// with different configurations could pass the leadership around endlessly.
 func (t *Term) returnToPreferred() {
 	w := t.w
 	if len(w.Config.PreferredLeaders) == 0 || !w.Leadership.Get().Open {

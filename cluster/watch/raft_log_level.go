@@ -92,14 +92,15 @@ func concernsLeavingMember(w *Watcher, a logging.Args) bool {
 		strings.Contains(fmt.Sprint(a.Get("error")), "this node is "+id+",")
 }
 
-// lateContact reports whether Raft's warning about a late heartbeat is expected: the member is leaving, or has
-// been silent for less than twice the lease. If the member has died, Raft's next warning names a longer time.
+// lateContact reports whether Raft's warning that the leader has not heard from a member is expected: the member is
+// leaving, or has been silent for less than twice the leader's lease timeout. A real failure is still logged,
+// because Raft repeats the warning with a longer time.
 func lateContact(w *Watcher, a logging.Args) bool {
 	late, ok := a.Get("time").(time.Duration)
 	return concernsLeavingMember(w, a) || (ok && late < 2*w.Config.Lease)
 }
 
-// anyNodeStops reports whether connections end because this node stops or another one does.
+// anyNodeStops reports whether this node or another member is shutting down, which explains broken connections.
 func anyNodeStops(w *Watcher, _ logging.Args) bool { return w.Stopping.Load() || w.someoneLeft() }
 
 func isFromReturnedMember(w *Watcher, a logging.Args) bool {
@@ -166,9 +167,9 @@ var campaignMessages = []string{
 	"failed to make requestVote RPC",
 }
 
-// RaftLevelOnce returns the log level of a Raft message as RaftLevel does, but repeated messages keep their
-// level only once per interval. These are the messages about elections, and the warnings and errors about failed
-// or refused appends. A node that knows why it has no leader logs that reason instead of its elections.
+// RaftLevelOnce returns the log level of a Raft message, and rate-limits repetitions. A message about an election,
+// or a warning or error about failed or refused appends, keeps its level only once per interval. If this node knows
+// why it cannot win an election, it logs that cause elsewhere, and its election messages get the debug level.
 func (w *Watcher) RaftLevelOnce(level slog.Level, message string, args []any) slog.Level {
 	at := w.RaftLevel(level, message, args)
 	switch campaign := slices.Contains(campaignMessages, message); {

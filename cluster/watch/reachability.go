@@ -150,7 +150,8 @@ func (r *Reach) ChangePeer(id string, change func(*Peer)) {
 	change(r.peerLocked(id))
 }
 
-// Note records the outcome of a call that began at start.
+// Note records the outcome of a call to the member id that began at start. If the call succeeded (ok), it also
+// records the applied log index and the health report from the response.
 func (r *Reach) Note(id string, ok bool, applied uint64, report health.Report, start time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -173,7 +174,8 @@ func (r *Reach) Note(id string, ok bool, applied uint64, report health.Report, s
 	delete(r.heartbeats, raft.ServerID(id))
 }
 
-// forgetFailures clears the results of calls to all members, because no further calls will keep them current.
+// forgetFailures clears the recorded outcome of the last calls to all members. A follower stops probing the members
+// once it has a working leader, so these records would go stale.
 func (r *Reach) forgetFailures() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -204,7 +206,8 @@ func (r *Reach) Enough() context.Context {
 	return r.quorum
 }
 
-// setQuorum records whether commands should wait for a leader.
+// setQuorum records whether a leader can be expected, which needs a reachable majority of the voters. If has is
+// false, it cancels the context that Enough returns, so commands stop waiting for a leader.
 func (r *Reach) setQuorum(has bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -22,8 +22,8 @@ func (w *Writer) Propose(ctx context.Context, t command.Type, issuer string, pay
 }
 
 // Admit returns nil if this node accepts commands of an account now, or else the CodeQueueFull error that Propose
-// would return at once. Callers ask before they read a large request. requests and bytes are
-// pending bodies: admitted and not proposed yet. The error is a *command.Error.
+// would return at once. Callers ask before they read a large request. requests and bytes are the number and the
+// size of the request bodies that were already admitted but are not proposed yet. The error is a *command.Error.
 func (w *Writer) Admit(account string, requests, bytes int) error {
 	if err := w.Queue.Admit(account, overload.Load{Commands: requests, Bytes: bytes}); err != nil {
 		return err
@@ -91,7 +91,8 @@ func (w *Writer) whyWaiting() *command.Error {
 	}
 }
 
-// sendDirect sends one command of the cluster itself to the leader, bypassing the queue.
+// sendDirect sends one internal command, which no client has requested, to the leader. It bypasses the queue of
+// proposals.
 func (w *Writer) sendDirect(ctx context.Context, v core.View, cmd command.Command) (command.Result, *command.Error) {
 	if v.Leading {
 		return w.ApplyDirect(cmd)

@@ -20,8 +20,8 @@ type Session struct {
 
 	mu     sync.Mutex
 	next   uint64          // the number of the next command
-	lowest uint64          // the smallest number that is pending, or next
-	ended  map[uint64]bool // finished numbers above lowest
+	lowest uint64          // lowest sequence number of a pending command; equals next if none is pending
+	ended  map[uint64]bool // sequence numbers above lowest whose commands have finished
 }
 
 // newSession returns a session with a random id. The state machine does not know it yet.
@@ -40,8 +40,9 @@ func (s *Session) openNumber() uint64 {
 	return seq
 }
 
-// closeNumber marks a command as finished or abandoned. The state machine may then forget its result, and
-// refuses later copies.
+// closeNumber marks the command with the sequence number seq as finished or abandoned. The state machine, which
+// keeps results to recognize retries, may then forget that command's result, and refuses the command if it arrives
+// again.
 func (s *Session) closeNumber(seq uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -50,7 +50,9 @@ func (m *migrateCmd) Run(ctx context.Context, s *cli.Streams) error {
 			return cli.WithCode(exitUsage, err)
 		}
 		if err != nil {
-			return errors.New("source: " + err.Error()) // exit codes and advice apply only to the cluster's responses
+			// Do not wrap err: the exit codes and hints for API errors describe the Dapple cluster, and would
+			// mislead for an error of the source.
+			return errors.New("source: " + err.Error())
 		}
 		defer done()
 		target, err := newRetryingClient(ctx, to)

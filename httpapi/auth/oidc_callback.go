@@ -14,7 +14,8 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// maxExchangesPerSource is the maximum number of logins from one source that may wait for an issuer.
+// maxExchangesPerSource is the maximum number of concurrent logins from one client network that may wait for an
+// OIDC issuer to exchange their authorization code.
 const maxExchangesPerSource = 16
 
 // consoleCookie is the name of the cookie in which package console keeps its token.

@@ -63,8 +63,8 @@ func (t *tokens) revocableClaims(req *edge.Request, text string) (*claims, error
 	return held, err
 }
 
-// oidcRevocation returns the command that revokes an OIDC issuer's token for all accounts. Any account of
-// the token's identity may request it.
+// oidcRevocation returns the command that revokes a token from an external OIDC issuer. The token's user may have
+// access to several accounts: the revocation covers all of them, and any of them may request it.
 func (s *Service) oidcRevocation(req *edge.Request, issuedBy, text string) (*command.RevokeToken, error) {
 	token, err := s.verifyOIDC(req.Context(), issuedBy, text)
 	if edge.CodeOf(err) == command.CodeCannotAuthenticate {

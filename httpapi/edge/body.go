@@ -27,8 +27,9 @@ func (req *Request) DecodeObject() (fields rucio.Object, ok bool) {
 // restricted to admins and that decode one object at a time.
 func (req *Request) AllowKeys(most int) { req.maxKeys = most }
 
-// Fields is DecodeObject for a handler that reads field by field. It sends no response: an error in the
-// body is stored like an error in a field, and Propose reports it.
+// Fields reads a body that must be a JSON object, for a handler that then reads it field by field. It sends no
+// response. An error in the body is stored in the result's Err, as errors in single fields are, and Request.Propose
+// responds with it.
 func (req *Request) Fields() *rucio.Fields {
 	raw, err := req.ReadBody()
 	if err == nil {
@@ -38,7 +39,8 @@ func (req *Request) Fields() *rucio.Fields {
 	return &req.fields
 }
 
-// OptionalFields is Fields for requests whose body is optional. An empty body has no fields.
+// OptionalFields reads a body that is a JSON object or empty, for a handler that then reads it field by field. An
+// empty body has no fields. Errors are stored in the result's Err.
 func (req *Request) OptionalFields() *rucio.Fields {
 	raw, err := req.ReadBody()
 	req.fields = rucio.Fields{Object: rucio.Object{}, Err: err}

@@ -44,7 +44,9 @@ func (req *Request) IdempotencyKey() (string, error) {
 // covers the request, not the command, which may contain random values that differ on a retry.
 func (req *Request) wrapWithKey(t command.Type, payload []byte) (command.Type, []byte, error) {
 	if t < command.TypeAddAccount {
-		return t, payload, nil // internal commands need no key: they change nothing that a client sees
+		// Types below TypeAddAccount are the cluster's internal commands. They need no idempotency key, because
+		// they change nothing that a client sees.
+		return t, payload, nil
 	}
 	key, err := req.IdempotencyKey()
 	if err != nil || key == "" {

@@ -47,7 +47,8 @@ func (o *Operator) transferLeader(req *edge.Request) {
 	o.changeMember(req, body, cluster.MemberChange{Action: members.Lead, Member: body.OptionalString("member")})
 }
 
-// changeMember reads the conditions of a change from the body, and makes the change.
+// changeMember makes the membership change c. It first reads the body's optional fields "membership" and "force"
+// into c, and checks that the account may operate the cluster.
 func (o *Operator) changeMember(req *edge.Request, body *rucio.Fields, c cluster.MemberChange) {
 	c.Membership, c.Force, c.By = body.OptionalString("membership"), body.OptionalBool("force", false), req.Issuer()
 	if body.Err != nil {
@@ -56,7 +57,8 @@ func (o *Operator) changeMember(req *edge.Request, body *rucio.Fields, c cluster
 	}
 	ctx, cancel := context.WithTimeout(req.Context(), req.Limits().Write)
 	defer cancel()
-	if err := req.Node.CatchUp(ctx); err != nil { // the account may have lost the right a moment ago
+	// Apply the latest writes before the permission check: the account's permission may just have been revoked.
+	if err := req.Node.CatchUp(ctx); err != nil {
 		req.Fail(err)
 		return
 	}

@@ -103,8 +103,8 @@ func NewCollection(body Object, scope, name string, limit int) (*command.NewColl
 	return readCollection(body, scope, name, &limit, true)
 }
 
-// readCollection reads the fields that NewCollections and NewCollection share. If strict is set, it accepts the
-// type in any letter case, and refuses children with unknown keys.
+// readCollection reads the description of one new dataset or container from a JSON object. If strict is set, it
+// refuses children with unknown keys, but accepts the collection's type in any letter case.
 func readCollection(body Object, scope, name string, left *int, strict bool) (*command.NewCollection, error) {
 	t, err := body.RequiredString("type")
 	if err != nil {
@@ -198,7 +198,8 @@ func newChildren(raw json.RawMessage, left *int, strict bool) ([]*command.Child,
 	return children, nil
 }
 
-// decodeChildren is the slow path of newChildren. It uses encoding/json, and produces the error messages.
+// decodeChildren decodes a list of DIDs to attach with encoding/json. It is the fallback for input that the fast
+// parser in newChildren does not handle, and produces the error messages for invalid input.
 func decodeChildren(raw json.RawMessage, limit int, strict bool) ([]*command.Child, error) {
 	items, err := DecodeItems[Object](raw, "dids", limit)
 	if err != nil {

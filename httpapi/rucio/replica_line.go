@@ -14,8 +14,8 @@ import (
 type ReplicaEncoder struct {
 	// rses caches, for each RSE, the encoded JSON fields that are the same for all its PFNs.
 	rses map[*rse.RSE][]byte
-	// pfns has the position of each quoted PFN in the line, because each is written twice. The span is empty for a
-	// PFN that was omitted.
+	// pfns has the position of each quoted PFN in the output. A PFN appears under both "pfns" and "rses", so the
+	// second occurrence is copied from the first. The span is empty for a PFN that was omitted from "pfns".
 	pfns  []span
 	limit int
 	// parents is set if the collections above a file were asked for.
@@ -24,8 +24,9 @@ type ReplicaEncoder struct {
 	versions bool
 	// times is set if the time of each replica's last change was asked for.
 	times bool
-	// Upgraded is the time at which the cluster reached feature level 11, from kv.Level11Time. The encoder needs it for
-	// the field edits_count_from, so set it if times were asked for.
+	// Upgraded is the time at which the cluster reached feature level 11, from kv.Level11Time. Set it if the
+	// encoder writes times. It is needed for the field edits_count_from, the time after which a change of a
+	// replica's stored file counts as an edit.
 	Upgraded int64
 }
 
@@ -187,7 +188,8 @@ func (e *ReplicaEncoder) appendRSEs(b []byte, f *query.ListedFile) []byte {
 				if at := e.pfns[j]; at.to > 0 {
 					b = append(b, b[at.from:at.to]...)
 				} else {
-					// The PFN is not in the line yet, because it is a duplicate or beyond the limit.
+					// There is no encoded text to copy: the field "pfns" omitted this PFN as a duplicate or as
+					// beyond the limit.
 					b = AppendJSONString(b, f.PFNs[j].PFN)
 				}
 				listed++

@@ -10,8 +10,8 @@ import (
 const (
 	// entriesAtOnce is the number of index entries per searched value that a scan reads ahead.
 	entriesAtOnce = 128
-	// maxFromQueue is the maximum number of queued files that a scan sorts in memory. If more match, the scan reads all
-	// DIDs instead.
+	// maxFromQueue is the maximum number of files that a scan takes from the queue of entries not yet merged into
+	// the index. It sorts them in memory. If more match, the scan reads all DIDs instead.
 	maxFromQueue = 1 << 16
 )
 
@@ -46,7 +46,7 @@ func Scan(v kv.View, terms []Term, low, high []byte, visit func(key, value []byt
 		if err != nil {
 			return err
 		}
-		if !found { // the DID was deleted while its index entry waited in the queue
+		if !found { // skip a DID that was deleted before its queued entry reached the index
 			continue
 		}
 		if more, err := visit(key, bytes.Clone(record)); err != nil || !more { // clone the record: a Get by visit would invalidate it

@@ -64,7 +64,8 @@ func (w *disconnectWatch) awaitDisconnect(c *conn) {
 		n   int
 		err error
 	)
-	// Read only into the free end of the buffer, because the handler may still be reading the body before c.to.
+	// Read only into the unused part of the buffer, from c.to on. The part before it holds the request's body,
+	// which the handler may still be reading.
 	if room := c.buffer[c.to:]; len(room) > 0 {
 		n, err = c.Read(room)
 		c.to += n

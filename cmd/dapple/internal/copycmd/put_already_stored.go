@@ -31,9 +31,9 @@ func (u *upload) confirmStored(ctx context.Context, batch []*localFile) error {
 	return u.inParallel(u.writeFile)(ctx, vanished)
 }
 
-// findCopy looks for a stored copy that makes the upload of a file unnecessary, and sets f.foundAt. It checks the
-// destination or, if that has no available replica, the user's named folders. For all other storage it trusts the
-// catalogue.
+// findCopy looks for a stored copy that makes the upload of a file unnecessary, and sets f.foundAt to its RSE. If
+// the destination has an available replica, it checks that stored file. Otherwise it looks at other RSEs: it checks
+// the file if it is in a local folder that the user has allowed, and trusts the catalogue for all other storage.
 func (u *upload) findCopy(ctx context.Context, f *localFile) error {
 	if here := u.to.RSE.RSE; f.known.States[here] == "AVAILABLE" {
 		f.foundAt = here
@@ -62,8 +62,9 @@ func (u *upload) findCopy(ctx context.Context, f *localFile) error {
 	return nil
 }
 
-// isSafeAt reports whether the replica at another RSE than the destination makes an upload unnecessary. The rules of
-// other datasets do not count, because deleting such a dataset must not delete this one's files.
+// isSafeAt reports whether a file's replica at an RSE other than the destination is good and will be kept, which
+// makes an upload unnecessary. A rule of another dataset does not count as keeping it: deleting that dataset would
+// then delete a file of the dataset being uploaded.
 func (u *upload) isSafeAt(ctx context.Context, f *localFile, rse string) bool {
 	r, reported := f.held[rse]
 	switch {
@@ -106,7 +107,8 @@ func (u *upload) recheckReplicas(ctx context.Context, batch []*localFile) error 
 	})(ctx, batch)
 }
 
-// findStoredFile returns the file of a replica and sets f.pfn, or returns nil if this host cannot reach it by the scheme.
+// findStoredFile returns a handle for the stored replica of f at an RSE, and sets f.pfn to its URL. It returns nil
+// if this host cannot reach the replica with the given URL scheme.
 func (u *upload) findStoredFile(f *localFile, rse, scheme string) storage.Stored {
 	for _, pfn := range u.usable(rse, slices.Clone(f.known.RSEs[rse])) {
 		if !strings.HasPrefix(pfn, scheme+"://") {

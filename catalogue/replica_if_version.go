@@ -13,8 +13,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// maxMismatches is the maximum number of items in a VersionMismatch. Results are stored, so it must not
-// change.
+// maxMismatches is the maximum number of items in a VersionMismatch. It must not change: the results of commands
+// are stored in the replicated state, so nodes with different values would diverge.
 const maxMismatches = 1000
 
 // UpdateReplicaStatesIf executes command.UpdateReplicaStatesIf: it is UpdateReplicaStates if every replica

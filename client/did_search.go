@@ -111,7 +111,8 @@ func (c *Client) sendSearch(ctx context.Context, s DIDSearch, query url.Values) 
 	}
 }
 
-// lacksCurrent reports whether a node of 0.1.0 has refused DIDSearch.Current.
+// lacksCurrent reports whether err shows that the server is too old (release 0.1.0) for the search option
+// DIDSearch.Current.
 func lacksCurrent(err error) bool {
 	var refusal *Error
 	return errors.As(err, &refusal) && refusal.Status == http.StatusBadRequest && strings.Contains(refusal.Message, "'long'")

@@ -27,8 +27,8 @@ func (n *Node) runLeaderTerm(epoch context.Context) {
 	for epoch.Err() == nil {
 		n.ConfirmSoon()
 		term.Look()
-		// Ask the voters for a trusted time if there is none. Reading the time here also detects a clock jump
-		// on an idle cluster.
+		// If this node cannot trust its clock yet, compare it with the voters' clocks. The call of isKnown also
+		// reads the clock, which detects a clock jump even on an idle cluster.
 		if !n.time.isKnown() {
 			n.time.compareSoon()
 		}
@@ -75,8 +75,9 @@ func (n *Node) startTerm(epoch context.Context) bool {
 	return n.applyUntil(epoch, command.Command{Type: command.TypeGenesis, Payload: payload})
 }
 
-// applyUntil applies one of the cluster's internal commands, and retries until epoch ends with this node's
-// leadership. If the command is refused, the node fails.
+// applyUntil applies one of the cluster's internal commands, and reports whether it succeeded. It retries until
+// epoch is cancelled, which happens when this node loses the leadership. If the state machine refuses the command,
+// the node stops with a fatal error.
 func (n *Node) applyUntil(epoch context.Context, c command.Command) bool {
 	for epoch.Err() == nil {
 		r, err := n.ApplyDirect(c)

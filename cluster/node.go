@@ -39,8 +39,9 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 	return n, err
 }
 
-// Open opens the node's folder and its port as Start does, but contacts no other node until Join is called. So a
-// caller whose own start fails in between leaves no dead member behind. Shutdown may be called without Join.
+// Open opens the node's data folder and its port, but contacts no other node until Join is called. So if the rest
+// of the process fails to start before Join, the cluster has not gained a dead member. Shutdown may be called
+// without Join.
 func Open(ctx context.Context, cfg Config) (*Node, error) {
 	c := core.New(cfg)
 	n := &Node{core: c, join: &join.Joiner{Core: c}}

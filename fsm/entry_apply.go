@@ -43,7 +43,8 @@ func (m *Machine) ApplyBatch(entries []*raft.Log) []any {
 	return answers
 }
 
-// refuseAll latches the failure, and returns it as the result of all entries that will not be committed.
+// refuseAll puts the state machine into its permanent failed state because of err at entry, unless it has already
+// failed or is closed. It then sets every element of answers to the error.
 func (m *Machine) refuseAll(answers []any, entry *raft.Log, err error) {
 	if !errors.Is(err, ErrFailed) && !errors.Is(err, ErrClosed) {
 		m.latchFailure(fmt.Errorf("entry %d of term %d: %w", entry.Index, entry.Term, err))
@@ -102,7 +103,8 @@ func (m *Machine) applyCommands(entry *raft.Log) ([]command.Result, error) {
 			return nil, err
 		}
 	}
-	// The "+1" covers a leader whose clock was set back: it stamps each entry one microsecond after the last.
+	// Detect that the log time is ahead of the leader's clock. A leader whose clock was set back stamps each entry
+	// one microsecond after the previous one, so an advance of 1 also counts as standing still.
 	m.state.timeStands = decoded.Time <= m.state.time+1
 	m.state.time = max(decoded.Time, m.state.time+1)
 	results := make([]command.Result, len(decoded.Commands))
@@ -119,8 +121,9 @@ func (m *Machine) applyCommands(entry *raft.Log) ([]command.Result, error) {
 // while applying it.
 var errDeadly = errors.New("this node has died while it applied the entry, and again at the next start")
 
-// checkSuspectEntry handles an entry that the process was applying when it crashed. deaths is the number of
-// such crashes. Below suspect.Proof, it logs a warning and returns nil. Otherwise it returns errDeadly.
+// checkSuspectEntry handles a log entry that the process was applying when it crashed. deaths is the number of such
+// crashes. If they are too few to prove that the entry is the cause (suspect.Proof), it logs a warning and returns
+// nil, so that the entry is retried. Otherwise it returns errDeadly, which stops the node.
 func (m *Machine) checkSuspectEntry(index uint64, deaths int, commands []command.Command) error {
 	var largest command.Command
 	for _, c := range commands {

@@ -15,7 +15,8 @@ type keyOrder struct {
 }
 
 const (
-	// openRuns limits how many runs addChange starts. Further changes that extend no run go to recent.
+	// openRuns limits how many sorted runs (lists of changes in ascending key order) addChange starts. At the
+	// limit, a change that extends no run goes to the unsorted list keyOrder.recent.
 	openRuns = 4
 	// sortRecent is the maximum number of unsorted changes that a scan searches; with more, it sorts them.
 	sortRecent = 64
@@ -26,7 +27,7 @@ func (k *keyOrder) addChange(changes []change, place int) {
 	follows, last := -1, []byte(nil)
 	for i, run := range k.runs {
 		if len(run) == 0 {
-			follows = i // reuse an empty run that is left from the previous batch
+			follows = i // reuse an empty slice in k.runs that is left from the previous batch of commands
 			break
 		}
 		end := changes[run[len(run)-1]].key
@@ -74,7 +75,8 @@ func (k *keyOrder) appendBetween(to []int, changes []change, low, high []byte) [
 	return to
 }
 
-// sortIntoRuns turns recent into a sorted run, and merges runs of similar length.
+// sortIntoRuns sorts the unsorted changes in k.recent by key, and adds them as a new sorted run. It then merges
+// runs of similar length.
 func (k *keyOrder) sortIntoRuns(changes []change) {
 	if len(k.recent) > 0 {
 		run := slices.Clone(k.recent)
@@ -98,7 +100,7 @@ func (k *keyOrder) sortedIndexes(changes []change) []int {
 	return k.runs[0]
 }
 
-// mergeLast merges the last run into the one before it.
+// mergeLast merges the last two sorted runs of changes into one, in key order.
 func (k *keyOrder) mergeLast(changes []change) {
 	n := len(k.runs)
 	a, b := k.runs[n-2], k.runs[n-1]
@@ -157,8 +159,9 @@ func (o *keyOrders) indexesBetween(changes []change, low, high []byte) (places [
 	return places
 }
 
-// windowEnd returns the key at which a scan of [low, high) must stop copying, so that it takes at most n changes
-// from any sorted run. It returns nil if no run has more than n changes in that range.
+// windowEnd splits a scan of the key range [low, high) into bounded steps. It returns the key at which this step
+// must end, so that it copies at most n uncommitted changes from each sorted run of changes. It returns nil if no
+// run has more than n changes in that range.
 func (o *keyOrders) windowEnd(changes []change, low, high []byte, n int) (end []byte) {
 	for _, table := range o.used {
 		if len(low) > 0 && table < low[0] || high != nil && (len(high) == 0 || table > high[0]) {

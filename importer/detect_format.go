@@ -62,7 +62,9 @@ const (
 func (o parseOptions) readList(name string, from io.Reader, visit func(entry) error) error {
 	text := bufio.NewReaderSize(from, headLength)
 	for {
-		_, err := text.Peek(text.Buffered() + 1) // waits for more; an error comes again with the next read
+		// Wait for at least one more byte of input. A read error need not be returned here, because the next read
+		// fails with it again.
+		_, err := text.Peek(text.Buffered() + 1)
 		head, _ := text.Peek(text.Buffered())
 		if read := o.detectFormat(head, err != nil); read != nil {
 			return read(name, text, visit)
@@ -106,7 +108,7 @@ func (o parseOptions) detectFormat(head []byte, complete bool) listReader {
 	}
 	head = head[:min(offset, len(head))]
 	if lacking != nil && listing.FindForm(head).Name == "" {
-		return lacking.eachRow // eachRow reports the missing columns
+		return lacking.eachRow // the header lacks required columns, so this reader fails with an error that names them
 	}
 	return o.detectListing(head)
 }
@@ -179,7 +181,7 @@ func hasLine(text []byte) bool {
 	return ended
 }
 
-// isEntry reports whether a text begins with a line that is an object or a row of a replica dump.
+// isEntry reports whether the first line of text starts a JSON object, or is a row of a replica dump.
 func isEntry(text []byte) bool {
 	line, _ := firstLine(text)
 	if len(line) > 0 && line[0] == '{' {

@@ -6,8 +6,9 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// whyBorrowed is the report's reason for a pin (a protective rule in Rucio) on a borrowed replica: one that Dapple
-// keeps after its rules end. Rucio would give that replica a tombstone when its last rule ends.
+// whyBorrowed is the text with which the migration report explains a pin: an extra rule that keeps Rucio from
+// deleting a replica. It applies to a borrowed replica, whose rules have no right to make it deletable. Dapple
+// keeps such a replica after its last rule ends, but Rucio would mark it for deletion.
 const whyBorrowed = "its rules only borrow it and expire, so a pin keeps it in Rucio"
 
 // noteBorrowed records the borrowed replicas of a file, which the source keeps after their rules have ended.

@@ -19,8 +19,8 @@ const (
 
 	whyHistory = "it is no longer in force, or its replica is gone"
 
-	// suspicionTime is the default period for which a replica counts as suspicious after a declaration. The target
-	// gives declarations a new date, so older ones are left out.
+	// suspicionTime is the default period for which a replica counts as suspicious after a declaration. Older
+	// declarations are not copied, because the target would date them today and so make them count again.
 	suspicionTime = 10 * 24 * time.Hour
 )
 
@@ -69,8 +69,9 @@ func (r *declarationCopier) compareDeclarations(ctx context.Context) error {
 	return g.Wait()
 }
 
-// listsPastDeclarations reports whether the report names each resolved declaration instead of only counting
-// them. It does so only for a copy from Dapple to Rucio, because a Rucio may have millions.
+// listsPastDeclarations reports whether the migration report names each bad-replica declaration that is no longer
+// in force, instead of only counting them. It does so only for a migration from Dapple to Rucio, because a Rucio
+// source may have millions.
 func (r *declarationCopier) listsPastDeclarations() bool { return r.system.rucio && !r.origin.rucio }
 
 func (r *declarationCopier) skipPastDeclarations(ctx context.Context) error {
@@ -200,7 +201,8 @@ func (r *declarationCopier) declareReplicas(ctx context.Context, of declarationK
 	}, func(file client.DIDName, err error) { r.reportRefusedAdd(kindDeclaration, item(file), err) })
 }
 
-// suspectAtRucio declares replicas suspicious by their PFNs, because Rucio accepts nothing else.
+// suspectAtRucio declares replicas suspicious at a Rucio target. It names them by PFN, because Rucio accepts no
+// DIDs in that request.
 func (r *declarationCopier) suspectAtRucio(ctx context.Context, rse, reason string, files []client.DIDName, here replicasByFile) error {
 	for _, file := range files {
 		not, err := r.target.DeclareSuspicious(ctx, []string{r.owners.storages[rse].pfn(here[file.Name][rse].path)}, reason)

@@ -15,19 +15,19 @@ import (
 type zeroPriority int
 
 const (
-	zeroAsInDapple zeroPriority = iota // Dapple's meaning: see translateToDapple
-	zeroFirst                          // the first choice: Rucio since 39.0.0, where null disables an operation
-	zeroOff                            // disabled: Rucio before 39.0.0
+	zeroAsInDapple zeroPriority = iota // 0 is disabled if the protocol has a priority above 0, and otherwise first
+	zeroFirst                          // 0 is the first choice, and null disables an operation: Rucio since 39.0.0
+	zeroOff                            // 0 disables an operation: Rucio before 39.0.0
 )
 
-// firstWithZero is the major version of Rucio since which 0 is the first choice.
+// firstWithZero is the first major version of Rucio in which protocol priority 0 means first choice, not disabled.
 const firstWithZero = 39
 
 // readZeroPriority finds out from a server's kind and version what priority 0 means to it.
 func readZeroPriority(ctx context.Context, source *client.Client) (zeroPriority, error) {
 	err := source.Call(ctx, http.MethodGet, []string{"cluster", "settings"}, nil, nil)
 	if errors.Is(err, client.ErrDenied) {
-		return zeroAsInDapple, nil // only a Dapple has these settings
+		return zeroAsInDapple, nil // the route exists, so the server is Dapple: Rucio responds with 404
 	}
 	if !errors.Is(err, client.ErrNotFound) {
 		return zeroAsInDapple, err
@@ -72,7 +72,8 @@ func (z zeroPriority) translateToDapple(protocols []protocol) {
 	}
 }
 
-// dropZeros removes the priorities that mean disabled, because Rucio may treat 0 as the first choice.
+// dropZeros removes the priorities of 0 from a protocol that also has one above 0. In Dapple such a 0 disables the
+// operation, but Rucio may treat it as the first choice.
 func (p protocol) dropZeros() {
 	if p.isRanked() {
 		p.eachPriority(func(priorities map[string]*int, operation string, priority *int) {

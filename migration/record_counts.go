@@ -23,7 +23,8 @@ type Table struct {
 
 // Note groups the items of a report that were left out, changed or have no effect for the same reason.
 type Note struct {
-	// Kind is "" within a Table.
+	// Kind is the kind of the items, such as rule. It is "" for a note in Table.LeftOut, where the table implies
+	// it.
 	Kind   string `json:"kind,omitempty"`
 	Reason string `json:"reason"`
 	Count  int64  `json:"count"`
@@ -72,8 +73,9 @@ func (t *tally) tableEntry(name string) *Table {
 	return &t.report.Tables[i]
 }
 
-// countRecordsLocked adds to the totals of a kind's table: read records were read, and left records are left out for
-// the given reason. The caller holds t.mu.
+// countRecordsLocked updates the report's totals for the table that holds a kind of item. read is the number of
+// records read from the source, and left the number that are not copied, for the given reason. The caller holds
+// t.mu.
 func (t *tally) countRecordsLocked(kind string, read, left int64, item, reason string) {
 	name, found := tableOfKind[kind]
 	if !found {
@@ -151,7 +153,7 @@ type tableCount struct {
 	Table     string `json:"table"`
 	Records   int64  `json:"records"`
 	Estimated bool   `json:"estimated"`
-	// Hidden counts the rows that no read returns, by reason.
+	// Hidden counts the table's rows that the migration's queries filter out, by the reason for excluding them.
 	Hidden map[string]int64 `json:"hidden"`
 	// Error says why the table could not be counted.
 	Error string `json:"error"`

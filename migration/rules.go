@@ -31,7 +31,8 @@ const (
 // ruleCopier compares and copies rules.
 type ruleCopier struct {
 	*run
-	// repairing are the ids of the target's rules that wait only for damaged files.
+	// repairing holds the ids of the target's rules that are unsatisfied only because the target is replacing bad
+	// or unavailable replicas.
 	repairing syncMap[string, bool]
 }
 
@@ -42,11 +43,12 @@ type rule struct {
 	Meta         string `json:"meta"`
 	EndOfLife    string `json:"eol_at"`
 	Subscription string `json:"subscription_id"`
-	// IgnoresQuota is set for a rule that was approved.
+	// IgnoresQuota is set for a rule that may exceed its account's quota, because an approver has accepted it.
 	IgnoresQuota bool `json:"ignore_account_limit"`
 }
 
-// ruleKey identifies a rule on both sides, where it has different ids. An account can have only one such rule.
+// ruleKey matches a rule of the migration's source with its copy at the target, which has a different id. A server
+// has at most one rule per key.
 type ruleKey struct {
 	did                 client.DIDName
 	account, expression string
@@ -126,8 +128,9 @@ func (r *ruleCopier) findEndedRules(ctx context.Context, scope string) error {
 		if !isExpired(&is.Rule) {
 			r.queueRemoval(rankRule, one)
 		} else if r.guard != nil {
-			// The rule has expired, so Rucio's cleaner removes it on its next run. That may delete files, so the
-			// guard must check it like any other removal.
+			// The rule has expired, so Rucio's cleaner daemon removes it on its next run. That may delete stored
+			// files that the source still uses, so r.guard, which protects such files, must check it like any other
+			// removal.
 			r.queueWithRemovals(rankRule, one)
 		}
 	}
@@ -163,7 +166,8 @@ func (r *ruleCopier) compareRules(ctx context.Context, scope string) error {
 		}
 		r.countCompared(kindRule, 1)
 		wanted = append(wanted, want)
-		// A rule that has expired at the target is updated too, because Rucio would refuse a second one as a duplicate.
+		// Add the rule only if the target has none with the same key. Update an existing one even if it has
+		// expired, because Rucio would refuse a second one as a duplicate.
 		add := here.byKey[want.key()] == nil
 		if !add {
 			if add, err = r.compareRule(ctx, pairOf(want, there, here)); err != nil {
@@ -219,9 +223,9 @@ func optionsOf(want *rule) ruleOptions {
 	return n
 }
 
-// afterChild is the provisional expiry time of a rule whose child rule has not been created yet. A distant time
-// is used instead of none, because servers lock a rule without a lifetime on a tape RSE, and refuse it on a
-// staging area.
+// afterChild is the provisional expiry time of a copied rule whose child rule, the rule that replaces it after a
+// move, has not been created yet. A distant time is used instead of none, because servers protect a rule without a
+// lifetime from deletion on a tape RSE, and refuse it on a staging area.
 const afterChild = "2100-01-01T00:00:00"
 
 func (n *ruleOptions) requestBody(dids []client.DIDName) map[string]any {
@@ -284,9 +288,10 @@ func (n *ruleOptions) key(did client.DIDName) string {
 	return ruleKey{did, n.account, n.expression, n.copies}.String()
 }
 
-// addRules creates one rule for each DID. A Dapple imports it without checks, and compareLocks starts it. Rucio has no
-// such request, and refuses a rule whose RSE was closed or whose quota was lowered. So that rule is retried with
-// ignore_availability, or with ask_approval, which needs no quota. updateRules approves it.
+// addRules creates one rule for each DID at the target. A Dapple target imports the rule without checks, and
+// compareLocks starts it later. Rucio has no such import, and refuses a rule if its RSE has been closed for writing
+// or its account's quota has been lowered since the rule was made. addRules then retries with ignore_availability,
+// or with ask_approval, which needs no quota. updateRules later approves such a rule.
 func (r *ruleCopier) addRules(ctx context.Context, options ruleOptions, dids []client.DIDName) error {
 	return sendBisecting(dids, func(some []client.DIDName) error {
 		add := func(n ruleOptions) error {
@@ -331,11 +336,13 @@ func (r *run) endRule(ctx context.Context, is *client.Rule) error {
 	if err == nil {
 		err = r.setOptions(ctx, is.ID, ruleUpdate{"lifetime": -1})
 	}
-	if hasClass(err, "InvalidRSEExpression") { // Rucio can only delete such a rule, which takes up to an hour
+	// Rucio refuses to update a rule whose RSE expression is no longer valid. It can only delete the rule, which
+	// takes up to an hour.
+	if hasClass(err, "InvalidRSEExpression") {
 		err = r.target.DeleteRule(ctx, is.ID, false)
 	}
 	if errors.Is(err, client.ErrNotFound) {
-		return nil // it has ended by itself
+		return nil // the target has already removed the rule
 	}
 	return err
 }

@@ -98,7 +98,8 @@ func (del *deleter) findOtherUser(ctx context.Context, users []pathUser, job cli
 func inTrash(pfn string) bool { return strings.Contains(pfn+"/", "/"+storage.TrashFolder+"/") }
 
 // isRegistered asks a node of an earlier release whether one of the PFNs belongs to a replica at any RSE. Such a
-// node cuts a PFN at the first "?", so it takes run1?old for a replica if run1 is one.
+// node ignores everything from the first "?" of a PFN, so the result can be a false positive: a file named
+// "run1?old" counts as registered if "run1" is.
 func (del *deleter) isRegistered(ctx context.Context, pfns []string) (bool, error) {
 	rses, err := client.Collect(del.cfg.Client.ListRSEs(ctx, ""))
 	if err != nil {

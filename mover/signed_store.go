@@ -23,7 +23,9 @@ func (c *Config) withoutUnsigned(ctx context.Context) func(rse string, pfns []st
 		signed, known := signs.Load(rse)
 		if !known {
 			attributes, err := c.Client.RSEAttributes(ctx, rse)
-			if err != nil { // the job fails at the store, and the next attempt asks again
+			// If the RSE's attributes cannot be read, keep all PFNs and cache nothing. At worst the store refuses
+			// an unsigned request, and the job's next attempt reads the attributes again.
+			if err != nil {
 				return pfns
 			}
 			signed = attributes["sign_url"] != nil && attributes["sign_url"] != false

@@ -26,7 +26,8 @@ type trashRequest struct {
 	client.Job
 	Repair bool   `json:"repair,omitempty"`
 	Path   string `json:"path,omitempty"`
-	// oldNode is set if the node could not look up the path of the file.
+	// oldNode is set if the node lacked the API route that looks up the replicas at a path, which suggests a
+	// release without a trash.
 	oldNode bool
 
 	Bytes     int64                  `json:"bytes"`
@@ -67,8 +68,9 @@ type trashReport struct {
 }
 
 // addTrash asks the catalogue for a trash entry before a file is moved to the trash, so that a crash leaves no
-// unknown file. It returns an empty entry if the node's release has no trash. A single 404 may come from a proxy,
-// so addTrash concludes that only if r.oldNode is set too.
+// unknown file. It returns an empty entry if the node runs a release without a trash. It assumes such a release
+// only if this request gets a 404 and an earlier lookup did too (r.oldNode), because a single 404 may come from a
+// proxy.
 func (del *deleter) addTrash(ctx context.Context, r trashRequest, info storage.Info) (entry trashEntry, err error) {
 	r.Bytes, r.MoverTime, r.Seconds, r.Mover = info.Size, time.Now().UnixMicro(), int(del.fixedLease().Seconds()), del.describeAbilities(ctx)
 	err = callTrashRoute(ctx, del.cfg.Client.WithKey(uuid.NewString()), "trash/add", r, &entry)
@@ -82,8 +84,8 @@ func (del *deleter) addTrash(ctx context.Context, r trashRequest, info storage.I
 	return entry, nil
 }
 
-// halfMovedPause is the delay before a file is retried if a storage copies it but refuses to delete it. Each
-// attempt fills the trash.
+// halfMovedPause is the delay before a move to the trash is retried if the storage copied the file there but
+// refused to delete the original. It is long because each attempt leaves another copy in the trash.
 const halfMovedPause = 24 * time.Hour
 
 // trashFile moves the file at a PFN to the trash path of its entry, and calls confirm if the file has arrived
@@ -107,11 +109,13 @@ func (del *deleter) trashFile(ctx context.Context, entry trashEntry, file storag
 }
 
 // errUnmoved is the error for a file that its storage cannot move to the trash. The file keeps its trash entry and
-// is purged at its original path later. Otherwise a full disk could not be freed.
+// is later purged at its original path. Without this fallback, a disk that is too full for the move could never be
+// freed.
 var errUnmoved = errors.New("the storage cannot move the file to the trash")
 
-// moveToTrash moves a file to the path of its entry, and returns the moved file. If the file has surely not
-// arrived there, it withdraws the entry, unless the error is errUnmoved.
+// moveToTrash moves a file to the trash path of its trash entry, and returns the moved file. If the file has
+// certainly not arrived there, it tells the catalogue to drop the entry. With errUnmoved the entry stays, so that
+// the file is later purged at its original path.
 func (del *deleter) moveToTrash(ctx context.Context, entry trashEntry, file storage.Stored, pfn string, info storage.Info) (to storage.Stored, err error) {
 	err = fmt.Errorf("the path of %s has changed to %s", pfn, entry.Path)
 	if root, found := strings.CutSuffix(pfn, strings.TrimLeft(entry.Path, "/")); found {

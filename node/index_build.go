@@ -25,9 +25,9 @@ func indexDue(v kv.View, now int64, size *stepSize) (due, error) {
 // indexQueueInterval is the interval at which the leader checks the queue of the metadata index.
 const indexQueueInterval = time.Second
 
-// indexQueueDue returns a finder whose commands add queued changes to the metadata index. If the queue has grown
-// during the last command, the finder returns nothing until the next interval, so that a bulk load keeps its
-// speed.
+// indexQueueDue returns a finder, a function that the leader calls to get its next background command. These
+// commands add queued changes to the metadata index. If the queue has grown during the last command, the finder
+// returns none until the next interval, so that indexing does not slow down a bulk load.
 func indexQueueDue() finder {
 	var stepping bool
 	var before uint64 // the end of the queue when the previous command was proposed

@@ -9,8 +9,8 @@ import (
 // becomesOK reports whether an event says that a rule is satisfied now and was not before.
 func becomesOK(e *client.Change) bool { return e.New == "OK" && e.Old != "OK" }
 
-// writeRuleOK emits the messages for a satisfied rule, if its account wants them. That setting is not in the
-// feed, so a rule that has since ended causes no message.
+// writeRuleOK emits the messages for a satisfied rule, if the rule's notification setting asks for them. The change
+// feed lacks that setting, so it is read from the rule. If the rule has since been deleted, no message is sent.
 func (w *catalogueWriter) writeRuleOK(ctx context.Context, id string, emit emit) error {
 	if w.silent.Contains(id) {
 		return nil
@@ -24,7 +24,7 @@ func (w *catalogueWriter) writeRuleOK(ctx context.Context, id string, emit emit)
 		return w.writeSatisfied(ctx, &r, emit)
 	case "CLOSE", "PROGRESS":
 		meta, _, err := ifFound(w.api.Metadata(ctx, client.DIDName{Scope: r.Scope, Name: r.Name}))
-		if err != nil || meta["is_open"] == true { // writeRulesOfClosed emits them later
+		if err != nil || meta["is_open"] == true { // writeRulesOfClosed notifies once the collection is closed
 			return err
 		}
 		return w.writeSatisfied(ctx, &r, emit)

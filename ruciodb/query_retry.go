@@ -40,7 +40,9 @@ func markPermanent(err error) error {
 func isTransient(err error) bool {
 	if failure, ok := errors.AsType[*pgconn.PgError](err); ok {
 		switch failure.Code[:2] {
-		case "08", "40", "53", "57": // connection, rollback, resources, intervention
+		// These are PostgreSQL's error classes for connection exceptions, transaction rollbacks, insufficient
+		// resources and operator intervention.
+		case "08", "40", "53", "57":
 			return failure.Code != "57014" // query_canceled: it took longer than statement_timeout
 		}
 		return false

@@ -68,8 +68,8 @@ func (c *sessions) findToken(key string, logIn func() (session, error)) (token s
 	}
 }
 
-// expectLogin registers a login that Rucio has accepted, so that requests with Rucio's new token wait for the
-// same login at Dapple.
+// expectLogin is called after Rucio has accepted a client's login. It maps Rucio's new token to the result of
+// repeating that login at Dapple, so that later requests with the token wait until Dapple's token is known.
 func (s *Shadow) expectLogin(ctx context.Context, e *exchange) {
 	token := e.rucio.header.Get(headerToken)
 	if token == "" {
@@ -79,7 +79,7 @@ func (s *Shadow) expectLogin(ctx context.Context, e *exchange) {
 	s.sessions.known.Add(token, sync.OnceValues(func() (session, error) {
 		got, err := e.login()
 		if err == nil && got.status != http.StatusOK {
-			err = errNoLogin // tokenFor then falls back to Config.User
+			err = errNoLogin // Dapple refused this login, so tokenFor logs in as Config.User instead
 		}
 		if err != nil {
 			return session{}, err

@@ -63,7 +63,8 @@ func (r *bucketReplica) checkFree(ctx context.Context, conditional bool) error {
 // 5 GB, but a request should end well before a proxy times out.
 const wholeCopy = 1 << 30
 
-// Rename lets the store copy the object, compares the copy, and deletes the object.
+// Rename moves the object to the name to: it asks the object store to copy the object, checks that the copy
+// matches, and deletes the original.
 func (r *bucketReplica) Rename(ctx context.Context, to Stored) error {
 	target, stored := to.(*bucketReplica)
 	if !stored || target.client.EndpointURL().Host != r.client.EndpointURL().Host {

@@ -9,19 +9,19 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// source identifies the origin of a record about a path.
+// source says where a record about a file's path comes from: the storage's listing, or a read of the catalogue.
 type source byte
 
 const (
 	before source = 'b' // the catalogue before the storage was listed
 	stored source = 's' // the storage
 	after  source = 'a' // the catalogue after the storage was listed
-	both   source = 'c' // the catalogue, if it was asked only once
+	both   source = 'c' // a single read of the catalogue, which stands for both before and after the listing
 
-	foreign source = 'f' // the catalogue, about a replica of another RSE
+	foreign source = 'f' // a record from the catalogue about a replica of another RSE
 
-	listedMeasure source = 'l' // the listing, about the size and checksums of a file
-	catalogued    source = 'k' // the catalogue, about the size and checksums of a file
+	listedMeasure source = 'l' // a record of a file's size and checksums according to the storage's listing
+	catalogued    source = 'k' // a record of a file's size and checksums according to the catalogue
 )
 
 // available is the letter of the replica state AVAILABLE, in which the storage must have the file.
@@ -114,8 +114,8 @@ func (e *entry) add(said string) error {
 	return nil
 }
 
-// resolveUpdated replaces the pseudo-state stateUpdated: with stateChanged if the change feed shows
-// a real change, and otherwise with available.
+// resolveUpdated decides the state of a replica that was updated after the storage was listed (stateUpdated). It
+// becomes stateChanged if the change feed shows a change of its state, path or existence, and otherwise available.
 func (e *entry) resolveUpdated(changed *changedFiles) {
 	if e.after != stateUpdated {
 		return

@@ -36,7 +36,8 @@ type Config struct {
 	Doubtful func(path string, err error)
 	// MaxLost, if set, ends Run with ErrTooMany when more files are lost.
 	MaxLost *Limit
-	// Witnesses, if set, receives a sample of the listed files, for DeclareLost.
+	// Witnesses, if set, receives a sample of the listed files. DeclareLost looks for them to check that the
+	// storage is still mounted, before it treats a missing file as lost.
 	Witnesses *Witnesses
 	// Folders are the RSE's root folders, as the listing names them. The default is the prefixes of
 	// the RSE's protocols.
@@ -82,7 +83,8 @@ type Summary struct {
 	// lacks.
 	Differing  int64 `json:"differing,omitempty"`
 	Uncompared int64 `json:"uncompared,omitempty"`
-	// Pathless counts the available replicas without a path. Their files look dark.
+	// Pathless counts the available replicas for which the catalogue has no path. The check cannot match them with
+	// their stored files, which therefore look dark (unknown to the catalogue).
 	Pathless int64 `json:"pathless,omitempty"`
 }
 
@@ -105,7 +107,8 @@ type check struct {
 	step    string
 	files   int64 // number of files in the current step
 
-	// darkCutoff is the cutoff for dark files: a file written later is too new to be dark.
+	// darkCutoff is the latest modification time at which a file without a replica is reported as dark (unknown to
+	// the catalogue). A client may be about to register a newer file.
 	darkCutoff time.Time
 	// listedPath and knownPath are example paths from the listing and the catalogue. matched is set
 	// once a path has occurred in both.
@@ -134,7 +137,7 @@ func (c *check) beginStep(step string) {
 	c.countFile()
 }
 
-// countFile counts a file of the current step.
+// countFile counts one more file in the current step of the check, and reports progress every progressFiles files.
 func (c *check) countFile() {
 	if c.files++; c.files%progressFiles == 0 && c.Progress != nil {
 		c.Progress(c.step, c.files)
@@ -273,7 +276,7 @@ func (c *check) noteCatalogueRecord(r record) {
 	}
 }
 
-// readStorage adds the records of the listing.
+// readStorage lists the storage, and passes a record for each file in the RSE's folders to add.
 func (c *check) readStorage(ctx context.Context, add func(record) error) error {
 	c.darkCutoff = time.Now().Add(-c.MinAge)
 	c.beginStep(stepStorage)
@@ -298,7 +301,7 @@ func (c *check) addStored(f storage.File, add func(record) error) (string, error
 	case !found:
 		c.summary.Elsewhere++
 		return "", nil
-	case relative == "": // the folder itself
+	case relative == "": // the path is the RSE's root folder, not a file in it
 		return "", nil
 	case strings.Contains(own, "\x00"):
 		return "", fmt.Errorf("the path %.100q has a zero byte: list one path per line", own)
@@ -306,18 +309,19 @@ func (c *check) addStored(f storage.File, add func(record) error) (string, error
 		if !strings.HasSuffix(relative, storage.TrashFolder) && !strings.HasSuffix(relative, marker.Path) {
 			c.summary.Trashed++
 		}
-		// Record the path, but never as dark: an older release may have registered a replica in the trash
-		// folder.
+		// An older release may have registered a replica in the trash folder, so record that the file exists. But
+		// never report a file in the trash as dark (unknown to the catalogue).
 		return "", add(storageRecord(relative, own, false))
 	}
 	c.summary.Listed++
 	c.listed.add(own, c.summary.Listed)
-	isRecent := f.Modified.After(c.darkCutoff)  // a recent file may still be registered
-	isLine := !strings.ContainsAny(own, "\r\n") // a line break would corrupt the list of dark files
+	isRecent := f.Modified.After(c.darkCutoff)  // a client may be about to register a recent file
+	isLine := !strings.ContainsAny(own, "\r\n") // the report of uncatalogued files has one path per line
 	return relative, add(storageRecord(relative, own, !isRecent && !f.Alias && isLine))
 }
 
-// exampleAfter is the number of listed files skipped before an example is chosen, because the first may be titles or folders.
+// exampleAfter bounds how far into the storage's listing the check goes to pick an example path for its messages.
+// It avoids the first lines, which may be titles or folders.
 const exampleAfter = 10
 
 // classifyPath classifies a path as lost, dark, changed or consistent.

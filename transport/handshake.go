@@ -42,7 +42,9 @@ type helloResponse struct {
 	version byte
 	code    command.Code
 	cluster ClusterID
-	message string // the reason for a refusal; with CodeOK, the requested server id, which earlier versions omit
+	// message is the reason for a refusal. With CodeOK it repeats the server id that the dialling side asked for,
+	// but earlier versions leave it empty then.
+	message string
 }
 
 // Refusal is a handshake or a call that the peer refused before it did anything.
@@ -162,8 +164,8 @@ func checkHello(h hello, own ClusterID, serverID string, member bool) helloRespo
 	case !member:
 		a.code, a.message = command.CodeNotReady, fmt.Sprintf("this node knows no member %s", h.from)
 	case h.to != serverID:
-		// The address of a member may have been taken over by another incarnation; it must not vote
-		// in the member's name.
+		// A node with another server id may now run at the wanted member's address. It must not vote in that
+		// member's name.
 		a.code, a.message = command.CodeNotReady, wrongServerMessage(serverID, h.to)
 	}
 	return a

@@ -59,7 +59,8 @@ func FeedBytes(v kv.View) (uint64, error) {
 	return f.Total - c.Total, nil
 }
 
-// changeAt returns the first record whose last revision is at least the given one, or nil.
+// changeAt returns the first record of the change feed that ends at or after a revision, or nil. A record can hold
+// the events of several revisions.
 func changeAt(v kv.View, revision uint64) (c *Record, err error) {
 	err = v.Scan(changeKey(revision), kv.PrefixEnd([]byte{kv.TableChange}), func(key, value []byte) (bool, error) {
 		c, err = OpenRecord(key, value)

@@ -27,11 +27,12 @@ type BadReplica struct {
 
 const (
 	badFormat = 1
-	// badFormatStranger is the record format that marks a declaration as ByStranger. It adds no fields.
+	// badFormatStranger is the record format for a report by an untrusted account that does not own the file
+	// (BadReplica.ByStranger). It has the same fields as badFormat.
 	badFormatStranger = 2
 )
 
-// AppendBadReplica appends the record of a declaration, which ParseBadReplica reads.
+// AppendBadReplica appends the stored encoding of r to b. ParseBadReplica decodes it.
 func AppendBadReplica(b []byte, r *BadReplica) []byte {
 	format := byte(badFormat)
 	if r.ByStranger {
@@ -78,7 +79,7 @@ func ParseBadKey(b []byte) (k BadKey, err error) {
 	return k, err
 }
 
-// Declaration is a declaration about a replica with its parsed key.
+// Declaration is a stored report that a replica is bad, suspicious or temporarily unavailable, with its parsed key.
 type Declaration struct {
 	BadKey
 	BadReplica

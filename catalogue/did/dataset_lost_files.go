@@ -83,8 +83,8 @@ func ScanLostChildren(v kv.View, of kv.Ref, visit func(file kv.Ref, d *DID) (mor
 	})
 }
 
-// RemembersAllLost reports whether ScanLostChildren knows every lost file of a collection. That is so if the collection
-// was created at feature level 11 or later.
+// RemembersAllLost reports whether the catalogue has recorded every file that left a collection because it was
+// lost. These records exist since feature level 11, so that is true of collections created at that level or later.
 func RemembersAllLost(v kv.View, collection kv.Ref) (bool, error) {
 	reached, err := kv.Reached(v, kv.Level11)
 	if !reached {

@@ -129,7 +129,8 @@ func Datasets(v kv.View, ref kv.Ref, t command.DIDType) iter.Seq2[kv.Ref, error]
 	return datasetsWithin(v, ref, t, func() bool { return true })
 }
 
-// datasetsWithin does the same as Datasets, but stops when within returns false for an attachment.
+// datasetsWithin returns every dataset under a collection once, like Datasets. It calls within for each child of a
+// container that it reads, and stops when within returns false, so that the caller can bound the work.
 func datasetsWithin(v kv.View, ref kv.Ref, t command.DIDType, within func() bool) iter.Seq2[kv.Ref, error] {
 	return kv.Rows(func(yield func(kv.Ref) bool) error {
 		seen := map[kv.Ref]bool{ref: true}
@@ -174,8 +175,9 @@ func ChildRefs(v kv.View, parent kv.Ref) iter.Seq2[ChildRef, error] {
 	})
 }
 
-// ScanChildRefs visits the direct children of a collection in ascending order. It is faster than ChildRefs. Apply must
-// use it, because the iterator would lose an error that the store returns after the loop has ended early.
+// ScanChildRefs visits the direct children of a collection in ascending order. It is faster than the iterator
+// ChildRefs. Code that applies a Raft command must use ScanChildRefs, because ChildRefs would lose an error that
+// the store returns after the loop has ended early.
 func ScanChildRefs(v kv.View, parent kv.Ref, visit func(child kv.Ref, t command.DIDType) (more bool, err error)) error {
 	prefix := ChildrenPrefix(parent)
 	return v.Scan(prefix, kv.PrefixEnd(prefix), func(key, value []byte) (bool, error) {

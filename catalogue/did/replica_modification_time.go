@@ -31,8 +31,9 @@ func EditsCountFrom(element *rse.RSE, written, upgraded int64) int64 {
 // copied. A file with a later modification time has been changed.
 func (r *Replica) WrittenAt() int64 { return cmp.Or(r.Written, r.Updated) }
 
-// KeepWritten preserves the file's arrival time in Written when a replica is updated, since feature level 10. It also clears
-// Changed if the file is to be replaced. was and updated are the replica's previous state and update time.
+// KeepWritten preserves the file's arrival time in r.Written when a replica is updated, since feature level 10. If
+// the new state is BAD or COPYING, the stored file will be replaced, so it also clears r.Changed, the flag for a
+// file that was modified on the storage. was and updated are the replica's previous state and update time.
 func (r *Replica) KeepWritten(was command.ReplicaState, updated int64) {
 	if r.State == command.StateBad || r.State == command.StateCopying { // the file is to be replaced
 		r.Changed = false

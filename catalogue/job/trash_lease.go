@@ -27,10 +27,11 @@ const (
 	minTimeInTrash = oneDay
 )
 
-// LeaseTrash executes command.LeaseTrash: it gives a mover files to restore, files to purge, and files whose move to the trash
-// is unconfirmed. A file is purged if an account has emptied it, if it has expired, or if its storage lacks space and it is a
-// day old. Both the log time and the mover's clock must show that age. Since feature level 11, the last copy of a file that is still
-// needed is purged only if an account empties it (see purgeGuard). The result is a command.TrashJobs.
+// LeaseTrash executes command.LeaseTrash: it gives a mover files to restore, files to purge, and files whose move
+// to the trash is unconfirmed. A file is purged if an account has asked for that (EmptyTrash), if it has expired,
+// or if its storage lacks space and it has been in the trash for a day. Both the log time and the mover's clock
+// must show that age. Since feature level 11, the last copy of a file that is still needed is purged only at an
+// account's request (see purgeGuard). The result is a command.TrashJobs.
 func LeaseTrash(tx changes.Tx, at kv.Stamp, c *command.LeaseTrash) ([]byte, error) {
 	elements, _, err := moverRSEs(tx, at, "lease files of the trash", c.RseExpression)
 	if err != nil {
@@ -90,7 +91,8 @@ type trashLease struct {
 	restoring map[uint32]uint64
 }
 
-// forEachReachable calls take with the entries that the mover can reach, until take returns false or the lease is full.
+// forEachReachable calls take with each trash entry whose file the mover can access by one of the RSE's protocols.
+// It stops when take returns false, or at the limit on the entries that one command examines or leases.
 func (l *trashLease) forEachReachable(element *rse.RSE, entries iter.Seq2[*trash.Entry, error], take func(*trash.Entry) (more bool, err error)) error {
 	for e, err := range entries {
 		if err != nil {
@@ -125,8 +127,8 @@ func (l *trashLease) leaseEntry(e *trash.Entry, task trash.Task) {
 	l.changed = append(l.changed, e)
 }
 
-// leaseUrgent leases a trash entry whose file a mover must locate, or must restore if its name is still
-// free.
+// leaseUrgent leases a trash entry to a mover for one of two tasks: to find out whether the file has arrived in the
+// trash, or to restore the file. A restore requires that the file's name is still free.
 func (l *trashLease) leaseUrgent(e *trash.Entry) (bool, error) {
 	if e.Task == trash.TaskRestore {
 		if l.restores++; l.restores > restoresAtOnce {
@@ -254,8 +256,8 @@ func endTrashLease(tx changes.Tx, at kv.Stamp, e *trash.Entry, report *command.T
 	case outcome != command.JobDone:
 		return nil
 	case e.Task == trash.TaskRestore && *work >= reportWork:
-		// Let a mover lease the entry again. Keep the lease number, which shows that the file may already have
-		// been moved back.
+		// The command has used up its work limit, so leave this restore unfinished and let a mover lease the entry
+		// again. Keep the lease number, which shows that the file may already have been moved out of the trash.
 		e.Until = 0
 		return trash.Put(tx, e)
 	case e.Task == trash.TaskRestore:

@@ -63,8 +63,8 @@ func namedEntries(v kv.View, at kv.Stamp, ids []uint64, what string) ([]namedEnt
 	return all, nil
 }
 
-// RestoreTrash executes command.RestoreTrash: it lets movers restore entries, all or none. The owner of a file may
-// ask for that, and each account that may delete replicas at the RSE.
+// RestoreTrash executes command.RestoreTrash: it marks trash entries for movers to restore, all or none. The issuer
+// must own each file, or be allowed to delete replicas at its RSE.
 func RestoreTrash(tx changes.Tx, at kv.Stamp, c *command.RestoreTrash) ([]byte, error) {
 	entries, err := namedEntries(tx, at, c.Ids, "restore")
 	if err != nil {
@@ -108,9 +108,9 @@ func RestoreTrash(tx changes.Tx, at kv.Stamp, c *command.RestoreTrash) ([]byte, 
 	return nil, nil
 }
 
-// wasGivenUp reports whether an ordinary account could have caused the file's deletion, by deleting a rule or
-// by registering the replica with a tombstone. The owner's restore of such a file is not permanent, or the
-// owner could exceed its quota by deleting and restoring files.
+// wasGivenUp reports whether an ordinary account could have caused the file's deletion, by deleting a rule or by
+// registering the replica with a tombstone. If the owner restores such a file, the replica gets a limited lifetime.
+// Otherwise the owner could exceed its quota by deleting and restoring files.
 func (p *restore) wasGivenUp() bool {
 	if p.Release.Cause == command.DeletedByTombstone {
 		return p.Release.Account == 0 && p.snapshot.DID.Replicas[0].Registrant != 0
@@ -133,7 +133,9 @@ func EmptyTrash(tx changes.Tx, at kv.Stamp, c *command.EmptyTrash) ([]byte, erro
 		if !e.managed {
 			return nil, command.Errorf(command.CodeAccessDenied, "Account %s can not empty the trash of %s. ", at.Issuer, e.element.Name)
 		}
-		if e.Task == trash.TaskRestore && (!level11 || e.Lease != 0) { // after a lease, the file may have left the trash
+		// Since feature level 11, a restore can be cancelled, but only until a mover leases it: the mover may
+		// already have moved the file out of the trash.
+		if e.Task == trash.TaskRestore && (!level11 || e.Lease != 0) {
 			return nil, command.Errorf(command.CodeStateForbidden, "entry %d of the trash is being restored", e.ID)
 		}
 		if level11 && !e.element.AvailableDelete {
@@ -156,7 +158,8 @@ func assignTask(tx kv.Writer, e *trash.Entry, task trash.Task) error {
 	if e.Lease == 0 && (e.Task == trash.TaskNone || e.Error != "") {
 		e.Until = 0
 	}
-	if e.Task == trash.TaskExpire && task == trash.TaskPurge { // a mover that is purging the file may continue
+	// Both tasks delete the file, so keep the lease: a mover that is already purging the file may continue.
+	if e.Task == trash.TaskExpire && task == trash.TaskPurge {
 		e.Task = task
 	}
 	if e.Task != task {

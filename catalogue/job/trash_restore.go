@@ -22,7 +22,8 @@ const (
 	restoredKeep = 7 * oneDay
 	// laterSnapshots is the maximum number of newer trash entries of the same file that a restore examines.
 	laterSnapshots = 20
-	// datasetWork is the work of attaching a file to a dataset, in records. Each collection above the dataset adds one.
+	// datasetWork is the cost, in records, that reattaching a restored file to one dataset adds to the work of the
+	// restore. Each collection above the dataset adds one more.
 	datasetWork = 20
 	// mostRestoreWork is the work, in records, after which a restore stops reattaching the file to datasets of other scopes.
 	// Any account can attach a file to its datasets, and could otherwise make the restore too expensive for one command.
@@ -39,13 +40,14 @@ type restore struct {
 	file     *did.DID
 	// seen is the log time at which the list of the file's former datasets was saved.
 	seen int64
-	// work is the cost of the attachments made so far.
+	// work is the cost so far, in records, of reattaching the file to its former datasets.
 	work int
-	// replaces is set if the entry replaces the content of a withdrawn file.
+	// replaces is set if the restore gives the trashed content to an existing file of the same name whose content
+	// is being replaced (DID.Withdrawn).
 	replaces bool
 }
 
-// planRestore refuses an entry whose name or path is in use.
+// planRestore returns the plan for restoring a trash entry, or an error if the file's name or path is in use.
 func planRestore(v kv.View, e *trash.Entry) (p *restore, err error) {
 	p = &restore{Entry: e, seen: e.Deleted}
 	if p.element, err = rse.SharedByID(v, e.RSE); err != nil {
@@ -104,8 +106,9 @@ func isSameFile(a, b *did.DID) bool {
 	return a.Type == b.Type && a.Created == b.Created && a.Bytes == b.Bytes && agree(a.Adler32, b.Adler32) && agree(a.MD5, b.MD5)
 }
 
-// failRestore cancels the restore of a trash entry, and stores the message of err in the entry, if err is a refusal. It
-// returns any other error, and CodeTooManyItems, unchanged.
+// failRestore cancels the restore of a trash entry if err is a *command.Error, such as a name conflict. It then
+// stores the error's message in the entry and returns nil. It returns any other error, and CodeTooManyItems,
+// unchanged.
 func failRestore(e *trash.Entry, err error) error {
 	var refusal *command.Error
 	if !errors.As(err, &refusal) || refusal.Code == command.CodeTooManyItems {
@@ -159,8 +162,9 @@ func (p *restore) registerFile(tx changes.Tx, at kv.Stamp) error {
 	return p.reattachFile(tx, at, last.Datasets)
 }
 
-// replaceContent replaces the content of a withdrawn file with that of the trash entry. The file keeps its metadata and
-// datasets. It stays withdrawn, so that no rule asks for a copy at an RSE where another restore is under way.
+// replaceContent restores a trash entry into a withdrawn file, that is, one whose content is being replaced. The
+// file gets the entry's size, checksums and replica, and keeps its metadata and datasets. It stays withdrawn, which
+// exempts it from rules, so that no rule asks for a copy at an RSE where another restore is under way.
 func (p *restore) replaceContent(tx changes.Tx, at kv.Stamp) error {
 	former, was := *p.file, p.snapshot.DID
 	p.file.Created, p.file.Bytes, p.file.Adler32, p.file.MD5, p.file.Replicas = was.Created, was.Bytes, was.Adler32, was.MD5, nil
@@ -170,7 +174,8 @@ func (p *restore) replaceContent(tx changes.Tx, at kv.Stamp) error {
 	return p.addReplica(tx, at)
 }
 
-// lastSnapshot returns the newest saved records of the file. They may belong to another replica that was trashed later.
+// lastSnapshot returns the newest copy of the file's catalogue records that was saved with a trash entry. That may
+// be the entry of another replica of the file, which was trashed later.
 func (p *restore) lastSnapshot(v kv.View) (*trash.Snapshot, error) {
 	last, looks := p.snapshot, laterSnapshots
 	for e, err := range trash.Named(v, p.File, p.ID+1) {
@@ -184,7 +189,9 @@ func (p *restore) lastSnapshot(v kv.View) (*trash.Snapshot, error) {
 		if err != nil {
 			return nil, err
 		}
-		if isSameFile(s.DID, last.DID) && !s.DID.Lost { // skip a lost file's snapshot, which lists no datasets
+		// Skip a snapshot that was saved while the file was lost: the file had already left its datasets, so the
+		// snapshot does not say where to reattach it.
+		if isSameFile(s.DID, last.DID) && !s.DID.Lost {
 			last, p.seen = s, e.Deleted
 		}
 	}

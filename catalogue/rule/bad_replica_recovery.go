@@ -111,7 +111,8 @@ func (f *lockedFile) markLost() error {
 		}
 		before := *replica
 		was := before.State
-		// During the grace time (BadSince), a bad replica may be COPYING instead of BAD: see awaitGoodCopy.
+		// While a file waits for a good copy (BadSince is set), its locked bad replicas are COPYING instead of BAD.
+		// Their declarations must change from bad to lost too.
 		if was == command.StateBad || f.d.BadSince != 0 {
 			element, err := rse.SharedByID(f.tx, replica.RSE)
 			if err != nil {
@@ -149,7 +150,8 @@ func (f *lockedFile) markObsolete(i int, was *did.Replica) error {
 	return did.IndexObsolete(f.tx, f.ref, was, replica)
 }
 
-// leaveDatasets detaches a lost file from as many datasets as the budget allows. out is true if none remain.
+// leaveDatasets detaches a lost file from as many of its datasets as the command's work budget allows. out is true
+// if the file is in no dataset any more.
 func (s *settler) leaveDatasets(ref kv.Ref, d *did.DID) (out bool, err error) {
 	limit := max(s.budget, 1)
 	parents, err := did.FirstParents(s.tx, ref, d, kv.Ref{}, limit)

@@ -44,8 +44,8 @@ func visitFiles(v kv.View, r *Rule, within func() bool, visit func(ref kv.Ref, d
 	return err
 }
 
-// lockWalk visits the files below a rule's DID. Each scan is nested in the scan of the parent collection, so
-// that a page of the list continues where the previous page ended.
+// lockWalk visits the files below a rule's DID. It scans a collection's children from within the scan of that
+// collection's parent. This nesting lets a paginated list of locks resume where its previous page ended.
 type lockWalk struct {
 	v      kv.View
 	rule   *Rule
@@ -92,8 +92,8 @@ func (w *lockWalk) visitChildren(parent kv.Ref) (more bool, err error) {
 	return true, nil
 }
 
-// isFirstParent reports whether parent is the first of a DID's parents at or below the rule's DID. The walk
-// visits a DID only through that parent.
+// isFirstParent reports whether parent sorts first among those parents of a DID that are the rule's DID or lie
+// below it. The walk visits a DID only through that parent, so that a DID with several parents is visited once.
 func (w *lockWalk) isFirstParent(ref kv.Ref, d *did.DID, parent kv.Ref) (bool, error) {
 	parents, err := did.ListParents(w.v, ref, d)
 	if err != nil {

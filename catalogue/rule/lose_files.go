@@ -12,8 +12,9 @@ import (
 // (catalogue.SettingLostGrace). Its locked replicas are COPYING, like those of a new rule for such
 // a file. No copy is requested, because it would overwrite a replica that may turn out to be good.
 
-// awaitGoodCopy sets the locked replicas of a file that were declared bad to COPYING, so that their rules wait. A BAD
-// replica without a declaration stays stuck: as COPYING without a request, it would look like an upload.
+// awaitGoodCopy handles a file without a good copy: it sets the locked replicas that were declared bad to COPYING,
+// so that their rules wait instead of being stuck. A replica that is in the state BAD without such a declaration
+// stays BAD: as COPYING with no transfer request, it would be mistaken for a client's upload.
 func (f *lockedFile) awaitGoodCopy() error {
 	for i := range f.d.Replicas {
 		if f.d.Replicas[i].State != command.StateBad || len(f.d.Replicas[i].Locks) == 0 {
@@ -101,10 +102,12 @@ func LoseFiles(tx changes.Tx, at kv.Stamp, c *command.LoseFiles) ([]byte, error)
 	return nil, s.finish()
 }
 
-// archivePause is the minimum time before a file in a good archive is examined again, in microseconds.
+// archivePause is the minimum time, in microseconds, between checks of whether a file is lost, if the file has no
+// good replica but can still be read from an archive that contains it.
 const archivePause int64 = 24 * 60 * 60 * 1_000_000
 
-// endGraceTime marks a file as lost. If a good archive contains the file, it extends the grace time instead.
+// endGraceTime marks a file as lost after it has waited in vain for a good copy. If the file can still be read from
+// an archive (such as a ZIP file) with a good copy, it extends the wait instead.
 func (s *settler) endGraceTime(ref kv.Ref) error {
 	s.budget--
 	d, err := did.MustLoad(s.tx, ref)
@@ -115,7 +118,9 @@ func (s *settler) endGraceTime(ref kv.Ref) error {
 	if err != nil {
 		return err
 	}
-	// Check again after archivePause. The grace time alone cannot schedule that check, because it may be 0.
+	// An archive with a good copy contains the file, so it is not lost. Move BadSince into the future to check
+	// again after archivePause. Restarting the grace time would not delay that check, because the grace time may be
+	// 0.
 	if packed {
 		did.SetBadSince(s.tx, ref, d, s.at.Time+archivePause)
 		did.Put(s.tx, ref, d)

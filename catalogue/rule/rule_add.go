@@ -53,8 +53,8 @@ func addWithSharedCaches(tx changes.Tx, at kv.Stamp, c *command.AddRules, sums *
 	return checkShareAbove(tx, at, cmp.Or(c.GetOptions().GetAccount(), at.Issuer), refs)
 }
 
-// AddWithDIDs executes command.AddDIDsWithRules: it makes collections and rules for them, all or none.
-// Like Add, it may refuse after it has written.
+// AddWithDIDs executes command.AddDIDsWithRules: it creates collections and rules for them, all or none. It may
+// return an error after it has written to tx. The state machine then rolls the command back.
 func AddWithDIDs(tx changes.Tx, at kv.Stamp, c *command.AddDIDsWithRules) ([]byte, error) {
 	dids := c.Dids
 	if dids == nil {
@@ -277,7 +277,8 @@ func (s *rseSelector) writableRSEs(r *Rule) ([]*rse.RSE, error) {
 // maxRules is the maximum number of rules per DID, below feature level 10. Each rule adds locks to every file below the DID.
 const maxRules = 1000
 
-// addRuleOn stores a new rule on a DID, and locks as many files as the budget allows. c is nil for an imported rule.
+// addRuleOn stores a new rule on a DID, and locks as many files as the command's work budget allows. c chooses the
+// rule's RSEs, and is nil for an imported rule.
 func (s *settler) addRuleOn(ref kv.Ref, d *did.DID, r *Rule, c *chooser) error {
 	if d.Lost {
 		return command.Errorf(command.CodeInvalidReplicationRule, "%s is LOST: its last replica was bad", ref.Name)

@@ -19,8 +19,9 @@ import (
 // maxUploadRules is the maximum number of uploads that get a rule from one command.
 const maxUploadRules = 50
 
-// EndTemporary executes command.ExpireUnavailable: it calls catalogue.ExpireUnavailable, and then checks the
-// uploads that are due.
+// EndTemporary executes command.ExpireUnavailable. It makes replicas available again whose temporary unavailability
+// has ended. It then handles the uploads whose timeout has passed: those that have not arrived fail, and those that
+// have arrived get a rule if they need one.
 func EndTemporary(tx changes.Tx, at kv.Stamp, c *command.ExpireUnavailable) ([]byte, error) {
 	answer, err := catalogue.ExpireUnavailable(tx, at, c)
 	if err != nil {
@@ -68,12 +69,13 @@ func endUploads(tx changes.Tx, at kv.Stamp, due []catalogue.Upload) (unlocked []
 		}
 		if _, copied, err := transfer.Load(tx, u.File, u.RSE); err != nil {
 			return nil, err
-		} else if copied { // a rule has requested a copy after the upload failed
+		} else if copied { // a rule's transfer has replaced the failed upload, so leave the replica COPYING
 			continue
 		}
 		edits.SetState(r, command.StateUnavailable)
-		// Make the replica deletable at once only if free quota alone permitted its registration. Any other
-		// replica keeps its tombstone, because a program may still be writing it.
+		// The upload has timed out. If the account was allowed to register the replica only because it had free
+		// quota, make the replica deletable at once. Any other replica keeps its tombstone (the time from which it
+		// may be deleted), because a program may still be writing it.
 		if needsLock && !r.Replica.Borrowed {
 			r.Replica.Tombstone = did.Obsolete
 		}

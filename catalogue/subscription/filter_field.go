@@ -62,7 +62,8 @@ func normalizeBoolPattern(key, value string) string {
 	}
 }
 
-// possibleValues lists all values that some fields can have in a collection. Other boolean fields are True or False.
+// possibleValues maps some built-in metadata fields to all values that they can have in a dataset or container, so
+// that a filter that can never match is refused. A boolean field that is not listed can be True or False.
 var possibleValues = map[string][]string{
 	"did_type": {"DATASET", "CONTAINER"}, "availability": {"AVAILABLE"},
 	"obsolete": {pythonFalse}, "suppressed": {pythonFalse},
@@ -149,7 +150,8 @@ func (f *Filter) acceptsValue(key, text string) bool {
 	return anyMatches(f.meta[key], text)
 }
 
-// anyPossible reports whether any of the values is a regular expression, or is plain text that literal matches.
+// anyPossible reports whether any of a filter's values could match a field whose valid texts literal describes. A
+// value that is a regular expression is assumed to match. Plain text must match literal.
 func anyPossible(values []string, literal *regexp.Regexp) bool {
 	return slices.ContainsFunc(values, func(value string) bool { return regexp.QuoteMeta(value) != value || literal.MatchString(value) })
 }

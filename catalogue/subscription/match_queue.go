@@ -11,11 +11,11 @@ const (
 	// workPerCommand is a command's work budget for subscriptions, which bounds how long other commands wait.
 	// Comparing a collection with a subscription costs 1, and creating a rule costs ruleWork.
 	workPerCommand, ruleWork = 2000, 50
-	// collectionsPerCommand is the maximum number of waiting collections that CarryOut reads. Those that
-	// exceed its work budget stay in the queue.
+	// collectionsPerCommand is the maximum number of new collections that one command reads from the queue to
+	// compare them with the subscriptions. Those that exceed the command's work budget stay in the queue.
 	collectionsPerCommand = 500
-	// filesPerRule is the maximum number of files that a subscription's rule locks at once. The leader's next
-	// commands do the rest.
+	// filesPerRule is the maximum number of files that a subscription's rule locks in the command that creates it.
+	// The leader locks the remaining files with later commands.
 	filesPerRule = 25
 )
 
@@ -41,7 +41,9 @@ func CarryOut(tx changes.Tx, at kv.Stamp, c *command.CarryOutRules) ([]byte, err
 	if err := m.compareWaiting(waiting); err != nil {
 		return nil, err
 	}
-	if m.level10 { // new collections must not keep the edited ones waiting
+	// Leave some work budget for the collections whose metadata was edited, even if the new collections have used
+	// it up. Otherwise a stream of new collections would starve them.
+	if m.level10 {
 		m.budget = max(m.budget, 1)
 	}
 	return nil, m.compareEdited()
@@ -81,7 +83,8 @@ func Due(v kv.View, now int64) (bool, error) {
 
 func waitingKey(ref kv.Ref) []byte { return kv.AppendRef([]byte{kv.TableUnmatched}, ref) }
 
-// systemMatched is the system key that stores the scope with which the previous command began.
+// systemMatched is the system key that stores the first scope whose queued collections the previous command
+// compared with the subscriptions. It lets successive commands start at different scopes, round-robin.
 const systemMatched = "matched-scope"
 
 // nextWaiting returns the next batch of queued collections. Since feature level 10, the scopes take turns to be

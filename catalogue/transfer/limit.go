@@ -175,7 +175,8 @@ func (l *limits) forLink(source, destination *rseLimits) (all bounds) {
 	return all
 }
 
-// add adds a limit. Where several apply, the lowest counts.
+// add merges a transfer limit into b. If several limits have the same direction and activity, b keeps the lowest
+// number of copies and the lowest speed.
 func (b bounds) add(direction Direction, l *Limit) {
 	at := counterKey{direction: direction, activity: activityIDOf(l.Activity)}
 	one, known := b[at]

@@ -18,7 +18,8 @@ type Route struct {
 	operations Operations
 	// Barred says why the copy may not be made although the file has a source, or is "".
 	Barred string
-	// Rules is the number of rules that were read to determine Barred.
+	// Rules is the number of rules that were read to decide whether the copy may use restricted RSEs. Callers count
+	// it against their work limit.
 	Rules int
 }
 
@@ -97,7 +98,8 @@ type Neighbours struct {
 // idle mover asks every few seconds.
 const neighbourTime = 2 * askedStep
 
-// NewNeighbours returns the Neighbours among the movers that have folders and have asked for copies within neighbourTime.
+// NewNeighbours collects the movers that have RSEs in local folders and are active, that is, have asked for copy
+// jobs within neighbourTime.
 func NewNeighbours(v kv.View, now int64) (*Neighbours, error) {
 	all, err := Movers(v)
 	return &Neighbours{

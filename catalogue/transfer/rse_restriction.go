@@ -30,7 +30,8 @@ func isTape(element *rse.RSE) bool {
 	return element.Type == rse.TypeTape || isSet(element, attributeStagingRequired)
 }
 
-// privilege finds out lazily whether an administrator's rule wants a copy, and caches the result.
+// privilege finds out whether a copy is requested by an administrator's rule, and so may use restricted RSEs. It
+// reads the rules on first use, and caches the result.
 type privilege struct {
 	v            kv.View
 	rules        []uint64 // the rules that lock the destination
@@ -67,8 +68,8 @@ func (p *privilege) allows(element *rse.RSE, attribute string) (bool, error) {
 	return p.admin, nil
 }
 
-// ruleAccount returns the account of a rule, or false if the rule has ended. Package rule imports
-// this package, so the first fields of its record are decoded here too.
+// ruleAccount returns the account of a rule, or false if the rule no longer exists. It decodes the first fields of
+// the rule's record itself, because importing package rule would be an import cycle.
 func ruleAccount(v kv.View, number uint64) (name string, found bool, err error) {
 	const format, idAndLetters = 1, 16 + 5
 	b, found, err := v.Get(kv.AppendNumber([]byte{kv.TableRule}, number))

@@ -40,7 +40,8 @@ func (a *memberArgs) changeMember(ctx context.Context, s *cli.Streams, done stri
 		}
 		fmt.Fprintf(s.Out, "%s %s\n", a.Name, done)
 		name, _, _ := strings.Cut(a.Name, "@")
-		// A removed node no longer hears from the leader, and would report that writes have stopped.
+		// Print the cluster's status, unless it comes from the node that was just removed. That node no longer
+		// hears from the leader, and would wrongly report that writes have stopped.
 		if status, err = statusAfterElection(ctx, api); err == nil && (done != removedMessage || status.NodeID != name) {
 			fmt.Fprintln(s.Out, formatFaultTolerance(status))
 			fmt.Fprintln(s.Out, formatWriteState(status.Writes, clusterName(status, a.Target())))

@@ -171,9 +171,9 @@ func (c *Core) WatchRaft(lead func(epoch context.Context)) {
 // been elected.
 func (c *Core) IsLeader() bool { return c.Leadership.Get().Leading }
 
-// LastHeard returns when this node last heard from a leader or was confirmed as one, or zero.
-// Raft's own time is used only while there is a leader, because Raft also sets it at a vote and at
-// the end of a leadership.
+// LastHeard returns when this node last heard from a leader or was confirmed as one, or zero. It uses Raft's
+// LastContact only while another node is the leader, because Raft also updates that time when it grants a vote or
+// steps down.
 func (c *Core) LastHeard(v View) time.Time {
 	r := c.Raft()
 	switch {
@@ -194,8 +194,8 @@ func (c *Core) LastHeard(v View) time.Time {
 // Confirmation records a moment at which this node was certainly the leader.
 type Confirmation struct {
 	Term  uint64
-	At    time.Time // before any voter was asked
-	Index uint64    // the commit index at that time
+	At    time.Time // taken just before this node asked the voters to confirm it as the leader
+	Index uint64    // the commit index at the time At
 }
 
 // LacksLeader waits for d, and returns true if no leader was known during that time. It returns false as soon

@@ -12,7 +12,7 @@ import (
 // tuneLog converts Config.LogBytes, the wanted size of the log, into Raft's snapshot settings, which count entries.
 func (c *Core) tuneLog() {
 	if !c.tuning.TryLock() {
-		return // the log is being cut for a new member
+		return // CutLog holds the lock while it truncates the log for a new member, so skip this round
 	}
 	defer c.tuning.Unlock()
 	r := c.Raft()
@@ -25,7 +25,8 @@ func (c *Core) tuneLog() {
 	}
 }
 
-// neededByMembers returns the first entry that a member needs after a snapshot from this leader, or 0.
+// neededByMembers returns the index of the first log entry that a member still needs in order to catch up from a
+// snapshot that this leader sent. It returns 0 if there is none, or if this node is not the leader.
 func (c *Core) neededByMembers() uint64 {
 	r := c.Raft()
 	if r == nil || r.State() != raft.Leader {
@@ -59,6 +60,6 @@ func (c *Core) CutLog() {
 // takes many times as long as copying the state (docs/operate/sizing.md).
 const replayBytes = 4 << 20
 
-// joinTrailing is the number of entries that the log keeps before the snapshot that is taken for a new
-// member. Members that keep up lag by fewer entries.
+// joinTrailing is the number of entries that stay in the log when it is truncated after a snapshot for a new
+// member. Healthy followers lag by fewer entries, so they can continue without a snapshot.
 const joinTrailing = 64

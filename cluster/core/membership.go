@@ -44,8 +44,8 @@ func (c *Core) Change(f raft.Future) error {
 	return nil
 }
 
-// Alive reports whether a server responds under its own id. Another incarnation at its address does not
-// count.
+// Alive reports whether a server responds under its own server id. A node that responds at the same address with
+// another id, for example after it has rejoined with an empty data folder, does not count.
 func (c *Core) Alive(ctx context.Context, s raft.Server) bool {
 	if string(s.ID) == c.ServerID() {
 		return true

@@ -30,15 +30,15 @@ func (c *Core) Replay(ctx context.Context) error {
 	}
 	var last raft.Log
 	if err := c.Store.GetLog(commit.Index, &last); err != nil || last.Term != commit.Term {
-		// If only the term differs, err is nil and nothing is replayed: this log is not the committed one, and
-		// only a leader can repair it.
+		// If the entry at the saved commit index is readable but has another term, err is nil and nothing is
+		// replayed: this node's log differs from the committed one, and only a leader can repair it.
 		return err
 	}
 	began := time.Now()
 	c.Log.Info("applying the committed log", "from", from, "to", commit.Index)
 	var batch []*raft.Log
 	err := c.Store.Read(from, commit.Index, func(l *raft.Log) bool {
-		if l.Type == raft.LogCommand || l.Type == raft.LogConfiguration { // the types that Raft passes on
+		if l.Type == raft.LogCommand || l.Type == raft.LogConfiguration { // Raft gives only these to the state machine
 			batch = append(batch, l)
 		}
 		if len(batch) == replication.RaftEntries || l.Index == commit.Index && len(batch) > 0 {

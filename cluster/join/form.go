@@ -132,15 +132,17 @@ func (j *Joiner) joinToken() (string, error) {
 	return j.Config.JoinToken()
 }
 
-// onlyJoins reports whether this node takes no part in forming a cluster. A join token says that the
-// cluster exists, and so does a token file that cannot be read yet.
+// onlyJoins reports whether this node may only join an existing cluster, and never help to form one. That is so if
+// it is configured as a learner, or has a join token, which only an existing cluster can issue. A token file that
+// cannot be read yet counts as a token.
 func (j *Joiner) onlyJoins() bool {
 	token, err := j.joinToken()
 	return j.Config.Learner || token != "" || err != nil
 }
 
-// formCluster forms a new cluster, if enough nodes promise to let no other node do so. It writes the node file
-// first, so that a restart after a crash continues with the same cluster.
+// formCluster forms a new cluster, if enough nodes promise to let no other node do so. It first saves the cluster's
+// id in the node file, which holds this node's identity on disk, so that a restart after a crash continues with the
+// same cluster.
 func (j *Joiner) formCluster(others map[string]helloMessage) (bool, error) {
 	start := time.Now()
 	own := j.ServerID()

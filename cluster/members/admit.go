@@ -20,7 +20,8 @@ import (
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
-// HandleJoin adds a node, or passes the call on to the leader, once.
+// HandleJoin serves a node's request to join the cluster. The leader admits or refuses the node. A follower
+// forwards the request to the leader, unless it has already been forwarded.
 func (m *Members) HandleJoin(ctx context.Context, body []byte) (command.Code, []byte) {
 	var q join.Request
 	if err := json.Unmarshal(body, &q); err != nil || nodefile.ValidateName(q.Name) != nil || core.NameOf(q.ServerID) != q.Name || q.Address == "" {
@@ -60,14 +61,15 @@ func (m *Members) HandleJoin(ctx context.Context, body []byte) (command.Code, []
 		return command.CodeInternal, nil
 	}
 	code, body, err := m.CallMember(ctx, v.LeaderID, core.MethodJoin, passed)
-	// notPassedOn is the leader's refusal of this node, so do not relay it to the joining node.
+	// The response notPassedOn means that the leader does not accept this forwarding node as a member. That is no
+	// fault of the joining node, so report an unreachable leader instead.
 	if err != nil || string(body) == notPassedOn {
 		return command.CodeNoLeader, []byte("the leader cannot be reached")
 	}
 	return code, body
 }
 
-// notPassedOn is the refusal of a join request that a non-member has forwarded.
+// notPassedOn is the error message for a join request that was forwarded by a node that is not a member.
 const notPassedOn = "only members pass on what others ask"
 
 // TakeIn handles a join request as the leader: it adds the node, updates its address, or refuses it. It
@@ -83,7 +85,9 @@ func (m *Members) TakeIn(ctx context.Context, q join.Request) (join.Answer, erro
 	for _, s := range m.Servers() {
 		switch {
 		case s.ID == id && !q.HasState && m.join.Remembered()[q.ServerID].Index > 0:
-			return join.Answer{Renew: true}, nil // omit the cluster id, because the node has not been authorized yet
+			// The member has lost log entries that it had acknowledged, so it must rejoin under a new server id.
+			// Omit the cluster id from the response, because the node has not been authorized yet.
+			return join.Answer{Renew: true}, nil
 		case s.ID == id && s.Address == address:
 			return m.acceptKnownMember(ctx, q)
 		case s.ID == id:
@@ -94,14 +98,15 @@ func (m *Members) TakeIn(ctx context.Context, q join.Request) (join.Answer, erro
 	}
 	if q.HasState {
 		if _, err := m.read.Confirm(ctx); err != nil {
-			return join.Answer{}, err // this node may be deposed, and a newer leader may have admitted the member
+			return join.Answer{}, err // do not report the member as removed: a newer leader may have admitted it
 		}
 		return join.Answer{Refused: admission.Removed(q.Name, q.ServerID, len(old) > 0)}, nil
 	}
 	return m.admitLearner(ctx, q, old)
 }
 
-// admitLearner adds a new server as a learner, in place of its earlier incarnations.
+// admitLearner adds a new server as a learner. It replaces old, the members with the same node name but earlier
+// server ids.
 func (m *Members) admitLearner(ctx context.Context, q join.Request, old []raft.Server) (join.Answer, error) {
 	token, refusal := m.authorizeJoin(q, old)
 	if refusal != nil {
@@ -139,7 +144,8 @@ func (m *Members) acceptKnownMember(ctx context.Context, q join.Request) (join.A
 	if err := m.authorizeRepeatedJoin(q); err != nil {
 		return join.Answer{}, err
 	}
-	// The membership change that added this node may not be committed, so confirm the leadership first.
+	// A node without state may be listed only by a membership change that is not committed. Before accepting it,
+	// have a majority confirm that this node is still the leader.
 	if !q.HasState {
 		if _, err := m.read.Confirm(ctx); err != nil {
 			return join.Answer{}, err
@@ -148,7 +154,8 @@ func (m *Members) acceptKnownMember(ctx context.Context, q join.Request) (join.A
 	return m.acceptMember(q), nil
 }
 
-// removeIncarnations removes earlier incarnations of a node.
+// removeIncarnations removes the servers in old from the membership. They have the name of a joining node, but the
+// server ids that it had before it lost or emptied its data folder.
 func (m *Members) removeIncarnations(old []raft.Server) error {
 	for _, s := range old {
 		m.Log.Info("removing an earlier incarnation", "member", s.ID, "address", s.Address)
@@ -185,9 +192,9 @@ func (m *Members) checkAddress(ctx context.Context, q join.Request) *command.Err
 	return nil
 }
 
-// freeAddress handles a node whose address is still listed for another member, because Raft refuses duplicate
-// addresses. It lists that member under an equivalent spelling (addressbook.Placeholder) until the member
-// announces its new address.
+// freeAddress makes a joining node's address available if the membership still lists it for another member, because
+// Raft refuses duplicate addresses. It gives that member a different spelling of the same address
+// (addressbook.Placeholder), until the member announces its new one.
 func (m *Members) freeAddress(q join.Request) error {
 	servers := m.Servers()
 	listedAt := func(address string) int {

@@ -59,7 +59,7 @@ func (l Load) reachesLimit(limit Load) bool {
 // TCP (Chiu and Jain, Analysis of the increase and decrease algorithms for congestion avoidance,
 // 1989).
 type limiter struct {
-	limit   Load      // maximum pending load; applies until calmTime after engaged
+	limit   Load      // maximum pending load; enforced until calmTime has passed since the time in engaged
 	engaged time.Time // when the limiter last engaged, lowered the limit or refused a command
 
 	windowStart time.Time
@@ -143,8 +143,9 @@ func shorterOf(a, b time.Duration) time.Duration {
 	return a
 }
 
-// refusesCommand reports whether the pending commands and request bodies have reached the limit. Only pending
-// commands keep the limiter engaged, because a body may take any time to arrive.
+// refusesCommand reports whether the limiter is active, and the pending commands plus the request bodies still
+// being read have reached its limit. A refusal prolongs the limiting only if enough commands are pending: bodies
+// are no sign of overload, because a slow client may take any time to send one.
 func (l *limiter) refusesCommand(now time.Time, commands, bodies Load) bool {
 	if !l.isEngaged(now) || !commands.Plus(bodies).reachesLimit(l.limit) {
 		return false

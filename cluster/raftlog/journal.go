@@ -18,8 +18,9 @@ import (
 // JournalName is the name of the journal in a data folder. It exists while a node runs, and after a crash.
 const JournalName = "raft.journal"
 
-// While a journal is in use, bbolt has journalMark in place of the current term, and the term is below keyJournalTerm.
-// The mark is too short for a number, so earlier releases refuse the folder. It also reveals a lost journal.
+// While a journal is in use, bbolt stores the text journalMark under the key of Raft's current term, and the real
+// term under keyJournalTerm. The text is too short to decode as a number, so releases without a journal refuse the
+// data folder. If the text is there but the journal file is not, the journal has been lost.
 const journalMark, keyJournalTerm = "journal", "JournalTerm"
 
 // journalPause is the time for which appends go straight to bbolt after the journal has found the disk full.
@@ -31,7 +32,9 @@ type journal struct {
 	file *os.File    // nil if the store is read-only, or open for a recovery
 	info os.FileInfo // identifies the open file, to detect that it was deleted or replaced
 	pass uint64
-	next int // the sector of the next record; journalSectors sends the next append to bbolt
+	// next is the sector of the file at which the next record is written. If it equals journalSectors, the journal
+	// counts as full, and the next append goes to bbolt.
+	next int
 	// failed is set if a failed write has left the journal's content, or its marker in bbolt, uncertain. The journal
 	// must then be emptied into bbolt and removed before any other write.
 	failed          bool
@@ -40,8 +43,8 @@ type journal struct {
 
 func (s *Store) journalPath() string { return filepath.Join(filepath.Dir(s.path), JournalName) }
 
-// withWriteLock runs write under writeLock, after ending a failed journal. It then checks that the store's files
-// still exist.
+// withWriteLock runs write under writeLock, and then checks that the store's files still exist. If an earlier write
+// to the journal has failed, it first moves the journal's entries into bbolt and removes the journal.
 func (s *Store) withWriteLock(write func() error) error {
 	s.writeLock <- struct{}{}
 	defer func() { <-s.writeLock }()
@@ -112,7 +115,8 @@ func continuesLog(logs []*raft.Log, last uint64) bool {
 }
 
 // storeInBolt stores the entries that are only in the journal, followed by logs, in one bbolt transaction. The
-// journal is then reused from its first sector, with the next pass number.
+// journal is then overwritten from its first sector. Its pass number, which tells new records from old ones, is
+// incremented.
 func (s *Store) storeInBolt(logs []*raft.Log) error {
 	j, tail := s.journal, s.tailEntries()
 	if j != nil {
@@ -147,8 +151,8 @@ func (s *Store) writeRecord(logs []*raft.Log) error {
 		return s.noteFailure(fmt.Errorf("%s: %w", s.journalPath(), err), false)
 	}
 	j.next = l.nextRecord()
-	// Report twice the time, because the measurement estimates a write of a term or vote, which takes two
-	// syncs.
+	// The recorded time is used to estimate how long storing a Raft term or vote takes. That needs two syncs, and a
+	// journal write only one, so record twice the time.
 	s.noteWrite(2 * time.Since(began))
 	return nil
 }
@@ -188,10 +192,11 @@ func (s *Store) deleteInBolt(low, high uint64) error {
 	})
 }
 
-// BeginJournal creates the journal now if MayJournal allows it. Otherwise the first append creates it, which
-// takes six more syncs.
+// BeginJournal creates the journal file in advance, if s.MayJournal allows a journal. Without this call, the first
+// append to the log creates the file, which delays that append by six syncs.
 func (s *Store) BeginJournal() {
-	_ = s.withWriteLock(func() error { // the error has already been reported to WriteFailed
+	// Ignore the error: a failed write has already been reported through the WriteFailed callback.
+	_ = s.withWriteLock(func() error {
 		if s.MayJournal != nil && s.MayJournal() && s.beginJournal() != nil {
 			s.journalFailed = time.Now()
 		}
@@ -247,8 +252,9 @@ func (s *Store) endJournal() error {
 	return s.removeJournal()
 }
 
-// ResetTerm prepares the store for a new cluster: it moves the journal's entries into bbolt, removes the
-// journal, replaces the term and forgets the vote. So a damaged term or vote does no harm. Raft must not run.
+// ResetTerm prepares the store for a new cluster: it moves the journal's entries into bbolt, removes the journal,
+// sets Raft's term and clears its vote. It works even if the stored term or vote is damaged, because it overwrites
+// both. Raft must not be running.
 func (s *Store) ResetTerm(term uint64) error {
 	if err := s.storeInBolt(nil); err != nil {
 		return err
@@ -274,8 +280,9 @@ func (s *Store) removeJournal() error {
 	return nil
 }
 
-// isMarked reports whether bbolt has the mark of a journal. A log with entries always has a term or the mark. If
-// it has neither and a journal exists, damage has destroyed the mark.
+// isMarked reports whether bbolt records that a journal is in use, by holding journalMark in place of Raft's term.
+// A log with entries always has either a term or that mark. If it has neither and a journal file exists, damage has
+// destroyed the mark, and isMarked returns true too.
 func (s *Store) isMarked() (bool, error) {
 	value, err := s.Get([]byte(keyTerm))
 	if err != nil && !isBenign(err) {
@@ -286,7 +293,7 @@ func (s *Store) isMarked() (bool, error) {
 	return string(value) == journalMark || term == 0 && last > 0 && !isMissing(s.journalPath()), err
 }
 
-// errJournalLost is returned if bbolt has the mark of a journal that does not exist.
+// errJournalLost is returned if bbolt records that a journal is in use, but the journal file does not exist.
 var errJournalLost = fmt.Errorf("%s is lost, which has the latest entries: %w", JournalName, halt.ErrFolderIncomplete)
 
 // JournalDamage describes the damage that the journal had when the store was opened.
@@ -341,9 +348,10 @@ func (s *Store) loadRemains() error {
 	return nil
 }
 
-// takeJournal loads the journal and makes it writable. It writes and syncs the file again: after a kill or a failed sync,
-// a record may be only in the kernel's cache, and this process is about to acknowledge it.
-// A journal for which bbolt has no mark stays untouched, because it may belong to a file that was moved aside.
+// takeJournal loads the journal and makes it writable. It writes and syncs the file again: after a kill or a failed
+// sync, a record may be only in the kernel's cache, and this process is about to acknowledge it. If bbolt does not
+// record that a journal is in use, the journal stays untouched, because it may belong to another bbolt file that
+// was moved aside.
 func (s *Store) takeJournal() error {
 	if err := s.loadJournal(); err != nil || s.journal == nil {
 		return err
@@ -362,7 +370,7 @@ func (s *Store) takeJournal() error {
 	if err = errors.Join(err, s.sync(f)); err != nil {
 		return errors.Join(halt.Classify(err), f.Close())
 	}
-	// Mark a journal with harmless damage as failed, so that the first write replaces the file.
+	// If the journal has damage that lost no entries, mark it as failed, so that the first write replaces the file.
 	s.journal.file, s.journal.failed = f, s.Damage.Harmless != nil
 	return nil
 }

@@ -6,32 +6,32 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// keepAlive is the interval at which an idle pipeline sends a request with no new content. Leases do
-// not depend on it: Raft's heartbeats have their own connection. Once one of them has failed, the next
-// request is sent at once, since a peer that has restarted may lack entries.
+// keepAlive is the interval at which an idle replication pipeline sends a request with no new content. The leader's
+// lease does not depend on it, because Raft's heartbeats have their own connection. After a failed heartbeat, the
+// pipeline sends its next request at once, since a peer that has restarted may lack entries.
 const keepAlive = 3 * time.Second
 
-// idlePipeline leaves out requests that tell a peer nothing new. Raft sends one after every
-// CommitTimeout, which is short so that followers learn of commits soon. On an idle cluster, these
-// requests took more processor time than everything else.
+// idlePipeline drops AppendEntries requests that have neither entries nor a new commit index for a peer. Raft sends
+// one after every CommitTimeout, which is short so that followers learn of commits soon. On an idle cluster, these
+// requests would take more processor time than everything else.
 //
-// Raft ignores the future that AppendEntries returns and takes responses from Consumer only, so that a
-// request left out counts neither as a response nor as contact.
+// Raft ignores the future that AppendEntries returns and takes responses from Consumer only, so a dropped request
+// counts neither as a response nor as contact.
 //
-// It also keeps Raft from building such requests: it returns only after a notification, or when the next
-// keepAlive is due. Raft ends its work with a peer between two requests, so that waits too.
+// To keep Raft from building more such requests, AppendEntries blocks until there may be something to send, or the
+// next keepAlive is due. Raft stops replicating to a peer only between two requests, so stopping waits as long.
 type idlePipeline struct {
 	raft.AppendPipeline
 	peer     raft.ServerID
 	news     *notifier
-	seen     uint64 // count of notifications at the last request
-	failures uint64 // count of failures when the last request was sent
+	seen     uint64 // how many wake-ups news had issued when Raft last called AppendEntries
+	failures uint64 // how often the peer had failed to respond when the last request was sent
 	sent     time.Time
 	commit   uint64
 }
 
-// AppendEntries implements raft.AppendPipeline. It returns no future for a request that it leaves
-// out.
+// AppendEntries implements raft.AppendPipeline. It may drop a request that has neither entries nor a new commit
+// index, and then returns a nil future.
 func (p *idlePipeline) AppendEntries(q *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
 	seen := p.seen
 	told, failures := p.news.readCounts(p.peer)
@@ -44,8 +44,8 @@ func (p *idlePipeline) AppendEntries(q *raft.AppendEntriesRequest, r *raft.Appen
 		return nil, nil //nolint:nilnil // the only caller ignores the future
 	}
 	f, err := p.AppendPipeline.AppendEntries(q, r)
-	// f is nil if the entries were already sent early, with an older commit index. The peer then still lacks
-	// the current one.
+	// f is nil if the wrapped pipeline skipped the request because it had sent these entries ahead of time, with an
+	// older commit index. The peer then still lacks the current commit index, so do not record it as sent.
 	if f != nil {
 		p.sent, p.commit, p.failures = time.Now(), q.LeaderCommitIndex, failures
 	}

@@ -12,8 +12,9 @@ import (
 // A snapshot is obsolete if this server already has its last entry, or knows a later term. Raft would
 // otherwise roll its membership and index back to the snapshot's, or block until the stream ends.
 func (q *requests) declineSnapshot(rpc raft.RPC, asked *raft.InstallSnapshotRequest) bool {
-	// Probe twice. The first probe only waits until Raft has finished any earlier snapshot, so that Hooks.Skip
-	// sees that snapshot in the second.
+	// Ask Raft twice whether it has the snapshot's last entry. The first probe only waits until Raft has installed
+	// any earlier snapshot. Hooks.Skip, which adjusts a request to the entries that this server already has, then
+	// takes that snapshot into account for the second probe.
 	q.probeSnapshotEnd(asked)
 	response := q.probeSnapshotEnd(asked)
 	if response == nil || !response.Success && response.Term <= asked.Term {
@@ -26,8 +27,9 @@ func (q *requests) declineSnapshot(rpc raft.RPC, asked *raft.InstallSnapshotRequ
 	return true
 }
 
-// probeSnapshotEnd returns Raft's response to an empty append after a snapshot's last entry, or nil. The
-// append also turns a candidate into a follower. Raft v1.7.3 would let a candidate install the snapshot and
+// probeSnapshotEnd tests whether this server already has a snapshot's last entry: it passes Raft an empty
+// AppendEntries request that follows that entry, and returns the response, or nil after close. The request also
+// turns a candidate into a follower. Without that, Raft v1.7.3 would let a candidate install the snapshot and
 // record the leader, and then refuse all votes.
 func (q *requests) probeSnapshotEnd(asked *raft.InstallSnapshotRequest) *raft.AppendEntriesResponse {
 	return q.injectAppend(&raft.AppendEntriesRequest{
@@ -35,14 +37,16 @@ func (q *requests) probeSnapshotEnd(asked *raft.InstallSnapshotRequest) *raft.Ap
 	})
 }
 
-// silentChecks is the number of consecutive checks, one second apart, that may find neither bytes nor
-// heartbeats. Checks are counted instead of time, so that a pause of this process is not mistaken for silence.
+// silentChecks is the number of consecutive checks, one second apart, that may find neither snapshot bytes nor
+// heartbeats from the leader before this node aborts receiving a snapshot. Checks are counted instead of time, so
+// that a pause of this process is not mistaken for a silent leader.
 const silentChecks = 5
 
 var errSilent = errors.New("the leader has fallen silent while it sent a snapshot")
 
-// watchSnapshot makes the stream of a request end with errSilent if its leader falls silent. Raft reads it on its main
-// goroutine, without a deadline: this server would neither vote nor follow the next leader.
+// watchSnapshot makes reading an incoming snapshot fail with errSilent if the leader stops sending. Raft reads the
+// snapshot on its main goroutine, without a deadline. While that read blocks, this server can neither vote nor
+// follow the next leader.
 func (q *requests) watchSnapshot(rpc *raft.RPC) {
 	stream, respond := rpc.Reader, rpc.RespChan
 	reader, writer := io.Pipe()

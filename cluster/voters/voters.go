@@ -83,7 +83,7 @@ func (c Count) Tolerance() int { return c.Writing - c.Needed() }
 
 // Advice suggests a better number of voters, or is empty.
 func (c Count) Advice() string {
-	answers := c.Writing == c.Reachable // all voters that cannot write are unreachable
+	answers := c.Writing == c.Reachable // true if every reachable voter can also write
 	switch {
 	case c.Tolerance() < 0 && answers:
 		return fmt.Sprintf("no majority: writes need %d voters, and %d can be reached", c.Needed(), c.Reachable)

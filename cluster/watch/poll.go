@@ -85,7 +85,9 @@ func (w *Watcher) callPoll(ctx context.Context, s raft.Server, q any, limit time
 			p.leader, p.term, p.rejected, p.rejects = a.Leader, a.Term, transport.HandshakeFault(err), a.Rejected
 		})
 		w.Note(string(s.ID), ok, a.Applied, a.Disk, start)
-		w.ReadClock(string(s.ID), a.Clock, w.Config.Now().Add(-time.Since(start)/2)) // in the middle of the call
+		// Assume that the member read its clock halfway through the call, and compare it with this node's clock
+		// then.
+		w.ReadClock(string(s.ID), a.Clock, w.Config.Now().Add(-time.Since(start)/2))
 		w.updateCut()
 	}
 	return a, ok
@@ -128,13 +130,13 @@ func (w *Watcher) rejectedBy(peer transport.Peer) string {
 	return ""
 }
 
-// pollQuestion is the body of the leader's polls; those of earlier versions, and of nodes without a
-// leader, have none.
+// pollQuestion is the body of the request with which the leader polls a member for its progress and health. Polls
+// from earlier versions, and from nodes that know no leader, have no body.
 type pollQuestion struct {
 	// Digest is the index at which the leader wants the digest of the member's state, or 0.
 	Digest uint64 `json:"digest,omitempty"`
-	// Agreed is the digest at that index on which a majority of voters agrees; empty as long as
-	// that is not known.
+	// Agreed is the digest (hash) of the replicated state at the log index Digest on which a majority of voters
+	// agrees. It is empty until that is known.
 	Agreed string `json:"agreed,omitempty"`
 	// Marks holds the progress that the leader knows each member to have acknowledged, by server id.
 	Marks map[string]replication.Mark `json:"marks,omitempty"`
@@ -159,8 +161,8 @@ type PollMessage struct {
 	// Stays is the reason why the member must stay a learner, or empty if it may vote.
 	Stays string `json:"stays,omitempty"`
 	Clock int64  `json:"clock,omitempty"` // in microseconds since 1970; members of earlier versions do not send it
-	// Leader is the server id of the leader of Term, if the member is that leader or has just heard it. Members of
-	// earlier versions send neither.
+	// Leader is the server id of the leader of Term, if the member is that leader or has just heard from it.
+	// Members of earlier versions send neither Leader nor Term.
 	Leader string `json:"leader,omitempty"`
 	Term   uint64 `json:"term,omitempty"`
 	// Dialled lists the voters that the member could not reach. It is nil unless the poll asked the member to call all voters.

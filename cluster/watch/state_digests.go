@@ -20,9 +20,10 @@ func (w *Watcher) askDigests() pollQuestion {
 	return pollQuestion{Digest: index, Agreed: w.Digests.beginAt(index, own)}
 }
 
-// compareDigests looks for members whose state differs. One that differs from a majority learns
-// that with the next poll and stops; this node stops at once. If no majority agrees, the operator has to
-// decide who is right. The alarms end with this node's leadership.
+// compareDigests runs on the leader, and raises an alarm for each member whose state digest differs from the
+// others'. A member that differs from a majority learns that with the next poll, and stops. If the leader itself
+// differs, it stops at once. If no majority agrees, the operator must decide which state is correct. The alarms are
+// cleared when this node's leadership ends.
 func (w *Watcher) compareDigests(epoch context.Context) {
 	servers := w.Servers()
 	agreed, differ, news := w.Digests.evaluateDigests(w.ServerID(), servers, epoch.Err() == nil)
@@ -45,8 +46,8 @@ func (w *Watcher) compareDigests(epoch context.Context) {
 	}
 }
 
-// ownDigestFor returns this node's digest at the index that a poll asks for. It stops this node if the
-// majority has another digest.
+// ownDigestFor returns the digest (hash) of this node's state at the log index that the leader's poll asks for. It
+// stops this node if the poll says that a majority of voters has another digest there.
 func (w *Watcher) ownDigestFor(q pollQuestion) string {
 	if w.Config.Digests == nil || q.Digest == 0 {
 		return ""

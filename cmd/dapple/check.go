@@ -170,8 +170,9 @@ func (k *checkCmd) checkStorage(ctx context.Context, s *cli.Streams, c *client.C
 	return result, errors.Join(err, k.printResult(s.Out, &result, tree.Exists != nil))
 }
 
-// openTree returns the functions that list and query the storage, and refuses incompatible flags.
-// Exists is nil if there is only a listing file. List is nil too if the flags name no storage.
+// openTree returns a Tree with the functions that list and query the storage, and refuses incompatible flags.
+// Tree.Exists is nil if the flags name only a file with a listing. Tree.List is nil too if they name neither a
+// listing nor a storage.
 func (k *checkCmd) openTree() (*storage.Tree, error) {
 	dumps := k.BeforeDump != "" && k.AfterDump != ""
 	switch {
@@ -301,7 +302,8 @@ func (k *checkCmd) actOnFindings(ctx context.Context, s *cli.Streams, c *client.
 	return errors.Join(lost, dark)
 }
 
-// adviceLimit begins the advice that is printed if a check finds more lost or dark files than a flag allows.
+// adviceLimit is the advice that is printed, followed by the flag's name, if a check finds more lost files or more
+// dark (uncatalogued) files than a flag such as --max-lost allows.
 const adviceLimit = "make sure that the listing is complete and of this RSE before you raise"
 
 func (k *checkCmd) declareLost(ctx context.Context, s *cli.Streams, c *client.Client, exists storage.Exists, result *checkResult) error {
@@ -312,8 +314,9 @@ func (k *checkCmd) declareLost(ctx context.Context, s *cli.Streams, c *client.Cl
 	if err != nil {
 		return err
 	}
-	// The prefix command.ReasonMissing tells movers that the file went missing, and that no user has discarded it.
-	// That matters if the file reappears in a folder that was catalogued in place.
+	// At an RSE with the attribute in_place, the catalogue lists existing files where they already were. There,
+	// start the reason for declaring a replica bad with command.ReasonMissing. If the file reappears, that tells
+	// movers that it had only gone missing, and that no user has discarded it.
 	reason := k.Reason
 	if attributes["in_place"] == true && !strings.HasPrefix(reason, command.ReasonMissing) {
 		reason = command.ReasonMissing + ": " + reason

@@ -49,7 +49,9 @@ func (s *CompactionScheduler) TrySchedule() (bool, pebble.CompactionGrantHandle)
 	return true, s
 }
 
-// UpdateGetAllowedWithoutPermission is called after a flush, with the locks of the database held.
+// UpdateGetAllowedWithoutPermission implements pebble.CompactionScheduler. It rereads the database's limit on
+// concurrent compactions, and starts waiting compactions if the limit has risen. Pebble calls it after a flush,
+// with the locks of the database held.
 func (s *CompactionScheduler) UpdateGetAllowedWithoutPermission() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -32,9 +32,9 @@ func (s *Service) trustsCertificateHeaders(req *edge.Request) bool {
 	return false
 }
 
-// proxiedName returns the subject of the certificate that a certificate proxy has verified, and false
-// if the proxy sent neither header. It refuses any other form: a header that is missing or comes
-// twice may be the client's own.
+// proxiedName returns the subject of the client certificate that a trusted reverse proxy has verified. The proxy
+// sends two headers, the verification result and the subject. given is false if both are absent. If only one is
+// absent or one is repeated, it returns an error, because the client may have forged a header.
 func proxiedName(header http.Header) (name string, given bool, err error) {
 	verdicts, subjects := header.Values(headerProxyVerdict), header.Values(headerProxySubject)
 	if len(verdicts) == 0 && len(subjects) == 0 {

@@ -28,7 +28,8 @@ func (req *Request) admitBody() error {
 	return nil
 }
 
-// endPending removes the request from Node.pending, because its body has become a command or never will.
+// endPending stops counting the request among the writes whose bodies are being read or decoded (Node.pending).
+// Call it once the body has become a command, or never will.
 func (req *Request) endPending() {
 	if held := &req.body; held.pending {
 		held.pending = false
@@ -83,8 +84,8 @@ func (req *Request) chargeBodyBytes(more int64) error {
 			"too many request bodies in flight (limit %d bytes); try again later (--max-bodies-in-flight)", req.Node.bodies.limit)
 	}
 	held.bytes += more
-	// Update the pending bytes before the per-client check below can fail, because endPending later subtracts all
-	// of held.bytes.
+	// Add to the node's count of pending body bytes before the per-client check below can fail. endPending later
+	// subtracts all of held.bytes from that count, even after a failure.
 	if held.pending {
 		req.Node.pending.bytes.Add(more)
 	}

@@ -46,7 +46,7 @@ type Node struct {
 	bodies          bodyBudget
 	bodyShares      *Shares // limits the memory of request bodies per account and per source address
 	pending         pendingWrites
-	delayedRefusals atomic.Int64 // number of requests in delayRefusal
+	delayedRefusals atomic.Int64 // requests whose overload error is being held back to slow client retries
 	// waits counts, per account, the requests that wait for this node to catch up, or for the account's earlier
 	// requests. anonymousWaits counts them per source address if the account is unknown.
 	waits, anonymousWaits *Shares
@@ -54,7 +54,7 @@ type Node struct {
 
 	nextWrites         sync.Map     // maps a throttled account to the time.Time at which it may write again
 	writeTurns         *slots.Slots // per-account semaphore that limits concurrent large or throttled writes
-	pace               *share.Pace  // pauses accounts whose writes are slow to apply; nil if the reader does not measure that
+	pace               *share.Pace  // pauses accounts whose writes are slow to apply; nil if apply time is not measured
 	longReads          *longReads
 	compressors        compressors
 	buffers            streamBuffers

@@ -58,8 +58,8 @@ func (req *Request) ReadRows(query func(v state.View, st *Stream) error) {
 	}
 }
 
-// StreamLines opens a view, and streams the JSON lines that query writes. Unlike ReadRows, it does not call
-// Negotiate, so the handler must have done that.
+// StreamLines opens a view, and streams the JSON lines that query writes. Unlike ReadRows, it does not check the
+// Accept header, so the handler must have called Negotiate.
 func (req *Request) StreamLines(query func(v state.View, st *Stream) error) {
 	v, ok := req.View()
 	if !ok {

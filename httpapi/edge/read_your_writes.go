@@ -19,7 +19,7 @@ func (req *Request) setSession(index uint64) {
 	if !formed {
 		return
 	}
-	// http.SetCookie would check and quote all of this for each write.
+	// Build the cookie by hand for speed: http.SetCookie would validate and quote each part on every write request.
 	cookie := SessionCookie + "=" + hex.EncodeToString(id[:]) + ":" + strconv.FormatUint(index, 10) + "; Path=/; HttpOnly"
 	if req.Secure() {
 		cookie += "; Secure"

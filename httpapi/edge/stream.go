@@ -103,7 +103,8 @@ func (st *Stream) NeedsIDs() bool { return st.gather != nil }
 // EndPage ends a page before it is full, even if it is empty. The next page continues after the records
 // that the query read last. The query must return EndPage's error.
 func (st *Stream) EndPage() error {
-	// The scan has not reached the request's cursor yet. A new cursor here would skip lines that were never sent.
+	// The query has not yet reached the position at which the previous page ended (the request's cursor). A cursor
+	// for the next page, taken here, would skip lines that were never sent.
 	if !st.gather.view.resumed {
 		return errPositionGone
 	}
@@ -131,12 +132,12 @@ func (st *Stream) Item(id, b []byte) error {
 	if st.gather != nil {
 		show, err := st.gather.acceptLine(id, len(st.buffer))
 		if err != nil || !show {
-			return err // the bytes that b appended to the buffer are discarded
+			return err // drop the line, by not storing b in st.buffer
 		}
 		if st.IsPage() {
 			st.count++
 			st.query.countLine()
-			st.buffer = b // a page is sent at once, because its header has the next cursor
+			st.buffer = b // buffer the whole page: the header, which is sent first, needs the next page's cursor
 			return st.broken
 		}
 	}
@@ -151,7 +152,8 @@ func (st *Stream) Put(b []byte) error {
 	if len(b) < streamBuffer {
 		return st.broken
 	}
-	// Acquire a long-read slot before the header is sent, while a refusal can still become an error response.
+	// The response has outgrown one buffer, so it counts against the limit on concurrent long reads. Acquire its
+	// slot before the header is sent, while a refusal can still become an error response.
 	if !st.sent {
 		if err := st.query.takeTurn(); err != nil {
 			return err
@@ -160,7 +162,7 @@ func (st *Stream) Put(b []byte) error {
 	return st.Flush()
 }
 
-// Push sends b at once, unless it is empty. A client that does not read is disconnected as usual.
+// Push sends b at once, unless it is empty. A client that stops reading is disconnected at the write deadline.
 // Between calls the stream has no write deadline and holds no buffer, so it can be idle for any time.
 func (st *Stream) Push(b []byte) error {
 	st.buffer = b

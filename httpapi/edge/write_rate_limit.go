@@ -144,7 +144,9 @@ func (req *Request) awaitTurn(size int) error {
 	if v.Close(); err != nil || !limited {
 		return err
 	}
-	req.endPending() // a waiting request must not count as pending, or the node would refuse others
+	// Stop counting this write towards the node's load while it waits for its account's earlier writes. Otherwise
+	// the node would seem overloaded, and refuse other requests.
+	req.endPending()
 	return req.takeTurns(min((size+turnBytes-1)/turnBytes, heavyTurns))
 }
 

@@ -73,7 +73,8 @@ func (e *exporter) writeObject(before, key string, fill func() error) error {
 	return e.writeText("}")
 }
 
-// writeItem writes a value of the open object, or of the open list if key is "".
+// writeItem writes key and value into the JSON object that is being streamed. If key is "", it writes value as the
+// next element of the JSON array that is being streamed.
 func (e *exporter) writeItem(key string, value any) error {
 	text, err := json.Marshal(value)
 	if err != nil {

@@ -33,7 +33,8 @@ func Of(numbers []uint64) Set {
 	}
 }
 
-// Ordered returns the numbers of the keys that consist of a prefix and a number.
+// Ordered returns the set of the record numbers in an index whose keys are prefix followed directly by a number.
+// Such keys sort by number, so the set reads them on demand.
 func Ordered(prefix []byte) Set {
 	next, known := uint64(0), false
 	return func(v kv.View, from uint64) (uint64, error) {
@@ -49,7 +50,8 @@ func Ordered(prefix []byte) Set {
 	}
 }
 
-// Unordered returns the numbers that end the keys with a prefix. It reads all these keys when it is first used.
+// Unordered returns the set of the record numbers at the end of all index keys that start with prefix. These keys
+// need not sort by number, so the set reads all of them when it is first used.
 func Unordered(prefix []byte) Set {
 	var read Set
 	return func(v kv.View, from uint64) (uint64, error) {

@@ -21,7 +21,8 @@ type run struct {
 	record []byte
 }
 
-// putRuns replaces the run with the key end, if there is one, by as many runs as the sorted entries need.
+// putRuns packs sorted index entries into as many runs (records of about runBytes) as they need. They replace the
+// run whose key is end, if there is one.
 func putRuns(tx kv.Writer, entries []string, end string) {
 	if len(entries) == 0 {
 		tx.Delete(kv.TextKey(kv.TableRSERun, end))
@@ -62,7 +63,7 @@ func appendEntry(b []byte, previous, entry string) []byte {
 	return append(binary.AppendUvarint(b, uint64(2*len(own))), own...)
 }
 
-// decodeEntries returns the entries of a run in order.
+// decodeEntries returns the index entries that are packed into this record, in order.
 func (r run) decodeEntries() (entries []string, err error) {
 	if r.end == "" {
 		return nil, nil

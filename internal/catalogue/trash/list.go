@@ -131,7 +131,8 @@ func (e *Entry) RuleID() string {
 	return hex.EncodeToString(e.Release.Rule[:])
 }
 
-// Reason says in a sentence why the file was deleted. by is the name of Release.Account, or "".
+// Reason says in a sentence why the file was deleted. by is the name of the account whose rule or tombstone led to
+// the deletion (e.Release.Account), or "".
 func (e *Entry) Reason(by string) string {
 	switch e.Release.Cause {
 	case command.DeletedByRule:

@@ -111,8 +111,8 @@ func (s *size) readAsEnglish() bool {
 		s.whole, s.decimals = s.whole+s.decimals, ""
 		return true
 	case !comma && len(s.whole) > 3:
-		// A number such as 1234567.89 is too long to be a size that lacks its unit. It is a computed number of
-		// bytes, so drop the fraction.
+		// A short number such as 1.5 is probably a size whose unit was forgotten. A long one such as 1234567.89 is
+		// a computed number of bytes, so accept it and drop the fraction.
 		s.decimals = ""
 		return true
 	}
@@ -123,8 +123,9 @@ func (s *size) malformedError() error {
 	return fmt.Errorf("%.100q is not a size such as 1000, 20GB or 4TiB", s.text)
 }
 
-// checkSeparator refuses a single point or comma that could separate either decimals or thousands.
-// Before a unit, a point separates decimals, unless three digits follow it and the last is 0.
+// checkSeparator refuses a single point or comma that could separate either decimals or thousands. Before a unit, a
+// point counts as a decimal point, as in 1.5GB or 1.234GB. The exception is three digits that end in 0, as in
+// 1.500GB: that could mean 1500GB, because a decimal fraction would not need the trailing zero.
 func (s *size) checkSeparator() error {
 	comma := strings.Contains(s.number, ",")
 	unit := strings.TrimPrefix(s.text, s.number)

@@ -232,7 +232,7 @@ func (u *upload) removeParts(ctx context.Context, batch []*localFile) error {
 	err := u.storages.runTransfer(ctx, u.to.RSE.RSE, resumed[0], func(ctx context.Context, w *watchdog.Watchdog) error {
 		return storage.RemoveParts(ctx, resumed, w.Step)
 	})
-	if err != nil && ctx.Err() == nil { // a server may not be able to list
+	if err != nil && ctx.Err() == nil { // only warn: finding these files needs a listing, which some servers lack
 		u.report.printNote("warning: temporary files of an earlier upload may be left at %s: %v", u.to.RSE.RSE, err)
 	}
 	return ctx.Err()

@@ -9,7 +9,8 @@ import (
 	"runtime"
 )
 
-// mostWriters is the maximum number of id files that takeWriter tries to lock.
+// mostWriters is the maximum number of concurrent upload runs of one user that get a writer id, which names their
+// temporary files. Each run locks one file with such an id.
 const mostWriters = 64
 
 // takeWriter returns an id for storage.Content.Writer, which determines the temporary names of uploads, or "" if

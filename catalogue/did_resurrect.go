@@ -2,6 +2,7 @@ package catalogue
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
@@ -416,3 +417,30 @@ func (w *didWork) forgetCollection(ref kv.Ref, e *did.Ended) (all bool, err erro
 	w.tx.Delete(did.EndedAtKey(e.At, ref))
 	return true, nil
 }
+
+// SettingResurrectWindow is the setting that says how long an expired DID can be restored.
+const SettingResurrectWindow = "resurrect-window"
+
+// DefaultResurrectWindow is the default period during which an expired DID can be restored.
+const DefaultResurrectWindow = 7 * 24 * time.Hour
+
+// maxResurrectWindow is the upper bound of the configurable period during which an expired DID can be restored.
+// The bound keeps the sum of a timestamp and that period from overflowing.
+const maxResurrectWindow = 100 * 366 * 24 * time.Hour
+
+func checkResurrectWindow(_, value string) error {
+	if d, err := time.ParseDuration(value); err != nil || d < 0 || d > maxResurrectWindow {
+		return command.Errorf(command.CodeInvalidValue, "the resurrect window '%s' must be a time from 0s to %s, such as 168h or 90m", value, maxResurrectWindow)
+	}
+	return nil
+}
+
+// resurrectWindow returns how long an expired DID can be restored, in microseconds.
+func resurrectWindow(v kv.View) (int64, error) {
+	return durationSetting(v, SettingResurrectWindow, DefaultResurrectWindow)
+}
+
+// restoreCutoff returns a log time: collections removed at or before it can no longer be restored. The result
+// is never negative, because the removal time 0 marks collections whose restore data is partly deleted, and
+// these must stay unrestorable.
+func restoreCutoff(now, window int64) int64 { return max(now-window, 0) }

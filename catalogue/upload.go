@@ -1,16 +1,10 @@
 package catalogue
 
 import (
-	"math"
-	"strings"
-
-	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/catalogue/limit"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
-	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -26,18 +20,6 @@ const (
 	// the replica if the account still has the quota.
 	unlockedLifetime = uploadTime + 3600*1_000_000
 )
-
-// AuthorizeNewReplicas returns CodeAccessDenied unless the issuer may register files at an RSE. needsRoom
-// is set if only the issuer's free quota permits it; the replicas then expire after unlockedLifetime
-// unless a rule locks them.
-func AuthorizeNewReplicas(v kv.View, issuer string, element *rse.RSE, files []*command.NewFile) (needsRoom bool, err error) {
-	n := &newReplicas{element, files}
-	needsRoom, err = account.AuthorizeNew(v, issuer, account.ActionAddReplicas, n, element.Name)
-	if command.CodeOf(err) == command.CodeAccessDenied {
-		err = n.explainRefusal(v, issuer, err)
-	}
-	return needsRoom, err
-}
 
 // Upload is an entry in the index of replicas that are checked uploadTime after their registration: uploads, and
 // replicas that an account without other permission could register because it had free quota.
@@ -110,146 +92,6 @@ func (p *replicaPlan) setTombstones(end int64) {
 	}
 }
 
-// rseToUpdate returns the RSE of a command if the issuer may change the states of the replicas there.
-func rseToUpdate(v kv.View, at kv.Stamp, c *command.UpdateReplicaStates) (*rse.RSE, error) {
-	element, err := rse.GetShared(v, c.Rse)
-	if err != nil {
-		return nil, err
-	}
-	return element, account.AuthorizeOn(v, at.Issuer, account.ActionUpdateReplicas, &newStates{element, c.Files}, element.Name)
-}
-
-// newReplicas are files to be registered at an RSE. It implements account.Files.
-type newReplicas struct {
-	*rse.RSE
-	files []*command.NewFile
-}
-
-// newStates are changes to replicas at an RSE. It implements account.Files.
-type newStates struct {
-	*rse.RSE
-	files []*command.ReplicaChange
-}
-
-func (n *newReplicas) AreOwnedBy(v kv.View, account string) (bool, error) {
-	return ownsScopes(v, account, n.files)
-}
-
-func (n *newStates) AreOwnedBy(v kv.View, account string) (bool, error) {
-	return ownsScopes(v, account, n.files)
-}
-
-func ownsScopes[F fileNamed](v kv.View, name string, files []F) (bool, error) {
-	last := ""
-	for i, f := range files {
-		if i > 0 && f.GetScope() == last {
-			continue
-		}
-		last = f.GetScope()
-		if owns, err := account.OwnsScope(v, name, last); err != nil || !owns {
-			return false, err
-		}
-	}
-	return len(files) > 0, nil
-}
-
-// HaveRoom reports whether the files fit into the account's free quota at the RSE. It counts only files that
-// the RSE does not have, so that a client can repeat a request, and uses the stored size of known files. It
-// returns false if the RSE's paths do not identify the scope, because a new path could then belong to another
-// account's file.
-func (n *newReplicas) HaveRoom(v kv.View, name string) (bool, error) {
-	if !n.TellsScope() {
-		return false, nil
-	}
-	holder, found, err := account.Find(v, name)
-	if err != nil || !found {
-		return false, err
-	}
-	size, missing, err := n.missingBytes(v)
-	if err != nil || !missing {
-		return err == nil && len(n.files) > 0, err
-	}
-	allowance, err := new(limit.UsageChanges).Allowance(v, holder.ID)
-	if err != nil {
-		return false, err
-	}
-	if allowed, err := allowance.AllowsNew(n.RSE, size); err != nil || !allowed {
-		return false, err
-	}
-	return allowance.HasSpace(n.RSE, size)
-}
-
-// missingBytes returns the bytes of the files that the RSE does not have, and whether there are such files.
-func (n *newReplicas) missingBytes(v kv.View) (size uint64, missing bool, err error) {
-	var (
-		scopes did.ScopeIDs
-		d      did.DID
-	)
-	for _, f := range n.files {
-		bytes := f.Bytes
-		if found, err := loadNamed(v, &scopes, f, &d); err != nil {
-			return 0, false, err
-		} else if found {
-			if i, there := d.Replica(n.ID); there && d.Replicas[i].Claimant == 0 {
-				continue
-			}
-			bytes = d.Bytes
-		}
-		missing = true
-		size += min(bytes, math.MaxUint64-size)
-	}
-	return size, missing, nil
-}
-
-// AreUploadsOf reports whether the replicas are uploads that an account has begun. It is always false here,
-// because replicas that are yet to be registered do not exist.
-func (n *newReplicas) AreUploadsOf(kv.View, string) (bool, error) { return false, nil }
-
-// HaveRoom reports whether an account's free quota is enough to authorize the request. It is always false here:
-// free quota authorizes only the registration of replicas, not a change of their states.
-func (n *newStates) HaveRoom(kv.View, string) (bool, error) { return false, nil }
-
-func (n *newStates) AreUploadsOf(v kv.View, name string) (bool, error) {
-	uploader, found, err := account.Find(v, name)
-	if err != nil || !found {
-		return false, err
-	}
-	var (
-		scopes did.ScopeIDs
-		d      did.DID
-	)
-	for _, f := range n.files {
-		found, err := loadNamed(v, &scopes, f, &d)
-		if err != nil || !found || !n.completesUpload(&d, uploader.ID, f) {
-			return false, err
-		}
-	}
-	return len(n.files) > 0, nil
-}
-
-// completesUpload reports whether an account completes its own upload, or retries that request after a lost
-// response.
-func (n *newStates) completesUpload(d *did.DID, uploader uint32, f *command.ReplicaChange) bool {
-	i, found := d.Replica(n.ID)
-	if !found || command.ReplicaState(f.State) != command.StateAvailable {
-		return false
-	}
-	r := &d.Replicas[i]
-	if f.Path != "" && !n.Deterministic && "/"+strings.TrimLeft(f.Path, "/") != r.Path {
-		return false
-	}
-	switch r.State {
-	case command.StateCopying:
-		return r.Uploader == uploader
-	case command.StateUnavailable: // the upload timed out, but its uploader may still complete it
-		return r.Uploader == uploader && !r.MustGo()
-	case command.StateAvailable:
-		return d.Account == uploader
-	default:
-		return false
-	}
-}
-
 // checkUploaded refuses to complete an upload whose checksum differs from the catalogue's. If the file's last good copy
 // has been declared bad since the upload began, the upload must have a checksum to compare. Below feature level 9 nothing is
 // checked, because older members do not know the command's checksum fields.
@@ -269,12 +111,4 @@ func checkUploaded(v kv.View, r EditedReplica, f *command.ReplicaChange) error {
 		return err
 	}
 	return checkComparableChecksum(uploaded, d)
-}
-
-func loadNamed(v kv.View, scopes *did.ScopeIDs, f fileNamed, d *did.DID) (bool, error) {
-	id, found, err := scopes.Find(v, f.GetScope())
-	if err != nil || !found {
-		return false, err
-	}
-	return did.LoadInto(v, kv.Ref{Scope: id, Name: f.GetName()}, d)
 }

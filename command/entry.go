@@ -38,18 +38,6 @@ type Entry struct {
 	Commands []Command
 }
 
-// Size limits of log entries. An entry larger than CompressAbove is compressed. MaxEntry bounds the stored
-// size, and MaxDecoded the decompressed size, so that a damaged or hostile entry cannot exhaust memory.
-const (
-	CompressAbove = 16 << 10
-	// MaxEntry is the maximum size of an entry of the Raft log after compression, and so of one command.
-	MaxEntry   = 2 << 20
-	MaxDecoded = 80 << 20
-)
-
-// MaxIssuer is the longest name of an issuer in bytes.
-const MaxIssuer = 1 << 10
-
 // Errors from encoding and decoding log entries. Every error about malformed stored bytes wraps ErrEntry.
 var (
 	ErrEntry         = errors.New("malformed log entry")
@@ -65,15 +53,9 @@ const (
 // EncodeEntry frames an entry: a version byte, a flag byte, and the body, compressed where it is large.
 // It returns ErrEntryTooLarge where the result would be above MaxEntry or the body above MaxDecoded.
 func EncodeEntry(e Entry) ([]byte, error) {
-	size := 16
-	for i := range e.Commands {
-		if len(e.Commands[i].Issuer) > MaxIssuer {
-			return nil, fmt.Errorf("%w: issuer of %d bytes", ErrEntry, len(e.Commands[i].Issuer))
-		}
-		size += SizeOf(&e.Commands[i])
-	}
-	if size > MaxDecoded {
-		return nil, fmt.Errorf("%w: %d bytes before compression, limit %d", ErrEntryTooLarge, size, MaxDecoded)
+	size, err := checkDecodedSize(e.Commands)
+	if err != nil {
+		return nil, err
 	}
 	b := make([]byte, 2, size+2)
 	b[0] = entryVersion
@@ -88,8 +70,8 @@ func EncodeEntry(e Entry) ([]byte, error) {
 			b = packed
 		}
 	}
-	if len(b) > MaxEntry {
-		return nil, fmt.Errorf("%w: %d bytes, limit %d", ErrEntryTooLarge, len(b), MaxEntry)
+	if err := checkStoredSize(b); err != nil {
+		return nil, err
 	}
 	return b, nil
 }
@@ -145,11 +127,6 @@ func ParseCommand(b []byte) (Command, []byte, error) {
 		return Command{}, nil, fmt.Errorf("%w: bad command", ErrEntry)
 	}
 	return c, d.Rest, nil
-}
-
-// SizeOf returns an upper bound of what AppendCommand appends, in bytes.
-func SizeOf(c *Command) int {
-	return 16 + 6*binary.MaxVarintLen64 + len(c.Issuer) + len(c.Payload)
 }
 
 // encoder and decoder are shared: both are safe for concurrent EncodeAll and DecodeAll, and costly to make.

@@ -4,9 +4,9 @@
 // It uses only the API, through package client, so it works against Rucio too. It never reads or
 // writes a data folder.
 //
-// Start with run.go, which reads the lists and groups their files into windows. detect_format.go
+// Start with import.go, which reads the lists and groups their files into windows. detect_format.go
 // chooses a parser: table.go, sheets.go, json_objects.go, line.go, replica_dump.go or
-// storage_listing.go. prepare.go checks each file against its scope and RSEs.
+// storage_listing.go. item_check.go checks each file against its scope and RSEs.
 //
 // window.go imports one window: register.go adds the replicas, metadata.go sets metadata, and
 // attach.go attaches the files to their datasets. A dry run uses dry_run_checks.go instead.

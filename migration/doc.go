@@ -6,9 +6,9 @@
 // while the source is still in use. In the code, "there" and "want" are the source's data, and "here" and "is"
 // the target's.
 //
-// Start with run.go (Copy, Compare). reference.go copies the data that everything else refers to, such as
-// accounts and RSEs. files.go, collections.go, contents.go, rules.go and rule_locks.go copy the rest, in that order.
-// removal.go queues removals until everything is compared, because one limit applies to all of them. If the
-// target is a Rucio, reaper_guard.go holds back the removals that would delete stored files which the source
-// uses. record_counts.go accounts for every record of the source.
+// Start with copy_and_compare.go (Copy, Compare). accounts_scopes_rses_copy.go copies the data that everything
+// else refers to, such as accounts and RSEs. files.go, collections.go, collection_contents.go, rules.go and
+// rule_locks.go copy the rest, in that order. removal.go queues removals until everything is compared, because
+// one limit applies to all of them. If the target is a Rucio, reaper_guard.go holds back the removals that
+// would delete stored files which the source uses. record_counts.go accounts for every record of the source.
 package migration

@@ -2,7 +2,9 @@ package mover
 
 import (
 	"context"
+	"maps"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/google/uuid"
@@ -58,3 +60,40 @@ func (w *worker) askForJobs(ctx context.Context, kind string, lease client.Lease
 
 // noJobs is the log message for a failed request for jobs.
 const noJobs = "no jobs from the catalogue; the mover keeps asking"
+
+// renewLeases renews the leases of all jobs, and ends jobs whose lease is lost.
+func (q *queue) renewLeases(ctx context.Context) {
+	ticks := time.NewTicker(q.cfg.Lease / 3)
+	defer ticks.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticks.C:
+		}
+		q.mu.Lock()
+		jobs := slices.Collect(maps.Keys(q.held))
+		q.mu.Unlock()
+		if len(jobs) == 0 {
+			continue
+		}
+		kept, err := q.renew(ctx, jobs, q.cfg.Lease)
+		if err != nil {
+			q.cfg.Logger.Warn("leases are not renewed", "error", err)
+			continue
+		}
+		q.cancelLostJobs(jobs, kept)
+	}
+}
+
+// cancelLostJobs gives up the jobs whose lease was not kept.
+func (q *queue) cancelLostJobs(jobs, kept []client.Job) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for _, job := range jobs {
+		if cancel, held := q.held[job]; held && !slices.Contains(kept, job) {
+			cancel(errLeaseLost)
+			delete(q.held, job)
+		}
+	}
+}

@@ -4,6 +4,6 @@
 // It uses only the API, through package client. Each target has its own cursor in the feed, so a target that is
 // down delays no other.
 //
-// Start with run.go. follow.go reads the feed, the files *_messages.go turn events into messages, and sender.go
-// delivers them to a target.
+// Start with notifier.go. follow_feed.go reads the feed, the files *_messages.go turn events into messages, and
+// send_and_retry.go delivers them to a target.
 package notify

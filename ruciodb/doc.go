@@ -6,8 +6,9 @@
 // Dapple's reads, for data that Rucio's server does not report, and counts the rows of tables. Its connections
 // are read-only.
 //
-// Start with database.go (Open, Database). transport.go lets a client.Client call the package within the process. reads.go
-// has the reads that are one statement, and says how to add one. The other files have reads in several steps.
+// Start with database.go (Open, Database). transport.go lets a client.Client call the package within the
+// process. routes.go lists the routes. simple_reads.go has the reads that are one statement, and says how to
+// add one. The other files have reads in several steps.
 //
 // A statement on DIDs, contents, replicas or rules returns a bounded number of rows, so that a standby server
 // rarely cancels it. Declarations of bad replicas are counted in one statement, and read in one per RSE.

@@ -6,7 +6,7 @@
 //
 //   - Place keeps backups under their names (backup_place.go)
 //   - Tree lists the files of an RSE and asks for them by name, for storage checks (tree.go)
-//   - Replica is one file that a PFN names, for movers (replica.go). Stored adds Stat and Rename (stored.go),
+//   - Replica is one file that a PFN names, for movers (replica.go). Stored adds Stat and Rename,
 //     and resume.go continues downloads and uploads that were interrupted
 //
 // Files for one kind of storage begin with folder, web or bucket. third_party.go copies between two servers, and

@@ -166,3 +166,22 @@ func (c *check) checkMatched() error {
 	return fmt.Errorf("%s: %w of %s, so nothing was done:%smake sure that the listing is of this RSE and in a known form, and name the folder of the RSE in it with --prefix",
 		c.ListingName, ErrNoMatch, c.RSE, c.formatExamples())
 }
+
+// ListingFile returns a Listing that reads a file, which may be compressed. It yields only paths.
+// To compare sizes and checksums too, use Config.ListingName.
+func ListingFile(name string) storage.Listing {
+	return func(ctx context.Context, visit func(storage.File) error) error {
+		from, err := dump.Open(name)
+		if err != nil {
+			return err
+		}
+		defer from.Close()
+		err = listing.Read(name, from, func(e listing.Entry) error {
+			if e.IsDir {
+				return nil
+			}
+			return visit(storage.File{Path: e.Path})
+		})
+		return cmp.Or(err, ctx.Err())
+	}
+}

@@ -14,5 +14,5 @@
 // The package moves no data: package transfer stores the requests for copies, and package limit counts the quota. Where
 // Rucio chooses RSEs at random, this package hashes the rule's id, so that every node makes the same choice.
 //
-// Start with settler.go, then read rse_choice.go and follow.go.
+// Start with settler.go, then read rse_choice.go and follow_changes.go.
 package rule

@@ -1,12 +1,28 @@
 package rule
 
 import (
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
 // canExpire reports whether a rule has an expiry time that takes effect. It does not if the rule is locked, is
 // already being removed, or waits for a child rule to be satisfied.
 func (r *Rule) canExpire() bool { return r.Expires != 0 && !r.Locked && r.Child == 0 && !r.Ending }
+
+// endDueRules starts to remove the stored rules whose expiry time has come, the earliest first and at most
+// maxRulesPerCommand of them.
+func (s *settler) endDueRules() error {
+	due, err := s.dueRules(kv.TableRuleEnd)
+	if err != nil {
+		return err
+	}
+	for _, r := range due {
+		if err := s.endRule(r); err != nil {
+			return err
+		}
+	}
+	return nil
+}
 
 // endExpiredRules starts to remove the expired rules among those that this command has loaded, and reports whether
 // there were any. Such a rule has just become removable: this command set its expiry time, or satisfied the child

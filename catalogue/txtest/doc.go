@@ -5,5 +5,5 @@
 // package never replaces the state machine: it neither counts revisions nor drops the writes of a
 // failed command, so tests pass the stamp of every command themselves.
 //
-// Start with run.go.
+// Start with run_command.go.
 package txtest

@@ -2,6 +2,6 @@
 // with others, or asks to join one. A restarted node first asks the other members which progress they
 // remember for it.
 //
-// Start with form.go. Joiner.BecomeMember returns when the node may run Raft. Package members has
+// Start with form_cluster.go. Joiner.BecomeMember returns when the node may run Raft. Package members has
 // the leader's side of a join.
 package join

@@ -2,34 +2,10 @@ package storagecheck
 
 import (
 	"cmp"
-	"context"
 	"path"
 	"slices"
 	"strings"
-
-	"github.com/dapple-catalogue/dapple/dump"
-	"github.com/dapple-catalogue/dapple/internal/files/listing"
-	"github.com/dapple-catalogue/dapple/storage"
 )
-
-// ListingFile returns a Listing that reads a file, which may be compressed. It yields only paths.
-// To compare sizes and checksums too, use Config.ListingName.
-func ListingFile(name string) storage.Listing {
-	return func(ctx context.Context, visit func(storage.File) error) error {
-		from, err := dump.Open(name)
-		if err != nil {
-			return err
-		}
-		defer from.Close()
-		err = listing.Read(name, from, func(e listing.Entry) error {
-			if e.IsDir {
-				return nil
-			}
-			return visit(storage.File{Path: e.Path})
-		})
-		return cmp.Or(err, ctx.Err())
-	}
-}
 
 // folders lists the root folders of an RSE, as its protocols or a listing name them.
 type folders []string

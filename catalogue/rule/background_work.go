@@ -16,16 +16,11 @@ func CarryOut(tx changes.Tx, at kv.Stamp, c *command.CarryOutRules) ([]byte, err
 	if err != nil {
 		return nil, err
 	}
-	due, err := s.dueRules(kv.TableRuleEnd)
-	if err != nil {
+	if err := s.endDueRules(); err != nil {
 		return nil, err
 	}
-	for _, r := range due {
-		if err := s.endRule(r); err != nil {
-			return nil, err
-		}
-	}
-	if due, err = s.dueRules(kv.TableRuleWake); err != nil {
+	due, err := s.dueRules(kv.TableRuleWake)
+	if err != nil {
 		return nil, err
 	}
 	for _, r := range due {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -315,43 +314,6 @@ func (q *queue) runTask(ctx context.Context, t task) (report client.JobReport, e
 	defer q.mu.Unlock()
 	delete(q.held, t.job)
 	return report, ended
-}
-
-// renewLeases renews the leases of all jobs, and ends jobs whose lease is lost.
-func (q *queue) renewLeases(ctx context.Context) {
-	ticks := time.NewTicker(q.cfg.Lease / 3)
-	defer ticks.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticks.C:
-		}
-		q.mu.Lock()
-		jobs := slices.Collect(maps.Keys(q.held))
-		q.mu.Unlock()
-		if len(jobs) == 0 {
-			continue
-		}
-		kept, err := q.renew(ctx, jobs, q.cfg.Lease)
-		if err != nil {
-			q.cfg.Logger.Warn("leases are not renewed", "error", err)
-			continue
-		}
-		q.cancelLostJobs(jobs, kept)
-	}
-}
-
-// cancelLostJobs gives up the jobs whose lease was not kept.
-func (q *queue) cancelLostJobs(jobs, kept []client.Job) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	for _, job := range jobs {
-		if cancel, held := q.held[job]; held && !slices.Contains(kept, job) {
-			cancel(errLeaseLost)
-			delete(q.held, job)
-		}
-	}
 }
 
 const (

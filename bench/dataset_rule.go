@@ -51,8 +51,8 @@ func (p *plan) untilOver(next httpload.Generator) httpload.Generator {
 	return func(r *httpload.Request) bool { return !p.over.Load() && next(r) }
 }
 
-// runDatasetRule creates a rule on a dataset with all of setup's files, waits until it is satisfied, and
-// deletes it. It times both steps.
+// runDatasetRule creates a rule on the dataset that holds all files registered during the benchmark's setup, waits
+// until the rule is satisfied, and deletes it. It times both steps.
 func runDatasetRule(ctx context.Context, p *plan, c *client.Client) ([]Step, error) {
 	began, rse := time.Now(), string(appendRSE(nil, 0))
 	dataset := client.DIDName{Scope: scope, Name: string(appendDataset(nil, p.run, 0))}

@@ -139,7 +139,9 @@ func declarePFN(edits *ReplicaEdits, m did.PFNMatch, declaration did.BadReplica)
 		edits.SetState(r, command.StateTemporarilyUnavailable)
 		return true, edits.declareUnavailable(r, declaration)
 	case command.StateBad, command.StateBeingDeleted:
-		return true, nil // accept the declaration, but keep the state: both are more severe than temporarily unavailable
+		// Accept the declaration, but keep the replica's state: BAD and BEING_DELETED are more severe than
+		// TEMPORARY_UNAVAILABLE.
+		return true, nil
 	default:
 		return false, nil
 	}

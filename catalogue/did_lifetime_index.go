@@ -20,7 +20,8 @@ import (
 // files as lost that have had no good copy for too long (Lose).
 type LifetimeWork struct{ Index, Expire, Forget, Lose bool }
 
-// LifetimesDue returns the commands that are due at a time in microseconds.
+// LifetimesDue returns which maintenance commands the leader must propose, such as those that backfill indexes or
+// remove expired DIDs. now is the current time in microseconds.
 func LifetimesDue(v kv.View, now int64) (work LifetimeWork, err error) {
 	indexed, err := did.IndexesEnds(v)
 	if err != nil || !indexed {
@@ -65,7 +66,8 @@ func LifetimesDue(v kv.View, now int64) (work LifetimeWork, err error) {
 	return work, err
 }
 
-// systemLifetimes is the stored name of the system key with the progress of IndexLifetimes.
+// systemLifetimes names the system key that stores how far the backfill of the index of DID expiry times
+// (IndexLifetimes) has progressed.
 const systemLifetimes = "lifetimes"
 
 // LifetimesIndexed returns the progress of IndexLifetimes: the key of the last metadata record that it has read, and
@@ -123,8 +125,8 @@ func IndexQueue(v kv.View) (head, end uint64, err error) {
 	return q.Head, q.End, err
 }
 
-// continueIndexing continues to build the indexes of paths, collections and metadata, in that order, reading up
-// to limit records.
+// continueIndexing continues to backfill three indexes from existing records, in this order: those of normalized
+// replica paths, of collections and of metadata values. It reads up to limit records.
 func continueIndexing(tx kv.Writer, limit uint32) error {
 	for _, index := range [...]func(tx kv.Writer, limit uint32) (read uint32, err error){indexPaths, did.IndexCollections} {
 		read, err := index(tx, limit)

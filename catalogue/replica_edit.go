@@ -26,7 +26,7 @@ type ReplicaEdits struct {
 	bad      badEdits
 }
 
-// editedFile is the record of a file. d is nil if there is no such file.
+// editedFile holds the record d of a file whose replicas a command is changing. d is nil if there is no such file.
 type editedFile struct {
 	d       *did.DID
 	was     []did.Replica // the file's replicas before the command
@@ -46,7 +46,8 @@ func NewReplicaEdits(v kv.View, at kv.Stamp) *ReplicaEdits {
 	return &ReplicaEdits{v: v, at: at, files: map[kv.Ref]*editedFile{}, rses: map[uint32]*rse.RSE{}}
 }
 
-// EditedReplica is a replica after the changes so far. It is valid until the next change.
+// EditedReplica refers to a replica in a ReplicaEdits, and shows the changes that the running command has made to it
+// so far. It is valid until the next change through that ReplicaEdits.
 type EditedReplica struct {
 	rse     *rse.RSE
 	ref     kv.Ref
@@ -224,8 +225,9 @@ func (e *ReplicaEdits) emitChanges(tx changes.Tx, ref kv.Ref, f *editedFile) err
 		custody.Track(tx, &e.counters, ref, f.d.Bytes, was, r)
 		noteVouched(tx, e.at, ref, f.d, was, r)
 		element := e.rses[r.RSE]
-		// Skip replicas that e did not change. Having the current command's revision does not prove a change by e:
-		// an earlier step of the same command may have changed a replica at an RSE that e has not touched.
+		// Emit no event for a replica that this set of edits has not changed. The replica's revision alone does not
+		// tell: an earlier step of the same command may have given it the command's revision. So also require that
+		// these edits have changed a replica at its RSE (element is not nil).
 		if r.Revision != e.at.Revision || element == nil {
 			continue
 		}

@@ -57,7 +57,7 @@ type addIdentityCmd struct {
 	Identity    string `arg:"" help:"User name, subject of the certificate such as /CN=joe, or SUB=..., ISS=... of the token."`
 }
 
-// Run adds the identity. Only user names have a password.
+// Run adds the identity to the account. It reads a password only for an identity of the type USERPASS.
 func (a *addIdentityCmd) Run(ctx context.Context, s *Streams) error {
 	return a.Do(s, func(api *client.Client) (err error) {
 		password := ""

@@ -15,7 +15,8 @@ import (
 const (
 	// attributeMovers is the attribute of an RSE that lists the accounts of its movers.
 	attributeMovers = "mover_accounts"
-	// moverLevel is the feature level from which attributeMovers grants a permission.
+	// moverLevel is the cluster feature level from which the accounts listed in an RSE's attribute mover_accounts
+	// may act as movers at that RSE.
 	moverLevel = 10
 )
 

@@ -14,7 +14,8 @@ const directoryAge = time.Second
 // directory caches each member's HTTP address and version from the state machine. It is safe for concurrent
 // use.
 type directory struct {
-	// read returns the latest session of each node name.
+	// read returns each node's latest registration from the state machine. It holds the node's HTTP address and
+	// version.
 	read func() ([]*command.RegisterSession, error)
 
 	mu   sync.Mutex

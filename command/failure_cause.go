@@ -25,7 +25,7 @@ const (
 
 var failureCauses = [FailureCauses]string{"other", "no_source", "refused", "damaged", "stalled", "no_room"}
 
-// String returns the name in the API.
+// String returns the name by which the REST API identifies the cause.
 func (c FailureCause) String() string { return failureCauses[c.Known()] }
 
 // Known returns the cause, or CauseOther for one that only later versions know.

@@ -63,7 +63,7 @@ func (l *badList) markUnreadable(p *page) error {
 	}
 	readable, err := p.replicasOf(map[string]any{"dids": files})
 	if statusOf(err) == http.StatusNotFound {
-		return nil // a listed file no longer exists, so show the list without marks
+		return nil // a listed file no longer exists and the lookup has failed, so mark no file as unreadable
 	}
 	for i := range l.Items {
 		r := &l.Items[i]

@@ -16,7 +16,7 @@ import (
 const (
 	outcomeDone     = "done"
 	outcomeRefused  = "refused"
-	outcomeRepeated = "repeated" // a duplicate that got its stored result
+	outcomeRepeated = "repeated" // a resent command, which got the stored result of its first execution
 	// outcomeVoid is a command that was not executed, because the session with which its proposer detects
 	// duplicates is unknown, or its sequence number in that session is stale.
 	outcomeVoid = "void"
@@ -32,7 +32,7 @@ type metrics struct {
 	installed    prometheus.Counter
 	flushSeconds prometheus.Histogram
 	sentBytes    prometheus.Counter
-	views        atomic.Int64 // number of open views
+	views        atomic.Int64 // number of read views (consistent snapshots of the store) that are open
 	// reads counts the reads of the store by commands' scans and by read views. A view adds its count when it
 	// closes.
 	reads atomic.Uint64
@@ -73,7 +73,8 @@ func newMetrics() *metrics {
 	}
 }
 
-// countCommand counts a command. The command must be in the registry, which bounds the label's values.
+// countCommand increments the metric of applied commands for a command type and an outcome. number must be a
+// registered command type, so that the metric has a bounded number of label values.
 func (s *metrics) countCommand(number command.Type, outcome string) {
 	s.commands.WithLabelValues(number.String(), outcome).Inc()
 }
@@ -102,7 +103,7 @@ func (s *metrics) collectors() []prometheus.Collector {
 	return []prometheus.Collector{s.applySeconds, s.batchEntries, s.entryBytes, s.commitKeys, s.commands, s.commandTime, s.installed, s.flushSeconds, s.sentBytes}
 }
 
-// collector reads the metrics of the machine and its store at each scrape.
+// collector is a Prometheus collector that reads the metrics of the state machine and its store at each scrape.
 type collector struct{ m *Machine }
 
 // pebbleMetric is a metric that is derived from Pebble's statistics at each scrape.

@@ -9,8 +9,9 @@ import (
 // (run) of such writes. It is small because many scans stop at their first key.
 const firstWindow = 16
 
-// Scan implements kv.View. It visits the keys that exist when it begins and still exist, with their
-// current values.
+// Scan implements kv.View. It merges the overlay's uncommitted writes with the underlying store. The visit callback
+// may write during the scan: Scan visits only the keys that existed when it began and have not been deleted since,
+// with their current values.
 func (o *overlay) Scan(low, high []byte, visit func(key, value []byte) (bool, error)) error {
 	if err := o.cost.chargeSeek(low); err != nil {
 		return err
@@ -27,8 +28,8 @@ func (o *overlay) Scan(low, high []byte, visit func(key, value []byte) (bool, er
 	return m.visitChangesBefore(nil)
 }
 
-// beforeWrite makes the running scans copy all changes that they have not reached yet, because a write
-// is about to modify them.
+// beforeWrite must be called before a write to the overlay. Running scans copy the overlay's uncommitted writes in
+// chunks as they advance. beforeWrite makes them copy all the rest now, before the new write modifies it.
 func (o *overlay) beforeWrite() {
 	for _, m := range o.scans {
 		if m.rest != nil {
@@ -37,7 +38,7 @@ func (o *overlay) beforeWrite() {
 	}
 }
 
-// changesBetween returns a copy of the changes with keys in [low, high), in key order.
+// changesBetween returns a copy of the overlay's uncommitted writes with keys in [low, high), in key order.
 func (o *overlay) changesBetween(low, high []byte) []scannedChange {
 	places := o.order.indexesBetween(o.changes, low, high)
 	if len(places) == 0 {
@@ -58,7 +59,8 @@ type scannedChange struct {
 	kind  changeKind
 }
 
-// mergeScan is a running Scan that merges the overlay's changes with the base.
+// mergeScan is the state of a running Scan, which merges the overlay's uncommitted writes with the keys of the
+// underlying store.
 type mergeScan struct {
 	o       *overlay
 	writes  int
@@ -83,7 +85,8 @@ func (m *mergeScan) copyWindow() {
 	m.changes, m.rest, m.window = m.o.changesBetween(m.rest, end), end, 2*m.window
 }
 
-// hasChange reports whether a change remains to be visited. If so, it is m.changes[0].
+// hasChange reports whether the scan has yet to visit one of the overlay's uncommitted writes. If so, the next one
+// is m.changes[0].
 func (m *mergeScan) hasChange() bool {
 	if len(m.changes) == 0 && m.rest != nil {
 		m.copyWindow()
@@ -117,7 +120,8 @@ func (m *mergeScan) visitBaseKey(key, value []byte) (bool, error) {
 	return m.callVisitor(key, value)
 }
 
-// visitChangesBefore visits the changes before key, or all remaining changes if key is nil.
+// visitChangesBefore passes the overlay's uncommitted writes whose keys sort before key to the scan's callback. If
+// key is nil, it passes all remaining ones.
 func (m *mergeScan) visitChangesBefore(key []byte) error {
 	for !m.stopped && m.hasChange() && (key == nil || bytes.Compare(m.changes[0].key, key) < 0) {
 		c := m.changes[0]

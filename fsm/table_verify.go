@@ -23,8 +23,8 @@ func showsDamage(err error) bool {
 		strings.Contains(err.Error(), "object size mismatch") // Pebble has no sentinel for this error
 }
 
-// verifyTable compares each block of a table with its checksum, bypassing the block cache. It skips
-// other files, which Pebble reads completely when it opens a store.
+// verifyTable compares each block of a Pebble table file (.sst) with its checksum, bypassing the block cache. It
+// skips all other kinds of files, because Pebble reads those completely when it opens a store.
 func verifyTable(fs vfs.FS, path string) error {
 	if !strings.HasSuffix(path, ".sst") {
 		return nil

@@ -95,7 +95,8 @@ func (f *feeds) newReader(req *edge.Request, events bool) (*feedReader, error) {
 	return r, err
 }
 
-// readHeartbeat reads a duration, or a number of seconds.
+// readHeartbeat parses the interval at which a client wants heartbeats in the change feed. The text is a duration
+// such as 30s, or a number of seconds.
 func readHeartbeat(text string) (time.Duration, error) {
 	d, err := time.ParseDuration(text)
 	if seconds, number := strconv.ParseUint(text, 10, 16); number == nil {

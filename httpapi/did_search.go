@@ -86,8 +86,8 @@ func appendFound(b []byte, d did.Named, nameOnly bool) []byte {
 	return append(append(append(append(append(b, `, "bytes": `...), size...), `, "length": `...), length...), '}')
 }
 
-// appendCurrent appends a row of the format long=current: a dataset's current size, and the DID's
-// times. A container has its size as of its last close.
+// appendCurrent appends one search result as JSON for a search with the parameter long=current. The result has the
+// DID's creation and access times, and a dataset's current size. A container has its size as of its last close.
 func appendCurrent(b []byte, v state.View, d did.Named) ([]byte, error) {
 	now := *d.DID
 	if now.Type == command.TypeDataset {
@@ -100,7 +100,7 @@ func appendCurrent(b []byte, v state.View, d did.Named) ([]byte, error) {
 	}
 	accessed, _ := did.FindShown(did.MetaAccessedAt)
 	text, _ := accessed.Value(d.DID, meta)
-	micros, _ := strconv.ParseInt(text, 10, 64) // 0 if it was never read
+	micros, _ := strconv.ParseInt(text, 10, 64) // 0 if the DID has no recorded access time
 	b = rucio.AppendJSONTime(append(b[:len(b)-1], `, "accessed_at": `...), micros)
 	return append(rucio.AppendJSONTime(append(b, `, "created_at": `...), d.Created), '}'), nil
 }

@@ -15,9 +15,11 @@ import (
 type zeroPriority int
 
 const (
-	zeroAsInDapple zeroPriority = iota // 0 is disabled if the protocol has a priority above 0, and otherwise first
-	zeroFirst                          // 0 is the first choice, and null disables an operation: Rucio since 39.0.0
-	zeroOff                            // 0 disables an operation: Rucio before 39.0.0
+	// zeroAsInDapple means that priority 0 disables an operation if the same protocol has any priority above 0, and
+	// is the first choice otherwise.
+	zeroAsInDapple zeroPriority = iota
+	zeroFirst                   // 0 is the first choice, and null disables an operation: Rucio since 39.0.0
+	zeroOff                     // 0 disables an operation: Rucio before 39.0.0
 )
 
 // firstWithZero is the first major version of Rucio in which protocol priority 0 means first choice, not disabled.
@@ -60,7 +62,7 @@ func (z zeroPriority) translateToDapple(protocols []protocol) {
 		if !hasZero(protocols) {
 			return
 		}
-		for _, p := range protocols { // shift all priorities, to keep their order
+		for _, p := range protocols { // add 1 to every priority, so that 0 becomes 1 and the order stays the same
 			p.eachPriority(func(_ map[string]*int, _ string, priority *int) { *priority++ })
 		}
 	case zeroOff:

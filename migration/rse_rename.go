@@ -45,8 +45,9 @@ func (r *referenceCopier) renameRSEs(ctx context.Context) error {
 	return nil
 }
 
-// rsesAtSameStorage returns the RSEs in side that store files at the same location as rse, and whose names are not
-// in other. side and other hold the RSEs of the two catalogues, so the result lists candidates for a renamed RSE.
+// rsesAtSameStorage finds the RSEs that may be rse under another name. side holds the RSEs of one catalogue of the
+// migration, and other those of the other catalogue. It returns the RSEs in side that store files at the same
+// location as rse, and whose names are not in other.
 func rsesAtSameStorage(rse storage, side, other storages) (names []string) {
 	for name, s := range side {
 		if _, both := other[name]; !both && s.Deterministic == rse.Deterministic && s.sameFile("x", rse, "x") {

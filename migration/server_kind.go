@@ -22,7 +22,8 @@ type targetInfo struct {
 	zeroPriority zeroPriority
 }
 
-// locksLevel is the feature level from which admins can set the locks of rules.
+// locksLevel is the cluster feature level from which admins can import the replica locks of rules. A migration into
+// Dapple needs that.
 const locksLevel = 11
 
 func readSystem(ctx context.Context, target *client.Client) (targetInfo, error) {
@@ -100,8 +101,10 @@ func (r *run) existingByMetadata(ctx context.Context, api *client.Client, dids [
 
 const whyChildren = "it keeps DIDs that it lacks at the source, so its length and size differ"
 
-// detachableChildren returns those of the children in gone that may be detached at the target. A Rucio keeps
-// the children that the source has lost, and those that may never have been copied, such as files in archives.
+// detachableChildren returns the children that the migration may detach from parent at the target. gone lists the
+// children that parent has at the target but not at the source. A Dapple target may detach all of them. A Rucio
+// target keeps those that the source has lost, and those that may never have been migrated to the source, such as
+// files inside ZIP archives.
 func (r *collectionCopier) detachableChildren(ctx context.Context, parent client.DIDName, gone []client.DIDName) (may []client.DIDName, err error) {
 	if !r.system.rucio {
 		return gone, nil

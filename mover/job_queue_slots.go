@@ -17,7 +17,7 @@ const slotTime = 30 * time.Second
 type slot struct {
 	queue     *queue
 	rse       string
-	lending   *time.Timer // releases the slot when the job has stalled for slotTime
+	lending   *time.Timer // frees the permit for another job once this job has made no progress for slotTime
 	lent, end bool
 }
 
@@ -31,7 +31,8 @@ func (q *queue) takeSlot(ctx context.Context, rse string) (context.Context, *slo
 	return context.WithValue(ctx, slotKey{}, s), s
 }
 
-// noteProgress restarts the timer after which the job of a context would give up its slot to another job.
+// noteProgress records that the job that runs under ctx has made progress. It restarts the timer after which a
+// stalled job gives up its slot (its permit to run) to another job.
 func noteProgress(ctx context.Context) {
 	if s, found := ctx.Value(slotKey{}).(*slot); found {
 		s.lending.Reset(s.queue.slotTime)

@@ -25,8 +25,9 @@ func (w *worker) awaitWithin(ctx context.Context, limit time.Duration, work func
 // errStalled is the error for work on a file that makes no progress.
 var errStalled = errors.New("no progress")
 
-// cancelWhenStalled returns a context that ends unless the function moved is called within each Config.Stall.
-// moved returns the cause once the context has ended, because reads of local files ignore contexts.
+// cancelWhenStalled returns a context that is canceled if the work makes no progress for the duration Config.Stall.
+// The work reports progress by calling moved. Once the context has ended, moved returns the cause, so that the work
+// can stop: reads of local files ignore contexts.
 func (w *worker) cancelWhenStalled(ctx context.Context) (_ context.Context, moved func() error, stop func()) {
 	ctx, dog := watchdog.Start(ctx, w.cfg.Stall, fmt.Errorf("%w for %s", errStalled, w.cfg.Stall))
 	return ctx, func() error {

@@ -50,7 +50,7 @@ type trashEntry struct {
 	MayStay bool `json:"may_stay"`
 }
 
-// newReport returns the report that says whether the file of the entry is in the trash.
+// newReport returns the report that tells the catalogue whether the file of this trash entry is in the trash folder.
 func (e *trashEntry) newReport(there bool) trashReport {
 	return trashReport{ID: e.ID, Lease: e.Lease, Outcome: client.JobDone, Missing: !there}
 }
@@ -149,7 +149,8 @@ func (del *deleter) moveToTrash(ctx context.Context, entry trashEntry, file stor
 	return nil, fmt.Errorf("the file is not moved to the trash: %w", err)
 }
 
-// removeFolders removes the empty folders of a file that is not in the trash any more.
+// removeFolders removes the directories in the trash that held a file, if they are empty now that the file has left
+// the trash.
 func (del *deleter) removeFolders(ctx context.Context, file storage.Stored) {
 	// Ignore errors: at worst, empty folders are left behind.
 	_ = del.changeStorage(ctx, del.cfg.Stall, func(ctx context.Context) error {
@@ -158,8 +159,8 @@ func (del *deleter) removeFolders(ctx context.Context, file storage.Stored) {
 	}, file)
 }
 
-// confirmTrash tells the catalogue whether the files of new entries are in the trash. If that fails, a mover looks for the
-// files when the leases of the entries end.
+// confirmTrash tells the catalogue, for newly created trash entries, whether their files have arrived in the trash
+// folder. If that request fails, a mover looks for the files later, when its leases on those entries expire.
 func (del *deleter) confirmTrash(ctx context.Context, reports ...trashReport) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), reportTimeout)
 	defer cancel()

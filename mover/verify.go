@@ -196,7 +196,9 @@ func (v *verifier) readCopy(ctx context.Context, f *storedFile, replica storage.
 // an edit from damage. It reports a damaged or missing copy as suspicious, so that no deletion relies on it.
 func (v *verifier) explainMismatch(ctx context.Context, f *storedFile, replica storage.Replica, wrong error) (Result, error) {
 	if s := v.markers.findStorage(f.RSE); s != nil && s.Marker != "" {
-		if _, err := v.markers.checkMarker(ctx, s, ""); err != nil { // the disk may have gone during the run
+		// Check the marker file that identifies the storage. If the disk was unmounted during the run, the copy is
+		// only unreadable, and not missing or damaged.
+		if _, err := v.markers.checkMarker(ctx, s, ""); err != nil {
 			return Unreadable, err
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// Message is a notification for a target, in the format of Hermes.
+// Message is a notification for a target, in the format of Hermes, Rucio's daemon for delivering messages.
 type Message struct {
 	// Type is the kind of message, such as rule_ok.
 	Type string `json:"event_type"`

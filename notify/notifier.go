@@ -54,7 +54,8 @@ func (r *Refusal) Error() string { return "refused: " + r.Reason }
 var (
 	// ErrConfig is wrapped by the errors for an invalid configuration.
 	ErrConfig = errors.New("notify")
-	// ErrGone is wrapped by the error that stops a target if the feed no longer has all of its events.
+	// ErrGone is wrapped by the error that ends delivery to a target if the change feed has already discarded events
+	// that were not yet sent to that target.
 	ErrGone = errors.New("messages are missing")
 )
 
@@ -182,7 +183,7 @@ type Progress struct {
 	Waiting time.Duration
 	// Heard is the time at which the catalogue last sent an event or a heartbeat.
 	Heard time.Time
-	// Stopped is set if the target gets no more messages.
+	// Stopped is set if delivery to the target has ended because of a permanent error.
 	Stopped bool
 }
 

@@ -7,7 +7,8 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// scanSize is the number of DIDs of a scope that one statement examines. A larger one is no faster.
+// scanSize is the number of DIDs of a scope that one SQL query examines. A larger value does not make a listing
+// faster.
 const scanSize = 20_000
 
 // namesQuery reads the next $4 DIDs of the scope $1 after the name $2, and returns those whose type is in $3. It

@@ -19,7 +19,8 @@ type recheck struct {
 	due   time.Time
 }
 
-// recheckLater queues an unexpected difference of a read for a second check, and reports whether it did.
+// recheckLater queues a read request to be sent to Rucio and Dapple again, if their responses differ in a way that
+// is not a known difference. It reports whether it has queued the request.
 func (s *Shadow) recheckLater(e *exchange, got *reply, found findings) bool {
 	if s.cfg.RecheckAfter <= 0 || e.kind != read || !found.anyUnknown() {
 		return false

@@ -131,7 +131,9 @@ func (r *webReplica) forEachTwin(ctx context.Context, free func() (server string
 			done = append(done, server)
 		}
 		holder, err := r.findHolder(ctx)
-		if IsRefused(err) { // a login may be allowed to delete, but not to read
+		// The credentials may allow deleting but not reading. The lookup then cannot show whether another server
+		// still has the file, so stop without an error.
+		if IsRefused(err) {
 			return nil
 		}
 		// Stop if no server has the file. Also stop if it is on a server where this loop has already deleted or renamed
@@ -156,9 +158,10 @@ func (r *webReplica) findHolder(ctx context.Context) (server string, err error) 
 	return server, err
 }
 
-// sendToHolder sends a GET or HEAD for the file, and retries it until a server that has the file responds. It retries
-// this request alone, because a round-robin redirector may send each of several repeated requests to the same server
-// every time.
+// sendToHolder sends a GET or HEAD for the file. A redirector (a front server) may pass it to a data server that
+// lacks the file, so it retries until a server that has the file responds. It retries this single request: if a
+// whole sequence of requests were retried, a round-robin redirector could send this one to the same server each
+// time.
 func (r *webReplica) sendToHolder(ctx context.Context, method string, header http.Header) (response *http.Response, err error) {
 	err = askAgainBehind(ctx, func() (err error) {
 		response, err = r.sendWithoutBody(ctx, method, r.url, header.Clone())
@@ -167,8 +170,8 @@ func (r *webReplica) sendToHolder(ctx context.Context, method string, header htt
 	return response, err
 }
 
-// askAgainBehind repeats a request while a redirector sends it to data servers that lack the file. A redirector
-// takes turns among the servers that had the file, and one of them may still have it.
+// askAgainBehind repeats a request while a redirector (a front server) sends it to data servers that lack the file.
+// A redirector rotates among the servers that once had the file, and one of them may still have it.
 func askAgainBehind(ctx context.Context, ask func() error) error {
 	for attempt := 1; ; attempt++ {
 		err := ask()

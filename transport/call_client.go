@@ -36,8 +36,9 @@ func (t *Transport) Call(ctx context.Context, address string, method byte, body 
 	return t.CallServer(ctx, "", address, method, body)
 }
 
-// CallServer makes one internal call, as Call does, to the server with an id. If another server is at the
-// address, the call is not sent. An empty id accepts any node.
+// CallServer makes one internal call to the node with the given server id at address, and returns the peer's code
+// and body. If another server is at the address, the call is not sent. An empty id accepts any node. It returns a
+// *CallError if there was no response.
 func (t *Transport) CallServer(ctx context.Context, serverID, address string, method byte, body []byte) (command.Code, []byte, error) {
 	if len(body) > t.cfg.MaxFrame-requestHead {
 		return 0, nil, &CallError{Address: address, Err: fmt.Errorf("request of %d bytes: %w", len(body), errTooLarge)}

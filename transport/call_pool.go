@@ -20,7 +20,8 @@ func isName(address string) bool {
 	return err != nil
 }
 
-// poolKey names the pool of the connections to a server, or to any node, at an address.
+// poolKey returns the map key of the pool of connections to the server with the given id at address. An empty id
+// stands for whichever node is at that address.
 func poolKey(serverID, address string) string {
 	if serverID == "" {
 		return address
@@ -28,7 +29,7 @@ func poolKey(serverID, address string) string {
 	return serverID + "/" + address
 }
 
-// pools holds the connections of calls by poolKey.
+// pools holds the connection pools for calls to other nodes, one per combination of server id and address.
 type pools struct {
 	idleTimeout time.Duration
 	// generation is incremented when this node's certificate changes, or the ids with which it introduces itself on
@@ -79,7 +80,9 @@ type pool struct {
 
 type pooledConn struct {
 	net.Conn
-	generation uint64    // value of pools.generation when the dial began
+	// generation is the value of pools.generation when the dial began. If it has changed since, so has this node's
+	// certificate or identity, and the connection is not reused.
+	generation uint64
 	expires    time.Time // time after which the connection is not reused; zero for no limit
 	idleSince  time.Time
 }

@@ -25,7 +25,8 @@ func Totals(v kv.View, scope, name string) (length, size uint64, err error) {
 	return TotalsOf(v, ref, d)
 }
 
-// TotalsOf returns the same as Totals for a DID whose record has been read.
+// TotalsOf returns the current number of files under a DID and the sum of their bytes, counting each dataset once. d
+// is the DID's record, which the caller has already read.
 func TotalsOf(v kv.View, ref kv.Ref, d *DID) (length, size uint64, err error) {
 	return sumDatasets(v, ref, d, func(d *DID) (length, size uint64) { return d.Length, d.Size })
 }

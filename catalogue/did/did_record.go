@@ -44,7 +44,7 @@ type DID struct {
 	// Home is the reference of one of the collections that the DID is attached to, as kv.AppendRef writes it. Further parents
 	// are in kv.TableParent. Most files are in only one dataset, so that table stays nearly empty, which saves compaction work.
 	Home []byte
-	// HasMetadata is set if there is a metadata record.
+	// HasMetadata is set if the DID has metadata keys and values, which are stored in a separate record.
 	HasMetadata bool
 	// holdsEvents is set if the metadata value MetaEvents is stored in the field events, instead of in the metadata record.
 	holdsEvents bool
@@ -95,13 +95,13 @@ const (
 	didOpen
 	didMonotonic
 	didMetadata
-	didHome // the record ends with DID.Home
+	didHome // the record ends with a reference to one of the DID's parent collections (DID.Home)
 	didHidden
 	didRuled
-	didAccessed // a collection's record has DID.Accessed
+	didAccessed // a collection's record stores when it or one of its files was last read (DID.Accessed)
 	didKept
 	didLost
-	didBadSince  // a file's record has DID.BadSince
+	didBadSince  // a file's record stores when its last good copy was declared bad (DID.BadSince)
 	didEvents    // a dataset's record has its number of physics events; only in the format didFormatCustody
 	didWithdrawn // the file's content is being replaced (DID.Withdrawn), since feature level 11
 )

@@ -19,7 +19,8 @@ func (r *Replica) IsSource() bool { return r.State == command.StateAvailable && 
 // untrusted account registered, a matching adler32 alone is not enough, because that checksum can be forged.
 func (r *Replica) IsProven() bool { return r.IsSource() && r.Verified != 0 && !r.Adopted }
 
-// Vouch marks the replica as confirmed by a trusted account: it clears Claimant, Adopted and Offered.
+// Vouch marks the replica as confirmed by a trusted account. It clears the fields that say that an untrusted account
+// has supplied the replica: Claimant, Adopted and Offered.
 func (r *Replica) Vouch() { r.Claimant, r.Adopted, r.Offered = 0, false, false }
 
 // ClaimedKey returns a replica's key in the index of replicas that an untrusted account registered and no

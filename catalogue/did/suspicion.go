@@ -65,7 +65,8 @@ func (r *BadReplica) ProvesDamage() bool {
 	return r.State == command.BadStateSuspicious && strings.HasPrefix(r.Reason, OnlyCopy)
 }
 
-// IsFinding reports whether a mover or dapple verify has read the replica, and has found it damaged or missing.
+// IsFinding reports whether this declaration of a suspicious replica comes from a mover or from `dapple verify`,
+// which has tried to read the replica and has found it damaged or missing.
 func (r *BadReplica) IsFinding() bool {
 	return r.State == command.BadStateSuspicious && !r.ByStranger && command.IsFindingReason(r.Reason)
 }

@@ -55,8 +55,9 @@ func rankOf(qualities ...bool) (rank int) {
 	return rank
 }
 
-// isKept reports whether the file must still have a good copy after r is deleted. It must if another replica or a rule depends
-// on one, or if a trusted, available replica is not due for deletion yet because its tombstone is in the future.
+// isKept reports whether the file must still have a good copy after its replica r is deleted. It must if another
+// replica or a rule depends on a good copy. It also must if a trusted, available replica has a tombstone (the time
+// from which it may be deleted) in the future.
 func (l *deletionLease) isKept(r catalogue.EditedReplica) bool {
 	return needsSurvivor(r) || slices.ContainsFunc(r.File().Replicas, func(other did.Replica) bool {
 		return other.IsSource() && other.Tombstone > l.now

@@ -58,7 +58,7 @@ func (l *deletionLease) leaseCached(element *rse.RSE, greedy bool) error {
 
 func (l *deletionLease) isFull() bool { return l.isBudgetSpent() || len(l.replicas) >= l.limit }
 
-// cachedReplica is a replica that no rule locks.
+// cachedReplica is a replica that no rule locks. It is kept as a cache until its RSE needs the space.
 type cachedReplica struct {
 	catalogue.EditedReplica
 	file kv.Ref
@@ -114,9 +114,9 @@ func (l *deletionLease) evictLeastRecentlyRead(element *rse.RSE, missing uint64)
 		return err
 	}
 	var (
-		found   []cachedReplica // in order of their last use
+		found   []cachedReplica // candidates for eviction, least recently used first
 		after   = place.after
-		horizon int64 // found has every replica that was last used before this time
+		horizon int64 // every candidate for eviction that was last used before this time is in the slice found
 		more    = true
 	)
 	for more && missing > 0 && !l.isFull() && len(found)+len(l.replicas) < maxJobs {
@@ -159,8 +159,8 @@ func (l *deletionLease) evictLeastRecentlyRead(element *rse.RSE, missing uint64)
 	return nil
 }
 
-// loadCached returns the replica for an entry in the index of deletable replicas, or the zero value if this command has
-// already leased it.
+// loadCached returns the unlocked replica that an entry in the index of deletable replicas names. It returns the
+// zero value if the running command has already leased that replica's deletion to a mover.
 func (l *deletionLease) loadCached(element *rse.RSE, entry did.ObsoleteEntry) (cachedReplica, error) {
 	r, found, err := l.edits.FindRef(element, entry.File)
 	if err != nil || !found || string(did.ObsoleteKey(entry.File, r.Replica)) != string(entry.Key) {
@@ -169,8 +169,9 @@ func (l *deletionLease) loadCached(element *rse.RSE, entry did.ObsoleteEntry) (c
 	return cachedReplica{r, entry.File, max(r.Replica.Tombstone, r.Replica.Accessed)}, nil
 }
 
-// evictCached leases a replica unless it must stay for now, and returns how many bytes become free. It
-// skips replicas that rules released less than the RSE's TombstoneDelay ago.
+// evictCached leases the deletion of an unlocked replica to a mover, unless the replica must stay for now. It
+// returns how many bytes the deletion frees. It skips a replica whose last lock was removed more recently than the
+// RSE's waiting period before deletions (TombstoneDelay).
 func (l *deletionLease) evictCached(element *rse.RSE, one cachedReplica) (freed uint64, err error) {
 	if grace := element.TombstoneDelay(); grace > 0 && one.Replica.Updated+grace*1_000_000 > l.now {
 		return 0, nil

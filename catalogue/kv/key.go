@@ -33,10 +33,10 @@ func AppendRef0(b []byte, ref Ref) []byte { return append(AppendRef(b, ref), 0) 
 // TextKey returns a store key that consists of the table's byte followed by text, without a terminator.
 func TextKey(table byte, text string) []byte { return append(TableKey(table, len(text)), text...) }
 
-// TextKey0 returns the prefix of the keys of a table that start with a text and a zero byte.
+// TextKey0 returns a key prefix that consists of the table's byte, text, and a zero byte that terminates the text.
 func TextKey0(table byte, text string) []byte { return append(TextKey(table, text), 0) }
 
-// IDKey returns the key of a table with a four-byte number.
+// IDKey returns a store key that consists of the table's byte followed by id as four bytes.
 func IDKey(table byte, id uint32) []byte { return AppendID(TableKey(table, 4), id) }
 
 // TableKey returns the table byte as the beginning of a key, with capacity for more bytes.
@@ -101,24 +101,28 @@ func ParseRef0(b []byte) (Ref, []byte, error) {
 // TimeKey returns the prefix of keys that are ordered by a time in microseconds. A negative one counts as 0.
 func TimeKey(table byte, at int64) []byte { return AppendNumber([]byte{table}, uint64(max(at, 0))) }
 
-// LocalKey returns the key of a value that belongs to one node and that digests leave out.
+// LocalKey returns the store key of a value that belongs to one node, such as its last applied log index. The
+// digests (hashes of the state) by which nodes are compared leave these keys out.
 func LocalKey(name string) []byte { return TextKey(tableLocal, name) }
 
 // SystemKey returns the key of a value that the whole cluster shares.
 func SystemKey(name string) []byte { return TextKey(tableSystem, name) }
 
-// SessionKey returns the key of a node's session. The name must not contain a zero byte.
+// SessionKey returns the store key of a node's session, the record with which the state machine detects that the
+// node has sent a command twice. The node's name must not contain a zero byte.
 func SessionKey(node string) []byte { return TextKey(tableSession, node) }
 
-// SessionRange returns the bounds of the keys of all sessions, for Scan.
+// SessionRange returns the key range that holds the sessions of all nodes. A session is the record with which the
+// state machine detects that a node has sent a command twice.
 func SessionRange() (low, high []byte) { return []byte{tableSession}, PrefixEnd([]byte{tableSession}) }
 
-// SharedRange returns the bounds of every key that is the same on all nodes, for Scan. Only local
-// keys lie outside.
+// SharedRange returns the key range of the replicated state, which is the same on all nodes. Only the keys of
+// node-local values (LocalKey) lie outside it.
 func SharedRange() (low, high []byte) { return PrefixEnd([]byte{tableLocal}), nil }
 
-// IsReference reports whether a key belongs to reference data, which ReferenceCache caches. Counters and
-// usage of RSEs do not count, because they change with every write.
+// IsReference reports whether a key belongs to reference data: records that rarely change, such as accounts, RSEs
+// and settings, which ReferenceCache caches. The counters and usage of RSEs are not reference data, because they
+// change with every write.
 func IsReference(key []byte) bool {
 	if len(key) == 0 {
 		return false

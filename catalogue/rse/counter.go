@@ -85,13 +85,14 @@ func GetCounters(v kv.View, rse uint32) (*Counters, error) {
 	return ParseCounters(rse, b)
 }
 
-// NumberedCounters are the counters of the RSE with a number.
+// NumberedCounters pairs an RSE's numeric id with its counters of files and bytes.
 type NumberedCounters struct {
 	RSE uint32
 	*Counters
 }
 
-// AllCounters returns the counters of every RSE that has ever held a file, deleted ones included, by number.
+// AllCounters returns the file and byte counters of every RSE that has ever held a file, including deleted RSEs, in
+// the order of their numeric ids.
 func AllCounters(v kv.View) iter.Seq2[NumberedCounters, error] {
 	low := []byte{kv.TableRSECounter}
 	return kv.Records(v, low, kv.PrefixEnd(low), func(key, value []byte) (NumberedCounters, error) {
@@ -158,7 +159,8 @@ func (c *CounterChanges) Move(rse uint32, from, to command.ReplicaState, bytes u
 	c.Add(rse, to, 1, int64(bytes))
 }
 
-// AdjustCounters writes the collected changes. A counter that would fall below zero is ErrRecord.
+// AdjustCounters applies the changes that a command has collected to the stored file and byte counters of the RSEs.
+// It returns kv.ErrRecord if a counter would fall below zero.
 func AdjustCounters(tx changes.Tx, at kv.Stamp, changes *CounterChanges) error {
 	for i := range changes.rses {
 		change := &changes.rses[i]

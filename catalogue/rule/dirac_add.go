@@ -60,7 +60,8 @@ type collectionName struct {
 	kind command.DIDType
 }
 
-// pathPlan holds the writes needed for the files of a command.
+// pathPlan holds the replicas, parent collections, rules and attachments that an AddFilesWithParents command must
+// create. That command registers files whose names are paths, and derives their parents from the directories.
 type pathPlan struct {
 	v    kv.View
 	seed []byte

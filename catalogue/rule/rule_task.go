@@ -16,20 +16,22 @@ const (
 	taskCancel Tasks = 1 << iota
 	// taskReprioritize copies the rule's activity and priority to its transfer requests.
 	taskReprioritize
-	// taskRetry requests the copies again that failed or had no source.
+	// taskRetry requests new transfers for those of the rule's copies that have failed or had no source.
 	taskRetry
 	// taskSplit replaces a rule on a container: it creates one rule on each dataset in the container, and then
 	// removes the container's rule.
 	taskSplit
 )
 
-// startTask adds a task to a rule, and queues the rule's DID.
+// startTask schedules an operation on all locks of a rule, such as retrying their transfers. It records the task in
+// the rule, and puts the rule's DID in the queue of DIDs whose files' locks must be updated.
 func (s *settler) startTask(r *Rule, task Tasks) error {
 	r.Tasks |= task
 	return s.queue.enqueue(r.DID, r.Number)
 }
 
-// runTasks applies a rule's tasks to its locks on the file.
+// runTasks applies a rule's pending operations (r.Tasks), such as canceling or retrying transfers, to the rule's
+// locks on this file.
 func (f *lockedFile) runTasks(r *Rule) error {
 	if r.Tasks&taskRetry != 0 && r.Grouping == command.GroupNone {
 		if err := f.relocateStuckLocks(r); err != nil {

@@ -59,7 +59,8 @@ const (
 	collectionsPerFile = 32
 )
 
-// chargeBudget subtracts the cost of handling many rules or parent collections from the command's budget of files.
+// chargeBudget subtracts the cost of handling a file's rules and parent collections from the command's work budget.
+// That budget limits how long one command runs, and is counted in files.
 func (s *settler) chargeBudget(rules, collections int) {
 	s.budget -= rules/rulesPerFile + collections/collectionsPerFile
 }
@@ -68,11 +69,13 @@ func (s *settler) chargeBudget(rules, collections int) {
 // record if changed is set.
 type lockedFile struct {
 	*settler
-	ref          kv.Ref
-	d            *did.DID
-	changed      bool
-	firstSources map[string]bool // cache of hasFirstSource, by source expression
-	lockers      map[uint32]int  // number of rules that lock the file, by account; nil until first needed
+	ref     kv.Ref
+	d       *did.DID
+	changed bool
+	// firstSources caches, by source RSE expression, whether the running command has given the file its first source
+	// replica for that expression.
+	firstSources map[string]bool
+	lockers      map[uint32]int // number of rules that lock the file, by account; nil until first needed
 }
 
 // releaseUnwanted releases the file's locks whose rules were removed, are being deleted, or no longer apply to the

@@ -33,7 +33,8 @@ func (c *clusterStatusCmd) Run(ctx context.Context, s *cli.Streams) error {
 		}
 		fmt.Fprintln(s.Out, formatWriteState(status.Writes, clusterName(status, c.Target())))
 		err = printStatus(s, status)
-		// Reading the pause setting could block for a long time in a cluster that refuses writes.
+		// Ask whether deletions are paused only if the cluster accepts writes. Otherwise that request could block
+		// for a long time.
 		if status.Writes.Accepted {
 			if paused, _ := api.DeletionsPaused(ctx); paused {
 				fmt.Fprintln(s.Err, client.DeletionsPausedHelp)
@@ -59,7 +60,7 @@ func formatWriteState(w client.Writes, cluster string) string {
 	switch {
 	case w.Accepted:
 		return fmt.Sprintf("writes are accepted (%s)", cluster)
-	case w.Cause == "no_member": // the responding node is not a member, so it cannot know
+	case w.Cause == "no_member": // a node outside the cluster cannot know whether the cluster accepts writes
 		return fmt.Sprintf("whether writes are accepted is not known (%s): %s", cluster, w.Reason)
 	}
 	return fmt.Sprintf("writes are refused (%s): %s", cluster, w.Reason)

@@ -59,7 +59,8 @@ func New(own string, join []string, resolver *net.Resolver) (*AddressBook, error
 // those from DNS lookups.
 func (b *AddressBook) Settings() []string { return slices.Clone(b.settings) }
 
-// UsesDNS reports whether the settings have a name that stands for several nodes.
+// UsesDNS reports whether the configured join addresses include a DNS name that is resolved to find several nodes
+// (dns+HOST:PORT or dnssrv+NAME).
 func (b *AddressBook) UsesDNS() bool { return len(b.names) > 0 }
 
 // Known returns the addresses of other nodes, without those from DNS, which may soon belong to other hosts.
@@ -129,8 +130,9 @@ func (b *AddressBook) Expected(expect int) (int, error) {
 	return expect, nil
 }
 
-// Doubt returns an error if expect nodes must not form a cluster now: the last DNS lookup failed, or found
-// enough nodes for a second cluster. If expect is 0, it reports only a failed lookup.
+// Doubt returns an error if it is unsafe to form a new cluster from expect nodes now. It is unsafe if the last DNS
+// lookup failed, or found at least twice that many nodes, which could form two separate clusters. If expect is 0,
+// Doubt reports only a failed lookup.
 func (b *AddressBook) Doubt(expect int) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -63,7 +63,7 @@ func (o *Own) BackedUp(begun time.Time) bool {
 	return true
 }
 
-// Appended records the outcome of a write to the log.
+// Appended records the error of the latest write to the Raft log in the node's health report. nil clears it.
 func (o *Own) Appended(err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -34,8 +34,9 @@ func (i Identity) CheckParts(log *raftlog.Store, cluster transport.ClusterID, ha
 	return nil
 }
 
-// CheckLog returns halt.ErrRolledBack if both the log and the state end before the last entry that the node
-// knew to be committed.
+// CheckLog detects a data folder that was rolled back or has lost writes. It returns halt.ErrRolledBack if both the
+// Raft log and the state machine (whose last index is applied) end before the last entry that the node knew to be
+// committed.
 func (m *Memory) CheckLog(log *raftlog.Store, applied uint64) error {
 	known := m.Commit().Index
 	last, err := log.LastIndex()

@@ -41,7 +41,8 @@ type label struct {
 	first, count int
 }
 
-// nextRecord returns the sector at which the following record begins.
+// nextRecord returns the journal sector at which the next record begins: the first page boundary after the record
+// that l describes.
 func (l label) nextRecord() int {
 	return (l.first + l.count + pageSectors - 1) / pageSectors * pageSectors
 }
@@ -65,7 +66,7 @@ func appendSectors(b []byte, l label, record []byte) []byte {
 	return b
 }
 
-// recordBytes returns the size of the record of some entries.
+// recordBytes returns the size in bytes of the journal record that holds the given Raft log entries.
 func recordBytes(logs []*raft.Log) int {
 	size := 4
 	for _, l := range logs {
@@ -131,11 +132,11 @@ func fillJournal(f *os.File) error {
 	return nil
 }
 
-// journalContent is the result of parseJournal.
+// journalContent holds the Raft log entries that parseJournal has read from a journal file, and any damage found.
 type journalContent struct {
 	pass uint64      // number of the latest pass of writes through the file, which is reused in a cycle
 	logs []*raft.Log // entries of the latest pass, from its complete records before any damage
-	last uint64      // index of the last entry in a complete record after the damage, or 0
+	last uint64      // highest Raft index in a complete record that follows a damaged part of the file, or 0
 	// flaw describes the first damage in the file. lost is set if damage may have destroyed an acknowledged record.
 	flaw, lost error
 }
@@ -146,7 +147,8 @@ func parseJournal(b []byte) (c journalContent) {
 		c.flaw = fmt.Errorf("it has %d bytes instead of %d", len(b), size)
 		b = slices.Concat(b, make([]byte, size))
 	}
-	pass, labels := uint64(1), make([]label, journalSectors) // an invalid sector has the zero label
+	// labels holds the header of each sector. It stays zero for a sector whose checksum is wrong.
+	pass, labels := uint64(1), make([]label, journalSectors)
 	for i := range labels {
 		sector := b[i*sectorBytes:]
 		if binary.BigEndian.Uint32(sector) != sectorSum(sector, i) {

@@ -53,7 +53,7 @@ type devCmd struct {
 // ends.
 func (d *devCmd) Run(ctx context.Context, s *cli.Streams, v *serviceOutput) (err error) {
 	logger := v.startLog(d.LogLevel, "text")
-	if isTerminal(v.stderr) { // a demo must not outlive its terminal
+	if isTerminal(v.stderr) { // stop the development cluster when its terminal closes (SIGHUP)
 		var stop context.CancelFunc
 		ctx, stop = signal.NotifyContext(ctx, syscall.SIGHUP)
 		defer stop()

@@ -186,7 +186,8 @@ func (m *moverCmd) checkIfDue(ctx context.Context, c *client.Client, log *slog.L
 	return err
 }
 
-// loggedFindings is the maximum number of lost files, and also of dark files, that a check names in the log.
+// loggedFindings is the maximum number of files of each kind that a storage check names in the log: lost files,
+// which are registered but not on the storage, and dark files, which are on the storage but not registered.
 const loggedFindings = 20
 
 // logFirstPaths logs the first loggedFindings paths in the file list. It ignores a missing file,

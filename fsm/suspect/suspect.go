@@ -127,8 +127,9 @@ func (w *Watch) markSlowBatch() {
 	}
 }
 
-// writeMarker writes the current entry to the file. The file must survive a crash of the process but
-// not of the host, so it needs no sync.
+// writeMarker records the log entry that is being applied in the marker file, so that the next start can tell at
+// which entry the process died. The file must survive a crash of the process but not of the host, so it needs no
+// sync.
 func (w *Watch) writeMarker() {
 	w.written = true
 	whole := w.path + ".new" // write to a temporary file and rename it, so that a crash leaves no partial file

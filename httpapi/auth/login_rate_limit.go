@@ -118,7 +118,8 @@ func (l *loginLimit) missingTokens(all, pair *attemptCounter) (missing float64, 
 	return need - left, left-float64(pair.open) < need
 }
 
-// counterFor returns the entry for a key, and creates it if needed. The caller holds the lock.
+// counterFor returns the counter of login attempts for a key, which names a source address or a user at one. If
+// there is none, it creates one that allows burst failures in a row. The caller holds the lock.
 func (l *loginLimit) counterFor(key string, burst int) *attemptCounter {
 	known, found := l.seen.Get(key)
 	if !found {

@@ -24,8 +24,8 @@ import (
 // oidcLogin is the state of a login at an issuer. No node stores it: the browser and the client carry it,
 // encrypted. So any node can continue the login, and clients cannot exhaust a node's memory.
 type oidcLogin struct {
-	Ends   int64  `json:"e"` // in seconds since 1970
-	Issuer string `json:"i"` // name of the oidcClient
+	Ends   int64  `json:"e"` // when the current stage of the login expires, in seconds since 1970
+	Issuer string `json:"i"` // configured name of the OIDC issuer at which the user logs in
 	// Account is the account that the client asked for, or "" for the identity's default.
 	Account string `json:"a,omitempty"`
 	// Poll is the key under which the result is stored for a polling client, or nil.
@@ -184,8 +184,8 @@ func (s *Service) oidcClient(name string) (*oidcClient, error) {
 	return nil, errCannotAuthenticate("there is no issuer %.64q to log in at, only %s", name, strings.Join(known, ", "))
 }
 
-// redirectOIDC redirects a browser to the issuer. If the request has headerFetch, it instead returns the
-// token of a completed login.
+// redirectOIDC redirects a browser to the OIDC issuer's login page. If the request's header
+// X-Rucio-Client-Fetch-Token is true, it instead responds with the token of a completed login.
 func (s *Service) redirectOIDC(req *edge.Request) {
 	req.Header("Cache-Control", "no-store")
 	if strings.EqualFold(req.GetHeader(headerFetch), "true") {

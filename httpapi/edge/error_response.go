@@ -89,9 +89,9 @@ func (req *Request) Fail(err error) {
 	req.Write(row.status, TypeBytes, body)
 }
 
-// delayRefusal releases the body and then waits for about Limits.Refusal, so that the client of an
-// overloaded node retries later. At most a quarter of the connections wait like this, which leaves
-// connections for other clients.
+// delayRefusal delays the error response of an overloaded node, so that the client does not retry at once. It
+// releases the request body's memory, and then waits for about Limits.Refusal. At most a quarter of the node's
+// connections wait like this, which leaves connections for other clients.
 func (req *Request) delayRefusal() {
 	req.ReleaseBody()
 	defer req.Node.delayedRefusals.Add(-1)
@@ -137,7 +137,8 @@ func headerText(message string) string {
 	return strings.TrimSpace(b.String())
 }
 
-// addressPattern finds host:port and IPv4 addresses in the messages of failures.
+// addressPattern matches host:port pairs and IP addresses, so that they can be removed from the error messages that
+// clients see.
 var addressPattern = regexp.MustCompile(`\[[0-9a-fA-F:.%\w]+\](:\d+)?|\b\d{1,3}(\.\d{1,3}){3}(:\d+)?\b|\b[A-Za-z][\w.-]*:\d{2,5}\b`)
 
 // WithoutAddresses replaces host:port pairs and IP addresses in an error message, so that clients

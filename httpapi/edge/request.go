@@ -27,7 +27,7 @@ type Request struct {
 	// Principal is the caller of the request; nil on public routes.
 	Principal *Principal
 
-	// wanted is the page that the request asks for, or nil for the whole list.
+	// wanted is the page of results that a request for a paginated list asks for, or nil for the whole list.
 	wanted *page
 	// byItem is set if the response is a list that does not follow the order of the store's keys. The next page
 	// then resumes after the last item sent instead of after a key. PageByItem sets it.
@@ -48,7 +48,7 @@ type Request struct {
 	// allocation per header.
 	headerValues []string
 	headerArray  [8]string
-	// proposals counts the commands of the request: each has an idempotency key of its own.
+	// proposals counts the Raft commands that this request has proposed, so that each gets its own idempotency key.
 	proposals int
 	// committed is set once a command of the request is in the log.
 	committed bool

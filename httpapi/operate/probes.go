@@ -24,7 +24,8 @@ func (o *Operator) probeRoutes() []edge.Route {
 // probeTime is the timeout of the probe and status endpoints. It is short because probes give up quickly.
 const probeTime = 2 * time.Second
 
-// probeTimeout returns probeTime plus the time that a new connection to a distant leader takes.
+// probeTimeout returns the time limit of a health probe or status request: the base limit probeTime, plus the time
+// that it takes to connect to a distant leader.
 func (o *Operator) probeTimeout() time.Duration {
 	if c, ok := o.Cluster.(interface {
 		TimeForLeader(time.Duration) time.Duration

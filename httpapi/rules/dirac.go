@@ -11,8 +11,8 @@ func diracRoutes() []edge.Route {
 	return []edge.Route{edge.Post("/dirac/addfiles", addPathFiles)}
 }
 
-// addPathFiles registers files together with the datasets and containers above them, and their
-// rules.
+// addPathFiles serves the DIRAC request that registers files whose names are paths. It also creates the missing
+// datasets and containers that the directories of those paths name, and rules for the new files and datasets.
 func addPathFiles(req *edge.Request) {
 	body, ok := req.DecodeObject()
 	if !ok {

@@ -225,8 +225,8 @@ func countRulesOfSubscriptions(req *edge.Request) {
 	})
 }
 
-// ruleStates counts the rules in each state, by the id of their subscription. Until the index of rules is complete, it
-// reads all rules when it is first used.
+// ruleStates holds the number of rules in each state, by the id of their subscription. While the index of rules by
+// subscription is still being built, the first lookup reads all rules and keeps the counts for later lookups.
 type ruleStates map[string]map[command.RuleState]int
 
 func (all *ruleStates) countsFor(v state.View, id string) (map[command.RuleState]int, error) {

@@ -8,7 +8,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// Check compares the index with the metadata, for package invariants. Its methods report a difference as kv.ErrRecord.
+// Check verifies that the search index of metadata values agrees with the DIDs' stored metadata. Package invariants
+// uses it to check the catalogue's consistency. Its methods report a difference as kv.ErrRecord.
 type Check struct {
 	v              kv.View
 	termsOf        TermsOf
@@ -81,7 +82,8 @@ func (c *Check) Entry(entry []byte) error {
 	return err
 }
 
-// Chunk checks that a key of kv.TableIndexQueue is within the bounds of the queue.
+// Chunk checks a key of kv.TableIndexQueue, which stores pending entries of the metadata index in numbered chunks.
+// The chunk's number must lie between the recorded head and end of that queue.
 func (c *Check) Chunk(key []byte) error {
 	for _, part := range [...]byte{chunkDigests, chunkRefs} {
 		if bytes.Compare(chunkKey(part, c.queue.Head), key) <= 0 && bytes.Compare(key, chunkKey(part, c.queue.End)) < 0 {

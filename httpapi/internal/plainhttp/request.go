@@ -13,7 +13,7 @@ import (
 	"golang.org/x/net/http/httpguts"
 )
 
-// errNotPlain is returned for a request that net/http must serve.
+// errNotPlain is returned for a request that this package's fast path cannot handle, so that net/http must serve it.
 var errNotPlain = errors.New("not a plain request")
 
 // missing names the part of a request that has not arrived yet.
@@ -26,14 +26,15 @@ const (
 
 // head is the parsed header of an earlier request. Most clients repeat the same header, so it is parsed only once.
 type head struct {
-	text    string // from the end of the request line to the empty line
+	text    string // raw header lines, from the end of the request line to the empty line that ends them
 	request *http.Request
 }
 
 // maxKnown is the maximum size of a cached header, including its request line.
 const maxKnown = 2 << 10
 
-// heads caches the last two distinct headers of a connection.
+// heads caches the last two distinct HTTP request headers of a connection in parsed form, so that a client that
+// repeats its header is served without parsing it again.
 type heads struct {
 	known [2]head // usually one for reads and one for writes
 	next  int
@@ -106,8 +107,8 @@ func parseTarget(uri string) (*url.URL, error) {
 	return &url.URL{Path: uri}, nil
 }
 
-// unparsedBytes returns the bytes after the last request. It skips the empty line that old clients send
-// after the body of a POST, as net/http does.
+// unparsedBytes returns the bytes in the connection's read buffer that follow the last parsed request. It skips the
+// empty line that old clients send after the body of a POST, as net/http does.
 func (c *conn) unparsedBytes() []byte {
 	in := c.buffer[c.from:c.to]
 	for n := 0; c.posted && n < 4 && len(in) > 0 && (in[0] == '\r' || in[0] == '\n'); n++ {
@@ -153,7 +154,7 @@ func hasBareNewline(text []byte) bool {
 	return bytes.Count(text, []byte("\n")) != bytes.Count(text, lineEnd)
 }
 
-// findHead returns the cached head with which text begins, or nil.
+// findHead returns the cached, parsed HTTP header whose raw bytes are a prefix of text, or nil if there is none.
 func (h *heads) findHead(text []byte) *head {
 	for i := range h.known {
 		known := &h.known[i]
@@ -179,7 +180,8 @@ func (h *heads) parseHead(text []byte, line int) *head {
 	if err != nil || reader.Buffered() > 0 || !isPlain(r) {
 		return nil
 	}
-	r.Body = nil // the body refers to the pooled reader
+	// Drop the body, because it reads from a buffered reader that returns to a pool and is reused.
+	r.Body = nil
 	if len(text) > maxKnown {
 		return &head{text: string(text[line:]), request: r}
 	}

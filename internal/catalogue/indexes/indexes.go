@@ -38,10 +38,11 @@ func listSources(files *fileEntries) []source {
 // value, because a file with many replicas has many index entries.
 const bytesPerRecord = 64
 
-// countIndexed names the stored counter of the replicas that Build has indexed.
+// countIndexed names the stored counter of the replicas that the index backfill (Build) has processed so far.
 const countIndexed = "indexed-replicas"
 
-// Due reports whether Build has records to add.
+// Due reports whether the cluster has reached feature level 11, and existing records must still be added to the
+// indexes that this level introduces.
 func Due(v kv.View) (bool, error) {
 	if reached, err := kv.Reached(v, kv.Level11); err != nil || !reached {
 		return false, err
@@ -50,7 +51,7 @@ func Due(v kv.View) (bool, error) {
 	return !done, err
 }
 
-// Percent estimates how much of its work Build has done, from 0 to 99. It returns nil if no work is due.
+// Percent estimates the progress of the index backfill (Build), from 0 to 99. It returns nil if no backfill is due.
 func Percent(v kv.View) (*int, error) {
 	if due, err := Due(v); err != nil || !due {
 		return nil, err

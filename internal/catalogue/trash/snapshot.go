@@ -42,7 +42,7 @@ func TakeSnapshot(v kv.View, ref kv.Ref, d *did.DID, i int) (s *Snapshot, err er
 
 const snapshotFormat = 1
 
-// SnapshotKey returns the key of the snapshot of an entry.
+// SnapshotKey returns the store key of the Snapshot, the saved catalogue data of a file, for the trash entry id.
 func SnapshotKey(id uint64) []byte { return kv.AppendNumber([]byte{kv.TableTrashSnapshot}, id) }
 
 // AppendSnapshot appends the record of a snapshot, which ParseSnapshot reads.
@@ -76,7 +76,8 @@ func ParseSnapshot(b []byte) (s *Snapshot, err error) {
 	return s, err
 }
 
-// LoadSnapshot returns the snapshot of an entry that was a replica.
+// LoadSnapshot returns the catalogue data of a file that was saved with the trash entry id. The entry must be that
+// of a deleted replica, because other trash entries have no snapshot.
 func LoadSnapshot(v kv.View, id uint64) (*Snapshot, error) {
 	b, _, err := v.Get(SnapshotKey(id))
 	if err != nil {

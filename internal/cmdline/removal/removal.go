@@ -23,8 +23,9 @@ const (
 	pause = 200 * time.Millisecond
 )
 
-// Remove carries out a plan of Prepare. It moves the copies in usable folders to the trash itself, and returns the RSEs
-// whose copies are left to movers. After a failure, the same files can be removed again.
+// Remove removes the files of a plan that Prepare has made. It moves the copies in local folders that this process
+// can access to the trash itself, and returns the RSEs whose copies are left for movers to delete. After a failure,
+// the removal of the same files can be repeated.
 func (p *Plan) Remove(ctx context.Context) (left []string, err error) {
 	local := slices.DeleteFunc(slices.Sorted(maps.Keys(p.copies)), func(rse string) bool { return !slices.Contains(p.Folders, p.places[rse].Folder) })
 	if err := p.releaseLocks(ctx); err != nil {
@@ -49,23 +50,26 @@ func (p *Plan) Remove(ctx context.Context) (left []string, err error) {
 	return left, err
 }
 
-// Withdraw carries out a plan of PrepareReplacement: it marks the files as withdrawn, and moves their copies to
-// the trash. The caller then registers or restores the new content. The files keep their metadata and datasets, so
-// that a second run can finish after a failure.
+// Withdraw prepares files for new content, following a plan that PrepareReplacement has made. It sets their
+// availability to WITHDRAWN, so that no rule applies to them, and moves their copies to the trash. The caller then
+// registers or restores the new content. The files keep their metadata and datasets, so that a second run can finish
+// after a failure.
 func (p *Plan) Withdraw(ctx context.Context) error {
 	if err := p.setAvailability(ctx, "WITHDRAWN"); err != nil {
 		return err
 	}
-	// Give the originals a tombstone too. Otherwise the catalogue would keep the last good copy of each file.
+	// Mark the originals (the user's own files, registered where they lie) for deletion, and not only their copies.
+	// Otherwise the catalogue would protect the last good copy of each file from deletion.
 	if err := errors.Join(p.markObsolete(ctx, p.originals), p.markObsolete(ctx, p.copies)); err != nil {
 		return err
 	}
 	return p.trashAll(ctx)
 }
 
-// Replace withdraws the files, calls restore to bring their former content back from the trash, and puts that content
-// into their catalogued folders. It returns an error, and changes nothing, if such a folder is out of reach, or if no
-// trash would keep the present copies.
+// Replace rolls files back to an earlier version. It moves their present copies to the trash (Withdraw), and calls
+// restore to bring the earlier version back from the trash. It then writes that version over the user's original
+// files, in the folders from which they were registered. It returns an error, and changes nothing, if such a folder
+// is out of reach, or if no trash would keep the present copies.
 func (p *Plan) Replace(ctx context.Context, restore func(context.Context) error) error {
 	for _, err := range p.Unreached {
 		return Refusal("%v", err)
@@ -82,10 +86,12 @@ func (p *Plan) Replace(ctx context.Context, restore func(context.Context) error)
 	if err := restore(ctx); err != nil {
 		return err
 	}
-	// Restore the originals first, so that no rule asks for a copy at a path that still has other content.
+	// Write the restored version over the user's original files before making the files available again. Otherwise a
+	// rule could request a copy at a path that still holds the replaced version.
 	err := errors.Join(p.restoreOriginals(ctx), p.setAvailability(ctx, "AVAILABLE"))
-	// Attach the files again. A file without a replica in an in-place folder has left the catalogue, and the
-	// restore has put it back only into the datasets of its former content.
+	// Attach the files to the datasets that they were in before this call. Moving all replicas of a file to the
+	// trash has removed it from the catalogue, unless it has an original in a user's folder. Restoring it has
+	// attached it only to the datasets that the earlier version was in.
 	return errors.Join(err, inBatches(p.members, func(dataset client.DIDName, files []client.DIDName) error { return p.attachFiles(ctx, dataset, files) }))
 }
 
@@ -143,7 +149,8 @@ func whenUnlocked(request func() error) error {
 	}
 }
 
-// DropRecords deletes the replicas of files, which are given by RSE, from the catalogue. It touches no stored file.
+// DropRecords deletes replicas from the catalogue, and touches no stored file. files maps the name of each RSE to
+// the files whose replicas there are to be deleted.
 func DropRecords(ctx context.Context, api *client.Client, files map[string][]client.DIDName) error {
 	return inBatches(files, func(rse string, some []client.DIDName) error {
 		return whenUnlocked(func() error { return api.DeleteReplicas(ctx, rse, some) })
@@ -162,7 +169,8 @@ func (p *Plan) markObsolete(ctx context.Context, files map[string][]client.DIDNa
 	})
 }
 
-// runMover moves the obsolete copies at some RSEs to the trash, and reports whether that has failed for one of them.
+// runMover runs a mover in this process, which moves the replicas that are marked for deletion at the given RSEs to
+// the trash. It reports whether any of those moves has failed.
 func (p *Plan) runMover(ctx context.Context, rses []string) (failed bool, _ error) {
 	if len(rses) == 0 {
 		return false, nil

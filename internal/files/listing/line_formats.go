@@ -77,7 +77,8 @@ func (e *Entry) setChecksum(kind, text string) {
 
 var sumEscapes = strings.NewReplacer(`\\`, `\`, `\n`, "\n", `\r`, "\r")
 
-// unescapeSum unescapes the path of a line that md5sum has marked with a backslash.
+// unescapeSum unescapes the path in a line of md5sum's output. md5sum escapes special characters in a path, such as
+// a newline, and then starts the line with a backslash.
 func unescapeSum(e *Entry, group func(string) string) {
 	if group("more") != "" {
 		e.Path = sumEscapes.Replace(e.Path)

@@ -20,7 +20,7 @@ import (
 // batchBytes ends a batch of large files early, so that finished files become available soon.
 const batchBytes = 1 << 30
 
-// Put is `dapple put`.
+// Put is the command `dapple put`, which uploads local files to an RSE and registers them in a dataset.
 type Put struct {
 	cli.Session `embed:""`
 	Arguments   []string `arg:"" name:"path-then-dataset" sep:"none" help:"Files or folders, and then the dataset as SCOPE:NAME."`
@@ -30,7 +30,7 @@ type Put struct {
 	Options     options  `embed:""`
 }
 
-// upload is one run of put.
+// upload holds the state of one run of `dapple put`, which uploads local files into a dataset.
 type upload struct {
 	*Put
 	api      *client.Client

@@ -112,7 +112,7 @@ func Keep(ctx context.Context, api *client.Client, file client.DIDName, rule cli
 		return nil
 	}
 	if missing, failure := MissingRule(ctx, api, file, rule.Account, rse); failure == nil && missing == "" {
-		return nil // another run has added it
+		return nil // a concurrent command has added such a rule, so the replica is protected
 	}
 	return fmt.Errorf("movers may delete its copy at %s, and adding a rule to keep it has failed: %w", rse, err)
 }

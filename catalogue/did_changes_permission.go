@@ -25,10 +25,12 @@ type scopeEffect struct {
 	effect didEffect
 }
 
-// authorizeChanges refuses the command if the issuer lacks the permission for one of the collected changes, since feature level 10.
-// It checks every changed DID, whether the command names it, or reaches it as a child or through a path or an archive.
+// authorizeChanges refuses the command if the issuer lacks the permission for one of its changes to DIDs, since
+// feature level 10. It checks every changed DID, whether the command names it, or reaches it as a child or through
+// a path or an archive.
 //
-// Derived changes need no permission: a dataset's sum of events and its archive flag, and a DID's list of parents.
+// Derived changes need no permission: a dataset's total of physics events, its flag for containing archive files,
+// and a DID's list of parents.
 func (c *didChanges) authorizeChanges() error {
 	for _, d := range c.order {
 		var err error

@@ -136,7 +136,8 @@ type attachedFiles struct {
 
 func (a *attachedFiles) lacksSize(item int) bool { return a != nil && a.sizeless[item] }
 
-// changedRecord returns the record of a file that the command has changed, or nil.
+// changedRecord returns the updated DID of a file that the current command also registers at another RSE. It
+// returns nil for any other file.
 func (a *attachedFiles) changedRecord(ref kv.Ref) *did.DID {
 	if a == nil || a.elsewhere[ref] == nil {
 		return nil

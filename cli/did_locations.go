@@ -98,7 +98,7 @@ func (c *locationCount) countFile(name client.DIDName) error {
 	return nil
 }
 
-// datasetsAtOnce is the maximum number of datasets in one request.
+// datasetsAtOnce is the maximum number of datasets whose locations are looked up in one API request.
 const datasetsAtOnce = 500
 
 // countContainer counts the datasets below a container, visiting each collection once.

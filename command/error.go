@@ -42,7 +42,7 @@ func Errorf(code Code, format string, args ...any) *Error {
 	return &Error{Code: code, Message: fmt.Sprintf(format, args...)}
 }
 
-// CodeOf returns the code of a refusal, CodeOK for nil, and CodeInternal for any other error.
+// CodeOf returns the code of the *Error in err's chain, CodeOK for nil, and CodeInternal for any other error.
 func CodeOf(err error) Code {
 	var refusal *Error
 	switch {

@@ -37,10 +37,11 @@ func (r *replicaLists) routes() []edge.Route {
 // replicaListing is a request for a list of replicas.
 type replicaListing struct {
 	query query.ReplicaQuery
-	// wanted are the schemes that the client named explicitly.
+	// wanted are the URL schemes of PFNs, such as https, that the client named explicitly.
 	wanted      []string
 	contentType string
-	// brief omits optional attributes from a metalink, and glfn is the first path segment of each file's global name in it.
+	// brief and glfn apply to responses in the Metalink XML format. brief omits optional attributes. glfn is the
+	// first path segment of each file's global logical file name.
 	brief bool
 	glfn  string
 	// limit is the maximum number of PFNs per file, or -1 for all. order is the sort order of the PFNs, and client the
@@ -145,7 +146,7 @@ func pfnOrder(name string) (geo.Order, error) {
 	}
 }
 
-// readBody reads the fields of a list's body.
+// readBody parses the JSON body of a request to list replicas into l.
 func (l *replicaListing) readBody(body *rucio.Fields, limit int, scopes rucio.PathScopes) {
 	dids, err := scopes.ReadLooseDIDs(body.Object, limit)
 	body.Check(err)
@@ -202,7 +203,7 @@ func updatedAfter(fields rucio.Object) (int64, error) {
 	return rucio.ParseTime(key, text)
 }
 
-// sendReplicas streams the list.
+// sendReplicas looks up the replicas that l asks for, and streams them as the response.
 func (r *replicaLists) sendReplicas(req *edge.Request, l *replicaListing) {
 	v, ok := req.View()
 	if !ok {

@@ -36,7 +36,7 @@ type Config struct {
 	Progress func(stage string, compared int64)
 }
 
-// ErrConfig is returned, wrapped, by Copy and Compare for an invalid configuration.
+// ErrConfig is returned, wrapped, if the Config of a migration is invalid.
 var ErrConfig = errors.New("wrong setting")
 
 const maxClients = 64

@@ -153,7 +153,8 @@ func (r *run) countUserMetadata(did client.DIDName, there metadata, reason strin
 	}
 }
 
-// noteUnchangeable records the differences in a DID that the run cannot correct, such as its owner.
+// noteUnchangeable reports the differences between a DID at the source (from) and at the target (to) that the
+// migration cannot correct, such as its owner.
 func (r *run) noteUnchangeable(kind string, did client.DIDName, from, to fields) {
 	if owner := cmp.Or(to.text("account"), r.self); from.text("account") != owner && (to != nil || kind == kindFile) {
 		r.noteInexact(kind, nameOf(did), "it belongs to another account")

@@ -98,8 +98,8 @@ func (r *run) fetchReplicas(ctx context.Context, api *client.Client, files []cli
 	return all, nil
 }
 
-// addFromListing adds the replicas that a server lists for a domain, with paths taken from their PFNs. It
-// returns the files that still lack a path.
+// addFromListing adds the replicas that a server lists for a network domain ("lan", or "" for the default), with
+// paths taken from their PFNs. It returns the files that still lack a path.
 func (all replicasByFile) addFromListing(ctx context.Context, api *client.Client, rses storages, files []client.DIDName, domain string) (rest []client.DIDName, err error) {
 	query := client.ReplicaQuery{DIDs: files, AllStates: true, IgnoreAvailability: true, OnlyOwn: true, Domain: domain}
 	for file, err := range api.ListReplicas(ctx, query) {
@@ -121,8 +121,8 @@ func (all replicasByFile) addFromListing(ctx context.Context, api *client.Client
 	return rest, nil
 }
 
-// readDetails reads replicas with their locks and tombstones from a Dapple or a database. It returns nil if the
-// Dapple is too old for that.
+// readDetails reads replicas with their locks and tombstones from a Dapple cluster or from Rucio's SQL database. It
+// returns nil if the cluster's release is too old to report these details.
 func readDetails(ctx context.Context, api *client.Client, files []client.DIDName) (replicasByFile, error) {
 	type line struct {
 		Name, Type string

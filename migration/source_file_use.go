@@ -14,10 +14,10 @@ import (
 type fileUse int
 
 const (
-	useNone   fileUse = iota // the source has deleted the replica, or is about to
-	useCache                 // the source deletes the replica when it needs space
-	useKept                  // the source keeps the replica without a rule
-	useLocked                // a rule locks the replica
+	useNone   fileUse = iota // the migration's source catalogue has deleted the replica, or is about to
+	useCache                 // the migration's source catalogue deletes the replica when it needs space
+	useKept                  // the migration's source catalogue keeps the replica although no rule locks it
+	useLocked                // a rule in the migration's source catalogue locks the replica
 	// useOther means that the source catalogue uses the same physical file for another replica, or for other
 	// content.
 	useOther

@@ -10,8 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// deleter deletes replicas and quarantined files, and does the jobs of the trash. No other type takes a stored file
-// away. It is safe for concurrent use.
+// deleter deletes replicas and quarantined files, and moves files into and out of the trash. No other type removes
+// a stored file. It is safe for concurrent use.
 type deleter struct {
 	*worker
 	// scrubber reads a file's last copy before it is deleted as bad, to confirm that it really is damaged.
@@ -28,18 +28,21 @@ type deleter struct {
 	// resolving maps each local RSE folder whose symbolic links are still being resolved to the time at which that
 	// began. A folder that takes too long, as on a hanging disk, is skipped instead of queried again.
 	resolving sync.Map
-	// halfMoved has the time at which a storage copied a file to the trash but kept the original, by its PFN.
+	// halfMoved maps a PFN to the time at which its move to the trash stopped halfway: the storage copied the file,
+	// but refused to delete the original. The mover waits a day before it tries that move again.
 	halfMoved sync.Map
 	// unconfirmed has a trashReport for each file that was moved to the trash, keyed by client.Job, until the job
 	// is reported.
 	unconfirmed sync.Map
-	// extraLease is the time.Duration by which leases are extended for large files: see adjustLease.
+	// extraLease is the time.Duration added to new leases of deletion jobs after a job has outlasted its lease, as
+	// can happen when a large file is moved to the trash by copying.
 	extraLease atomic.Int64
-	// These are the counters of Progress and TrashProgress.
+	// For progress reports, these count the files that were deleted, moved to the trash, restored from it and
+	// purged from it. abandoned counts the restores and the deletions of quarantined files that were given up.
 	deleted, trashed, restored, purged, abandoned atomic.Int64
 }
 
-// stateAvailable is the letter for the state of a good replica in requests.
+// stateAvailable is the one-letter code of the replica state AVAILABLE in API requests.
 const stateAvailable = "A"
 
 // deletionJob is a replica to delete.
@@ -62,7 +65,7 @@ type deletionJob struct {
 	// Survivor is another replica of the file, which the catalogue protects from deletion until this job is
 	// reported.
 	Survivor *client.Source `json:"survivor"`
-	// SharedWith names a replica of another DID that is stored in the same file.
+	// SharedWith, if set, names a replica of another DID that uses the same physical file as the replica to delete.
 	SharedWith string `json:"shared_with"`
 	// UnchangedSince is the log time after which nothing should have modified the file. NeverArrivedSince is
 	// the time at which the replica was requested, if it has never been available. Both are in microseconds.
@@ -77,7 +80,7 @@ var errUnderWay = errors.New("the storage may still delete the file")
 
 func (j *deletionJob) key() string { return j.RSE + " " + j.Scope + ":" + j.Name }
 
-// isPurgeDue reports whether the file need not go to the trash.
+// isPurgeDue reports whether the file may be deleted permanently at once, instead of being moved to the trash.
 func (j *deletionJob) isPurgeDue() bool {
 	if j.Purge != nil {
 		return *j.Purge
@@ -85,7 +88,8 @@ func (j *deletionJob) isPurgeDue() bool {
 	return j.Trash != trashOn
 }
 
-// hasTrash reports whether the cluster has reached the feature level of the trash.
+// hasTrash reports whether the cluster that issued this job supports the trash for deleted files. A cluster that
+// does not yet support it leaves the field Trash empty.
 func (j *deletionJob) hasTrash() bool { return j.Trash == trashOn || j.Trash == trashOff }
 
 func (del *deleter) leaseDeletions(ctx context.Context, limit int, except []string) (tasks []task, more bool, err error) {

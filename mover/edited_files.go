@@ -17,8 +17,8 @@ import (
 
 // Bit rot leaves the modification time of a file unchanged, and an edit updates it. So a file that was modified
 // after it was registered or copied counts as changed, not as damaged: it holds a person's work, and nothing may
-// replace it. The exception is an RSE with hashed paths. People do not edit files there, so an overwritten file
-// counts as damaged.
+// replace it. The exception is an RSE whose paths are computed from hashes of the file names. People do not edit
+// files there, so an overwritten file counts as damaged.
 
 // errChanged is the error for a file that was modified after its registration.
 var errChanged = errors.New("the file was changed after its registration, and is left alone")

@@ -86,7 +86,7 @@ func (q *queue) renewLeases(ctx context.Context) {
 	}
 }
 
-// cancelLostJobs gives up the jobs whose lease was not kept.
+// cancelLostJobs cancels each of jobs that is not in kept, the jobs whose leases the catalogue has renewed.
 func (q *queue) cancelLostJobs(jobs, kept []client.Job) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

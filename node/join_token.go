@@ -23,7 +23,8 @@ func (c Config) joinToken() (string, error) {
 	return strings.TrimSpace(string(b)), nil
 }
 
-// checkJoinToken returns an error if this node's state says that a token does not admit a server.
+// checkJoinToken returns an error unless the join token with this digest lets the server join the cluster,
+// according to this node's copy of the replicated state.
 func (n *Node) checkJoinToken(digest [32]byte, serverID string) error {
 	v, err := n.machine.View()
 	if err != nil {

@@ -1,6 +1,7 @@
 package shadow
 
-// Outcome is the result of a request that passed through the proxy.
+// Outcome is the result of comparing Rucio's and Dapple's responses to a request that passed through the shadow
+// proxy, or the reason why they were not compared.
 type Outcome string
 
 // The outcomes. Every request has one of them.
@@ -11,7 +12,8 @@ const (
 	Known Outcome = "known"
 	// Different means that the responses differ in an unexpected way.
 	Different Outcome = "different"
-	// Passing means that the responses to a read differed, but were equal when the read was repeated.
+	// Passing means a temporary difference: Rucio's and Dapple's responses to a read differed, but were equal when
+	// the read was repeated.
 	Passing Outcome = "passing"
 	// Unanswered means that Dapple did not respond in time.
 	Unanswered Outcome = "unanswered"

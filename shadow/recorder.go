@@ -20,7 +20,7 @@ type recorder struct {
 	kept  []byte
 	size  int64
 	whole bool
-	// closed is set once the recorder has stopped copying.
+	// closed is set once the recorder has stopped keeping a copy of the HTTP body that is read through it.
 	closed bool
 }
 
@@ -69,7 +69,7 @@ func (r *recorder) hasEnded() bool {
 	return r.whole || r.length == 0
 }
 
-// dropCopy discards the copy and stops recording.
+// dropCopy discards the part of the HTTP body that was recorded so far, and stops recording.
 func (r *recorder) dropCopy() {
 	r.closed = true
 	r.held.Add(-int64(len(r.kept)))

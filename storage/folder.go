@@ -62,7 +62,7 @@ func (f *folder) checkPresent(ctx context.Context) error {
 func (f *folder) noAnswer() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.hangs = f.looking // the disk hangs only if the check is still running
+	f.hangs = f.looking // blame the disk only if the check that the folder exists is still blocked
 	return errNoAnswer
 }
 

@@ -19,7 +19,8 @@ type Replica interface {
 	// Open reads the file. The error is ErrMissing if the storage says that there is none. With exact, it returns only that very file:
 	// not one to which a server redirects, such as the page of a login.
 	Open(ctx context.Context, exact bool) (io.ReadCloser, error)
-	// Write writes the file, whole or not at all. It replaces one that is there: see Content.Displace.
+	// Write writes the file, completely or not at all. It overwrites an existing file, unless the callback
+	// c.Displace is set to move that file away first.
 	Write(ctx context.Context, c Content) error
 	// Delete deletes the file. One that does not exist is no error.
 	Delete(ctx context.Context) error
@@ -70,7 +71,8 @@ type Content struct {
 	Adler32 string // "" if it is not known
 	// From is the source replica.
 	From Replica
-	// Original describes the source if it is a local file that is not a replica.
+	// Original is the file information of the source, if that is a user's local file being uploaded and not a
+	// replica.
 	Original fs.FileInfo
 	// Open returns a reader for the data. It may be called several times.
 	Open func() (io.ReadCloser, error)
@@ -91,7 +93,8 @@ type Content struct {
 	// recognizable name, so that RemoveParts can delete it if it is left behind. In a local folder, Write also
 	// deletes the file's older temporary files, and syncs the folder before it returns.
 	Resumable bool
-	// SyncLater makes a Resumable write skip the sync of the folder. The caller must then call SyncNames.
+	// SyncLater makes a write with Resumable set skip the fsync of the parent folder. The caller must then sync the
+	// folders with SyncNames, so that the new file names survive a crash.
 	SyncLater bool
 	// Writer, if set, identifies the writing process. A Resumable upload to a WebDAV server derives the name of its
 	// temporary file from it, so that a retry overwrites the file that a killed upload left behind, even if the

@@ -22,7 +22,7 @@ func OpenAt(ctx context.Context, file Replica, offset int64) (io.ReadCloser, int
 		switch {
 		case err != nil && !hasWebStatus(err):
 			return nil, 0, err
-		case err != nil: // fall back to requesting the whole file, which reports any lasting error
+		case err != nil: // the server refused the range request; request the whole file, which reports any lasting error
 		case response.StatusCode == http.StatusOK:
 			return response.Body, 0, nil
 		case response.StatusCode == http.StatusPartialContent && strings.HasPrefix(response.Header.Get("Content-Range"), fmt.Sprintf("bytes %d-", offset)):

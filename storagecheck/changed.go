@@ -53,7 +53,8 @@ func readChanges(ctx context.Context, c *client.Client, rse string, since time.T
 	return changed, nil
 }
 
-// closeRevisions is the precision of revisionBefore: its result is at most this many revisions too early.
+// closeRevisions is the precision of the binary search for the change feed's revision at a given time. The result
+// is at most this many revisions too early.
 const closeRevisions = 10_000
 
 // revisionBefore finds, by binary search, a revision of the change feed shortly before the time
@@ -90,7 +91,8 @@ func revisionBefore(ctx context.Context, c *client.Client, since time.Time) (rev
 	return revision, true, nil
 }
 
-// nextChange returns the first event after a revision, or a heartbeat if there is none.
+// nextChange returns the first event of the change feed after a revision. If there is none, it returns the feed's
+// heartbeat, an event that reports no change.
 func nextChange(ctx context.Context, c *client.Client, revision uint64) (next client.Change, err error) {
 	for change, err := range c.Changes(ctx, client.ChangeQuery{Since: revision, Present: true, Heartbeats: true}) {
 		return change, err

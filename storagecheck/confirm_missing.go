@@ -29,11 +29,13 @@ type prover struct {
 	exists storage.Exists
 	// healthCheck returns an error if the storage's responses cannot be trusted.
 	healthCheck func(ctx context.Context) error
-	// broken is the first error of healthCheck. Once it is set, the storage gets no more queries.
+	// broken is the first error from checking that the storage's responses can be trusted. Once it is set, the
+	// storage gets no more queries.
 	broken error
 }
 
-// existence is the result of one existence query. The field there is valid only if err is nil.
+// existence is the result of asking a storage whether one file exists. The field "there" is valid only if err is
+// nil.
 type existence struct {
 	there bool
 	err   error

@@ -23,7 +23,7 @@ type overlaps struct {
 	outer []outerRSE
 }
 
-// outerRSE is an RSE whose folder contains that of the checked one.
+// outerRSE is another RSE whose storage folder is, or contains, the folder of the RSE being checked.
 type outerRSE struct {
 	name string
 	// folder is the checked RSE's folder relative to this RSE's: "", or a path that ends with a slash.
@@ -59,7 +59,8 @@ func findOverlaps(ctx context.Context, c *client.Client, own *client.RSEDetails)
 	return o, nil
 }
 
-// add notes how a protocol of another RSE overlaps with one of the checked RSE.
+// add records whether the storage folder of the RSE name contains that of the RSE being checked, or lies inside it.
+// own is a protocol of the checked RSE, and other is a protocol of the RSE name.
 func (o *overlaps) add(name string, own, other *client.Protocol) {
 	if !sameServer(own, other) {
 		return
@@ -115,7 +116,8 @@ func (o *overlaps) isInner(path string) bool {
 	return slices.ContainsFunc(o.inner, func(folder string) bool { return strings.HasPrefix(path, folder) || path == folder[:len(folder)-1] })
 }
 
-// readOuter adds a record for each replica that an outer RSE has in the folder of the checked one.
+// readOuter lists the replicas of other, an RSE whose storage folder contains that of the RSE being checked. It
+// calls add for each replica inside the checked folder, so that its file is not reported as uncatalogued.
 func (c *check) readOuter(ctx context.Context, other outerRSE, add func(record) error) error {
 	text, err := c.Client.Reading(client.Reads{Level: client.Linearizable}).DumpReplicas(ctx, other.name)
 	if err != nil {

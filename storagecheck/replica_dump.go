@@ -19,15 +19,17 @@ const (
 	stateUpdated = "~"
 )
 
-// dumpReader converts the lines of a replica dump to records.
+// dumpReader converts the lines of a replica dump to records: strings that a storage check sorts by path, to
+// compare the catalogue with a listing of the storage.
 type dumpReader struct {
 	name string // the dump's name, for messages
-	rse  string // only lines of this RSE count
+	rse  string // the RSE being checked; the dump's lines for other RSEs are skipped
 	from source
 	// isFile is set if the dump comes from a file, and not from the live catalogue.
 	isFile bool
-	// cutoff is the time of the listing. A replica updated from then on gets the pseudo-state
-	// stateChanged or stateUpdated. The zero time disables the cutoff.
+	// cutoff is the time at which the storage's files were listed. The listing may be out of date for a replica
+	// updated from then on, so its state is replaced by the marker stateChanged or stateUpdated. The zero time
+	// disables the cutoff.
 	cutoff time.Time
 	// measures is set if the check also compares the sizes and checksums of files, and not only their paths.
 	measures bool
@@ -35,8 +37,8 @@ type dumpReader struct {
 	pathless int64
 }
 
-// recordOf returns the record of a replica. If the replica's path differs from its cleaned form,
-// the record holds both.
+// recordOf encodes a replica's path, state and DID as a record, the string that a storage check sorts by path. If
+// the replica's path differs from its cleaned form, the record holds both.
 func (r *dumpReader) recordOf(replica *dump.Replica) record {
 	own := strings.TrimPrefix(replica.Path, "/")
 	said := replicaRecord(r.from, cleanPath(own), replica.State, replica.Scope, replica.Name)

@@ -13,7 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/dump"
 )
 
-// Files is a set of files.
+// Files is a set of file DIDs, identified by scope and name.
 type Files map[client.DIDName]struct{}
 
 // UndoLost undoes a mistaken DeclareLost: it makes the replicas in a list of lost files, as Run

@@ -65,8 +65,8 @@ func (k *KeyFile) secureServer(ctx context.Context, c *trackedConn) (net.Conn, e
 	return nil, errNoKey
 }
 
-// secureClient proves to a dialled peer that this node has the file's first key, and verifies the peer's proof
-// of the same key.
+// secureClient proves to a dialled peer that this node has the first cluster key in the key file, and verifies the
+// peer's proof of the same key.
 func (k *KeyFile) secureClient(ctx context.Context, c *trackedConn) (net.Conn, error) {
 	secure := tls.Client(c, k.configs.client)
 	exporter, err := handshakeAndBind(ctx, secure)

@@ -16,7 +16,7 @@ import (
 // run concurrently, at most one per connection.
 type Handler func(ctx context.Context, body []byte) (command.Code, []byte)
 
-// Method is one row of the table of internal calls.
+// Method describes one kind of remote call that the nodes of a cluster make to each other.
 type Method struct {
 	// Name is the method's label in metrics and messages.
 	Name string
@@ -26,7 +26,8 @@ type Method struct {
 	Handle Handler
 }
 
-// Transport is one node's end of the port: it accepts and dials. It is safe for concurrent use.
+// Transport accepts and dials the connections between this node and the other nodes of the cluster. It is safe for
+// concurrent use.
 type Transport struct {
 	cfg       Config
 	listener  net.Listener

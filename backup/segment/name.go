@@ -16,7 +16,7 @@ type Named struct {
 	First, Last uint64
 }
 
-// Suffix is the file name extension of a segment.
+// Suffix is the file name extension of a segment, a file with a backed-up range of Raft log entries.
 const Suffix = ".log"
 
 var validName = regexp.MustCompile(`^dapple-([0-9a-f]{8})-([0-9]{12,20})-([0-9]{12,20})\` + Suffix + `$`)
@@ -26,8 +26,8 @@ func Name(h *Header) string {
 	return fmt.Sprintf("dapple-%s-%012d-%012d%s", backup.ClusterPart(h.Cluster), h.First, h.Last, Suffix)
 }
 
-// Of returns the segments of a cluster among some files, in the order of the log. Files with other names
-// are left out.
+// Of returns the file names that belong to a cluster's backed-up Raft log segments, parsed and in log order. Files
+// with other names are left out.
 func Of(cluster string, names []string) (all []Named) {
 	for _, name := range names {
 		match := validName.FindStringSubmatch(name)

@@ -87,7 +87,8 @@ func (n *changeNames) appendChange(b []byte, c *Change) []byte {
 	return b
 }
 
-// flagsOf returns the flags of an event, except those for checksums.
+// flagsOf returns the bit flags that say which fields the encoding of a change feed event has, except the flags for
+// checksums.
 func (n *changeNames) flagsOf(c *Change) (flags uint64) {
 	switch {
 	case c.Ref == kv.Ref{}:
@@ -140,7 +141,8 @@ func checksumFlag(text string, canonical bool, asBytes, asText uint64) uint64 {
 	}
 }
 
-// appendRSE appends the index of an RSE among those of the record, and its name if it is new there.
+// appendRSE encodes an RSE as its index in the list of RSEs that the current change feed record has named. If the
+// record has not named the RSE yet, the name follows the index.
 func (n *changeNames) appendRSE(b []byte, name string) []byte {
 	for i, known := range n.rses {
 		if known == name {

@@ -12,14 +12,15 @@ import (
 type Feed struct {
 	// Through is the last revision whose events have been trimmed, or 0 if none have.
 	Through uint64
-	// Total is the size of all records ever written, in bytes.
+	// Total is the size in bytes of all records ever written to the change feed, including trimmed ones.
 	Total uint64
 }
 
 // SystemFeed is the name of the system key under which the state machine stores Feed.
 const SystemFeed = "feed"
 
-// GetFeed returns the description of the feed. It is zero before the first record.
+// GetFeed returns how far the change feed has been trimmed, and how many bytes were ever written to it. Both are
+// zero before the feed's first record.
 func GetFeed(v kv.View) (Feed, error) {
 	value, found, err := v.Get(kv.SystemKey(SystemFeed))
 	if err != nil || !found {
@@ -30,8 +31,8 @@ func GetFeed(v kv.View) (Feed, error) {
 	return f, kv.RecordError(r.Done(), "system record", SystemFeed)
 }
 
-// PutFeed stores the value that GetFeed returns. Only the state machine calls it, after the
-// commands of an entry.
+// PutFeed stores how far the change feed has been trimmed, and how many bytes were ever written to it. Only the
+// state machine calls it, after the commands of a Raft log entry.
 func PutFeed(tx kv.Writer, f Feed) {
 	b := binary.AppendUvarint([]byte{kv.SystemFormat}, f.Through)
 	tx.Put(kv.SystemKey(SystemFeed), binary.AppendUvarint(b, f.Total))
@@ -121,7 +122,7 @@ func (n *changeResolver) resolveNames(e *Event) (err error) {
 	return err
 }
 
-// scopeName returns the name of a scope, or "" for 0, which is none.
+// scopeName returns the name of the scope with an id. For id 0, which stands for no scope, it returns "".
 func (n *changeResolver) scopeName(id uint32) (string, error) {
 	if id == 0 {
 		return "", nil
@@ -160,8 +161,9 @@ func FindTrim(v kv.View, before int64, most uint64) (through uint64, err error) 
 	return low, nil
 }
 
-// Trim returns the description of the feed after a TrimChanges command. due is false if there is nothing to trim. The
-// state machine deletes the records. Only the cluster itself proposes the command, so it needs no permission.
+// Trim returns f updated for a TrimChanges command, which drops the oldest events of the change feed. due is false
+// if there is nothing to trim. The state machine deletes the records. Only the cluster itself proposes the command,
+// so it needs no permission.
 func Trim(f Feed, at kv.Stamp, c *command.TrimChanges) (trimmed Feed, due bool, err error) {
 	if c.Through >= at.Revision {
 		return f, false, command.Errorf(command.CodeInvalidValue, "changes that are yet to come cannot be trimmed")
@@ -172,7 +174,7 @@ func Trim(f Feed, at kv.Stamp, c *command.TrimChanges) (trimmed Feed, due bool, 
 	return Feed{Through: c.Through, Total: f.Total}, true, nil
 }
 
-// Range returns the bounds of the keys of all records up to a revision, for Scan.
+// Range returns the key range to scan for all change feed records up to and including the revision through.
 func Range(through uint64) (low, high []byte) {
 	return []byte{kv.TableChange}, changeKey(through + 1)
 }

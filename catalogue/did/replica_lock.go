@@ -80,7 +80,7 @@ func (r *Replica) CheckUnlocked(v kv.View, scope, name, rse string) error {
 	if !found || len(record) < 1+ruleIDBytes {
 		return fmt.Errorf("%w: %s is locked by rule %d, which does not exist", kv.ErrRecord, name, r.Locks[0])
 	}
-	id := hex.EncodeToString(record[1 : 1+ruleIDBytes]) // after the format byte, see rule.AppendRecord
+	id := hex.EncodeToString(record[1 : 1+ruleIDBytes]) // a stored rule begins with a format byte, then its id
 	others := ""
 	if len(r.Locks) > 1 {
 		others = fmt.Sprintf(" and %d others", len(r.Locks)-1)

@@ -14,7 +14,7 @@ import (
 // storage may resolve several paths to one file, such as /a//b and /%61/b to /a/b. So since feature level 9,
 // kv.TablePlainPath also stores the normalized form (names.PlainPath) of each path that is not normalized.
 
-// PutPath adds the path of a replica at a non-deterministic RSE to the indexes.
+// PutPath adds a replica at a non-deterministic RSE to the indexes that find a file by its path.
 func PutPath(tx kv.Writer, element uint32, path string, file kv.Ref) error {
 	tx.Put(RSEPathKey(element, path), kv.AppendRef(nil, file))
 	key, err := plainPathKey(tx, element, path, file)
@@ -24,7 +24,7 @@ func PutPath(tx kv.Writer, element uint32, path string, file kv.Ref) error {
 	return err
 }
 
-// DeletePath removes the path of a replica at a non-deterministic RSE from the indexes.
+// DeletePath removes a replica at a non-deterministic RSE from the indexes that find a file by its path.
 func DeletePath(tx kv.Writer, element uint32, path string, file kv.Ref) error {
 	tx.Delete(RSEPathKey(element, path))
 	key, err := plainPathKey(tx, element, path, file)
@@ -34,7 +34,8 @@ func DeletePath(tx kv.Writer, element uint32, path string, file kv.Ref) error {
 	return err
 }
 
-// plainPathKey returns the entry of a path in kv.TablePlainPath, or nil if it has none.
+// plainPathKey returns a replica's key in the index of normalized paths. It returns nil if the path is already
+// normalized, or below feature level 9, which adds that index.
 func plainPathKey(v kv.View, element uint32, path string, file kv.Ref) ([]byte, error) {
 	if names.PlainPath(path) == path {
 		return nil, nil

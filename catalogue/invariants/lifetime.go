@@ -76,7 +76,8 @@ func (c *invariants) checkEndingMark(key, value []byte) {
 	requireCanonical(value, nil)
 }
 
-// checkFileStep checks that the stored progress of a file's removal refers to a file.
+// checkFileStep checks a record that tracks the removal of a file over several commands. The record must be
+// well-formed, and its DID must exist and be a file.
 func (c *invariants) checkFileStep(key, value []byte) {
 	mustParse(value, catalogue.ParseFileStep, catalogue.AppendFileStep)
 	d := mustGet(did.MustLoad(c.v, mustGet(kv.ParseRef(key))))
@@ -89,7 +90,8 @@ func (c *invariants) checkEndedChild(key, value []byte) {
 	require(a.Child != command.TypeFile || ended != command.TypeContainer, "a file in a container")
 }
 
-// checkEndedParent checks the record that saves a former parent of an expired collection for a restore.
+// checkEndedParent checks a record that remembers which container an expired collection was attached to. The record
+// is kept so that restoring the collection can attach it again.
 func (c *invariants) checkEndedParent(key, value []byte) {
 	_, a := c.checkKeptAttachment(key, value)
 	require(a.Child != command.TypeFile, "of a file")

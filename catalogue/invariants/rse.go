@@ -135,7 +135,7 @@ func (c *invariants) checkLimit(key, value []byte) {
 	requireCanonical(value, binary.AppendVarint([]byte{rse.LimitFormat}, limit))
 }
 
-// requireKeyEnd requires that nothing is left of a key.
+// requireKeyEnd fails the check if rest, the bytes that remain after a key was parsed, is not empty.
 func requireKeyEnd(rest []byte) {
 	if len(rest) != 0 {
 		must(kv.ErrKey)

@@ -26,7 +26,8 @@ func (c *invariants) rseIndexCheck(table byte) func(key, value []byte) {
 	}
 }
 
-// checkRSELock checks that an entry in the index of dataset locks names a lock at that RSE.
+// checkRSELock checks an entry in the index that lists dataset locks by RSE. The lock must exist and include the
+// RSE under which it is listed.
 func (c *invariants) checkRSELock(key, value []byte) {
 	id, rest := mustGet2(kv.ParseID(key))
 	lock := append([]byte{kv.TableDatasetLock}, rest...)

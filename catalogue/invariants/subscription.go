@@ -14,15 +14,15 @@ func (c *invariants) checkSubscription(key, value []byte) {
 	requireCanonical(value, subscription.AppendRecord(nil, s))
 }
 
-// checkUnmatched checks the key of a collection that subscriptions have yet to match. The collection
-// may no longer exist.
+// checkUnmatched checks the encoding of an entry in the queue of collections that have yet to be compared with the
+// subscriptions' filters. The collection may no longer exist.
 func (c *invariants) checkUnmatched(key, value []byte) {
 	mustGet(kv.ParseRef(key))
 	requireCanonical(value, nil)
 }
 
-// checkEdited checks an entry for a collection that subscriptions must match again. The collection may
-// no longer exist.
+// checkEdited checks the encoding of an entry in the queue of collections whose metadata has changed, and which
+// must therefore be compared with the subscriptions' filters again. The collection may no longer exist.
 func (c *invariants) checkEdited(key, value []byte) {
 	_, earlier, err := subscription.ParseEdited(key, value)
 	mustGet(earlier, err)

@@ -23,11 +23,11 @@ type State struct {
 	Replicas map[[2]string]Replica         // by DID and RSE name
 	Attached map[[2]string]command.DIDType // the child's type, by collection and child
 	Packed   map[[2]string]bool            // the files in archives, by archive and file
-	Bad      map[[2]string]string          // the sorted state letters of the declarations about each replica
+	Bad      map[[2]string]string          // by DID and RSE name: one state letter per bad-replica report, sorted
 	Scopes   map[string]string
 }
 
-// DID is a file or collection.
+// DID holds the fields of a file or collection that a replay of the change feed must reproduce.
 type DID struct {
 	Type            command.DIDType
 	Bytes           uint64
@@ -36,7 +36,8 @@ type DID struct {
 	Monotonic, Open bool
 }
 
-// Replica is a replica; State is its name in the API.
+// Replica holds the fields of a replica that a replay of the change feed must reproduce. State is the replica's
+// state as the API spells it.
 type Replica struct {
 	State     string
 	Path      string

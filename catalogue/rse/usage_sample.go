@@ -8,9 +8,10 @@ import (
 )
 
 const (
-	// sampleInterval is the time between two samples of a usage history, in microseconds.
+	// sampleInterval is the time between two samples in a history of storage usage, in microseconds.
 	sampleInterval = 24 * 3600 * 1_000_000
-	// maxSamples is the maximum number of samples kept. The record of a history is written once per interval.
+	// maxSamples is the maximum number of daily samples in a history of storage usage. All samples are stored in
+	// one record, which is rewritten once per day.
 	maxSamples = 366
 )
 
@@ -22,7 +23,7 @@ type Sample struct {
 
 const samplesFormat = 1
 
-// AppendSamples appends the record of a history, which ParseSamples reads.
+// AppendSamples encodes a history of storage usage and appends it to b. ParseSamples decodes it.
 func AppendSamples(b []byte, samples []Sample) []byte {
 	b = append(b, samplesFormat)
 	for _, s := range samples {
@@ -32,7 +33,7 @@ func AppendSamples(b []byte, samples []Sample) []byte {
 	return b
 }
 
-// ParseSamples decodes the record of a history.
+// ParseSamples decodes a stored history of storage usage: the numbers of files and bytes over time.
 func ParseSamples(b []byte) (samples []Sample, err error) {
 	r := kv.NewRecordReader(b, samplesFormat)
 	for r.Err() == nil && len(r.Rest) > 0 {
@@ -41,7 +42,7 @@ func ParseSamples(b []byte) (samples []Sample, err error) {
 	return samples, kv.RecordError(r.Done(), "history of", "a usage")
 }
 
-// GetSamples returns the history under a key, the oldest sample first.
+// GetSamples returns the history of storage usage that is stored under a key, the oldest sample first.
 func GetSamples(v kv.View, key []byte) ([]Sample, error) {
 	b, found, err := v.Get(key)
 	if err != nil || !found {
@@ -72,7 +73,8 @@ func appendSample(tx changes.Tx, key []byte, s Sample) error {
 // Week is a week in microseconds.
 const Week = 7 * 24 * 3600 * 1_000_000
 
-// mondayShift is the time from a Monday to 1970-01-01, which was a Thursday.
+// mondayShift is three days in microseconds. Unix time starts on a Thursday, so adding this shift makes weeks start
+// on Monday.
 const mondayShift = 3 * 24 * 3600 * 1_000_000
 
 // WeekOf returns when the week of a time began, on Monday at 0:00 UTC. Both are in microseconds.

@@ -23,7 +23,8 @@ func Locks(v kv.View, r *Rule) iter.Seq2[Lock, error] {
 	return LocksWithin(v, r, func() bool { return true })
 }
 
-// LocksWithin is like Locks, but calls within before each file and stops when it returns false.
+// LocksWithin returns each lock that a rule holds on a replica. It calls within before it reads each file, and
+// stops early if within returns false.
 func LocksWithin(v kv.View, r *Rule, within func() bool) iter.Seq2[Lock, error] {
 	return kv.Rows(func(yield func(Lock) bool) error {
 		return visitFiles(v, r, within, func(ref kv.Ref, d *did.DID) bool { return r.yieldLocks(ref, d, yield) })
@@ -134,8 +135,8 @@ func AllDatasetLocks(v kv.View) iter.Seq2[DatasetLock, error] {
 	return kv.Records(v, low, kv.PrefixEnd(low), ParseDatasetLock)
 }
 
-// DatasetLocksAt returns the locks on datasets at an RSE, in the order of AllDatasetLocks. Until the index by RSE
-// is complete, it returns the other locks too.
+// DatasetLocksAt returns the locks on datasets at an RSE, in key order. Until the index of locks by RSE is
+// complete, it also returns the locks at other RSEs, so the caller must filter them.
 func DatasetLocksAt(v kv.View, rse uint32) iter.Seq2[DatasetLock, error] {
 	return kv.Rows(func(yield func(DatasetLock) bool) error {
 		low := []byte{kv.TableDatasetLock}
@@ -152,7 +153,8 @@ func DatasetLocksOf(v kv.View, dataset kv.Ref) iter.Seq2[DatasetLock, error] {
 	return kv.Records(v, low, kv.PrefixEnd(low), ParseDatasetLock)
 }
 
-// ListedLock is a dataset lock for a listing. Its state comes from Rule, and its size from Dataset.
+// ListedLock is a rule's lock on a dataset, with the details that an API response shows. The lock has no state or
+// size of its own: they come from the fields Rule and Dataset.
 type ListedLock struct {
 	Scope, Name string
 	Dataset     *did.DID
@@ -160,7 +162,8 @@ type ListedLock struct {
 	Account     string
 }
 
-// Lock loads the names, the dataset and the rule of a dataset lock.
+// Lock prepares a dataset lock for an API response. It loads the dataset, the rule, and the names of the scope and
+// the account.
 func (n *Names) Lock(l *DatasetLock) (*ListedLock, error) {
 	listed := &ListedLock{Name: l.Dataset.Name}
 	var err error

@@ -22,7 +22,8 @@ const historyFormat = 1
 
 func historyPrefix(ref kv.Ref) []byte { return kv.AppendRef0([]byte{kv.TableRuleHistory}, ref) }
 
-// addHistory stores a snapshot of a rule, which outlives the rule. A second snapshot in the same command replaces the first.
+// addHistory adds a snapshot of a rule to the rule history of its DID, where it stays after the rule is deleted. A
+// second snapshot in the same command replaces the first.
 func (b *ruleBook) addHistory(r *Rule) {
 	key := kv.AppendNumber(kv.AppendNumber(historyPrefix(r.DID), uint64(b.at.Time)), r.Number)
 	b.tx.Put(key, AppendPast(nil, r))
@@ -32,13 +33,13 @@ func (b *ruleBook) addHistory(r *Rule) {
 const (
 	// maxHistoryEntries is the maximum number of entries in the history of a DID. Each rule has about two.
 	maxHistoryEntries = 100
-	// maxPrunedPerEntry is the maximum number of history entries removed per new entry. It exceeds 1, so that overlong
-	// histories from below feature level 9 shrink.
+	// maxPrunedPerEntry is the maximum number of old entries removed from a DID's rule history per new entry. It
+	// exceeds 1, so that overlong histories that were written before feature level 9 shrink.
 	maxPrunedPerEntry = 2
 )
 
-// pruneHistory bounds the history after the command has added to it. It deletes the oldest entries of DIDs that
-// have too many, and expired entries of any DID.
+// pruneHistory limits the size of the rule history (the stored snapshots of rules) after a command has added to it.
+// It deletes the oldest entries of DIDs that have too many, and expired entries of any DID.
 func (b *ruleBook) pruneHistory() error {
 	for _, ref := range b.withNewHistory {
 		if err := pruneDIDHistory(b.tx, historyPrefix(ref)); err != nil {
@@ -54,7 +55,7 @@ func (b *ruleBook) pruneHistory() error {
 	})
 }
 
-// pruneDIDHistory deletes the oldest entries of a DID beyond maxHistoryEntries.
+// pruneDIDHistory deletes the oldest rule snapshots of a DID if it has more than maxHistoryEntries.
 func pruneDIDHistory(tx changes.Tx, prefix []byte) error {
 	var oldest [][]byte
 	n := 0
@@ -73,7 +74,7 @@ func pruneDIDHistory(tx changes.Tx, prefix []byte) error {
 	return nil
 }
 
-// historyTime returns the log time in the key of an entry.
+// historyTime returns the time at which a rule snapshot was taken, from its key in the rule history.
 func historyTime(key []byte) (int64, error) {
 	_, rest, err := kv.ParseRef0(key[1:])
 	if err != nil {
@@ -88,7 +89,7 @@ func AppendPast(b []byte, r *Rule) []byte {
 	return AppendRecord(binary.AppendUvarint(append(b, historyFormat), r.Number), r)
 }
 
-// ParsePast decodes an entry of the history from its key and its value.
+// ParsePast decodes a stored snapshot of a rule from its key and value in the rule history.
 func ParsePast(key, value []byte) (Past, error) {
 	at, err := historyTime(key)
 	if err != nil {

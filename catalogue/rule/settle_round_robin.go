@@ -70,7 +70,7 @@ func (q *settleQueue) addWaitingRule(u *Unsettled, number uint64) error {
 
 // maxSkippedTurns is the maximum number of rules that a command skips in the round robin of lock updates. One
 // rule's updates may cost so much that the command is refused. The leader then retries with one rule at a time, and
-// skips the rules before it (command.CarryOutRules.Turn).
+// each retry says how many rules to skip, so that the costly rule does not block the others.
 const maxSkippedTurns = 1000
 
 // settleInTurns processes the queued lock updates round-robin, one rule at a time, until none is left or the
@@ -168,7 +168,7 @@ func (s *settler) takeTurn(t turn) error {
 		if err != nil {
 			return err
 		}
-		if !found { // a stale key, left behind because the rule changed its account while it was queued
+		if !found { // the lock update is no longer queued; a change of the rule's account left this key behind
 			s.tx.Delete(key)
 			continue
 		}

@@ -22,7 +22,8 @@ const (
 	// maxMovedPerCommand is the maximum number of requests that a command moves into the queues of their activities,
 	// either from the queue used below feature level 9 or because their lease has expired.
 	maxMovedPerCommand = 2000
-	// maxQueuesPerCommand is the maximum number of queues that a command reads. Each command starts at a different RSE.
+	// maxQueuesPerCommand is the maximum number of queues of waiting copies that one lease command reads. Each
+	// command starts at a different RSE, so that every queue is read eventually.
 	maxQueuesPerCommand = 5000
 	// limitCost charges the evaluation of transfer limits to a command's budget of queue reads. Each limit selects
 	// RSEs by an expression. Matching one RSE against limitCost bytes of such expressions counts as reading one
@@ -36,17 +37,17 @@ type Leases struct {
 	at     kv.Stamp
 	until  int64
 	mover  *Mover
-	sorted bool // set since feature level 9: each activity has its own queue
+	sorted bool // whether waiting copies have one queue per activity, as they do since feature level 9
 	limits *limits
 	shares map[activityID]uint64
 	draws  uint64
-	queues int // the number of queues that the command may still read
+	queues int // how many more queues of waiting copies this lease command may read
 	old    int // how many more requests the command may migrate from the queue used below feature level 9
 	// full caches which counters of running copies are at their limits. links caches the limits of each pair of source
 	// and destination. Many copies need the same ones.
 	full  map[counterKey]bool
 	links map[Link]bounds
-	// sources are the source RSEs whose limits the command has already looked up.
+	// sources is the set of source RSEs whose transfer limits this lease command has already looked up.
 	sources map[uint32]bool
 	// Compared is the cost of finding the transfer limits of source RSEs: one for each RSE, plus more if the limits
 	// have long RSE expressions. The caller subtracts it from the amount of work that the command may still do.

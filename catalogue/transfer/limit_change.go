@@ -15,7 +15,8 @@ import (
 const (
 	// maxLimits is the maximum number of transfer limits. Each is compared with each RSE to which a mover copies.
 	maxLimits = 1000
-	// maxSpeed is the highest speed in bytes per second, so that times cannot overflow.
+	// maxSpeed is the highest speed that a transfer limit may set, in bytes per second. The cap prevents integer
+	// overflow when transfer times are computed from the speed.
 	maxSpeed = 1_000_000_000_000
 )
 
@@ -78,7 +79,8 @@ func DeleteLimit(tx changes.Tx, at kv.Stamp, c *command.DeleteTransferLimit) ([]
 	return nil, nil
 }
 
-// namedLimit is a command that names a limit.
+// namedLimit is a command that sets or deletes a transfer limit. Its methods return the fields that identify the
+// limit.
 type namedLimit interface {
 	GetRseExpression() string
 	GetActivity() string

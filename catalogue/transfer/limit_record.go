@@ -26,7 +26,7 @@ type Limit struct {
 	Copies int64
 	// Speed limits the average bytes per second that movers lease. 0 means no limit.
 	Speed uint64
-	// Created and Updated are log times in microseconds.
+	// Created and Updated are the times of the commands that created and last changed the limit, in microseconds.
 	Created, Updated int64
 }
 
@@ -41,13 +41,13 @@ func (l *Limit) key() []byte {
 	return key
 }
 
-// ID returns the id in the API, 32 hexadecimal digits.
+// ID returns the transfer limit's id in the API: 32 hexadecimal digits, derived from a hash of its key.
 func (l *Limit) ID() string {
 	sum := sha256.Sum256(l.key())
 	return hex.EncodeToString(sum[:16])
 }
 
-// AppendLimit appends the record of a limit, which ParseLimit reads.
+// AppendLimit encodes a transfer limit and appends it to b. ParseLimit decodes it.
 func AppendLimit(b []byte, l *Limit) []byte {
 	b = binary.AppendUvarint(binary.AppendVarint(append(b, limitFormat), l.Copies), l.Speed)
 	return binary.AppendVarint(binary.AppendVarint(b, l.Created), l.Updated-l.Created)
@@ -83,7 +83,7 @@ type limits struct {
 	all []parsedLimit
 	// ofSources is set if any limit concerns source RSEs or links.
 	ofSources bool
-	// length is the total length of all expressions in bytes.
+	// length is the total length in bytes of the RSE expressions of all transfer limits.
 	length int
 }
 
@@ -101,7 +101,7 @@ type bound struct {
 // bounds holds the transfer limits of one RSE or link. In its keys, only the direction and the activity are set.
 type bounds map[counterKey]bound
 
-// rseLimits are the limits that apply at an RSE.
+// rseLimits are the transfer limits that apply at an RSE.
 type rseLimits struct {
 	bounds
 	// sends and takes are the indexes in limits.all of the link limits that have this RSE as their source and as

@@ -19,9 +19,11 @@ type ActivityLoad struct {
 }
 
 const (
-	// loadPeriod is the length of the period over which attempts are aggregated, in microseconds.
+	// loadPeriod is the length of the period over which the copy attempts between two RSEs are totalled, in
+	// microseconds.
 	loadPeriod int64 = 10 * 60 * 1_000_000
-	// keptPeriods is the number of periods that a link keeps: six hours plus the current period.
+	// keptPeriods is the number of ten-minute periods for which the transfer statistics of a pair of RSEs are kept:
+	// six hours plus the current period.
 	keptPeriods = 37
 	// hourPeriods is the number of periods before the current one that count as the last hour.
 	hourPeriods = 6
@@ -36,7 +38,8 @@ func linkKey(link Link) []byte {
 	return kv.AppendID(kv.IDKey(kv.TableLinkLoad, link.Source), link.Destination)
 }
 
-// countOnLink counts an attempt on its link, if its source is known. A period's record overwrites that of six hours earlier.
+// countOnLink adds a copy attempt to the statistics of its source and destination RSE, if the source is known.
+// There is one record per ten-minute period, which overwrites the record of about six hours earlier.
 func countOnLink(tx changes.Tx, t *Try) error {
 	if t.Source == 0 {
 		return nil
@@ -108,7 +111,8 @@ func ParseLoads(b []byte) (period int64, loads []ActivityLoad, err error) {
 // LinkLoad holds the recent transfer statistics of a link.
 type LinkLoad struct {
 	Link
-	// Hour and SixHours are the totals by activity, in no order. Both include the current period.
+	// Hour and SixHours are the transfer totals of the last hour and the last six hours, by activity, in no order.
+	// Both include the current, unfinished ten-minute period.
 	Hour, SixHours []ActivityLoad
 }
 
@@ -149,7 +153,8 @@ func parseLink(key []byte) (link Link, err error) {
 	return Link{binary.BigEndian.Uint32(key[1:]), binary.BigEndian.Uint32(key[5:])}, nil
 }
 
-// add adds the record of one period to the totals, unless it is over six hours old. now is the current period.
+// add adds value, the encoded transfer counts of one ten-minute period, to the totals in l, unless that period is
+// over six hours old. now is the number of the current period.
 func (l *LinkLoad) add(now int64, value []byte) error {
 	period, loads, err := ParseLoads(value)
 	if err != nil {
@@ -164,7 +169,8 @@ func (l *LinkLoad) add(now int64, value []byte) error {
 	return nil
 }
 
-// AddLoads adds loads to sums, by activity.
+// AddLoads adds the counts of copies, bytes and failures in loads to the entries of sums that have the same
+// activity. It appends the activities that sums lacks, and returns the result.
 func AddLoads(sums, loads []ActivityLoad) []ActivityLoad {
 	for _, l := range loads {
 		i := indexOfActivity(sums, l.Activity)

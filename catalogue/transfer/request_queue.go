@@ -152,13 +152,13 @@ type Counts struct {
 
 const countsFormat = 1
 
-// AppendCounts appends the record of counts, which ParseCounts reads.
+// AppendCounts encodes the numbers of waiting, leased and failed copy requests, and appends them to b.
 func AppendCounts(b []byte, c Counts) []byte {
 	b = binary.AppendUvarint(append(b, countsFormat), c.Waiting)
 	return binary.AppendUvarint(binary.AppendUvarint(b, c.Leased), c.Failed)
 }
 
-// ParseCounts decodes the record of counts.
+// ParseCounts decodes the stored numbers of waiting, leased and failed copy requests.
 func ParseCounts(b []byte) (Counts, error) {
 	d := kv.NewRecordReader(b, countsFormat)
 	c := Counts{Waiting: d.Uvarint(), Leased: d.Uvarint(), Failed: d.Uvarint()}
@@ -177,8 +177,8 @@ func (c *Counts) Of(r *Request) *uint64 {
 	}
 }
 
-// CountsKey returns the key of the Counts record that includes the request. There is one per RSE and activity, or one
-// per RSE for requests from below feature level 9.
+// CountsKey returns the key of the record in which this copy request is counted. There is one record per RSE and
+// activity, or one per RSE for requests from below feature level 9.
 func (r *Request) CountsKey() []byte {
 	if !r.sorted {
 		return kv.IDKey(kv.TableTransferCount, r.RSE)

@@ -37,14 +37,15 @@ type Waiting struct {
 type queue struct {
 	activity activityID
 	share    uint64
-	prefix   []byte // the prefix of its keys
+	prefix   []byte // the key prefix that all entries of this queue share
 	from     []byte // the key at which to continue reading
 	ready    []readyCopy
 	ended    bool // set if the queue has no ready copies beyond those buffered in the field ready
-	closed   bool // the activity is at its limit
+	closed   bool // a transfer limit is reached, so the command leases no more copies from this queue
 }
 
-// readyCopy is an entry of a queue. place is its position: the part of its key that orders the queue.
+// readyCopy is a queued copy request that is ready to run. place is its position: the part of its key that orders
+// the queue.
 type readyCopy struct {
 	place []byte
 	file  kv.Ref
@@ -85,7 +86,8 @@ func (l *Leases) WaitingFrom(element *rse.RSE, after []byte) (*Waiting, error) {
 	return w, nil
 }
 
-// addQueue adds the queue of an activity.
+// addQueue adds one activity's queue of waiting copies to the queues that w iterates over, and reads its first
+// batch. prefix is the queue's key prefix, and place the position at which reading starts.
 func (w *Waiting) addQueue(activity activityID, prefix, place []byte) error {
 	q := &queue{activity: activity, share: w.leases.shares[activity], prefix: prefix, from: append(bytes.Clone(prefix), place...)}
 	w.queues, w.shared = append(w.queues, q), w.shared || q.share > 0

@@ -14,15 +14,17 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
-// memoryInterval is the minimum interval between writes of the node's memory file. A crash loses the
-// updates of up to one interval. A shorter interval syncs the disk more often.
+// memoryInterval is the minimum interval between writes of the file in which the node saves the commit index, the
+// membership and the members' replication progress outside its Raft log. A crash loses the updates of up to one
+// interval. A shorter interval syncs the disk more often.
 const memoryInterval = 2 * time.Second
 
-// keepMemory saves the commit index, the membership and the members' progress periodically, until the node
-// ends.
+// keepMemory periodically saves the commit index, the membership and the members' replication progress to a file
+// outside the Raft log, until the node ends.
 func (j *Joiner) keepMemory() {
 	warned := false
-	// Save at once in the first round, because a recovery of this folder needs the membership.
+	// Do not pause before the first save: a disaster recovery from this data folder needs the saved list of
+	// members.
 	for running, pause := true, time.Duration(0); running; pause = memoryInterval {
 		running = j.Sleep(pause, nil)
 		j.updateMemory()
@@ -37,7 +39,8 @@ func (j *Joiner) keepMemory() {
 	}
 }
 
-// updateMemory records the last committed entry, the membership and the members' progress in Memory.
+// updateMemory records the last committed entry, the membership and the members' replication progress in j.Memory.
+// The node stores these outside its Raft log, so that it notices if the log was rolled back or replaced.
 func (j *Joiner) updateMemory() {
 	r := j.Raft()
 	if index := r.CommitIndex(); index > 0 {
@@ -52,8 +55,8 @@ func (j *Joiner) updateMemory() {
 	}
 }
 
-// Acknowledged returns the progress that members are known to have stored, by server id. The leader knows it
-// for all members, including itself. A follower knows only that its leader has all committed entries.
+// Acknowledged returns the newest log position that each member is known to have stored, by server id. The leader
+// knows it for all members, including itself. A follower knows only that its leader has all committed entries.
 func (j *Joiner) Acknowledged() map[string]replication.Mark {
 	r, v := j.Raft(), j.Leadership.Get()
 	if v.Leading {

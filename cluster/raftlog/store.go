@@ -37,7 +37,7 @@ type Store struct {
 	info    os.FileInfo // identifies the opened file, to detect that it was deleted or replaced
 	garbled []uint64    // sorted indexes of the entries that could not be decoded when the store was opened
 	seconds prometheus.Observer
-	// Damage is the damage that the journal had when the store was opened.
+	// Damage describes any corruption found in the journal (the write-ahead file) when the store was opened.
 	Damage JournalDamage
 	// WriteFailed, if set, gets the error of each failed write. The node must stop if that is ErrMustRestart.
 	WriteFailed func(error)
@@ -56,7 +56,7 @@ type Store struct {
 	// MayTruncate is called before Raft deletes the end of the log, the entries from index low to last. An error
 	// prevents the deletion. It is nil before Raft runs.
 	MayTruncate func(low, last uint64) error
-	// Leads, if set, reports whether this node leads.
+	// Leads, if set, reports whether this node is the Raft leader.
 	Leads func() bool
 	// SnapshotsInRow counts the snapshots from the leader that were installed since the last append, although the
 	// log already reached their last index. They brought no progress, so a node with a high count stops.
@@ -74,7 +74,7 @@ type Store struct {
 	cut        atomic.Bool   // the end of the log was dropped, and nothing has been appended since
 
 	writeLock     chan struct{}           // a mutex, as a channel of size 1, that every user of the journal file holds
-	journal       *journal                // nil if there is none
+	journal       *journal                // the write-ahead file in front of bbolt; nil if there is none
 	journalFailed time.Time               // when the journal last failed; appends bypass it for journalPause after that
 	sync          func(*os.File) error    // syncData, except in tests
 	storeLogs     func([]*raft.Log) error // bolt.StoreLogs, except in tests

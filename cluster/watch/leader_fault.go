@@ -167,7 +167,7 @@ func (w *Watcher) hasLasted(d *diagnosis, v core.View) bool {
 		return w.Peer(d.leader).Failures > 1 && w.LastHeard(v).Sub(d.since) >= quorumPatience
 	case noWinner:
 		return time.Since(d.since) >= max(electionPatience, 10*w.Config.Election)
-	case neverReached: // the round-trip time to the leader is unknown, so wait twice as long
+	case neverReached: // no leader has made contact yet, so its latency is unknown: double the usual wait
 		return time.Since(d.since) >= 2*max(contactPatience, w.Config.Heartbeat)
 	}
 	return time.Since(d.since) >= w.TimeFor(d.leader, contactPatience)

@@ -95,7 +95,8 @@ func (r *checkResult) addWarning(w io.Writer, format string, args ...any) {
 	fmt.Fprintln(w, line)
 }
 
-// warnOfSummary prints warnings about figures in the summary that make the result doubtful.
+// warnOfSummary prints warnings about counts that make the result of a storage check doubtful, such as all replicas
+// looking lost.
 func (r *checkResult) warnOfSummary(w io.Writer) {
 	if r.Lost > 0 && r.Lost == r.Replicas || r.Dark > 0 && r.Dark == r.Listed {
 		r.addWarning(w, "warning: all replicas look lost, or all files dark: make sure that the listing and the dumps are complete and of this RSE, and that --storage or --prefix names its folder")
@@ -314,9 +315,9 @@ func (k *checkCmd) declareLost(ctx context.Context, s *cli.Streams, c *client.Cl
 	if err != nil {
 		return err
 	}
-	// At an RSE with the attribute in_place, the catalogue lists existing files where they already were. There,
-	// start the reason for declaring a replica bad with command.ReasonMissing. If the file reappears, that tells
-	// movers that it had only gone missing, and that no user has discarded it.
+	// At an RSE with the attribute in_place, users' existing files are registered without being moved. There, start
+	// the reason for declaring a replica bad with command.ReasonMissing. If the file reappears, that tells movers
+	// that it had only gone missing, and that no user has discarded it.
 	reason := k.Reason
 	if attributes["in_place"] == true && !strings.HasPrefix(reason, command.ReasonMissing) {
 		reason = command.ReasonMissing + ": " + reason

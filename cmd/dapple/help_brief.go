@@ -24,7 +24,7 @@ Example, with a running server (dapple help serve):
 // everydayCommands are listed first, in this order.
 var everydayCommands = []string{"serve", "login", "add", "put", "get", "verify", "did", "rule", "rse", "trash", "mover", "import"}
 
-// rareCommands are aliases, and commands for developers, scripts and emergencies. Like rareFlags, they are
+// rareCommands are aliases, and commands for developers, scripts and emergencies. To keep the help short, they are
 // listed only by dapple help --all. The manual and the shell's completion have them.
 var rareCommands = []string{
 	"dapple bench", "dapple cluster-key", "dapple health", "dapple join-token", "dapple man", "dapple shadow", "dapple skip-entry",

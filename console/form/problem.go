@@ -36,7 +36,8 @@ func Problems(err error) (found []*Problem) {
 	return found
 }
 
-// Check returns the request for the values, or an error with the problems of all fields.
+// Check validates the submitted values of a form, and builds the API request for them. The error joins the problems
+// of all invalid fields.
 func (a *Action) Check(values url.Values) (Request, error) {
 	var wrong []error
 	for _, f := range a.Fields {

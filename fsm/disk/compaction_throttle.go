@@ -58,7 +58,8 @@ func (t *Throttle) Watch(backlog func() Backlog) { t.backlog.Store(&backlog) }
 // Stop disables the throttle permanently and wakes all sleepers. Call it before closing the store.
 func (t *Throttle) Stop() { t.stopOnce.Do(func() { close(t.stopped) }) }
 
-// ErrAbandoned is the error of a compaction that Abandon has ended.
+// ErrAbandoned is the error with which a compaction's writes fail while Throttle.Abandon is on. Failing them is the
+// only way to stop a running Pebble compaction.
 var ErrAbandoned = errors.New("the compaction was abandoned")
 
 // Abandon makes the writes of compactions fail while it is on. Pebble has no other way to end a running compaction.

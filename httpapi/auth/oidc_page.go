@@ -7,10 +7,10 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// loginPage holds the content of the page that a user sees during a login at an issuer.
+// loginPage holds the content of the page that a user sees during an OpenID Connect login.
 type loginPage struct {
 	Title, Text string
-	// Code is the code for the user to copy, or "".
+	// Code is the login code that the user copies from the browser into the waiting client program, or "".
 	Code  string
 	Links []loginLink
 }

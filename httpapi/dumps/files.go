@@ -79,7 +79,8 @@ func (l *fileLines) appendName(b []byte, name did.FullName) []byte {
 	return b
 }
 
-// appendReplica appends a replica. Only at non-deterministic RSEs does an import need the PFN.
+// appendReplica appends a replica to a line of the dump, as JSON. It includes the PFN only at a non-deterministic
+// RSE, because elsewhere an import of the dump can compute the path.
 func (l *fileLines) appendReplica(b []byte, r *did.Replica) []byte {
 	at := l.rses[r.RSE]
 	b = rucio.AppendJSONString(append(b, `{"rse":`...), at.Name)

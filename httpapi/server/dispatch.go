@@ -16,7 +16,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// handleRequest serves a request. route is what gin has matched, or nil.
+// handleRequest serves a request. route is the route that the gin router has matched, or nil if it found none.
 func (s *Server) handleRequest(c *gin.Context, route *ginRoute) {
 	req := &edge.Request{Gin: c, Node: s.Node}
 	defer s.finishRequest(req, time.Now())

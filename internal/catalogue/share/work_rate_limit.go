@@ -14,7 +14,7 @@ import (
 const (
 	second = 1_000_000 // microseconds
 	// freeWork is the number of records that a command may read and write without counting against its account's
-	// Work rate. Small writes therefore need no extra record in Debts.
+	// limit on records per second. Small writes therefore do not have to store the account's usage of that limit.
 	freeWork = 100
 	// credit is the burst allowance of the per-account limit on records read and written per second (Work). An
 	// account may use this many microseconds' worth of its rate in advance. Other accounts wait for at most that much
@@ -44,7 +44,8 @@ func LoadDebts(v kv.View) (Debts, error) {
 	return debts, err
 }
 
-// owedTime returns by how many microseconds the command's issuer is ahead of its Work rate.
+// owedTime returns how many microseconds must pass until the past commands of the issuing account are paid off at
+// its allowed rate of records read and written per second.
 func (d Debts) owedTime(at kv.Stamp) int64 {
 	owed := d[at.Issuer] - at.Time
 	// Debts are capped at maxDebt, so a larger one means that the log time was set back. Ignore such a debt.
@@ -54,8 +55,8 @@ func (d Debts) owedTime(at kv.Stamp) int64 {
 	return owed
 }
 
-// Admit returns CodeOverloaded if the command's issuer has exceeded its Work rate. The client may retry the
-// command later.
+// Admit returns CodeOverloaded if the command's issuer has exceeded its limit on records read and written per
+// second. The client may retry the command later.
 func (d Debts) Admit(v kv.View, at kv.Stamp) error {
 	if d.owedTime(at) <= credit {
 		return nil
@@ -110,8 +111,8 @@ func (d Debts) Charge(tx kv.Writer, at kv.Stamp, work int) error {
 	return nil
 }
 
-// UsualWork is the number of records that a command of any account may read and write. A bulk request with
-// the most items needs less.
+// UsualWork is the number of records that one command may always read and write, however low the per-account rate
+// limit is set. A bulk request with the maximum number of items needs fewer.
 const UsualWork = 300_000
 
 // MostWork returns how many records one command of an account may read and write, or 0 if the account is exempt

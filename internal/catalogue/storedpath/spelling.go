@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// location is a file or a folder in its canonical spelling.
+// location is the server and path of a file or folder, normalized so that equivalent PFNs compare equal.
 type location struct {
 	// server is a host with its port, or "" for file://: a mover opens those paths on its own host.
 	server string
@@ -36,7 +36,8 @@ func locationOf(pfn string) location {
 	return p
 }
 
-// cleanPath removes repeated slashes and dots. Percent codes stay, because movers escape them.
+// cleanPath removes repeated slashes from a path, and resolves "." and "..". It does not decode sequences such as
+// %20, because movers treat them as literal characters of the file name.
 func cleanPath(name string) string { return path.Clean("/" + name) }
 
 // cutFolder returns the rest of a path that is inside a folder, with its leading slash.

@@ -68,8 +68,8 @@ func ParseFileSize(text string) (uint64, error) {
 	return s.toBytes()
 }
 
-// splitSize parses the parts of a size. measured is set for a file's size in a list, which a
-// spreadsheet in any locale may have written.
+// splitSize splits a text such as "1.5 GB" into its number, exponent and unit. measured is set if the text is a
+// file's size from a list of files, which a spreadsheet in any locale may have written.
 func splitSize(text string, measured bool) (*size, error) {
 	s := &size{text: strings.TrimSpace(text)}
 	part := sizePattern.FindStringSubmatch(s.text)

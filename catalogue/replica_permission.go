@@ -39,7 +39,8 @@ type newReplicas struct {
 	files []*command.NewFile
 }
 
-// newStates are changes to replicas at an RSE. It implements account.Files.
+// newStates describes a request to change the states of replicas at an RSE, for the permission check. It implements
+// account.Files.
 type newStates struct {
 	*rse.RSE
 	files []*command.ReplicaChange

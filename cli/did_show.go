@@ -106,8 +106,8 @@ type factsFlag struct {
 	Verification bool `env:"-" help:"Show when replicas were last verified, even in JSON or piped output, and even if counting them is slow."`
 }
 
-// readFacts fetches the verification and trash facts about an RSE or a DID into facts, if the
-// output format allows them. It returns the lines to print.
+// readFacts fetches how many replicas of an RSE or a DID are verified and, for an RSE, the size of its trash. It
+// stores them in facts, and returns the lines to print. It skips those that the output format would not show.
 func (c factsFlag) readFacts(ctx context.Context, s *Streams, api *client.Client, f *Format, facts *safetyFacts, q client.VerificationQuery, ofFile bool) (lines []field, err error) {
 	counts := c.Verification || !f.ForPrograms() && isTerminal(s.Out)
 	if counts {

@@ -11,8 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// drainForecast warns of the moves of a dry run that the server would refuse. Only the server knows all
-// exemptions from quotas, so these are warnings and not results.
+// drainForecast predicts, during a dry run of draining an RSE, which rule moves the server would refuse. It only
+// warns of them, because only the server knows all exemptions from quotas.
 type drainForecast struct {
 	streams *Streams
 	// asked holds the rule owners for whom the permission move_rule has been checked.
@@ -56,7 +56,8 @@ func (d *drain) lackOfQuota(ctx context.Context, r *client.Rule, expression stri
 	if err != nil {
 		return "", err
 	}
-	var left float64 // a sum of limits can exceed an integer
+	// left is the free quota in bytes, summed over the RSEs. It is a float, because the sum can overflow an int64.
+	var left float64
 	usable, unlimited := 0, false
 	for _, u := range usages {
 		if slices.Contains(rses, u.RSE) && (u.Limit < 0 || int64(u.Limit) > u.Bytes) {

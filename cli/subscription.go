@@ -69,7 +69,8 @@ type subscriptionShowCmd struct {
 // shownSubscription is the output of subscription show.
 type shownSubscription struct {
 	client.Subscription
-	Made map[string]int `json:"rules_made"` // by state
+	// Made counts the rules that the subscription has created, by rule state.
+	Made map[string]int `json:"rules_made"`
 }
 
 // Run shows the subscription.

@@ -26,8 +26,9 @@ func (c *Client) StoragesToAsk(ctx context.Context, expression string) (all []St
 	return all, c.Reading(Reads{Level: Linearizable}).callJSON(ctx, r, &all)
 }
 
-// ReportFreeSpace reports the used and free bytes of a storage system. Measure them after
-// StoragesToAsk has returned that storage.
+// ReportFreeSpace reports the used and free bytes of a storage system. Measure them after StoragesToAsk has returned
+// storage, because the report also sends storage.Stored, the catalogue's byte count, as of the time of the
+// measurement.
 func (c *Client) ReportFreeSpace(ctx context.Context, storage Storage, used, free uint64) error {
 	report := map[string]any{"source": "storage", "used": used, "free": free, "stored": storage.Stored}
 	return c.sendWrite(ctx, http.MethodPut, escapePath("rses", storage.RSE, "usage"), report)

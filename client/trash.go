@@ -43,7 +43,8 @@ type TrashEntry struct {
 	// Replica is set if restoring the entry also registers the file as a replica again. Otherwise a restore only moves
 	// the file back to Path.
 	Replica bool `json:"replica"`
-	// State is one of the constants below. Error says why the last restore or purge failed.
+	// State is TrashMoving, TrashKept, TrashRestoring or TrashPurging. Error says why the last restore or purge
+	// failed.
 	State string `json:"state"`
 	Error string `json:"error"`
 }

@@ -156,7 +156,8 @@ func analysisPath(rule string, copies int) string {
 // API once per RSE expression, and stops after searchTime.
 func (p *page) explainStuck(rules []rule) { p.explainCauses(rules, len(rules)) }
 
-// explainCauses is explainStuck with an upper limit on the number of RSE expressions that it explains.
+// explainCauses replaces the generic error MissingSourceReplica of stuck rules with a specific reason from the API.
+// The parameter most limits the number of distinct RSE expressions that it explains.
 func (p *page) explainCauses(rules []rule, most int) {
 	reasons := map[string]*string{}
 	_, _ = p.withTimeout(searchTime, func() error {
@@ -254,8 +255,9 @@ func groupRules(rules []rule) (groups []ruleGroup) {
 	return groups
 }
 
-// readPage reads one page of rules. The API lists rules by id, so readPage queries one state at a time,
-// the most urgent first. The parameter "from" is the state in which the previous page ended.
+// readPage reads one page of rules, ordered by the urgency of their state. The API can only order rules by id, so
+// readPage queries one state at a time. The page's query parameter "from" names the state in which the previous page
+// ended.
 func (l *ruleList) readPage(p *page, query url.Values) error {
 	states, after := l.selectedStates(), p.Query("after")
 	if at := slices.Index(states, p.Query("from")); at > 0 {

@@ -20,17 +20,22 @@ type session struct {
 	member Member
 	lowest uint64 // the node has received the results of all lower sequence numbers
 	kept   []keptResult
-	bytes  int // size of the messages and payloads in kept
+	// bytes is the total size of the messages and payloads of the command results that the session keeps for
+	// retries.
+	bytes  int
 	closed []command.SessionID
 
-	touched bool // set if the session has changed since the last commit
+	// touched is set if the session has changed since it was last written to the store.
+	touched bool
 }
 
-// sessions finds sessions by id; there is one per node name.
+// sessions holds the open sessions, by id and by node name. Each node has one. It records the results of the node's
+// recent commands, so that a command that is sent again is not executed twice.
 type sessions struct {
 	byID   map[command.SessionID]*session
 	byNode map[string]*session
-	// touched lists the sessions that the next commit writes, in the order of their first change.
+	// touched lists the changed sessions that the next commit to the store must write, in the order of their first
+	// change.
 	touched []*session
 }
 
@@ -55,7 +60,7 @@ func (all *sessions) markChanged(s *session) {
 	}
 }
 
-// writeChanged writes the touched sessions, one record each.
+// writeChanged writes each session that has changed since the last commit to the store, as one record.
 func (all *sessions) writeChanged(tx changes.Tx) {
 	for _, s := range all.touched {
 		s.touched = false
@@ -145,7 +150,7 @@ func appendSession(b []byte, s *session) []byte {
 	return b
 }
 
-// parseSession decodes a record. The result does not alias b.
+// parseSession decodes the stored record of a session. The result does not alias b.
 func parseSession(b []byte) (*session, error) {
 	r := newReader(bytes.Clone(b))
 	s := &session{}

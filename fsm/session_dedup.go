@@ -11,8 +11,9 @@ import (
 // the results of the commands that the node may still resend. These rules must never change, because replaying
 // a log must always give the same state.
 const (
-	// maxKept and maxKeptBytes bound the results kept for a node that never acknowledges them. Beyond them,
-	// the oldest are dropped, and their commands are refused as stale instead of executed again.
+	// maxKept and maxKeptBytes limit the number and total size of the command results that a session keeps until its
+	// node acknowledges them. Beyond these limits, the oldest results are dropped. If their commands are sent again,
+	// they are refused as stale instead of executed again.
 	maxKept      = 16384
 	maxKeptBytes = 8 << 20
 )
@@ -24,8 +25,9 @@ type keptResult struct {
 	result command.Result
 }
 
-// checkDuplicate returns the session of a numbered command. If the command must not be executed, it
-// also returns the command's result and a non-empty outcome.
+// checkDuplicate looks up the session of a command that has a sequence number. If the command is a duplicate or its
+// session is not open, it must not be executed. checkDuplicate then also returns the result for the sender, and a
+// non-empty outcome, which labels the command in the metrics.
 func (all *sessions) checkDuplicate(index uint64, c *command.Command) (s *session, result command.Result, outcome string) {
 	s = all.byID[c.Session]
 	if s == nil {
@@ -44,7 +46,8 @@ func (all *sessions) checkDuplicate(index uint64, c *command.Command) (s *sessio
 	return s, command.Result{}, ""
 }
 
-// findResult returns the index of a sequence number in kept, and whether it is there.
+// findResult returns the position of the result of command number seq among the results that the session keeps, and
+// whether that result is there.
 func (s *session) findResult(seq uint64) (int, bool) {
 	if n := len(s.kept); n == 0 || s.kept[n-1].seq < seq {
 		return n, false // fast path: a new sequence number is usually the highest so far

@@ -24,15 +24,17 @@ type sink struct {
 	// sink then accepts any.
 	unannounced bool
 
-	mu     sync.Mutex // guards against a concurrent Machine.Close
-	local  bool
-	unpack *archive.Unpacker // nil before the first byte
-	name   string            // name of the folder that is written to
+	// mu guards the sink's state, because the state machine may be closed while Raft is using the sink.
+	mu    sync.Mutex
+	local bool
+	// unpack extracts the files of a received snapshot. It is nil until the first byte arrives.
+	unpack *archive.Unpacker
+	name   string // name of the folder that is written to
 	ended  bool
 }
 
-// ID implements raft.SnapshotSink. It is final only after Close, when the kind of snapshot is
-// known.
+// ID implements raft.SnapshotSink. The id is final only after Close, when it is known whether the snapshot is this
+// node's own or was received from another node.
 func (s *sink) ID() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -79,7 +81,8 @@ func (s *sink) Close() error {
 	return nil
 }
 
-// finishReceive checks a complete stream, and makes the snapshot available to Open.
+// finishReceive checks a snapshot that has been received completely from another node, and makes it available for
+// Raft to open and restore.
 func (s *sink) finishReceive() error {
 	if err := s.unpack.Finish(); err != nil {
 		return err

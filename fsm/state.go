@@ -15,10 +15,11 @@ import (
 // state holds the bookkeeping that the state machine keeps in memory, such as the applied log position and the
 // membership. Between two commits to the store, it is newer than the stored copy.
 type state struct {
-	applied  position
-	terms    timeline
-	members  membership
-	revision uint64 // revision of the last event, or of the last command if that had no events
+	applied position
+	terms   timeline
+	members membership
+	// revision is the number of the last event in the change feed, or of the last command if that emitted no events.
+	revision uint64
 	feed     changes.Feed
 	time     int64 // log time of the last entry, microseconds
 	sessions sessions
@@ -29,7 +30,8 @@ type state struct {
 	clusterID *[16]byte
 	// bounded is set once the feature level is known to be at least 9, from which the limits on a command's cost apply.
 	bounded bool
-	// debts tracks how far each account is ahead of its permitted rate of work in the state machine.
+	// debts tracks how much work each account's commands have caused in the state machine beyond the account's
+	// permitted rate.
 	debts share.Debts
 	lone  share.Lone
 
@@ -101,7 +103,8 @@ func (s *state) advanceTo(p position) {
 	s.terms, s.termsChanged = terms, s.termsChanged || begins
 }
 
-// errUnknownVersion is returned for a store that a newer release wrote, or a build between two releases.
+// errUnknownVersion is returned for a store that was written by a newer release, or by a development build between
+// two releases.
 var errUnknownVersion = errors.New("the catalogue has a version that this program does not know")
 
 // checkVersions returns errUnknownVersion unless a release up to this one has written the store.

@@ -29,7 +29,8 @@ type Stopped struct {
 	cache  *pebble.Cache
 	store  *store    // nil if it cannot be opened
 	reader *dbReader // reads the store; nil until the store has passed verification
-	// members is a pointer, because the exported type must stay comparable.
+	// members is the Raft membership. It is a pointer, because a slice field would make the exported type Stopped
+	// incomparable with ==, which would break its API.
 	members *[]raft.Server
 }
 
@@ -200,7 +201,8 @@ func (s *Stopped) verifyTable(ctx context.Context, path string) (err error) {
 	return errors.Join(err, table.Close())
 }
 
-// View returns the state as the catalogue reads it. It must not be used concurrently, nor after Close.
+// View returns a read-only key-value view of the stopped node's catalogue. The view must not be used concurrently,
+// nor after Close.
 func (s *Stopped) View() kv.View { return s.reader }
 
 // Close closes the store and unlocks the folder.

@@ -103,7 +103,8 @@ func errDiverged(index, own, other uint64) error {
 	return fmt.Errorf("%w: at index %d it has applied an entry of term %d, the cluster one of term %d", halt.ErrDiverged, index, own, other)
 }
 
-// publishedPosition holds a copy of the position and the timeline that other goroutines may read during apply.
+// publishedPosition holds a copy of the last applied log position and of the history of applied Raft terms. Other
+// goroutines may read it while the state machine applies entries.
 type publishedPosition struct {
 	mu    sync.Mutex
 	at    position

@@ -93,7 +93,7 @@ func (p *destinations) ensureRSE(ctx context.Context, rse string) (deterministic
 	return true, nil
 }
 
-// planRSE returns the RSE that ensureRSE would add, without adding it.
+// planRSE returns the details that an RSE with this name would have if the import created it. It does not create it.
 func (p *destinations) planRSE(ctx context.Context, name string) (*rse.RSE, error) {
 	if err := p.readSettings(ctx); err != nil {
 		return nil, err

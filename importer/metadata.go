@@ -42,7 +42,8 @@ var (
 func parseMetaCell(key, cell string, decimalComma bool) (any, error) {
 	plain := strings.ReplaceAll(cell, "−", "-") // the typographic minus sign
 	switch part := number.FindStringSubmatch(plain); {
-	case key == lifetimeKey: // convertLifetime parses the lifetime later
+	// Keep a lifetime as text: a later step of the import parses it.
+	case key == lifetimeKey:
 		return cell, nil
 	case mirror.IsTime(key):
 		return apiTime(cell)
@@ -73,14 +74,16 @@ func parseMetaCell(key, cell string, decimalComma bool) (any, error) {
 func (r *importRun) warnOfIncomparable(i *item) {
 	for key, value := range i.meta {
 		text, isText := value.(string)
-		// A string can parse as a number here only if it comes from a spreadsheet cell that is formatted as
-		// text.
+		// Parse a string value again, to detect a number that a spreadsheet cell has stored as text. Other numeric
+		// cells were converted to numbers when they were read.
 		if isText {
 			value, _ = parseMetaCell(key, text, false)
 		}
 		_, isNumber := value.(json.Number)
 		if raw, isJSON := value.(json.RawMessage); isJSON {
-			_ = json.Unmarshal(raw, &text) // a JSON value other than a string cannot be a date
+			// Extract a JSON string for the date check. Ignore the error for other JSON values, because they cannot
+			// be dates.
+			_ = json.Unmarshal(raw, &text)
 		}
 		if units.IsLocalDate(text) {
 			r.addWarning(i, key+" has dates that are stored as texts, which comparisons in searches skip: write them as YYYY-MM-DD", text)

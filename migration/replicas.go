@@ -56,7 +56,9 @@ func (r *fileCopier) compareReplica(b *fileBatch, at replicaID, meta fields, wan
 	r.reportDifference(Difference{Kind: kindReplica, Item: at.String(), Change: Update, Detail: is.state + " " + is.path + " instead of " + state + " " + want.path})
 	change := client.NewState{Scope: at.file.Scope, Name: at.file.Name, State: stateLetters[state]}
 	switch deterministic := r.owners.storages[at.rse].Deterministic; {
-	case deterministic && is.state == state: // only the path differs, and it follows from the RSE's path algorithm
+	// Only the replica's path differs. Leave it, because a deterministic RSE computes each path from the file's
+	// name.
+	case deterministic && is.state == state:
 		return
 	case deterministic || !moved:
 	case !r.system.rucio:
@@ -100,15 +102,20 @@ func (r *fileCopier) isBeingHandled(want string, is replica) bool {
 	switch want {
 	case stateUnavailable:
 		return is.state == stateCopying
-	case stateBad: // a target recopies a bad replica; Dapple may also have marked it unavailable already
+	// The target catalogue repairs a bad replica by copying it again, so it may be COPYING there. A Dapple target
+	// may also have marked it UNAVAILABLE already.
+	case stateBad:
 		return is.state == stateCopying || is.state == stateUnavailable && !r.system.rucio
-	case stateBeingDeleted: // in a Rucio target, the migration sets a tombstone instead of this state
+	// The migration gives a Rucio target's replica a tombstone instead of the state BEING_DELETED, so the states may
+	// differ.
+	case stateBeingDeleted:
 		return is.state == stateCopying || r.system.rucio
 	}
 	return false
 }
 
-// addReplica reports a replica that the target lacks, and adds it to the batch unless it is left out.
+// addReplica reports a replica that the target catalogue lacks as a difference, and adds it to the batch of writes
+// b. If the migration does not copy such a replica, addReplica records the reason instead.
 func (r *fileCopier) addReplica(b *fileBatch, at replicaID, meta fields, want replica) {
 	if why := r.whyNotAdded(at.rse, want); why != "" {
 		r.leaveOut(kindReplica, at.String(), why)
@@ -237,7 +244,8 @@ func (r *fileCopier) removeReplica(ctx context.Context, file client.DIDName, rse
 		return fmt.Errorf("%w; %s", err, adviceDaemons)
 	}
 	for found, err := range r.target.ListReplicas(ctx, client.ReplicaQuery{DIDs: []client.DIDName{file}, AllStates: true, IgnoreAvailability: true}) {
-		// If the replica is being deleted, a mover's lease blocks the removal, so ending rules would not help.
+		// If the replica is being deleted, its removal was refused because a mover holds a lease on it. Deleting the
+		// file's rules would not help then.
 		if err != nil || found.States[rse] == stateBeingDeleted {
 			return err
 		}

@@ -37,7 +37,7 @@ const (
 	purged
 )
 
-// deleteFile moves the file of a replica to the trash, or purges it if that is due already.
+// deleteFile moves the file of a replica to the trash, or deletes it permanently if it is already due to be purged.
 func (del *deleter) deleteFile(ctx context.Context, job *deletionJob) error {
 	file, pfn, err := del.findFile(job.PFNs)
 	if err != nil {
@@ -46,8 +46,8 @@ func (del *deleter) deleteFile(ctx context.Context, job *deletionJob) error {
 	d := &deletion{deletionJob: job, file: file, pfn: pfn}
 	d.info, err = del.describeOwnFile(ctx, file)
 	switch {
-	// A replica that is bad or has never arrived may never have had a file or a folder. Its absence is thus no sign
-	// of an unmounted disk, and the general check of the storage is enough.
+	// A replica that is bad or has never arrived may never have had a file or a folder. Its missing file therefore
+	// does not suggest an unmounted disk, and it is enough to check that the storage as a whole is usable.
 	case errors.Is(err, storage.ErrMissing) && d.mayDiffer():
 		err = del.markers.checkStorage(ctx, d.RSE)
 	case errors.Is(err, storage.ErrMissing):
@@ -59,8 +59,8 @@ func (del *deleter) deleteFile(ctx context.Context, job *deletionJob) error {
 		err = del.deleteLink(ctx, d)
 	case err == nil:
 		chosen, refusal := del.chooseFate(ctx, d)
-		// A refusal to touch the file may come from another RSE's storage. This RSE has responded, so take it off
-		// the list of unresponsive RSEs that deletions avoid.
+		// The check that forbids deleting the file may have failed at another RSE's storage. This RSE's storage has
+		// just responded, so take it off the list of unresponsive RSEs that deletions avoid.
 		if refusal != nil {
 			del.silentDeletions.Delete(job.RSE)
 			return refusal
@@ -138,12 +138,13 @@ func (del *deleter) checkKnown(ctx context.Context, d *deletion) error {
 	switch {
 	case err == nil, d.mayDiffer():
 		return nil
-	// A cluster without the trash feature does not say in the job that the replica is bad, so ask the catalogue.
+	// The file may differ from the catalogue's record if the replica was declared bad. A cluster that is too old to
+	// have a trash does not say so in the deletion job, so ask the catalogue.
 	case !d.hasTrash() && del.isDeclaredBad(ctx, d.Job):
 		d.Unproven = true
 		return nil
-	// Only the checksum differs. Read the file, because the storage's value may not be a real checksum, as with
-	// some ETags.
+	// The size matches, so only the checksum that the storage reports differs from the catalogue's. Read the file to
+	// compute it, because the reported value may not be a real checksum, as with some ETags.
 	case uint64(d.info.Size) == d.Bytes:
 		_, err = del.readChecksums(ctx, d.file, &d.DeletionJob)
 	}
@@ -188,8 +189,9 @@ func (del *deleter) checkLeftover(ctx context.Context, d *deletion) error {
 	return del.checkRightOrPart(ctx, d, checkDescription(d.info, &d.DeletionJob))
 }
 
-// checkRightOrPart reads the file of a deletion, and returns nil if it has the registered content or a prefix of
-// it. If there is neither a checksum nor another copy to compare with, it returns its parameter unknown.
+// checkRightOrPart reads the stored file that is to be deleted, and returns nil if it has the registered content or
+// a prefix of it. If there is neither a checksum nor another copy to compare with, it returns the error that the
+// caller passed as unknown.
 func (del *deleter) checkRightOrPart(ctx context.Context, d *deletion, unknown error) error {
 	var other storage.Stored
 	if d.Survivor != nil {

@@ -38,8 +38,9 @@ func callTrashRoute(ctx context.Context, api *client.Client, route string, body,
 	return err
 }
 
-// lookUpPaths returns the replicas whose files are at some PFNs, and the prefixes of all file protocols. If rse is
-// not "", it also looks at the same paths below that RSE's other protocols.
+// lookUpPaths asks the catalogue which replicas have their files at the given PFNs. It also returns the root folders
+// of all protocols with the scheme file://. If rse is not "", it also looks up the same paths under that RSE's other
+// protocols.
 func (del *deleter) lookUpPaths(ctx context.Context, rse string, pfns []string) ([]pathUser, []string, error) {
 	var answer struct {
 		Replicas []pathUser `json:"replicas"`
@@ -72,8 +73,9 @@ func (del *deleter) findLinkedUsers(ctx context.Context, l *links, pfn string) (
 	return users, err
 }
 
-// findOtherUser returns a replica among users that is not the job's own replica, or nil. It ignores the same DID
-// at an RSE outside Config.FolderRSEs, because two sites may use the same local path on different hosts.
+// findOtherUser returns another replica that shares the stored file that job is to delete, or nil. users are the
+// replicas at that file's path. It ignores a replica of the same DID at a local path of an RSE that is not among
+// this mover's (Config.FolderRSEs), because two sites may use the same local path on different hosts.
 func (del *deleter) findOtherUser(ctx context.Context, users []pathUser, job client.Job) (*pathUser, error) {
 	for _, user := range users {
 		if user.Scope != job.Scope || user.Name != job.Name {
@@ -93,8 +95,8 @@ func (del *deleter) findOtherUser(ctx context.Context, users []pathUser, job cli
 	return nil, nil
 }
 
-// inTrash reports whether a PFN is in a trash folder. Only the job of a trash entry may move or delete such a
-// file.
+// inTrash reports whether a PFN is in an RSE's trash folder. Only a job that restores or purges the file's trash
+// entry may move or delete such a file.
 func inTrash(pfn string) bool { return strings.Contains(pfn+"/", "/"+storage.TrashFolder+"/") }
 
 // isRegistered asks a node of an earlier release whether one of the PFNs belongs to a replica at any RSE. Such a
@@ -108,7 +110,7 @@ func (del *deleter) isRegistered(ctx context.Context, pfns []string) (bool, erro
 	pfns = listSpellings(pfns)
 	lists := []iter.Seq2[map[string]client.DIDName, error]{del.cfg.Client.DIDsOfPFNs(ctx, pfns)}
 	for _, rse := range rses {
-		// DIDsOfPFNs does not search staging areas, so query each one separately.
+		// The PFN lookup across all RSEs leaves out RSEs that are staging areas, so query each of those separately.
 		if rse.StagingArea {
 			lists = append(lists, del.cfg.Client.DIDsOfPFNsAt(ctx, rse.RSE, pfns))
 		}

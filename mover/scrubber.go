@@ -26,7 +26,7 @@ type scrubber struct {
 	// intactFiles has the smallest *storedFile that was found intact at each RSE. findIntactFile reads it again to
 	// tell a damaged file from a broken storage.
 	intactFiles sync.Map
-	// damagedAt has the time at which the only copy of a file was found damaged, by the key of its storedFile.
+	// damagedAt holds, for each file whose only copy was found damaged, the time of that finding.
 	damagedAt sync.Map
 	// scrubErrors has the last error of the scrub, by RSE, so that the error is logged once.
 	scrubErrors sync.Map
@@ -54,17 +54,19 @@ const (
 	// scrubClaim is the time for which a mover reserves the scrub of an RSE, so that other movers skip it. It is
 	// longer than most calls of scrubRSE take.
 	scrubClaim = time.Hour
-	// scrubSection is the section of the configuration that has a scrubCursor for each RSE. Cursors are not
-	// attributes, because a change of an RSE makes every node read all RSEs again.
+	// scrubSection is the section of the catalogue's configuration (/config) that stores the progress of each RSE's
+	// scrub. The progress is not an RSE attribute, because a change of an RSE makes every node read all RSEs again.
 	scrubSection = "scrub"
 )
 
 // scrubCursor records the progress of the scrub of an RSE. Its times come from the clocks of movers, so scrubRSE
 // ignores those that are too far in the future.
 type scrubCursor struct {
-	// Read is the scrub's position in its schedule: all files that were due by this time have been read.
+	// Read is the time up to which the scrub (the periodic verification of an RSE's files) has kept its schedule:
+	// all files that were due for verification by this time have been read.
 	Read time.Time `json:"read"`
-	// Next is the position of the next files to read, or "" for the first ones.
+	// Next is the pagination cursor at which the scrub continues in the list of the RSE's files, or "" for the
+	// start.
 	Next string `json:"next"`
 	// Reader names the mover that has reserved the scrub of this RSE, or is "" if none has. The reservation expires
 	// at Until, and another mover may then take over.
@@ -146,7 +148,8 @@ func (scr *scrubber) scrubRSE(ctx context.Context, rse string) error {
 	if err != nil || files == 0 {
 		return err
 	}
-	each := scr.cfg.Scrub / time.Duration(files) // the time in which one file is to be read
+	// Spread the reads evenly over the scrub period: one more file becomes due after each such interval.
+	each := scr.cfg.Scrub / time.Duration(files)
 	if earliest := began.Add(-max(longestBreak, each)); place.Read.Before(earliest) {
 		place.Read = earliest
 	}
@@ -220,11 +223,12 @@ func (scr *scrubber) countFiles(ctx context.Context, rse string) (files uint64, 
 	return files, nil
 }
 
-// scrubPage returns the next files at an RSE, and the cursor for the following page. The error is errElsewhere if
-// the mover can reach neither one of these files nor one of the RSE's first files.
+// scrubPage returns the next page of files to verify at an RSE, and the cursor for the following page. It returns
+// errElsewhere if the mover can reach no file of this page and no file of the RSE's first page.
 func (scr *scrubber) scrubPage(ctx context.Context, rse, after string, size int) (files []storedFile, next string, err error) {
 	files, next, err = scr.listPage(ctx, rse, after, size)
-	// A cursor from another version of the catalogue may be invalid. Start again from the first file.
+	// The catalogue may reject a pagination cursor that was saved from another version of it. In that case, list the
+	// RSE's files from the start.
 	if errors.Is(err, client.ErrInvalid) && after != "" {
 		files, next, err = scr.listPage(ctx, rse, "", size)
 	}
@@ -251,7 +255,7 @@ type scrubRun struct {
 // scrubFile reads a stored file to verify it. It returns an error only if the whole storage or the catalogue fails.
 // A problem with this one file is not an error.
 func (scr *scrubber) scrubFile(ctx context.Context, f *storedFile, run *scrubRun) error {
-	// Skip a replica that an untrusted account has registered, because readClaims verifies those separately.
+	// Skip a replica that an untrusted account has registered, because a separate loop of the mover verifies those.
 	if run.claims[f.name()] {
 		return nil
 	}

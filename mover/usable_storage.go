@@ -50,7 +50,8 @@ func (f *missingFolders) firstError() error {
 	return nil
 }
 
-// refreshFolders opens the folders that have come back, and returns those that exist. It logs each change.
+// refreshFolders reopens the mover's local storage folders that were missing and exist again, and returns all those
+// that exist. It logs each folder that has disappeared or reappeared.
 func (w *worker) refreshFolders(ctx context.Context) []string {
 	w.missing.mu.Lock()
 	defer w.missing.mu.Unlock()

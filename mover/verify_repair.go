@@ -119,8 +119,8 @@ func (scr *scrubber) declareAt(ctx context.Context, rse string, names []client.D
 // the folder of the missing file.
 func (scr *scrubber) checkWorking(ctx context.Context, f *storedFile, result Result) error {
 	if s := scr.markers.findStorage(f.RSE); s != nil && s.Marker != "" {
-		// The storage has a marker file, which shows that the right disk is mounted. The code that read the suspect
-		// file has checked that marker afterwards, so the storage works.
+		// The storage has a marker file, whose presence shows that the right disk is mounted. The mover has already
+		// checked that marker after it read the file that looks damaged or missing, so the storage works.
 		return nil
 	}
 	if replica, err := scr.replicas.Find(f.PFNs); err == nil && result == Missing && scr.confirmFinding(ctx, replica, storage.ErrMissing) == nil {

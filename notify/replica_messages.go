@@ -115,8 +115,9 @@ func (w *catalogueWriter) writeQueued(ctx context.Context, e *client.Change, emi
 	})
 }
 
-// writeCopied emits the message transfer-done for a replica that has changed from COPYING to AVAILABLE. If w has
-// seen no transfer request for it and the file has no other copy, it assumes a client's upload and emits nothing.
+// writeCopied emits the message transfer-done for a replica that has changed from COPYING to AVAILABLE. It emits
+// nothing if it has seen no transfer request for the replica and the file has no other copy, because the replica is
+// then most likely a client's upload.
 func (w *catalogueWriter) writeCopied(ctx context.Context, e *client.Change, emit emit) error {
 	file, err := w.lookUpFile(ctx, e)
 	if err != nil {

@@ -83,7 +83,8 @@ func (c *stompConn) readFrame() (f frame, err error) {
 			break
 		}
 		key, value, _ := strings.Cut(line, ":")
-		if _, repeated := f.headers[key]; !repeated { // the first one counts
+		// If a header is repeated, STOMP uses its first value.
+		if _, repeated := f.headers[key]; !repeated {
 			f.headers[key] = value
 		}
 	}

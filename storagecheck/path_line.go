@@ -36,7 +36,8 @@ func needsQuoting(path string) bool {
 		return true
 	}
 	for i, r := range path {
-		// The bytes from 0x80 to 0x9f are control characters also outside of UTF-8; those above are letters.
+		// Among the bytes that are invalid UTF-8, only 0x80 to 0x9f need quoting: 8-bit encodings such as Latin-1
+		// use them as control characters, and the higher bytes as printable characters.
 		if unicode.IsControl(r) || r == utf8.RuneError && path[i] >= 0x80 && path[i] < 0xa0 {
 			return true
 		}

@@ -141,7 +141,8 @@ func (t *Transport) serveCalls(secure net.Conn, c *trackedConn, h hello) {
 	for {
 		_ = secure.SetDeadline(time.Now().Add(t.idleLimit(c)))
 		q, err := readRequest(secure, func() int { return t.frameLimit(t.describePeer(h, secure)) })
-		// Also close the connection if this node's server id has changed since the handshake.
+		// Close the connection after a read error, or if this node no longer has the server id that the peer asked
+		// for in the handshake.
 		if err != nil || h.to != "" && h.to != t.ownID() {
 			return
 		}
@@ -158,8 +159,8 @@ func (t *Transport) serveCalls(secure net.Conn, c *trackedConn, h hello) {
 	}
 }
 
-// idleLimit returns the maximum idle time of a connection. For a member, it is twice the caller's own limit,
-// so that nearly always the caller closes the connection.
+// idleLimit returns how long an accepted connection may stay idle. For a cluster member, it is twice the idle
+// timeout of the dialling side, so that nearly always that side closes the connection first.
 func (t *Transport) idleLimit(c *trackedConn) time.Duration {
 	if !c.member {
 		return min(2*t.cfg.IdleTimeout, guestIdle)

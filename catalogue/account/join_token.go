@@ -29,7 +29,8 @@ const (
 
 // JoinToken is the stored record of a token that lets one node join the cluster. It does not contain the token itself.
 type JoinToken struct {
-	expires int64  // log time
+	// expires is the time at which the token expires, on the clock of the Raft log.
+	expires int64
 	server  string // ID of the server that has joined with the token, or "" if it is unused
 }
 

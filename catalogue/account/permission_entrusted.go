@@ -6,7 +6,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// Name returns the name of the action in settings.
+// Name returns the name by which the cluster's permission settings refer to the action.
 func (a *action) Name() string { return a.name }
 
 // IsEntrusted reports whether an account is an admin, or may perform an action because an administrator gave it an

@@ -20,7 +20,8 @@ type Scope struct {
 	PathNames bool
 }
 
-// Both record formats have the same fields. pathScopeFormat marks a scope with PathNames.
+// The format bytes of a scope's stored record. Both formats have the same fields: pathScopeFormat only marks a scope
+// whose DID names are file paths.
 const (
 	scopeFormat     = 1
 	pathScopeFormat = 2
@@ -78,7 +79,8 @@ func HasPathNames(v kv.View, name string) (bool, error) {
 	return s.pathNames, err
 }
 
-// SchemaIn returns the syntax of new names in a scope, which need not exist. s is the schema of the cluster.
+// SchemaIn returns the naming rules for new DIDs in a scope. These are the cluster's rules s, adapted if the scope's
+// DID names are file paths. The scope need not exist.
 func SchemaIn(v kv.View, s *names.Schema, scope string) (*names.Schema, error) {
 	if !s.KnowsPathScopes() {
 		return s, nil
@@ -146,7 +148,9 @@ func AddScope(tx changes.Tx, at kv.Stamp, c *command.AddScope) ([]byte, error) {
 	if err := schema.CheckSegments("scope", c.Name); err != nil {
 		return nil, err
 	}
-	paths := c.PathNames && schema.KnowsPathScopes() // below feature level 10, ignore the field, as older members do
+	// Below feature level 10, ignore a request for path names, because members of older releases ignore it and all
+	// members must reach the same state.
+	paths := c.PathNames && schema.KnowsPathScopes()
 	if err := Authorize(tx, at.Issuer, ActionAddScope, c.Account); err != nil {
 		return nil, err
 	}

@@ -34,7 +34,9 @@ func (l *Log) Size() int { return len(l.events) }
 // Note adds an event of the command with the given stamp and returns its revision.
 func (l *Log) Note(at kv.Stamp, c *Change) (revision uint64) {
 	l.collectFollowed(c)
-	if c.Kind >= ReplicaVouched { // internal kinds: rules and subscriptions see them, but the feed does not store them
+	// The event kinds from ReplicaVouched on are internal: rules and subscriptions react to them, but the change
+	// feed does not store them.
+	if c.Kind >= ReplicaVouched {
 		return at.Revision
 	}
 	l.events = l.names.appendChange(l.events, c)

@@ -9,7 +9,7 @@ import (
 // takes a few microseconds for each, and all writes wait for it.
 const MaxExtraWork = 10_000
 
-// ScanWork is the cost of starting a scan, in records.
+// ScanWork is the number of record reads that starting a scan of the store counts against a command's work limit.
 const ScanWork = 5
 
 // WorkLimit counts down the work of one command, in records. The zero value has no limit.
@@ -31,7 +31,7 @@ func (w *WorkLimit) Spend(n int) bool {
 	return !w.Limited || w.Left >= 0
 }
 
-// Exceeded reports whether the command has tried to do more than it may.
+// Exceeded reports whether the command has tried to read more records than its limit allows.
 func (w *WorkLimit) Exceeded() bool { return w.Limited && w.Left < 0 }
 
 // Allow lets the command read two more records for each of the items that it names explicitly, so that the limit

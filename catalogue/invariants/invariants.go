@@ -100,8 +100,12 @@ func Check(v kv.View) error {
 		{kv.TableRSELock, c.checkRSELock},
 		{kv.TableTurn, c.checkTurn},
 		{kv.TableWaitingRule, c.checkWaitingRule},
-		{kv.TableUnsettled, c.checkUnsettled}, // needs c.turns, which the check of kv.TableTurn above fills
-		{kv.TableRule, c.checkRuleRecord},     // must follow all tables whose checks count locks
+		// The DIDs with pending updates of locks are compared with the schedule of those updates (kv.TableTurn), so
+		// the schedule must be checked first.
+		{kv.TableUnsettled, c.checkUnsettled},
+		// A rule's lock counters are compared with the locks that the earlier checks have counted, so this comes
+		// after them.
+		{kv.TableRule, c.checkRuleRecord},
 		{kv.TableRuleHistory, c.checkRuleHistory},
 		{kv.TableTransfer, c.checkTransfer},
 		{kv.TableTransferQueue, c.checkTransferQueue},
@@ -157,8 +161,12 @@ type invariants struct {
 	transfers map[string]*transfer.Counts // counts recomputed from the transfer requests, by the key of their counter record
 	running   map[string]uint64           // transfers in progress, recounted from the transfer requests, by counter key
 
-	allHaveTurns bool            // set if every DID with pending work on locks must be in the schedule kv.TableTurn
-	turns        map[string]bool // the DIDs with pending work on locks that were found in the schedule kv.TableTurn
+	// allHaveTurns is set if every DID whose rule locks still await an update must appear in kv.TableTurn, the
+	// round-robin schedule of those updates.
+	allHaveTurns bool
+	// turns holds the DIDs that were found in kv.TableTurn, the round-robin schedule of pending updates of rule
+	// locks.
+	turns map[string]bool
 }
 
 var errEnough = errors.New("enough violations")

@@ -17,7 +17,7 @@ const sightingInterval = 10 * 60 * 1_000_000
 // MarkedStorage describes the storage of an RSE and its marker: a file whose presence shows that the right disk is mounted.
 type MarkedStorage struct {
 	RSE string
-	// PFNs are the URLs of the RSE's prefix, those for writing first.
+	// PFNs holds the URL of the RSE's root folder for each protocol. Those of the protocols for writing come first.
 	PFNs []string
 	// Marker is the id that the marker file must have, or "" if the RSE has no marker yet.
 	Marker string

@@ -158,7 +158,8 @@ func assignTask(tx kv.Writer, e *trash.Entry, task trash.Task) error {
 	if e.Lease == 0 && (e.Task == trash.TaskNone || e.Error != "") {
 		e.Until = 0
 	}
-	// Both tasks delete the file, so keep the lease: a mover that is already purging the file may continue.
+	// Expiring and purging a trash entry both delete its file. So keep the lease when the task changes from the
+	// first to the second: a mover that is already deleting the file may continue.
 	if e.Task == trash.TaskExpire && task == trash.TaskPurge {
 		e.Task = task
 	}

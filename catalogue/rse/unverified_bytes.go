@@ -21,7 +21,8 @@ type Claims struct {
 	// and are evicted first. Stored is the part of Unread in replicas whose state says that the file is at the
 	// storage.
 	Unread, Stored uint64
-	// Reported is the value of Stored when the storage last reported its space. It is set only in the sum over all accounts.
+	// Reported is the value that Stored (the unverified bytes that should be on the storage) had when the storage
+	// last reported its free space. It is set only in the record that sums up all accounts at the RSE.
 	Reported uint64
 }
 
@@ -37,7 +38,8 @@ func claimsKey(account, rse uint32) []byte {
 	return kv.AppendID(kv.AppendID(kv.TableKey(kv.TableClaims, 8), account), rse)
 }
 
-// ParseClaims decodes claims from their key and their value.
+// ParseClaims decodes the stored record of the unlocked and unverified bytes that an account has registered at an
+// RSE.
 func ParseClaims(key, value []byte) (c AccountClaims, err error) {
 	var rest []byte
 	if c.Account, rest, err = kv.ParseID(key[1:]); err != nil {
@@ -131,8 +133,8 @@ func (c *CounterChanges) writeClaims(tx kv.Writer) error {
 	return nil
 }
 
-// noteClaimsReported copies Claims.Stored to Claims.Reported when the storage reports its space. From then on,
-// the storage's own figures account for whichever of these unverified files really exist.
+// noteClaimsReported records how many unverified bytes the catalogue counts on an RSE's storage at the moment that
+// the storage reports its free space. The reported figures already account for those of the files that really exist.
 func noteClaimsReported(tx kv.Writer, rse uint32) error {
 	claims, err := GetClaims(tx, 0, rse)
 	if err == nil && claims.Reported != claims.Stored {

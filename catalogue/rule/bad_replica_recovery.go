@@ -111,8 +111,9 @@ func (f *lockedFile) markLost() error {
 		}
 		before := *replica
 		was := before.State
-		// While a file waits for a good copy (BadSince is set), its locked bad replicas are COPYING instead of BAD.
-		// Their declarations must change from bad to lost too.
+		// The file is lost, so change the declarations that its replicas are bad to declarations that they are lost.
+		// This includes replicas that are not in the state BAD: while a file waits for a good copy (BadSince is
+		// set), its locked bad replicas are COPYING.
 		if was == command.StateBad || f.d.BadSince != 0 {
 			element, err := rse.SharedByID(f.tx, replica.RSE)
 			if err != nil {

@@ -10,7 +10,7 @@ import (
 // DatasetLock is the lock of a rule on a dataset. It records the RSEs that were chosen for the dataset's files.
 // Rule.LockState returns its state.
 type DatasetLock struct {
-	// Dataset and Rule are in the key.
+	// Dataset and Rule identify the lock. They are stored in the key of its record, not in the value.
 	Dataset kv.Ref
 	Rule    uint64
 	// Created is the log time at which the lock was created, in microseconds.

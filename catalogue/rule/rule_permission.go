@@ -42,8 +42,9 @@ func authorizeHolder(v kv.View, at kv.Stamp, holder uint32, locked bool) error {
 	return account.Authorize(v, at.Issuer, action, name)
 }
 
-// authorizeGift checks that the issuer may give a rule to another account, whose quota the rule then uses. The issuer
-// must be an administrator of the rule (see account.IsEntrusted), or be allowed to add such a rule for that account.
+// authorizeGift checks that the requesting account may give a rule to another account, whose quota the rule then
+// uses. It must be an admin, have been granted the right to manage the rule by an admin, or be allowed to add such a
+// rule for the other account.
 func (r *Rule) authorizeGift(v kv.View, at kv.Stamp, holder *account.Account, locked bool) error {
 	if checks, err := kv.Reached(v, kv.Level10); err != nil || !checks {
 		return err

@@ -45,9 +45,11 @@ type matching struct {
 	// budget is the work that the running command may still spend on subscriptions. Once it is used up, the
 	// remaining collections are queued for a later command.
 	budget int
-	// compared is the cost so far of comparing the current collection with the filters, in record reads.
+	// compared is the cost so far of evaluating the subscriptions' filters on the current collection, expressed as
+	// an equivalent number of record reads.
 	compared int
-	// queued is set if the collections come from a queue, so that an earlier command may have begun to compare them.
+	// queued is set if the collections were queued for a later comparison with the subscriptions. An earlier command
+	// may then have compared them with some of the subscriptions already.
 	queued bool
 	// level9 and level10 are set if the cluster has reached these feature levels.
 	level9, level10 bool

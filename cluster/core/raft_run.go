@@ -25,7 +25,9 @@ type Raft struct {
 	Settings *replication.Settings
 	ID       raft.ServerID
 	pending  sync.WaitGroup // futures that Raft has not completed
-	stopMu   sync.RWMutex   // held for writing while stopping is set: nothing is added to pending afterwards
+	// stopMu is held for writing while the node marks Raft as stopping, so that no new operation is counted as
+	// pending once the shutdown has begun.
+	stopMu   sync.RWMutex
 	stopping bool
 	down     chan struct{} // closed when Raft has stopped
 	once     sync.Once
@@ -42,7 +44,8 @@ const lonelyTimeout = 50 * time.Millisecond
 
 // Hooks holds the callbacks through which Raft gets and reports information about the other members.
 type Hooks struct {
-	// Find returns the address at which to dial a server that the membership lists at an address.
+	// Find returns the address at which to dial a server, given its id and the address that the Raft membership
+	// lists for it.
 	Find func(serverID, address string) string
 	// Level returns the level at which a message of Raft is logged.
 	Level func(own slog.Level, message string, args []any) slog.Level
@@ -167,8 +170,8 @@ func (c *Core) bootstrapLog(hooks Hooks) error {
 	return err
 }
 
-// ApplyEntry passes an encoded entry to Raft. The caller must pass the future to Outcome. It is nil if the
-// node is stopping.
+// ApplyEntry passes an encoded log entry to Raft, and returns its future, or nil if the node is stopping. The caller
+// must wait for the future with the method Outcome, because it counts as pending until then.
 func (c *Raft) ApplyEntry(data []byte) raft.ApplyFuture {
 	if !c.addPending() {
 		return nil

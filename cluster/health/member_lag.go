@@ -14,8 +14,8 @@ const followTime = 1500 * time.Millisecond
 // Pace tracks whether a member keeps up with the leader, by repeatedly comparing a Raft log index of the member,
 // such as that of its last stored entry, with the leader's. The zero value has no observations.
 type Pace struct {
-	// Target is the leader's index that the member must reach next. It advances when the member has reached
-	// it, or after followTime.
+	// Target is a Raft log index that the leader had earlier, and that the member must reach to count as caught up.
+	// It moves to the leader's current index when the member has reached it, or after the timeout followTime.
 	Target uint64
 	// CaughtUp is set if, at the latest observation, the member had reached the log index that the leader had at an
 	// earlier one.
@@ -24,7 +24,9 @@ type Pace struct {
 	// Last is the most recent time at which it was caught up.
 	Steady, Last time.Time
 
-	targeted time.Time // when Target was set
+	// targeted is the time at which the member was given its current target, the leader's log index that it must
+	// reach.
+	targeted time.Time
 }
 
 // Look records the current log indexes of the member and of the leader. It notes whether the member has reached

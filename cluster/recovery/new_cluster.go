@@ -99,11 +99,12 @@ func foundCluster(ctx context.Context, dir string, m StateMachine, next nodefile
 	return cluster, nodefile.SaveIdentity(dir, next)
 }
 
-// recoverRaft makes a server the only member.
+// recoverRaft rewrites the Raft membership in store, so that the server with serverID is the cluster's only member.
 func recoverRaft(store *raftlog.Store, m StateMachine, serverID string) error {
 	config := raft.DefaultConfig()
 	config.LocalID, config.Logger = raft.ServerID(serverID), hclog.NewNullLogger()
-	// A placeholder is enough, because the node announces its real address when it starts.
+	// Use a placeholder as the node's address in the Raft membership. The node announces its real address when it
+	// starts.
 	address := raft.ServerAddress("unknown:0")
 	_, transport := raft.NewInmemTransport(address)
 	servers := []raft.Server{{ID: config.LocalID, Address: address, Suffrage: raft.Voter}}

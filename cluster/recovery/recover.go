@@ -42,11 +42,12 @@ type Remains struct {
 	Alone bool
 	// Learner is set if the member had no vote.
 	Learner bool
-	// Others are the other members as this one last knew them.
+	// Others lists the other members of the cluster, according to the last membership that this member knew.
 	Others []Member
 }
 
-// Lost returns the number of entries after Last that the member is known to have acknowledged.
+// Lost returns the number of log entries that the member is known to have acknowledged, but that its data folder no
+// longer has.
 func (r *Remains) Lost() uint64 { return max(r.Committed.Index, r.Stored, r.Last.Index) - r.Last.Index }
 
 // Member is another member of the old cluster.
@@ -84,7 +85,8 @@ func SurveyStopped(ctx context.Context, dir string, index, term uint64, members 
 		return r, fmt.Errorf("%w: the node was no member of a cluster yet", halt.ErrFolderIncomplete)
 	}
 	memory, err := nodefile.LoadMemory(dir, false)
-	if errors.Is(err, halt.ErrFolderIncomplete) { // the file is damaged, and a recovery removes it anyway
+	// Treat a damaged file of acknowledged log positions as empty, because a recovery deletes that file anyway.
+	if errors.Is(err, halt.ErrFolderIncomplete) {
 		memory = &nodefile.Memory{}
 	} else if err != nil {
 		return r, err
@@ -146,7 +148,8 @@ func Recover(ctx context.Context, dir string, m StateMachine, force bool) (clust
 func (r *Remains) readLog(ctx context.Context, dir string, members *[]raft.Server) (err error) {
 	errNoLog := fmt.Errorf("%s is missing or empty", raftlog.FileName)
 	store, err := raftlog.OpenStoppedRemains(dir)
-	if errors.Is(err, halt.ErrFolderIncomplete) { // the operator may have moved a damaged file aside
+	// Report a missing Raft log as damage instead of failing: the operator may have moved a damaged log file aside.
+	if errors.Is(err, halt.ErrFolderIncomplete) {
 		r.Damage = errNoLog
 		return nil
 	} else if err != nil {
@@ -158,7 +161,8 @@ func (r *Remains) readLog(ctx context.Context, dir string, members *[]raft.Serve
 	}
 	end, err := store.LastIndex()
 	r.Damage, r.Stored = store.Damage.Lost, store.Damage.Stored
-	// An empty store means that the log was lost, and that a failed start has created a new file since.
+	// A Raft log with no term and no entries means that the original log file was lost, and that a later, failed
+	// start of the node has created an empty one.
 	if term, err := store.Term(); err == nil && term == 0 && end == 0 {
 		r.Damage = errNoLog
 	}

@@ -22,9 +22,11 @@ const keepAlive = 3 * time.Second
 // next keepAlive is due. Raft stops replicating to a peer only between two requests, so stopping waits as long.
 type idlePipeline struct {
 	raft.AppendPipeline
-	peer     raft.ServerID
-	news     *notifier
-	seen     uint64 // how many wake-ups news had issued when Raft last called AppendEntries
+	peer raft.ServerID
+	news *notifier
+	// seen is the number of notifications that there may be something to send to the peer, as of Raft's last call of
+	// AppendEntries.
+	seen     uint64
 	failures uint64 // how often the peer had failed to respond when the last request was sent
 	sent     time.Time
 	commit   uint64

@@ -14,13 +14,17 @@ import (
 // the leader.
 type dispatcher struct {
 	w         *Writer
-	local     chan struct{}   // semaphore for the groups being appended to this node's log
-	groupDone chan struct{}   // signals that a group of commands in this node's log has finished
-	remote    chan struct{}   // semaphore for the groups being forwarded to the leader
-	large     atomic.Int32    // number of forwarded groups with large commands
-	failures  atomic.Int32    // number of consecutive groups that failed
-	epoch     context.Context // identifies the leadership period that the field failures refers to
-	sending   sync.WaitGroup
+	local     chan struct{} // semaphore for the groups being appended to this node's log
+	groupDone chan struct{} // signals that a group of commands in this node's log has finished
+	remote    chan struct{} // semaphore for the groups being forwarded to the leader
+	// large is the number of groups of large commands that are being forwarded to the leader.
+	large atomic.Int32
+	// failures counts the consecutive groups of commands that failed and were requeued. It sets the retry backoff.
+	failures atomic.Int32
+	// epoch identifies the current leader's period of leadership. When it changes, the count of failed sends is
+	// reset.
+	epoch   context.Context
+	sending sync.WaitGroup
 }
 
 // dispatchGroups sends the queued proposals until the node ends.
@@ -35,7 +39,8 @@ func (w *Writer) dispatchGroups() {
 	}
 }
 
-// sendNextGroup sends at most one group, or waits for something to change.
+// sendNextGroup sends at most one group of queued proposals to the Raft log or to the leader. If it cannot send any,
+// it waits for a change, such as a new proposal or a new leader.
 func (d *dispatcher) sendNextGroup() {
 	w := d.w
 	v := w.Leadership.Get()
@@ -107,8 +112,9 @@ func (d *dispatcher) awaitChange(v core.View, added bool) {
 	}
 }
 
-// acquireSlot acquires a slot for a group. It returns false if the leader or the queue has changed first, so
-// that sendNextGroup must start over.
+// acquireSlot takes a slot of the semaphore slots, which limits the groups of commands in flight. It returns false
+// if the leader or the queue of proposals has changed first. The caller must then decide again what to send, and
+// where.
 func (d *dispatcher) acquireSlot(v core.View, slots chan<- struct{}) bool {
 	if v.Leading && len(d.local) > 0 && !d.w.Queue.worthEntry() {
 		d.awaitMoreCommands(v)
@@ -134,8 +140,8 @@ func (d *dispatcher) awaitMoreCommands(v core.View) {
 	}
 }
 
-// appendGroup puts a group into this node's log. Only the wait for the results runs in
-// the background.
+// appendGroup appends a group of proposed commands to this node's Raft log. It passes them to Raft before it
+// returns, and then waits for their results in the background.
 func (d *dispatcher) appendGroup(ps []*Proposal, commands []command.Command) {
 	w := d.w
 	c := w.Raft()
@@ -241,7 +247,7 @@ func withResult(ps []*Proposal, outcomes []Outcome) (answered []*Proposal) {
 	return answered
 }
 
-// timeLeft returns the time until the last deadline of a group, at most limit.
+// timeLeft returns the time until the latest deadline among the proposals ps, but at most limit.
 func timeLeft(ps []*Proposal, limit time.Duration) time.Duration {
 	var last time.Time
 	for _, p := range ps {

@@ -4,8 +4,9 @@ import "slices"
 
 // lanes holds the queued proposals by node, and serves the nodes round-robin.
 type lanes struct {
-	all    []*lane // this node's own lane, then a lane for each other node that has queued proposals
-	cursor int     // index of the lane that is served next
+	all []*lane // this node's own lane, then a lane for each other node that has queued proposals
+	// cursor is the index of the lane (one node's queue of proposals) from which the next proposal is taken.
+	cursor int
 }
 
 func newLanes() lanes { return lanes{all: []*lane{{}}} }
@@ -50,7 +51,8 @@ func (s *lanes) takeGroup(count, size int, own bool) (taken []*Proposal) {
 	return taken
 }
 
-// nextLane returns the next lane that has a proposal, or nil. It skips this node's lane unless own is set.
+// nextLane returns the next non-empty lane (one node's queue of proposals) in round-robin order, or nil. It skips
+// this node's lane unless own is set.
 func (s *lanes) nextLane(own bool) *lane {
 	for range s.all {
 		s.cursor %= len(s.all)
@@ -62,7 +64,7 @@ func (s *lanes) nextLane(own bool) *lane {
 	return nil
 }
 
-// takeForwarded removes all forwarded proposals and returns them.
+// takeForwarded removes and returns all queued proposals that other nodes have forwarded to this one.
 func (s *lanes) takeForwarded() (taken []*Proposal) {
 	for _, l := range s.all[1:] {
 		taken = append(taken, l.removeIf(func(*Proposal) bool { return true })...)

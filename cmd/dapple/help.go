@@ -14,7 +14,8 @@ import (
 //go:embed examples.txt
 var examples string
 
-// loginGroup is the key of kong's group for the flags that select the nodes and the login.
+// loginGroup is the key of the flag group, in the command-line parser kong, that holds the flags that select the
+// nodes to contact and the credentials.
 const loginGroup = "login"
 
 // helpPrinter returns the function that prints a command's description, examples, arguments and

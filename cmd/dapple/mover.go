@@ -239,7 +239,9 @@ func (m *moverCmd) printOutcome(v *serviceOutput, s *moverSummary, err error) er
 		return fmt.Errorf("%d storage checks failed; the log says why", s.Check.Failed)
 	case m.Strict && s.Scrub.Unfinished+s.Scrub.Unreached > 0:
 		return fmt.Errorf("%d RSEs were not read to the end; select those to read with --rses", s.Scrub.Unfinished+s.Scrub.Unreached)
-	case m.Scrub+m.Check > 0 && !m.Strict: // with --scrub-every or --check-every, the cases below need --fail-on-findings
+	// With --scrub-every or --check-every, missing or damaged copies fail the command only if --fail-on-findings is
+	// set.
+	case m.Scrub+m.Check > 0 && !m.Strict:
 	case s.Retrying > 0:
 		return fmt.Errorf("%d copies are still missing, because they have failed before; they are tried again later, and dapple rule wait says why", s.Retrying)
 	case s.NotGood > 0:
@@ -258,8 +260,8 @@ func (s *moverSummary) printWork(w io.Writer) {
 	}
 }
 
-// printFindings prints what the mover read, checked and trashed, so that a clean result differs from
-// having done nothing.
+// printFindings prints how many files the mover has read, checked and moved to the trash. The counts let the user
+// tell a run that found no problem from a run that examined nothing.
 func (m *moverCmd) printFindings(w io.Writer, s *moverSummary) {
 	if t := s.Trash; t.Trashed+t.Restored+t.Purged > 0 {
 		fmt.Fprintf(w, "trash: %d files moved there, %d restored, %d purged\n", t.Trashed, t.Restored, t.Purged)

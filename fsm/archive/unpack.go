@@ -69,7 +69,8 @@ func (u *Unpacker) consumeNext(b []byte) []byte {
 	return b
 }
 
-// fillHead moves bytes from b to u.head until that has n bytes, and returns the rest of b.
+// fillHead collects a header or checksum that may arrive in pieces. It moves bytes from b to the buffer u.head until
+// that has n bytes, and returns the rest of b.
 func (u *Unpacker) fillHead(b []byte, n int) []byte {
 	part := min(len(b), n-len(u.head))
 	u.head = append(u.head, b[:part]...)

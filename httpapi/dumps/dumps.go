@@ -65,8 +65,8 @@ func mayDumpReplicas(req *edge.Request, expression string) bool {
 	return true
 }
 
-// streamDump streams the output of send from one view, without a time limit. If hasPages is set, the client may
-// ask for one page.
+// streamDump responds with the dump that send writes from one consistent view of the catalogue, without a time
+// limit. If hasPages is set, the client may ask for a single page of the dump.
 func streamDump(req *edge.Request, contentType string, hasPages bool, send func(v state.View, st *edge.Stream) error) {
 	if _, ok := req.Negotiate(contentType); !ok {
 		return

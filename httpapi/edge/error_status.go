@@ -183,7 +183,8 @@ func CodeOf(err error) command.Code {
 	}
 }
 
-// StatusOf returns the HTTP status and the exception class of a code on this request's route.
+// StatusOf returns the HTTP status and the Rucio exception class with which this request's route reports an error
+// code.
 func (req *Request) StatusOf(code command.Code) (status int, class string) {
 	row := req.errorRowFor(code)
 	return row.status, row.class

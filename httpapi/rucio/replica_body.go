@@ -184,7 +184,8 @@ func (p PathScopes) ReadLooseDIDs(body Object, limit int) ([]did.FullName, error
 
 func newItem(int) *fileItem { return &fileItem{} }
 
-// versionList collects each item's if_version, with 0 for an item without one. It stays nil if no item has one.
+// versionList collects the if_version of each file in a request: the version that its replica must have, or 0 if the
+// file gives none. The list stays nil if no file gives one.
 type versionList []uint64
 
 func (l *versionList) add(i int, item *fileItem) {
@@ -271,7 +272,7 @@ func (s *itemScanner) invalidItemError(i int, why string) error {
 	return command.Errorf(command.CodeInvalidObject, "Problem validating %s: item %d: %s", s.what, i, why)
 }
 
-// readField reads the value of one key of an item.
+// readField parses the JSON value of one key of the i-th file or DID in a request's list, and stores it in item.
 func (s *itemScanner) readField(i int, item *fileItem, key []byte) error {
 	switch string(key) {
 	case "scope":
@@ -383,7 +384,8 @@ func (s *itemScanner) stateField(i int, item *fileItem) error {
 	return nil
 }
 
-// typeField validates the type of a DID and discards it. Replicas always belong to files, and listings look the type up.
+// typeField validates the DID type that the i-th item of a request's list gives, and discards it. No request needs
+// it: replicas always belong to files, and a request that lists replicas gets each DID's type from the catalogue.
 func (s *itemScanner) typeField(i int) error {
 	if s.peekByte() != '"' {
 		return s.skipValue()

@@ -34,7 +34,7 @@ func (o outcome) isRejected() bool {
 
 func (o outcome) isSuccess() bool { return o.err == nil && o.status >= 200 && o.status < 300 }
 
-// errShort reports a response that does not have Request.Lines lines.
+// errShort reports a response with a different number of lines than the request expects (Request.Lines).
 var errShort = errors.New("the answer has another number of lines")
 
 // errRefused reports a successful response that Client.Check has refused.
@@ -104,7 +104,8 @@ func (s *sender) sendRequest(ctx context.Context, r *Request) outcome {
 // valid until the next call.
 func (s *sender) drainBody(body io.Reader) (lines int, head []byte, err error) {
 	const kept = 512
-	first := 0 // number of bytes at the start of the buffer that are kept
+	// The first bytes of the body stay at the start of the buffer, to be returned as head. first is their number.
+	first := 0
 	for body != nil {
 		n, err := body.Read(s.buffer[first:])
 		lines += bytes.Count(s.buffer[first:first+n], []byte{'\n'})

@@ -24,8 +24,8 @@ import (
 // duration, because their movers may still be working.
 const longestLease = int64(24 * time.Hour / time.Microsecond)
 
-// sweepKey is the key that stores the progress of the periodic search through stuck rules. Records deletes the
-// key, so that the next event starts a new search.
+// sweepKey is the key that stores the progress of the periodic scan that retries stuck rules. Setting the log time
+// back deletes this key, so that the scan starts over.
 var sweepKey = kv.SystemKey("stuck-sweep")
 
 // Records reads all records in from. It corrects those that have times after now, and writes them to tx. now is in
@@ -150,7 +150,8 @@ func (r rewinder) rewindDID(key, value []byte) error {
 		is := &d.Replicas[i]
 		was := *is
 		changed = capTimes(r.now, &is.Created, &is.Updated, &is.Written, &is.Verified, &is.Accessed) || changed
-		// While a mover has leased the deletion of a replica, Tombstone holds the end of that lease.
+		// While a mover holds a lease to delete a replica, Tombstone is the end of that lease and not a deletion
+		// time. Only then may it be set back, and only to the end of the longest possible lease that starts now.
 		if !is.Leased || !capTimes(r.now+longestLease, &is.Tombstone) {
 			continue
 		}

@@ -119,6 +119,7 @@ func formatValue(v any) (f formatted) {
 	if err, ok := v.(error); ok {
 		v = err.Error()
 	}
-	f.json, _ = json.Marshal(v) // if this fails, MarshalJSON falls back to f.text
+	// Ignore the error: a value that has no JSON encoding is logged in its text form.
+	f.json, _ = json.Marshal(v)
 	return f
 }

@@ -44,7 +44,8 @@ func withoutEqual(want, got []any) (restWant, restGot []any) {
 			restWant = append(restWant, item)
 		}
 	}
-	// count now holds how many items of got, per canonical text, have no match in want. Collect those items.
+	// Collect the items of got that have no equal item in want. count now holds how many of each value are
+	// unmatched.
 	for _, item := range got {
 		if key := Canonical(item); count[key] > 0 {
 			count[key]--

@@ -41,7 +41,8 @@ func readWriter(file *os.File) string {
 		text = []byte(rand.Text())
 		_, err = file.Write(text)
 	}
-	// Include the host name: hosts may share a home folder without seeing each other's file locks.
+	// Make the host name part of the writer id. Hosts that share a home folder may not see each other's file locks,
+	// and could otherwise use the same id at the same time.
 	host, unknown := os.Hostname()
 	if err != nil || unknown != nil {
 		return ""

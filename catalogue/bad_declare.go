@@ -22,7 +22,8 @@ type badTarget struct {
 	pfn string
 }
 
-// label returns the PFN, or else scope:name, that identifies the replica in the response.
+// label returns the PFN, or else scope:name, that identifies the replica in the response to a request that declares
+// it bad or suspicious.
 func (t *badTarget) label() string {
 	if t.pfn != "" {
 		return t.pfn

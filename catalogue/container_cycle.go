@@ -83,7 +83,8 @@ func (c *didChanges) storedChildren(ref kv.Ref, visit func(kv.Ref) (bool, error)
 	})
 }
 
-// refuseCycle refuses the first of the new attachments that is part of a cycle.
+// refuseCycle returns an error that names the first of the new parent-child attachments (edges) that is part of a
+// cycle of containers.
 func (c *didChanges) refuseCycle(edges []edge, cycle map[kv.Ref]bool, err error) error {
 	for _, e := range edges {
 		if err != nil || !cycle[e.parent] || !cycle[e.child] {

@@ -29,8 +29,9 @@ type fileStep struct {
 
 const (
 	fileStepFormat = 1
-	// fileStepFormatEnding is the record format of a fileStep that has endsEmptied set, since feature level 10.
-	// Its fields are those of fileStepFormat.
+	// fileStepFormatEnding is the format number of the progress record of a file's removal, if that removal also
+	// expires the closed datasets that it leaves empty (since feature level 10). Only the number differs from
+	// fileStepFormat.
 	fileStepFormatEnding = 2
 )
 
@@ -90,8 +91,8 @@ func (w *didWork) resumeFiles() error {
 	return w.forEachDID(begun, func(ref kv.Ref) error {
 		step, found, err := LoadFileStep(w.tx, ref)
 		if err != nil || !found {
-			// A file without a progress record needs no more work: this command has already removed it, together
-			// with an archive that contained it.
+			// If the record of the removal's progress is gone, the file needs no more work: this command has already
+			// removed it, together with an archive that contained it.
 			return err
 		}
 		d, err := did.MustLoad(w.tx, ref)
@@ -134,9 +135,9 @@ func (w *didWork) resumeFile(ref kv.Ref, d *did.DID, step fileStep) error {
 // its record until its lifetime ends, so that its name is not reused for other data.
 func (w *didWork) keepsRecord(d *did.DID) bool { return w.level9 && d.Lost }
 
-// leaveDatasets detaches a file from its datasets, resuming after the dataset in the parameter after. Unless
-// all is set, the file stays in monotonic and hidden datasets. last is the last dataset examined, and out is
-// true if no datasets remain to be examined.
+// leaveDatasets detaches a file from its datasets, resuming after the dataset in the parameter after. Unless all is
+// set, the file stays in monotonic datasets, and in those that are being removed or restored. last is the last
+// dataset examined, and out is true if no datasets remain to be examined.
 func (w *didWork) leaveDatasets(ref kv.Ref, d *did.DID, after kv.Ref, all bool) (last kv.Ref, out bool, err error) {
 	// limit is the number of the file's datasets to read. It includes one extra, to find out whether more remain.
 	limit := 1
@@ -183,7 +184,8 @@ func (w *didWork) leaveDatasets(ref kv.Ref, d *did.DID, after kv.Ref, all bool) 
 	return after, true, nil
 }
 
-// metadataPerChange is the number of bytes of rewritten metadata that count as one change against a command's limit.
+// metadataPerChange is the number of bytes of rewritten metadata that count as one change against the limit on the
+// changes that one command may make.
 const metadataPerChange = 2 << 10
 
 // expireIfEmptied ends the lifetime of a closed dataset that has no files left, as Rucio removes one. A
@@ -231,8 +233,9 @@ func (w *didWork) removeFiles(ref kv.Ref, d *did.DID) error {
 	return nil
 }
 
-// removeFile detaches a file from its datasets and deletes its record. If the command's limit is reached first, it
-// stores the progress for a later command. A lost file only leaves its datasets.
+// removeFile detaches a file from its datasets and deletes its record. If the command's work limit is reached
+// first, it stores the progress for a later command. A file that was declared lost is only detached, and keeps its
+// record.
 func (w *didWork) removeFile(ref kv.Ref, d *did.DID) error {
 	_, out, err := w.leaveDatasets(ref, d, kv.Ref{}, true)
 	if err == nil && out && d.Archive && !w.keepsRecord(d) {

@@ -95,7 +95,7 @@ func nearestName(name string, names []string) string {
 // invalidName matches a node's error for a name that the cluster's schema does not allow.
 var invalidName = regexp.MustCompile(`^Problem validating (rse|scope|account|name): '(.*)' does not match '(.*)'(?:: (it .*))?$`)
 
-// kindsOfNames maps the kinds that invalidName captures to their display names.
+// kindsOfNames maps the kind of name in a server's "invalid name" error to the word that the user sees.
 var kindsOfNames = map[string]string{"rse": "RSE", "scope": "scope", "account": "account", "name": "DID"}
 
 // syntaxOf describes a name pattern for an error message. It has plain wording for the usual RSE pattern.

@@ -75,7 +75,7 @@ var ErrNoSecret = errors.New("is empty")
 func ReadSecret(file string) (string, error) {
 	b, err := textfile.Read(file)
 	if err != nil {
-		return "", err // err names the file
+		return "", err // the error already includes the file's path
 	}
 	secret := strings.TrimRight(string(b), "\r\n")
 	if secret == "" {

@@ -207,7 +207,7 @@ type ruleLocksCmd struct {
 	Limit       int   `env:"-" help:"Maximum number of lines." placeholder:"N"`
 }
 
-// Run lists the locks.
+// Run lists the replica locks of a rule, each with its file, RSE and state.
 func (l *ruleLocksCmd) Run(ctx context.Context, s *Streams) error {
 	return l.doRule(ctx, s, func(api *client.Client, id string) error {
 		inState := filterItems(api.LocksOf(ctx, id), func(k *client.Lock) bool { return l.State == "" || k.State == string(l.State) })

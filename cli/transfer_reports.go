@@ -64,7 +64,7 @@ type reportLinksCmd struct {
 	Limit        int `env:"-" default:"100" help:"Maximum number of lines." placeholder:"N"`
 }
 
-// Run shows the links with the most bytes first.
+// Run shows the transfers per link (a pair of source and destination), the link with the most bytes first.
 func (r *reportLinksCmd) Run(ctx context.Context, s *Streams) error {
 	return r.Do(s, func(api *client.Client) error {
 		return printLargest(s, &r.reportFormat, r.Limit, func(l client.ReportedLink) uint64 { return l.Bytes }, api.ReportLinks(ctx),
@@ -115,7 +115,8 @@ type replicaHistoryCmd struct {
 	File    *didName `arg:"" optional:"" name:"scope:name" help:"Show the last attempt to copy this file to each RSE instead."`
 }
 
-// Run lists the latest attempts first, or those of a file by RSE.
+// Run lists the attempts to copy files, the latest first. If a file is given, it lists the last attempt for each
+// RSE.
 func (h *replicaHistoryCmd) Run(ctx context.Context, s *Streams) error {
 	if h.File != nil && (h.From != "*" || h.To != "*") {
 		return usageError("--from and --to select attempts of all files: leave out %s", h.File)

@@ -95,7 +95,8 @@ func (e *Error) Is(target error) bool {
 		return e.Status == http.StatusUnauthorized && e.Class != classDenied && !e.isConflict()
 	case ErrBusy:
 		return e.isBusy()
-	case ErrBlocked: // of Dapple's 503 responses, only "blocked" lacks Retry-After
+	case ErrBlocked:
+		// Dapple sends 503 without Retry-After only if the operation is disabled at an RSE.
 		return e.Status == http.StatusServiceUnavailable && e.Node != "" && e.RetryAfter == 0
 	case ErrVersion:
 		return e.Status == http.StatusPreconditionFailed && e.Class == "PreconditionFailed"

@@ -89,8 +89,8 @@ var stateLetters = map[string]string{
 	"AVAILABLE": "A", "UNAVAILABLE": "U", "COPYING": "C", "BEING_DELETED": "B", "BAD": "D", "TEMPORARY_UNAVAILABLE": "T",
 }
 
-// withLetters returns the items with state names replaced by letters, because nodes of earlier releases refuse
-// the names. It does not modify the caller's slice.
+// withLetters returns the items with the names of replica states replaced by their one-letter codes, such as A for
+// AVAILABLE, because nodes of earlier releases refuse the names. It does not modify the caller's slice.
 func withLetters[T any](items []T, state func(*T) *string) []T {
 	copied := false
 	for i := range items {

@@ -60,7 +60,8 @@ func (n *Node) ReadyWithout(ctx context.Context) ([]Missing, error) {
 	return c.Missing, nil
 }
 
-// TimeForLeader returns the time limit of a call to the leader, given the limit on a LAN.
+// TimeForLeader returns the timeout of a call to the leader. It extends onLAN, the timeout that suits a local
+// network, to allow for the heartbeat timeout and the round-trip time to the leader.
 func (n *Node) TimeForLeader(onLAN time.Duration) time.Duration {
 	if v := n.core.Leadership.Get(); v.LeaderID != "" && !v.Leading {
 		return n.core.TimeFor(v.LeaderID, onLAN)
@@ -78,8 +79,8 @@ func (n *Node) missingMembers() (all []Missing) {
 	return all
 }
 
-// commitStatus returns the leader's response to MethodCommit: its commit index, or the reason why it is not
-// ready.
+// commitStatus returns the leader's response to a node that asks for the commit index (MethodCommit): that index,
+// or the reason why the cluster does not accept writes yet.
 func (n *Node) commitStatus() commitMessage {
 	v := n.core.Leadership.Get()
 	c, now := n.core.Raft(), n.time.Read()
@@ -87,8 +88,9 @@ func (n *Node) commitStatus() commitMessage {
 	case c == nil || !v.Leading:
 		return commitMessage{NotReady: "the leader has just changed"}
 	case !now.Held && now.Doubt > 0:
-		// The time is in doubt, so no write can get a timestamp. The exception is a one-voter cluster after a clock
-		// jump (Held): it stays ready, so that the operator can reach it and confirm the time.
+		// The voters have not confirmed the cluster's time, so the leader cannot timestamp writes and reports that it
+		// is not ready. The exception is a one-voter cluster after a clock jump: it stays ready, so that the operator
+		// can reach it and confirm the time.
 		return commitMessage{NotReady: n.time.checkReading(now).Message}
 	case !v.Ready:
 		return commitMessage{NotReady: "the new leader has not caught up"}
@@ -112,8 +114,8 @@ type commitMessage struct {
 	NotReady string `json:"not_ready,omitempty"`
 }
 
-// awaitPause is the time that AwaitMembers waits before it asks a member for its applied index again. It is
-// short compared with the apply time of the commands for which callers use AwaitMembers.
+// awaitPause is the time that AwaitMembers waits before it asks a member for its applied index again. It is short
+// compared with the time that a member takes to apply the awaited commands.
 const awaitPause = 2 * time.Millisecond
 
 // AwaitMembers waits until the other members have applied the log up to index, or until ctx ends. It skips

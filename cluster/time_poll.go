@@ -15,7 +15,8 @@ import (
 // connection handshakes with a distant node.
 const timeCallLimit = 3 * time.Second
 
-// timeMessage is the response to core.MethodTime. The response to core.MethodPoll has the first two fields too.
+// timeMessage is a node's response to a request for its clock (core.MethodTime). The response to a status poll
+// (core.MethodPoll) also has the fields ServerID and Clock.
 type timeMessage struct {
 	ServerID string `json:"server_id"`
 	Clock    int64  `json:"clock,omitempty"`   // the wall clock, in microseconds since 1970
@@ -35,7 +36,7 @@ func (t *timekeeper) handleTime(context.Context, []byte) (command.Code, []byte) 
 
 // timeResponse is the outcome of asking one node for its clock.
 type timeResponse struct {
-	id   string // empty if the call has failed
+	id   string // the server id of the node that responded; empty if the call has failed
 	vote *clock.Vote
 }
 

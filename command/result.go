@@ -17,7 +17,8 @@ type Result struct {
 	Revision uint64
 	// Message explains a refusal to the user. It is empty with CodeOK.
 	Message string
-	// Repeated is set where an earlier command with the same key had been executed: the result is that command's.
+	// Repeated is set if the command was not executed, because an earlier one had the same idempotency key. The
+	// result is then that of the earlier command.
 	Repeated bool
 	// Payload is the result of the command, in the command's own encoding; often empty. Few refusals have
 	// one.
@@ -27,7 +28,8 @@ type Result struct {
 // ErrResult is returned for bytes that are no encoded Result.
 var ErrResult = errors.New("malformed command result")
 
-// flagRepeated is the bit for Repeated in the encoded code, above the code's own 16 bits.
+// flagRepeated is the bit that marks the result of a duplicate command (Result.Repeated). It is encoded in one
+// integer with the result's status code, which takes the lower 16 bits.
 const flagRepeated = 1 << 16
 
 // AppendResult appends the encoding of r to b.

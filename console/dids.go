@@ -21,7 +21,8 @@ type didLine struct {
 	Kind   string `json:"type"`
 	Bytes  *int64
 	Length *int64
-	// CreatedAt is set by searches, and created is the parsed time.
+	// CreatedAt is the DID's creation time as text, which only search results include. created is the same time,
+	// parsed.
 	CreatedAt string `json:"created_at"`
 	created   time.Time
 	// Places are the RSEs where rules keep a dataset. States counts a file's replicas per state.
@@ -149,7 +150,8 @@ func (d didPage) Located() (n int) {
 	return n
 }
 
-// Kept reports whether any rule keeps the collection or one of its listed datasets at an RSE.
+// Kept reports whether any replication rule keeps replicas of the collection, or of a child dataset that the page
+// lists.
 func (d didPage) Kept() bool {
 	return slices.ContainsFunc(d.Datasets, func(r datasetReplica) bool { return len(r.Keepers) > 0 }) ||
 		slices.ContainsFunc(d.Children.Items, func(child didLine) bool { return len(child.Places) > 0 })

@@ -28,7 +28,8 @@ type overview struct {
 	// certificates. Each is zero if there is none. For users who are not admins, only scheduled backups
 	// count.
 	Backup, Certificate time.Time
-	// Lost names one lost or withdrawn file that makes a dataset incomplete, as SCOPE:NAME, or is "".
+	// Lost names one file, as SCOPE:NAME, whose loss or removal has left a dataset incomplete. It is "" if there is
+	// none.
 	Lost string
 	// Paused is set while deletions are paused.
 	Paused bool
@@ -36,7 +37,7 @@ type overview struct {
 	Node string
 	// Concerns lists the problems that need attention, the most urgent first.
 	Concerns []concern
-	// More is set if Concerns omits some problems.
+	// More is set if there are more problems that need attention than the page lists.
 	More bool
 }
 
@@ -136,8 +137,8 @@ func (o overview) Title() string {
 // countedRules is the maximum number of stuck rules that the overview reads.
 const countedRules = 100
 
-// StuckRules formats the number of stuck rules. If the overview stopped reading at countedRules, it appends "or
-// more".
+// StuckRules formats the number of stuck rules. The overview reads only a limited number of them, and appends "or
+// more" at that limit.
 func (o overview) StuckRules() string {
 	if len(o.Stuck) == countedRules {
 		return fmt.Sprintf("%d or more", countedRules)

@@ -81,7 +81,7 @@ func (c *Console) loggedInHandler(h handler) http.HandlerFunc {
 	})
 }
 
-// identifyUser sets p.Account and p.Admin from the user's token.
+// identifyUser looks up the account of the user's login token, and whether it is an admin, and stores both in p.
 func (p *page) identifyUser() error {
 	got, err := p.callAPI(call{Method: http.MethodGet, Path: "/accounts/whoami"}, nil)
 	if err != nil {
@@ -195,7 +195,7 @@ func (p *page) redirectTo(to string) error {
 	return nil
 }
 
-// sendNoContent responds with 204, so that the requesting script leaves its page unchanged.
+// sendNoContent responds with 204, so that the JavaScript that sent the request leaves the open page unchanged.
 func (p *page) sendNoContent() error {
 	p.w.WriteHeader(http.StatusNoContent)
 	return nil

@@ -56,8 +56,8 @@ func (m *Machine) commitBatch() error {
 	m.reader.gaps.Commit()
 	st.membersChanged, st.feedChanged, st.termsChanged = false, false, false
 	m.stats.observeCommit(keys)
-	// stats.reads counts the reads that a compaction would speed up, so add only the range scans. Most point lookups
-	// are for names that do not exist yet, which Bloom filters rule out cheaply.
+	// This statistic counts only the reads that a compaction would speed up, which are the range scans. Most point
+	// lookups are for names that do not exist yet, which Bloom filters rule out cheaply.
 	m.stats.reads.Add(m.reader.scans)
 	m.reader.scans = 0
 	tx.reset()
@@ -72,7 +72,8 @@ func (m *Machine) noteWrite(c *change) {
 	}
 }
 
-// afterCommit publishes the state that has just been committed, and starts a digest if one is due.
+// afterCommit makes the state that has just been committed visible to readers. If a digest (a hash of the whole
+// state) is due, it starts computing it.
 func (m *Machine) afterCommit(s *store) error {
 	if m.state.clusterID == nil {
 		id, found, err := kv.ClusterID(m.overlay)

@@ -10,8 +10,8 @@ import (
 // run. Other changes are sorted when a scan or the commit needs them. Runs of similar size are merged, so that
 // scanning after each write stays cheap.
 type keyOrder struct {
-	runs   [][]int // sorted runs of indexes into the changes
-	recent []int   // unsorted indexes, in the order of their writes
+	runs   [][]int // lists of indexes into the uncommitted writes, each sorted by key
+	recent []int   // indexes of the uncommitted writes that are not sorted by key yet, oldest first
 }
 
 const (
@@ -22,12 +22,13 @@ const (
 	sortRecent = 64
 )
 
-// addChange records the first change to a key.
+// addChange adds the uncommitted write changes[place] to the key order. Call it only for the first write to each
+// key.
 func (k *keyOrder) addChange(changes []change, place int) {
 	follows, last := -1, []byte(nil)
 	for i, run := range k.runs {
 		if len(run) == 0 {
-			follows = i // reuse an empty slice in k.runs that is left from the previous batch of commands
+			follows = i // start a new sorted run in this empty slice, which was kept to reuse its memory
 			break
 		}
 		end := changes[run[len(run)-1]].key
@@ -118,7 +119,7 @@ func (k *keyOrder) mergeLast(changes []change) {
 	k.runs[n-2], k.runs = merged, k.runs[:n-1]
 }
 
-// reset forgets all changes, and keeps some memory for reuse.
+// reset empties the key order of the uncommitted writes, and keeps some memory for reuse.
 func (k *keyOrder) reset() {
 	if len(k.runs) > 0 {
 		k.runs[0] = k.runs[0][:0]

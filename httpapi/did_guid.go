@@ -10,7 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
-// guidScans limits the concurrent lookups by GUID without the index, because each reads the metadata of all DIDs.
+// guidScans limits the concurrent lookups of files by GUID while the index of GUIDs is not built, because each
+// lookup then reads the metadata of all DIDs.
 const guidScans = 1
 
 // guidLookups is a semaphore for the lookups by GUID that must scan all metadata.

@@ -71,7 +71,7 @@ func rsesOf(v kv.View, expression string) (map[uint32]string, error) {
 // reuses its buffers from one line to the next.
 type existenceLines struct {
 	dids   *did.Reader
-	chosen map[uint32]string // names of the RSEs to report, by number
+	chosen map[uint32]string // names of the RSEs to report, keyed by internal RSE id
 	rses   []string
 	id     []byte
 	// details is the view from which to read each replica's details, or nil if the request does not ask for them.

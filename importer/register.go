@@ -24,7 +24,7 @@ type batch struct {
 // duplicates within one.
 func batchByRSE(items []*item, most int) []batch {
 	type open struct {
-		at    int // index in batches
+		at    int // index in batches of the request that is being filled for this RSE
 		bytes int
 		names map[client.DIDName]bool
 	}
@@ -50,13 +50,14 @@ func batchByRSE(items []*item, most int) []batch {
 	return batches
 }
 
-// fileBytes estimates the size of a file in a request.
+// fileBytes estimates the number of bytes that a file's JSON entry takes in a registration request.
 func fileBytes(f *client.NewFile) int {
-	const keys = 100 // bytes of the JSON keys and numbers
+	const keys = 100 // estimated bytes for the field names and numeric values of one file's JSON entry
 	return keys + len(f.Scope) + len(f.Name) + len(f.Adler32) + len(f.MD5) + len(f.PFN)
 }
 
-// acceptedFiles holds the files, among the lines that are imported together, that have at least one accepted replica.
+// acceptedFiles records, for one group of input lines, the files of which the server has registered at least one
+// replica.
 type acceptedFiles struct {
 	mu       sync.Mutex
 	accepted map[*item]bool

@@ -117,8 +117,9 @@ func (r *collectionCopier) removeCollections(ctx context.Context, gone []client.
 		if !hasEnded(here.fixed[did.Name].text(keyExpired)) {
 			r.removeCollection(did)
 		} else if r.guard != nil {
-			// The collection has expired, so Rucio removes it once its rules are unlocked. That may delete files,
-			// so the guard against unintended deletions in Rucio (r.guard) must check it like any other removal.
+			// The collection has already expired at the target, a Rucio server, which removes it once its rules are
+			// unlocked. That may delete files, so it must pass the same check against unintended deletions as any other
+			// removal.
 			r.queueWithRemovals(rankCollection, r.collectionRemoval(did))
 		}
 	}

@@ -122,9 +122,9 @@ func listAccounts(ctx context.Context, r *run, api *client.Client, _ string) (li
 // suspendTimeout bounds the request that suspends an account again, which is sent even if the run was interrupted.
 const suspendTimeout = 10 * time.Second
 
-// whileActive calls give, which creates something for an account at the target. The target refuses that for an
-// inactive account. So if the account is suspended or deleted at the source, it is activated for the call and
-// suspended afterwards.
+// whileActive calls give, which creates something for an account at the migration's target server. That server
+// refuses that for an inactive account. So if the account is suspended or deleted at the source, it is activated
+// for the call and suspended afterwards.
 func (r *run) whileActive(ctx context.Context, account string, give func() error) error {
 	if !r.copies || account == "" || account == r.self || r.owners.status[account] == accountActive {
 		return give()
@@ -133,8 +133,8 @@ func (r *run) whileActive(ctx context.Context, account string, give func() error
 	defer r.activating.Unlock()
 	if err := r.activateAccount(ctx, account); err != nil {
 		if isRefusal(err) {
-			// The target server has refused to activate the account. Run the callback anyway: its request is
-			// refused too, and the callback reports that for the item that it was to create.
+			// The target server has refused to activate the account. Try to create the account's item anyway: the server
+			// refuses that too, so the failure is reported for that item.
 			return give()
 		}
 		return err

@@ -9,7 +9,8 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// errOtherContent is the error for a file with bytes that another copy lacks.
+// errOtherContent is returned by a comparison of two files if the first is neither equal to the second nor a prefix
+// of it.
 var errOtherContent = errors.New("it is another file")
 
 // checkContained returns nil if the content of part equals that of whole, or is a prefix of it. Deleting part then

@@ -10,8 +10,8 @@ import (
 // sleep waits for a time, and returns false if the context ends first.
 func sleep(ctx context.Context, d time.Duration) bool { return timing.Sleep(ctx, d) == nil }
 
-// repeatWork does work at intervals until the context ends or the catalogue refuses the work. It logs any other error with
-// the text failure. With Config.Once, it does the work once.
+// repeatWork does work at intervals until the context ends or the catalogue responds with a 4xx status. It logs any
+// other error, with the parameter failure as the message. With Config.Once, it does the work once.
 func (w *worker) repeatWork(ctx context.Context, interval func() time.Duration, failure string, work func(context.Context) error) error {
 	for {
 		switch err := work(ctx); {

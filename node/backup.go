@@ -35,7 +35,8 @@ func (s *backupSource) Begin(ctx context.Context) (operate.Backup, error) {
 	return &sentBackup{b}, nil
 }
 
-// sentBackup is a backup for a client. It is recorded as made once all of it has been sent.
+// sentBackup is a backup that is streamed to a client. The node records it as its latest backup only once all of it
+// has been sent.
 type sentBackup struct{ *openBackup }
 
 func (b *sentBackup) Write(ctx context.Context, w io.Writer) error {
@@ -62,7 +63,7 @@ func (s *backupSource) beginBackup(ctx context.Context) (*openBackup, error) {
 	return b, nil
 }
 
-// buildHeader describes a copy of the state.
+// buildHeader returns the header of a backup file for held, the copy of the state that is being backed up.
 func (s *backupSource) buildHeader(held *fsm.Copy) (h backup.Header, err error) {
 	v := held.View()
 	id, found, err := kv.ClusterID(v)

@@ -31,7 +31,8 @@ func (n *Node) serveDebug(ctx context.Context, address string) error {
 		return errors.Join(fmt.Errorf("%s: %w", address, errDebugOpen), listener.Close())
 	}
 	mux := http.NewServeMux()
-	mux.HandleFunc("/debug/pprof/", pprof.Index) // lists the profiles, and serves those without a route below
+	// Serves the list of profiles, and those such as heap that have no handler of their own.
+	mux.HandleFunc("/debug/pprof/", pprof.Index)
 	mux.HandleFunc("/debug/pprof/cmdline", pprof.Cmdline)
 	mux.HandleFunc("/debug/pprof/profile", pprof.Profile)
 	mux.HandleFunc("/debug/pprof/symbol", pprof.Symbol)

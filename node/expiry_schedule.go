@@ -6,9 +6,10 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// The maximum number of records per command. Clients' writes wait while a command is applied.
+// The maximum number of records that one background command for expiry may process. Commands must stay short,
+// because clients' writes wait while one is applied.
 const (
-	expiryBatch = 1000   // records to expire
+	expiryBatch = 1000   // maximum number of expired records that one command processes
 	indexBatch  = 10_000 // metadata records to scan when building the index of DID lifetimes; each is cheap
 )
 

@@ -39,7 +39,7 @@ const (
 	followerHold = 3
 	// segmentTimeout is the time limit of one request to the archive's storage.
 	segmentTimeout = 5 * time.Minute
-	// archiveRetry is the longest pause after a failure.
+	// archiveRetry is the longest pause after a failure to archive the Raft log, before the next attempt.
 	archiveRetry  = 5 * time.Second
 	archiveFailed = "the log of the last %s could not be archived to %s: %v"
 )
@@ -70,7 +70,7 @@ type logArchive struct {
 	bytes   int
 	header  segment.Header // header of the segment that will hold the pending entries
 	retry   time.Time      // after a failure, no attempt is made before this time
-	mark    uint64         // on a follower, the index up to which the log may next be truncated
+	mark    uint64         // on a follower, the index up to which the Raft log may be truncated once the current retention period ends
 	marked  time.Time
 
 	// waiting is the time since which entries have waited to be archived, in Unix nanoseconds; 0 if none
@@ -90,7 +90,7 @@ func (n *Node) newLogArchive(cfg Config, place storage.Place) *logArchive {
 	}
 }
 
-// collectors returns the metrics for the registry.
+// collectors returns the Prometheus metrics of the log archive: its gaps and its lag.
 func (a *logArchive) collectors() []prometheus.Collector {
 	return []prometheus.Collector{a.gaps, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Namespace: "dapple", Subsystem: "archive", Name: "lag_seconds",
@@ -111,8 +111,8 @@ func (n *Node) archiveLog(ctx context.Context, a *logArchive) {
 	timing.Repeat(ctx, min(a.interval, longestArchiveCheck), check)
 }
 
-// holdAsFollower drops the pending entries, and keeps recent entries in the log in case this node becomes the
-// leader.
+// holdAsFollower runs while this node is a follower, which does not archive. It drops the entries buffered for
+// archiving, and keeps recent entries in the Raft log in case this node becomes the leader and must archive them.
 func (a *logArchive) holdAsFollower(now time.Time) {
 	if a.next > 0 { // this node was just the leader, and knows which entries are archived
 		a.mark, a.marked = a.next-uint64(len(a.pending))-1, now
@@ -128,7 +128,8 @@ func (a *logArchive) holdAsFollower(now time.Time) {
 
 func (a *logArchive) reset() { a.next, a.pending, a.bytes = 0, nil, 0 }
 
-// archiveAsLeader reads new entries, and writes them when the interval has ended or there are enough.
+// archiveAsLeader buffers new Raft log entries. It writes them to the archive once they fill a segment (one archive
+// file), or once the oldest has waited for the configured archive interval.
 func (a *logArchive) archiveAsLeader(ctx context.Context, now time.Time) {
 	if now.Before(a.retry) || a.next == 0 && !a.hasCaughtUp(ctx) {
 		return
@@ -153,7 +154,8 @@ func (a *logArchive) hasCaughtUp(ctx context.Context) bool {
 	return a.source.Ready(ctx) == nil
 }
 
-// writeDueSegments reads new entries, and writes segments until none is due.
+// writeDueSegments reads new Raft log entries and writes them to archive files (segments). It stops when the
+// remaining entries neither fill a segment nor have waited for the configured archive interval.
 func (a *logArchive) writeDueSegments(ctx context.Context, now time.Time) error {
 	if a.next == 0 {
 		a.waiting.CompareAndSwap(0, now.UnixNano())
@@ -164,7 +166,8 @@ func (a *logArchive) writeDueSegments(ctx context.Context, now time.Time) error 
 	for {
 		err := a.readEntries()
 		if errors.Is(err, raft.ErrLogNotFound) {
-			a.reset() // the log was truncated before it was archived; findArchiveEnd will report the gap
+			// Raft has deleted entries that were not archived yet. Start over: the next attempt reports the gap.
+			a.reset()
 		}
 		if err != nil || len(a.pending) == 0 || a.bytes < segmentBytes && a.lag() < a.interval {
 			return err
@@ -224,8 +227,8 @@ func (a *logArchive) restartArchive(names []string) {
 	a.continueAfter(applied, 0, applied)
 }
 
-// continueAfter makes the archive continue after the log entry with index last and the given term. The parameter
-// before is the index that precedes the archive's unbroken sequence of entries.
+// continueAfter makes the archive continue after the log entry with index last and the given term. The archive
+// holds every entry after the index before, up to last.
 func (a *logArchive) continueAfter(last, term, before uint64) {
 	a.next, a.header.Before = last+1, term
 	a.begins.Store(before)
@@ -244,7 +247,8 @@ func (a *logArchive) termAt(index uint64) (term uint64, found bool) {
 	return term, err == nil && term > 0
 }
 
-// readEntries adds new entries to the pending ones, up to the size of a segment.
+// readEntries reads new Raft log entries into the buffer of entries to archive, until it holds enough for one
+// archive file (a segment).
 func (a *logArchive) readEntries() error {
 	if a.bytes >= segmentBytes {
 		return nil

@@ -32,7 +32,8 @@ func (p Point) String() string {
 	return p.Time.Format(time.RFC3339Nano)
 }
 
-// isBeforeEntry reports whether an entry with that index and log time is after the point.
+// isBeforeEntry reports whether a Raft log entry with that index and timestamp comes after p, the target of a
+// point-in-time restore.
 func (p Point) isBeforeEntry(index uint64, written time.Time) bool {
 	if p.Index > 0 {
 		return index > p.Index
@@ -209,7 +210,9 @@ func (r *logReplay) replayLog(ctx context.Context, m *fsm.Machine) error {
 			continue
 		}
 		h, entries, err := readSegment(ctx, r.place, s.Name)
-		if errors.Is(err, segment.ErrDamaged) { // a later segment may hold the same entries, if the leader archived them again
+		// Skip a damaged archive file (segment). A later one may hold the same entries, if a leader archived them
+		// again.
+		if errors.Is(err, segment.ErrDamaged) {
 			damaged = errors.Join(damaged, err)
 			continue
 		}
@@ -234,8 +237,9 @@ func (r *logReplay) replayLog(ctx context.Context, m *fsm.Machine) error {
 	return nil
 }
 
-// continuesState reports whether a segment belongs to the same log history as the state. It compares the term
-// of the state's last entry, because in Raft an entry's index and term identify all entries before it.
+// continuesState reports whether an archive file (segment) continues the same Raft log that produced the state
+// restored so far. It compares the term of the state's last entry, because in Raft an entry's index and term
+// identify all entries before it.
 func (r *logReplay) continuesState(h *segment.Header, entries []segment.Entry) bool {
 	if h.First > r.index {
 		return h.Before == 0 || h.Before == r.term
@@ -282,7 +286,8 @@ func (r *logReplay) applyEntries(ctx context.Context, m *fsm.Machine, entries []
 	return nil
 }
 
-// isAfterPoint reports whether an entry is after the point.
+// isAfterPoint reports whether an archived log entry comes after the index or time to which the state is being
+// restored.
 func (r *logReplay) isAfterPoint(index uint64, e segment.Entry) (bool, error) {
 	if r.to.Index > 0 || raft.LogType(e.Type) != raft.LogCommand {
 		return r.to.Index > 0 && index > r.to.Index, nil

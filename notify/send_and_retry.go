@@ -20,7 +20,7 @@ const (
 	// maxPending is the maximum number of messages queued for a failing target. If a target refuses more messages
 	// than that in a row, delivery to it stalls. A higher value costs memory.
 	maxPending = 20_000
-	// linger is the time that a batch waits for further messages.
+	// linger is the time that the sender waits for further messages to fill a batch before it sends it.
 	linger = 100 * time.Millisecond
 	// cursorInterval is the interval at which the sender saves its position in the change feed while there is
 	// nothing to send.
@@ -63,8 +63,10 @@ type sender struct {
 	keptBack error
 
 	sent, refused, failed atomic.Int64
-	oldest, heard         atomic.Int64 // the times of the oldest pending message and of the last event or heartbeat, in microseconds
-	stopped               atomic.Bool
+	// oldest is the time of the oldest undelivered message, and heard that of the last event or heartbeat from the
+	// change feed. Both are in microseconds.
+	oldest, heard atomic.Int64
+	stopped       atomic.Bool
 }
 
 func newSender(target Target, kept *cursors, logger *slog.Logger, once bool) *sender {
@@ -95,8 +97,8 @@ func (s *sender) deliverAll(ctx context.Context, items <-chan item, start cursor
 	return nil
 }
 
-// gatherBatch collects messages until the batch is full or linger has passed. After a failure, it collects for
-// the whole pause before the retry.
+// gatherBatch collects messages to send, until the batch is full or a short wait (linger) has passed. After a
+// failed delivery, it keeps collecting until the retry is due.
 func (s *sender) gatherBatch(ctx context.Context) {
 	if len(s.pending) == 0 {
 		s.takeItem(ctx)

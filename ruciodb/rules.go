@@ -8,10 +8,11 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// rulesSize is the maximum number of rules that one statement returns.
+// rulesSize is the maximum number of rules that one SQL query of Rucio's database returns.
 const rulesSize = 10_000
 
-// rulesQuery returns the next rules of a scope's DIDs in the order of a unique index.
+// rulesQuery is the SQL query for the next page of the rules on a scope's DIDs. It pages by the columns of a unique
+// index of Rucio's rules table.
 var rulesQuery = rulesSelect + ` AND (r.name, r.account, r.rse_expression, r.copies) > ($2, $3, $4, $5)
 	ORDER BY r.name, r.account, r.rse_expression, r.copies LIMIT $6`
 
@@ -32,7 +33,7 @@ var rulesSelect = `
 const ruleState = `CASE r.state::text WHEN 'R' THEN 'REPLICATING' WHEN 'O' THEN 'OK' WHEN 'S' THEN 'STUCK' WHEN 'U' THEN 'SUSPENDED'
 	WHEN 'W' THEN 'WAITING_APPROVAL' WHEN 'I' THEN 'INJECT' END`
 
-// locksIn returns the statement for the locks of one rule in the table locks or dataset_locks.
+// locksIn returns the SQL query for the locks of one rule in Rucio's table locks or dataset_locks.
 func locksIn(table string) string {
 	return `SELECT l.scope, l.name, r.rse, replace(l.rule_id::text, '-', '') AS rule_id,
 		CASE l.state::text WHEN 'O' THEN 'OK' WHEN 'R' THEN 'REPLICATING' ELSE 'STUCK' END AS state

@@ -16,12 +16,13 @@ const (
 	queueLength = 10_000
 	// maxBody is the size in bytes of the largest body that is compared. Larger bodies are only proxied and counted.
 	maxBody = 16 << 20
-	// maxHeld is the maximum total size in bytes of the bodies that wait to be replayed.
+	// maxHeld is the maximum total size in bytes of the HTTP bodies that the proxy buffers for requests that it has
+	// yet to replay to Dapple.
 	maxHeld = 256 << 20
-	// parallelReads is the maximum number of read requests that the proxy replays to Dapple concurrently. Only
-	// reads between the same two writes overlap.
+	// parallelReads is the maximum number of read requests that the proxy replays to Dapple concurrently. Reads run
+	// in parallel only if no write came between them.
 	parallelReads = 16
-	// replayTimeout is the timeout of a request at Dapple, over all attempts.
+	// replayTimeout is the timeout for replaying one request to Dapple, including all retries.
 	replayTimeout = 30 * time.Second
 )
 

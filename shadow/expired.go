@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// expiredItem is the finding for a list in which only Rucio still has an expired item. Dapple removes such
-// items at once, Rucio only when a daemon runs.
+// expiredItem is the label for a known difference between the two servers' responses: Rucio still lists an expired
+// DID or rule, and Dapple does not. Dapple removes such items at once, Rucio only when a daemon runs.
 const expiredItem = "something that has expired"
 
 // dropExpired takes the lists that Rucio and Dapple returned for the same request. If Rucio's is longer and

@@ -8,7 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/text/jsondiff"
 )
 
-// maxIDs is the maximum number of id pairs that are cached.
+// maxIDs is the maximum number of cached pairs of Rucio's id and Dapple's id for the same rule or subscription.
 const maxIDs = 1_000_000
 
 var (

@@ -22,7 +22,8 @@ func isOpen(c net.Conn) bool {
 	if !ok {
 		return true
 	}
-	if socket.SetReadDeadline(time.Time{}) != nil { // an expired deadline of the last call would fail the check
+	// Clear the read deadline of the previous call. If it has expired, an open connection would look closed.
+	if socket.SetReadDeadline(time.Time{}) != nil {
 		return false
 	}
 	raw, err := socket.SyscallConn()

@@ -15,8 +15,10 @@ type Peer struct {
 	// SameCluster reports whether the peer named this node's cluster.
 	SameCluster bool
 
-	keyed bool              // the peer has proved that it has the cluster key, which earlier versions cannot do
-	cert  *x509.Certificate // verified against the authorities; nil without TLS
+	// keyed is set if the peer has proved that it has the cluster key, a shared secret. Nodes of earlier releases
+	// send no such proof.
+	keyed bool
+	cert  *x509.Certificate // the peer's certificate, verified against the trusted CAs; nil without TLS
 	files *TLSFiles
 }
 

@@ -12,7 +12,8 @@ import (
 const (
 	// sendStall is the maximum time that a peer may read nothing of a large request or a snapshot.
 	sendStall = 30 * time.Second
-	// sendChunk is the number of bytes that must be written to count as progress.
+	// sendChunk is the number of bytes of a large Raft request that are written at a time. Each such chunk gets a new
+	// write deadline.
 	sendChunk = 32 << 10
 	// slowestLink is the bandwidth, in bytes per second, at which a request still arrives in time once
 	// it is written. Buffers on the way may hold all of it, and its progress there cannot be seen. A
@@ -39,7 +40,7 @@ type raftDialled struct {
 	mu       sync.Mutex
 	limit    time.Duration // the time that Raft gives a request
 	requests []int         // bytes of each pending request, oldest first
-	awaited  bool          // set once the read deadline for the oldest request's response is in place
+	awaited  bool          // set once the read deadline for the response to the oldest pending Raft request is in place
 }
 
 func (c *raftDialled) SetDeadline(t time.Time) error {
@@ -65,7 +66,8 @@ func (c *raftDialled) SetReadDeadline(time.Time) error {
 	return c.setResponseDeadline()
 }
 
-// setResponseDeadline sets the deadline for the response to the oldest request. The caller holds the lock.
+// setResponseDeadline sets the connection's read deadline for the response to the oldest pending Raft request. The
+// caller holds the lock.
 func (c *raftDialled) setResponseDeadline() error {
 	if len(c.requests) == 0 {
 		return nil
@@ -74,7 +76,8 @@ func (c *raftDialled) setResponseDeadline() error {
 	return c.Conn.SetReadDeadline(time.Now().Add(c.limit + drainTime(c.requests[0])))
 }
 
-// drainTime returns how long bytes take on the slowest link, in whole seconds.
+// drainTime returns the time, in whole seconds and at most longestDrain, to transmit that many bytes at the lowest
+// supported bandwidth (slowestLink).
 func drainTime(bytes int) time.Duration {
 	return min(time.Duration(bytes/slowestLink)*time.Second, longestDrain)
 }
@@ -91,7 +94,8 @@ func (c *raftDialled) Write(b []byte) (written int, err error) {
 	return written, err
 }
 
-// setChunkDeadline counts the bytes that are about to be written, and sets their deadline.
+// setChunkDeadline adds the size of the next chunk to that of the Raft request being sent, and sets the write
+// deadline for that chunk. The deadline grows with the bytes of all pending requests.
 func (c *raftDialled) setChunkDeadline(bytes int) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

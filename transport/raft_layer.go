@@ -96,7 +96,7 @@ const (
 	// only after the leader has added it.
 	joinWait = 2 * time.Second
 	joinStep = 10 * time.Millisecond
-	// movedPoll is the interval at which a dial calls RaftLayer.Moved.
+	// movedPoll is the interval at which a dial in progress checks whether its peer has moved to another address.
 	movedPoll = 100 * time.Millisecond
 )
 

@@ -31,7 +31,7 @@ type TLSFiles struct {
 	log     *slog.Logger
 	mu      sync.Mutex
 	last    *credentials // the most recent credentials that loaded successfully
-	problem string       // the last logged error about the files
+	problem string       // the last error from loading the TLS files that was logged
 }
 
 // credentials holds the certificate and the CA pool that were loaded from the TLS files.
@@ -58,7 +58,7 @@ func (f *TLSFiles) loadCredentials() (*credentials, error) {
 	return f.last, nil
 }
 
-// Check returns an error if a node cannot start with the files.
+// Check returns an error if the node's TLS certificate, key or CA file cannot be loaded.
 func (f *TLSFiles) Check() error {
 	_, err := f.readCredentials()
 	return err
@@ -87,7 +87,8 @@ func (f *TLSFiles) readCredentials() (*credentials, error) {
 	return &credentials{cert, pool}, nil
 }
 
-// CheckNames returns an error if one of TLSFiles.Names is no pattern.
+// CheckNames returns an error if a pattern for the names in nodes' certificates (TLSFiles.Names) is empty or
+// malformed.
 func CheckNames(patterns []string) error {
 	for _, pattern := range patterns {
 		if _, err := matchName(pattern, "a", "a"); err != nil || pattern == "" {
@@ -123,7 +124,8 @@ func (f *TLSFiles) secureServer(ctx context.Context, c net.Conn) (net.Conn, erro
 }
 
 // secureClient runs the TLS handshake on a dialled connection. The peer's certificate must be for the host of
-// address, or match one of Names for the node. An empty node matches any node.
+// address, or match a configured name pattern (f.Names) for the named node. If node is "", the name of any node is
+// accepted.
 func (f *TLSFiles) secureClient(ctx context.Context, c net.Conn, address, node string) (net.Conn, error) {
 	own, err := f.loadCredentials()
 	if err != nil {
@@ -168,7 +170,8 @@ func (f *TLSFiles) verifyPeer(shown []*x509.Certificate, pool *x509.CertPool, ad
 	return nil
 }
 
-// coversNode reports whether a certificate is for the host of an address, or matches one of the names for the node.
+// coversNode reports whether a certificate is for the host of an address, or matches a configured name pattern
+// (f.Names) for the named node.
 func (f *TLSFiles) coversNode(cert *x509.Certificate, address, node string) bool {
 	if cert == nil {
 		return false

@@ -61,8 +61,8 @@ func AuthorizeNew(v kv.View, issuer string, action Action, files Files, rse stri
 	return allowedBy != nil && allowedBy.quotaConditions() > 0, err
 }
 
-// requirePermission returns the alternative (the "or" branch) of the action's permission that allows the request, or
-// CodeAccessDenied. For root, both results are nil.
+// requirePermission checks the action's permission, a list of alternative conditions joined by "or". It returns the
+// alternative that allows the request, or CodeAccessDenied. For root, both results are nil.
 func requirePermission(v kv.View, issuer string, action Action, object Object, objects []string) (*alternative, error) {
 	if issuer == Root {
 		return nil, nil
@@ -81,8 +81,9 @@ func requirePermission(v kv.View, issuer string, action Action, object Object, o
 	return nil, command.Errorf(command.CodeAccessDenied, action.refusal, args...)
 }
 
-// findAllowing returns the alternative (the "or" branch) of an action's permission that allows a request, or nil. For
-// an action that movers need, it also tries the permission of ActionMove.
+// findAllowing checks an action's permission, a list of alternative conditions joined by "or". It returns the
+// alternative that allows the request, or nil. For an action that movers need, it also tries the general permission
+// to act as a mover (ActionMove).
 func findAllowing(q *accessRequest, action Action) (*alternative, error) {
 	if inactive, err := isInactive(q.v, q.account); err != nil || inactive {
 		return nil, err

@@ -36,9 +36,9 @@ type Search struct {
 	looks int
 }
 
-// Next returns a command that declares the next often-reported replica bad. now is in microseconds. Next
-// returns nil if it finds no such replica within about searchLooks declarations. The following call resumes the
-// scan there.
+// Next returns a command that declares the next replica bad that clients have reported as suspicious often enough.
+// now is in microseconds. Next returns nil if it finds no such replica after examining about searchLooks reports.
+// The following call resumes the scan there.
 func (s *Search) Next(v kv.View, now int64) (*command.DeclareDamaged, error) {
 	if able, err := kv.Reached(v, kv.Level9); err != nil || !able {
 		return nil, err
@@ -61,8 +61,8 @@ func (s *Search) Next(v kv.View, now int64) (*command.DeclareDamaged, error) {
 	return nil, nil
 }
 
-// searchRSE is Next for one RSE. It stops only between two replicas, so that all reports about a
-// replica are counted together.
+// searchRSE returns a command that declares a replica at one RSE bad, if clients have reported one as suspicious
+// often enough. It stops only between two replicas, so that all reports about a replica are counted together.
 func (s *Search) searchRSE(v kv.View, element *rse.RSE, now int64) (*command.DeclareDamaged, error) {
 	low := kv.IDKey(kv.TableBadReplica, element.ID)
 	high := kv.PrefixEnd(low)
@@ -126,8 +126,8 @@ func (s *suspect) decideDeclaration(v kv.View, element *rse.RSE, now int64) (*co
 	looks := math.MaxInt
 	own, err := did.SuspicionOf(v, s.ref, &file.Replicas[i], now, &looks)
 	if err != nil || own.Reports < needed {
-		// Do not declare the replica bad. Too few of the reports concern it: the others are about an earlier replica of
-		// the file at this RSE.
+		// Do not declare the replica bad. Too few of the suspicion reports concern this replica: the others are about
+		// an earlier replica of the file at this RSE.
 		return nil, err
 	}
 	if witnesses, err := countReports(v, element, s.ref, file, now); err != nil || witnesses < needed {
@@ -164,8 +164,8 @@ func countReports(v kv.View, element *rse.RSE, ref kv.Ref, file *did.DID, now in
 		if refuted || d.Created < file.Replicas[i].Created || d.State == command.BadStateSuspicious && strangers[d.Account] {
 			continue
 		}
-		// If no report counts after this declaration, because it has expired or cancels the earlier ones, also forget
-		// which untrusted accounts have already reported.
+		// Each untrusted account counts only once as a reporter. If this record leaves the count of suspicion reports
+		// at 0, because it has expired or cancels the earlier ones, let those accounts count again.
 		if counted.Count(&d.BadReplica, now); counted.Reports == 0 {
 			clear(strangers)
 			continue

@@ -9,7 +9,7 @@ import (
 // the panic into an error. Callbacks of the store's scans return errors instead, because a panic would
 // leave the scan open.
 
-// failure is the panic of an assertion.
+// failure is the value with which a failed assertion panics, to abort a check of the catalogue's invariants.
 type failure struct{ err error }
 
 // violation is the error for a stored record that breaks an invariant of the catalogue. Any other error of a check
@@ -35,14 +35,14 @@ func runCheck(check func()) (err error) {
 	return nil
 }
 
-// must ends the check if there is an error.
+// must aborts the running check of the catalogue's invariants with a panic if err is not nil.
 func must(err error) {
 	if err != nil {
 		panic(failure{err})
 	}
 }
 
-// mustGet returns a value, or ends the check if there is an error.
+// mustGet returns value. If err is not nil, it aborts the running check of the catalogue's invariants with a panic.
 func mustGet[T any](value T, err error) T {
 	must(err)
 	return value

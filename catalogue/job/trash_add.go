@@ -70,7 +70,9 @@ func AddTrash(tx changes.Tx, at kv.Stamp, c *command.AddTrash) ([]byte, error) {
 	if element.TrashDays() == 0 && c.Path == "" && !kept {
 		return nil, nil
 	}
-	if kept { // the file is in the trash only because it has no other good copy, so it needs no retention time
+	// The file would be deleted at once, but has no other good copy. That alone keeps it in the trash, so the entry
+	// needs no retention time.
+	if kept {
 		e.Keep = 0
 	}
 	folder := trashParent(e, element, mover)
@@ -129,7 +131,9 @@ func describeReplica(v kv.View, e *trash.Entry, element *rse.RSE, c *command.Add
 		e.Adler32, e.MD5 = d.Adler32, d.MD5
 	}
 	switch mover := e.Release.Account; r.Release.Cause {
-	case 0: // deletions that began below feature level 10 have no recorded cause, so assume a tombstone
+	case 0:
+		// Deletions that began below feature level 10 have no recorded cause, so assume that the replica's tombstone
+		// (its scheduled deletion time) had come.
 		e.Release = did.Release{Cause: command.DeletedByTombstone}
 	case command.DeletedForSpace, command.DeletedFromCache, command.DeletedAsBad:
 		e.Release = did.Release{Cause: r.Release.Cause, Account: mover, Rule: r.Release.Rule}

@@ -66,7 +66,8 @@ func whyNotPlain(text string) string {
 // percent signs.
 func LiteralPath(name string) string { return path.Clean("/" + name) }
 
-// ValidateDID is Validate for the name of a DID in a request. The error also names the offending character.
+// ValidateDID returns CodeInvalidObject if a text in a request cannot be the name of a DID under any naming schema.
+// The error also names the offending character.
 func ValidateDID(name string) error {
 	if ValidName(name, MaxNameBytes) {
 		return nil

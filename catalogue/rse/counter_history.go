@@ -29,8 +29,8 @@ func (c *Counters) addToHistory(tx changes.Tx, at kv.Stamp, rse uint32) error {
 	return appendSample(tx, counterHistoryKey(rse), Sample{c.Updated, c.Total()})
 }
 
-// endHistory appends a final, empty sample to the history of an RSE that is being deleted, since feature level 9. The sample
-// has the time of the counters' last change, when the RSE became empty.
+// endHistory appends a final sample of zero files and bytes to the usage history of an RSE that is being deleted,
+// since feature level 9. The sample has the time of the counters' last change, when the RSE became empty.
 func (c *Counters) endHistory(tx changes.Tx, rse uint32) error {
 	if kept, err := kv.Reached(tx, kv.Level9); err != nil || !kept || c.Updated == 0 {
 		return err

@@ -24,13 +24,14 @@ const (
 	reportAge = 10 * 60 * 1_000_000
 	// measureInterval is how often movers should report a storage's free space, in microseconds.
 	measureInterval = 50 * 1_000_000
-	// owedTime is the time for which deleted bytes count as free although the storage does not report them as free.
+	// owedTime is the time, in microseconds, for which deleted bytes count as free although the storage does not
+	// report them as free.
 	owedTime = 3600 * 1_000_000
 )
 
 // SpaceReport holds the latest space figures from the storage of an RSE.
 type SpaceReport struct {
-	// Reported is a log time in microseconds.
+	// Reported is the time of the report: the timestamp of its Raft log entry, in microseconds.
 	Reported int64
 	// Free and Total are in bytes. Total is 0 if it is unknown.
 	Free, Total uint64
@@ -44,7 +45,8 @@ type SpaceReport struct {
 
 const spaceFormat = 1
 
-// AppendSpaceReport appends the record of a report, which ParseSpaceReport reads.
+// AppendSpaceReport appends the stored encoding of a storage's report of its free space, which ParseSpaceReport
+// reads.
 func AppendSpaceReport(b []byte, r *SpaceReport) []byte {
 	b = binary.AppendVarint(append(b, spaceFormat), r.Reported)
 	for _, bytes := range [...]uint64{r.Free, r.Total, r.Stored, r.Owed} {
@@ -53,7 +55,7 @@ func AppendSpaceReport(b []byte, r *SpaceReport) []byte {
 	return binary.AppendVarint(b, r.OwedSince)
 }
 
-// ParseSpaceReport decodes the record of a report.
+// ParseSpaceReport decodes a stored report of a storage's free space.
 func ParseSpaceReport(b []byte) (SpaceReport, error) {
 	r := kv.NewRecordReader(b, spaceFormat)
 	s := SpaceReport{Reported: r.Varint(), Free: r.Uvarint(), Total: r.Uvarint(), Stored: r.Uvarint(), Owed: r.Uvarint(), OwedSince: r.Varint()}
@@ -131,7 +133,8 @@ func (r *SpaceReport) updateOwedBytes(last *SpaceReport) {
 	}
 }
 
-// Space describes the free space of an RSE in relation to its LimitMinFree.
+// Space describes the free space of an RSE in relation to the minimum free space that is configured for it
+// (LimitMinFree).
 type Space struct {
 	// MinFree is the number of bytes to keep free, or 0 for no minimum.
 	MinFree uint64
@@ -224,8 +227,8 @@ func measureSpace(v kv.View, rse uint32, now int64, forPurge bool) (s Space, err
 	if err != nil {
 		return s, err
 	}
-	// Replicas that no mover has verified (claims) may not exist. Count them as using space only once the storage
-	// has sent a later report.
+	// A registered replica that no mover has verified is only a claim: its file may not exist. Count it as using
+	// space only once the storage has reported its free space after the registration.
 	claims, err := GetClaims(v, 0, rse)
 	if err != nil {
 		return s, err
@@ -243,8 +246,8 @@ func measureSpace(v kv.View, rse uint32, now int64, forPurge bool) (s Space, err
 	if total > 0 && (level >= kv.Level11 || !forPurge) {
 		s.mergeFigures(saturatingSubtract(uint64(total), staying), uint64(total))
 	}
-	// Unverified replicas count against the RSE's size limit when files are registered. Subtract their size from
-	// the free space too, and keep the amount in s.claimed.
+	// Replicas that no mover has verified count against the RSE's size limit when files are registered. Subtract
+	// their size from the free space too, and record that amount separately, because their files may not exist.
 	if total > 0 && level >= kv.Level11 && !forPurge {
 		s.claimed = saturatingSubtract(s.Free, saturatingSubtract(uint64(total), counters.remainingBytes()))
 		s.Free -= s.claimed
@@ -257,7 +260,7 @@ func (c *Counters) remainingBytes() uint64 {
 	return c.Of(command.StateAvailable).Bytes + c.Of(command.StateBad).Bytes + c.Of(command.StateTemporarilyUnavailable).Bytes
 }
 
-// storedBytes returns the bytes that are at the storage.
+// storedBytes returns the total size of the replicas at an RSE's storage, including those that are being deleted.
 func (c *Counters) storedBytes() uint64 {
 	return c.remainingBytes() + c.Of(command.StateBeingDeleted).Bytes
 }

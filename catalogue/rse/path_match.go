@@ -39,8 +39,8 @@ func (t *pathTemplate) determinesScope() bool {
 	})
 }
 
-// filesAt calls visit with the files that the template keeps at a path, the shortest scope first, until
-// visit returns false. It returns the number of steps that it took.
+// filesAt calls visit with each scope and name that the path template maps to the given path, the shortest scope
+// first, until visit returns false. It returns the number of search steps that it took.
 func (t *pathTemplate) filesAt(path string, visit func(scope, name string) bool) (steps int) {
 	return t.filesWithin(matchSteps, path, visit)
 }
@@ -49,7 +49,7 @@ func (t *pathTemplate) filesAt(path string, visit func(scope, name string) bool)
 // the search has used the given number of steps. It returns the number of steps taken.
 func (t *pathTemplate) filesWithin(steps int, path string, visit func(scope, name string) bool) (taken int) {
 	if len(path) > maxTemplatePath {
-		return 0 // no template makes such a path
+		return 0 // the path is longer than any that a path template produces
 	}
 	m := pathMatch{template: t, path: path, visit: visit, steps: steps}
 	m.matchPieces(0, 0, false)
@@ -111,8 +111,8 @@ func (m *pathMatch) matchPieces(i, p int, empty bool) bool {
 	return true
 }
 
-// matchComputed matches template piece i at path offset p, where the piece's text can be computed from the
-// scope and name that are already matched.
+// matchComputed matches piece i of a path template against the path at offset p. It handles the pieces, such as a
+// hash, whose text can be computed from the file's scope and name, once those are matched.
 func (m *pathMatch) matchComputed(i, p int, piece *pathPiece) bool {
 	rest := m.path[p:]
 	if digestSizes[piece.field] > 0 {
@@ -211,7 +211,8 @@ func (m *pathMatch) fieldEnd(piece, end int) int {
 	return len(m.path)
 }
 
-// recoverField reverses the template piece: it returns the scope or name that the piece renders as text.
+// recoverField returns the file's scope or name from the text that this piece of a path template produced for it.
+// It undoes the replacement of separators, such as dots by slashes.
 func (p *pathPiece) recoverField(text string) string {
 	switch {
 	case p.field == fieldOfScopePath:

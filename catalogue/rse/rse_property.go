@@ -69,7 +69,8 @@ func (r *RSE) flagField(key string) *bool {
 	}
 }
 
-// IsPlace reports whether a property describes the location. Each of these is an attribute too.
+// IsPlace reports whether key names a property of an RSE's geographic location, such as city. Each such property is
+// also an RSE attribute.
 func IsPlace(key string) bool { return new(RSE).locationField(key) != nil }
 
 // locationField returns the field of a location property, such as city, or nil for any other key.

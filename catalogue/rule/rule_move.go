@@ -41,7 +41,9 @@ func Move(tx changes.Tx, at kv.Stamp, c *command.MoveRule) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if s.level9 && r.Locked && successor.Locked { // only the successor stays locked, or the old rule would never end
+	// A locked rule cannot be deleted. Unlock the old rule, so that it can expire once the new rule, which stays
+	// locked, has replaced it.
+	if s.level9 && r.Locked && successor.Locked {
 		r.Locked = false
 		if err := s.updateDIDFlags(r.DID); err != nil {
 			return nil, err

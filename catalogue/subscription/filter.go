@@ -52,7 +52,7 @@ func (f *Filter) parseKey(key string, raw json.RawMessage) error {
 	case splitRule:
 		return nil
 	case "min_avg_file_size":
-		_ = json.Unmarshal(raw, &f.smallest) // checkFilter refuses anything but a number
+		_ = json.Unmarshal(raw, &f.smallest) // ignore a non-number: the validation of new filters refuses it
 		return nil
 	case "max_avg_file_size":
 		_ = json.Unmarshal(raw, &f.largest)
@@ -195,7 +195,7 @@ func (c *collection) userValue(key string) (string, bool) {
 	}
 	var text string
 	if json.Unmarshal([]byte(value), &text) != nil {
-		text = value // a number or a boolean
+		text = value // the JSON value is a number or a boolean, so use it as written
 	}
 	return text, true
 }

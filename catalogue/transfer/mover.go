@@ -15,7 +15,7 @@ import (
 // Mover describes the abilities of a program that makes copies. The zero value can do everything: older
 // movers do not say what they can do. A Mover is not safe for concurrent use.
 type Mover struct {
-	// Says is set if the mover has declared its abilities.
+	// Says is set if the mover has declared the URL schemes, hosts and folders that it can use.
 	Says bool
 	// Schemes are the URL schemes that the mover supports, besides file.
 	Schemes []string
@@ -179,7 +179,8 @@ func (m *Mover) Uses(element *rse.RSE, operation string) bool {
 	return m.reachOf(element, operation) != reachNone
 }
 
-// CanUse reports whether the mover can do an operation on a replica. job has the name of the file.
+// CanUse reports whether the mover can perform an operation, such as read or write, on a replica at an RSE. job
+// supplies the file's scope and name.
 func (m *Mover) CanUse(element *rse.RSE, operation string, job *command.Job, replica *did.Replica) bool {
 	reached := m.reachOf(element, operation)
 	if reached != reachPart {
@@ -193,7 +194,8 @@ func (m *Mover) PFNs(element *rse.RSE, operation string, job *command.Job, repli
 	return slices.DeleteFunc(PFNs(element, job, replica, operation), func(pfn string) bool { return !m.Reaches(element, pfn) })
 }
 
-// hasFolderOf reports whether the files of an RSE are in the mover's folders.
+// hasFolderOf reports whether all files of an RSE are in the local folders that the mover may access through
+// file://.
 func (m *Mover) hasFolderOf(element *rse.RSE) bool {
 	return len(m.Folders) > 0 && slices.ContainsFunc(element.Protocols, func(p rse.Protocol) bool {
 		return p.Scheme == "file" && m.reachBy(element, &p) == reachAll

@@ -8,7 +8,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 )
 
-// Operations names the operations whose priorities select the protocols of a copy.
+// Operations names the operations, such as third_party_copy_read, for the source and the destination of a copy.
+// Each protocol of an RSE has a priority per operation, which decides the protocol that the copy uses.
 type Operations struct{ Read, Write string }
 
 // CopyOperations returns which priorities select the protocols for the source and the destination of a copy. Each

@@ -34,7 +34,7 @@ func isTape(element *rse.RSE) bool {
 // reads the rules on first use, and caches the result.
 type privilege struct {
 	v            kv.View
-	rules        []uint64 // the rules that lock the destination
+	rules        []uint64 // numbers of the replication rules that request the copy
 	known, admin bool
 	// read is the number of rules read so far.
 	read int
@@ -48,8 +48,8 @@ func (r *Request) newPrivilege(v kv.View, file *did.DID) *privilege {
 	return p
 }
 
-// allows reports whether the copy may use an RSE: the RSE lacks the restricting attribute, or an
-// administrator's rule wants the copy.
+// allows reports whether a file transfer may use an RSE. It may if the RSE lacks the given attribute, such as
+// restricted_read, or if an administrator's replication rule requests the transfer.
 func (p *privilege) allows(element *rse.RSE, attribute string) (bool, error) {
 	if !isSet(element, attribute) {
 		return true, nil

@@ -67,7 +67,7 @@ type rotateKeyCmd struct {
 	cli.Session `embed:""`
 }
 
-// Run makes a key and prints its id.
+// Run creates a new key for signing tokens, and prints its id.
 func (r *rotateKeyCmd) Run(ctx context.Context, s *cli.Streams) error {
 	s = r.Text(s)
 	return r.Do(s, func(c *client.Client) error {
@@ -84,7 +84,7 @@ type deleteKeyCmd struct {
 	ID          string `arg:"" help:"The key's id."`
 }
 
-// Run deletes a key.
+// Run deletes a key for signing tokens.
 func (d *deleteKeyCmd) Run(ctx context.Context, s *cli.Streams) error {
 	return d.Do(s, func(c *client.Client) error { return c.DeleteSigningKey(ctx, d.ID) })
 }

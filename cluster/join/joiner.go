@@ -18,8 +18,8 @@ type Joiner struct {
 	*core.Core
 	// TakeIn handles a join request as the leader. It must be set before the node starts.
 	TakeIn func(context.Context, Request) (Answer, error)
-	// Moved would hold the new addresses of members, but is always empty: Core.Locate finds members whose address
-	// has changed.
+	// Moved is an unused table of the members' new addresses, and is always empty. The node finds a member whose
+	// address has changed with Core.Locate instead.
 	Moved discovery.Moved
 
 	book    *discovery.AddressBook
@@ -31,8 +31,8 @@ type Joiner struct {
 	pledge pledge
 }
 
-// ReadAddresses reads the addresses of other nodes from the settings, and checks them against
-// BootstrapExpect.
+// ReadAddresses reads the addresses of other nodes from the settings, and checks them against the number of nodes
+// that are expected to form a new cluster (BootstrapExpect).
 func (j *Joiner) ReadAddresses() (err error) {
 	if j.book, err = discovery.New(j.Config.ClusterAdvertise, j.Config.Join, j.Config.Resolver); err != nil {
 		return err

@@ -61,8 +61,8 @@ func (m *Members) HandleJoin(ctx context.Context, body []byte) (command.Code, []
 		return command.CodeInternal, nil
 	}
 	code, body, err := m.CallMember(ctx, v.LeaderID, core.MethodJoin, passed)
-	// The response notPassedOn means that the leader does not accept this forwarding node as a member. That is no
-	// fault of the joining node, so report an unreachable leader instead.
+	// This node has forwarded a join request. The leader responds with notPassedOn if it does not accept this node as
+	// a member. That is no fault of the joining node, so report an unreachable leader instead.
 	if err != nil || string(body) == notPassedOn {
 		return command.CodeNoLeader, []byte("the leader cannot be reached")
 	}
@@ -98,7 +98,9 @@ func (m *Members) TakeIn(ctx context.Context, q join.Request) (join.Answer, erro
 	}
 	if q.HasState {
 		if _, err := m.read.Confirm(ctx); err != nil {
-			return join.Answer{}, err // do not report the member as removed: a newer leader may have admitted it
+			// This node could not confirm that it is still the leader. Do not tell the joining node that it was removed,
+			// because a newer leader may have admitted it.
+			return join.Answer{}, err
 		}
 		return join.Answer{Refused: admission.Removed(q.Name, q.ServerID, len(old) > 0)}, nil
 	}
@@ -144,8 +146,8 @@ func (m *Members) acceptKnownMember(ctx context.Context, q join.Request) (join.A
 	if err := m.authorizeRepeatedJoin(q); err != nil {
 		return join.Answer{}, err
 	}
-	// A node without state may be listed only by a membership change that is not committed. Before accepting it,
-	// have a majority confirm that this node is still the leader.
+	// The joining node has no data yet, so the membership change that added it may still be uncommitted. Before
+	// accepting it, have a majority confirm that this node is still the leader.
 	if !q.HasState {
 		if _, err := m.read.Confirm(ctx); err != nil {
 			return join.Answer{}, err

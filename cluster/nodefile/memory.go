@@ -95,7 +95,8 @@ func (m *Memory) Committed(c replication.Mark) {
 	}
 }
 
-// Learn records the progress of each member, unless later progress is known.
+// Learn records the Raft log position that each member has acknowledged, by server id, unless a later one is
+// already recorded.
 func (m *Memory) Learn(marks map[string]replication.Mark) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -11,7 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
-// ErrUndecodable is returned by Check for an entry that is as its leader wrote it, and that the state
+// ErrUndecodable is returned by Check for a Raft log entry that is undamaged on disk, but whose commands the state
 // machine cannot decode.
 var ErrUndecodable = errors.New("the entry cannot be decoded")
 
@@ -49,7 +49,7 @@ func (s *Store) checkEntry(index, held uint64) error {
 	err := s.GetLog(index, &l)
 	switch {
 	case errors.Is(err, raft.ErrLogNotFound) && index <= held:
-		return nil // the entry may be missing, because a snapshot has replaced it and the state includes it
+		return nil // not an error: the log entry was already applied to the state, so a snapshot may have replaced it
 	case errors.Is(err, raft.ErrLogNotFound):
 		return s.errMissing(index)
 	case err != nil || l.Type != raft.LogCommand:

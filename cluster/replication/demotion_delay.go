@@ -22,8 +22,9 @@ const (
 
 var errNotCommitted = errors.New("a change of the members that leaves this one without a vote is not committed yet")
 
-// awaitLostVote delays a request whose entries demote or remove its peer, until that membership change is
-// committed. It returns errNotCommitted after commitWait, or if this server is no longer the leader.
+// awaitLostVote delays an AppendEntries request whose entries demote or remove its recipient, until that membership
+// change is committed. If only the recipient had the change and the leader died, no server could be elected. It
+// returns errNotCommitted after commitWait, or if this server is no longer the leader.
 func (t *Transport) awaitLostVote(peer raft.ServerID, q *raft.AppendEntriesRequest) error {
 	r, index := t.requests.owner.Load(), lostVoteAt(peer, q)
 	if index == 0 || r == nil {

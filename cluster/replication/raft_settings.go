@@ -15,7 +15,7 @@ type Settings struct {
 	// follower and election are the timeouts of a follower and a candidate. leader is Raft's heartbeat timeout
 	// while this node leads, from which Raft derives the pause between heartbeats.
 	follower, election, leader time.Duration
-	leads                      int // calls of PaceHeartbeats that have not been stopped
+	leads                      int // number of active PaceHeartbeats calls, which lengthen the pause between a leader's heartbeats
 }
 
 // NewSettings returns the Settings of the running Raft r. From then on, all changes to r's reloadable configuration
@@ -41,7 +41,7 @@ func (s *Settings) changeTimeouts(change func()) error {
 	})
 }
 
-// Change changes some of the settings and leaves the others.
+// Change passes Raft's current reloadable configuration to change, and applies the modified result.
 func (s *Settings) Change(change func(*raft.ReloadableConfig)) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -62,7 +62,9 @@ const beatsPerLease = 3
 func (s *Settings) PaceHeartbeats(timeout, election, lease time.Duration, log *slog.Logger) (stop func()) {
 	pace := func(leads int) {
 		err := s.changeTimeouts(func() {
-			s.leader = max(timeout, 5*lease/beatsPerLease) // Raft pauses for at most a fifth of this timeout between heartbeats
+			// Raft pauses for at most a fifth of the heartbeat timeout between heartbeats. This timeout therefore gives
+			// at least beatsPerLease heartbeats per leader lease.
+			s.leader = max(timeout, 5*lease/beatsPerLease)
 			s.election, s.leads = max(s.election, election), s.leads+leads
 		})
 		if err != nil { // unexpected, because Raft accepted these settings when it started

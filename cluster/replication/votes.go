@@ -8,7 +8,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// injectAppend passes a locally created append to Raft, and returns the response, or nil after close.
+// injectAppend passes a locally created AppendEntries request to this server's Raft as if a peer had sent it. It
+// returns the response, or nil if the transport has closed.
 func (q *requests) injectAppend(request *raft.AppendEntriesRequest) (response *raft.AppendEntriesResponse) {
 	responses := make(chan raft.RPCResponse, 1)
 	q.passToRaft(raft.RPC{RespChan: responses, Command: request})
@@ -20,8 +21,8 @@ func (q *requests) injectAppend(request *raft.AppendEntriesRequest) (response *r
 	return response
 }
 
-// standDown turns a candidate into a follower without a leader, by injecting an empty append that names no
-// leader.
+// standDown turns a candidate into a follower without a leader, by injecting an empty AppendEntries request that
+// names no leader.
 func (q *requests) standDown(r *raft.Raft) {
 	q.injectAppend(&raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}, Term: r.CurrentTerm()})
 }

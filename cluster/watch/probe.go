@@ -30,8 +30,9 @@ func (w *Watcher) watchReach() {
 			continue
 		}
 		if v.LeaderID != "" && w.trackFault(&cause, w.presentFault(v, true)) {
-			// The leader, or the reason why it does not respond, has changed, so the old reason to refuse writes no
-			// longer applies. Accept them again without waiting for the probe below, unless the majority is lost.
+			// This node refuses writes while it cannot reach the leader. The leader or the cause of that failure has now
+			// changed, so try writes again without waiting for the next probe, unless a majority of voters is
+			// unreachable.
 			w.setQuorum(!loss.lost)
 		}
 		if w.Probe() {
@@ -93,8 +94,8 @@ func (w *Watcher) Probe() (leaderAnswers bool) {
 		asking.Go(func() {
 			limit := core.ProbeTime
 			if string(s.ID) == leader && w.Peer(leader).Failures > 1 {
-				// The leader has missed several calls. Use the longer timeout, so that a leader that is only busy is not
-				// reported as unreachable.
+				// The leader has failed to respond to several polls. Use a longer timeout than for other members, so that a
+				// leader that is only busy is not reported as unreachable.
 				limit = core.AskTime
 			}
 			if _, ok := w.callPoll(w.Ctx, s, nil, limit); ok && string(s.ID) == leader {

@@ -49,7 +49,7 @@ func DecodeCommands(b []byte) ([]command.Command, error) {
 // Outcome is the outcome of one forwarded command.
 type Outcome struct {
 	Result command.Result
-	err    *command.Error // in place of a result
+	err    *command.Error // set if the command failed without a result from the state machine
 }
 
 // EncodeOutcomes returns the response to a call that forwards commands.
@@ -90,7 +90,8 @@ func decodeOutcomes(b []byte) ([]Outcome, error) {
 	return all, checkNoBytesLeft(b)
 }
 
-// parseCount reads a count that cannot be more than the bytes that follow.
+// parseCount reads a varint item count from the start of b, and returns it with the remaining bytes. Each item
+// takes at least one byte, so a count above the length of b is an error.
 func parseCount(b []byte) (int, []byte, error) {
 	count, k := binary.Uvarint(b)
 	if k <= 0 || count > uint64(len(b)) {

@@ -40,7 +40,8 @@ func newMetrics() *metrics {
 	}
 }
 
-// Collectors returns the metrics of writes.
+// Collectors returns the Prometheus metrics about the commands that this node proposes, forwards and appends to the
+// Raft log.
 func (w *Writer) Collectors() []prometheus.Collector {
 	m := w.Metrics
 	return []prometheus.Collector{m.entryBytes, m.entryGroup, m.proposals, m.forwardedOut, m.forwardedIn, m.checkedOut, m.NoSpace}

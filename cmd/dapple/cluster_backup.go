@@ -72,7 +72,7 @@ func (b *clusterBackupCmd) Run(ctx context.Context, s *cli.Streams) error {
 // overwritten: it may be the only good backup, or an unrelated file.
 func checkNameUnused(ctx context.Context, place storage.Place, name string) error {
 	if name == "" {
-		return nil // the backup gets a generated name
+		return nil // no name was given, so there is nothing to check: one is generated later
 	}
 	file, err := place.Open(ctx, name)
 	switch {

@@ -11,12 +11,12 @@ import (
 // follower. This scheduler checks only after a flush and after a compaction.
 type CompactionScheduler struct {
 	db       pebble.DBForCompaction
-	granting sync.Mutex     // held while a compaction is offered to the database
+	granting sync.Mutex     // held while the scheduler asks Pebble to start waiting compactions
 	offers   sync.WaitGroup // the goroutines that start compactions after flushes
 
-	mu      sync.Mutex // lock order: after the locks of the database
+	mu      sync.Mutex // guards the fields below; Pebble may hold its own locks when mu is taken, never the reverse
 	running int
-	allowed int // the database's limit when it was last read
+	allowed int // Pebble's limit on concurrent compactions, as last read
 	closed  bool
 }
 
@@ -34,7 +34,7 @@ func (s *CompactionScheduler) Unregister() {
 	s.closed = true
 	s.mu.Unlock()
 	s.offers.Wait()
-	s.granting.Lock() // waits for a running startWaiting
+	s.granting.Lock() // wait until no goroutine is still asking Pebble to start compactions
 	defer s.granting.Unlock()
 }
 

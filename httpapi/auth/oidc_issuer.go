@@ -66,12 +66,12 @@ func newOIDCIssuers(audiences map[string]string, refused func()) (map[string]*oi
 	return all, nil
 }
 
-// errRecentlyUnreachable is returned without contacting an issuer if a request to it failed within the last
-// issuerRetry.
+// errRecentlyUnreachable is returned without contacting an issuer if a request to it failed so recently that the
+// retry delay (issuerRetry) has not passed.
 var errRecentlyUnreachable = errors.New("it did not answer a moment ago")
 
-// discoverProvider returns the issuer's endpoints and keys. It runs OIDC discovery on first use, and again after
-// keysFresh.
+// discoverProvider returns the issuer's endpoints and keys. It runs OIDC discovery on first use, and again when the
+// cached result is older than keysFresh.
 func (i *oidcIssuer) discoverProvider() (*oidc.Provider, error) {
 	i.mu.Lock()
 	defer i.mu.Unlock()

@@ -19,7 +19,7 @@ const (
 	HeaderRepeated  = "X-Dapple-Repeated"
 
 	maxKeyLength = 255
-	digestSize   = 16 // bytes of a key or a fingerprint in the log
+	digestSize   = 16 // bytes that the Raft log stores of the hash of an idempotency key or of a request
 )
 
 // IdempotencyKey returns the idempotency key of the request, or "" if it has none. A malformed key is
@@ -40,8 +40,9 @@ func (req *Request) IdempotencyKey() (string, error) {
 	return key, nil
 }
 
-// wrapWithKey wraps a command in command.Once if the request has an idempotency key. The fingerprint
-// covers the request, not the command, which may contain random values that differ on a retry.
+// wrapWithKey wraps a command in command.Once, so that it takes effect only once, if the request has an idempotency
+// key. The wrapper has a hash (the fingerprint) by which a retry is recognized. That hash covers the HTTP request,
+// not the command, which may contain random values that differ on a retry.
 func (req *Request) wrapWithKey(t command.Type, payload []byte) (command.Type, []byte, error) {
 	if t < command.TypeAddAccount {
 		// Types below TypeAddAccount are the cluster's internal commands. They need no idempotency key, because
@@ -52,8 +53,8 @@ func (req *Request) wrapWithKey(t command.Type, payload []byte) (command.Type, [
 	if err != nil || key == "" {
 		return t, payload, err
 	}
-	// Each command of a request gets the key with a space and a counter appended. Clients' keys contain no
-	// spaces, so this cannot collide with one of them.
+	// One request may issue several commands, and each needs its own idempotency key. Append a space and a counter to
+	// the client's key. Clients' keys contain no spaces, so this cannot collide with one of them.
 	whole := sha256.Sum256(strconv.AppendInt(append([]byte(key), ' '), int64(req.proposals), 10))
 	req.proposals++
 	payload, err = proto.Marshal(&command.Once{

@@ -5,7 +5,8 @@ import "bytes"
 // jsonArray converts a stream of JSON lines into one JSON array, chunk by chunk. If the stream is interrupted, the
 // array gets no closing bracket, so it cannot pass for a complete list.
 type jsonArray struct {
-	// complete is set before the last chunk is converted, so that it gets the closing bracket.
+	// complete is set when the stream has ended without an error, so that its last chunk gets the array's closing
+	// bracket.
 	complete bool
 	// begun is set once the array has an item. inLine is set if the previous chunk ended in the middle of a line.
 	begun, inLine bool

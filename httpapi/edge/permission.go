@@ -23,8 +23,8 @@ func (req *Request) Permitted(action account.Action, objects ...string) error {
 	return req.May(action, objects...)
 }
 
-// May returns CodeAccessDenied if the request's account may not perform an action. Unlike Permitted, it uses only
-// this node's current state, which may be stale.
+// May returns CodeAccessDenied if the request's account may not perform an action. It uses only this node's current
+// state, which may be stale, and does not catch up with the leader before it denies.
 func (req *Request) May(action account.Action, objects ...string) error {
 	v, err := req.Node.reader.View()
 	if err != nil {

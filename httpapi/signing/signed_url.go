@@ -1,7 +1,8 @@
 // Package signing signs URLs of object stores, so that a client without keys of the store can read or write one file there
 // for a short time.
 //
-// The node signs by itself and asks no store. Only URLs below a protocol of the RSE are signed.
+// The node computes the signature locally, without contacting the store. It signs only URLs under the prefix of one
+// of the RSE's protocols.
 package signing
 
 import (

@@ -16,10 +16,12 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/logging/logfile"
 )
 
-// Limits of a batch. Traces beyond them are dropped.
+// Limits on the traces (clients' reports of file accesses) that are collected between two flushes. Traces beyond
+// these limits are dropped.
 const (
 	maxTraces = 20_000
-	// sourceTraces is the maximum number of traces from one source in a batch, so that it cannot displace all others.
+	// sourceTraces is the maximum number of traces from one client address between two flushes, so that one client
+	// cannot crowd out all others.
 	sourceTraces = maxTraces / 4
 	maxAccesses  = 10_000
 	maxLineBytes = 32 << 20
@@ -48,7 +50,7 @@ type Inbox struct {
 	batch *batch // nil if no trace has arrived since the last flush
 }
 
-// batch holds the traces that have arrived since the last delivery.
+// batch holds the traces (clients' reports of file accesses) that have arrived since the last flush.
 type batch struct {
 	count    int
 	sources  map[string]int // number of traces per client address
@@ -56,7 +58,7 @@ type batch struct {
 	lines    []byte // the traces as JSON lines, to append to the trace file
 }
 
-// access is a replica that was read, or a dataset if rse is "".
+// access identifies the replica that a client has reported reading. If rse is "", it identifies a dataset instead.
 type access struct{ scope, name, rse string }
 
 // New returns an Inbox. Close it after the last request.
@@ -72,7 +74,8 @@ func New(cfg Config, proposer state.Proposer, log *slog.Logger, registry prometh
 	return in, in.metrics.register(registry)
 }
 
-// addToBatch adds the traces of a source to the batch, or counts them as dropped.
+// addToBatch adds the traces from one client address (source) to the batch for the next flush. Traces over the
+// batch's limits are counted as dropped.
 func (in *Inbox) addToBatch(source string, items []rucio.Object) {
 	in.metrics.received.Add(float64(len(items)))
 	var lines []byte

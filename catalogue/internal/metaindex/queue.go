@@ -8,9 +8,10 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// Entries of the index are in random order, which makes them expensive to write. So a bulk registration packs its
-// entries into chunks and appends these to a queue, from which the leader moves them into the index. A chunk has two
-// records: the digests, which every reader searches, and the DIDs in the same order.
+// Entries of the metadata index are in random order, which makes them expensive to write. So a bulk registration
+// packs its entries into chunks and appends these to a queue, from which the leader moves them into the index. A
+// chunk has two records: the digests (hashes) of the metadata keys and values, which every lookup searches, and the
+// DIDs in the same order.
 
 const (
 	// minQueued is the number of new index entries from which a command queues them, instead of writing them to the index.
@@ -29,7 +30,7 @@ const (
 // Queue is the range [Head, End) of the numbers of the chunks of entries that have yet to be moved into the metadata index.
 type Queue struct{ Head, End uint64 }
 
-// GetQueue returns the bounds of the queue.
+// GetQueue returns the bounds of the queue of entries that have yet to be moved into the metadata index.
 func GetQueue(v kv.View) (q Queue, err error) {
 	b, found, err := v.Get(kv.SystemKey(systemQueue))
 	if err != nil || !found {
@@ -48,7 +49,8 @@ func chunkKey(part byte, number uint64) []byte {
 	return kv.AppendNumber([]byte{kv.TableIndexQueue, part}, number)
 }
 
-// queuedEntry is an index entry that waits in the queue. Of its Term, only the digest is stored.
+// queuedEntry is an entry that waits to be moved into the metadata index. Of its metadata key and value (Term),
+// only the hash is stored.
 type queuedEntry struct {
 	term Term
 	ref  kv.Ref
@@ -73,7 +75,8 @@ func (b *Batch) Keys(v kv.View) (keys []string, err error) {
 	return b.keys, err
 }
 
-// Add collects an index entry for Write. It writes the entry at once if b is nil, or if the DID is not a file.
+// Add collects an entry of the metadata index, which Write stores later. It writes the entry at once if b is nil,
+// or if the DID is not a file.
 func (b *Batch) Add(tx kv.Writer, t Term, ref kv.Ref) {
 	if b == nil || !t.files {
 		tx.Put(t.Entry(ref), nil)
@@ -82,7 +85,8 @@ func (b *Batch) Add(tx kv.Writer, t Term, ref kv.Ref) {
 	b.entries = append(b.entries, queuedEntry{t, ref})
 }
 
-// Write stores the entries. The metadata of their files must not have changed since they were collected.
+// Write stores the collected entries of the metadata index, either directly or in the queue from which they are
+// indexed later. The metadata of their files must not have changed since they were collected.
 func (b *Batch) Write(tx kv.Writer) error {
 	rest := b.entries
 	if len(rest) >= minQueued {

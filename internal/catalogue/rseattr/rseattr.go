@@ -89,7 +89,8 @@ var attributes = map[string]string{
 	// With `false`, Rucio's clients verify no checksums. Movers always verify them.
 	"verify_checksum": "",
 
-	// Rucio reads these too, but its class RseAttr lacks them.
+	// Rucio reads the following attributes too, although its own list of attribute names (the class RseAttr) omits
+	// them.
 	"available_for_multihop": noMultihop,
 	// Declares replicas bad after repeated reports. See docs/use/damaged-files.md#report-a-suspicious-replica.
 	"enable_suspicious_file_recovery": "",
@@ -136,7 +137,8 @@ var options = map[string]string{
 	"virtual_placement/*":   noCacheMap,
 }
 
-// otherSections are the remaining sections that Rucio's server and daemons read.
+// otherSections are the sections of Rucio's configuration that its server and daemons read, besides those whose
+// options are listed individually in this file.
 var otherSections = []string{
 	"alembic", "api", "auditor", "automatix", "bb8", "bootstrap", "cache", "cli", "client", "common", "database", "dirac", "download",
 	"experimental", "hermes", "importer", "kronos", "lifetime", "lifetime_model", "logging", "messaging-cache", "messaging-fts3",
@@ -201,7 +203,7 @@ func DocumentNotes(document []byte) (list []string) {
 		}
 	}
 	_ = json.Unmarshal(document, &read)
-	rses := map[string][]string{} // by note
+	rses := map[string][]string{} // for each note about a setting without effect, the RSEs that have the setting
 	for _, name := range slices.Sorted(maps.Keys(read.RSEs)) {
 		extended := map[string]json.RawMessage{}
 		for _, p := range read.RSEs[name].Protocols {

@@ -20,7 +20,7 @@ type Question struct {
 	// left out of the result.
 	RSE  uint32
 	File kv.Ref
-	// Found is set by Find to the other replicas that are stored at the PFNs.
+	// Found is set by Find to the replicas that are stored at the PFNs, except the one that the caller already knows.
 	Found []Replica
 }
 
@@ -34,13 +34,13 @@ type Replica struct {
 	PFN string
 }
 
-// root is the folder with all files of an RSE.
+// root is the top folder of an RSE's files, as one of its protocols names it.
 type root struct {
 	rse  *rse.RSE
 	path string
 }
 
-// lookup is one path at one RSE.
+// lookup is a search for the replicas that are stored at one path of one RSE.
 type lookup struct {
 	*Question
 	root
@@ -49,7 +49,7 @@ type lookup struct {
 
 type finder struct {
 	v      kv.View
-	roots  map[string][]root // by server
+	roots  map[string][]root // the top folders of all RSEs, keyed by the server in their URLs
 	scopes did.ScopeIDs
 	names  kv.ScopeNames
 	d      did.DID
@@ -124,7 +124,7 @@ func WithSpellings(v kv.View, pfns []string) ([]string, error) {
 	return pfns, err
 }
 
-// Folders returns the prefixes of all file protocols in ascending order.
+// Folders returns the local folders of all RSEs (the prefixes of their file:// protocols) in ascending order.
 func Folders(v kv.View) ([]string, error) {
 	roots, err := loadRoots(v)
 	folders := []string{}
@@ -183,8 +183,9 @@ func (f *finder) lookUpPath(l lookup) (err error) {
 		case name != "":
 			err = f.lookInScopes(l, one)
 		case !own:
-			// The path contains only a hash of the file name, so queue it for a scan of all DIDs. The path of the
-			// file that the caller already knows needs no scan, because no other name has the same hash.
+			// The path contains only a hash of the file name, so only a scan of all DIDs can find the file. Queue the
+			// path for that scan. If the caller has already named the file at this path, no scan is needed, because no
+			// other name has the same hash.
 			if f.opaque[l.rse] == nil {
 				f.opaque[l.rse] = map[string][]lookup{}
 			}
@@ -272,8 +273,8 @@ func (f *finder) addIfAtPath(l lookup, file kv.Ref) error {
 	return err
 }
 
-// scanOpaque scans all DIDs and computes their paths at the RSEs in f.opaque, whose paths do not reveal
-// the name.
+// scanOpaque finds the files at the queued paths that do not reveal a file name, such as hashed paths. It scans all
+// DIDs, and computes their paths at the RSEs concerned.
 func (f *finder) scanOpaque() error {
 	if len(f.opaque) == 0 {
 		return nil

@@ -46,8 +46,8 @@ func (s *survey) countExpiredDIDs() ([]Effect, error) {
 // pastPerDID is the number of entries that the rule history of one DID keeps since feature level 9.
 const pastPerDID = 100
 
-// historyCutoff returns the time before which history is deleted. It uses the default, because the history
-// setting cannot be changed below feature level 9.
+// historyCutoff returns the time before which history records, such as those of past rules, will be deleted after
+// the upgrade. It uses the default retention period, because that setting cannot be changed below feature level 9.
 func (s *survey) historyCutoff() int64 { return s.now - catalogue.DefaultHistory.Microseconds() }
 
 // countOldRuleHistory counts the entries of the rule history that will be deleted after the upgrade, because they

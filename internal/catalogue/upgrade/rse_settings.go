@@ -16,8 +16,8 @@ const (
 	attributeRecovery = "enable_suspicious_file_recovery"
 )
 
-// rseEffect describes a setting of an RSE whose effect changes when the feature level rises. The files that the
-// change affects are counted later, by count.
+// rseEffect describes a setting of an RSE whose effect changes when the feature level rises. Its field count is a
+// function that counts the affected files later.
 type rseEffect struct {
 	Effect
 	rse   uint32

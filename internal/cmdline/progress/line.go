@@ -13,7 +13,7 @@ import (
 
 const (
 	redrawInterval = 250 * time.Millisecond // time between updates on a terminal
-	logInterval    = 10 * time.Second       // time between lines on other output
+	logInterval    = 10 * time.Second       // time between progress lines if the output is not a terminal
 	eraseLine      = "\r\x1b[K"
 )
 

@@ -26,7 +26,7 @@ const (
 	// Path is the path of the marker, the file that identifies an RSE's storage, relative to the RSE's prefix. It is
 	// in the trash folder, because no release of Dapple treats the files there as data.
 	Path = storage.TrashFolder + "/marker"
-	// Attribute is the attribute of an RSE that has the id of its marker.
+	// Attribute names the RSE attribute that holds the id in the RSE's marker, the file that identifies its storage.
 	Attribute = "storage_marker"
 	// AwayAttribute is the RSE attribute that is set while the RSE's storage is known to lack its marker file, as
 	// when its disk is not mounted.
@@ -143,12 +143,13 @@ func (s *Storage) Ensure(ctx context.Context, newID string) (string, error) {
 	return s.writeMarker(ctx, newID, func(context.Context) error { return storage.ErrExists })
 }
 
-// Replace writes a marker with a random id, and returns that id.
+// Replace writes a new marker (the file that identifies the storage) with a random id in place of any existing one,
+// and returns that id.
 func (s *Storage) Replace(ctx context.Context) (string, error) {
 	return s.writeMarker(ctx, RandomID(), nil)
 }
 
-// RandomID returns an id that no other marker has.
+// RandomID returns a new, unique id for a marker, the file that identifies an RSE's storage.
 func RandomID() string {
 	random := make([]byte, idBytes)
 	_, _ = rand.Read(random) // it never fails
@@ -167,11 +168,12 @@ func (s *Storage) writeMarker(ctx context.Context, id string, displace func(cont
 		if err != nil {
 			return "", err
 		}
-		defer func() { _ = root.Close() }() // Write syncs the file
+		defer func() { _ = root.Close() }() // a folder handle has nothing to flush; the marker file is synced when written
 		if err := makeTrash(root); err != nil {
 			return "", err
 		}
-		// Every account must be able to read the marker, whatever the umask is. Some file systems have no modes.
+		// Every OS user must be able to read the marker file, whatever the umask is. Ignore an error, because some file
+		// systems have no permission bits.
 		defer func() { _ = root.Chmod(Path, 0o644) }()
 	}
 	text := fmt.Sprintf("%s\nThis file identifies the storage of the RSE %s to Dapple. Do not delete or copy it.\n", id, s.RSE)

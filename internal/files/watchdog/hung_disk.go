@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// EndingTime is the time that a call on a disk may continue after its context has ended.
+// EndingTime is how long a disk operation may still run after its context is cancelled, before it counts as hung.
 const EndingTime = 2 * time.Second
 
 // Await runs work and returns its error. Once ctx is done, Await calls the function hangs after each interval,
@@ -60,8 +60,8 @@ func Guard(ctx context.Context, limit time.Duration, work func(context.Context) 
 	working, cancel := context.WithCancel(context.WithValue(ctx, guardKey{}, g))
 	defer cancel()
 	atOnce, begin := context.WithCancel(ctx)
-	// Await checks for hung calls only after its context is done. The checks must run from the start here, so give it
-	// a context that is already cancelled.
+	// Await, called below, starts its periodic checks for hung disk calls only once its context is done. Cancel that
+	// context now, so that the checks run from the start.
 	begin()
 	var suspect *call
 	return Await(atOnce, func() error { return work(working) }, min(limit/4+1, EndingTime/4), func(time.Duration) error {

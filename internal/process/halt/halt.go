@@ -12,7 +12,7 @@ import (
 	"syscall"
 )
 
-// The causes. Test an error for one with errors.Is.
+// The causes for which a node refuses to start or stops. Test an error for one with errors.Is.
 var (
 	// ErrDiskFull is returned if the file system of the data folder has no free space. The data are
 	// intact.

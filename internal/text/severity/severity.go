@@ -7,7 +7,7 @@ type Severity string
 
 // The severities. They are also the names of the console's colours.
 const (
-	None    Severity = "plain" // not a known state
+	None    Severity = "plain" // the state is not recognized, so it gets no colour
 	Good    Severity = "good"
 	Pending Severity = "busy" // in progress, or waiting for a decision
 	Bad     Severity = "bad"

@@ -27,7 +27,7 @@ type listCmd struct {
 	Selection   selection `embed:""`
 }
 
-// Run lists the entries.
+// Run lists the selected files in the trash.
 func (c *listCmd) Run(ctx context.Context, s *cli.Streams) error {
 	c.IfEmpty("the trash has no such files")
 	return c.Do(s, func(api *client.Client) error {

@@ -75,8 +75,8 @@ func (c *didChanges) storedEvents(d *changedDID) (int64, error) {
 	return did.EventsIn(stored)
 }
 
-// storedMetadata returns the metadata that a DID had before the command, and caches it. Large metadata is charged to
-// the work limit as several records.
+// storedMetadata returns the metadata that a DID had before the command, and caches it. A command may read only a
+// limited number of records, and large metadata counts as several.
 func (c *didChanges) storedMetadata(d *changedDID) ([]did.MetadataEntry, error) {
 	if d.read || d.isNew {
 		return d.stored, nil

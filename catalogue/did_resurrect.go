@@ -271,7 +271,9 @@ func (w *didWork) restoreParents(ref kv.Ref, d *did.DID) (whole bool, err error)
 // type t.
 func (w *didWork) saveAttachment(row did.KeptAttachment, key []byte, t command.DIDType) error {
 	if t == command.TypeFile {
-		return nil // a deleted file has no restore data here; it can be restored only from the trash
+		// Only expired collections keep their attachments for a restore. A deleted file can be restored only from
+		// the trash.
+		return nil
 	}
 	comes, err := did.ComesBack(w.tx, row.Other, t)
 	if err == nil && comes {
@@ -318,8 +320,8 @@ type ancestorSearch struct {
 	none map[kv.Ref]bool
 }
 
-// canAttachWithoutCycle reports whether the collection s.of can be attached to parent without forming a cycle. d is the
-// record of parent. It returns false if the search exceeds its work limit.
+// canAttachWithoutCycle reports whether the collection being restored (s.of) can be attached to parent without
+// becoming its own ancestor. d is the record of parent. It returns false if the search exceeds its work limit.
 func (w *didWork) canAttachWithoutCycle(s *ancestorSearch, parent kv.Ref, d *did.DID) (bool, error) {
 	if parent == s.of {
 		return false, nil
@@ -347,8 +349,8 @@ func (w *didWork) canAttachWithoutCycle(s *ancestorSearch, parent kv.Ref, d *did
 	}
 	if !fits {
 		for _, ref := range seen {
-			// The search stopped early, so these collections may still be below the searched one. Remove them from
-			// the cache of collections that are known not to be.
+			// The search stopped early, so the collection being restored may still be an ancestor of the visited
+			// collections. Remove them from the cache of collections that are known not to be below it.
 			delete(s.none, ref)
 		}
 	}

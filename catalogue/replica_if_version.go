@@ -13,8 +13,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// maxMismatches is the maximum number of items in a VersionMismatch. It must not change: the results of commands
-// are stored in the replicated state, so nodes with different values would diverge.
+// maxMismatches is the maximum number of replicas that a refusal lists as not having the version that the client
+// expected. It must not change: the results of commands are stored in the replicated state, so nodes with different
+// values would diverge.
 const maxMismatches = 1000
 
 // UpdateReplicaStatesIf executes command.UpdateReplicaStatesIf: it is UpdateReplicaStates if every replica
@@ -97,8 +98,8 @@ func replicaVersion(v kv.View, scopes *did.ScopeIDs, d *did.DID, rse *rse.RSE, n
 	return 0, nil
 }
 
-// refuseVersionMismatch returns a CodeVersionMismatch error that lists the mismatches in other, or nil if there
-// are none.
+// refuseVersionMismatch returns a CodeVersionMismatch error that lists the replicas whose version is not the one
+// that the client expected. It returns nil if that list (other) is empty.
 func refuseVersionMismatch(rse string, other *command.VersionMismatch) error {
 	if other.Count == 0 {
 		return nil

@@ -57,7 +57,8 @@ func (r *refusals) recordKeptPaths(plan *replicaPlan) {
 	}
 }
 
-// dropUnauthorized removes new files from the plan if the issuer may not create DIDs in their scopes.
+// dropUnauthorized removes a new file from a planned registration of replicas if the requesting account may not
+// create DIDs in the file's scope.
 func (p *replicaPlan) dropUnauthorized(v kv.View, at kv.Stamp, report *refusals) error {
 	kept := p.files[:0]
 	decided := map[string]error{}

@@ -40,7 +40,7 @@ type rseReleaseCmd struct {
 	Paths   []string `arg:"" optional:"" name:"path" help:"Paths of the files, as dapple rse quarantined shows them."`
 }
 
-// releasedAtOnce is the maximum number of files that one request releases.
+// releasedAtOnce is the maximum number of files that one request removes from an RSE's quarantine list.
 const releasedAtOnce = 1000
 
 // Run removes the files from the RSE's quarantine list.

@@ -87,7 +87,7 @@ type rseTransfersCmd struct {
 	Expression string    `arg:"" optional:"" help:"RSE expression of the RSEs to limit. Without it, the command shows all limits." predictor:"rse"`
 }
 
-// Run shows limits, or changes one.
+// Run shows the limits on transfers to or from RSEs, or changes one.
 func (t *rseTransfersCmd) Run(ctx context.Context, s *Streams) error {
 	sets := t.Max != nil || t.Speed != nil
 	switch {

@@ -42,8 +42,9 @@ func (n *Node) runLeaderTerm(epoch context.Context) {
 	}
 }
 
-// startTerm proposes the first command of the term and, in a new cluster, Genesis. It returns true
-// when the state machine has applied them, and with them everything that earlier terms committed.
+// startTerm proposes a new leader's first command and, in a new cluster, the command that initializes the catalogue
+// (Genesis). It returns true when the state machine has applied them, and with them everything that earlier terms
+// committed.
 func (n *Node) startTerm(epoch context.Context) bool {
 	payload, err := proto.Marshal(&command.TermStart{Leader: n.core.ServerID()})
 	if err != nil {
@@ -56,7 +57,8 @@ func (n *Node) startTerm(epoch context.Context) bool {
 	if _, ok := n.core.Config.Machine.ClusterID(); ok {
 		return true
 	}
-	for !n.time.awaitTrustedTime(epoch) { // Genesis stores timestamps, so it needs a trusted time
+	// The command that initializes a new cluster stores timestamps, so wait until this node can trust its clock.
+	for !n.time.awaitTrustedTime(epoch) {
 		if n.TimeDoubt() > 0 {
 			n.core.Sleep(unconfirmedPause, epoch.Done())
 		}

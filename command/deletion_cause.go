@@ -1,6 +1,7 @@
 package command
 
-// DeletionCause says why a file was deleted or moved to the trash. The letters are stored.
+// DeletionCause says why a file was deleted or moved to the trash. Each value is a letter that is stored in the
+// catalogue, and so must not change.
 type DeletionCause byte
 
 // The causes of deletions.
@@ -9,10 +10,12 @@ const (
 	DeletedByDetaching DeletionCause = 'D' // the file was detached from the DID of the last rule that locked the replica
 	DeletedByTombstone DeletionCause = 'T'
 	DeletedForSpace    DeletionCause = 'S'
-	DeletedFromCache   DeletionCause = 'C' // an unlocked replica was evicted because the mover or the RSE deletes greedily
-	DeletedAsBad       DeletionCause = 'B' // the replica was declared bad, or never arrived
-	DeletedByRepair    DeletionCause = 'P' // a repair replaced the stored file with a new copy
-	DeletedAsDark      DeletionCause = 'Q' // the file was quarantined
+	// DeletedFromCache means that an unlocked replica was evicted because the mover or the RSE is set to delete
+	// greedily, that is, without waiting until space is short.
+	DeletedFromCache DeletionCause = 'C'
+	DeletedAsBad     DeletionCause = 'B' // the replica was declared bad, or never arrived
+	DeletedByRepair  DeletionCause = 'P' // a repair replaced the stored file with a new copy
+	DeletedAsDark    DeletionCause = 'Q' // the file was quarantined
 )
 
 var deletionCauses = map[DeletionCause]string{

@@ -17,13 +17,14 @@ type unreadPage struct {
 	Scope string
 	Days  int
 	Found []unreadDataset
-	// Datasets and Bytes are the totals of all hits, including those that are not shown.
+	// Datasets and Bytes are the number and total size of all unread datasets found, including those that the page
+	// does not show.
 	Datasets, Bytes int64
 	// Partial is set if the search timed out.
 	Partial bool
 }
 
-// unreadDataset is a dataset with its times.
+// unreadDataset is a dataset in a search result, with the time at which it was last read.
 type unreadDataset struct {
 	didLine
 	AccessedAt *string `json:"accessed_at"`

@@ -15,8 +15,9 @@ func (m *Machine) settleShare(c *command.Command, at kv.Stamp, work int, result 
 	switch {
 	case result.Code != command.CodeOverloaded:
 		// Charge the command's work to its account. An account that exceeds its rate limit while no other account
-		// writes becomes exempt from the limit (share.Lone), if its commands arrive one at a time. Only commands that
-		// are numbered in a node's session show that, so others do not qualify.
+		// writes becomes exempt from the limit, if it sends one command at a time. That can be seen only from the
+		// sequence numbers that a node's session gives to commands, so a command without a session earns no
+		// exemption.
 		if err = debts.Charge(m.overlay, at, work); err == nil && debts[c.Issuer] > at.Time && c.Session != (command.SessionID{}) {
 			owes, err = kv.Reached(m.overlay, kv.Level11)
 		}

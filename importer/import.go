@@ -25,9 +25,10 @@ const (
 	windowBatches = 32
 	// windowBytes bounds the total size of the input lines that are imported together as one window.
 	windowBytes = 16 << 20
-	// valueBytes is the memory that a metadata value needs besides its text.
+	// valueBytes estimates the bytes of memory that one metadata value needs in addition to its text.
 	valueBytes = 128
-	// batchBytes bounds a request with long names. Servers take bodies of 64 MiB, but not many at a time.
+	// batchBytes is the maximum size of the items in one request. It matters if file names are long. A server
+	// accepts request bodies of up to 64 MiB, but not many such bodies at a time.
 	batchBytes = 2 << 20
 	// windowsInFlight is the number of windows (groups of input lines) imported concurrently, so that the next one starts
 	// while the previous one finishes.
@@ -50,16 +51,18 @@ type importRun struct {
 	canSetDates bool
 	// datasets caches the datasets that are known to exist.
 	datasets *lru.Cache[client.DIDName, struct{}]
-	// resume is the position at which the run starts.
+	// resume is the position in the input at which the import starts, so that an interrupted import can continue.
 	resume     position
 	checkpoint *checkpoint
 	tally      tally
 	warnings   warningSet
-	// usedFlags holds the flags that have affected at least one item.
+	// usedFlags holds the command-line flags that have affected at least one imported file. The import warns about
+	// a given flag that has had no effect.
 	usedFlags map[string]bool
 	// defaultCluster is an in-memory cluster with default settings, used to validate metadata.
 	defaultCluster *mirror.Cluster
-	// rehearsal repeats the server's checks in place of the writes. It is nil except in a dry run.
+	// rehearsal runs the server's checks locally, so that a dry run finds errors without writing anything. It is
+	// nil except in a dry run.
 	rehearsal *rehearsal
 }
 

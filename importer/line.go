@@ -35,7 +35,8 @@ type line struct {
 
 	row
 
-	// A replica listing has these fields instead of Replicas.
+	// A line in the format of the API's replica listing describes the file's replicas in the following fields,
+	// instead of in the field Replicas.
 	RSEs   map[string][]string `json:"rses"`
 	States map[string]string   `json:"states"`
 	PFNs   map[string]linePFN  `json:"pfns"`
@@ -60,10 +61,10 @@ type lineReplica struct {
 	PFN   string `json:"pfn"`
 }
 
-// linePFN holds the relevant details of a PFN in a listing.
+// linePFN holds the only detail of a PFN that the importer needs from a replica listing: its network domain.
 type linePFN struct{ Domain string }
 
-// UnmarshalJSON decodes the domain, and ignores all other keys.
+// UnmarshalJSON decodes the key "domain" (the PFN's network domain, such as "wan"), and ignores all other keys.
 func (p *linePFN) UnmarshalJSON(b []byte) error {
 	var known struct {
 		Domain string `json:"domain"`
@@ -87,14 +88,15 @@ type item struct {
 	// set if the file's own scope is one of them.
 	pathScopes []string
 	pathNames  bool
-	// spaced is a second parse of the same table row that keeps the spaces around the file's name and path. It
-	// is nil if the row has no such spaces.
+	// spaced is an alternative reading of the same row of a tabular input, which keeps the spaces around the file's
+	// name and path instead of trimming them. It is nil if the row has no such spaces.
 	spaced *item
 	// unsized is the reason why the file has no size, or nil. badDate is the error from parsing its
 	// creation time, or nil.
 	unsized, badDate error
-	// dumped is set if the item comes from a replica dump, and stored if it comes from a storage
-	// listing. unusable is copied from listing.Entry.Unusable.
+	// dumped is set if the item comes from a dump of a catalogue's replicas, and stored if it comes from a listing
+	// of a storage's files. unusable is set if that listing gives only a rounded size, or only a checksum that is
+	// neither Adler-32 nor MD5.
 	dumped, stored, unusable bool
 }
 
@@ -158,8 +160,8 @@ func decodeStrictly(text []byte, into any) error {
 	return decoder.Decode(into)
 }
 
-// retryDecode handles the error from decoding a JSON line. If dataset is a string rather than an
-// object, as in a table, it decodes the line again to accept that.
+// retryDecode handles the error from decoding a JSON line. If the error is that the key "dataset" holds a string
+// instead of an object, it decodes the line again and accepts the string, as in a column of tabular input.
 func (l *line) retryDecode(text []byte, err error) error {
 	// Replace the message of a type error, because it names Go types that the user does not know.
 	var wrong *json.UnmarshalTypeError
@@ -235,7 +237,8 @@ func (i *item) setSize(l *line, optional bool) (err error) {
 	return checkShortAdler32(l.Adler32, i.file.Bytes)
 }
 
-// setCreated parses text as the file's creation time. It ignores an empty text or a placeholder.
+// setCreated parses text as the file's creation time. It ignores an empty text, and a placeholder for a missing
+// value such as "None" or "-".
 func (i *item) setCreated(text string) {
 	if listing.IsUnknown(text) {
 		return

@@ -22,7 +22,8 @@ type request struct {
 // reference is an item of reference data: an account, scope or RSE, or something that belongs to one, such as a limit.
 type reference struct {
 	name string
-	// value and ends are compared. ends is the item's expiry time, or "" for never, and is compared with timeTolerance.
+	// value is the item's content as text, and ends is its expiry time, or "" for never. The migration compares
+	// both between source and target, and tolerates a small difference in the time.
 	value, ends string
 	// add, update and remove change the target. Without update, the item is removed and added again. Without
 	// remove, it is never removed.
@@ -37,14 +38,15 @@ type reference struct {
 	// noEffect explains the parts that have no effect in Dapple.
 	leftOut, altered string
 	noEffect         []string
-	// fixed holds the properties that can be set only at creation. implied is set if creating the owner also creates the item.
+	// fixed holds the item's properties that can be set only when it is created. implied is set if the server
+	// creates the item by itself, together with the account or RSE that it belongs to.
 	fixed   string
 	implied bool
 	// unknown is set if the server does not report the value. sensitive is set if the value may be a password, and
 	// must not be printed.
 	unknown, sensitive bool
-	// partial is set if value is the JSON body of the request update, and an update sends only the keys that have
-	// changed. That is needed for an RSE, where Rucio turns each key that it receives into an attribute.
+	// partial is set if the item's value is a JSON object, and an update must send only the keys that have changed.
+	// That is needed for an RSE, because Rucio turns each key that it receives into an RSE attribute.
 	partial bool
 }
 
@@ -63,7 +65,8 @@ type referenceKind struct {
 	list func(ctx context.Context, r *run, api *client.Client, owner string) ([]reference, error)
 	// owners returns the accounts or RSEs that can have such items. It is nil if the kind has no owners.
 	owners func(*owners) []string
-	// optional is set if a server may lack the kind, or not let this account read it.
+	// optional is set if a server may not support this kind of item, or may not let the migration's account list
+	// it.
 	optional bool
 }
 
@@ -134,8 +137,8 @@ func (r *referenceCopier) compareOwner(ctx context.Context, kind referenceKind, 
 // errHidden means that the target has an account, but does not list its items because the account is suspended.
 var errHidden = errors.New("the account is suspended")
 
-// listTarget lists an owner's items at the target. n is the number of its items at the source. An owner that
-// the target lacks has none.
+// listTarget lists the items of one kind that an account or RSE (owner) has at the migration's target. n is the
+// number of such items at the source. The list is empty if the target lacks that account or RSE.
 func (r *referenceCopier) listTarget(ctx context.Context, kind referenceKind, owner string, n int) (here []reference, err error) {
 	list := func() (err error) {
 		here, err = kind.list(ctx, r.run, r.target, owner)
@@ -223,8 +226,8 @@ func (r *referenceCopier) noteReference(kind string, want, is *reference) {
 	}
 }
 
-// sendChanges sends requests to the target in order. It stops at the first refusal, and reports it. In a
-// comparison it sends nothing.
+// sendChanges sends requests to the migration's target in order. It stops at the first refusal, and reports it. It
+// sends nothing if the migration only compares source and target.
 func (r *run) sendChanges(ctx context.Context, kind, name string, changes ...request) (refused bool, err error) {
 	for _, change := range changes {
 		if !r.copies || change.method == "" {

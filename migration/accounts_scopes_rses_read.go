@@ -73,7 +73,8 @@ const (
 	whyNoValue = "it has no value"
 )
 
-// referenceKinds lists the kinds in the order in which they are copied: each comes after the kinds that it refers to.
+// referenceKinds lists the kinds of reference data (accounts, scopes, RSEs and their parts) in the order in which
+// the migration copies them. Each kind comes after the kinds that it refers to.
 var referenceKinds = []referenceKind{
 	{kind: kindAccount, list: listAccounts},
 	{kind: "account attribute", list: listAccountAttributes, owners: accountsOf},
@@ -197,7 +198,8 @@ func listRSEs(ctx context.Context, _ *run, api *client.Client, _ string) (list [
 			name: rse.Name, value: string(value), fixed: fmt.Sprintf("ISP %q and ASN %q", stringOrEmpty(rse.ISP), stringOrEmpty(rse.ASN)),
 			update: request{http.MethodPut, path, rse.rseSettings}, remove: request{http.MethodDelete, path, nil}, partial: true,
 		}
-		if rse.QoS != nil { // Rucio ignores qos_class when it creates an RSE
+		// Set the QoS class with a second request, because Rucio ignores qos_class when it creates an RSE.
+		if rse.QoS != nil {
 			one.finish = request{http.MethodPut, path, map[string]any{"qos_class": rse.QoS}}
 		}
 		rse.Name = ""
@@ -257,7 +259,9 @@ func listProtocols(ctx context.Context, r *run, api *client.Client, rse string) 
 	for _, p := range details.Protocols {
 		for _, priorities := range p.Domains {
 			for operation, priority := range priorities {
-				if priority == nil { // some servers leave it out
+				// Drop a null priority. Some servers omit such an operation, and equal protocols must compare
+				// equal.
+				if priority == nil {
 					delete(priorities, operation)
 				}
 			}

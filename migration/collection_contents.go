@@ -19,7 +19,8 @@ const (
 	// contentsSize is the number of collections whose lists of children each concurrent worker of a migration holds
 	// in memory at a time.
 	contentsSize = 50
-	// attachSize is the maximum number of DIDs attached with one request. A server takes 10,000 at least.
+	// attachSize is the maximum number of DIDs attached with one request. It is below the 10,000 per request that
+	// every server accepts.
 	attachSize = 5000
 )
 

@@ -110,10 +110,12 @@ func declarationsOf(ctx context.Context, api *client.Client, of declarationKind)
 	return client.Collect(api.ListDeclarations(ctx, query))
 }
 
-// declarationBatch is the key that groups the declarations that one request can make.
+// declarationBatch is a map key that groups the replicas that one request can declare bad or suspicious at the
+// migration's target.
 type declarationBatch struct {
 	scope, reason string
-	// repeats separates several declarations of one replica, because a request declares each replica only once.
+	// repeats is 0 for a replica's first missing declaration as bad or suspicious, 1 for its second, and so on.
+	// They go into separate requests, because a request declares each replica only once.
 	repeats int
 }
 
@@ -140,8 +142,8 @@ func (r *declarationCopier) compareDeclared(ctx context.Context, of declarationK
 	return nil
 }
 
-// missingDeclarations returns the names of the files that have a declaration at the source (there) which the target
-// (here) lacks, grouped by request.
+// missingDeclarations returns the names of the files whose replica was declared bad or suspicious more often at the
+// migration's source (there) than at its target (here). They are grouped by the request that declares them.
 func (r *declarationCopier) missingDeclarations(there, here []client.Declaration, reasons reasonsByDay) map[declarationBatch][]string {
 	missing := map[declarationBatch][]string{}
 	known, seen := map[client.DIDName]int{}, map[client.DIDName]int{}
@@ -166,8 +168,8 @@ func (r *declarationCopier) missingDeclarations(there, here []client.Declaration
 	return missing
 }
 
-// declareReplicas declares replicas bad or suspicious at the target. It leaves out replicas that the target
-// lacks. It declares a replica bad only if the run has already copied its state BAD.
+// declareReplicas declares replicas bad or suspicious at the migration's target. It skips replicas that the target
+// lacks. It declares a replica bad only if the migration has already set its state to BAD there.
 func (r *declarationCopier) declareReplicas(ctx context.Context, of declarationKind, reason string, files []client.DIDName) error {
 	here, err := r.readFiles(ctx, r.target, files, false)
 	if err != nil {

@@ -56,7 +56,7 @@ type removalQueue struct {
 	waiting map[removalRank][]removal
 }
 
-// queueRemoval reports an item that is gone at the source, and queues its removal.
+// queueRemoval reports an item that the migration's source no longer has, and queues its removal from the target.
 func (r *run) queueRemoval(rank removalRank, one removal) {
 	r.reportDifference(Difference{Kind: one.kind, Item: one.item, Change: Remove})
 	r.addToRemovals(rank, one, true)
@@ -98,8 +98,8 @@ func (r *run) removeAll(ctx context.Context) error {
 		return nil
 	}
 	tooMany := r.checkRemovalLimit()
-	// Over the limit, drop all removals except the held-back ones. Those stay queued, so that their keep
-	// functions stop the items from expiring.
+	// If the migration would remove more items from the target than allowed, cancel all removals. Only the items
+	// that must stay anyway remain queued: processing them clears their expiry times instead of removing them.
 	if tooMany != nil {
 		for rank, all := range q.waiting {
 			q.waiting[rank] = slices.DeleteFunc(all, func(one removal) bool { return one.held == nil })

@@ -36,8 +36,8 @@ func pairOf(want *rule, there, here ruleSet) rulePair {
 	return p
 }
 
-// cannotWait reports whether the rule has a child rule at the source that cannot be set at the target, because
-// the child is missing or already satisfied there.
+// cannotWait reports whether the source's rule waits for a child rule (its replacement after a move), but the
+// target's copy cannot be linked to that child, because the child is missing or already satisfied there.
 func (p rulePair) cannotWait() bool {
 	return p.want.ChildID != nil && (p.child == nil || p.child.State == ruleOK && stringOrEmpty(p.is.ChildID) != p.child.ID)
 }
@@ -81,8 +81,9 @@ func (r *ruleCopier) compareRule(ctx context.Context, p rulePair) (again bool, e
 	return true, err
 }
 
-// hasOtherState reports whether the states of a rule differ. A rule that is stuck or replicating at the source may
-// have moved on at the target, which retries by itself.
+// hasOtherState reports whether a rule's state at the migration's target differs from its state at the source in a
+// way that matters. If the rule is stuck or replicating at the source, progress at the target is no difference,
+// because the target retries transfers by itself.
 func (r *ruleCopier) hasOtherState(ctx context.Context, p rulePair) (bool, error) {
 	switch want, is := p.want.State, p.is.State; {
 	case is == want:
@@ -166,8 +167,8 @@ func (r *ruleCopier) changesOf(p rulePair) (changes []ruleChange) {
 	change(want.PurgeReplicas != is.PurgeReplicas, "purge_replicas", "purge_replicas", want.PurgeReplicas)
 	change(want.Priority != is.Priority, "priority", "priority", want.Priority)
 	change(canonicalJSON(want.metaJSON()) != canonicalJSON(is.metaJSON()), "meta", "meta", want.metaJSON())
-	// A server clears a rule's source expression while it replaces a bad replica, so do not restore it during a
-	// repair.
+	// A server clears a rule's expression for source RSEs while it replaces one of the rule's bad replicas. So do
+	// not copy the expression to the target again while such a repair runs there.
 	change(stringOrEmpty(want.SourceExpression) != stringOrEmpty(is.SourceExpression) && (is.SourceExpression != nil || !r.repairing.has(is.ID)),
 		"source_replica_expression", "source_replica_expression", want.SourceExpression)
 	change(!r.system.rucio && !sameTime(want.EndOfLife, is.EndOfLife), keyEndOfLife, keyEndOfLife, textOrNil(want.EndOfLife))
@@ -204,7 +205,8 @@ func (p rulePair) expiryChanges() (changes []ruleChange) {
 		}
 	case p.is.ChildID != nil:
 		child(nil)
-		isEnd = "" // detaching the child clears the expiry time
+		// Unlinking a rule from its child rule also clears the rule's expiry time at the target.
+		isEnd = ""
 	}
 	if p.cannotWait() && hasEnded(end) && !p.want.Locked {
 		end = ""

@@ -129,8 +129,8 @@ func (r *ruleCopier) findEndedRules(ctx context.Context, scope string) error {
 			r.queueRemoval(rankRule, one)
 		} else if r.guard != nil {
 			// The rule has expired, so Rucio's cleaner daemon removes it on its next run. That may delete stored
-			// files that the source still uses, so r.guard, which protects such files, must check it like any other
-			// removal.
+			// files that the migration's source still uses. Queue it like a removal, so that it is checked for such
+			// files.
 			r.queueWithRemovals(rankRule, one)
 		}
 	}
@@ -166,8 +166,8 @@ func (r *ruleCopier) compareRules(ctx context.Context, scope string) error {
 		}
 		r.countCompared(kindRule, 1)
 		wanted = append(wanted, want)
-		// Add the rule only if the target has none with the same key. Update an existing one even if it has
-		// expired, because Rucio would refuse a second one as a duplicate.
+		// Add the rule only if the target has none with the same DID, account, RSE expression and number of copies.
+		// Update an existing one even if it has expired, because Rucio would refuse a second one as a duplicate.
 		add := here.byKey[want.key()] == nil
 		if !add {
 			if add, err = r.compareRule(ctx, pairOf(want, there, here)); err != nil {
@@ -244,7 +244,7 @@ func (n *ruleOptions) requestBody(dids []client.DIDName) map[string]any {
 	return body
 }
 
-// notifyOf returns the letter of a rule's notification setting: Y, N, C or P.
+// notifyOf returns the first letter of a rule's notification setting: YES, NO (the default), CLOSE or PROGRESS.
 func notifyOf(rule *rule) string { return cmp.Or(rule.Notification, "NO")[:1] }
 
 func stringOrEmpty(s *string) string {
@@ -325,8 +325,8 @@ func (r *run) endRule(ctx context.Context, is *client.Rule) error {
 		}
 	}
 	first := ruleUpdate{"locked": false}
-	// Do not purge the replicas if the source keeps them as a cache, or if that is unknown, as with Rucio's API
-	// as the source.
+	// Ending the rule must not delete its replicas at once (purge_replicas) if the migration's source still keeps
+	// them unlocked, as a cache. The same applies if the source is Rucio's API, which does not reveal that.
 	if r.guard.keepsCache(is.ID) || r.origin.isRucioAPI() {
 		first["purge_replicas"] = false
 	}

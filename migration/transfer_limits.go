@@ -35,8 +35,9 @@ func listTransferLimits(ctx context.Context, r *run, api *client.Client, _ strin
 		if r.system.rucio && most < 0 {
 			body["max_transfers"] = nil
 		}
-		// Delete extra limits only at a Dapple target. Earlier versions of the migration did not copy Rucio's
-		// limits to Dapple, so a limit that only Rucio has need not have been deleted by an operator.
+		// Delete a transfer limit that the source lacks only if the target is Dapple. In a migration back to Rucio,
+		// the limit may be missing in Dapple only because an earlier release of the migration never copied it
+		// there.
 		if !r.system.rucio {
 			one.remove = request{http.MethodDelete, path, body}
 		}
@@ -46,8 +47,8 @@ func listTransferLimits(ctx context.Context, r *run, api *client.Client, _ strin
 	return list, nil
 }
 
-// extendLimit adds a transfer limit's Dapple-only fields (source RSEs, speed) to the request body and to the
-// parameter one, which describes the limit for comparing and copying. It also notes there which fields the target
+// extendLimit adds the fields of a transfer limit that only Dapple has (source RSEs, speed) to the request body,
+// and to the item by which the migration compares the limit. It also notes in that item which fields the target
 // cannot store, including Rucio's volume and strategy.
 func (r *run) extendLimit(one *reference, l *transferLimit, body map[string]any) {
 	if l.Volume > 0 || l.Strategy != "" && l.Strategy != "fifo" {

@@ -13,7 +13,9 @@ func (c *Config) completeWebAccess() storage.WebAccess {
 	web.HTTP = cmp.Or(web.HTTP, c.HTTP)
 	if web.Token == nil && token != "" {
 		web.Token = func(host string) (string, error) {
-			if host != "" { // Config.Token is the default token; there are no per-host tokens
+			// The configured token is the default token, which is requested with an empty host. No host has its own
+			// token.
+			if host != "" {
 				return "", nil
 			}
 			return token, nil

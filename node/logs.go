@@ -18,7 +18,9 @@ const logFlushTimeout = 2 * time.Second
 type logs struct {
 	queues logqueue.Metrics
 	files  []*logfile.File
-	own    *logqueue.Queue // queue of the main log; nil if the caller's logger already has one
+	// own is the queue that the node has created for its main log, and must flush at the end. It is nil if the
+	// logger that was passed to the node already had a queue.
+	own *logqueue.Queue
 }
 
 // start returns the logger that all parts of the node must use.

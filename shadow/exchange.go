@@ -35,7 +35,7 @@ type reply struct {
 type exchange struct {
 	at     time.Time
 	method string
-	// path is escaped, as it was sent.
+	// path and query are those of the request's URL. path keeps the percent-encoding that the client sent.
 	path, query string
 	header      http.Header
 	route       *route
@@ -44,7 +44,8 @@ type exchange struct {
 	sentCut     bool
 	rucio       reply
 
-	// login repeats this login at Dapple, once. It is set only if Rucio accepted the login.
+	// login is set only if the request is a login that Rucio has accepted. It sends the same login to Dapple, at
+	// most once, and returns Dapple's response.
 	login func() (*reply, error)
 
 	asked, answered *recorder

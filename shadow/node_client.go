@@ -106,7 +106,8 @@ func (s *server) sendToNode(ctx context.Context, node string, r *request) (*repl
 	return got, nil
 }
 
-// noteWriteIndex raises s.index to the log index of a write.
+// noteWriteIndex remembers the highest Raft log index that the response to a write has reported. Later requests
+// send that index, so that any node shows them the write.
 func (s *server) noteWriteIndex(text string) {
 	index, err := strconv.ParseUint(text, 10, 64)
 	for old := s.index.Load(); err == nil && index > old && !s.index.CompareAndSwap(old, index); {

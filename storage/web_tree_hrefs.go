@@ -8,9 +8,10 @@ import (
 
 const (
 	namesUnknown int32 = iota
-	// namesEscaped means that names are escaped, as RFC 4918 requires.
+	// namesEscaped means that the server percent-encodes file names in WebDAV listings, as RFC 4918 requires.
 	namesEscaped
-	// namesPlain means that names are not escaped, as with XRootD.
+	// namesPlain means that the server does not percent-encode file names in WebDAV listings. XRootD is such a
+	// server.
 	namesPlain
 )
 

@@ -126,7 +126,7 @@ func (r *webReplica) writeInPlace(ctx context.Context, c *Content) error {
 }
 
 // writeNew uploads the file directly to its final name. It returns ErrExists if that name is in use, so that the
-// caller can call Content.Displace.
+// caller can move the existing file away first.
 func (r *webReplica) writeNew(ctx context.Context, c *Content) error {
 	err := r.checkFree(ctx)
 	if err == nil {
@@ -147,8 +147,8 @@ func (r *webReplica) writeNew(ctx context.Context, c *Content) error {
 	return err
 }
 
-// checkOwnName returns an error if the existing file must not be displaced by an upload: it is a folder, another
-// mover may have written it, or the source cannot be read to its end.
+// checkOwnName returns an error if the file at the upload's final name must not be moved away to make room: it is a
+// folder, another mover may have written it, or the upload's source cannot be read to its end.
 func (r *webReplica) checkOwnName(ctx context.Context, c *Content) error {
 	if folder, _ := r.isFolder(ctx, r.url); folder {
 		return r.folderError()
@@ -181,7 +181,8 @@ func (r *webReplica) finishInPlace(ctx context.Context, c *Content, err error) e
 	return errors.Join(err, r.deletePart(context.WithoutCancel(ctx), c))
 }
 
-// uploadFile sends the file, and makes its collection if the server asks for it.
+// uploadFile sends the file. If the response suggests that the parent folder (a WebDAV collection) is missing, it
+// creates that folder and sends the file again.
 func (r *webReplica) uploadFile(ctx context.Context, c *Content, header http.Header) error {
 	err := r.sendPut(ctx, c, header)
 	if mayLackFolder(err) {
@@ -190,8 +191,8 @@ func (r *webReplica) uploadFile(ctx context.Context, c *Content, header http.Hea
 	return err
 }
 
-// putInNew makes the collection of the file and uploads it. Another mover may be making the same collections,
-// which servers refuse in many ways, so it tries again after a conflict.
+// putInNew creates the file's parent folder (a WebDAV collection) and uploads the file. Another mover may be
+// creating the same folders, which servers refuse in many ways, so it tries again after a conflict.
 func (r *webReplica) putInNew(ctx context.Context, c *Content, header http.Header) error {
 	for attempt := 1; ; attempt++ {
 		missing := r.makeCollection(ctx, parentOf(r.url))
@@ -238,15 +239,16 @@ func (r *webReplica) sendPut(ctx context.Context, c *Content, header http.Header
 		}
 	}
 	err = drainResponse(r.sendRequest(request))
-	// A full nginx answers 500, and a full XRootD may close the connection.
+	// Add a hint if the destination's disk may be full. In that case nginx responds with 500, and XRootD may close
+	// the connection.
 	if hasWebStatus(err, http.StatusInternalServerError) || err != nil && !hasWebStatus(err) && sending.Load() && ctx.Err() == nil {
 		err = fmt.Errorf("%w (the destination has given up the upload: its disk may be full)", err)
 	}
 	return err
 }
 
-// watchedSource is the source of an upload. It sets works if its last read has succeeded, so that a failure can be
-// blamed on the destination.
+// watchedSource wraps the reader of the file being uploaded, and records whether its last read has succeeded. If it
+// has, a failed upload is the fault of the destination.
 type watchedSource struct {
 	io.ReadCloser
 	works *atomic.Bool

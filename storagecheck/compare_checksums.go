@@ -62,8 +62,9 @@ func (m measure) lacksChecksum(known measure) bool {
 	return m.adler32+m.md5 != "" && (m.adler32 == "" || known.adler32 == "") && (m.md5 == "" || known.md5 == "")
 }
 
-// compareMeasures compares a listed file's size and checksums with the catalogue's. A replica dump
-// has only one checksum, so files whose other checksum is needed are queued for a lookup.
+// compareMeasures compares the size and checksums of a file in a storage listing with those in a dump of the
+// catalogue's replicas. A dump has only one checksum per file. If the listing uses another algorithm, the file is
+// queued for a lookup in the live catalogue.
 func (c *check) compareMeasures(e *entry) error {
 	if e.listed == (measure{}) || e.before != available || e.after != available {
 		return nil
@@ -100,7 +101,8 @@ func (c *check) compareQueued() error {
 	}
 	known := map[client.DIDName]measure{}
 	for file, err := range c.Client.ListReplicas(c.ctx, query) {
-		// The live catalogue may not know these files, because the dumps may come from another catalogue.
+		// The files come from replica dumps that may belong to another catalogue, so it is no error if the live
+		// catalogue does not know them.
 		if errors.Is(err, client.ErrNotFound) || errors.Is(err, client.ErrInvalid) {
 			break
 		}

@@ -12,9 +12,11 @@ import (
 // An internal call is one request frame and one response frame on a connection, each preceded by its
 // length in 4 bytes.
 const (
-	frameHead   = 4
-	requestHead = 1 + 4 // method, deadline in milliseconds
-	replyHead   = 2     // code
+	frameHead = 4
+	// requestHead is the size of a request's header: 1 byte for the method, and 4 for the timeout in milliseconds.
+	requestHead = 1 + 4
+	// replyHead is the size in bytes of a response's header, which holds the result code.
+	replyHead = 2
 )
 
 type request struct {
@@ -33,8 +35,9 @@ func writeRequest(w io.Writer, q request) error {
 	return err
 }
 
-// readRequest reads one request. It calls limit only when the request arrives, because the peer may have
-// become a member while the connection was idle.
+// readRequest reads one request. limit returns the maximum size of a request, which depends on whether the peer is
+// a cluster member. It is called only when the request arrives, because the peer may have become a member while the
+// connection was idle.
 func readRequest(r io.Reader, limit func() int) (request, error) {
 	b, err := readFrame(r, requestHead, limit)
 	if err != nil {

@@ -78,5 +78,6 @@ func encodeResult(state command.BadState) ([]byte, error) {
 	return proto.MarshalOptions{Deterministic: true}.Marshal(&command.DeclaredDamaged{State: uint32(state)})
 }
 
-// otherLooks is the maximum number of replicas and declarations that a command reads to find another good copy of a file.
+// otherLooks is the maximum number of records (replicas, and declarations of replicas as bad or suspicious) that a
+// command reads to find another good copy of a damaged file.
 const otherLooks = 1000

@@ -18,7 +18,8 @@ type MetadataEdits struct {
 	later  map[string]string // changes after the first batch, by key; they override those in Sorted
 }
 
-// Lay adds changes on top of the earlier ones. They must be in ascending order of key.
+// Lay records metadata changes, which override earlier changes to the same keys. The argument must be in ascending
+// order of key.
 func (m *MetadataEdits) Lay(changes []MetadataEntry) {
 	if len(m.Sorted) == 0 && m.later == nil {
 		m.Sorted = changes
@@ -64,7 +65,8 @@ const (
 	// FreeMetadata is the number of bytes of a DID's metadata that a command may read for free. Further bytes
 	// count against the limit on the work that one command may do.
 	FreeMetadata = 4 << 10
-	// MetadataPerRecord is the number of bytes beyond FreeMetadata that are charged to the work limit as one record read.
+	// MetadataPerRecord converts the size of large metadata to work. A command may read only a limited number of
+	// records, and each MetadataPerRecord bytes of a DID's metadata beyond a free allowance count as one record.
 	MetadataPerRecord = 1 << 10
 )
 

@@ -95,7 +95,9 @@ func (t *dryRunTx) Put(key, value []byte) { t.written[string(key)] = append([]by
 func (t *dryRunTx) Delete(key []byte) { t.written[string(key)] = nil }
 
 func (t *dryRunTx) Note(at kv.Stamp, c changes.Change) uint64 {
-	if c.Kind.String() != "" { // kinds without a name are only for rules, and not in the feed
+	// Report only events that the change feed would show. Kinds of events without a name are internal: they only
+	// trigger the evaluation of rules.
+	if c.Kind.String() != "" {
 		t.changes = append(t.changes, c)
 	}
 	return at.Revision + uint64(len(t.changes))

@@ -109,7 +109,7 @@ func (c *invariants) checkDIDRule(key, value []byte) {
 	require(d.Type == r.Type, "rule %d is about a %s, and the DID is a %s", number, r.Type, d.Type)
 }
 
-// checkRuledFlag checks that a DID that is marked as having rules has one. checkDIDRule checks the reverse.
+// checkRuledFlag checks that a DID whose record says that it has replication rules has at least one.
 func (c *invariants) checkRuledFlag(ref kv.Ref, d *did.DID) {
 	require(!d.Ruled || len(c.rulesOn(ref)) > 0, "the DID is marked as having rules and has none")
 }
@@ -120,7 +120,8 @@ func (c *invariants) checkRuleEnd(key, value []byte) {
 	require(willExpire(r) && r.Expires == at, "nothing happens to rule %d at that time", r.Number)
 }
 
-// checkRuleWake checks that an entry in kv.TableRuleWake refers to a rule that is due to start or be retried at that time.
+// checkRuleWake checks that an entry in the index of rules by start or retry time refers to a rule that is due to
+// start or be retried at that time.
 func (c *invariants) checkRuleWake(key, value []byte) {
 	r, at := c.ruleTime(key, value)
 	require(r.Wake == at, "nothing happens to rule %d at that time", r.Number)

@@ -12,8 +12,10 @@ const keptBytes = 1 << 20
 // view caches the reads that a check repeats for every file: the records of its scope, RSEs and
 // dataset, and the key ranges that are empty.
 type view struct {
-	store     kv.View
-	gaps      [256]gap          // for each table, the empty key range that a read last hit
+	store kv.View
+	// gaps caches, for each table, the last key range found to be empty, so that reads in that range skip the
+	// store.
+	gaps      [256]gap
 	recent    map[string][]byte // cached records, by key
 	bytes     int               // size of the cached records
 	reference kv.ReferenceCache
@@ -24,8 +26,8 @@ type gap struct{ low, high []byte }
 
 func newView(store kv.View) *view { return &view{store: store, recent: map[string][]byte{}} }
 
-// ReferenceCache returns the view's private cache, which kv.CacheOf uses. The check must read the stored
-// records, not values that other code has cached.
+// ReferenceCache returns this view's own cache of decoded accounts, scopes and RSEs. It is not shared, because the
+// invariant check must read the stored records, not values that other code has cached.
 func (v *view) ReferenceCache() *kv.ReferenceCache { return &v.reference }
 
 // Get implements kv.View.

@@ -60,7 +60,8 @@ type copyLease struct {
 	mover  *transfer.Mover
 	leases *transfer.Leases
 	limit  int // maximum number of jobs
-	looks  int // remaining budget of copies to examine
+	// looks is the number of queued transfers that the command may still examine.
+	looks  int
 	names  kv.ScopeNames
 	leased *command.Leased
 	// level10 is set since feature level 10. From that level on, an RSE's restricted_read and restricted_write attributes
@@ -71,10 +72,10 @@ type copyLease struct {
 	neighbours *transfer.Neighbours
 }
 
-// leaseAtRSE leases queued copies whose destination is one RSE. It examines at most half as many copies as the
-// command may still examine in total. If it skips too many, it stores its position in the queue, and the next
-// command of a mover that can reach the same storage resumes there. That position is kept while a transfer limit
-// blocks all copies after it.
+// leaseAtRSE leases queued transfers whose destination is one RSE to the mover. It uses at most half of the
+// command's remaining limit on examined transfers. If it skips too many that cannot be leased, it stores its
+// position in the queue. The next command of a mover that can reach the same storage resumes there. That position
+// is kept while a transfer limit blocks all transfers after it.
 func (l *copyLease) leaseAtRSE(element *rse.RSE, lease uint64) error {
 	place := scanCursor{key: l.mover.PlaceKey(element.ID)}
 	if err := place.load(l.tx, l.now); err != nil {
@@ -148,7 +149,8 @@ func RenewLeases(tx changes.Tx, at kv.Stamp, c *command.RenewLeases) ([]byte, er
 	return proto.MarshalOptions{Deterministic: true}.Marshal(leased)
 }
 
-// jobFinder finds the requests that jobs name, and the rules that wait for them.
+// jobFinder looks up the transfer request of each job that a mover has leased, and the rules that wait for that
+// transfer.
 type jobFinder struct {
 	v      kv.View
 	scopes did.ScopeIDs

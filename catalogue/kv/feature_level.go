@@ -82,7 +82,7 @@ func Reached(v View, level uint64) (bool, error) {
 	return now >= level, err
 }
 
-// systemLevel11Time is the stored name of the system key of Level11Time.
+// systemLevel11Time names the key that stores the time at which the cluster rose to feature level 11.
 const systemLevel11Time = "level-11-time"
 
 // Level11Time returns the log time at which the cluster rose to feature level 11. It is 0 if the cluster has not risen yet, or
@@ -92,5 +92,5 @@ func Level11Time(v View) (int64, error) {
 	return int64(at), err
 }
 
-// PutLevel11Time stores the time that Level11Time returns.
+// PutLevel11Time stores the log time at which the cluster rose to feature level 11.
 func PutLevel11Time(tx Writer, at int64) { putSystemNumber(tx, systemLevel11Time, uint64(at)) }

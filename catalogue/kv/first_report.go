@@ -1,6 +1,7 @@
 package kv
 
-// systemFirstReport is the stored name of the system key of FirstReport.
+// systemFirstReport names the key that stores the revision from which reports of suspicious replicas count towards
+// declaring a replica bad automatically.
 const systemFirstReport = "first-report"
 
 // FirstReport returns the revision from which reports of suspicious replicas count towards declaring a replica
@@ -9,5 +10,6 @@ const systemFirstReport = "first-report"
 // have that effect.
 func FirstReport(v View) (uint64, error) { return systemNumber(v, systemFirstReport) }
 
-// PutFirstReport stores the revision that FirstReport returns.
+// PutFirstReport stores the revision from which reports of suspicious replicas count towards declaring a replica
+// bad automatically.
 func PutFirstReport(tx Writer, revision uint64) { putSystemNumber(tx, systemFirstReport, revision) }

@@ -45,7 +45,9 @@ func (a *Allowance) DescribeQuotas(name string, at []*rse.RSE) (string, error) {
 	if len(globals) > 0 {
 		ways = append(ways, fmt.Sprintf("POST /accounts/%s/limits/global/EXPRESSION", name))
 	}
-	if len(ways) == 0 { // no quota limits the account any more: it was raised between the refusal and this read
+	// There is nothing to describe if no quota limits the account any more. That happens if the quota was raised
+	// after the request was refused.
+	if len(ways) == 0 {
 		return "", nil
 	}
 	return fmt.Sprintf("Quotas of %s: %s. An admin can raise them: %s",

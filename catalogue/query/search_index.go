@@ -27,7 +27,8 @@ func (s *Search) indexTerms(v kv.View) (terms []metaindex.Term, err error) {
 	return terms, nil
 }
 
-// sourceOf returns a scan over the DIDs that the metadata index lists for any of the terms, or over all DIDs if terms is nil.
+// sourceOf returns a scan over the DIDs that have any of the given metadata values (terms), using the metadata
+// index. If terms is nil, the scan covers all DIDs.
 func sourceOf(terms []metaindex.Term) kv.Source {
 	if terms == nil {
 		return kv.View.Scan
@@ -37,7 +38,8 @@ func sourceOf(terms []metaindex.Term) kv.Source {
 	}
 }
 
-// indexedCondition returns an equality condition on an indexed key, or nil. It prefers the GUID.
+// indexedCondition returns a search condition of the group that the metadata index can serve: a test for equality
+// on an indexed metadata key. It prefers a condition on the GUID, and returns nil if there is none.
 func (g *conditionGroup) indexedCondition(v kv.View) (best *condition, err error) {
 	for i := range g.conditions {
 		c := &g.conditions[i]

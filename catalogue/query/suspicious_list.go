@@ -14,9 +14,10 @@ import (
 type SuspiciousFilter struct {
 	// Expression selects the RSEs. "" selects all.
 	Expression string
-	// YoungerThan is the log time in microseconds from which declarations count.
+	// YoungerThan is a log time in microseconds. Earlier declarations of a replica as suspicious are not counted.
 	YoungerThan int64
-	// Attempts is a threshold: a replica is listed only if it has more declarations than this.
+	// Attempts is a threshold: a replica is listed only if it was declared suspicious or unavailable more often
+	// than this.
 	Attempts int
 }
 
@@ -24,7 +25,7 @@ type SuspiciousFilter struct {
 type Suspicious struct {
 	Scope, Name string
 	RSE         *rse.RSE
-	// Count is the number of its declarations.
+	// Count is the number of times that the replica was declared suspicious or unavailable.
 	Count int
 	// Created is the log time in microseconds at which the replica was registered.
 	Created int64
@@ -74,7 +75,8 @@ type suspectedFile struct {
 	count int
 }
 
-// suspectedFiles returns the files with enough unresolved declarations at an RSE, even if they were deleted since.
+// suspectedFiles returns the files whose replica at an RSE was declared suspicious or unavailable more than
+// f.Attempts times, and was not declared bad, recovered or deleted. It does not check that the files still exist.
 func (f *SuspiciousFilter) suspectedFiles(v kv.View, rse *rse.RSE) iter.Seq2[suspectedFile, error] {
 	return kv.Rows(func(yield func(suspectedFile) bool) error {
 		var (

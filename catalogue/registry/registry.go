@@ -28,7 +28,7 @@ import (
 // Command is a command of the catalogue.
 type Command struct {
 	Number command.Type
-	// New returns an empty message for Run.
+	// New returns an empty protobuf message of the command's type, into which a log entry's payload is decoded.
 	New func() proto.Message
 	// Run executes the command, and then applies rules and subscriptions to its changes.
 	Run func(tx changes.Tx, at kv.Stamp, message proto.Message) (answer []byte, err error)

@@ -22,8 +22,8 @@ const (
 	DomainAll = "all"
 )
 
-// Priority returns the priority of an operation in a domain, or false if the protocol does not offer it
-// there. In DomainAll it is the better one. Lower numbers are tried first.
+// Priority returns the priority of an operation in a network domain (LAN or WAN), or false if the protocol does not
+// offer it there. Lower numbers are tried first. For DomainAll, it returns the lower number of the two domains.
 func (p *Protocol) Priority(operation, domain string) (int, bool) {
 	best, offered := 0, false
 	lowest := 1
@@ -109,7 +109,7 @@ func (p *Protocol) webServicePath() string {
 	return attributes.WebServicePath
 }
 
-// compareProtocols orders protocols as in RSE.Protocols. No two equal ones are at the same RSE.
+// compareProtocols orders protocols by host name, scheme and port. No two protocols of one RSE agree in all three.
 func compareProtocols(a, b Protocol) int {
 	return cmp.Or(cmp.Compare(a.Hostname, b.Hostname), cmp.Compare(a.Scheme, b.Scheme), cmp.Compare(a.Port, b.Port))
 }

@@ -175,7 +175,8 @@ func findRSEToChange(v kv.View, at kv.Stamp, name string, action account.Action)
 	return r, err
 }
 
-// rseChange returns the event of a change to an RSE. what is a value of changes.Change.Type; value is JSON.
+// rseChange returns the change feed's event for a change to an RSE. The parameter what names the aspect that has
+// changed, such as the RSE's settings or a limit. value is the new value of key, as JSON.
 func rseChange(rse, what, key, value string) changes.Change {
 	return changes.Change{Kind: changes.RSEChanged, RSE: rse, Type: what, Key: key, Value: value}
 }

@@ -47,7 +47,8 @@ func CarryOut(tx changes.Tx, at kv.Stamp, c *command.CarryOutRules) ([]byte, err
 // maxRulesPerCommand is the maximum number of due rules that one command ends, or starts and retries.
 const maxRulesPerCommand = 1000
 
-// dueRules returns the rules that are due in kv.TableRuleEnd or kv.TableRuleWake, the earliest first.
+// dueRules returns the rules whose time has come, the earliest first. table selects the index to read: that of
+// expiry times (kv.TableRuleEnd), or that of start and retry times (kv.TableRuleWake).
 func (b *ruleBook) dueRules(table byte) ([]*Rule, error) {
 	numbers, err := dueNumbers(b.tx, table, b.at.Time, maxRulesPerCommand)
 	if err != nil {
@@ -65,7 +66,8 @@ func dueNumbers(v kv.View, table byte, now int64, limit int) (numbers []uint64, 
 	return numbers, err
 }
 
-// ruleInTimeKey returns the number of the rule in a key of kv.TableRuleEnd or kv.TableRuleWake.
+// ruleInTimeKey returns the rule number in a key of an index of rules by time. Such a key consists of the table's
+// byte, the time and the rule number.
 func ruleInTimeKey(key []byte) (uint64, error) {
 	_, rest, err := kv.ParseNumber(key[1:])
 	if err != nil {

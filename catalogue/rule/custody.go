@@ -19,8 +19,8 @@ func (f *lockedFile) custodyLock(r *Rule, replica *did.Replica) *custody.Lock {
 	return &custody.Lock{Account: r.Account, DID: r.DID, File: f.ref, Record: f.d, Replica: replica}
 }
 
-// countClaim adds a replica to its RSE's totals of unlocked and unverified bytes (rse.Claims). Call it with n = -1
-// before changing the replica, and with n = 1 afterwards.
+// countClaim adds n times a replica's size to its RSE's totals of unlocked bytes and of bytes that no mover has
+// verified, as far as they apply to it. Call it with n = -1 before changing the replica, and with n = 1 afterwards.
 func (f *lockedFile) countClaim(replica *did.Replica, n int64) {
 	custody.Count(&f.counters, replica, f.d.Bytes, n)
 	if holder, claims := custody.ClaimsOf(replica, f.d.Bytes); claims.Unlocked != 0 {
@@ -103,7 +103,8 @@ func (f *lockedFile) restoreBorrowed(i int, was *did.Replica, r *Rule, next comm
 	return true, f.setReplicaState(i, next)
 }
 
-// nonClaimantRule returns a rule that locks an untrusted account's replica and belongs to another account, or nil.
+// nonClaimantRule returns a rule that locks the replica and does not belong to the untrusted account that
+// registered the replica (its claimant). It returns nil if there is no such rule or no claimant.
 func (b *ruleBook) nonClaimantRule(replica *did.Replica) (*Rule, error) {
 	if replica.Claimant == 0 || !replica.IsPresent() {
 		return nil, nil

@@ -17,8 +17,8 @@ func isNewSource(e *changes.Followed) bool {
 	return e.New != e.Old && e.New == changes.StateText(byte(command.StateAvailable))
 }
 
-// requestWaitingCopies requests the copies of a file that were waiting for their first source. Copies that
-// failed for another reason are retried later, with their rule.
+// requestWaitingCopies requests the transfers of a file that could not start because the file had no replica to
+// copy from, and now has one. Transfers that failed for another reason are retried later, with their rule.
 func (s *settler) requestWaitingCopies(ref kv.Ref) error {
 	d := &s.file
 	found, err := did.LoadInto(s.tx, ref, d)
@@ -67,8 +67,8 @@ func (f *lockedFile) requestWaitingCopy(i int) error {
 	return nil
 }
 
-// hasFirstSource reports whether the rule has a source for the file, and had none before the running command.
-// The result is cached by source expression.
+// hasFirstSource reports whether the file has a replica that the rule may copy from, and had none before the
+// running command. The result is cached by the rule's expression for source RSEs.
 func (f *lockedFile) hasFirstSource(r *Rule) (first bool, err error) {
 	if found, known := f.firstSources[r.SourceExpression]; known {
 		return found, nil

@@ -203,7 +203,8 @@ func (s *settler) markUnmet(r *Rule, refusal error, size uint64) error {
 	return nil
 }
 
-// haltRule stops the background work for a stuck rule until it is retried, since feature level 9.
+// haltRule stops the queued lock updates of a stuck rule until the rule is retried. It does nothing below feature
+// level 9.
 func (s *settler) haltRule(r *Rule) { r.Halted = r.Halted || s.level9 }
 
 func newFileGroup(ref kv.Ref) *fileGroup {
@@ -217,7 +218,8 @@ func singleFileGroup(ref kv.Ref, d *did.DID) *fileGroup {
 	return u
 }
 
-// addFile adds a file's replicas to the bytes that each RSE holds of the group.
+// addFile counts a file as part of a group of files for which a rule chooses RSEs together. It adds the file's size
+// to the bytes of the group that are already present at each RSE with a replica.
 func (u *fileGroup) addFile(d *did.DID) {
 	for i := range d.Replicas {
 		r := &d.Replicas[i]
@@ -238,7 +240,8 @@ func (u *fileGroup) addFile(d *did.DID) {
 				u.present[r.RSE] += max(d.Bytes, 1)
 			}
 		case command.StateAvailable, command.StateCopying, command.StateTemporarilyUnavailable:
-			u.present[r.RSE] += max(d.Bytes, 1) // an empty file must count too
+			// Count an empty file as 1 byte, so that its RSE still counts as holding part of the files.
+			u.present[r.RSE] += max(d.Bytes, 1)
 		}
 	}
 }
@@ -247,8 +250,9 @@ const (
 	// maxSurveyedFiles is the maximum number of a collection's files that are read to find the RSEs that hold it. A
 	// sample is enough for that, and a larger one would delay all other commands.
 	maxSurveyedFiles = 2000
-	// Since feature level 9, a command samples up to maxSurveyedFiles files in its first maxFullSurveys collections, and
-	// shortSurveyFiles files in each further collection.
+	// To choose RSEs for a rule, a command samples a collection's files to find where they are stored. Since
+	// feature level 9, only its first maxFullSurveys collections get a full sample. It reads at most
+	// shortSurveyFiles files of each further collection.
 	maxFullSurveys, shortSurveyFiles = 50, 50
 	// surveyedPerFile converts sampled files to a command's work budget, whose unit is the update of one file's
 	// locks. Reading this many files to find their RSEs takes as long as one such update.

@@ -17,9 +17,9 @@ type Unsettled struct {
 	DID kv.Ref
 	// After is the last child of the DID whose locks were updated, or the zero reference. Work resumes after it.
 	After kv.Ref
-	// Rules are the numbers of the rules that wait for this DID's locks to be updated; each counts the entry in
-	// Rule.Unsettled. The placeholder noRule among them means that the update is needed even if these rules are
-	// deleted.
+	// Rules are the numbers of the rules that wait for this DID's locks to be updated. Each of these rules counts
+	// this entry among its pending updates. The list may also have the placeholder noRule, which means that the
+	// update is needed even if all these rules are deleted.
 	Rules []uint64
 }
 
@@ -77,7 +77,7 @@ func AnyUnsettled(v kv.View) (bool, error) {
 // in kv.TableTurn that schedule them by account and rule. It changes no locks.
 type settleQueue struct {
 	*commandState
-	// queued are the entries that the command itself has put into kv.TableUnsettled.
+	// queued lists the DIDs that the running command itself has added to the queue of lock updates.
 	queued []kv.Ref
 	// foundUnsettled caches whether the queue of lock updates had any entry when it was last scanned. It is valid
 	// if scannedUnsettled is set.
@@ -141,7 +141,7 @@ func (s *settler) settleQueued() error {
 
 // settleBacklog updates the locks of the DIDs that any command has queued, until none is left or the command has
 // examined as many files as it may. Below feature level 9, it takes the DIDs in key order. Since feature level 9,
-// it serves the rules round-robin: see settleInTurns, which also documents the parameter named "only".
+// it serves the rules round-robin, and if the parameter "only" is n > 0, it serves just the nth next rule.
 func (s *settler) settleBacklog(only int) error {
 	if s.level9 {
 		return s.settleInTurns(only)
@@ -163,8 +163,8 @@ func (s *settler) settleBacklog(only int) error {
 	return nil
 }
 
-// settleEntry works on one entry of kv.TableUnsettled. It updates the locks of a file, or of as many children of a
-// collection as the budget allows. Children that are collections are queued.
+// settleEntry works on one DID in the queue of lock updates. It updates the locks of a file, or of as many children
+// of a collection as the command's work limit allows. Children that are collections are queued.
 func (s *settler) settleEntry(u *Unsettled) error {
 	d, found, err := did.Load(s.tx, u.DID)
 	switch {
@@ -245,8 +245,8 @@ func (s *settler) settleWaitingFile(u *Unsettled) error {
 	return s.settleFile(u.DID, kv.Ref{}, waiting)
 }
 
-// maxBudgetAdvance is the number of a dataset's files that a command may lock even if choosing the dataset's RSEs has
-// used up its budget.
+// maxBudgetAdvance is the number of a dataset's files that a command may lock even if it has used up its work limit
+// on choosing the dataset's RSEs. This ensures that each command makes progress.
 const maxBudgetAdvance = 100
 
 // budgetAdvance returns how many files a command may lock beyond its budget (the number of files that it may still
@@ -259,8 +259,8 @@ func (s *settler) budgetAdvance(before int) (files int) {
 	return max(min(before, maxBudgetAdvance)-s.budget, 0)
 }
 
-// childBatchSize is the number of a collection's children that are read before their locks are updated. An update
-// writes, and a scan must not continue across writes.
+// childBatchSize is the number of a collection's children that are read at a time before their locks are updated.
+// Reading and updating alternate, because a scan of the store must not continue after a write.
 const childBatchSize = 1000
 
 func (s *settler) nextChildren(u *Unsettled) (children []did.ChildRef, err error) {
@@ -281,7 +281,8 @@ func (s *settler) nextChildren(u *Unsettled) (children []did.ChildRef, err error
 	return children, err
 }
 
-// completeEntry deletes an entry of kv.TableUnsettled, and ends the wait of its rules.
+// completeEntry removes a DID from the queue of lock updates, and records in each rule that waited for this update
+// that it is done.
 func (q *settleQueue) completeEntry(u *Unsettled) error {
 	q.tx.Delete(unsettledKey(u.DID))
 	q.budget--

@@ -15,7 +15,8 @@ type commandState struct {
 	*ruleBook
 	// level9 is set if the cluster has reached feature level 9.
 	level9 bool
-	// budget is the number of files that the command may still examine. The remaining work stays in kv.TableUnsettled.
+	// budget is the number of files whose locks the command may still examine. The remaining work stays queued for
+	// later commands.
 	budget int
 	// strict makes the command refuse a new rule that cannot be satisfied, instead of creating a stuck rule.
 	strict bool
@@ -23,8 +24,9 @@ type commandState struct {
 	sizeWork *did.WorkLimit
 }
 
-// settler makes locks agree with rules during one command. It keeps the changes to rules, counters and usage in
-// memory until finish stores them. Until then, only the settler may write.
+// settler creates and removes the locks on replicas during one command, so that they agree with the replication
+// rules. It keeps the changes to rules, counters and account usage in memory until its method finish stores them.
+// Until then, no other code may write to the command's transaction.
 type settler struct {
 	*commandState
 	selector rseSelector
@@ -43,8 +45,8 @@ type settler struct {
 	// registered, and that rules of other accounts lock.
 	unverified []kv.Ref
 	file       did.DID // reused for each file record
-	// through maps each collection above the file being processed to the file's dataset that lies on the path to
-	// that collection. It is nil until needed.
+	// through maps each ancestor collection of the file being processed to the dataset through which it contains
+	// the file. It is nil until needed.
 	through map[kv.Ref]kv.Ref
 }
 
@@ -86,7 +88,8 @@ func (r *Rule) addsLocks() bool { return r.keepsLocks() && r.State != command.Ru
 // left, and stores all changes.
 func (s *settler) finish() error {
 	for more := true; more; {
-		for i := 0; i < len(s.order); i++ { // removing a rule may load further rules
+		// Use an index, not range: deleting a rule may load further rules, which are appended to the list.
+		for i := 0; i < len(s.order); i++ {
 			if err := s.finishRule(s.order[i]); err != nil {
 				return err
 			}

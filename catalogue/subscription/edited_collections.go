@@ -12,8 +12,8 @@ import (
 // them.
 const editPause, editStep = 2 * second, 2 * second
 
-// maxEarlier is the maximum length in bytes of a previous metadata value that is stored with an edit. A longer value is
-// treated as unset.
+// maxEarlier is the maximum length in bytes of a collection's previous metadata value that is saved to find out
+// which subscriptions matched the collection before a change. A longer value is treated as unset.
 const maxEarlier = 256
 
 // editedCollection is an entry of kv.TableEdited: a collection whose metadata has changed.
@@ -112,8 +112,8 @@ func firstEdited(v kv.View, now int64, limit int) (all []editedCollection, err e
 	return all, err
 }
 
-// compareEdited matches the collections whose metadata has changed against the subscriptions again, as far as they
-// are due. It stops when the command has used up its work limit, m.budget.
+// compareEdited matches the collections whose metadata has changed against the subscriptions again, once a short
+// delay after the change has passed. It stops when the command has used up its work limit.
 func (m *matching) compareEdited() error {
 	if m.budget <= 0 {
 		return nil

@@ -13,7 +13,7 @@ const (
 	// These are added to the election timeout: the round trips of a new connection and a vote request, and the
 	// consecutive disk writes that store term and vote, first at the candidate and then at a voter.
 	electionRoundTrips, electionWrites = 5, 6
-	// longestBackoff bounds the election timeout that failed elections lead to.
+	// longestBackoff is the maximum to which the election timeout grows after repeated failed elections.
 	longestBackoff = 8 * time.Second
 	// Measured round trips and disk writes are capped at these values. A longer one is more likely a stall, which
 	// the backoff after failed elections covers.

@@ -65,16 +65,17 @@ func (j *Joiner) greetAll() ([]helloMessage, string) {
 	return responses, silence.String()
 }
 
-// rememberPeers adds the sender of a hello, and the peers that the sender knows, to the address book, unless the
-// sender has a cluster. So each new node needs the address of only one other.
+// rememberPeers takes the greeting of another node, and adds its address and the peers that it knows to the
+// addresses that this node contacts. So each new node needs the address of only one other. It ignores a sender that
+// already belongs to a cluster.
 func (j *Joiner) rememberPeers(m helloMessage) {
 	if m.Cluster == "" {
 		j.book.Hear(append(m.Peers, m.Address)...)
 	}
 }
 
-// actOnHellos joins or forms a cluster if the responses allow it, and otherwise records what the node waits
-// for. It returns true once the node file names a cluster.
+// actOnHellos joins or forms a cluster if the other nodes' responses to this node's greeting allow it. Otherwise it
+// records what the node waits for. It returns true once the node has saved a cluster id in its data folder.
 func (j *Joiner) actOnHellos(responses []helloMessage, silence string) (bool, error) {
 	own := j.ownHello()
 	lowest, known := own, map[string]helloMessage{}
@@ -264,7 +265,8 @@ type helloMessage struct {
 	Cluster string `json:"cluster,omitempty"`
 	// Peers are the addresses at which the sender looks for other nodes.
 	Peers []string `json:"peers,omitempty"`
-	// Learner says that the node forms no cluster: it never votes, or it has a join token.
+	// Learner is set if the sender only joins an existing cluster and never helps to form one, because it is
+	// configured not to vote or has a join token.
 	Learner bool `json:"learner,omitempty"`
 }
 

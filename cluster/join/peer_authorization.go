@@ -47,8 +47,9 @@ type LaterMembership struct {
 	Servers []raft.Server `json:"servers"`
 }
 
-// keepLaterMembership stores the latest membership in the responses. It trusts only responses from a member's
-// listed address, for which the member has a certificate.
+// keepLaterMembership stores the newest list of cluster members that other nodes have sent in their responses. It
+// trusts only responses that came from a member's address in the known membership, because the responder has a
+// certificate for that address.
 func (j *Joiner) keepLaterMembership(responses []RecallAnswer) {
 	for _, a := range responses {
 		if kept := j.later.Load(); a.Later != nil && a.at == addressbook.Plain(j.AddressOf(a.ServerID)) && (kept == nil || kept.Last.isBefore(a.Later.Last)) {
@@ -71,8 +72,8 @@ func (j *Joiner) hasMoved(p transport.Peer) bool {
 	return p.SameCluster && p.IsNamed() && j.AddressOf(p.Name) != ""
 }
 
-// isListed reports whether a peer's certificate is for a host that this node knows: of a member, or
-// of its settings. Without TLS every peer is listed.
+// isListed reports whether a peer's certificate is for a host that this node knows: the host of a cluster member,
+// or one in this node's configuration. Without TLS it always returns true.
 func (j *Joiner) isListed(p transport.Peer) bool {
 	j.mu.Lock()
 	// Addresses from DNS lookups are left out, because DNS is not authenticated.
@@ -90,8 +91,8 @@ func (j *Joiner) isListed(p transport.Peer) bool {
 	return slices.ContainsFunc(known, func(address string) bool { return p.Covers(address, node) })
 }
 
-// setMemberHosts records the members' addresses from the leader's response. Until the log brings the
-// membership, certificates are checked against these addresses.
+// setMemberHosts records the members' addresses that the leader has sent to this joining node. Until the node
+// receives the membership through the Raft log, it checks the certificates of peers against these addresses.
 func (j *Joiner) setMemberHosts(addresses []string) {
 	j.mu.Lock()
 	defer j.mu.Unlock()

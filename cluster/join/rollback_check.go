@@ -85,7 +85,8 @@ func (j *Joiner) Held() (replication.Mark, error) {
 	return replication.Mark{Term: term, Index: max(last, durable, j.Config.Machine.AppliedIndex())}, err
 }
 
-// RecallQuestion returns the request of MethodRecall, which describes this node's stored progress.
+// RecallQuestion returns the request in which this node tells other members how far its stored log reaches, so that
+// they can detect whether it has lost entries that it had acknowledged.
 func (j *Joiner) RecallQuestion() (q RecallQuestion, err error) {
 	q = RecallQuestion{ServerID: j.ServerID(), Run: j.Run, Running: j.Raft() != nil, Marks: j.Remembered()}
 	if q.Held, err = j.Held(); err == nil {
@@ -94,8 +95,8 @@ func (j *Joiner) RecallQuestion() (q RecallQuestion, err error) {
 	return q, err
 }
 
-// AskRecall sends a question to all other members, and returns their responses once enough have arrived or
-// the time is over.
+// AskRecall asks all other members how much of the log they remember this node acknowledging. It returns their
+// responses once the responders and this node are a majority, or after a timeout.
 func (j *Joiner) AskRecall(q RecallQuestion) (all []RecallAnswer) {
 	addresses, enough := j.recallAddresses()
 	ctx, cancel := context.WithCancel(j.Ctx)
@@ -141,7 +142,8 @@ func (j *Joiner) AskRecall(q RecallQuestion) (all []RecallAnswer) {
 	return all
 }
 
-// askMember sends a question to one address until it gets a response, or ctx ends.
+// askMember asks the member at one address how much of the log it remembers this node acknowledging. It retries
+// until it gets a response, or ctx ends.
 func (j *Joiner) askMember(ctx context.Context, address string, q RecallQuestion, responses chan<- RecallAnswer) {
 	for ctx.Err() == nil {
 		var a RecallAnswer
@@ -184,8 +186,8 @@ func (j *Joiner) Displaced(responses []RecallAnswer) error {
 	return fmt.Errorf("%w: the node at %s now belongs to the recovered cluster", halt.ErrReplaced, replacedBy)
 }
 
-// recallAddresses returns the addresses of the other members, and how many of them make a majority with
-// this one.
+// recallAddresses returns the addresses of the other members, and how many of them must respond to form a majority
+// together with this node.
 func (j *Joiner) recallAddresses() (addresses []string, enough int) {
 	addresses = j.book.LookUp(j.Ctx)
 	for _, s := range j.KnownServers() {
@@ -235,7 +237,8 @@ func (j *Joiner) Reconsider(had replication.Mark, by string) {
 	if c == nil || !(replication.Mark{Term: c.CurrentTerm(), Index: c.LastIndex()}).Before(had) {
 		return
 	}
-	// Confirm with the term and last index on disk. That is slower than asking the running Raft, but exact.
+	// This node seems to have lost log entries that it had acknowledged. Confirm that with the term and last index
+	// on disk, which is slower than asking the running Raft, but exact.
 	held, err := j.Held()
 	if err != nil || !nodefile.IsLost(held, had, j.KnownVoters()) {
 		return
@@ -300,7 +303,8 @@ type RecallQuestion struct {
 	Held replication.Mark `json:"held"`
 	// Last identifies the last entry of the sender's log.
 	Last *EntryMark `json:"last,omitempty"`
-	// Marks holds the progress that the member remembers for each other member.
+	// Marks holds, for each other member, the position in the Raft log up to which the sender knows that member to
+	// have acknowledged entries.
 	Marks map[string]replication.Mark `json:"marks,omitempty"`
 }
 
@@ -308,7 +312,7 @@ type RecallQuestion struct {
 type RecallAnswer struct {
 	ServerID string `json:"server_id"`
 	Run      string `json:"run"`
-	// Had marks the progress that the asking member is known to have acknowledged.
+	// Had is the position in the Raft log up to which the asking member is known to have acknowledged entries.
 	Had replication.Mark `json:"had,omitzero"`
 	// Voters is the number of voters in the membership.
 	Voters int `json:"voters,omitempty"`
@@ -320,12 +324,13 @@ type RecallAnswer struct {
 	Last *EntryMark `json:"last,omitempty"`
 	// Later is the responding member's membership, if its log ends later than that of the asking member.
 	Later *LaterMembership `json:"later,omitempty"`
-	// Contradicts is set if the responding member's log has a different entry at the index and term of RecallQuestion.Last.
+	// Contradicts is set if the responding member's log conflicts with the last entry of the asking member's log.
 	Contradicts bool `json:"contradicts,omitempty"`
 	// Elsewhere is the address at which another process responds with the asking member's server id, or empty.
 	Elsewhere string `json:"elsewhere,omitempty"`
 	// replacedBy is the address of a node that refused the request because it now belongs to a new cluster, which
 	// a disaster recovery made from this one. No other field is set then.
 	replacedBy string
-	at         string // the address that was asked
+	// at is the address to which this node sent the request.
+	at string
 }

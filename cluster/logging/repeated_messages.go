@@ -8,7 +8,8 @@ import (
 )
 
 const (
-	// repeatInterval is the minimum interval at which a repeated message is logged at its own level.
+	// repeatInterval is the minimum interval at which a repeated message is logged at its normal log level. The
+	// repeats in between are logged at the debug level.
 	repeatInterval = time.Minute
 	// maxRepeats bounds the messages that are remembered.
 	maxRepeats = 1024
@@ -17,11 +18,13 @@ const (
 // Repeats lowers the log level of messages that repeat. The zero value is ready to use. It is safe for
 // concurrent use.
 type Repeats struct {
-	mu   sync.Mutex
-	last map[string]time.Time // when a message was logged at its own level
+	mu sync.Mutex
+	// last holds the time at which each message was last logged at its normal level instead of the debug level.
+	last map[string]time.Time
 }
 
-// Forget resets all messages with the suffix end, so that each is next logged at its own level.
+// Forget stops treating the messages with the given suffix as repeats, so that each is next logged at its normal
+// level instead of the debug level.
 func (r *Repeats) Forget(end string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

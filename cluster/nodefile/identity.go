@@ -51,7 +51,8 @@ const IdentityName = "node.json"
 // ErrNoIdentity is returned for a data folder without node.json.
 var ErrNoIdentity = errors.New("no node file")
 
-// NewIdentity returns the identity of a new data folder, with a random incarnation.
+// NewIdentity returns the identity of a new data folder. It has a random incarnation: the part of the Raft server
+// id that distinguishes this folder from earlier folders of a node with the same name.
 func NewIdentity(name string) (Identity, error) {
 	var b [8]byte
 	if _, err := rand.Read(b[:]); err != nil {

@@ -13,8 +13,8 @@ import (
 // leader send them as committed ones.
 
 // DropReplaced removes the log entries that an installed snapshot has replaced. index and term identify the last
-// entry in the state. If the log has that entry, nothing is removed. Otherwise the entries up to index are. Later
-// entries stay, because a running Raft relies on them and replaces them itself.
+// entry that the state machine has applied. If the log has that entry, nothing is removed. Otherwise the entries up
+// to index are removed. Later entries stay, because a running Raft relies on them and replaces them itself.
 func (s *Store) DropReplaced(index, term uint64) error {
 	replaced, err := s.isReplaced(index, term)
 	if err != nil || !replaced {
@@ -37,8 +37,9 @@ func (s *Store) DropForeign(index, term uint64) error {
 	return s.deleteInBolt(0, math.MaxUint64)
 }
 
-// Tidy verifies the checksums of the entries up to index, the last one in the state. If there is a gap, it
-// removes the entries before it, because earlier versions kept entries that a snapshot had replaced.
+// Tidy verifies the checksums of the log entries up to index, the last entry that the state machine has applied. If
+// entries are missing, it removes all entries before that gap. Such a gap can exist because earlier releases kept
+// entries that a snapshot had replaced.
 func (s *Store) Tidy(ctx context.Context, index uint64) error {
 	var missing uint64
 	err := s.verifyEntries(ctx, 0, index, func(at uint64) error {

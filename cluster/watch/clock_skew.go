@@ -86,7 +86,8 @@ func (r *Reach) findWrongClocks(own string, servers []raft.Server) map[string]st
 func (w *Watcher) WeighClocks(epoch context.Context) {
 	servers := w.Servers()
 	wrong := w.findWrongClocks(w.ServerID(), servers)
-	// This node's own clock has jumped, so it cannot be used to judge the clocks of its learners.
+	// If this node's own clock has jumped, comparisons with it are unreliable, so report no member's clock as
+	// wrong.
 	if w.Alarms.Count(alarm.ClockJump) > 0 {
 		clear(wrong)
 	}

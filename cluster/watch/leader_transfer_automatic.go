@@ -11,7 +11,8 @@ import (
 
 // Pauses between a leader's automatic leadership transfers, in multiples of Config.PollInterval.
 const (
-	// surveyPolls is the pause after the leader has asked the voters whom they can dial, and found no successor: 3 s.
+	// surveyPolls is the number of poll intervals (3 s) that the leader waits after a failed search for a voter to
+	// transfer leadership to. The search asks each voter which members it can connect to.
 	surveyPolls = 6
 	// unreachablePausePolls is the initial pause between two leadership transfers that a leader starts because
 	// other members cannot connect to it, in poll intervals: 5 s.
@@ -24,8 +25,9 @@ const (
 // maxBackoff is the longest pause between automatic leadership transfers, as a multiple of the initial pause.
 const maxBackoff = 64
 
-// transferIfUnhealthy transfers leadership if this node must not lead and another voter may. Without such a
-// voter this node stays the leader, so that the leadership does not move back and forth.
+// transferIfUnhealthy transfers leadership if this node is too unhealthy to be the leader and another voter is
+// healthy and caught up. Without such a voter this node stays the leader, so that the leadership does not move back
+// and forth.
 func (w *Watcher) transferIfUnhealthy(epoch context.Context) {
 	own := w.HealthOf(w.ServerID())
 	if own.Leads() || w.Voters() == 1 {

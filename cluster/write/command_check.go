@@ -58,7 +58,9 @@ func (w *Writer) checkEarly(p *Proposal) *command.Result {
 	return p.runCheck(w.checkCommand)
 }
 
-// dropRefused checks the unchecked proposals of a group, completes the refused ones, and returns the others.
+// dropRefused validates a batch of proposed commands just before the leader appends them to the log, except those
+// that were validated when they were proposed. It delivers the refusal of each command that must not enter the log,
+// and returns the others.
 func (d *dispatcher) dropRefused(ps []*Proposal, commands []command.Command) ([]*Proposal, []command.Command) {
 	kept, keptCommands := ps[:0], commands[:0]
 	for i, p := range ps {

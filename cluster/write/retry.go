@@ -13,8 +13,8 @@ func (d *dispatcher) deliverResult(p *Proposal, r command.Result) {
 	}
 }
 
-// retryOrFail handles a failed attempt to get proposed commands into the log: it requeues them, or fails those
-// that must not be retried with the error why. sure is true if the attempt certainly had no effect.
+// retryOrFail handles a failed attempt to get proposed commands into the Raft log. It requeues the commands that
+// may be retried, and fails the others with the given error. sure is true if the attempt certainly had no effect.
 func (d *dispatcher) retryOrFail(ps []*Proposal, sure bool, why *command.Error) {
 	var again []*Proposal
 	for _, p := range ps {

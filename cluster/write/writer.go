@@ -15,8 +15,8 @@ type Writer struct {
 	*core.Core
 	Queue   *Queue
 	Metrics *metrics
-	// MayDate, if set before Start, returns an error while the leader must refuse commands because the time
-	// is uncertain.
+	// MayDate, if set before Start, returns an error while the leader cannot trust its clock to timestamp log
+	// entries. The leader then refuses commands with that error.
 	MayDate func() *command.Error
 
 	watch       *watch.Watcher
@@ -26,7 +26,8 @@ type Writer struct {
 	unfitLogged atomic.Int64            // Unix time of the last log message about an invalid command; allows one per second
 }
 
-// New returns a Writer, which works only after Start. It stamps entries with Config.Now.
+// New returns a Writer, which works only after Start. Log entries get their timestamps from the clock in c's
+// configuration.
 func New(c *core.Core, w *watch.Watcher) *Writer {
 	return NewWithClock(c, w, c.Config.Now, func() bool { return true })
 }

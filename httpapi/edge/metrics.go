@@ -30,8 +30,10 @@ type Metrics struct {
 	repeated      prometheus.Counter
 	refusals      *prometheus.CounterVec
 
-	mu    sync.RWMutex
-	known map[servedSeries]servedMetrics // cache that saves a lookup by labels per request
+	mu sync.RWMutex
+	// known caches the metrics of each combination of label values, so that a request need not look them up in
+	// Prometheus's metric vectors.
+	known map[servedSeries]servedMetrics
 }
 
 // servedSeries holds the label values of one series of request metrics.

@@ -8,7 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
-// ReadJSON opens a view, and responds with the value that query returns, as one JSON value.
+// ReadJSON calls query with a read-only view of the catalogue, and responds with its result as one JSON value.
 func (req *Request) ReadJSON(query func(v state.View) (any, error)) {
 	if _, ok := req.Negotiate(TypeJSON); !ok {
 		return
@@ -35,7 +35,8 @@ func (req *Request) ReadJSON(query func(v state.View) (any, error)) {
 	req.WriteJSON(http.StatusOK, value)
 }
 
-// ReadLines opens a view, and streams each value that query passes to line as one line of JSON.
+// ReadLines calls query with a read-only view of the catalogue. Each value that query passes to its callback is
+// streamed to the client as one line of JSON.
 func (req *Request) ReadLines(query func(v state.View, line func(value any) error) error) {
 	if _, ok := req.Negotiate(TypeLines); !ok {
 		return
@@ -51,15 +52,16 @@ func (req *Request) ReadLines(query func(v state.View, line func(value any) erro
 	})
 }
 
-// ReadRows opens a view, and streams the lines that query encodes itself. Use it for lists that may be very long.
+// ReadRows calls query with a read-only view of the catalogue, and streams the JSON lines that query encodes
+// itself. Use it for lists that may be very long.
 func (req *Request) ReadRows(query func(v state.View, st *Stream) error) {
 	if _, ok := req.Negotiate(TypeLines); ok {
 		req.StreamLines(query)
 	}
 }
 
-// StreamLines opens a view, and streams the JSON lines that query writes. Unlike ReadRows, it does not check the
-// Accept header, so the handler must have called Negotiate.
+// StreamLines calls query with a read-only view of the catalogue, and streams the JSON lines that query writes. It
+// does not check the Accept header, so the handler must have done that with Negotiate.
 func (req *Request) StreamLines(query func(v state.View, st *Stream) error) {
 	v, ok := req.View()
 	if !ok {

@@ -54,7 +54,8 @@ func (s *fastItemScanner) markSeen(field itemFields) error {
 	return nil
 }
 
-// scanChildren is the fast path of decodeChildren, at a tenth of the cost. ok is false if the list needs decodeChildren.
+// scanChildren parses a JSON list of DIDs to attach, at a tenth of the cost of encoding/json. ok is false if the
+// list is invalid or unusual. The caller must then parse it with encoding/json (decodeChildren).
 func scanChildren(raw []byte, limit int, strict bool) (children []*command.Child, ok bool) {
 	s := childScanner{fastItemScanner: newFastItemScanner(raw), strict: strict, children: []*command.Child{}}
 	ok = s.scanItems(limit, s.nextChild, s.readChildField)
@@ -69,7 +70,8 @@ type childScanner struct {
 	chunk    []childItem
 }
 
-// childItem holds a child and the file that it points to, so that both are allocated together.
+// childItem holds one DID to attach and its file fields, such as size and checksums, so that both take one
+// allocation.
 type childItem struct {
 	child command.Child
 	file  fileItem
@@ -118,7 +120,7 @@ func (s *childScanner) readChildField(i int, item *fileItem, key []byte) error {
 	return s.readField(i, item, key)
 }
 
-// childFields are the keys that a child may have.
+// childFields maps the JSON keys that an item in a list of DIDs to attach may have to their field flags.
 var childFields = map[string]itemFields{
 	"scope": fieldScope, "name": fieldName, "bytes": fieldBytes, "state": fieldState, "adler32": fieldAdler32,
 	"md5": fieldMD5, "pfn": fieldPFN, "type": fieldType, "meta": fieldMeta, "rules": fieldRules,
@@ -155,7 +157,8 @@ func (s *jsonScanner) readMetadata() (map[string]string, error) {
 	return meta, err
 }
 
-// compactText is like CompactJSON, with a shortcut for values without white space.
+// compactText returns a JSON value as text without insignificant white space. It does not parse a value that has no
+// white space at all.
 func compactText(value json.RawMessage) (string, error) {
 	if bytes.ContainsAny(value, " \t\r\n") {
 		return CompactJSON(value)
@@ -163,7 +166,8 @@ func compactText(value json.RawMessage) (string, error) {
 	return string(value), nil
 }
 
-// scanNames is the fast path of decodeNames. ok is false if the list needs decodeNames.
+// scanNames quickly parses the scopes and names in a JSON list of DIDs. ok is false if the list is invalid or
+// unusual. The caller must then parse it with encoding/json (decodeNames).
 func scanNames(raw []byte, limit int) (names []did.FullName, ok bool) {
 	names = []did.FullName{}
 	var item fileItem

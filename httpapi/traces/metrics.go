@@ -8,7 +8,9 @@ import (
 
 // The kinds of dropped trace data, as metric labels.
 const (
-	dropTraces   = "traces"   // traces beyond the limit of the node or of one client address
+	// dropTraces labels the clients' reports of file accesses (Rucio traces) that were dropped because they
+	// exceeded the limit of the node or of one client address.
+	dropTraces   = "traces"
 	dropLines    = "lines"    // lines that were not written to the trace file
 	dropAccesses = "accesses" // last-access times that were not stored in the catalogue
 )
@@ -29,7 +31,8 @@ func newMetrics() metrics {
 		}, []string{"what"}),
 	}
 	for _, what := range [...]string{dropTraces, dropLines, dropAccesses} {
-		m.dropped.WithLabelValues(what) // exported from the start, so that rate() works
+		// Create each series at 0 now, so that Prometheus's rate() also sees its first increase.
+		m.dropped.WithLabelValues(what)
 	}
 	return m
 }

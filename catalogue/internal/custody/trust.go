@@ -86,9 +86,9 @@ func (w *Witness) Vouches(file kv.Ref, d *did.DID) (bool, error) {
 	return w.ownsFileOrScope(file, d)
 }
 
-// MayAddChecksum reports whether an account that is trusted with a replica (see Vouches) may also give the file
-// a missing checksum. Movers check the replicas at all RSEs against that checksum, so since feature level 11, trust
-// at one RSE is not enough.
+// MayAddChecksum reports whether an account that the catalogue trusts about one replica may also give the file a
+// missing checksum. Movers check the replicas at all RSEs against that checksum. So since feature level 11, the
+// account must be an administrator, or own the file or its scope.
 func (w *Witness) MayAddChecksum(file kv.Ref, d *did.DID) (bool, error) {
 	if level, err := kv.FeatureLevel(w.v); err != nil || level < kv.Level11 {
 		return level == kv.Level10, err

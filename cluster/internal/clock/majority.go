@@ -10,9 +10,10 @@ import (
 type Vote struct {
 	// Wall is the voter's wall clock.
 	Wall time.Time
-	// Trusted is the voter's trusted time; zero if it has none or does not report it.
+	// Trusted is the voter's trusted time: the time that it has agreed on with a majority of the voters, which may
+	// differ from its wall clock. It is zero if the voter has none or does not report it.
 	Trusted time.Time
-	// Sure is set if the voter considers its trusted time certain enough for timestamps.
+	// Sure is set if the voter is certain enough of the time in the field Trusted to use it for timestamps.
 	Sure bool
 }
 
@@ -24,13 +25,14 @@ type Poll struct {
 	Voters int
 	// Voter is set if this node is a voter itself.
 	Voter bool
-	// Complete is set if no more votes will come.
+	// Complete is set if no more clock readings will arrive in this round.
 	Complete bool
 }
 
-// Weigh adopts the time of a majority of the voters. Without a majority, a trusted time keeps running by the
-// monotonic clock, but is uncertain unless some clock agrees with it: the host may have slept. A node that has no
-// trusted time yet adopts that of another voter, or remains without one.
+// Weigh sets this node's trusted time, which it uses for timestamps, to the time that a majority of the voters'
+// clocks agree on. Without a majority, the previous trusted time keeps running by the monotonic clock. It is then
+// uncertain unless some clock agrees with it, because the host may have slept. A node that has no trusted time yet
+// adopts that of another voter, or remains without one.
 func (k *Keeper) Weigh(p Poll) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -81,8 +81,9 @@ func Union(sets ...Set) Set {
 	}
 }
 
-// Records is like kv.Records for the keys that consist of a prefix and a number, but reads only the numbers that
-// are in all sets. A pagination cursor is a record key, so it is valid with any sets.
+// Records iterates over the parsed records whose key is prefix followed by a number that is in all the sets.
+// Without sets, it yields all records with that prefix. A pagination cursor is a record key, so it stays valid if
+// the sets change between pages.
 func Records[T any](v kv.View, prefix []byte, sets []Set, parse func(key, value []byte) (T, error)) iter.Seq2[T, error] {
 	if len(sets) == 0 {
 		return kv.Records(v, prefix, kv.PrefixEnd(prefix), parse)
@@ -112,8 +113,9 @@ func Records[T any](v kv.View, prefix []byte, sets []Set, parse func(key, value 
 	})
 }
 
-// nextInAll returns the smallest number that is at least from and is in all sets, or the constant end. Each set skips
-// to the candidate of the previous one, so the smallest set bounds the work.
+// nextInAll returns the smallest number that is at least from and is in all sets, or the sentinel value end if
+// there is none. Each set skips ahead to the number that the previous set returned, so the smallest set bounds the
+// work.
 func nextInAll(v kv.View, sets []Set, from uint64) (uint64, error) {
 	for i, agreed := 0, 0; agreed < len(sets) && from != end; i, agreed = i+1, agreed+1 {
 		next, err := sets[i%len(sets)](v, from)

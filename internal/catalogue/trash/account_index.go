@@ -21,7 +21,8 @@ func (e *Entry) AccountKeys() [][]byte {
 	return [][]byte{kv.AppendNumber(ownerPrefix(e.Owner), e.ID), kv.AppendNumber(deleterPrefix(e.Release.Account), e.ID)}
 }
 
-// IndexRecord adds a stored entry to kv.TableTrashAccount.
+// IndexRecord adds an existing trash entry, given as its stored key and value, to the index of trash entries by
+// account.
 func IndexRecord(tx kv.Writer, key, value []byte) error {
 	id, _, err := kv.ParseNumber(key[1:])
 	if err != nil {
@@ -59,8 +60,8 @@ func AtAny(elements iter.Seq[uint32]) idset.Set {
 	return idset.Union(sets...)
 }
 
-// OwnedBy returns the ids of the entries for which Entry.IsOwnedBy is true. The result is complete only once
-// kv.Indexed reports that the indexes are built.
+// OwnedBy returns the ids of the trash entries whose file the account owned, or whose scope it owns. The result is
+// complete only once the index by account has been built, which kv.Indexed reports.
 func OwnedBy(v kv.View, owner *account.Account) (idset.Set, error) {
 	sets := []idset.Set{idset.Ordered(ownerPrefix(owner.ID))}
 	scopes, err := account.Scopes(v, owner.Name)

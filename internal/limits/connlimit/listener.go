@@ -41,8 +41,9 @@ type limitedListener struct {
 // limitedConn is a connection that counts against the limits until it is closed.
 type limitedConn struct {
 	net.Conn
-	listener  *limitedListener
-	source    string       // "" if PerSource does not apply
+	listener *limitedListener
+	// source identifies the client for the limit on connections per client. It is "" if the connection is exempt.
+	source    string
 	idleSince atomic.Int64 // Unix time in nanoseconds; 0 during a request
 }
 
@@ -103,8 +104,8 @@ func (l *limitedListener) admitConn(c *limitedConn) (bool, error) {
 	return true, nil
 }
 
-// One eviction closes up to Max/evictDivisor connections, so that a full port is not searched for each
-// new connection.
+// When the port is full, one eviction closes idle connections up to 1/evictDivisor of the connection limit. So the
+// listener need not search for idle connections for each new one.
 const evictDivisor = 64
 
 // evictIdle closes idle connections of the source that has the most, the longest idle first. It returns

@@ -35,7 +35,8 @@ type Node struct {
 // ForNode divides a limit for a node that is configured for a number of client connections.
 func ForNode(limit, connections int) Node {
 	n := Node{StoreFiles: min(max(limit/8, minStoreFiles), maxStoreFiles)}
-	// Two stores are open while a snapshot is installed.
+	// Reserve descriptors for two Pebble stores: the old and the new one are both open while a Raft snapshot is
+	// installed.
 	n.Reserve = ownFiles + adminFiles + clusterFiles + 2*n.StoreFiles
 	n.Short = limit-n.Reserve < min(connections, limit/8)
 	n.Connections = min(connections, max(limit-n.Reserve, limit/8, 1))

@@ -16,8 +16,9 @@ func compareSums(got, want checksum.Sums) error {
 	return nil
 }
 
-// hasherFor returns the hasher of a download. If the catalogue has no checksum, it computes both, so that the
-// download can be compared with a file in the target.
+// hasherFor returns a hasher that computes the checksums that the catalogue has for a file to download. If the
+// catalogue has none, it computes both Adler-32 and MD5, so that the download can be compared with an existing file
+// in the target folder.
 func hasherFor(want checksum.Sums) *checksum.Hasher {
 	if want.Adler32 == "" && want.MD5 == "" {
 		return checksum.NewHasher()

@@ -96,7 +96,9 @@ func (c *Get) parseArguments() (dids []client.DIDName, folder string, err error)
 	if folder = c.Arguments[last]; folder == "-" {
 		return nil, "", errors.New("get cannot write to standard output, and a folder of that name is ./-")
 	}
-	if did, err := parseDID(folder); err == nil && len(did.Scope) > 1 { // one letter is a drive of Windows
+	// Refuse a target folder that looks like SCOPE:NAME. A single letter before the colon is a Windows drive, not a
+	// scope.
+	if did, err := parseDID(folder); err == nil && len(did.Scope) > 1 {
 		return nil, "", fmt.Errorf("the last argument looks like a DID, and a folder of that name is ./%s", folder)
 	}
 	return dids, folder, nil

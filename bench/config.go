@@ -37,9 +37,9 @@ type Config struct {
 	// Rate is the number of requests per second that all clients start together. 0 is a closed loop: each client
 	// sends its next request when it has the previous response.
 	Rate float64
-	// Lateness is the maximum delay before a fixed-rate request starts. If no client is free by then, the
-	// request is never sent, so that latency does not grow with the run when the servers cannot keep up. 0 is
-	// no bound.
+	// Lateness is the maximum time that a request may start behind its schedule, in a run at a fixed request rate.
+	// If no client is free by then, the request is never sent, so that latency does not grow with the run when the
+	// servers cannot keep up. 0 is no bound.
 	Lateness time.Duration
 	// Progress, if set, is called from time to time with the completed part of a stage, from 0 to
 	// 1. Calls never overlap.

@@ -21,7 +21,8 @@ type expiryEntry struct {
 	Ref kv.Ref
 }
 
-// ParseExpiryKey decodes a key of kv.TableExpiry or kv.TableUpload.
+// ParseExpiryKey decodes a key of the index of temporarily unavailable replicas (kv.TableExpiry) or of uploads
+// (kv.TableUpload). The key holds an expiry time, an RSE and a file.
 func ParseExpiryKey(key []byte) (e expiryEntry, err error) {
 	at, rest, err := kv.ParseNumber(key[1:])
 	if err == nil {
@@ -34,7 +35,8 @@ func ParseExpiryKey(key []byte) (e expiryEntry, err error) {
 	return e, err
 }
 
-// scanExpiries visits the entries of a table up to a time in microseconds, the earliest first.
+// scanExpiries visits the entries that expire by the time until, in microseconds, the earliest first. table is the
+// index of temporarily unavailable replicas, or that of uploads.
 func scanExpiries(v kv.View, table byte, until int64, visit func(e expiryEntry, value []byte) (more bool, err error)) error {
 	high := binary.BigEndian.AppendUint64([]byte{table}, uint64(until)+1)
 	return v.Scan([]byte{table}, high, func(key, value []byte) (bool, error) {

@@ -30,7 +30,8 @@ type Upload struct {
 	at      int64 // log time at which the upload times out
 }
 
-// IsOf reports whether the replica is still the one that was registered with the upload.
+// IsOf reports whether r is still the replica that the upload registered, and not one that was created later for
+// the same file and RSE.
 func (u *Upload) IsOf(r *did.Replica) bool { return r.Created <= u.at-uploadTime }
 
 // NeedsLock reports whether the replica will become deletable unlockedLifetime after its registration, unless the
@@ -62,12 +63,12 @@ func DueUploads(v kv.View, now int64, limit int) (due []Upload, err error) {
 	return due, err
 }
 
-// Forget removes an upload from the index.
+// Forget removes an upload from the index of uploads that are checked for a timeout.
 func (u *Upload) Forget(tx kv.Writer) { tx.Delete(uploadKey(u.at, u.RSE, u.File)) }
 
-// applyLimits enforces the quota and the lifetime of the plan's new replicas. needsRoom is set if only the
-// issuer's free quota permits the registration. AuthorizeNewReplicas has then checked the quota already, and the
-// replicas expire unless a rule locks them.
+// applyLimits enforces the quota and the lifetime of the replicas that a command is about to register. needsRoom is
+// set if the issuer has no privilege to register them, and may do so only because it has free quota. That quota has
+// then been checked already, and the replicas expire unless a rule locks them.
 func (p *replicaPlan) applyLimits(at kv.Stamp, needsRoom bool) error {
 	if !needsRoom {
 		return p.witness.CheckRoom(p.rse, p.bytes)
@@ -76,8 +77,8 @@ func (p *replicaPlan) applyLimits(at kv.Stamp, needsRoom bool) error {
 	return nil
 }
 
-// setTombstones sets the tombstones of the new replicas to the log time end, unless they are earlier. A
-// lock removes a tombstone.
+// setTombstones makes the new replicas deletable at the log time end, unless their tombstone (deletion time) is
+// already earlier. A rule that locks a replica removes its tombstone.
 func (p *replicaPlan) setTombstones(end int64) {
 	p.needsRoom = true
 	for i := range p.files {

@@ -51,7 +51,7 @@ func renewLogin(ctx context.Context, api *client.Client, name, token string) str
 	if err != nil || login.Token == token {
 		return token
 	}
-	all, err := readContexts() // another command may have changed the file meanwhile
+	all, err := readContexts() // read the saved logins again: another command may have changed them meanwhile
 	if err != nil {
 		return login.Token
 	}

@@ -95,7 +95,7 @@ type replicaListBadCmd struct {
 	Limit   int      `env:"-" help:"Maximum number of lines." placeholder:"N"`
 }
 
-// Run lists the declarations.
+// Run lists the declarations of bad or suspicious replicas.
 func (l *replicaListBadCmd) Run(ctx context.Context, s *Streams) error {
 	// The API identifies a state by its first letter.
 	query := client.DeclarationQuery{State: string(l.State[:1]), RSE: l.RSE, Details: true}

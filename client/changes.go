@@ -101,7 +101,7 @@ func answeredForGood(err error) bool {
 	return errors.As(err, &answered) && answered.Status < http.StatusInternalServerError
 }
 
-// changeFeed is the state of Changes between connections.
+// changeFeed holds the state that a reader of the change feed (Client.Changes) keeps when it reconnects.
 type changeFeed struct {
 	client *Client
 	query  ChangeQuery

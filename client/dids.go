@@ -112,12 +112,14 @@ type Completeness struct {
 	Files uint64 `json:"files"`
 	// Missing is the number of examined files that have neither a good nor a suspect copy, not even inside an archive.
 	Missing uint64 `json:"missing"`
-	// Suspect is the number of files whose best copy is suspicious or changed.
+	// Suspect is the number of files whose best copy has been reported as suspicious, or was modified on the
+	// storage.
 	Suspect uint64 `json:"suspect"`
 	// SuspectReplicas is the number of available replicas that are suspicious or changed, or whose RSE is closed for
 	// reading or appears unmounted (see RSE.Away).
 	SuspectReplicas uint64 `json:"suspect_replicas"`
-	// CompleteAt is the number of RSEs that have a good copy of every file. Nodes of 0.3.0 do not count them.
+	// CompleteAt is the number of RSEs that have a good copy of every file. It is 0 if the node runs release 0.3.0,
+	// which does not count them.
 	CompleteAt uint64 `json:"complete_at"`
 	// Lost names one file, as SCOPE:NAME, that was removed from the DID's datasets because it was lost. It is "" if
 	// there is none. Such files count as Missing.

@@ -171,7 +171,7 @@ func (c *Client) GetRSE(ctx context.Context, rse string) (RSEDetails, error) {
 	for i, p := range answer.Protocols {
 		details.Protocols[i] = p.Protocol
 		details.Protocols[i].LAN, details.Protocols[i].WAN = p.Domains.LAN, p.Domains.WAN
-		var extended map[string]any // the attributes may be any JSON
+		var extended map[string]any // a protocol's extended attributes may be any JSON value; use them only if they are an object
 		if json.Unmarshal(p.Extended, &extended) == nil {
 			details.Protocols[i].WebService, _ = extended["web_service_path"].(string)
 			maps.Copy(details.ExtendedAttributes, extended)

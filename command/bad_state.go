@@ -24,9 +24,10 @@ const (
 // BadStates contains the letters of all states in ascending order.
 const BadStates = "BDLRST"
 
-// The prefixes of the reasons with which Dapple's own tools declare a replica bad. In a folder that was catalogued in
-// place, a mover overwrites a file only after a person's declaration, whose reason has none of these prefixes. The
-// texts are stored, so they must not change.
+// The prefixes of the reasons with which Dapple's own tools declare a replica bad. If an RSE is an existing folder
+// whose files were registered where they are, a mover overwrites a file there only after a person has declared it
+// bad. A person's reason is recognized by having none of these prefixes. The texts are stored, so they must not
+// change.
 const (
 	// ReasonReadTwice is the prefix of the reason that a mover gives when it declares a replica bad, after it has
 	// read the file twice and found it damaged.

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// maxMistakes is the maximum number of mistakes that a refusal names.
+// maxMistakes is the maximum number of problems that the error for a refused import document lists.
 const maxMistakes = 20
 
 // Mistakes collects the reasons why parts of an import document are refused, so that the user can correct them
@@ -36,10 +36,11 @@ func (m *Mistakes) Add(err error, place ...string) error {
 	return m.Err()
 }
 
-// Any reports whether there is a mistake.
+// Any reports whether a problem with the import document has been recorded.
 func (m *Mistakes) Any() bool { return len(m.texts) > 0 }
 
-// Err returns one refusal that names all mistakes, with the code of the first, or nil.
+// Err returns one error that lists all recorded problems with the import document, with the error code of the
+// first. It returns nil if there are none.
 func (m *Mistakes) Err() error {
 	switch n := len(m.texts); n {
 	case 0:

@@ -19,8 +19,8 @@ func sendBackup(p *page) error {
 	if err != nil {
 		return err
 	}
-	// The API needs the HTTP version: over HTTP/1.0, which nginx uses, it resets the connection of an
-	// interrupted backup.
+	// Pass the HTTP version on to the API handler. In HTTP/1.0, which nginx uses, a closed connection looks like
+	// the end of the response, so the handler must reset the connection if the backup is interrupted.
 	r.Proto, r.ProtoMajor, r.ProtoMinor = p.r.Proto, p.r.ProtoMajor, p.r.ProtoMinor
 	conn := http.NewResponseController(p.w)
 	_, _ = conn.SetReadDeadline(time.Time{}), conn.SetWriteDeadline(time.Time{}) // the API sets its own deadlines while it streams

@@ -28,8 +28,8 @@ func (c *Console) loadNow(ctx context.Context) load.Samples {
 	return load.Read(families, c.FollowerLag(ctx))
 }
 
-// sendSamples responds with the current sample. Unless the query has "now", the samples of the last
-// hour or day precede it.
+// sendSamples responds with a sample of the node's current load. Unless the query has the parameter "now", the
+// samples of the last hour or day precede it.
 func sendSamples(p *page) error {
 	now := p.console.loadNow(p.r.Context())
 	switch {

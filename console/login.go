@@ -176,7 +176,7 @@ func logOut(p *page) error {
 		_, err := p.callAndRecord(http.MethodPost, "/auth/revoke", map[string]string{"token": p.token})
 		if err != nil && statusOf(err) >= http.StatusInternalServerError {
 			return fmt.Errorf("you are still logged in, since the token could not be revoked: %w; try again", err)
-		} // ignore a refusal (4xx), as for a token that has already expired
+		} // if the API refuses to revoke the token (4xx), as for an expired one, still delete the cookie
 	}
 	gone := p.newTokenCookie("", time.Time{})
 	gone.MaxAge = -1

@@ -59,7 +59,7 @@ func (s share) Percent() string {
 	return fmt.Sprintf("%.0f %%", s.usedPercent())
 }
 
-// Tone returns the colour for the used percentage.
+// Tone returns the colour in which to show how full a disk or quota is.
 func (s share) Tone() string { return fullTone(s.usedPercent()) }
 
 // Bar returns the segments of a bar that shows the used part.
@@ -200,7 +200,8 @@ func (l *rseList) addRSEs(lines []rseLine) {
 	}
 }
 
-// countReplicas reads the RSE's replica counts by state, and its missing space, from the metrics.
+// countReplicas reads from the node's metrics the RSE's replica counts by state, and the number of bytes by which
+// it falls short of its minimum free space.
 func (l *rseLine) countReplicas(m metrics) {
 	for _, state := range m.labelValues("dapple_catalogue_replicas", "state", "rse", l.RSE) {
 		in := stateCount{
@@ -213,7 +214,8 @@ func (l *rseLine) countReplicas(m metrics) {
 	l.Missing = m.Sum("dapple_catalogue_missing_space_bytes", "rse", l.RSE)
 }
 
-// usageOf reads the space usage of an RSE. It does not record the call, because a list makes one call per RSE.
+// usageOf reads the space usage of an RSE. It does not add the request to the API calls that the page shows to the
+// user, because a list of RSEs makes one such request per RSE.
 func (p *page) usageOf(rse string) ([]usage, error) {
 	got, err := p.callAPI(call{Method: http.MethodGet, Path: apiPath("rses", rse, "usage")}, nil)
 	if err != nil {
@@ -369,7 +371,7 @@ func showRSE(p *page) (err error) {
 	page.countReplicas(m)
 	page.Weeks, err = readWeeklySizes(p, url.Values{"rse_expression": {name}, "weeks": {strconv.Itoa(fewestWeeks)}})
 	if slices.IndexFunc(page.Weeks, func(w reportWeek) bool { return w.Files > 0 }) >= len(page.Weeks)-1 {
-		page.Weeks = nil // a single week shows no growth
+		page.Weeks = nil // do not show the weekly growth: at most one week has data
 	}
 	return p.renderUnless(err, "rse", page)
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// recordChanges advances the revision after a command, and writes the command's events as one record of
-// the change feed.
+// recordChanges advances the catalogue's revision counter after a command, and writes the command's events as one
+// record of the change feed.
 func (m *Machine) recordChanges(at kv.Stamp, index uint64) {
 	noted := &m.overlay.noted
 	m.state.revision += max(noted.Count(), 1)

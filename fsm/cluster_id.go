@@ -9,7 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// ClusterID returns the cluster's id, or false before Genesis has been applied.
+// ClusterID returns the cluster's id, or false until Genesis, the cluster's first command, has been applied.
 func (m *Machine) ClusterID() ([16]byte, bool) {
 	if id := m.clusterID.Load(); id != nil {
 		return *id, true

@@ -28,7 +28,8 @@ type Config struct {
 	// DiskFull, if set, is called when a write fails because the disk is full. It may free space, and the
 	// write is then retried once.
 	DiskFull func()
-	// Strict makes the machine fail if a command is refused after it has written. It is for tests.
+	// Strict makes the state machine fail if a command writes to the store and is then refused, because a refused
+	// command must change nothing. It is for tests.
 	Strict bool
 
 	fs    vfs.FS           // file system that tests substitute; nil means the real disk

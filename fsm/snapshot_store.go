@@ -13,10 +13,12 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// liveID is the id of the only snapshot that List reports.
+// liveID is the Raft snapshot id that stands for the database in use. It is the only snapshot that is listed to
+// Raft.
 const liveID = "live"
 
-// Snapshots returns the snapshot store of this machine. It works with no other machine.
+// Snapshots returns the raft.SnapshotStore that is backed by this state machine's database. Raft must use it only
+// together with this state machine.
 func (m *Machine) Snapshots() raft.SnapshotStore { return &snapshotStore{m: m} }
 
 func (s *snapshotStore) Create(version raft.SnapshotVersion, index, term uint64, configuration raft.Configuration,
@@ -35,7 +37,8 @@ func (s *snapshotStore) Create(version raft.SnapshotVersion, index, term uint64,
 	return k, s.m.streams.addStream(k)
 }
 
-// snapshotStore is a raft.SnapshotStore whose only snapshot is the flushed part of the live store.
+// snapshotStore is a raft.SnapshotStore that keeps no copies: its only snapshot is the part of the current database
+// that has been flushed to disk.
 type snapshotStore struct{ m *Machine }
 
 // List reports the flushed state, which is the state that would survive a crash now. It returns nothing
@@ -75,7 +78,8 @@ func snapshotMeta(id string, at position, members membership, size int64) *raft.
 	}
 }
 
-// inspectStore opens a store read-only, and returns its position and membership.
+// inspectStore opens the named database read-only. It returns the index and term of the last Raft entry applied to
+// it, and its Raft membership.
 func (m *Machine) inspectStore(name string) (position, membership, error) {
 	var broken error
 	var mu sync.Mutex
@@ -175,7 +179,7 @@ func (s *snapshotStreams) close() {
 	for _, stream := range open {
 		switch stream := stream.(type) {
 		case *sink:
-			_ = stream.Cancel() // the next start removes any leftovers
+			_ = stream.Cancel() // ignore the error: the node removes leftover snapshot files when it next starts
 		case *checkpoint:
 			_ = stream.Close()
 		}

@@ -27,7 +27,7 @@ const storeFormat = pebble.FormatValueSeparation
 // compactions, because apply must not stall while a memtable rotates.
 const (
 	memTableCount = 8
-	l0CompactAt   = 64 // Pebble's threshold for compacting level 0, reached at half as many sorted runs
+	l0CompactAt   = 64 // Pebble compacts level 0 once it has half this many sorted runs (overlapping layers of files)
 	l0StopAt      = 1000
 	// throttleMaxRuns is the number of sorted runs (overlapping layers of table files) in Pebble's level 0 at which
 	// compactions stop being throttled and run at full speed. Each run slows every read.
@@ -38,7 +38,7 @@ const (
 	// opening files.
 	baseTableBytes    = 4 << 20
 	blockBytes        = 4 << 10  // a lookup that misses the cache reads and decompresses one block
-	indexBlockBytes   = 32 << 10 // in a large state, a lookup may also have to read an index block
+	indexBlockBytes   = 32 << 10 // size of a table file's index blocks; in a large database, a lookup may have to read one too
 	bloomBitsPerKey   = 10
 	maxCompactionJobs = 4
 )
@@ -63,7 +63,7 @@ type store struct {
 	name     string // name of the store's folder
 	throttle *disk.Throttle
 	refs     atomic.Int64
-	idle     chan struct{} // closed when refs reaches zero
+	idle     chan struct{} // closed when the last user has released the store
 }
 
 func openStore(f *folder, name string, o storeOptions) (*store, error) {
@@ -88,7 +88,7 @@ func openStore(f *folder, name string, o storeOptions) (*store, error) {
 		L0CompactionThreshold:       l0CompactAt,
 		L0StopWritesThreshold:       l0StopAt,
 		LBaseMaxBytes:               baseBytes,
-		TargetFileSizes:             [...]int64{0: o.memTable, 1: baseTableBytes, 6: 0}, // each further level doubles the size
+		TargetFileSizes:             [...]int64{0: o.memTable, 1: baseTableBytes, 6: 0}, // each further level doubles the file size
 		FlushSplitBytes:             o.memTable,
 		CompactionConcurrencyRange: func() (lower, upper int) {
 			return 1, min(maxCompactionJobs, max(2, runtime.GOMAXPROCS(0)/2))
@@ -117,7 +117,7 @@ func openStore(f *folder, name string, o storeOptions) (*store, error) {
 		return nil, fmt.Errorf("%s: %w", name, halt.Damaged(halt.ErrStoreDamaged, err))
 	}
 	s := &store{db: db, name: name, throttle: throttle, idle: make(chan struct{})}
-	s.refs.Store(1) // this first reference belongs to storeHolder
+	s.refs.Store(1) // this first reference is held by the store's owner (storeHolder) until it closes or replaces the store
 	throttle.Watch(s.backlog)
 	return s, nil
 }
@@ -171,7 +171,8 @@ func (s *store) release() {
 	}
 }
 
-// durablePosition reads the position and membership that are on disk, which would survive a crash.
+// durablePosition reads the index and term of the last applied Raft entry, and the Raft membership, from the data
+// that is on disk and would survive a crash.
 func (s *store) durablePosition() (position, membership, error) {
 	iter, err := s.db.NewIter(&pebble.IterOptions{OnlyReadGuaranteedDurable: true})
 	if err != nil {
@@ -211,7 +212,7 @@ type storeHolder struct {
 	mu      sync.RWMutex
 	live    *store
 	closed  bool
-	closing atomic.Bool // a copy of closed that long scans read without the lock
+	closing atomic.Bool // set at shutdown, like the field closed, but long scans can read it without the lock
 	retired sync.WaitGroup
 	errors  []error // errors from closing retired stores; guarded by mu
 }
@@ -245,7 +246,7 @@ func (h *storeHolder) replaceLive(s *store, f *folder) {
 	})
 }
 
-// beginShutdown makes acquire fail, and ends running scans.
+// beginShutdown refuses new readers of the store, and ends running scans.
 func (h *storeHolder) beginShutdown() {
 	h.mu.Lock()
 	h.closed = true

@@ -21,7 +21,7 @@ type changeFilter struct {
 	// rses are the names of the RSEs that expression matches. If stale is set, they must be resolved again.
 	rses  map[string]bool
 	stale bool
-	// index is the log index of the view in which rses was resolved.
+	// index is the log index of the state against which the filter's RSE expression was last evaluated.
 	index uint64
 }
 

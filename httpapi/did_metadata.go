@@ -198,8 +198,8 @@ func newSetMetadata(body rucio.Object, limit int) (*command.SetMetadata, error) 
 	return change, nil
 }
 
-// getMetadataOfMany serves POST /dids/bulkmeta. DIDs that do not exist are omitted or, with inherit,
-// listed without metadata.
+// getMetadataOfMany serves POST /dids/bulkmeta. DIDs that do not exist are omitted or, if the body sets the option
+// inherit, listed without metadata.
 func getMetadataOfMany(req *edge.Request) {
 	body := req.Fields()
 	dids, err := rucio.ReadDIDs(body.Object, req.Limits().Items, true)
@@ -219,7 +219,8 @@ func getMetadataOfMany(req *edge.Request) {
 	})
 }
 
-// writeMany writes the metadata of each DID once.
+// writeMany passes the metadata of each DID to line, which writes one response line. It skips duplicates and DIDs
+// that do not exist.
 func (p metadataPlugin) writeMany(v state.View, dids []did.FullName, line func(any) error) error {
 	for _, file := range rucio.Unique(dids) {
 		if _, err := did.Get(v, file.Scope, file.Name); command.CodeOf(err) == command.CodeDIDNotFound {

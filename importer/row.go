@@ -19,8 +19,8 @@ type row struct {
 	Path     string      `json:"path"` // below the prefix of the RSE
 
 	dataset string // SCOPE:NAME, or a name in the scope of the file
-	listed  bool   // set if the PFN comes from a replica listing
-	dumped  bool   // set if the row comes from a replica dump
+	listed  bool   // set if the PFN comes from a line of a replica listing, which names state, RSE and PFN
+	dumped  bool   // set if the row comes from one of Rucio's replica dumps, which have no header
 	// pathIsName is set if the row has neither a name nor a DID, so that its path serves as the file's name.
 	pathIsName bool
 	meta       map[string]any

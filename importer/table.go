@@ -37,13 +37,14 @@ type table struct {
 	// keys has the metadata key of each column, or "" if the column is not stored as metadata.
 	keys []string
 	parseOptions
-	// dumped is set if the table is a replica dump. decimal is set once a row with a decimal checksum has been
-	// read.
+	// dumped is set if the table is one of Rucio's replica dumps. decimal is set once a row had an Adler-32
+	// checksum in decimal instead of hexadecimal, so that later checksums made only of digits are suspect too.
 	dumped, decimal bool
 	// padded is set if the header has spaces around its titles. Spaces around cells are then
 	// padding too.
 	padded bool
-	// typed holds the typed cells of the current row, if the table is a sheet.
+	// typed holds the cells of the current row with their spreadsheet types, such as text or number. It is nil
+	// unless the table is a sheet of a workbook.
 	typed []workbook.Cell
 }
 
@@ -56,7 +57,8 @@ func (o parseOptions) newTable(header string) *table {
 
 const minKnownColumns = 2
 
-// newTableWithMinimum is like newTable, with least as the minimum number of known columns.
+// newTableWithMinimum returns a table for a header line, or nil if the line is not a header. least is the minimum
+// number of column titles that the importer must recognize.
 func (o parseOptions) newTableWithMinimum(header string, least int) (best *table) {
 	most := least - 1
 	for _, separator := range separators {
@@ -273,7 +275,8 @@ func (t *table) parseCells(cells []string, spaced bool) (*item, error) {
 
 var totalsLabel = regexp.MustCompile(`^(?i:(?:grand |sub)?totals?|sum):?$`)
 
-// checkTotals refuses a spreadsheet's totals row, which --scope and --rse would otherwise turn into a file.
+// checkTotals refuses a spreadsheet's row of totals. Such a row has only a label and a size, so the importer would
+// otherwise take it for a file with the default scope and RSE (--scope, --rse).
 func (l *line) checkTotals() error {
 	label := l.Name + l.Path
 	if l.Bytes == "" || l.Scope != "" || l.DID != "" || l.RSE != "" || l.Adler32 != "" || l.MD5 != "" || !totalsLabel.MatchString(label) {

@@ -32,7 +32,8 @@ type chosenRSEs struct {
 // lockStates has the states of a rule's locks, by DID and RSE.
 type lockStates map[client.DIDName]map[string]string
 
-// readLocks returns those locks of a list that belong to a rule, and that are at an RSE which is copied.
+// readLocks returns the locks in list that belong to the rule id, and that are at an RSE which the migration
+// includes.
 func (r *ruleCopier) readLocks(id string, list iter.Seq2[client.Lock, error]) (lockStates, error) {
 	locks := lockStates{}
 	for lock, err := range list {
@@ -53,7 +54,8 @@ func (r *ruleCopier) readLocks(id string, list iter.Seq2[client.Lock, error]) (l
 	return locks, nil
 }
 
-// readLocksOfPair returns the locks of a rule at both servers: those on files, or those on datasets.
+// readLocksOfPair returns the locks of a rule at the migration's source (there) and target (here). It reads the
+// locks on datasets if onDatasets is set, and otherwise those on files.
 func (r *ruleCopier) readLocksOfPair(ctx context.Context, p rulePair, onDatasets bool) (there, here lockStates, err error) {
 	return fromBoth(ctx, r.run, func(ctx context.Context, api *client.Client) (lockStates, error) {
 		one := p.is
@@ -87,8 +89,9 @@ func (r *ruleCopier) compareAllLocks(ctx context.Context, wanted []*rule, there,
 // lockChanges are the changes that give a rule of the target the locks of the source.
 type lockChanges struct {
 	items []chosenRSEs
-	// moved are the DIDs in items that the rule locks at different RSEs on the target than on the source. For the
-	// other DIDs in items, the RSEs are the same, and the locks differ only in whether a transfer is in progress.
+	// moved are the DIDs that the rule locks at different RSEs on the migration's target than on its source. They
+	// are a subset of items, the DIDs whose locks differ. For the other items, the RSEs are the same, and the locks
+	// differ only in whether a transfer is in progress.
 	moved []client.DIDName
 	// unneeded lists, by RSE, the files that the target's rule wants to copy there although the source's rule does
 	// not.
@@ -134,7 +137,8 @@ func haveSameRSEs(a, b map[string]string) bool {
 	return maps.EqualFunc(a, b, func(string, string) bool { return true })
 }
 
-// planFileLocks compares the locks on the files that are below the rule's DID at the target.
+// planFileLocks compares a rule's file locks between the migration's source and target, and adds the differences to
+// c. It considers only the files that are below the rule's DID at the target.
 func (r *ruleCopier) planFileLocks(ctx context.Context, p rulePair, c *lockChanges) error {
 	there, here, err := r.readLocksOfPair(ctx, p, false)
 	if err != nil {

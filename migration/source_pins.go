@@ -34,8 +34,8 @@ func (r *run) checkSourceHasDetails(ctx context.Context, scope string) error {
 	return nil
 }
 
-// findUnmetRules records the files on which a stuck or suspended rule of the source lacks a lock, for example
-// for lack of quota. The replicas of such a file do not show that a rule waits.
+// findUnmetRules records the files on which a stuck or suspended rule at the migration's source lacks a lock, for
+// example for lack of quota. Without a lock, the file's replicas do not show that a rule still needs a copy.
 func (r *run) findUnmetRules(ctx context.Context, scope string) error {
 	if !r.isMigratingBack() || r.guard.reaping.Unprotected {
 		return nil
@@ -95,9 +95,9 @@ type sourceReplicas struct {
 	until time.Time
 }
 
-// noteSources records in g.awaited the replicas from which a file may still have to be copied: for a rule that
-// waits for a copy, or to repair an unreliable replica that the cluster being migrated from keeps. It skips a file
-// that has a good replica which is kept forever even without a rule.
+// noteSources records the replicas that may still be needed as the source of a transfer of the file: for a rule
+// that waits for a copy, or to repair an unreliable replica that the cluster being migrated from keeps. It skips a
+// file that has a good replica which is kept forever even without a rule.
 func (g *reaperGuard) noteSources(file client.DIDName, replicas map[string]replica) {
 	var good, doubtful []string
 	locked, until := 0, time.Time{}

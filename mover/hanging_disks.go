@@ -63,7 +63,8 @@ func (w *worker) mayStillEnd(ctx context.Context, files []storage.Replica) bool 
 	}
 }
 
-// limitStopTime makes awaitWork give up all work that still runs stopTime after the context has ended.
+// limitStopTime starts a timer when ctx ends. After stopTime, the worker abandons all file operations that are
+// still running, so that a hanging disk cannot block the mover's shutdown.
 func (w *worker) limitStopTime(ctx context.Context) {
 	context.AfterFunc(ctx, func() { time.AfterFunc(stopTime, func() { close(w.overdue) }) })
 }

@@ -25,8 +25,8 @@ type FolderCheck struct {
 	Node, Cluster string
 	// FirstEntry and LastEntry are the ends of the log.
 	FirstEntry, LastEntry uint64
-	// Index and Term are those of the last entry whose effect is in the state, Written is its log time.
-	// Later entries are in the log alone.
+	// Index and Term identify the last Raft log entry that has been applied to the state database. Written is that
+	// entry's timestamp. Later entries are only in the log.
 	Index, Term uint64
 	Written     time.Time
 	// Digest is the digest of the state, as GET /cluster/digest returns it. Two nodes whose states end at the

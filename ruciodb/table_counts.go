@@ -65,7 +65,8 @@ func whyNotCopied(table string) string {
 	return "this table is not copied"
 }
 
-// tablesQuery lists all tables in Rucio's schema, with the planner's row estimate and whether the role may read them.
+// tablesQuery lists all tables in Rucio's database schema, with PostgreSQL's estimate of their rows and whether the
+// database user may read them.
 const tablesQuery = `
 	SELECT relname::text, greatest(reltuples, 0)::bigint, has_any_column_privilege(oid, 'SELECT') FROM pg_class
 	WHERE relkind IN ('r', 'p') AND NOT relispartition AND relnamespace = (SELECT relnamespace FROM pg_class WHERE oid = 'replicas'::regclass)

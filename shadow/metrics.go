@@ -51,7 +51,7 @@ func (r *Report) Handler() http.Handler {
 		encoder := json.NewEncoder(w)
 		encoder.SetIndent("", "  ")
 		encoder.SetEscapeHTML(false)
-		_ = encoder.Encode(r.Summary()) // the reader may have gone
+		_ = encoder.Encode(r.Summary()) // ignore the error: the HTTP client may have disconnected
 	})
 	return mux
 }

@@ -23,7 +23,7 @@ type Shadow struct {
 
 	queue chan *exchange
 	again chan *recheck
-	held  atomic.Int64 // bytes of the bodies in memory
+	held  atomic.Int64 // total size of the request and response bodies that are held in memory for comparison
 
 	stop     chan struct{}
 	stopOnce sync.Once
@@ -42,7 +42,7 @@ func New(cfg Config) (*Shadow, error) {
 	}, nil
 }
 
-// Report returns the report, which keeps being updated.
+// Report returns the results of comparing Rucio's and Dapple's responses. They keep being updated.
 func (s *Shadow) Report() *Report { return s.report }
 
 // Run replays requests at Dapple until ctx ends, or until Stop was called and the queue is empty.
@@ -78,7 +78,8 @@ func (s *Shadow) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	proxy.ServeHTTP(w, r)
 }
 
-// queueExchange hands a finished exchange to Run. It never blocks.
+// queueExchange queues a proxied request and Rucio's response, so that the request is replayed at Dapple. It never
+// blocks: if the queue is full, it counts the request as dropped.
 func (s *Shadow) queueExchange(e *exchange) {
 	if reason := s.whyNotReplayed(e); reason != "" {
 		s.report.countOutcome(reason)

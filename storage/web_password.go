@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// serverName returns the name under which WebAccess.Password knows the server of a URL.
+// serverName returns the name by which the password for a URL's server is looked up: the host in lower case, with
+// the port unless that is the scheme's default.
 func serverName(u *url.URL) string {
 	if port := u.Port(); port == "" || port == map[string]string{"http": "80", "https": "443"}[u.Scheme] {
 		return strings.ToLower(u.Hostname())

@@ -9,7 +9,8 @@ import (
 	"strings"
 )
 
-// addCredentials gives a request the password of its server, or the token if its host may see it. asked is the URL before any redirect.
+// addCredentials sets a request's Authorization header: the password for its server if there is one, or else the
+// bearer token if that may be sent to the host. asked is the URL before any redirect.
 func (w *web) addCredentials(request *http.Request, asked *url.URL) {
 	request.Header.Del("Authorization")
 	login, withheld := w.findPassword(request.URL)

@@ -16,7 +16,8 @@ import (
 // ErrNoMatch is returned, wrapped, by Run if a listing file contains none of the catalogue's files.
 var ErrNoMatch = errors.New("nothing in the listing matches the catalogue")
 
-// sampledEntries is the number of listing entries sampled to find the base of the listing's relative paths.
+// sampledEntries is the number of entries of a storage listing that are sampled to detect which leading folder its
+// relative paths have, compared with the catalogue's paths.
 const sampledEntries = 50_000
 
 // pathMapping detects how the paths in a storage listing file correspond to the catalogue's paths: which leading
@@ -57,8 +58,8 @@ func newPathMapping(roots folders, head []listing.Entry) *pathMapping {
 
 func trimPadding(path string) string { return strings.TrimRight(path, " \t\r") }
 
-// countMatches counts, for each candidate base, whether a path from the catalogue occurs in the
-// sample of the listing.
+// countMatches checks whether a path from the catalogue occurs in the sample of the storage listing, once with each
+// candidate leading folder in front of it, and counts the hits per candidate.
 func (s *pathMapping) countMatches(path string) {
 	if trimPadding(path) != path {
 		s.padded[path] = true
@@ -74,9 +75,9 @@ func (s *pathMapping) countMatches(path string) {
 // catalogue paths were found in the listing. Call it after the whole catalogue has been read.
 func (s *pathMapping) chooseBase() { s.base = s.bases[slices.Index(s.hits, slices.Max(s.hits))] }
 
-// readListed adds the records of the catalogue and of a listing in a file. It reads a sample of the
-// listing, then the catalogue, then the rest, because the catalogue's paths reveal the listing's base
-// folder.
+// readListed passes the catalogue's replicas and the entries of a storage listing file to add, for comparison. It
+// reads a sample of the listing, then the catalogue, then the rest, because the catalogue's paths reveal which
+// leading folder the listing's paths have.
 func (c *check) readListed(ctx context.Context, add func(record) error) error {
 	from, err := dump.Open(c.ListingName)
 	if err != nil {
@@ -116,7 +117,8 @@ func (c *check) readListed(ctx context.Context, add func(record) error) error {
 	return cmp.Or(failed, err)
 }
 
-// addListed adds the records for one entry of a listing file.
+// addListed passes one file of a storage listing to add, for comparison with the catalogue: its path and, if the
+// listing has them, its size and checksums.
 func (c *check) addListed(e *listing.Entry, add func(record) error) error {
 	if e.IsDir {
 		return nil

@@ -116,7 +116,7 @@ func checkAccountChanges(c *command.UpdateAccount) (string, error) {
 	return property, nil
 }
 
-// Delete executes command.DeleteAccount. The name and number of the account stay taken.
+// Delete executes command.DeleteAccount: it deletes an account. Its name and number cannot be used again.
 func Delete(tx changes.Tx, at kv.Stamp, c *command.DeleteAccount) ([]byte, error) {
 	if err := Authorize(tx, at.Issuer, ActionDeleteAccount); err != nil {
 		return nil, err

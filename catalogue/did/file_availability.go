@@ -45,11 +45,12 @@ func BadSinceKey(at int64, ref kv.Ref) []byte {
 	return kv.AppendRef(kv.TimeKey(kv.TableBadSince, at), ref)
 }
 
-// maxExaminedArchives is the maximum number of archives of a file that are examined to find a good one.
+// maxExaminedArchives limits the search for a readable archive file, such as a zip, that contains a given file. It
+// is the maximum number of archives that are examined per file.
 const maxExaminedArchives = 100
 
-// InGoodArchive reports whether a file can be read from an archive that contains it. After examining
-// maxExaminedArchives archives, it stops and assumes true.
+// InGoodArchive reports whether a file can be read from an archive file, such as a zip, that contains it. After
+// examining maxExaminedArchives archives, it stops and assumes true.
 func InGoodArchive(v kv.View, ref kv.Ref, d *DID) (bool, error) {
 	if !d.Constituent {
 		return false, nil

@@ -172,7 +172,8 @@ func PutMetadata(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, changes []Metad
 	return PutMetadataBatched(tx, at, ref, d, changes, nil)
 }
 
-// PutMetadataBatched is like PutMetadata, but adds new entries for the metadata index to batch instead of writing them.
+// PutMetadataBatched applies validated changes to the metadata of a DID and updates its record d, which the caller
+// stores. It adds new entries for the metadata index to batch instead of writing them.
 func PutMetadataBatched(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, changes []MetadataEntry, batch *metaindex.Batch) error {
 	if len(changes) == 0 {
 		return nil
@@ -188,8 +189,8 @@ func PutMetadataBatched(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, changes 
 // list of entries. With more changes, it merges both into a new list.
 const maxEditsInPlace = 8
 
-// EditMetadata is like MergeMetadata, but may modify entries in place. If there are few changes, that avoids
-// copying the whole list.
+// EditMetadata returns entries with the changes applied. Both must be in order of key, and an empty value removes
+// its key. It may modify entries in place, which avoids copying the whole list if there are few changes.
 func EditMetadata(entries, changes []MetadataEntry) []MetadataEntry {
 	if len(changes) > maxEditsInPlace {
 		return MergeMetadata(entries, changes)
@@ -208,7 +209,8 @@ func EditMetadata(entries, changes []MetadataEntry) []MetadataEntry {
 	return entries
 }
 
-// PutMetadataOver is like PutMetadata, for a caller that has already read the DID's metadata into old. It may modify old.
+// PutMetadataOver applies the validated changes in delta to a DID's metadata, which the caller has already read
+// into old. It updates the DID's record d, which the caller stores. It may modify old.
 func PutMetadataOver(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, old, delta []MetadataEntry) error {
 	return putMetadata(tx, at, ref, d, old, delta, nil)
 }
@@ -277,8 +279,9 @@ func chargeKeys(v kv.View, keys int) error {
 	return kv.Spend(v, keys/keysPerRecord)
 }
 
-// emitMetadataEdits emits a MetadataEdited event, for subscriptions, for each changed value of a collection's
-// metadata and when MetaIsNew is set to true. It ignores MetaEvents, which the catalogue maintains.
+// emitMetadataEdits emits a MetadataEdited event for each changed value of a collection's metadata, so that
+// subscriptions evaluate the collection again. Setting the key is_new to true always emits one. It ignores the
+// number of physics events (MetaEvents), which the catalogue maintains.
 func emitMetadataEdits(tx changes.Tx, at kv.Stamp, ref kv.Ref, old, delta []MetadataEntry) {
 	for _, e := range delta {
 		before, _ := FindMetadata(old, e.Key)

@@ -33,7 +33,8 @@ func DeleteParent(tx changes.Tx, child kv.Ref, d *DID, parent kv.Ref) (changed b
 	return false
 }
 
-// LivesIn reports whether parent is the one collection that the DID's own record names (DID.Home).
+// LivesIn reports whether parent is the collection stored in the DID's own record (DID.Home). That record has room
+// for one parent; the links to further parents are stored separately.
 func (d *DID) LivesIn(parent kv.Ref) bool {
 	return len(d.Home) > 0 && bytes.Equal(d.Home, kv.AppendRef(nil, parent))
 }
@@ -109,8 +110,8 @@ type Ancestors struct {
 	// hiding filters out the collections that are being removed or restored. It is loaded on first use.
 	hiding  *HiddenCollections
 	parents map[kv.Ref][]kv.Ref // cached parents by collection; allocated on first use
-	// first and last bound the files that LookAhead scanned. several holds those that are in more than one
-	// dataset.
+	// first and last bound the range of files whose parent links the last call of LookAhead scanned. several holds
+	// the files in that range that are in more than one dataset.
 	first, last kv.Ref
 	several     map[kv.Ref]bool
 }
@@ -151,8 +152,8 @@ func (l *Ancestors) Above(ref kv.Ref, d *DID) ([]kv.Ref, error) { return l.Above
 // ErrCrowded is returned by AboveUpTo if a DID has more ancestors than the given limit.
 var ErrCrowded = errors.New("too much is above the DID")
 
-// AboveUpTo is like Above, but returns ErrCrowded as soon as the number of collections exceeds most. 0
-// means no limit.
+// AboveUpTo returns the collections above a DID at any level, nearest first, each once. It returns ErrCrowded as
+// soon as their number exceeds most. 0 means no limit.
 func (l *Ancestors) AboveUpTo(ref kv.Ref, d *DID, most int) ([]kv.Ref, error) {
 	all, err := l.directParents(ref, d, most)
 	if err != nil {
@@ -249,8 +250,8 @@ func (l *Ancestors) collectionParents(collection kv.Ref, most int) ([]kv.Ref, er
 	return parents, nil
 }
 
-// FirstParents returns up to limit of the collections that ScanParentRefs visits, starting after the
-// collection after.
+// FirstParents returns up to limit of the collections that the DID child is directly attached to, in order. It
+// starts behind the collection given as after, or at the first one if after is zero.
 func FirstParents(v kv.View, child kv.Ref, d *DID, after kv.Ref, limit int) (parents []kv.Ref, err error) {
 	prefix := ParentsPrefix(child)
 	low := prefix
@@ -274,7 +275,7 @@ func FirstParents(v kv.View, child kv.Ref, d *DID, after kv.Ref, limit int) (par
 	return parents[:min(len(parents), limit)], nil
 }
 
-// ListParents returns all collections that ScanParentRefs visits.
+// ListParents returns all collections that the DID child is directly attached to.
 func ListParents(v kv.View, child kv.Ref, d *DID) (parents []kv.Ref, err error) {
 	err = ScanParentRefs(v, child, d, func(parent kv.Ref) (bool, error) {
 		parents = append(parents, parent)

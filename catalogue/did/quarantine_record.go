@@ -6,12 +6,13 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// Quarantined is a file at an RSE that is not a replica. Its key contains the RSE and the path.
+// Quarantined describes a file that is on an RSE's storage, but is not registered as a replica. The RSE and the
+// path are stored in the key of its record.
 type Quarantined struct {
 	// Scope and Name are the presumed name of the file, or "" if unknown.
 	Scope, Name string
 	Bytes       uint64
-	// Created is the log time in microseconds.
+	// Created is the log time at which the file was quarantined, in microseconds.
 	Created int64
 }
 

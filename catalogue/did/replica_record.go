@@ -22,7 +22,8 @@ type Replica struct {
 	// Accessed is the log time at which the replica was last read, or 0 if clients have reported
 	// none. Only replicas that were read have it in their record.
 	Accessed int64
-	// Locks are the numbers of the rules that protect the replica, in ascending order. A change makes a new slice.
+	// Locks are the numbers of the rules that protect the replica from deletion, in ascending order. The slice is
+	// never modified in place: a change replaces it.
 	Locks []uint64
 	// Path is stored only at non-deterministic RSEs, without the protocol's prefix.
 	Path string
@@ -40,7 +41,7 @@ type Replica struct {
 	// feature level 10. It is stored only while Leased is set.
 	Survivor uint32
 	// Release records the account or rule that made the replica deletable, since feature level 10. It is stored
-	// only with a tombstone.
+	// only if the replica has a tombstone, the time from which it may be deleted.
 	Release Release
 	// Claimant is the number of the untrusted account that registered the replica, since feature level 10. Such a replica is
 	// called claimed or unvouched, and is no source for copies. Claimant is 0 once a mover, another trusted account or
@@ -78,14 +79,14 @@ type Replica struct {
 // Flags of a replica in a DID record.
 const (
 	replicaTombstone = 1 << iota
-	replicaUnproven  // this flag needs the record format didFormatUploads or later
+	replicaUnproven  // stored only in version 2 (didFormatUploads) or later of the DID record's encoding
 	replicaPath
 	replicaUpdated
 	replicaLocks
 	replicaAccessed
-	replicaUploader // this flag needs the record format didFormatUploads or later
-	replicaLeased   // this flag needs the record format didFormatUploads or later
-	replicaClaimant // this and all later flags need the record format didFormatCustody
+	replicaUploader // stored only in version 2 (didFormatUploads) or later of the DID record's encoding
+	replicaLeased   // stored only in version 2 (didFormatUploads) or later of the DID record's encoding
+	replicaClaimant // this and all later flags exceed one byte, so they need version 3 of the encoding (didFormatCustody)
 	replicaVerified
 	replicaAdopted
 	replicaOffered

@@ -31,7 +31,7 @@ func (w WideInt) IsZero() bool { return w == WideInt{} }
 // Fits reports whether the sum fits into a signed number of 64 bits.
 func (w WideInt) Fits() bool { return w.high == w.Low()>>63 }
 
-// Low returns the low 64 bits, which are the sum if it fits.
+// Low returns the low 64 bits of w. They equal its value if that fits into an int64.
 func (w WideInt) Low() int64 { return int64(w.rest) }
 
 // clampToInt64 returns the 64-bit number that is nearest to the sum.

@@ -39,7 +39,7 @@ func (c *invariants) checkWantedCopy(r *transfer.Request) {
 	require(found, "no rule waits for a copy of the file at RSE %d: %+v", r.RSE, d.Replicas)
 }
 
-// checkTransferQueue checks that an entry in the queue belongs to a request.
+// checkTransferQueue checks that an entry in an RSE's transfer queue belongs to an existing transfer request.
 func (c *invariants) checkTransferQueue(key, value []byte) {
 	at, file := parseQueueKey(key)
 	r, found := mustGet2(transfer.Load(c.v, file, at))
@@ -67,7 +67,8 @@ func (c *invariants) checkCopyLease(key, value []byte) {
 	requireCanonical(value, nil)
 }
 
-// checkRunningCopies compares a counter of running copies with the recount.
+// checkRunningCopies checks that a stored counter of running transfers equals the number that this check has
+// counted from the transfer requests.
 func (c *invariants) checkRunningCopies(key, value []byte) {
 	whole := string(append([]byte{kv.TableRunning}, key...))
 	stored := mustParse(value, transfer.ParseRunning, transfer.AppendRunning)
@@ -84,8 +85,8 @@ func (c *invariants) checkTransferCount(key, value []byte) {
 	require(recounted != nil && *recounted == stored, "%+v requests, recounted %+v", stored, recounted)
 }
 
-// checkTry checks the record of a finished copy attempt, or an RSE's totals of attempts. If there are
-// totals, the last attempt must exist.
+// checkTry checks the record of a finished transfer attempt, or an RSE's totals of such attempts. If an RSE has
+// totals, the record of its latest attempt must exist too.
 func (c *invariants) checkTry(key, value []byte) {
 	whole := append([]byte{kv.TableTry}, key...)
 	if len(key) == 5 {

@@ -24,13 +24,14 @@ const (
 // jobLimit clamps the number of jobs that a mover requests to the range 1 to maxJobs.
 func jobLimit(wanted uint32) int { return int(min(max(wanted, 1), maxJobs)) }
 
-// newLease returns an empty lease that begins with the running command.
+// newLease returns a mover's lease that has no jobs yet. It lasts for the given seconds from the current command's
+// log time, at least 1 and at most maxLeaseSeconds.
 func newLease(at kv.Stamp, seconds uint32) *command.Leased {
 	return &command.Leased{Until: at.Time + int64(min(max(seconds, 1), maxLeaseSeconds))*1_000_000}
 }
 
-// jobRSEs returns the RSEs of an expression, all if it is empty. The order rotates with each command, so
-// that no RSE is starved.
+// jobRSEs returns the RSEs that an expression selects, or all RSEs if it is empty. The order rotates with each
+// command, so that the jobs of the first RSEs do not starve those of the others.
 func jobRSEs(v kv.View, at kv.Stamp, expression string) ([]*rse.RSE, error) {
 	selected, err := rse.ResolveExpression(v, cmp.Or(expression, "*"))
 	if err != nil {

@@ -45,7 +45,7 @@ const (
 	maxLongDIDName = 500
 )
 
-// Syntaxes that several schemas share.
+// Syntaxes of names that several naming schemas share.
 var (
 	genericScope   = regexpSyntax(`\A[a-zA-Z_\-.0-9]+\z`, MaxScopeName)
 	genericAccount = regexpSyntax(`\A[a-z0-9\-_]+\z`, maxAccountName)
@@ -77,14 +77,16 @@ var nameSchemas = [...]*Schema{
 // defaultNameSchema is the schema of clusters that have not selected one.
 const defaultNameSchema = "generic"
 
-// uncheckedSchema is the schema below feature level 8, where apply checks no names.
+// uncheckedSchema is the naming schema below feature level 8, where the state machine does not validate names when
+// it applies a command.
 var uncheckedSchema = func() *Schema {
 	s := *schemaOf(defaultNameSchema, genericDID)
 	s.enforced = false
 	return &s
 }()
 
-// schemaOf returns a schema that differs from the generic one only in the names of DIDs.
+// schemaOf returns a naming schema with the given syntax for DID names, and the default ("generic") syntax for the
+// names of scopes, accounts and RSEs.
 func schemaOf(name string, did Syntax) *Schema {
 	return &Schema{
 		name: name, scope: genericScope, account: genericAccount, rse: genericRSE, did: [4]Syntax{did, did, did, did}, enforced: true,
@@ -198,7 +200,8 @@ func readNameSchema(v kv.View) (*Schema, error) {
 // KnowsPathScopes reports whether the cluster may have scopes whose names are paths, as it may since feature level 10.
 func (s *Schema) KnowsPathScopes() bool { return s.pathScopes }
 
-// ForPathScope returns the schema for scopes whose DID names are relative file paths. CheckPathName has their syntax.
+// ForPathScope returns the variant of this naming schema for scopes whose DID names are relative file paths. The
+// function CheckPathName validates such names.
 func (s *Schema) ForPathScope() *Schema { return cmp.Or(s.ofPathScope, s) }
 
 // PathNames reports whether this is the schema for scopes whose DID names are file paths.

@@ -15,13 +15,14 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// BadFilter selects declarations about replicas.
+// BadFilter selects declarations, the records that report a replica as bad, suspicious, lost and so on.
 type BadFilter struct {
-	// State is the state of the declaration, or 0 for any.
+	// State selects the declarations about replicas by their state, such as BAD or SUSPICIOUS. 0 selects all.
 	State command.BadState
 	// RSE and Scope are names; "" selects all. Name selects one file of the scope.
 	RSE, Scope, Name string
-	// YoungerThan and OlderThan limit the log time of the declaration in microseconds, inclusively. 0 is no limit.
+	// YoungerThan and OlderThan are inclusive bounds on the log time, in microseconds, at which a replica was
+	// declared bad or suspicious. 0 is no limit.
 	YoungerThan, OlderThan int64
 	// Open selects only unresolved declarations: those of trusted accounts or the file's owner, about replicas that are
 	// still suspect or changed.
@@ -32,16 +33,19 @@ func (f *BadFilter) matches(r *did.BadReplica) bool {
 	return (f.YoungerThan == 0 || r.Created >= f.YoungerThan) && (f.OlderThan == 0 || r.Created <= f.OlderThan)
 }
 
-// BadRow is a declaration about a replica. The replica may have been deleted since.
+// BadRow is one declaration that a replica is bad, suspicious, lost and so on. The replica may have been deleted
+// since.
 type BadRow struct {
 	did.BadReplica
 	Scope, Name string
 	RSE         *rse.RSE
-	// Verdict says whether the replica is a good copy now, or why not. It is set only if the filter has Open.
+	// Verdict says whether the replica is a good copy now, or why not. It is set only if the query asks for
+	// unresolved declarations only (BadFilter.Open).
 	Verdict did.Verdict
 }
 
-// BadReplicas returns the selected declarations in ascending order of RSE number, file and revision.
+// BadReplicas returns the declarations of bad or suspicious replicas that filter selects, in ascending order of RSE
+// number, file and revision.
 func BadReplicas(v kv.View, filter BadFilter) iter.Seq2[*BadRow, error] {
 	return kv.Rows(func(yield func(*BadRow) bool) error {
 		names, rses := kv.ScopeNames{}, rsesByID{}
@@ -167,7 +171,7 @@ func (m rsesByID) findRSE(v kv.View, id uint32) (*rse.RSE, error) {
 	return r, nil
 }
 
-// BadSummary is the number of declarations in each state for one day, RSE and reason.
+// BadSummary counts the declarations of bad or suspicious replicas by state, for one day, RSE and stated reason.
 type BadSummary struct {
 	RSE *rse.RSE
 	// Day is the log time in microseconds at which the day (UTC) began.
@@ -176,7 +180,8 @@ type BadSummary struct {
 	counts [len(command.BadStates)]int
 }
 
-// Each calls visit with every state that has declarations, and their number.
+// Each calls visit with each state of a replica declaration, such as BAD or SUSPICIOUS, and the number of
+// declarations in it. It skips states that have none.
 func (s *BadSummary) Each(visit func(state command.BadState, count int)) {
 	for i, n := range s.counts {
 		if n > 0 {

@@ -25,7 +25,7 @@ type Usage struct {
 	Source string
 	// Used and Free are in bytes. Files is a number of files.
 	Used, Free, Files *uint64
-	// Reported is a log time in microseconds.
+	// Reported is the log time at which the usage was reported, in microseconds.
 	Reported int64
 }
 
@@ -44,8 +44,8 @@ const usageFormat = 1
 
 func (u *Usage) valueFields() [3]**uint64 { return [...]**uint64{&u.Used, &u.Free, &u.Files} }
 
-// AppendUsage appends the record of a report, which ParseUsage reads. The source is stored in the key
-// instead.
+// AppendUsage appends to b the encoding of a report about an RSE's space usage. It omits u.Source, the name of the
+// reporter, which is stored in the record's key.
 func AppendUsage(b []byte, u *Usage) []byte {
 	b = binary.AppendVarint(append(b, usageFormat), u.Reported)
 	for _, field := range u.valueFields() {
@@ -76,7 +76,8 @@ func usageSourcePrefix(rse uint32, source string) []byte {
 	return append(append(usagePrefix(rse), source...), 0)
 }
 
-// usageReports returns the reports about an RSE, ordered by source and then from the oldest to the newest.
+// usageReports returns an RSE's space usage reports, ordered by the source that reported them and then from the
+// oldest to the newest.
 func usageReports(v kv.View, rse uint32) iter.Seq2[Usage, error] {
 	low := usagePrefix(rse)
 	return kv.Records(v, low, kv.PrefixEnd(low), func(key, value []byte) (Usage, error) {
@@ -207,7 +208,7 @@ func checkUsageSources(v kv.View, r *RSE) error {
 	}
 }
 
-// deleteUsage deletes all reports about an RSE and its limits.
+// deleteUsage deletes an RSE's space usage reports and its limits, such as MinFreeSpace.
 func deleteUsage(tx changes.Tx, rse uint32) error {
 	var keys [][]byte
 	for _, low := range [...][]byte{usagePrefix(rse), limitKey(rse, "")} {

@@ -35,7 +35,8 @@ func Delete(tx changes.Tx, at kv.Stamp, c *command.DeleteRule) ([]byte, error) {
 	return nil, s.finish()
 }
 
-// checkDeletable returns CodeUnsupportedRuleOperation for a rule that is locked or waits for another one.
+// checkDeletable returns CodeUnsupportedRuleOperation if the rule is locked against deletion, or has a child rule,
+// which must be satisfied before this one may be removed.
 func (r *Rule) checkDeletable() error {
 	if r.Locked {
 		return command.Errorf(command.CodeUnsupportedRuleOperation, "The replication rule is locked and has to be unlocked before it can be deleted.")
@@ -84,7 +85,8 @@ func (r *Rule) Places(v kv.View) ([]account.Place, error) {
 	return rse.Several(selected).Places(v)
 }
 
-// findByCommandID returns the rule with a binary id. It returns CodeRuleNotFound if the rule does not exist or is ending.
+// findByCommandID returns the rule with an id in the 16-byte form that commands carry. It returns CodeRuleNotFound
+// if the rule does not exist or is being removed.
 func findByCommandID(v kv.View, id []byte) (*Rule, error) {
 	var known [16]byte
 	copy(known[:], id)

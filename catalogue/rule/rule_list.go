@@ -157,7 +157,8 @@ func (r *Rule) usesRSE(v kv.View, element uint32) (bool, error) {
 	return false, nil
 }
 
-// candidateRules returns the rules in the narrowest index that w allows, or nil if no rule can match.
+// candidateRules returns the rules that may match the filter w, read from the most selective index for the fields
+// that w sets. It returns nil if no rule can match.
 func (w Where) candidateRules(v kv.View, element uint32) (iter.Seq2[*Rule, error], error) {
 	if digits, begins := strings.CutSuffix(w.ID, "*"); begins {
 		return rulesWithIDPrefix(v, digits), nil

@@ -21,7 +21,8 @@ type Obstacles struct {
 	all, working []*Mover
 }
 
-// NewObstacles reads the recorded movers.
+// NewObstacles reads the catalogue's records of movers and their abilities, from which it can explain why no mover
+// makes a waiting copy.
 func NewObstacles(v kv.View) (*Obstacles, error) {
 	o := &Obstacles{}
 	remembered, err := kv.Reached(v, kv.Level9)
@@ -41,7 +42,7 @@ func NewObstacles(v kv.View) (*Obstacles, error) {
 	return o, err
 }
 
-// Of returns why no mover that asked recently can make a copy, or "" if one can.
+// Of returns why none of the movers that have recently asked for jobs can make the copy c, or "" if one can.
 func (o *Obstacles) Of(c *Route) string {
 	if c.Barred != "" {
 		return c.Barred

@@ -31,8 +31,8 @@ type Request struct {
 	// Lease identifies the latest lease under which a mover took the request. It is 0 once the mover has reported the
 	// result or given the job back.
 	Lease uint64
-	// Running is set while the request counts as a running copy: from its lease until the mover reports it, or
-	// endLeases finds the lease expired.
+	// Running is set while the request counts as a running copy: from the time that a mover leases it until the
+	// mover reports the result, or the catalogue finds that the lease has expired (endLeases).
 	Running bool
 	// Source is the number of the source RSE whose transfer limits the running copy counts against, or 0 if no limit
 	// on source RSEs applies. It is kept after the mover's lease expires, because the mover may still renew the
@@ -156,7 +156,8 @@ func LoadAny(v kv.View, file kv.Ref, rse uint32) (*Request, bool, error) {
 	return r, err == nil, err
 }
 
-// MustLoad returns a request that another record names, even if it was canceled. A missing one means that the store is damaged.
+// MustLoad returns the transfer request for a file at an RSE, even if it was canceled. Use it if another record,
+// such as a queue entry, refers to the request: a missing one is then an error, because the store is damaged.
 func MustLoad(v kv.View, file kv.Ref, rse uint32) (*Request, error) {
 	r, found, err := LoadAny(v, file, rse)
 	if err == nil && !found {

@@ -33,7 +33,7 @@ func activityIDOf(activity string) activityID {
 	return activityID(h.Sum64())
 }
 
-// activityKey returns the key of an activity at an RSE.
+// activityKey returns the store key, in the given table, for one activity (a category of transfers) at an RSE.
 func activityKey(table byte, rse uint32, activity activityID) []byte {
 	return kv.AppendNumber(kv.IDKey(table, rse), uint64(activity))
 }
@@ -81,7 +81,8 @@ type counterKey struct {
 	activity activityID
 }
 
-// countersOf returns the two counters of a copy at an RSE or link: that of all activities, and that of its own.
+// countersOf returns the two counters that a running transfer adds to at an RSE or pair of RSEs: the total over all
+// activities (categories of transfers), and the counter for the transfer's own activity.
 func countersOf(at counterKey, activity activityID) [2]counterKey {
 	all, own := at, at
 	all.activity, own.activity = activityIDOf(AllActivities), activity

@@ -16,7 +16,7 @@ type Tx struct {
 	changes changes.Log
 	running kv.Stamp
 	before  uint64 // size of the feed in bytes before the current command
-	through uint64 // last revision that has been trimmed
+	through uint64 // revision of the last event that was deleted from the start of the change feed
 }
 
 // New returns an empty store.
@@ -71,7 +71,7 @@ func (t *Tx) Edits() []changes.Edit { return t.changes.Edits() }
 // Revision returns the revision of the last emitted event.
 func (t *Tx) Revision() uint64 { return t.running.Revision + max(t.changes.Count(), 1) - 1 }
 
-// Trim deletes the events up to a revision, as the state machine does after changes.Trim.
+// Trim deletes the change feed's events up to a revision, as the state machine does when it trims the feed.
 func (t *Tx) Trim(through uint64) {
 	t.through = through
 	low, high := changes.Range(through)

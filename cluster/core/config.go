@@ -44,7 +44,8 @@ type StateMachine interface {
 	ClusterID() ([16]byte, bool)
 	// Err returns why the state machine has stopped, nil while it works.
 	Err() error
-	// Registered returns the latest session registration of each node name, which has the node's HTTP address and version.
+	// Registered returns, for each node name, the latest command with which that node registered itself in the
+	// replicated state. The command has the node's HTTP address and version.
 	Registered() ([]*command.RegisterSession, error)
 }
 
@@ -109,7 +110,7 @@ type Config struct {
 
 	RefuseAppend func() error                                                 // in tests, makes appends to the log fail
 	BeforeSync   func()                                                       // in tests, delays each sync of Raft's store
-	WrapPipeline func(raft.ServerID, raft.AppendPipeline) raft.AppendPipeline // in tests, may replace a pipeline
+	WrapPipeline func(raft.ServerID, raft.AppendPipeline) raft.AppendPipeline // in tests, wraps the sending of entries to a follower
 }
 
 // Port configures the address at which other nodes reach this one, and the authentication between nodes.
@@ -167,7 +168,7 @@ type Timing struct {
 	Commit     time.Duration `kong:"-" default:"10ms"` // an idle leader sends its commit index after a delay of Commit to 2*Commit
 	RPCTimeout time.Duration `kong:"-" default:"5s"`   // limit of one Raft call, or of each 256 KiB of a snapshot
 
-	ProposeTimeout time.Duration `kong:"-" default:"10s"`   // deadline of a proposal that has none
+	ProposeTimeout time.Duration `kong:"-" default:"10s"`   // timeout for a proposed command if its context has no deadline
 	ForwardTimeout time.Duration `kong:"-" default:"5s"`    // limit of one call that forwards commands to the leader
 	PollInterval   time.Duration `kong:"-" default:"500ms"` // how often the leader polls the members while a node joins; twice as long otherwise
 	RecallTime     time.Duration `kong:"-" default:"3s"`    // how long a starting node waits for peers to report which log entries it had acknowledged
@@ -191,7 +192,8 @@ type Limits struct {
 	// FreeDisk returns the space on the file system of DataDir. If it is nil, the node asks the operating
 	// system.
 	FreeDisk func() (health.Space, error) `kong:"-"`
-	// Reserve holds space on the disk of DataDir for when it is full; nil holds none.
+	// Reserve is a file that occupies space on the disk of DataDir. The node frees that space when the disk is
+	// full, so that it can keep running. Nil reserves nothing.
 	Reserve *health.Reserve `kong:"-"`
 
 	// KeptEntries lets tests set how many entries the Raft log keeps when it is truncated after a snapshot. 0
@@ -200,10 +202,10 @@ type Limits struct {
 
 	QueueCommands    int `kong:"-" default:"8192"`     // maximum number of pending commands
 	QueueBytes       int `kong:"-" default:"67108864"` // maximum size of the pending commands
-	GroupCommands    int `kong:"-" default:"512"`      // commands in one log entry, or in one call to the leader
+	GroupCommands    int `kong:"-" default:"512"`      // maximum number of commands in one log entry, or in one call to the leader
 	GroupBytes       int `kong:"-" default:"262144"`   // maximum uncompressed size of the commands in one log entry; a single command may exceed it
-	GroupsInFlight   int `kong:"-" default:"2"`        // entries that the leader has in flight at a time
-	ForwardsInFlight int `kong:"-" default:"4"`        // calls with commands to the leader at a time
+	GroupsInFlight   int `kong:"-" default:"2"`        // maximum number of log entries that the leader has in flight
+	ForwardsInFlight int `kong:"-" default:"4"`        // maximum number of concurrent calls that forward commands to the leader
 	MaxCommand       int `kong:"-" default:"8388608"`  // bytes of one command's payload
 }
 

@@ -14,12 +14,12 @@ import (
 // Life tracks the lifetime of a node and the reason why it stops.
 type Life struct {
 	Log      *slog.Logger
-	Ctx      context.Context // ends with a stop or a failure
+	Ctx      context.Context // canceled when the node stops or fails
 	Tasks    sync.WaitGroup  // the node's background goroutines
-	Stopping atomic.Bool     // a stop has begun
+	Stopping atomic.Bool     // set once the node has begun to shut down
 	cancel   context.CancelFunc
 
-	once    sync.Once // guards the send on failed
+	once    sync.Once // ensures that only the first fatal error is sent on the channel failed
 	failed  chan error
 	mu      sync.Mutex
 	failure error
@@ -95,7 +95,8 @@ func (l *Life) Sleep(d time.Duration, early <-chan struct{}) bool {
 // Jitter returns a random duration between d and 2*d, so that nodes do not retry at the same moment.
 func Jitter(d time.Duration) time.Duration { return d + rand.N(d) }
 
-// AwaitView waits for d or until the view changes. It returns false if ctx or the node has ended.
+// AwaitView waits for the duration d, or until v, this node's knowledge of the leader and its term, becomes
+// outdated. It returns false if ctx has ended or the node has stopped.
 func (l *Life) AwaitView(ctx context.Context, v View, d time.Duration) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

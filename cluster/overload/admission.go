@@ -121,7 +121,7 @@ type Measured struct {
 	// Fastest is the shortest recent response time, which is the baseline for detecting slow responses, or 0 if
 	// there was none.
 	Fastest time.Duration
-	// SlowWindows is the number of consecutive windows with slow responses.
+	// SlowWindows is the number of consecutive measurement windows, of 100 ms each, in which responses were slow.
 	SlowWindows int
 	// LeaderRefused is the time at which the leader last refused commands because its queue was full.
 	LeaderRefused time.Time

@@ -19,15 +19,15 @@ const (
 	// the limiter engages. A higher value rides out longer bursts and disk stalls, but reacts later to
 	// real overload.
 	overloadWindows = 5
-	// A slow window multiplies the limit by decreaseFactor. Any other window adds increaseCommands
-	// and increaseBytes.
+	// After a measurement window with slow responses, the limit on pending commands is multiplied by
+	// decreaseFactor. After any other window, it grows by increaseCommands and increaseBytes.
 	decreaseFactor   = 0.8
 	increaseCommands = 16
 	increaseBytes    = 48 << 10
 	// calmTime is the time without a slow window or a refusal after which the limiter disengages.
 	calmTime = time.Second
-	// The limit never falls below minCommands and minBytes, which keep the log busy, nor below
-	// minAnySize commands of any size: large ones are slow without any overload.
+	// The limit on pending commands never falls below minCommands and minBytes, which keep the Raft log busy. It
+	// also always admits minAnySize commands of any size, because large ones are slow without any overload.
 	minCommands = 128
 	minBytes    = 384 << 10
 	minAnySize  = 6
@@ -59,11 +59,11 @@ func (l Load) reachesLimit(limit Load) bool {
 // TCP (Chiu and Jain, Analysis of the increase and decrease algorithms for congestion avoidance,
 // 1989).
 type limiter struct {
-	limit   Load      // maximum pending load; enforced until calmTime has passed since the time in engaged
+	limit   Load      // maximum pending load; enforced until calmTime passes without a sign of overload
 	engaged time.Time // when the limiter last engaged, lowered the limit or refused a command
 
 	windowStart time.Time
-	slowWindows int // number of consecutive windows with slow responses
+	slowWindows int // number of consecutive measurement windows (windowLength) with slow responses
 
 	baselineStart time.Time
 	small, large  latencies // measured separately, because small and large commands have separate queues
@@ -71,8 +71,10 @@ type limiter struct {
 
 // latencies tracks the fastest response times of commands.
 type latencies struct {
-	fastestInWindow            time.Duration // 0 if there was no response yet
-	baseline, previousBaseline time.Duration // the fastest response of this period and of the one before; 0 for none
+	fastestInWindow time.Duration // fastest response in the current measurement window; 0 for none yet
+	// baseline and previousBaseline are the fastest responses in the current and the previous period of at least
+	// baselineTime, or 0 for none. Other responses are compared with them to detect overload.
+	baseline, previousBaseline time.Duration
 }
 
 func (p *latencies) isSlow() bool {

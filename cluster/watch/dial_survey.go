@@ -45,8 +45,8 @@ func (w *Watcher) dialVoters(ctx context.Context) *dialReport {
 // dialSurvey has an entry for each voter that has responded, by server id: the voters that it cannot dial.
 type dialSurvey map[string][]string
 
-// surveyDials asks the voters that respond whom they can dial. A voter of an earlier version does not know the question,
-// and counts as reaching all others.
+// surveyDials asks each responsive voter which other voters it can connect to. A voter that runs an earlier release
+// does not support this request, and counts as reaching all others.
 func (w *Watcher) surveyDials(epoch context.Context, all []voters.Server) dialSurvey {
 	limit := core.AskTime
 	for _, s := range all {
@@ -77,7 +77,8 @@ func (w *Watcher) surveyDials(epoch context.Context, all []voters.Server) dialSu
 	return survey
 }
 
-// countConnected counts the voters that can dial a voter and that it can dial, including itself.
+// countConnected counts the voters that have a working connection in both directions with the voter id, including
+// that voter itself.
 func (d dialSurvey) countConnected(id string) (count int) {
 	own, answered := d[id]
 	if !answered {

@@ -10,8 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
-// askDigests returns the request for the next poll, which asks for the members' digests at the index of this
-// node's latest digest.
+// askDigests returns the request for the leader's next poll of the members. It asks each member for the digest
+// (hash) of its state at the log index of the leader's own latest digest.
 func (w *Watcher) askDigests() pollQuestion {
 	if w.Config.Digests == nil {
 		return pollQuestion{}

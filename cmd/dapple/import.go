@@ -33,7 +33,8 @@ type importCmd struct {
 	JSON        bool     `name:"json" env:"-" help:"Print the summary as JSON."`
 	DryRun      bool     `env:"-" help:"Check the input and show how the first items are parsed, but import nothing. If you are logged in, also compare the input with the catalogue."`
 	Yes         bool     `env:"-" help:"With --meta lifetime, which deletes files: do not ask on a terminal."`
-	// Checkpoint makes an interrupted import resumable. Rejects keeps the refused items of all its runs.
+	// Checkpoint makes an interrupted import resumable. The file named by Rejects collects the refused items across
+	// all runs of a resumed import.
 	Checkpoint string   `help:"File that records the import's progress. If it exists, the import resumes from it. A complete import removes the file." placeholder:"FILE"`
 	Rejects    string   `help:"File to which every refused item is appended, with its line and the reason." placeholder:"FILE"`
 	Files      []string `arg:"" optional:"" name:"file" help:"Files to import: tables, .xlsx workbooks, JSON, replica dumps, or listings such as those of md5sum and rclone lsjson; - or none is standard input."`

@@ -29,7 +29,7 @@ func (t *tokens) claimsOf(req *edge.Request, text string) (*claims, error) {
 	return t.verifyUncached(req, text)
 }
 
-// verifyUncached implements claimsOf for a token that is not in the cache.
+// verifyUncached checks the signature and expiry of a token that is not in the cache, and returns its claims.
 func (t *tokens) verifyUncached(req *edge.Request, text string) (*claims, error) {
 	held, err := t.parseToken(text)
 	if errors.Is(err, errUnknownKey) {
@@ -70,9 +70,9 @@ func (t *tokens) cachedClaims(text string) *claims {
 	return held
 }
 
-// parseToken verifies a token with the keys that this node has. It returns CodeCannotAuthenticate for an
-// invalid token, and errUnknownKey, with unverified claims, for an unknown key. Other errors come from
-// mayJudgeExpiry or the store.
+// parseToken verifies a token with the keys that this node has. It returns CodeCannotAuthenticate for an invalid
+// token, and errUnknownKey, with unverified claims, for an unknown key. Any other error means that the store
+// failed, or that this node cannot yet trust its clock to judge the token's expiry.
 func (t *tokens) parseToken(text string) (*claims, error) {
 	v, err := t.node.Reader().View()
 	if err != nil {

@@ -69,8 +69,8 @@ func (req *Request) DecodeList(what string, limit int) (items []rucio.Object, ok
 // firstUnknown is the initial size for a body of unknown length, which is usually small.
 const firstBuffer, firstUnknown = 64 << 10, 4 << 10
 
-// ReadBody reads the whole body within the limits on its size, its speed and the memory of all
-// bodies. Call it at most once per request. The memory counts as in flight until the request ends.
+// ReadBody reads the whole request body. It enforces a maximum size, a minimum speed, and a limit on the memory of
+// all bodies together, against which this body counts until the request ends. Call it at most once per request.
 func (req *Request) ReadBody() ([]byte, error) { return req.ReadBodyUpTo(req.Limits().Body) }
 
 // ReadBodyUpTo is ReadBody with a lower limit on the size, in bytes.
@@ -94,7 +94,7 @@ func (req *Request) ReadBodyUpTo(limit int64) ([]byte, error) {
 	for err == nil {
 		if len(body) == cap(body) {
 			if int64(len(body)) >= expected {
-				expected = limit + 1 // the body is longer than its Content-Length
+				expected = limit + 1 // the body is longer than its Content-Length, so let the buffer grow up to the size limit
 			}
 			if body, err = req.growBody(body, min(nextBufferSize(int64(cap(body))), expected)); err != nil {
 				break

@@ -56,7 +56,8 @@ type Stream struct {
 	query *QueryView
 	// count is the number of lines written so far.
 	count int
-	// encoder compresses the output into packed. It is nil if the response is not compressed.
+	// encoder compresses the output, and writes it to the buffer packed. It is nil if the response is not
+	// compressed.
 	encoder compressor
 	packed  bytes.Buffer
 	// uncompressed disables compression, for data that is already compressed.
@@ -76,8 +77,9 @@ func (st *Stream) Uncompressed() *Stream {
 	return st
 }
 
-// StreamQuery begins a streamed response for the lines of a query. v is the result of View, and gather the page
-// filter from Paged. The caller must end the stream with Finish.
+// StreamQuery begins a streamed response for the lines of a query. v is the catalogue view that the query reads,
+// from Request.View. gather selects the lines of the requested page, and comes from Request.Paged. The caller must
+// end the stream with Finish.
 func (req *Request) StreamQuery(contentType string, v *QueryView, gather *PageFilter) *Stream {
 	st := &Stream{node: req.Node, req: req, contentType: contentType, query: v, gather: gather}
 	if req.asArray && contentType == TypeLines {
@@ -92,7 +94,8 @@ func (st *Stream) Lines() int { return st.count }
 // IsPage reports whether the response is one page of a list. A page is buffered and sent at once.
 func (st *Stream) IsPage() bool { return st.gather != nil && st.gather.page.size > 0 }
 
-// PageIsDue reports whether the client's page_time has passed. If so, call EndPage.
+// PageIsDue reports whether the time that the client allows for one page of a list (the parameter page_time) has
+// passed. If so, call EndPage to send the page before it is full.
 func (st *Stream) PageIsDue() bool {
 	return st.IsPage() && !st.gather.view.byItem && !st.gather.page.until.IsZero() && time.Now().After(st.gather.page.until)
 }
@@ -112,7 +115,8 @@ func (st *Stream) EndPage() error {
 	return ErrPageFull
 }
 
-// Open returns the buffer to append to. Pass the result to Line, Item, Put or Push at once.
+// Open returns the response buffer, to which the caller appends its output. Pass the extended slice at once to one
+// of the methods that write it: Line, Item, Put or Push.
 func (st *Stream) Open() []byte {
 	if st.buffer == nil {
 		st.buffer = st.node.buffers.get()
@@ -132,7 +136,7 @@ func (st *Stream) Item(id, b []byte) error {
 	if st.gather != nil {
 		show, err := st.gather.acceptLine(id, len(st.buffer))
 		if err != nil || !show {
-			return err // drop the line, by not storing b in st.buffer
+			return err // the line is not on the requested page, or err is set: drop it by not keeping b as the buffer
 		}
 		if st.IsPage() {
 			st.count++
@@ -145,7 +149,8 @@ func (st *Stream) Item(id, b []byte) error {
 	return st.Put(b)
 }
 
-// Put writes the bytes that were appended to the buffer from Open. Unlike Line, it adds no newline and ignores paging.
+// Put writes bytes to the response as they are, without a newline and regardless of paging. b is the buffer that
+// Stream.Open returned, with the bytes appended.
 func (st *Stream) Put(b []byte) error {
 	st.query.countLine()
 	st.buffer = b

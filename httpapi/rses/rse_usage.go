@@ -118,7 +118,7 @@ func listRSEUsageHistory(req *edge.Request) {
 			}
 			for i, s := range slices.Backward(counted) {
 				if i == 0 && s.Files == 0 {
-					break // omit the oldest sample if it has no files: it is a placeholder for the start of the history
+					break // omit the oldest daily usage sample if it has no files: it is a placeholder that marks when counting began
 				}
 				u := &rse.Usage{Source: rse.UsageSourceCatalogue, Used: &s.Bytes, Files: &s.Files, Reported: s.Time}
 				if err := line(newUsageResponse(r, u)); err != nil {

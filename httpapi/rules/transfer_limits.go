@@ -47,7 +47,7 @@ func readActivity(body *rucio.Fields) string {
 	return activity
 }
 
-// absentNumber stands for a number that a body does not have.
+// absentNumber is the value that marks a numeric field as missing from a request body.
 const absentNumber = math.MinInt64
 
 // setTransferLimit serves PUT /requests/transfer_limits.

@@ -196,7 +196,8 @@ func newRequestResponse(v state.View, names *rule.Names, r *transfer.Request) (m
 	return answer, err
 }
 
-// describeRequest returns the response fields that current requests and past attempts share.
+// describeRequest returns the response fields that are the same for a current transfer request and for a finished
+// transfer attempt.
 func describeRequest(v state.View, names *rule.Names, r *transfer.Request) (map[string]any, error) {
 	scope, err := names.Scope(r.File.Scope)
 	if err != nil {

@@ -18,7 +18,8 @@ const (
 	levelLocal consistencyLevel = "local"
 	// levelSession includes every write that the client's session has seen.
 	levelSession consistencyLevel = "session"
-	// levelBounded requires that the node has heard from a leader within max_stale.
+	// levelBounded requires that the node has heard from a leader within the time in the request's parameter
+	// max_stale.
 	levelBounded consistencyLevel = "bounded"
 	// levelLinearizable reflects every write that was acknowledged before the read began.
 	levelLinearizable consistencyLevel = "linearizable"
@@ -53,7 +54,8 @@ func (s *Server) awaitFreshness(req *edge.Request) error {
 	return nil
 }
 
-// waitForDemand waits until this node's state meets a demand, or the wait times out.
+// waitForDemand waits until this node's state is as fresh as a request's consistency level requires, or the wait
+// times out.
 func (s *Server) waitForDemand(req *edge.Request, d freshnessDemand) error {
 	switch d.level {
 	case levelLocal:

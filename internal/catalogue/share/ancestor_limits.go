@@ -16,8 +16,9 @@ const (
 	// maxRead is the maximum number of collections and rules of other accounts that it reads. maxSteps limits its
 	// visits to collections that it has already read. A Census that reaches either bound is incomplete.
 	maxRead, maxSteps = 100_000, 2_000_000
-	// maxFiles is the maximum number of files below a command's DIDs for which a Census checks the account's limits
-	// on rules and parent collections. For collections, the maximum is half of the limit CollectionsAbove.
+	// maxFiles is the maximum number of files, below the DIDs that a command changes, that are checked against the
+	// account's limits on the rules and collections above a DID. The corresponding maximum for collections below
+	// those DIDs is half of the limit CollectionsAbove.
 	maxFiles = 2000
 	day      = 24 * 3600 * second
 	// stepsPerRecord is the number of in-memory steps through the DID graph that take as long as reading one
@@ -33,18 +34,18 @@ type Census struct {
 	holder                     *account.Account
 	rulesOn                    RuleCounter
 	mostRules, mostCollections int
-	// usedScopes are the scopes of the collections to which the command attaches DIDs. ownedScopes caches
-	// ownsScope. workScopes are the scopes in which the census has found a collection of the account.
+	// usedScopes are the scopes of the collections to which the command attaches DIDs. ownedScopes caches whether
+	// the account owns a scope. workScopes are the scopes in which a collection of the account has been found.
 	usedScopes, ownedScopes, workScopes map[uint32]bool
 
-	ahead         did.Ancestors // filled by lookAhead: which of the checked DIDs have only one parent
+	ahead         did.Ancestors // caches which of the checked DIDs have only one parent, as found by one scan
 	nodes         map[kv.Ref]*node
-	skipped       map[kv.Ref]bool // parents of other accounts that the census ignores because it has read too many of them
-	next, reached []*node         // buffers that countAbove reuses
+	skipped       map[kv.Ref]bool // other accounts' parent collections that are ignored, because too many have been read
+	next, reached []*node         // reused by each walk up the DID graph: the DIDs still to visit, and those visited
 	round         int
 	read, steps   int
-	foreign       int                     // rules and collections of other accounts read so far; maxForeign limits them
-	below         map[command.DIDType]int // by parent type, how many more children the census may visit
+	foreign       int                     // number of other accounts' rules and collections read so far; bounded by maxForeign
+	below         map[command.DIDType]int // how many more children of datasets, and of containers, may be checked
 }
 
 // RuleCounter returns how many rules an account has directly on a DID, and how many rules of other accounts it has
@@ -55,7 +56,7 @@ type RuleCounter func(ref kv.Ref, account uint32, mostOthers int) (own, others i
 type node struct {
 	ref     kv.Ref
 	loaded  bool
-	visited bool            // checkDescendants has visited this DID
+	visited bool            // the walk down the DID graph (checkDescendants) has visited this DID
 	kind    command.DIDType // 0 if the DID is gone
 	own     bool
 	rules   int
@@ -101,8 +102,8 @@ func (c *Census) Check(refs []kv.Ref, now int64) error {
 	if err != nil {
 		return err
 	}
-	// most is an upper bound for each DID in refs. It includes the account's collections among refs, because one
-	// of them may be an ancestor of another.
+	// all counts the account's rules and collections above all of refs together. Add the account's collections in
+	// refs, because one may be an ancestor of another. The result is an upper bound for each single DID in refs.
 	most := all
 	for _, n := range named {
 		if n.own && n.kind != command.TypeFile {
@@ -193,7 +194,9 @@ func (c *Census) allowUnchecked(l Limit, most, n int, now int64) error {
 		return err
 	}
 	owed := int64(stored) - now
-	if owed < 0 || owed > day { // the allowance refills within a day, so more means that log time was set back
+	// owed is the time until the account's allowance is full again. That takes at most a day, so a larger value
+	// means that log time was set back.
+	if owed < 0 || owed > day {
 		owed = 0
 	}
 	if owed += int64(n) * day / int64(most); owed > day {

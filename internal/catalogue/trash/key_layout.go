@@ -18,8 +18,8 @@ func pathPrefix(element uint32, path string) []byte {
 	return append(append(kv.IDKey(kv.TableTrashPath, element), names.PlainPath(path)...), 0)
 }
 
-// IndexKeys returns the entry's keys in the indexes by age, name, path and due time. Each key ends with the
-// entry's ID.
+// IndexKeys returns the keys of a trash entry in the indexes by age, file name, path, and the time at which a mover
+// must next act on it. Each key ends with the entry's ID.
 func (e *Entry) IndexKeys() [4][]byte {
 	due := e.Until
 	if e.Task == TaskNone {

@@ -28,7 +28,8 @@ type Effect struct {
 	AtLeast bool `json:"at_least"`
 }
 
-// Plan is the list of effects of one rise of the feature level.
+// Plan lists the stored settings that start or stop having an effect when the cluster's feature level is raised
+// from From to To.
 type Plan struct {
 	From    uint64   `json:"feature_level"`
 	To      uint64   `json:"next_level"`
@@ -40,7 +41,7 @@ type Plan struct {
 // feature level for longer.
 const Looks = 200_000
 
-// survey holds the inputs of the functions that find effects.
+// survey holds the inputs of the search for stored settings whose effect changes when the feature level rises.
 type survey struct {
 	v     kv.View
 	now   int64
@@ -113,7 +114,7 @@ func (s *survey) scanRecords(e *Effect, prefix []byte, looks int, visit func(key
 	})
 }
 
-// dropEmptyEffects drops the effects that are known to affect nothing.
+// dropEmptyEffects removes from an upgrade plan the settings that are known to affect no file and no other record.
 func dropEmptyEffects(all ...Effect) []Effect {
 	return slices.DeleteFunc(all, func(e Effect) bool { return e.Files == 0 && e.Records == 0 && !e.AtLeast })
 }

@@ -7,5 +7,5 @@ import (
 	"os"
 )
 
-// copyOwner does nothing, because a new folder inherits the access rights of its parent here.
+// copyOwner does nothing on this operating system, where a new folder inherits the access rights of its parent.
 func copyOwner(*os.Root, string, fs.FileInfo) {}

@@ -8,7 +8,8 @@ const (
 	plainTail       = `"}`
 )
 
-// appendAtRSE appends the beginning of a body about files at a storage element.
+// appendAtRSE appends the start of a JSON request body that lists files at the RSE with the given number, up to
+// the bracket that opens the list.
 func appendAtRSE(b []byte, rse int) []byte {
 	b = append(b, `{"rse":"`...)
 	b = appendRSE(b, rse)

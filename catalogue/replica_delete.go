@@ -29,8 +29,8 @@ func DeleteReplicas(tx changes.Tx, at kv.Stamp, c *command.DeleteReplicas) ([]by
 	return nil, deleteReplicas(tx, at, element, files, false)
 }
 
-// DeleteReaped removes replicas from the catalogue after a mover has deleted their files. Unlike in DeleteReplicas, a
-// mover of the RSE needs no further permission.
+// DeleteReaped removes replicas from the catalogue after a mover has deleted their files. An account that may act
+// as a mover of the RSE needs no further permission. Any other account needs the permission to delete replicas.
 func DeleteReaped(tx changes.Tx, at kv.Stamp, c *command.DeleteReplicas) error {
 	element, err := rse.GetShared(tx, c.Rse)
 	if err != nil {
@@ -176,13 +176,14 @@ func deleteReplicas(tx changes.Tx, at kv.Stamp, element *rse.RSE, files []doomed
 	return dropped.write(tx, at)
 }
 
-// droppedReplicas collects the changes to counters and declarations that deleted replicas cause.
+// droppedReplicas collects the changes that deleting replicas causes to the RSE usage counters and to the records
+// that declare replicas bad.
 type droppedReplicas struct {
 	counters rse.CounterChanges
 	bad      badEdits
 }
 
-// drop removes the replica at an RSE from a file and from the indexes. The caller stores d.
+// drop removes the replica at an RSE from a file and from the indexes. The caller stores d, the file's record.
 func (e *droppedReplicas) drop(tx changes.Tx, at kv.Stamp, element *rse.RSE, ref kv.Ref, d *did.DID) error {
 	i, _ := d.Replica(element.ID)
 	r := d.Replicas[i]

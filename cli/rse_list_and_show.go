@@ -182,7 +182,7 @@ func (c *rseShowCmd) Run(ctx context.Context, s *Streams) error {
 	})
 }
 
-// usageText formats a source's usage report as one line.
+// usageText formats an RSE's used and free space as one line, which ends with the name of the source of the figures.
 func usageText(u *client.Usage) string {
 	parts := []string{formatSize(u.Used) + " used"}
 	if u.Free != nil {

@@ -133,7 +133,8 @@ func (d *rseDeleteProtocolCmd) Run(ctx context.Context, s *Streams) error {
 	})
 }
 
-// checkPrefix refuses an address whose prefix is not the protocol's. The API ignores the prefix.
+// checkPrefix refuses to delete a protocol if the URL that the user gave has another path prefix than the RSE's
+// protocol. The API ignores the prefix, and would delete the protocol anyway.
 func (d *rseDeleteProtocolCmd) checkPrefix(ctx context.Context, api *client.Client, given client.Protocol) error {
 	prefix := strings.Trim(given.Prefix, "/")
 	if prefix == "" {

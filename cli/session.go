@@ -16,7 +16,7 @@ import (
 // ${http_port}.
 const DefaultPort = "8080"
 
-// defaultURL is the node that is asked if neither flags nor a context name any.
+// defaultURL is the URL of the node to connect to if neither a flag nor a saved login names one.
 const defaultURL = "http://127.0.0.1:" + DefaultPort
 
 // Connection holds the flags that select the nodes and the login of a command. Flags and environment

@@ -72,5 +72,6 @@ func readAuthorities(name string) (pem []byte, err error) {
 	return pem, nil
 }
 
-// TrustCA is TLSConfig without a client certificate. It remains for programs written against 0.1.0.
+// TrustCA returns a client TLS configuration that trusts only the authorities in file, and has no client
+// certificate. It remains for programs written against Dapple 0.1.0.
 func TrustCA(file string) (*tls.Config, error) { return TLSConfig("", file, "", "") }

@@ -69,7 +69,7 @@ func (c *Client) ListContent(ctx context.Context, did DIDName) iter.Seq2[Child, 
 	return streamLines[Child](ctx, c, request{method: http.MethodGet, path: escapePath("dids", did.Scope, did.Name, "dids")})
 }
 
-// File is an item of ListFiles.
+// File is the name, size and checksum of a file in a dataset or container, as ListFiles returns it.
 type File struct {
 	Scope   string  `json:"scope"`
 	Name    string  `json:"name"`

@@ -12,7 +12,7 @@ import (
 type VerifiedReplica struct {
 	Scope string `json:"scope"`
 	Name  string `json:"name"`
-	// Bytes, Adler32 and MD5 are those of the content that was read.
+	// Bytes, Adler32 and MD5 are the size and checksums of the content that the mover read from the storage.
 	Bytes   int64  `json:"bytes"`
 	Adler32 string `json:"adler32,omitempty"`
 	MD5     string `json:"md5,omitempty"`

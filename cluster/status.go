@@ -74,7 +74,8 @@ type Member struct {
 	Contact *float64 `json:"contact,omitempty"`
 	// Waits says why a learner is not promoted yet.
 	Waits string `json:"waits,omitempty"`
-	// Writes is set if writes can depend on the member. Fault describes its problem, or is empty.
+	// Writes is set if the member is healthy enough to count towards the majority that commits writes. Fault
+	// describes the member's problem, or is empty.
 	Writes bool   `json:"writes,omitempty"`
 	Fault  string `json:"fault,omitempty"`
 }

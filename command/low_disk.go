@@ -9,7 +9,7 @@ func (t Type) Frees() bool {
 	switch t {
 	case TypeTermStart, TypeRegisterSession, TypeGenesis, TypeDigest, TypeTrimChanges, TypeRaiseFeatures, TypeSetSetting,
 		TypeAddJoinToken, TypeUseJoinToken:
-		return true // the cluster's own commands, and those that let an operator add a node with free space
+		return true // allowed on nearly full disks: internal commands, and those needed to add a node with free space
 	case TypeUpdateAccount, TypeDeleteAccount, TypeDeleteAccountAttribute, TypeDeleteIdentity, TypeRevokeToken, TypeRevokeAccountTokens,
 		TypeAddSigningKey, TypeSetPassword, TypeRotateSigningKey, TypeDeleteSigningKey:
 		return true

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// shownSuggestions is the maximum number of names that a field offers.
+// shownSuggestions is the maximum number of completions that a text field of the web console offers.
 const shownSuggestions = 20
 
 // suggestDIDs responds with completions of the typed text: scopes, or DIDs once the text has a colon.

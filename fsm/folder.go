@@ -36,7 +36,7 @@ type folder struct {
 	current string // name of the live store's folder
 
 	mu   sync.Mutex
-	last int // highest number given to a store or checkpoint
+	last int // highest number used so far in the folder name of a Pebble store or checkpoint
 }
 
 // openFolder locks the state folder, finds the live store (the Pebble database in use) and removes everything else.

@@ -39,9 +39,9 @@ type ChangeLimits struct {
 type feeds struct {
 	reader state.Reader
 	limits ChangeLimits
-	shares *edge.Shares    // readers per account
+	shares *edge.Shares    // counts and limits the readers of the change feed per account
 	turns  *slots.Slots    // limits how many readers may read from the store concurrently
-	ctx    context.Context // ends with the server
+	ctx    context.Context // is canceled when the HTTP server shuts down
 	stop   context.CancelFunc
 	sent   prometheus.Counter
 	recent sharedWindow

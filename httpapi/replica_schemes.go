@@ -23,7 +23,8 @@ func browserURL(pfn string) string {
 	return pfn
 }
 
-// listedSchemes reads a list of schemes; it may also be written as in a query, with commas.
+// listedSchemes reads the URL schemes in the field "schemes" of a request body: a JSON array, or one
+// comma-separated string.
 func listedSchemes(fields rucio.Object, limit int) ([]string, error) {
 	const key = "schemes"
 	text, err := fields.OptionalString(key)

@@ -45,7 +45,8 @@ func sumsOf(job *client.DeletionJob) checksum.Sums {
 	return checksum.Sums{Bytes: job.Bytes, Adler32: job.Adler32, MD5: job.MD5}
 }
 
-// corruptError returns errCorrupt with the difference from the catalogue.
+// corruptError returns an error that wraps errCorrupt and says how a file's size or checksum differs from the
+// catalogue's.
 func corruptError(m *checksum.Mismatch) error {
 	switch {
 	case m.Bytes > m.WantBytes:

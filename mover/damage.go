@@ -27,10 +27,12 @@ const (
 	// knownDamaged is the time for which the mover does not read the only copy of a file again after it has found it
 	// damaged.
 	knownDamaged = 24 * time.Hour
-	// otherFiles is the number of files of an RSE that are requested in order to find an intact one. At most
-	// otherReads of them are read, the smallest first.
+	// otherFiles is the number of an RSE's files that the mover lists in order to find an intact one, which shows
+	// that the storage works before a file is declared damaged. At most otherReads of them are read, the smallest
+	// first.
 	otherFiles, otherReads = 100, 20
-	// longestReason is the maximum length of a declaration's reason, in characters.
+	// longestReason is the maximum length of the reason that the mover gives when it declares a replica bad or
+	// suspicious, in characters.
 	longestReason = 255
 )
 
@@ -43,7 +45,8 @@ func (scr *scrubber) queueSuspect(rse string, job *client.Job) {
 	}
 }
 
-// proveSuspects examines the queued replicas one after the other, until the queue is closed.
+// proveSuspects reads the queued replicas that are suspected of damage, one after the other, to confirm it. It
+// runs until the queue is closed.
 func (scr *scrubber) proveSuspects(ctx context.Context) {
 	for one := range scr.suspects {
 		batch := verifiedBatch{rse: one.RSE}
@@ -64,9 +67,9 @@ func (scr *scrubber) proveSuspects(ctx context.Context) {
 // the storage server and not with the file.
 var errUnproven = errors.New("not declared bad")
 
-// examineFile reads a file, and adds it to the batch if it matches the catalogue. Otherwise it returns what is
-// wrong, and tells the catalogue: an edited file is marked as changed, a file with proven damage is declared bad,
-// and any other wrong or missing file is declared suspicious.
+// examineFile reads a file, and adds it to the batch of verified replicas if it matches the catalogue. Otherwise
+// it returns what is wrong, and tells the catalogue: an edited file is marked as changed, a file with proven
+// damage is declared bad, and any other wrong or missing file is declared suspicious.
 func (scr *scrubber) examineFile(ctx context.Context, f *storedFile, batch *verifiedBatch) error {
 	if at, known := scr.damagedAt.Load(f.key()); known && time.Since(at.(time.Time)) < knownDamaged {
 		return errDeclared
@@ -122,7 +125,7 @@ func (scr *scrubber) judgeMismatch(ctx context.Context, f *storedFile, replica s
 			err = errors.Join(err, scr.declareSuspicious(ctx, f, command.ReasonReadOnce+describeDifference(wrong)))
 		}
 	}
-	if err == nil { // a person may have edited the file during the proof
+	if err == nil { // a person may have edited the file while the mover was confirming the damage
 		err = scr.checkUnchanged(ctx, f, replica, describeDifference(wrong))
 	}
 	if errors.Is(err, errChanged) {
@@ -182,7 +185,8 @@ func (scr *scrubber) logFinding(f *storedFile, found error) {
 	}
 }
 
-// stateSuspicious is the state declared for a damaged replica if it is the only readable one.
+// stateSuspicious is the state that the catalogue gives a replica that a mover reports as damaged, if it is the
+// file's only readable replica.
 const stateSuspicious = "SUSPICIOUS"
 
 // proveDamage reads a file again. It returns nil only if the file shows the same damage, and the storage returns

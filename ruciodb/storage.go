@@ -14,8 +14,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 )
 
-// storageQuery returns an RSE with its protocols, or all RSEs for "". The second argument is the path
-// algorithm of RSEs that name none.
+// storageQuery is the SQL query for the RSE named $1 with its protocols, or for all RSEs if $1 is "". $2 is the
+// default path algorithm, which maps file names to paths at RSEs that set none.
 const storageQuery = `
 	SELECT row_to_json(t)::text FROM (
 		SELECT replace(r.id::text, '-', '') AS id, r.rse, r.rse_type, r.deterministic, r.volatile, r.staging_area,

@@ -29,8 +29,8 @@ func Copy(to io.Writer, from io.Reader) (int64, error) {
 	return io.CopyBuffer(struct{ io.Writer }{to}, from, piece[:])
 }
 
-// NewTransport returns a transport for WebAccess that is made for large files. The caller may
-// change it before its first use.
+// NewTransport returns an HTTP transport that is tuned for transferring large files to and from storage servers.
+// The caller may change it before its first use.
 func NewTransport() *http.Transport {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.MaxIdleConnsPerHost = idleConnections

@@ -12,7 +12,8 @@ import (
 
 // Contact is the outcome of a dial or of a call.
 type Contact struct {
-	// ServerID is the server that was wanted, or empty for any node at the address.
+	// ServerID is the Raft server id of the peer that this node tried to reach, or empty if any node at the
+	// address would do.
 	ServerID string
 	Address  string
 	// Method is the number of the remote method that was called, or 0 if the contact was only a connection attempt.
@@ -45,13 +46,14 @@ func (c *Config) isProtected() bool { return c.TLS != nil || c.Key != nil }
 type Config struct {
 	// Listen is the address to listen on, host:port. Ignored where Listener is given.
 	Listen string
-	// Listener is taken over and closed by the transport.
+	// Listener, if set, is an open listener on which to accept connections from other nodes. The transport closes it.
 	Listener net.Listener
 	// Name identifies this node in handshakes. It has at most 255 bytes.
 	Name string
 	// Methods is the table of internal calls, by number.
 	Methods map[byte]Method
-	// TLS makes every connection mutual TLS; Key makes both sides prove a cluster key.
+	// TLS, if set, makes every connection use mutual TLS. Key, if set, makes both sides prove that they know the
+	// cluster's shared secret.
 	TLS *TLSFiles
 	Key *KeyFile
 	// Insecure allows plain TCP on an address that other hosts can reach.

@@ -13,7 +13,7 @@ import (
 // ClusterID names a cluster: 16 random bytes made when it was formed. The zero value is none.
 type ClusterID [16]byte
 
-// Kinds of connections, the first byte that is sent on one.
+// The first byte sent on a connection between nodes says what it carries: Raft's messages or internal calls.
 const (
 	kindRaft     = 'R'
 	kindInternal = 'I'
@@ -33,7 +33,7 @@ type hello struct {
 	version byte
 	cluster ClusterID
 	from    string // the server id or name of the side that dials
-	to      string // the wanted server id; empty accepts any node at the address
+	to      string // the server id that the dialling side expects to reach; empty accepts any node
 }
 
 // helloResponse is the response of the dialled side, which then closes the connection unless the code is

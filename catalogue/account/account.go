@@ -85,7 +85,7 @@ func AppendRecord(b []byte, a *Account) []byte {
 	return b
 }
 
-// ParseRecord decodes the record of the account with a name.
+// ParseRecord decodes an account's stored record. The caller passes the name, which is in the record's key.
 func ParseRecord(name string, b []byte) (*Account, error) {
 	r := kv.NewRecordReader(b, accountFormat)
 	a := &Account{

@@ -12,7 +12,8 @@ import (
 
 // Answer is the stored response to a request with an idempotency key. A repeated request gets the same response.
 type Answer struct {
-	// Fingerprint identifies the content of the request. It detects a different request that reuses the key.
+	// Fingerprint identifies the content of the request. It detects a different request that reuses the
+	// idempotency key.
 	Fingerprint []byte
 	// Expires is the log time, in microseconds, from which the stored response may be deleted.
 	Expires int64
@@ -100,7 +101,7 @@ func nextExpiry(v kv.View, from int64) (next int64, err error) {
 	return next, err
 }
 
-// AppendAnswer appends the record of an answer, which ParseAnswer reads.
+// AppendAnswer encodes the stored response to a request with an idempotency key, and appends it to b.
 func AppendAnswer(b []byte, a Answer) []byte {
 	b = append(b, answerFormat)
 	b = kv.AppendString(b, string(a.Fingerprint))
@@ -108,7 +109,7 @@ func AppendAnswer(b []byte, a Answer) []byte {
 	return append(b, a.Result...)
 }
 
-// ParseAnswer decodes the record of an answer. The result does not alias b.
+// ParseAnswer decodes the stored response to a request with an idempotency key. The result does not alias b.
 func ParseAnswer(b []byte) (Answer, error) {
 	r := kv.NewRecordReader(b, answerFormat)
 	a := Answer{Fingerprint: bytes.Clone(r.Take(r.Uvarint())), Expires: r.Varint()}

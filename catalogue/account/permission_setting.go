@@ -122,7 +122,8 @@ func MayChangePermission(v kv.View, name, value string) error {
 		"give the attribute to an account first, or set the permission to 'root'", name, p.anyOf[0].text)
 }
 
-// missingAttributes returns the permission's attribute conditions that no account satisfies, by their text.
+// missingAttributes returns the conditions in a permission that require an account attribute which no account has.
+// The keys of the result are the conditions as written.
 func (p *permission) missingAttributes(v kv.View) (map[string]bool, error) {
 	missing := map[string]bool{}
 	var asked []condition
@@ -147,7 +148,9 @@ func (p *permission) missingAttributes(v kv.View) (map[string]bool, error) {
 	return missing, err
 }
 
-// mayReferTo reports whether an attribute condition can refer to the attribute key, for some RSE.
+// mayReferTo reports whether a permission's condition can test the account attribute named key. The name in a
+// condition may contain a wildcard or a placeholder that depends on the RSE, so only the text before it is
+// compared.
 func (c condition) mayReferTo(key string) bool {
 	if end := strings.IndexAny(c.key, "{*"); end >= 0 {
 		return strings.HasPrefix(key, c.key[:end])
@@ -159,7 +162,7 @@ func joinKeys[V any](named map[string]V) string {
 	return strings.Join(slices.Sorted(maps.Keys(named)), ", ")
 }
 
-// String describes the kinds of object, for messages.
+// String lists the kinds of object that an action applies to, such as "an account and an RSE", for messages.
 func (a About) String() string {
 	var what []string
 	for i, name := range [...]string{"an account", "an RSE", "a scope", "new replicas", "states of replicas"} {

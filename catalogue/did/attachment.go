@@ -13,7 +13,7 @@ import (
 type Attachment struct {
 	// Child is the type of the attached DID, so that a scan down a tree does not read the DIDs.
 	Child command.DIDType
-	// created is the log time in microseconds.
+	// created is the time of the Raft log entry that attached the DID, in microseconds.
 	created int64
 }
 
@@ -77,14 +77,15 @@ func Detach(tx changes.Tx, at kv.Stamp, parent, child kv.Ref, d *DID, events int
 	return nil
 }
 
-// PutAttachment stores the link from a collection to its child, and returns the revision of the event. PutParent stores
-// the reverse link.
+// PutAttachment stores the link from a collection to its child, and returns the revision of the event that it adds
+// to the change feed. PutParent stores the reverse link.
 func PutAttachment(tx changes.Tx, at kv.Stamp, parent, child kv.Ref, t command.DIDType) uint64 {
 	tx.Put(AttachmentKey(parent, child), AppendAttachment(nil, Attachment{Child: t, created: at.Time}))
 	return tx.Note(at, changes.EdgeChange(changes.AttachmentAdded, parent, child, t))
 }
 
-// DeleteAttachment undoes PutAttachment and returns the revision of its event.
+// DeleteAttachment deletes the link from a collection to its child, and returns the revision of the event that it
+// adds to the change feed.
 func DeleteAttachment(tx changes.Tx, at kv.Stamp, parent, child kv.Ref, t command.DIDType) uint64 {
 	tx.Delete(AttachmentKey(parent, child))
 	return tx.Note(at, changes.EdgeChange(changes.AttachmentRemoved, parent, child, t))

@@ -24,7 +24,7 @@ func (s *ScopeIDs) Find(v kv.View, name string) (uint32, bool, error) {
 			return 0, false, err
 		}
 	}
-	if s.id != 0 { // use the map only from the second scope on: most commands and queries have just one
+	if s.id != 0 { // allocate the cache's map only for a second scope: most commands and queries look up just one
 		if s.known == nil {
 			s.known = map[string]uint32{}
 		}

@@ -162,7 +162,8 @@ func (c *invariants) checkArchive(key, _ []byte) {
 	require(found, "there is no such constituent")
 }
 
-// parseRefPair parses a key with two references, of which the first ends with a zero byte.
+// parseRefPair parses a store key that names two DIDs, each by scope number and name. A zero byte ends the first
+// name.
 func parseRefPair(key []byte) (from, to kv.Ref) {
 	from, rest := mustGet2(kv.ParseRef0(bytes.Clone(key)))
 	return from, mustGet(kv.ParseRef(rest))

@@ -13,10 +13,10 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// lockTally is the recount of the locks of one rule.
+// lockTally counts the stored locks of one replication rule, to check the counters in the rule's record.
 type lockTally struct {
 	OK, Replicating, Stuck, Datasets, Unsettled uint64
-	// held is the locked files and bytes by RSE.
+	// held counts the files and bytes that the rule locks, by RSE number.
 	held map[uint32]rse.Tally
 }
 

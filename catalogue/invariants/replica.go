@@ -62,8 +62,8 @@ func splitFirstByte(key []byte) (byte, []byte) {
 	return key[0], key[1:]
 }
 
-// checkExpiry checks that an entry in the index of temporary unavailabilities refers to a declaration
-// that expires at that time.
+// checkExpiry checks that an entry in the expiry index, which holds a replica and a time, is valid: the replica
+// must have been declared temporarily unavailable, by a declaration that expires at that time.
 func (c *invariants) checkExpiry(key, _ []byte) {
 	e := mustGet(catalogue.ParseExpiryKey(append([]byte{kv.TableExpiry}, key...)))
 	ends := false
@@ -135,7 +135,8 @@ func parseTimeKey(key []byte) (at uint64, ref kv.Ref) {
 }
 
 // checkObsolete checks that an entry in the index of deletable replicas matches a replica's tombstone.
-// Tombstones from below feature level 8 are not in the index.
+// The tombstone is the time from which it may be deleted. Tombstones set before the cluster reached feature level
+// 8 are not in the index.
 func (c *invariants) checkObsolete(key, value []byte) {
 	at, file := parseQueueKey(key)
 	d := mustGet(did.MustLoad(c.v, file))

@@ -14,7 +14,8 @@ type scanCursor struct {
 	after []byte // the position after which to resume, or nil to start at the beginning
 }
 
-// cursorLifetime is how long an unused scanCursor stays valid, in microseconds.
+// cursorLifetime is how long the saved position of a scan of an RSE's replicas or copies stays valid without use,
+// in microseconds. After that, the scan starts from the beginning.
 const cursorLifetime = 10 * 60 * 1_000_000
 
 func (p *scanCursor) load(v kv.View, now int64) error {

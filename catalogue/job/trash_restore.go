@@ -17,10 +17,11 @@ import (
 )
 
 const (
-	// restoredKeep is the lifetime, in microseconds, of an unlocked replica that its owner has restored after
-	// the replica's rule was deleted or expired.
+	// restoredKeep is the time, in microseconds, for which a replica restored from the trash is kept if no rule
+	// locks it. It applies when the owner restores it after the replica's rule was deleted or expired.
 	restoredKeep = 7 * oneDay
-	// laterSnapshots is the maximum number of newer trash entries of the same file that a restore examines.
+	// laterSnapshots is the maximum number of newer trash entries of the same file that a restore examines to find
+	// the latest saved copy of the file's catalogue records.
 	laterSnapshots = 20
 	// datasetWork is the cost, in records, that reattaching a restored file to one dataset adds to the work of the
 	// restore. Each collection above the dataset adds one more.
@@ -244,8 +245,8 @@ func (p *restore) addReplica(tx changes.Tx, at kv.Stamp) error {
 	if err := rse.AdjustCounters(tx, at, &counters); err != nil || !p.file.Lost && p.file.BadSince == 0 {
 		return err
 	}
-	// Write the replica through ReplicaEdits, which clears the file's Lost and BadSince marks if the copy is
-	// good.
+	// The file is marked as lost or as having no good replica. Write the restored replica through ReplicaEdits,
+	// which clears those marks if the replica is good.
 	edits := catalogue.NewReplicaEdits(tx, at)
 	found, _, err := edits.FindRef(p.element, p.File)
 	if err != nil {
@@ -307,8 +308,9 @@ func (p *restore) awaitDataset(tx changes.Tx, at kv.Stamp, ref kv.Ref) error {
 	return err
 }
 
-// chargeAttachment charges the work of reattaching the file to a dataset, and reports whether that fits within
-// mostRestoreWork. Datasets in the file's own scope always fit.
+// chargeAttachment adds the cost, in records, of reattaching the restored file to a dataset to the restore's
+// total, and reports whether the total stays within the limit mostRestoreWork. Datasets in the file's own scope
+// always fit.
 func (p *restore) chargeAttachment(ancestors *did.Ancestors, ref kv.Ref, d *did.DID) (bool, error) {
 	if p.work += datasetWork; ref.Scope == p.File.Scope {
 		return true, nil
@@ -325,8 +327,9 @@ func (p *restore) chargeAttachment(ancestors *did.Ancestors, ref kv.Ref, d *did.
 	return err == nil, err
 }
 
-// fitsInto loads a dataset and reports whether the file can be reattached: it is the same dataset as
-// before, does not contain the file, and its size and event count would not overflow.
+// fitsInto loads a dataset and reports whether the restored file can be reattached to it: the dataset was not
+// created again since the file left it, does not contain the file, and its size and event count would not
+// overflow.
 func (p *restore) fitsInto(v kv.View, ref kv.Ref, events int64) (*did.DID, bool, error) {
 	d, found, err := did.Load(v, ref)
 	if err != nil || !found || d.Hidden || d.Type != command.TypeDataset || d.Created > p.seen || p.file.Bytes > did.MaxFileBytes-min(d.Size, did.MaxFileBytes) {

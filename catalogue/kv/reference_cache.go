@@ -7,7 +7,7 @@ import "sync"
 // Cached values are shared and must not be modified. It is safe for concurrent use.
 type ReferenceCache struct {
 	mu     sync.RWMutex
-	tables [cacheTables]any // one map per table
+	tables [cacheTables]any // one map of cached values per kind of data, indexed by CacheTable
 }
 
 // CacheTable names a table of a ReferenceCache, which has one type of key and one of value.
@@ -15,16 +15,16 @@ type CacheTable int
 
 // The tables of a ReferenceCache.
 const (
-	CacheRSEIDs           CacheTable = iota // numbers of RSEs by name
+	CacheRSEIDs           CacheTable = iota // caches the numeric id of each RSE, by name
 	CacheRSEs                               // RSEs by number
 	CacheListedRSEs                         // the details of RSEs that replica lists need
 	CacheNameSchema                         // a single entry: the cluster's name schema
 	CacheSelections                         // a single entry: the RSEs that expressions select (rse.selections)
 	CachePermissions                        // the permission that applies to an action, by action
 	CacheInactiveAccounts                   // whether an account is suspended or deleted, by name
-	CacheCopyLimits                         // a single entry: all limits on running copies
-	CacheCopyBounds                         // the limits on running copies that apply at an RSE, by RSE number
-	CacheScopeIDs                           // scopes by name
+	CacheCopyLimits                         // a single entry: all limits on the number of concurrent file transfers
+	CacheCopyBounds                         // the limits on concurrent file transfers at an RSE, by RSE number
+	CacheScopeIDs                           // caches the lookup of a scope's numeric id, by scope name
 	CacheScopeNames                         // names of scopes by number
 	CacheTrust                              // whether an account is trusted to confirm replicas at an RSE
 	CacheOverlaps                           // the RSEs that share storage with an RSE, by account and RSE

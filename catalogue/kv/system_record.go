@@ -10,11 +10,12 @@ import (
 // SchemaVersion is the version of the store's table layout. It is the same in all releases of Dapple.
 const SchemaVersion = 4
 
-// Names of the system keys; they are stored.
+// Names of the records in the system table, which describe the cluster and its store. The names are part of the
+// keys on disk, so they must not change.
 const (
-	systemSchema  = "schema"  // schema version
+	systemSchema  = "schema"  // version of the store's table layout
 	SystemCluster = "cluster" // cluster id, 16 bytes
-	systemClock   = "clock"   // revision and log time
+	systemClock   = "clock"   // revision of the last command, and time of the last Raft log entry
 	// systemReplaced names the record of the cluster's former ids, 16 bytes each. A cluster gets a new id whenever it
 	// is recovered from one member.
 	systemReplaced = "replaced"
@@ -94,7 +95,8 @@ func Clock(v View) (revision uint64, time int64, err error) {
 	return revision, time, nil
 }
 
-// PutClock stores the values that Clock returns. Only the state machine calls it.
+// PutClock stores the revision of the last command, and the time of the last Raft log entry in microseconds. Only
+// the state machine calls it.
 func PutClock(tx Writer, revision uint64, time int64) {
 	b := binary.AppendUvarint([]byte{SystemFormat}, revision)
 	tx.Put(SystemKey(systemClock), binary.AppendVarint(b, time))
@@ -125,7 +127,7 @@ func NextID(v View, kind IDKind) (uint32, error) {
 	return uint32(next), nil
 }
 
-// PutNextID stores the first unused number of a kind, which NextID returns next.
+// PutNextID stores the numeric id that the next new account, scope or RSE gets, depending on kind.
 func PutNextID(tx Writer, kind IDKind, next uint32) {
 	putSystemNumber(tx, "next/"+string(kind), uint64(next))
 }
@@ -133,7 +135,7 @@ func PutNextID(tx Writer, kind IDKind, next uint32) {
 // SystemCount returns the value of a named counter in the replicated state, or 0 if it is not set.
 func SystemCount(v View, name string) (uint64, error) { return systemNumber(v, "count/"+name) }
 
-// PutSystemCount stores the number that SystemCount returns.
+// PutSystemCount stores the value of a named counter in the replicated state.
 func PutSystemCount(tx Writer, name string, n uint64) { putSystemNumber(tx, "count/"+name, n) }
 
 func systemNumber(v View, name string) (uint64, error) {

@@ -14,9 +14,9 @@ import (
 type ListedDID struct {
 	did.FullName
 	Type command.DIDType
-	// Bytes is the size of a file that is listed without a parent.
+	// Bytes is the file's size. It is set only at the top level of a scope's list, not for files below a collection.
 	Bytes uint64
-	// Parent is the collection under which the DID is listed, or nil at level 0.
+	// Parent is the collection under which the DID is listed, or nil at the top level of a scope's list.
 	Parent *did.FullName
 	Level  int
 }

@@ -45,7 +45,7 @@ func recordsAt(v kv.View, rses ...uint32) iter.Seq2[foundDID, error] {
 	})
 }
 
-// recordsFrom returns the DIDs that a source finds in all scopes.
+// recordsFrom returns the DIDs of all scopes that the scan function source visits.
 func recordsFrom(v kv.View, source kv.Source) iter.Seq2[foundDID, error] {
 	return recordsIn(v, source, []byte{kv.TableDID}, []byte{kv.TableDID + 1})
 }
@@ -107,7 +107,7 @@ type parentCursor struct {
 	more bool
 }
 
-// childParent is a key of kv.TableParent.
+// childParent is a DID and a collection that it is attached to: a decoded key of the index of parents.
 type childParent struct{ child, parent kv.Ref }
 
 func parseChildParent(key, _ []byte) (p childParent, err error) {
@@ -139,7 +139,8 @@ func (c *parentCursor) advance() (err error) {
 	return err
 }
 
-// appendParents appends the names of the parents of a DID, whose record is d, in the order of did.ScanParentRefs.
+// appendParents appends the names of the parents of a DID, whose record is d. The parent that d itself names comes
+// first, then those from the index of parents.
 func (c *parentCursor) appendParents(ref kv.Ref, d *did.DID, names []did.FullName) ([]did.FullName, error) {
 	c.refs = c.refs[:0]
 	if len(d.Home) > 0 {

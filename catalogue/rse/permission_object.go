@@ -13,7 +13,7 @@ func (r *RSE) Places(kv.View) ([]account.Place, error) {
 // Several is a list of RSEs that a permission check treats as one object.
 type Several []*RSE
 
-// Places implements account.Object.
+// Places implements account.Object: it returns the name and attributes of each RSE for a permission check.
 func (s Several) Places(kv.View) ([]account.Place, error) {
 	places := make([]account.Place, len(s))
 	for i, r := range s {

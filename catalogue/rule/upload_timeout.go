@@ -16,7 +16,8 @@ import (
 // fails, so that its rules can continue. An upload that has arrived may lack a rule, because Rucio's client
 // creates none for a copy of a known file. The uploading account then gets a rule, if it has the quota.
 
-// maxUploadRules is the maximum number of uploads that get a rule from one command.
+// maxUploadRules is the maximum number of replication rules that one command creates for uploaded files that no
+// rule protects.
 const maxUploadRules = 50
 
 // EndTemporary executes command.ExpireUnavailable. It makes replicas available again whose temporary unavailability
@@ -35,7 +36,7 @@ func EndTemporary(tx changes.Tx, at kv.Stamp, c *command.ExpireUnavailable) ([]b
 	if err != nil || len(unlocked) == 0 {
 		return answer, err
 	}
-	if err := Follow(tx, at); err != nil { // new rules must see the new replica states
+	if err := Follow(tx, at); err != nil { // update existing locks to the changed replica states before adding rules
 		return nil, err
 	}
 	return answer, addUploadRules(tx, at, unlocked)

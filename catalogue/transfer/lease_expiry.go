@@ -34,7 +34,7 @@ func endLeases(tx changes.Tx, now int64) error {
 	return nil
 }
 
-// leaseEntryReader returns a function that loads the request for an entry of kv.TableCopyLease.
+// leaseEntryReader returns a function that loads the transfer request named by a key in the index of movers' leases.
 func leaseEntryReader(v kv.View) func(key, _ []byte) (*Request, error) {
 	return func(key, _ []byte) (*Request, error) {
 		element, file, err := ParseLease(key[1:])
@@ -45,7 +45,8 @@ func leaseEntryReader(v kv.View) func(key, _ []byte) (*Request, error) {
 	}
 }
 
-// ParseLease decodes a key of kv.TableCopyLease, without the table's byte.
+// ParseLease returns the destination RSE's number and the file from a key in the index of running transfers by
+// lease expiry (kv.TableCopyLease). key must not include the first byte, which identifies the table.
 func ParseLease(key []byte) (element uint32, file kv.Ref, err error) {
 	_, key, err = kv.ParseNumber(key)
 	if err != nil {

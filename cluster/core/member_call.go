@@ -13,12 +13,14 @@ import (
 
 const (
 	// callTrips is the number of round trips that a timeout allows for. The first call on a connection
-	// takes five: TCP, TLS, the proof of the key, the hello and the call. One more is for DNS.
+	// takes five: TCP, TLS, the proof of the cluster key, the handshake's hello message and the call. One more is
+	// for DNS.
 	callTrips = 6
 	// dialTime is the timeout for connecting to a member. It is ten of the longest supported round trips, which
 	// leaves time to resend a lost packet.
 	dialTime = 4 * time.Second
-	// usualHeartbeat is the heartbeat timeout for which the time limits of calls are chosen.
+	// usualHeartbeat is the Raft heartbeat timeout that the timeouts of calls between nodes assume. If a longer
+	// one is configured, those timeouts grow in proportion.
 	usualHeartbeat = 500 * time.Millisecond
 )
 

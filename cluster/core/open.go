@@ -14,7 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
-// Listen opens the port between nodes. The node accepts connections only after Transport.Start.
+// Listen opens the TCP port for traffic from other nodes. The node accepts connections only after Transport.Start.
 func (c *Core) Listen(methods map[byte]transport.Method, isMember func(transport.Peer) bool) (err error) {
 	if err = c.Config.validate(); err != nil {
 		return err
@@ -67,7 +67,7 @@ func (c *Core) openStore() (err error) {
 	return nil
 }
 
-// noteFailedWrite counts and logs a failed write to the log, and fails the node if it must not continue.
+// noteFailedWrite counts and logs a failed write to the Raft log. It stops the node if the error requires a restart.
 func (c *Core) noteFailedWrite(err error) {
 	const message = "a write to the log has failed"
 	c.failedWrites.Inc()
@@ -91,7 +91,7 @@ func (c *Core) checkFolder() error {
 	return nil
 }
 
-// Collectors returns the metrics of the port and the log.
+// Collectors returns the Prometheus metrics of the traffic between nodes and of writes to the Raft log.
 func (c *Core) Collectors() []prometheus.Collector {
 	return append(c.Transport.Collectors(), c.appends, c.failedWrites)
 }

@@ -136,7 +136,8 @@ func (s *Store) setNumber(key []byte, value uint64) error {
 	return s.Set(key, binary.BigEndian.AppendUint32(b, numberSum(key, b)))
 }
 
-// GetUint64 reads a number and verifies it, unless an earlier version has stored it.
+// GetUint64 reads a number that Raft has stored, such as the current term, and verifies its checksum. Numbers that
+// an earlier version has stored have no checksum.
 func (s *Store) GetUint64(key []byte) (uint64, error) {
 	b, err := s.Get(key)
 	if err != nil {

@@ -77,7 +77,7 @@ type earlyPipeline struct {
 	raft      *atomic.Pointer[raft.Raft]
 	offers    chan *raft.AppendEntriesRequest // entries to send while the leader still writes them to its own log
 	responses chan raft.AppendFuture
-	asked     chan struct{} // signals that Raft has asked to send further entries (see reached)
+	asked     chan struct{} // signals that Raft has asked to send further entries to the follower
 	reached   atomic.Uint64 // highest log index that Raft has asked to send, and so has written locally
 	done      chan struct{}
 	leave     func()

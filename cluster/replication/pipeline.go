@@ -16,7 +16,7 @@ type pipeline struct {
 	raft.AppendPipeline // of raft.NetworkTransport
 
 	responses chan raft.AppendFuture
-	answered  func(f raft.AppendFuture) // called with each response before Raft sees it
+	answered  func(f raft.AppendFuture) // called with each response of the follower before Raft sees it
 	closed    func(p *pipeline)         // called once, when Raft closes the pipeline
 	done      chan struct{}
 	once      sync.Once

@@ -7,7 +7,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// candidateSeparator stands between the address and the server id of a candidate. No address contains it.
+// candidateSeparator separates the candidate's address from its server id in a Raft vote request. No address
+// contains it.
 var candidateSeparator = []byte{0}
 
 // nameCandidate adds the candidate's server id to the address in a vote request. Raft records a vote

@@ -17,11 +17,12 @@ type digestComparison struct {
 	agreed string            // the digest that a majority of the voters has; empty if it is not known
 	differ []string          // members that have another digest than the majority, or all if there is no majority
 	last   uint64            // the last index at which a majority of the voters had the same digest
-	rounds int               // polls since the comparison began
+	rounds int               // number of times that the members' digests were evaluated at the compared log index
 }
 
-// beginAt begins a comparison with this node's digest at an index, unless that comparison is in progress. It
-// returns the digest on which a majority agrees, or "" if that is not known yet.
+// beginAt begins comparing the members' digests of the replicated state with own, this node's digest at a log
+// index, unless that comparison is in progress. It returns the digest on which a majority agrees, or "" if that is
+// not known yet.
 func (c *digestComparison) beginAt(index uint64, own string) (agreed string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -60,7 +61,7 @@ func (c *digestComparison) evaluateDigests(self string, servers []raft.Server, l
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !leads {
-		c.index = 0 // makes beginAt start a new comparison, even at the same index
+		c.index = 0 // no longer the leader: end the comparison, so that a later one starts over even at the same index
 	}
 	if c.index == 0 {
 		news, c.differ = len(c.differ) > 0, nil
@@ -75,7 +76,7 @@ func (c *digestComparison) evaluateDigests(self string, servers []raft.Server, l
 	several, silent := c.findMajority(servers, known)
 	c.rounds++
 	if c.agreed == "" && silent && (!several || c.rounds <= silentVoterPolls) {
-		return "", c.differ, false // no verdict for this index yet, so keep the previous one
+		return "", c.differ, false // no majority for one digest yet, so keep the previous list of differing members
 	}
 	for _, s := range servers {
 		member := string(s.ID)

@@ -18,7 +18,8 @@ const (
 	largeBytes = 16 << 10
 )
 
-// Queue holds proposals until they are sent. It is safe for concurrent use.
+// Queue holds proposed write commands until they are sent to the leader or appended to the Raft log. It is safe
+// for concurrent use.
 type Queue struct {
 	// Admission decides which proposals are accepted. It counts them until they are finished, also
 	// after they were sent.
@@ -52,7 +53,8 @@ func (q *Queue) Admit(account string, bodies overload.Load) *command.Error {
 	return queueFull(q.Admission.Refusal(account, 0, bodies, false))
 }
 
-// queueFull returns the error of a refusal, nil if there is none.
+// queueFull returns a CodeQueueFull error whose message is refusal, the reason why a write was not queued. It
+// returns nil if refusal is empty.
 func queueFull(refusal string) *command.Error {
 	if refusal == "" {
 		return nil
@@ -129,7 +131,7 @@ func (q *Queue) worthEntry() bool {
 
 func (q *Queue) releaseProposal(p *Proposal) { q.Admission.Finish(p.issuer, p.size, p.forwarded) }
 
-// requeue puts proposals of this node back to the front.
+// requeue puts this node's own proposals back at the front of the queue after a failed attempt to send them.
 func (q *Queue) requeue(ps []*Proposal) {
 	if len(ps) == 0 {
 		return
@@ -145,7 +147,7 @@ func (q *Queue) requeue(ps []*Proposal) {
 	signalChannel(q.wake)
 }
 
-// signalChannel sends a token unless c holds one.
+// signalChannel wakes the receiver of c without blocking. It does nothing if a signal is already pending.
 func signalChannel(c chan struct{}) {
 	select {
 	case c <- struct{}{}:
@@ -178,7 +180,7 @@ func (q *Queue) takeGroup(count, size int, own, large bool) (taken []*Proposal) 
 	return taken
 }
 
-// takeForwarded removes all forwarded proposals and returns them.
+// takeForwarded removes from the queue all proposals that other nodes have forwarded to this one, and returns them.
 func (q *Queue) takeForwarded() (taken []*Proposal) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -15,7 +15,8 @@ const maxOpen = 1 << 16
 // Session numbers the commands of this node and knows which are pending. It is safe for
 // concurrent use.
 type Session struct {
-	// id names the session to the state machine. It never changes.
+	// id identifies this node's sequence of commands, so that the state machine can recognize a retried command.
+	// It never changes.
 	id command.SessionID
 
 	mu     sync.Mutex
@@ -24,7 +25,8 @@ type Session struct {
 	ended  map[uint64]bool // sequence numbers above lowest whose commands have finished
 }
 
-// newSession returns a session with a random id. The state machine does not know it yet.
+// newSession returns a session, which numbers this node's commands, with a random id. The session is not yet
+// registered with the state machine.
 func newSession() (*Session, error) {
 	s := &Session{next: 1, lowest: 1, ended: map[uint64]bool{}}
 	_, err := rand.Read(s.id[:])
@@ -62,7 +64,8 @@ func (s *Session) lowestOpen() uint64 {
 	return s.lowest
 }
 
-// isFull reports whether new commands must wait until the oldest pending one has finished.
+// isFull reports whether new commands must wait until the oldest pending one has finished, because sequence
+// numbers may run only a limited distance (maxOpen) ahead of it.
 func (s *Session) isFull() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

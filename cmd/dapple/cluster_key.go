@@ -7,7 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
-// clusterKeyCmd makes a cluster key.
+// clusterKeyCmd generates a cluster key, the shared secret with which nodes authenticate each other.
 type clusterKeyCmd struct {
 	cli.Result `embed:""`
 }

@@ -167,7 +167,7 @@ func replaceAliases(parser *kong.Kong, args []string) []string {
 }
 
 // selectsByOwner reports whether the user gave --account to a command that also has --owner. Users confuse the two
-// flags.
+// flags: --account names the account to act as, while --owner selects what belongs to an account.
 func selectsByOwner(parsed *kong.Context) bool {
 	owner, account := false, false
 	for _, flag := range parsed.Flags() {

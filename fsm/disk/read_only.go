@@ -17,7 +17,8 @@ func ReadOnly(fs vfs.FS) vfs.FS {
 	return f
 }
 
-// sharedLocks is a file system whose locks need no permission to write and create no file.
+// sharedLocks is a file system whose Lock method takes a shared (read) lock. It needs no write permission and
+// creates no lock file, so a store can be opened read-only.
 type sharedLocks struct{ vfs.FS }
 
 func (f sharedLocks) Unwrap() vfs.FS { return f.FS }

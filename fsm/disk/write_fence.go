@@ -27,7 +27,8 @@ type Fence struct {
 	syncFailed func(error)
 }
 
-// NewFence returns a file system that passes writes to fs until Raise is called.
+// NewFence returns a file system that passes writes to fs until its Raise method is called, and refuses all writes
+// afterwards.
 func NewFence(fs vfs.FS) *Fence { return &Fence{FS: fs, raised: &atomic.Bool{}} }
 
 // ForPebble returns a Fence that stops writes together with f. It passes the errors of syncing a folder to

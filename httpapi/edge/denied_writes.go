@@ -36,7 +36,7 @@ func newDeniedWrites() (*deniedWrites, error) {
 	return &deniedWrites{now: time.Now, seen: seen}, err
 }
 
-// admitWrite returns a LimitError if the account's writes have been refused too often.
+// admitWrite returns a LimitError if the account's writes have been denied for lack of permission too often in a row.
 func (r *deniedWrites) admitWrite(account string) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()

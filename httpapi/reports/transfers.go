@@ -28,7 +28,7 @@ func newLastDay(d *transfer.Day) lastDay {
 	return day
 }
 
-// transfersLine describes the progress of the copies to an RSE.
+// transfersLine is a line of the transfer report: the progress of the file transfers to one RSE.
 type transfersLine struct {
 	RSE     string `json:"rse"`
 	Waiting uint64 `json:"waiting"`

@@ -27,7 +27,8 @@ var errJSON = errors.New("malformed JSON")
 // maxJSONDepth bounds nesting, as encoding/json does.
 const maxJSONDepth = 10_000
 
-// CommandReader builds a command from the fields of a body, which may name at most limit items.
+// CommandReader builds a command from the fields of a JSON request body. The body may list at most limit items,
+// such as files.
 type CommandReader func(fields Object, limit int) (command.Type, proto.Message, error)
 
 // ReadCommand parses a body that must be a JSON object, and calls read to build its command.

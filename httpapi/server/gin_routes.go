@@ -11,7 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// ginRoute is a route as it is registered with gin, where a *name variable matches only one path segment.
+// ginRoute is a route as it is registered with gin, where a path variable that may contain slashes (written *name)
+// matches only one path segment.
 type ginRoute struct {
 	row  *edge.Route
 	keys []string // the names of the path's variables, in order
@@ -74,7 +75,8 @@ func (g *ginRoute) decodeParams(raw gin.Params) (params gin.Params, ok bool) {
 		return nil, false
 	}
 	if len(raw) > 0 {
-		// Decoding in place is safe even if it fails midway, because the resolver reads the URL and not raw.
+		// Unescape gin's path variables in place. That is safe even if it fails midway, because the fallback
+		// router parses the URL again and does not use them.
 		params = raw
 	}
 	for i, p := range raw {

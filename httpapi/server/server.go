@@ -36,7 +36,7 @@ type Server struct {
 	accessLog   io.Writer // receives a line per request; nil disables the access log
 	plain       struct {
 		sync.Mutex
-		listeners []*plainhttp.Listener // the fast-path listeners; empty if net/http serves all requests
+		listeners []*plainhttp.Listener // serve short requests faster than net/http does; empty if net/http serves all
 		off       bool
 	}
 	spans requestSpans
@@ -103,7 +103,7 @@ func httpVersions(http2 bool) *http.Protocols {
 	return p
 }
 
-// newEngine makes the gin engine without routes. Paths that gin does not know go to the resolver.
+// newEngine makes the gin engine without routes. Paths that gin cannot match go to this package's own router.
 func (s *Server) newEngine() *gin.Engine {
 	// The mode is global to the process. Release mode keeps gin from printing.
 	gin.SetMode(gin.ReleaseMode)
@@ -141,7 +141,7 @@ func (s *Server) AfterLast(f func()) { s.afterLast = append(s.afterLast, f) }
 
 // Handler returns the HTTP handler, for use without Serve.
 func (s *Server) Handler() http.Handler {
-	// Look up s.engine for each request, because Mount replaces it.
+	// Look up the gin engine for each request, because mounting the routes later replaces it.
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.engine.ServeHTTP(w, r) })
 }
 

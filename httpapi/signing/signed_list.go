@@ -36,7 +36,8 @@ func (s Signer) List(req *edge.Request, v kv.View, seconds int64) List {
 	return List{signer: s, req: req, v: v, seconds: int(min(max(seconds, 0), maxSeconds))}
 }
 
-// Enabled reports whether Sign may sign any PFN.
+// Enabled reports whether URL signing is on for this replica list: keys are configured, and the lifetime of
+// signatures is above 0.
 func (l *List) Enabled() bool { return l.seconds > 0 && l.signer.Keys != "" }
 
 // Sign returns the signed form of an https PFN at an RSE with the attribute sign_url, if the account
@@ -49,7 +50,8 @@ func (l *List) Sign(element *rse.RSE, pfn string) string {
 	return l.SignWhole(element, pfn)
 }
 
-// SignWhole is like Sign, but treats a ? as part of the path.
+// SignWhole returns the signed form of an https PFN at an RSE that signs URLs, or else the PFN unchanged. It
+// treats a ? as part of the path, whereas Sign leaves such a PFN unsigned.
 func (l *List) SignWhole(element *rse.RSE, pfn string) string {
 	rest, isHTTPS := strings.CutPrefix(pfn, "https://")
 	if !isHTTPS {

@@ -23,7 +23,8 @@ import (
 // services are the kinds of object store. Google's accepts S3 signatures with HMAC keys.
 var services = [...]string{"gcs", "s3", "swift"}
 
-// storeKey holds the credentials of one RSE from the file, as in Rucio's rse-accounts.cfg.
+// storeKey holds the credentials for signing URLs at one RSE's object store. It is an entry of the key file, which
+// has the format of Rucio's rse-accounts.cfg.
 type storeKey struct {
 	AccessKey string `json:"access_key"`
 	SecretKey string `json:"secret_key"`

@@ -28,7 +28,8 @@ type View interface {
 	kv.View
 	// Index is the log index of the last entry in the view.
 	Index() uint64
-	// Generation returns the value that Reader.Generation had when the view was opened, or 0 if it is not known.
+	// Generation returns a number that changes whenever an account, identity, scope, token or RSE changes, as of
+	// the time when the view was opened. 0 means that it is not known.
 	Generation() uint64
 	// Close releases the view.
 	Close()
@@ -68,6 +69,7 @@ type Freshness interface {
 // Clock is the time of the cluster. A Freshness may implement it. Otherwise the node uses its own clock.
 type Clock interface {
 	// CheckTime returns the time of the cluster, and an error with a command.Error in its chain if this node's own
-	// clock is wrong. The result held is unused: a cluster node always returns 0. CheckTime does not block.
+	// clock is wrong. The second result, held, has no meaning: a cluster node always returns 0. CheckTime does not
+	// block.
 	CheckTime() (now time.Time, held time.Duration, err error)
 }

@@ -62,8 +62,8 @@ func (r *Rights) MayGiveUp(v kv.View, l *Lock) (bool, error) {
 }
 
 // mayDelete reports whether the account with the number id has the right to delete the replica of a lock. It has
-// that right if it owns the file or its scope, may delete replicas at the RSE, or is trusted there (IsTrusted).
-// Below feature level 11, the only trusted accounts that count are administrators.
+// that right if it owns the file or its scope, may delete replicas at the RSE, or is trusted to confirm replicas
+// there. Below feature level 11, the only trusted accounts that count are administrators.
 func (r *Rights) mayDelete(v kv.View, id uint32, l *Lock) (bool, error) {
 	if id == l.Record.Account {
 		return true, nil

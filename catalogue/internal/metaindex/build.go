@@ -8,13 +8,15 @@ import (
 )
 
 // Prefixes of system keys, each followed by a metadata key. They store the progress of building the index of that key,
-// and the progress of deleting its entries after the key was removed from Setting.
+// and the progress of deleting its entries after the key was removed from the cluster setting that lists the
+// indexed metadata keys.
 const (
 	systemBuilt    = "indexed/"
 	systemClearing = "unindexed/"
 )
 
-// Start marks the index of GUIDs as complete in a catalogue that has no DIDs yet.
+// Start marks the index of the files' GUID metadata as complete. Call it for a new catalogue, which has no DIDs to
+// index yet.
 func Start(tx kv.Writer) { kv.PutIndexProgress(tx, systemBuilt+GUID, nil, true) }
 
 // ChangeKeys handles a change, from old to value, of the cluster setting that lists the indexed metadata keys. It
@@ -93,11 +95,11 @@ type work struct {
 	tx      kv.Writer
 	termsOf TermsOf
 	keys    []string
-	left    int64 // remaining budget, in record reads
+	left    int64 // number of records that this round of index maintenance may still read
 }
 
-// Decoding bytesPerRead bytes of metadata costs as much as reading one record. Writing an entry costs
-// readsPerEntry reads.
+// Background work on the metadata index has a budget, counted in record reads. Decoding bytesPerRead bytes of
+// metadata counts as one read. Writing an index entry counts as readsPerEntry reads.
 const bytesPerRead, readsPerEntry = 256, 2
 
 func (w *work) chargeRead(size int) { w.left -= 1 + int64(size/bytesPerRead) }

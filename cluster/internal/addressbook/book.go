@@ -14,7 +14,7 @@ import (
 const (
 	// maxHints is the maximum number of reported addresses that are kept per member.
 	maxHints = 4
-	// hintLifetime is the time for which an address is still tried after it was last reported.
+	// hintLifetime is the time for which a member's unverified address is still tried after a peer last reported it.
 	hintLifetime = time.Minute
 )
 
@@ -32,7 +32,7 @@ type Book struct {
 // member holds the information gathered about one member since its listed address last changed.
 type member struct {
 	listed string
-	found  string // address at which the member was found, used instead of listed; empty for none
+	found  string // verified address to dial instead of the one in the Raft membership; empty for none
 	state  state  // outcome of the last contact at the address in use
 	hints  []hint // unverified addresses that peers have reported, oldest first
 }
@@ -111,8 +111,8 @@ func (b *Book) Worked(id, listed, address string) {
 	}
 }
 
-// Failed records that a member did not respond at an address. After a failed dial, the listed address
-// is used again. A failed call keeps the address, because the member may only be slow.
+// Failed records that a member did not respond at an address. After a failed dial, the address in the Raft
+// membership (listed) is used again. A failed call keeps the address, because the member may only be slow.
 func (b *Book) Failed(id, listed, address string, dial bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -13,7 +13,7 @@ const LongestRoundTrip = 400 * time.Millisecond
 // ignores longer stalls, but follows a change of the network later.
 const window = 5
 
-// samples are the latest measurements of one round trip.
+// samples are the latest measurements of the round-trip time to one peer.
 type samples struct {
 	latest [window]time.Duration
 	count  int

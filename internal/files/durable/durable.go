@@ -11,7 +11,7 @@ import (
 	"syscall"
 )
 
-// syncFile is replaced in tests.
+// syncFile flushes a file to disk. It is a variable so that tests can replace it.
 var syncFile = (*os.File).Sync
 
 // WriteFile replaces the file at path with one that has the content and mode 0600.

@@ -19,7 +19,8 @@ const maxEntry = 4 << 20
 
 var errBreaksOff = fmt.Errorf("the listing breaks off, or has an entry of more than %d bytes: copy it again", maxEntry)
 
-// synCatEntry is a file in SynCat XML. dCache writes elements, and DPM attributes.
+// synCatEntry describes one file in a storage dump in the SynCat XML format. The storage system dCache writes a
+// file's details as child elements, and DPM writes them as XML attributes.
 type synCatEntry struct {
 	Name          string `xml:"name,attr"`
 	SizeAttribute string `xml:"size,attr"`

@@ -18,11 +18,12 @@ import (
 )
 
 const (
-	// queueBytes bounds the lines that wait for one file.
+	// queueBytes is the maximum total size of the log lines that wait to be written to one file.
 	queueBytes = 16 << 20
 	// closeTimeout is the maximum time that Close and ReopenAll wait for a file.
 	closeTimeout = 2 * time.Second
-	// confirmTimeout is the maximum time that a confirmed write waits for its file.
+	// confirmTimeout is the maximum time that a writer from File.Confirmed waits until its log line is written to
+	// the file.
 	confirmTimeout = time.Second
 )
 
@@ -34,7 +35,7 @@ type File struct {
 	*logqueue.Queue
 	out      *output
 	logger   *slog.Logger
-	dropping atomic.Bool // the dropping of lines has been logged
+	dropping atomic.Bool // set once a warning has been logged that this file is dropping lines
 }
 
 // Open opens a file to append to, and fails if it cannot be written. At 100 MiB the file is renamed
@@ -123,7 +124,7 @@ func ReopenAll() {
 type output struct {
 	io.WriteCloser
 	regular bool
-	stale   atomic.Bool // the next write opens the path again
+	stale   atomic.Bool // if set, the next write reopens the log file, which may have been renamed
 }
 
 func (o *output) Write(p []byte) (int, error) {
@@ -133,10 +134,10 @@ func (o *output) Write(p []byte) (int, error) {
 	return o.WriteCloser.Write(p)
 }
 
-// stream is a named pipe or a device.
+// stream is a log destination that is a named pipe or a device, and so is not rotated.
 type stream struct {
 	path string
-	file *os.File // nil while it is closed
+	file *os.File // the open pipe or device, or nil while it is closed
 }
 
 func (s *stream) Write(p []byte) (n int, err error) {

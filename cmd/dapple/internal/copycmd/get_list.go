@@ -106,7 +106,8 @@ func (l *fileList) close() {
 	_ = os.Remove(l.file.Name())
 }
 
-// targetPath returns the path of a file below the target. Some schemas have names that begin with a slash.
+// targetPath converts a file's DID name to a path relative to the download folder. It drops a leading slash, which
+// some naming conventions use.
 func targetPath(name string) (string, error) {
 	for part := range strings.SplitSeq(name, "/") {
 		if part == ".." || isOwnName(part) {

@@ -72,7 +72,7 @@ func (p *part) lockFile() (locked bool, err error) {
 	// With O_NONBLOCK, package os needs four fewer system calls to open the file.
 	p.file, err = p.folder.OpenFile(p.name, os.O_RDWR|os.O_CREATE|os.O_EXCL|syscall.O_NONBLOCK, partMode)
 	if errors.Is(err, fs.ErrExist) {
-		if info, err := p.folder.Lstat(p.name); err == nil && !info.Mode().IsRegular() { // a link would lead to another file
+		if info, err := p.folder.Lstat(p.name); err == nil && !info.Mode().IsRegular() { // never write through a symbolic link
 			return false, p.folder.Remove(p.name)
 		}
 		if p.file, err = p.folder.OpenFile(p.name, os.O_RDWR, 0); errors.Is(err, fs.ErrNotExist) {
@@ -155,7 +155,8 @@ func (w partWriter) Write(b []byte) (int, error) {
 	return n, nil
 }
 
-// updateSize updates p.size after a failed attempt. If damaged is set, it truncates the temporary file instead.
+// updateSize measures the temporary file after a failed download attempt, so that the next attempt can resume at
+// its end. If damaged is set, it empties the file instead.
 func (p *part) updateSize(damaged bool) error {
 	defer p.busy()()
 	if damaged {
@@ -191,7 +192,7 @@ func (p *part) isTaken() bool {
 // the wrong checksum.
 func (p *part) renameToFinal(overwrite bool) error {
 	if overwrite && p.isTaken() {
-		// A healthy disk may need minutes for a large file, so this does not count as a stall.
+		// A healthy disk may need minutes to sync a large file, so this time does not count as a stalled download.
 		if err := p.file.Sync(); err != nil {
 			p.abandonFile(false)
 			return targetError{err}

@@ -16,10 +16,10 @@ import (
 // replicas is the number of replicas per file.
 type workload struct {
 	batch, files, replicas int
-	minFiles               int  // the minimum for Config.Files
+	minFiles               int  // the fewest files that setup must register for this workload (Config.Files)
 	ordered                bool // each request uses the next batch of the files registered during setup, all at one RSE
 	dataset                int  // files per dataset, or allFiles for a single dataset
-	dappleOnly             bool // uses a route that only Dapple has
+	dappleOnly             bool // uses an API route that Dapple has and Rucio lacks
 	needsQuota             bool // the account needs quota at the RSEs
 	generate               func(p *plan, client int) httpload.Generator
 	// background, if set, runs concurrently with the requests, which stop when it returns. All files are then at one RSE.

@@ -19,7 +19,8 @@ type badEdit struct {
 	key      did.BadKey
 	rse      *rse.RSE
 	declared did.BadReplica
-	// renews is set if the edit updates an existing declaration, which keeps its creation time and size.
+	// renews is set if the edit updates an existing declaration that the replica is bad, instead of adding one.
+	// That declaration keeps its creation time and size.
 	renews   bool
 	from, to command.BadState
 }
@@ -43,7 +44,8 @@ func (e *badEdits) move(rse *rse.RSE, ref kv.Ref, from, to command.BadState) {
 	e.list = append(e.list, badEdit{key: did.BadKey{RSE: rse.ID, Ref: ref}, rse: rse, from: from, to: to})
 }
 
-// write stores the collected changes to declarations, in order. It returns an error only if the store fails.
+// write stores the collected changes to bad-replica declarations, in order. It returns an error only if the store
+// fails.
 func (e *badEdits) write(tx changes.Tx, at kv.Stamp) error {
 	// looked caches whether the RSE of the previous edit has any bad-replica declaration in a given state. Most
 	// RSEs have none, so one lookup covers many replicas.

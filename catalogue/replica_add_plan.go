@@ -17,7 +17,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// replicaPlan holds the validated files that a command registers at one RSE. Its write method must run in the same command.
+// replicaPlan holds the validated files that a command registers at one RSE. The same command must store them, by
+// calling write, because they were validated against the current state.
 type replicaPlan struct {
 	rse     *rse.RSE
 	account uint32
@@ -35,7 +36,8 @@ type plannedFile struct {
 	scope string
 	d     *did.DID
 	meta  []did.MetadataEntry
-	// isNew is set if the file becomes a DID, isKept if its replica already exists.
+	// isNew is set if the file is not in the catalogue yet, so the command creates its DID. isKept is set if the
+	// file already has a replica at the RSE.
 	isNew, isKept bool
 	// vouches is set if the account is trusted at the RSE, or owns the file or its scope.
 	vouches bool
@@ -59,8 +61,8 @@ type plannedFile struct {
 	former *did.DID
 }
 
-// checkNewReplicas validates files for registration at an RSE and returns the plan. It checks neither
-// permissions nor the RSE's availability. If report is not nil, a refused file is recorded there and
+// checkNewReplicas validates files for registration at an RSE and returns the files and replicas to store. It
+// checks neither permissions nor the RSE's availability. If report is not nil, a refused file is recorded there and
 // skipped. attached is nil unless the command also attaches the files.
 func checkNewReplicas(v kv.View, at kv.Stamp, rse *rse.RSE, files []*command.NewFile, attached *attachedFiles, report *refusals) (*replicaPlan, error) {
 	if rse.Volatile {
@@ -165,7 +167,8 @@ type planCheck struct {
 	tombstone int64
 	// uploads is set if new COPYING replicas record the uploading account, since feature level 9.
 	uploads bool
-	// records and replicas provide the memory for the plan's records in one allocation each.
+	// records and replicas hold the DID and replica records of all files being registered, so that each kind needs
+	// only one allocation.
 	records  []did.DID
 	replicas []did.Replica
 	key      []byte

@@ -37,8 +37,8 @@ func (l *replicaListWaitingCmd) Run(ctx context.Context, s *Streams) error {
 	})
 }
 
-// listCopies yields the copies that unfinished rules wait for, the stuck ones first. If several
-// rules want the same copy, it belongs to one of them.
+// listCopies yields the copies that unfinished rules wait for, the stuck ones first. If several rules want the same
+// copy, it is listed only under the rule that its copy request names.
 func (l *replicaListWaitingCmd) listCopies(ctx context.Context, api *client.Client) iter.Seq2[waitingCopy, error] {
 	return func(yield func(waitingCopy, error) bool) {
 		for _, state := range []string{"STUCK", "REPLICATING"} {
@@ -88,8 +88,8 @@ func (l *replicaListWaitingCmd) listRules(ctx context.Context, api *client.Clien
 	}
 }
 
-// copyOf returns the copy that a lock waits for, or nil if the copy has arrived or belongs to
-// another rule. A stuck lock may have no copy request; the result then has the rule's error.
+// copyOf returns the copy that a lock waits for, or nil if the copy has arrived or was requested for another rule.
+// A stuck lock may have no copy request; the result then has the rule's error.
 func copyOf(ctx context.Context, api *client.Client, rule *client.Rule, lock *client.Lock) (*waitingCopy, error) {
 	w := &waitingCopy{Scope: lock.Scope, Name: lock.Name}
 	var err error

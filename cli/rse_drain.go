@@ -305,7 +305,8 @@ func (d *drain) reportOutcome(ctx context.Context, files int64) error {
 	return nil
 }
 
-// drainTargets caches the rules and RSEs that one round of a drain uses to choose destinations.
+// drainTargets caches the rules and RSEs that one round of dapple rse drain uses to choose the RSEs to which rules
+// move.
 type drainTargets struct {
 	api *client.Client
 	// rules are the rules that have copies at the drained RSE.
@@ -342,8 +343,8 @@ func (d *drain) readTargets(ctx context.Context) error {
 	return nil
 }
 
-// chooseExpression returns an RSE expression for the successor of a rule, or "" if there are not
-// enough RSEs. The rule's own expression comes first, and then --to.
+// chooseExpression returns an RSE expression for the rule that replaces r when r moves off the drained RSE, or ""
+// if there are not enough RSEs. It tries r's own expression first, and then adds the RSEs of the flag --to.
 func (d *drain) chooseExpression(ctx context.Context, r *client.Rule) (string, error) {
 	taken, err := d.findOccupiedRSEs(ctx, r)
 	if err != nil {
@@ -403,8 +404,8 @@ func (d *drain) findOccupiedRSEs(ctx context.Context, r *client.Rule) (rseSet, e
 	taken := rseSet{}
 	for id, at := range all {
 		before, moved := d.before[id]
-		// If an earlier drain created this rule to replace a rule at the drained RSE, treat it as moved too, and
-		// use the replaced rule's RSEs as its former ones.
+		// If an earlier run of dapple rse drain created this rule to replace a rule at the drained RSE, treat it
+		// like a rule that this run has moved. Its RSEs before the move are those of the replaced rule.
 		if left := all[d.predecessors[id]]; !moved && left[d.RSE] {
 			before, moved = left, true
 		}

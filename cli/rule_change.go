@@ -46,7 +46,7 @@ func (a *ruleAddCmd) Run(ctx context.Context, s *Streams) error {
 			Activity: a.Activity, Comment: a.Comment, AskApproval: a.AskApproval, Notify: string(a.Notify),
 		}
 		ids, err := api.AddRules(ctx, []client.DIDName{client.DIDName(a.DID)}, rule)
-		if a.Wait && errors.Is(err, client.ErrConflict) { // so that an interrupted command can be repeated
+		if a.Wait && errors.Is(err, client.ErrConflict) { // wait for the identical existing rule, so an interrupted command can be rerun
 			ids, err = localcopies.SameRule(ctx, api, client.DIDName(a.DID), rule, err)
 			if err == nil {
 				fmt.Fprintln(s.Err, "the rule exists already")

@@ -13,12 +13,13 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// safetyFacts holds the details that `rse show` and `did show` add to an item. Parts that the node cannot give, or
-// that the account may not see, are absent.
+// safetyFacts holds the details that `rse show` and `did show` add to an RSE or a DID: the counts of replicas with
+// verified checksums, and the size of the trash. Parts that the node cannot give, or that the account may not see,
+// are absent.
 type safetyFacts struct {
 	Verification []client.Verification `json:"verification,omitzero"`
 	Trash        *client.TrashUsage    `json:"trash,omitempty"`
-	// tooSlow is set if there was no time to count the verifications.
+	// tooSlow is set if the request to count the replicas with verified checksums timed out.
 	tooSlow bool
 }
 
@@ -59,7 +60,7 @@ func isUnavailable(err error) bool {
 	return errors.Is(err, client.ErrNotFound) || errors.Is(err, client.ErrDenied)
 }
 
-// ReadTrash reads the setting and the size of the trash of an RSE.
+// ReadTrash fetches whether an RSE keeps deleted files in a trash, and the size of that trash.
 func (f *safetyFacts) ReadTrash(ctx context.Context, api *client.Client, rse string) (err error) {
 	if f.Trash, err = api.TrashUsageAt(ctx, rse); isUnavailable(err) {
 		return nil

@@ -52,7 +52,8 @@ type Client struct {
 	key string
 }
 
-// connection holds the nodes, token and session that a Client shares with its copies from WithKey and Reading.
+// connection holds the node URLs, login token and session cookie. A Client shares them with the Clients that its
+// methods WithKey and Reading derive from it.
 type connection struct {
 	// keepsKeys is set once a server that supports idempotency keys has responded.
 	keepsKeys atomic.Bool

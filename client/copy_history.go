@@ -24,7 +24,8 @@ type PastCopy struct {
 	EndedAt string  `json:"updated_at"`
 }
 
-// CopyHistoryQuery selects attempts. From and To are RSE expressions; "" selects all.
+// CopyHistoryQuery selects past attempts to copy files. From and To are RSE expressions for the source and the
+// destination; "" selects all.
 type CopyHistoryQuery struct {
 	From, To string
 	// Failed selects only failures.

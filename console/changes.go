@@ -141,7 +141,7 @@ func showNextChanges(p *page) error {
 	if len(query) > 0 {
 		back = filteredChanges
 	}
-	now, err := p.readChanges(url.Values{}) // returns only the current revision
+	now, err := p.readChanges(url.Values{}) // without "since", this returns no events, only the feed's current revision
 	if err != nil {
 		return err
 	}
@@ -181,8 +181,8 @@ func (p *page) readChanges(query url.Values) (part changePage, err error) {
 	}
 	if more := len(part.Events) - shownChanges; more > 0 {
 		part.Events = part.Events[more:]
-		// Only "since" and "follow" are set, so there is no filter. With a filter, the number of skipped events
-		// would be unknown.
+		// Derive the number of omitted events from the gap in revisions. That works only without a filter, that is,
+		// if the query has just the two parameters "since" and "follow".
 		if len(query) == 2 {
 			part.Skipped = int(part.Events[0].Revision - since - 1)
 		}

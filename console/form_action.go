@@ -23,7 +23,7 @@ type actionPage struct {
 	Settled, Open []input
 	Values        url.Values
 	Text          string
-	// Problem is an error message that belongs to no particular input.
+	// Problem is an error message that belongs to the whole form rather than to one of its fields.
 	Problem string
 	// IDs name the rules that the action is about, and Rules are those of them that exist.
 	IDs   []string
@@ -77,7 +77,8 @@ func actionOf(p *page) (*actionPage, error) {
 	return page, err
 }
 
-// addField adds a field to a.Open, or to a.Settled if settled says that the URL supplies its value. It skips hidden fields.
+// addField adds a field to the form's editable inputs or, if the URL supplies its value (settled), to those shown
+// as fixed text. It skips hidden fields.
 func (a *actionPage) addField(f form.Field, settled bool) {
 	in := input{Field: f, Value: f.Default}
 	if f.Kind == "password" { // never send a password back to the browser
@@ -104,7 +105,7 @@ func (a *actionPage) Short() bool {
 	return !slices.ContainsFunc(a.Fields, func(f form.Field) bool { return f.Kind == "lines" || f.Kind == "password" })
 }
 
-// Wrong returns the inputs that have a problem.
+// Wrong returns the form's inputs that have an error message.
 func (a *actionPage) Wrong() []input {
 	return slices.DeleteFunc(slices.Clone(a.Open), func(in input) bool { return in.Problem == "" })
 }
@@ -245,7 +246,8 @@ func doAction(p *page) error {
 	return p.redirectTo(page.Back)
 }
 
-// submitRequest validates the values, sends one request to the API, and returns the notice of its result.
+// submitRequest validates a form's values, sends one request to the API, and returns the message that shows the
+// user its result.
 func (a *actionPage) submitRequest(p *page, values url.Values) (notice, error) {
 	request, err := a.Check(values)
 	if err != nil {

@@ -140,7 +140,7 @@ func formatAge(d time.Duration) string {
 	return fmt.Sprintf("%d s", int(max(d, 0).Seconds()))
 }
 
-// formatSeconds is formatAge for a duration in seconds.
+// formatSeconds formats a number of seconds as a duration in one unit: days, hours, minutes or seconds.
 func formatSeconds(seconds *float64) string {
 	return formatAge(time.Duration(*seconds * float64(time.Second)))
 }

@@ -11,7 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// errDirty stops the machine if Config.Strict is set and a command is refused after it has already written.
+// errDirty reports a bug: a command was refused after it had already written to the store. If Config.Strict is set,
+// this error stops the state machine.
 var errDirty = errors.New("command was refused after it had written")
 
 // applyCommand executes a command, unless its session shows that it is a duplicate or stale.
@@ -42,16 +43,17 @@ func (m *Machine) executeCommand(index uint64, run *commandHandler, c *command.C
 	if c.Type == command.TypeOnce {
 		return m.executeOnce(index, c)
 	}
-	// An account that is the only one writing is exempt from its rate limit, so reset the work that it has done
-	// in excess. This applies only if the command's session has no earlier command pending, so that the exempt
-	// account cannot build a backlog that would delay another account's first write.
+	// An account that is the only one writing is exempt from its rate limit, so clear the excess work recorded
+	// against it, for which it would otherwise be throttled. This applies only if the command's session has no
+	// earlier command pending, so that the exempt account cannot build a backlog that would delay another account's
+	// first write.
 	if m.state.lone.Is(c.Issuer) && c.Lowest == c.Seq {
 		m.state.debts.Forgive(m.overlay, c.Issuer)
 	}
 	m.pace.NoteWrite(c.Issuer)
 	m.overlay.beginCommand()
 	at := kv.Stamp{Revision: m.state.revision + 1, Time: m.state.time, Issuer: c.Issuer}
-	started := time.Now() // only for metrics and pacing; it does not affect the state
+	started := time.Now() // only for metrics and throttling of slow writers; it does not affect the replicated state
 	payload, err := m.runWithLimits(run, at, c.Payload, started)
 	took, work := time.Since(started), m.overlay.cost.totalWork(len(c.Payload))
 	m.pace.End(took, work)

@@ -12,7 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
-// failure latches the first error and wakes everyone who waits for the machine.
+// failure records the first fatal error of the state machine, and wakes all goroutines that wait for that machine.
 type failure struct {
 	mu        sync.Mutex
 	err       error
@@ -57,9 +57,9 @@ func (m *Machine) latchFailure(err error) {
 	}
 }
 
-// backgroundError stops the machine after an error of a flush or compaction. It sleeps on later errors to slow
-// Pebble's retries. Once all writes are stopped, disk.Fence sleeps instead, because it can do so without holding
-// Pebble's lock.
+// backgroundError stops the state machine after an error of a flush or compaction. It sleeps on later errors to
+// slow Pebble's retries. Once all writes are stopped, the file system wrapper that refuses them (disk.Fence) sleeps
+// instead, because it can do so without holding Pebble's lock.
 func (m *Machine) backgroundError(err error) {
 	if errors.Is(err, disk.ErrAbandoned) {
 		return

@@ -39,8 +39,8 @@ func listBad(req *edge.Request) {
 		return
 	}
 	if pfns {
-		// Page by item, not by store key, because removing duplicate PFNs requires reading the list from its
-		// start.
+		// Removing duplicate PFNs requires reading the list from its start. So each page of the response skips the
+		// items of earlier pages, instead of resuming at a key of the store.
 		req.PageByItem()
 	}
 	req.StreamLines(func(v state.View, st *edge.Stream) error {
@@ -83,7 +83,8 @@ func appendBadRow(b []byte, r *query.BadRow) []byte {
 	return rucio.AppendJSONTime(append(b, `, "updated_at": `...), r.Updated)
 }
 
-// appendLongBadRow is appendBadRow with the declaration's account, reason and expiry time.
+// appendLongBadRow appends a declaration that a replica is bad or suspicious as a JSON object. The long form
+// includes the declaring account, the reason and the expiry time.
 func appendLongBadRow(b []byte, r *query.BadRow, account string) []byte {
 	b = rucio.AppendJSONString(append(appendBadRow(b, r), `, "account": `...), account)
 	b = rucio.AppendJSONStringOrNull(append(b, `, "reason": `...), r.Reason)
@@ -93,7 +94,8 @@ func appendLongBadRow(b []byte, r *query.BadRow, account string) []byte {
 
 var badStateLetters = []string{"B", "D", "L", "R", "S", "T"}
 
-// readBadFilter parses the query of listBad. pfns is true if the client wants PFNs instead of declarations.
+// readBadFilter parses the query parameters of a request to list bad or suspicious replicas. pfns is true if the
+// client wants only the PFNs of those replicas.
 func readBadFilter(req *edge.Request) (filter query.BadFilter, pfns bool, limit int, err error) {
 	filter.RSE, filter.Scope, filter.Name = req.Query("rse"), req.Query("scope"), req.Query("name")
 	if filter.Name != "" && filter.Scope == "" {
@@ -122,8 +124,9 @@ func readBadFilter(req *edge.Request) (filter query.BadFilter, pfns bool, limit 
 	return filter, pfns, limit, err
 }
 
-// badPFNs returns a callback for declarations that passes the PFNs of each declared file to show, each PFN only
-// once. It passes the file's first PFN at rse, or all its PFNs if it has none there.
+// badPFNs returns a callback that takes a declaration that a replica is bad or suspicious, and passes the PFNs of
+// its file to show, each PFN only once. It passes the file's first PFN at rse, or all its PFNs if it has none
+// there.
 func badPFNs(v state.View, rse string, show func(pfn string) error) func(r *query.BadRow) error {
 	shown := map[string]bool{}
 	once := func(pfn string) error {
@@ -139,7 +142,7 @@ func badPFNs(v state.View, rse string, show func(pfn string) error) func(r *quer
 		})
 		if err != nil {
 			if edge.CodeOf(err) == command.CodeDIDNotFound {
-				return nil // the file was deleted, but its declarations remain
+				return nil // the file was deleted, so its bad-replica declarations have no PFNs to list
 			}
 			return err
 		}
@@ -166,7 +169,8 @@ func bestPFNs(pfns []query.ListedPFN, rse string) []query.ListedPFN {
 	return pfns
 }
 
-// summarizeBad counts declarations by day, RSE and reason.
+// summarizeBad responds with the number of declarations that replicas are bad or suspicious, by day, RSE and
+// reason.
 func summarizeBad(req *edge.Request) {
 	if _, ok := req.Negotiate(edge.TypeLines); !ok {
 		return

@@ -82,7 +82,8 @@ func (f *feedReader) lastRevision(newest uint64) uint64 {
 	return min(f.until, newest)
 }
 
-// appendEvents appends events to b until the chunk is full or the view has no more. tail is true if it has no more.
+// appendEvents appends the change feed's next events to b, up to the size limit of one chunk of the response. tail
+// is true if no more events are left to send from the store snapshot v.
 func (f *feedReader) appendEvents(b []byte, v state.View) (_ []byte, tail bool, err error) {
 	limit, seen, sent := len(b)+chunkBytes, 0, 0
 	defer func() { f.feeds.sent.Add(float64(sent)) }()

@@ -32,9 +32,11 @@ type run struct {
 	origin       sourceInfo
 	owners       owners
 	removals     removalQueue
-	// guard is nil unless the target is a Rucio.
+	// guard keeps removals at the target from making Rucio's reaper delete stored files that the source still uses.
+	// It is nil unless the target is a Rucio server.
 	guard *reaperGuard
-	// activating is held while whileActive has temporarily activated an account.
+	// activating is held while a suspended account is temporarily activated at the target, so that items can be
+	// created for it.
 	activating sync.Mutex
 	// ended are the expired collections that the source is about to remove. overdue has the expiry times of expired
 	// collections that a locked rule keeps.
@@ -46,8 +48,8 @@ type run struct {
 	outages    map[replicaID]outage
 	// declared has the replicas that are declared bad or suspicious at the source.
 	declared map[replicaID]string
-	// pinRequests are the replicas that need a pin (a protective rule in Rucio): the source uses them, and they may have
-	// a tombstone in Rucio.
+	// pinRequests are the replicas that need a pin: a rule that keeps the target, a Rucio server, from deleting
+	// them. The source still uses them, and the target may have marked them for deletion with a tombstone.
 	pinRequests syncMap[replicaID, pinRequest]
 }
 

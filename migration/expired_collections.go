@@ -44,7 +44,8 @@ func (r *run) suspendExpiry(ctx context.Context, did client.DIDName) error {
 	return nil
 }
 
-// compareOverdue copies the past expiry times of collections that a locked rule keeps. It must run after the rules are copied.
+// compareOverdue copies to the target the expiry times of collections that have expired, but still exist because a
+// locked rule prevents their removal. It must run after the rules are copied.
 func (r *collectionCopier) compareOverdue(ctx context.Context) error {
 	for did, end := range r.overdue.snapshot() {
 		here, err := r.readMetadata(ctx, r.target, []client.DIDName{did}, false)

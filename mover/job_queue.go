@@ -12,8 +12,8 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// task is a leased job and the function that does it. That function returns the source RSE of a copy, and is nil
-// if the job is for another mover.
+// task is a leased job and the function that does it. That function returns the source RSE of a copy, and is nil if
+// this mover cannot do the job.
 type task struct {
 	job client.Job
 	do  func(ctx context.Context) (source string, err error)
@@ -24,11 +24,12 @@ type task struct {
 // errLeaseLost ends a job whose lease was lost.
 var errLeaseLost = errors.New("the lease has expired")
 
-// leaseJobs leases up to limit jobs, none at the RSEs of except. more is set if the catalogue has not finished its
-// search for jobs.
+// leaseJobs leases up to limit jobs from the catalogue, none at the RSEs in except. more is set if the catalogue
+// has not yet examined all pending work, so another request may find more jobs.
 type leaseJobs func(ctx context.Context, limit int, except []string) (tasks []task, more bool, err error)
 
-// queue does the jobs of one kind, Config.Parallel at a time.
+// queue leases, runs and reports a mover's jobs of one kind, such as copies or deletions, Config.Parallel at a
+// time.
 type queue struct {
 	lease leaseJobs
 	// renew extends the leases of jobs. It is nil for a queue that does not renew its leases.
@@ -41,7 +42,8 @@ type queue struct {
 
 	workers sync.WaitGroup
 	reports chan client.JobReport
-	// slots is a semaphore with one element per running job. A stalled job releases its element.
+	// slots is a semaphore with one element per running job. A job that makes no progress releases its element, so
+	// that another job can start.
 	slots chan struct{}
 	// reported receives a signal after jobs have been reported to the catalogue.
 	reported chan struct{}
@@ -52,7 +54,7 @@ type queue struct {
 	mu      sync.Mutex
 	held    map[client.Job]context.CancelCauseFunc
 	running map[client.Job]bool // jobs of this mover that are not reported yet
-	waiting map[string]int      // the number of stalled jobs that have released their slots, by RSE
+	waiting map[string]int      // by RSE, the number of stalled jobs that no longer count towards Config.Parallel
 }
 
 func (w *worker) newQueue(
@@ -104,7 +106,8 @@ const (
 	lastLease = 3 * time.Second
 )
 
-// leaseAndStart leases jobs and begins them until the context ends, or, with Once, until there is nothing to lease.
+// leaseAndStart leases jobs and begins them until the context ends, or, with Config.Once (exit when idle), until
+// there is nothing to lease.
 func (q *queue) leaseAndStart(ctx context.Context) error {
 	asking, cancel := extendContext(ctx, lastLease)
 	defer cancel()
@@ -186,8 +189,9 @@ func (q *queue) nextPause(searches int, more, crowded bool) time.Duration {
 	return q.cfg.Idle
 }
 
-// startTasks starts each job as soon as a slot is free. It returns the jobs that it has postponed, because too
-// many jobs are stalled at their RSE. If the context has ended, it returns all jobs to the catalogue.
+// startTasks starts each job as soon as the limit on parallel jobs allows. It returns the jobs that it has
+// postponed, because too many jobs are stalled at their RSE. If the context has ended, it returns all jobs to the
+// catalogue.
 func (q *queue) startTasks(ctx context.Context, tasks []task) (later []task) {
 	for _, t := range tasks {
 		q.slots <- struct{}{}
@@ -250,7 +254,7 @@ func (q *queue) holdTasks(tasks []task) {
 	}
 }
 
-// holdsJobs reports whether leased jobs have not ended yet.
+// holdsJobs reports whether any job that this queue has leased is still waiting or running.
 func (q *queue) holdsJobs() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -264,7 +268,7 @@ func (q *queue) isRunning() bool {
 	return len(q.running) > 0
 }
 
-// noteReported forgets jobs whose reports were sent, and lets leaseAndStart ask for more.
+// noteReported forgets jobs whose results were sent to the catalogue, and wakes the loop that leases more jobs.
 func (q *queue) noteReported(reports []client.JobReport) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -277,9 +281,9 @@ func (q *queue) noteReported(reports []client.JobReport) {
 	}
 }
 
-// runTask runs a job and returns its report. If the mover stops or the lease is lost, the report returns the job
-// to the catalogue. ended is false if the storage may still carry out the request. The job must then not be
-// reported, so that it keeps its lease.
+// runTask runs a job and returns its report. If the mover stops or the lease is lost, the report gives the job back
+// to the catalogue as not done. ended is false if the storage may still carry out a request of the job, such as a
+// deletion. The job must then not be reported, so that it keeps its lease.
 func (q *queue) runTask(ctx context.Context, t task) (report client.JobReport, ended bool) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -319,15 +323,17 @@ func (q *queue) runTask(ctx context.Context, t task) (report client.JobReport, e
 const (
 	// reportsAtOnce is the maximum number of reports in one request.
 	reportsAtOnce = 1000
-	// gatherTime is the maximum time that the report of a quick job waits for those of running jobs. Small files end in
-	// quick succession, and each request is a write to the disks of the nodes.
+	// gatherTime is the maximum time that a mover holds back a finished job's result, to send it together with
+	// those of jobs that are still running. Jobs on small files finish in quick succession, and each request costs
+	// a disk write on every node.
 	gatherTime = 200 * time.Millisecond
-	// reportTimeout is the maximum time that a stopping mover spends trying to report.
+	// reportTimeout is the maximum time that a stopping mover spends trying to send its jobs' results to the
+	// catalogue.
 	reportTimeout = 15 * time.Second
 )
 
-// sendReports sends reports in batches: those that arrive during a request wait for the next one. It retries a
-// failed request while the mover runs, because the work is done and must not be lost.
+// sendReports sends the results of jobs to the catalogue in batches: those that arrive during a request wait for
+// the next one. It retries a failed request while the mover runs, because the work is done and must not be lost.
 func (q *queue) sendReports(ctx context.Context, reports <-chan client.JobReport) {
 	last, cancel := extendContext(ctx, reportTimeout)
 	defer cancel()

@@ -27,15 +27,15 @@ const (
 type trashJob struct {
 	client.TrashEntry
 	Lease uint64 `json:"lease"`
-	// PFNs are the PFNs of the file's original path, in the order of TrashPFNs.
+	// PFNs are the PFNs of the file's original path, in the same order as its PFNs in the trash (TrashPFNs).
 	PFNs []string `json:"pfns"`
-	// missing is set if the file of a new entry has never reached the trash.
+	// missing is set if the mover did not find the deleted file in the trash, where the catalogue expects it.
 	missing bool
 }
 
-// trashWork runs the jobs of the trash. In its queue, client.Job.Lease holds a serial number instead of the
-// catalogue's lease number, which would not be unique: one lease has several entries, and an entry may be leased
-// again before its last job has ended.
+// trashWork runs a mover's jobs on deleted files in the trash: confirming, restoring and purging them. In its
+// queue, client.Job.Lease holds a serial number instead of the catalogue's lease number, which would not be unique:
+// one lease covers several trash entries, and an entry may be leased again before its last job has ended.
 type trashWork struct {
 	*deleter
 	jobs   sync.Map // the leased *trashJob values that are not reported yet, by serial number
@@ -229,7 +229,8 @@ func (w *trashWork) purgeEntry(ctx context.Context, f *trashedFile) error {
 	if err != nil {
 		return err
 	}
-	// DeletedAt is rounded down to whole seconds, so the comparison adds one second.
+	// DeletedAt is rounded down to whole seconds, so add one second before checking whether the file was modified
+	// after its deletion.
 	deleted, err := time.Parse(time.RFC1123, f.DeletedAt)
 	if err != nil {
 		return err

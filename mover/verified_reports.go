@@ -12,7 +12,8 @@ import (
 const (
 	// verifiedAtOnce is the maximum number of files in one report.
 	verifiedAtOnce = 500
-	// verifiedDelay is the time that a verified file waits for others to join its report.
+	// verifiedDelay is the time for which a mover holds back the result of a successful checksum verification, so
+	// that it can report several files in one request.
 	verifiedDelay = 2 * time.Second
 )
 
@@ -66,7 +67,7 @@ func (scr *scrubber) reportVerified(ctx context.Context, b *verifiedBatch) (veri
 	return len(files) - len(others), nil
 }
 
-// sendVerified reports a batch of verified replicas to the catalogue. Unlike reportVerified, it returns nil if the
+// sendVerified reports a batch of verified replicas to the catalogue. It returns nil, not an error, if the
 // catalogue does not accept such reports from this mover.
 func (scr *scrubber) sendVerified(ctx context.Context, b *verifiedBatch) error {
 	if _, err := scr.reportVerified(ctx, b); !errors.Is(err, errNotRecorded) {

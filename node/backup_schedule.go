@@ -207,8 +207,9 @@ func (s *scheduledBackups) readBack(ctx context.Context, name string) (made back
 	return made, nil
 }
 
-// removeOld removes this cluster's oldest backups beyond Keep, and the log segments from before the remaining
-// ones. It never removes made, which was verified, so a good backup always remains.
+// removeOld removes this cluster's oldest backups beyond the number to keep, and the archived Raft log from before
+// the remaining ones. It never removes the backup named made, which has just been verified, so a good backup always
+// remains.
 func (s *scheduledBackups) removeOld(ctx context.Context, cluster, made string) error {
 	names, err := s.place.List(ctx)
 	if err != nil {

@@ -7,8 +7,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// suspectsDue returns a finder of replicas that were reported as suspicious too often. Like Rucio's daemon,
-// the leader declares them bad in the name of root.
+// suspectsDue returns a function with which the leader finds replicas that were reported as suspicious too often.
+// Like Rucio's daemon, the leader declares them bad in the name of root.
 func suspectsDue() finder {
 	search := &damage.Search{}
 	return func(v kv.View, now int64, _ *stepSize) (due, error) {

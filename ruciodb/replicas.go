@@ -21,7 +21,7 @@ const replicasQuery = `
 const replicaState = `CASE r.state::text WHEN 'A' THEN 'AVAILABLE' WHEN 'U' THEN 'UNAVAILABLE' WHEN 'C' THEN 'COPYING' WHEN 'B' THEN 'BEING_DELETED'
 	WHEN 'D' THEN 'BAD' WHEN 'T' THEN 'TEMPORARY_UNAVAILABLE' END`
 
-// replicaRow is a row of replicasQuery.
+// replicaRow is one replica with its file, as the SQL in replicasQuery reads it from Rucio's database.
 type replicaRow struct {
 	IsFile           bool
 	Scope, Name      string

@@ -13,11 +13,11 @@ import (
 type simpleRead struct {
 	// pattern is the route's pattern for http.ServeMux.
 	pattern string
-	// owner is the entity that the read is restricted to, or nil for no restriction. Its name is the argument
-	// of the statement.
+	// owner is the kind of entity, such as a rule or an RSE, whose data the route lists, or nil if the route lists
+	// all data. The entity's name or id is the argument of the SQL statement.
 	owner *owner
 	form  *responseForm
-	// rows is the statement. form wraps it to produce the text of the response.
+	// rows is the SQL statement that selects the route's data. form wraps it to produce the text of the response.
 	rows string
 }
 
@@ -32,12 +32,12 @@ var (
 	anRSE     = &owner{"rse", "RSENotFound", `SELECT 1 FROM rses WHERE rse = $1 AND NOT deleted`}
 )
 
-// responseForm holds the SQL before and after a statement that turns its rows into JSON. empty is the response
-// if there are no rows.
+// responseForm holds the SQL text that is put before and after a SELECT statement to turn its rows into JSON. empty
+// is the response if there are no rows.
 type responseForm struct{ before, after, empty string }
 
 var (
-	// lines has an object on each line, with the columns as keys.
+	// lines formats each SQL row as a JSON object on its own line, with the columns as keys.
 	lines = &responseForm{`SELECT row_to_json(t)::text FROM (`, `) t`, ""}
 	// list is a JSON array of the values in the column named value.
 	list = &responseForm{`SELECT json_agg(value)::text FROM (`, `) t HAVING count(*) > 0`, "[]"}
@@ -48,13 +48,14 @@ var (
 const (
 	// attributeValue shows true and false as booleans. Rucio keeps all values as texts.
 	attributeValue = `CASE lower(value) WHEN 'true' THEN to_json(true) WHEN 'false' THEN to_json(false) ELSE to_json(value) END`
-	// limitValue formats a limit in bytes. The API writes an unlimited one as 1e999.
+	// limitValue is the SQL expression that formats an account's quota in bytes as JSON. The API writes an
+	// unlimited one as 1e999.
 	limitValue = `CASE bytes WHEN -1 THEN '1e999'::json ELSE to_json(bytes) END`
 	ofRSE      = `rse_id = (SELECT id FROM rses WHERE rse = $1 AND NOT deleted)`
 )
 
-// reads lists all routes that are one statement. To add one, add its row here, and add it to the comparison
-// with Rucio's own responses in test/migration.
+// reads lists all HTTP routes that a single SQL statement serves. To add one, add its row here, and add it to the
+// comparison with Rucio's own responses in test/migration.
 var reads = [...]simpleRead{
 	// The database does not store Rucio's version. A migration needs the version only to know what a protocol
 	// priority of 0 means, and the schema shows that. So report 38.6.0 if priority 0 disables a protocol, and
@@ -91,8 +92,8 @@ var reads = [...]simpleRead{
 		SELECT account, name, CASE state::text WHEN 'A' THEN 'ACTIVE' WHEN 'I' THEN 'INACTIVE' WHEN 'N' THEN 'NEW' WHEN 'U' THEN 'UPDATED'
 			WHEN 'B' THEN 'BROKEN' END AS state, filter, replication_rules, comments, policyid, retroactive, ` + timeText("lifetime") + ` AS lifetime
 		FROM subscriptions`},
-	// This route counts the declarations in each state, per RSE, day and reason. Rucio omits a state whose count
-	// is 0.
+	// This route counts the bad-replica declarations in each state (such as BAD or SUSPICIOUS), per RSE, day and
+	// reason. Rucio omits a state whose count is 0.
 	{"GET /replicas/bad/summary", nil, lines, `
 		SELECT r.rse, ` + timeText("b.day") + ` AS created_at, b.reason, b.bad AS "BAD", b.suspicious AS "SUSPICIOUS",
 			b.recovered AS "RECOVERED", b.deleted AS "DELETED" FROM (
@@ -115,7 +116,8 @@ var (
 	quarantineQuery = lines.before + `SELECT path, scope, name, bytes FROM quarantined_replicas WHERE ` + ofRSE + lines.after
 )
 
-// listByParameter returns a handler that runs a statement with one query parameter, or its default, as the argument.
+// listByParameter returns a handler that runs an SQL statement and writes each row as a line. The statement's
+// argument is the named URL query parameter, or byDefault if that is empty.
 func (d *Database) listByParameter(sql, parameter, byDefault string) readHandler {
 	return func(r *http.Request, out io.Writer) error {
 		found, err := queryRows(r.Context(), d, pgx.RowTo[string], sql, cmp.Or(r.URL.Query().Get(parameter), byDefault))
@@ -146,7 +148,8 @@ func (d *Database) serveSimpleRead(r *http.Request, out io.Writer, one *simpleRe
 	return writeLines(out, found...)
 }
 
-// requireItem returns a 404 error with an exception class unless a statement returns a row.
+// requireItem returns a 404 error for item, with the given Rucio exception class, unless the SQL statement returns
+// a row.
 func (d *Database) requireItem(ctx context.Context, class, sql, item string, args ...any) error {
 	found, err := queryRows(ctx, d, pgx.RowTo[int], sql, args...)
 	if err == nil && len(found) == 0 {

@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// sharedPFN is the finding for a file with the same PFN at several RSEs, which Rucio lists at only one of them.
+// sharedPFN labels a known difference between Rucio's and Dapple's responses: if a file has the same PFN at several
+// RSEs, Rucio lists it at only one of them.
 const sharedPFN = "a PFN at several RSEs"
 
 // alignShared edits Dapple's list of replicas so that a PFN at several RSEs appears only at the RSE that Rucio

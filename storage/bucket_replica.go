@@ -38,7 +38,7 @@ func (s S3) withTransportOf(client *http.Client) S3 {
 	}
 	if transport, known := client.Transport.(*http.Transport); known {
 		transport = transport.Clone()
-		transport.DisableCompression = true // else package http unpacks objects that are stored packed
+		transport.DisableCompression = true // otherwise net/http decompresses objects that are stored gzip-encoded
 		s.transport = transport
 	}
 	return s

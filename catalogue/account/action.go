@@ -118,7 +118,7 @@ var (
 	ActionOperate                = settableAction("operate", 0, admins, "Account %[1]s can not %[2]s. ")
 )
 
-// The actions since feature level 10.
+// The actions that need permission and exist only once the cluster has reached feature level 10.
 var (
 	// ActionMove lets an account work as a mover at an RSE. Check it with MayMove or rse.AuthorizeMover, which
 	// also accept accounts that have ActionOperate.

@@ -52,13 +52,16 @@ type About uint8
 const (
 	// AboutAccount marks an action on an account. Pass its name as the first of Authorize's objects.
 	AboutAccount About = 1 << iota
-	// AboutRSE marks an action on RSEs. Object.Places returns them with their attributes.
+	// AboutRSE marks an action on RSEs. The target passed to the permission check must list those RSEs with their
+	// attributes (Object.Places).
 	AboutRSE
 	// AboutScope marks an action on a scope. Pass its name as the first of Authorize's objects.
 	AboutScope
-	// AboutNew marks an action that registers replicas. Its Object must implement Files.
+	// AboutNew marks an action that registers replicas. The target passed to the permission check must describe the
+	// affected files, by implementing the interface Files.
 	AboutNew
-	// AboutStates marks an action that changes the states of replicas. Its Object must implement Files.
+	// AboutStates marks an action that changes the states of replicas. The target passed to the permission check
+	// must describe the affected files, by implementing the interface Files.
 	AboutStates
 )
 
@@ -76,7 +79,8 @@ var conditionKinds = map[string]*conditionKind{
 	"attribute": {hasArgument: true, holds: (*accessRequest).hasAttribute},
 }
 
-// maxConditions is the maximum number of conditions of a permission. Each may read an attribute.
+// maxConditions is the maximum number of conditions of a permission. It bounds the cost of a permission check,
+// because each condition may read an account attribute from the store.
 const maxConditions = 64
 
 // parsePermission parses conditions that are joined by "or" and "and". "and" has the higher precedence.
@@ -143,7 +147,8 @@ func mustParse(text string) *permission {
 	return p
 }
 
-// customPermission returns a permission that a function decides, for a condition that the language cannot express.
+// customPermission returns a permission that the function holds decides. Use it for a condition that the text
+// syntax of permissions cannot express.
 func customPermission(text string, holds func(*accessRequest, condition) (bool, error)) *permission {
 	return &permission{text: text, anyOf: []alternative{{text, []condition{{conditionKind: &conditionKind{holds: holds}}}}}}
 }

@@ -73,7 +73,7 @@ func expiredTokens(v kv.View, id string, now int64) ([][]byte, error) {
 	return keys, err
 }
 
-// Lengths in bytes of the parts of tokens.
+// The maximum length of a login token's id, and the length of the seed of a key that signs tokens, in bytes.
 const (
 	MaxTokenID     = 64
 	SigningSeedLen = 32

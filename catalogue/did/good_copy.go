@@ -26,8 +26,8 @@ const (
 	// because a mover did not find the RSE's marker file there.
 	Closed Verdict = "closed"
 	Away   Verdict = "away"
-	// Suspect is a replica that was found damaged or missing, or was reported recently, and was not
-	// verified since.
+	// Suspect is the verdict on a replica that was found damaged or missing, or was recently reported as
+	// suspicious, and was not verified since.
 	Suspect Verdict = "suspect"
 )
 
@@ -49,9 +49,10 @@ type CopySearch struct {
 	Adopted bool
 }
 
-// VerdictOn returns whether a replica is a good copy, or why not. It accepts replicas that have Adopted set. It
-// reads all reports about the replica, so that a flood of untrusted reports cannot hide a trusted one. Because
-// that work is unbounded, VerdictOn is only for queries: commands must use a CopySearch.
+// VerdictOn returns whether a replica is a good copy, or why not. It accepts an untrusted account's replica that
+// was verified only by its adler32 (Replica.Adopted). It reads all reports that the replica is suspicious, so that
+// a flood of untrusted reports cannot hide a trusted one. Because that work is unbounded, VerdictOn is only for
+// queries: commands must use a CopySearch.
 func VerdictOn(v kv.View, ref kv.Ref, r *Replica) (Verdict, error) {
 	return (&CopySearch{View: v, Trusts: Unsuspected, Looks: math.MaxInt, Adopted: true}).computeVerdict(ref, r)
 }
@@ -79,7 +80,8 @@ func (c *CopySearch) HasOther(ref kv.Ref, file *DID, but uint32) (bool, error) {
 	return false, nil
 }
 
-// IsGood reports whether the verdict on a replica is Good.
+// IsGood reports whether a replica is a good copy: available, confirmed by a trusted account, at a readable RSE,
+// and not suspected of damage.
 func (c *CopySearch) IsGood(ref kv.Ref, r *Replica) (bool, error) {
 	verdict, err := c.computeVerdict(ref, r)
 	return err == nil && verdict == Good, err
@@ -107,7 +109,7 @@ func (c *CopySearch) computeVerdict(ref kv.Ref, r *Replica) (Verdict, error) {
 			return Away, err
 		}
 	}
-	if r.Verified != 0 { // a trusted report of damage clears Verified, so there was none since the verification
+	if r.Verified != 0 { // checksum verified, and no trusted report of damage since: that would clear Verified
 		return Good, nil
 	}
 	reported, err := kv.HasPrefix(c.View, kv.AppendRef0(BadStatePrefix(byte(command.BadStateSuspicious), r.RSE), ref))

@@ -75,8 +75,8 @@ func FindShown(key string) (ShownField, bool) {
 	return shownMetadata[i], true
 }
 
-// Value returns the field's value for a DID as text, or false if it has none. Times are in microseconds.
-// meta may be nil if the field is Recorded.
+// Value returns the field's value for a DID as text, or false if it has none. Times are in microseconds. meta is
+// the DID's metadata. It may be nil if the value is stored in d itself (f.Recorded).
 func (f ShownField) Value(d *DID, meta []MetadataEntry) (text string, has bool) {
 	if f.Recorded {
 		return recordedValue(d, f.Key)

@@ -91,7 +91,8 @@ func isUserKey(key string) bool {
 	return !isNeutral(key) && !did.IsFixedMetadata(key) && !did.IsReserved(key)
 }
 
-// isNeutral reports whether a key can be combined with both built-in and user-defined keys.
+// isNeutral reports whether a search key (name, scope or type) may appear both in searches by built-in metadata
+// keys and in searches by user-defined ones.
 func isNeutral(key string) bool {
 	return key == "name" || key == keyScope || isType(key)
 }
@@ -202,7 +203,7 @@ type searchRun struct {
 	v     kv.View
 	names kv.ScopeNames
 	yield func(did.Named) bool
-	seen  map[kv.Ref]bool // only for a recursive search
+	seen  map[kv.Ref]bool // DIDs already visited, so that a recursive search yields each once; otherwise unused
 	found int
 }
 
@@ -306,7 +307,7 @@ func (c *condition) cutWildcard(pattern string) (before, after string, wild bool
 	return pattern[:i], pattern[i+1:], true
 }
 
-// useWildcards sets the characters that match any text.
+// useWildcards sets the characters, such as *, that act as wildcards in the value of this search condition.
 func (c *condition) useWildcards(characters string) {
 	c.wildcards = characters
 	c.wild = strings.ContainsAny(c.text, characters)

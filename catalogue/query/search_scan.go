@@ -17,7 +17,8 @@ const searchCheckInterval = 1024
 // value reads only the DIDs in the index.
 func (s *Search) scanCandidates(v kv.View, scope uint32, proceed func() error, visit func(ref kv.Ref, d *did.DID) (more bool, err error)) error {
 	d, read := &did.DID{}, 0
-	// next calls proceed when it is due, and reports whether to continue.
+	// next counts one DID, and reports whether the scan continues. Every searchCheckInterval DIDs, it calls
+	// proceed, with which the caller can abort the search.
 	next := func() (more bool, err error) {
 		if read++; read%searchCheckInterval == 0 {
 			err = proceed()

@@ -15,7 +15,7 @@ const (
 	// AlgorithmName is the path algorithm that uses a file's name as its path, since feature level 10. It is named
 	// after its path template, so that the name cannot clash with an algorithm that a cluster setting defines.
 	AlgorithmName = "{name}"
-	// algorithmDefault stands for the cluster's default.
+	// algorithmDefault is the name with which an RSE selects the cluster's default algorithm for file paths.
 	algorithmDefault = "default"
 )
 
@@ -56,7 +56,7 @@ func (r *RSE) Path(scope, name string) string {
 // concurrent use.
 type PathBuilder struct {
 	scope, name string
-	directory   string // the directory of the scope
+	directory   string // cached directory part of a path for scope
 	built       []builtPath
 	texts       kv.TextArena
 	hash, buf   []byte
@@ -64,7 +64,7 @@ type PathBuilder struct {
 
 type builtPath struct{ algorithm, path string }
 
-// SetFile starts a new file.
+// SetFile selects the file whose paths the following calls of Path return.
 func (b *PathBuilder) SetFile(scope, name string) {
 	if scope != b.scope || b.directory == "" {
 		b.directory = scopeDirectory(scope)
@@ -79,7 +79,7 @@ func (b *PathBuilder) Reset() {
 	b.texts.Reset()
 }
 
-// Path returns the path of the current file at an RSE. algorithm must be r.PathAlgorithm().
+// Path returns the path at an RSE of the file that was last passed to SetFile. algorithm must be r.PathAlgorithm().
 func (b *PathBuilder) Path(r *RSE, algorithm string) string {
 	for i := range b.built {
 		if b.built[i].algorithm == algorithm {
@@ -105,14 +105,16 @@ func (b *PathBuilder) appendPath(to []byte, r *RSE, algorithm string) []byte {
 	return append(to, b.name...)
 }
 
-// hashDigits returns the four digits that select the directories of scope:name.
+// hashDigits returns the first four hexadecimal digits of the MD5 of file, which is scope:name. They name the two
+// directories in which the path algorithm "hash" puts the file.
 func hashDigits(file []byte) (digits [4]byte) {
 	sum := md5.Sum(file) //nolint:gosec // see the import
 	hex.Encode(digits[:], sum[:2])
 	return digits
 }
 
-// pathDigits returns the hashDigits of one file.
+// pathDigits returns the first four hexadecimal digits of the MD5 of scope:name, which name the directories in the
+// file's hashed path.
 func pathDigits(scope, name string) string {
 	digits := hashDigits([]byte(scope + ":" + name))
 	return string(digits[:])

@@ -35,7 +35,7 @@ type pathPiece struct {
 	from, to       int
 }
 
-// The fields of templates, except for digests.
+// The placeholders that a path template can contain, apart from hashes such as md5.
 const (
 	fieldOfScope     = "scope"
 	fieldOfScopePath = "scope_path"
@@ -63,7 +63,8 @@ var (
 	templateLiteral = regexp.MustCompile(`\A[A-Za-z0-9/._:+=~@,-]+\z`)
 )
 
-// digestSizes maps the digests to their lengths in hexadecimal digits.
+// digestSizes maps the hash algorithms that a path template can use to the lengths of their results in hexadecimal
+// digits.
 var digestSizes = map[string]int{"md5": 32, "sha1": 40, "sha256": 64, "adler32": 8}
 
 // newPathTemplate compiles a template and checks that it can make the paths of an RSE.
@@ -176,7 +177,7 @@ func (p *pathPiece) literalOrPlaceholder() string {
 	return p.literal
 }
 
-// maxBytes returns the maximum number of bytes that the piece makes.
+// maxBytes returns the maximum number of bytes that this piece of a template adds to a file's path.
 func (p *pathPiece) maxBytes() int {
 	if p.field == "" {
 		return len(p.literal)
@@ -201,12 +202,14 @@ func (p *pathPiece) maxBytes() int {
 	}
 }
 
-// hasWholeField reports whether the piece contains its whole field, or all its parts with another separator.
+// hasWholeField reports whether this piece of a path template inserts all of its field (such as the file name)
+// rather than a slice of it. The field's separators may be replaced.
 func (p *pathPiece) hasWholeField() bool {
 	return !p.sliced || !p.single && p.from == 0 && p.to == templateEnd
 }
 
-// distinguishesFiles reports whether the piece differs between files of the same scope.
+// distinguishesFiles reports whether this piece of a path template yields different text for different files of the
+// same scope.
 func (p *pathPiece) distinguishesFiles() bool {
 	return p.hasWholeField() && (p.field == fieldOfName || digestSizes[p.field] >= 32 && p.of != fieldOfScope)
 }
@@ -282,7 +285,8 @@ func isASCII(text string) bool {
 	return true
 }
 
-// sliceBounds returns the range of characters or parts that the piece selects out of count, as in Python's slices.
+// sliceBounds returns the range that a slice in a path template, such as name[2:], selects from a value with count
+// characters or parts. It follows Python's rules for slices.
 func (p *pathPiece) sliceBounds(count int) (from, to int) {
 	from, to = p.from, p.to
 	if from < 0 {
@@ -300,7 +304,8 @@ func (p *pathPiece) sliceBounds(count int) (from, to int) {
 	return from, max(from, min(to, count))
 }
 
-// digestOf returns the digits of a digest of the scope, the name, or both with a colon between them.
+// digestOf returns a hexadecimal hash of a file's scope, its name, or scope:name, as the parameter of selects. kind
+// names the hash algorithm, such as md5.
 func digestOf(kind, of, scope, name string) string {
 	var text [256]byte
 	b := text[:0]

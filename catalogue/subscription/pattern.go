@@ -30,7 +30,8 @@ func (p pattern) MatchString(text string) bool {
 	})
 }
 
-// maxLookAheads is the maximum number of look-aheads in a pattern. Each adds an expression that repeats the text before it.
+// maxLookAheads is the maximum number of look-aheads, (?=x) or (?!x), in a pattern. Each is compiled as a separate
+// regular expression that repeats the part of the pattern before it.
 const maxLookAheads = 20
 
 // compilePattern parses a pattern. Beyond Go's syntax, it allows (?=x) and (?!x) outside other groups, after a

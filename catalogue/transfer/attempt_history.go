@@ -33,8 +33,8 @@ const keptTries = 5000
 
 const tryFormat = 1
 
-// triesKey returns the key of the Totals of an RSE's successful or failed attempts. It is also the prefix of
-// these attempts' keys.
+// triesKey returns the store key of the running totals of an RSE's successful (done) or failed copy attempts. It is
+// also the prefix of these attempts' keys.
 func triesKey(rse uint32, done bool) []byte { return kv.AppendBool(kv.IDKey(kv.TableTry, rse), done) }
 
 // tryKey returns the key of the slot for an attempt's number, in an RSE's ring buffer of successful (done) or failed attempts.

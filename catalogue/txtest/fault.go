@@ -45,7 +45,7 @@ func (f *faultyTx) Get(key []byte) ([]byte, bool, error) {
 	return f.Tx.Get(key)
 }
 
-// Scan implements View. A failing one visits nothing.
+// Scan implements View. If this is the read that is set to fail, it returns ErrStore without calling visit.
 func (f *faultyTx) Scan(low, high []byte, visit func(key, value []byte) (bool, error)) error {
 	if f.shouldFail() {
 		return ErrStore

@@ -66,24 +66,24 @@ var ErrWire = errors.New("malformed internal call")
 // Numbers of the calls between nodes. They are part of the protocol, so new ones are added at the end.
 const (
 	MethodHello     = 1  // returns a node's name and cluster
-	MethodPledge    = 2  // asks a node to let the caller form the cluster
+	MethodPledge    = 2  // asks a node to let the caller bootstrap a new cluster with it
 	MethodJoin      = 3  // adds the caller as a member, or updates its address
 	MethodPropose   = 4  // appends commands to the log
 	MethodPoll      = 5  // returns a member's progress and health
 	MethodCommit    = 6  // returns the leader's commit index
 	MethodStatus    = 7  // returns the leader's status
-	MethodConfirm   = 8  // returns a voter's term
+	MethodConfirm   = 8  // returns a voter's Raft term, so that a leader can confirm that it still leads
 	MethodReadIndex = 9  // returns the commit index of a confirmed leader
 	MethodNotice    = 10 // announces that the caller stops or has started
 	MethodRecall    = 11 // returns the log position that the caller had acknowledged before it restarted
 	MethodChange    = 12 // changes the membership
 	MethodLearner   = 13 // tells a member whether it must stay a learner
-	MethodTraced    = 14 // appends commands to the log, and passes on their tracing contexts
+	MethodTraced    = 14 // appends commands to the Raft log, and carries their W3C trace contexts
 	MethodTime      = 15 // returns a node's clocks, even before it is a member
 	MethodLocate    = 16 // exchanges the addresses of members
 )
 
-// Bounded adds the default deadline to ctx if it has none.
+// Bounded returns ctx with the timeout for writes (Config.ProposeTimeout), unless ctx already has a deadline.
 func (c *Core) Bounded(ctx context.Context) (context.Context, context.CancelFunc) {
 	if _, has := ctx.Deadline(); has {
 		return ctx, func() {}

@@ -16,7 +16,7 @@ type View struct {
 	Term       uint64
 	Leading    bool // Raft says that this node leads
 	Ready      bool // this leader has applied all entries of earlier terms
-	Open       bool // this leader accepts clients' commands, because the cluster has formed
+	Open       bool // this leader accepts clients' commands, because the cluster has reached its initial number of voters
 	LeaderID   string
 	LeaderAddr string
 	LastLeader string    // LeaderID or, if that is empty, the id of the previous leader
@@ -42,7 +42,7 @@ func (v *Leadership) init(ctx context.Context) {
 	v.latest.Epoch, v.cancel = context.WithCancel(ctx)
 }
 
-// Get returns the latest view.
+// Get returns this node's latest knowledge of the leader and its term.
 func (v *Leadership) Get() View {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -73,8 +73,8 @@ func (v *Leadership) updateView(ctx context.Context, term uint64, leading bool, 
 	if l.Term == term && l.Leading == leading && l.LeaderID == string(id) && l.LeaderAddr == string(address) {
 		return v.latest, false
 	}
-	// This node may still be the leader of the same term, with only Raft's record of the leader's id or
-	// address changed.
+	// This node may still be the leader of the same term, with only Raft's record of the leader's id or address
+	// changed. The leadership then continues, and its context must not be cancelled.
 	sameLead := l.Leading && leading && l.Term == term
 	next := View{Term: term, Leading: leading, LeaderID: string(id), LeaderAddr: string(address), heard: heard}
 	if next.LastLeader = next.LeaderID; next.LeaderID == "" {
@@ -103,7 +103,8 @@ func (v *Leadership) MarkProgress(epoch context.Context, ready, open bool) {
 	v.publishView(next)
 }
 
-// WakeAll closes Changed of the latest view, so that all waiting goroutines check their conditions again.
+// WakeAll wakes all goroutines that wait for a change of leadership (on View.Changed), so that they check their
+// conditions again.
 func (v *Leadership) WakeAll() {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -137,12 +138,12 @@ func (c *Core) WatchRaft(lead func(epoch context.Context)) {
 	r.RegisterObserver(observer)
 	defer r.DeregisterObserver(observer)
 	for {
-		// Events may be dropped when there are many, so read Raft's whole state after each.
+		// Raft may drop observer events when there are many, so reread the leader, term and role after each event.
 		address, id := r.LeaderWithID()
 		heard := c.LastHeard(c.Leadership.Get())
 		v, changed := c.Leadership.updateView(c.Ctx, r.CurrentTerm(), r.State() == raft.Leader, id, address, heard)
 		if changed {
-			r.trans.Notify() // wake the idle pipelines, so that they exit if this node has stepped down
+			r.trans.Notify() // wake idle log replication to followers, so that it stops if this node has stepped down
 			c.Log.Info("leadership", "term", v.Term, "leader", v.LeaderID, "leading", v.Leading)
 		}
 		if v.LeaderID != "" {

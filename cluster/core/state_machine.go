@@ -37,7 +37,8 @@ type timedResult struct {
 	begun  time.Time
 }
 
-// ApplyBatch implements raft.BatchingFSM. It records when apply begins, because the state machine has no clock.
+// ApplyBatch implements raft.BatchingFSM. It records the time at which it starts to apply the entries, because the
+// state machine itself has no clock.
 func (m raftMachine) ApplyBatch(entries []*raft.Log) []any {
 	m.trans.Notify() // the commit index has advanced, so send it to the followers
 	begun := time.Now()

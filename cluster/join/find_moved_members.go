@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// While a member is missing, the pause between two rounds of the search doubles from
+	// While a member does not respond, the pause between two rounds of searching for its new address doubles from
 	// firstSearchPause to lastSearchPause. A longer pause is slower to find a member that does not announce where
 	// it is, and costs fewer calls while a member is dead.
 	firstSearchPause = 250 * time.Millisecond
@@ -25,19 +25,20 @@ const (
 	calmPolls = 20
 )
 
-// locateMessage is both the request and the response of MethodLocate.
+// locateMessage is both the request and the response of the call in which two members exchange the addresses that
+// they know (MethodLocate).
 type locateMessage struct {
 	ServerID string `json:"server_id"`
 	// Addresses holds the sender's own address and those at which it reaches other members, by server id.
 	Addresses map[string]string `json:"addresses,omitempty"`
 }
 
-// target is an address to call, with the server that is wanted there. An empty id accepts any node.
+// target is an address to call, with the id of the server that is expected there. An empty id accepts any node.
 type target struct{ id, address string }
 
 // searchMembers keeps the address book current until the node ends. It needs neither Raft nor a leader.
 func (j *Joiner) searchMembers() {
-	var busy sync.Map // the targets with a call in flight
+	var busy sync.Map // the addresses, as target values, to which a call is still in flight
 	for pause := firstSearchPause; ; {
 		allFound := j.searchRound(&busy)
 		j.updateOtherClusterAlarm()
@@ -102,7 +103,8 @@ func (j *Joiner) searchRound(busy *sync.Map) (allFound bool) {
 		}
 	}
 	ask(candidates)
-	// Look up the names in the background, because DNS may be slow.
+	// Resolve the configured DNS names of the other nodes, and probe those addresses too. Do it in the background,
+	// because DNS may be slow.
 	once(target{}, func() { ask(j.book.LookUp(j.Ctx)) })
 	return allFound
 }

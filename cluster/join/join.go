@@ -20,9 +20,9 @@ import (
 // for three changes of the membership.
 const joinTime = 20 * time.Second
 
-// joinCluster asks members of a cluster to add this node as a learner. It returns true when the node's
-// identity names the cluster. That is written only after the leader has committed the new
-// membership, which no longer has the old incarnation of this name.
+// joinCluster asks members of a cluster to add this node as a learner. It returns true once the node has stored the
+// cluster's id in its data folder. It does so only after the leader has committed the new membership, which no
+// longer lists any earlier server with this node's name.
 func (j *Joiner) joinCluster(cluster string, members []helloMessage) (bool, error) {
 	joining := "joining cluster " + cluster
 	if !strings.HasPrefix(j.Phase(), joining) {
@@ -43,7 +43,8 @@ func (j *Joiner) joinCluster(cluster string, members []helloMessage) (bool, erro
 			return false, err
 		}
 		if a.Renew {
-			// The leader knows this node as a member, but the folder is a copy from before the node joined.
+			// The leader knows this node as a member, but the node's data folder is a copy from before it joined.
+			// So it must join again under a new server id.
 			j.Log.Error("the data folder is an older copy, from before this node was a member: it joins as a new one", "known_to", m.Name)
 			return false, j.renewIncarnation()
 		}
@@ -97,7 +98,8 @@ func (j *Joiner) askJoin(ctx context.Context, address string, hasState bool) (a 
 		Settings: admission.Digests(j.Config.Settings),
 	}
 	if j.Config.JoinToken != nil && j.isProtected() {
-		// An unreadable token stops only a new node. An existing member rarely needs a token.
+		// If the join token cannot be read, fail only for a new node. An existing member that announces its address
+		// rarely needs a token.
 		if q.Token, err = j.Config.JoinToken(); err != nil && !hasState {
 			return a, command.Errorf(command.CodeNotReady, "this node's join token: %v", err)
 		}
@@ -129,7 +131,8 @@ type Request struct {
 	// Run is the random id of the sender's process, which tells two processes with copies of one folder apart.
 	// Earlier versions do not send it.
 	Run string `json:"run,omitempty"`
-	// Settings holds the digests of the sender's Config.Settings. Earlier versions do not send them.
+	// Settings holds a hash of each of the sender's settings that must be equal on all nodes, by name, for the
+	// leader to compare. Earlier versions do not send them.
 	Settings map[string]string `json:"settings,omitempty"`
 	// Token is the sender's join token, or empty.
 	Token string `json:"token,omitempty"`
@@ -153,7 +156,8 @@ type Answer struct {
 	Refused string `json:"refused,omitempty"`
 	// Duplicate is set if another process runs with the node's server id.
 	Duplicate bool `json:"duplicate,omitempty"`
-	// Renew says that the node has lost entries that it had acknowledged, and must join again under a new server id.
+	// Renew says that the node has lost Raft log entries that it had acknowledged, and must join again under a new
+	// server id.
 	Renew bool `json:"renew,omitempty"`
 }
 

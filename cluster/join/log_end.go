@@ -26,12 +26,12 @@ func (m *EntryMark) isBefore(other *EntryMark) bool {
 	return other != nil && (m == nil || m.Term < other.Term || m.Term == other.Term && m.Index < other.Index)
 }
 
-// logEnd returns the mark of the last entry in the log or in the state, whichever is later. A mark from the
-// state has no checksum.
+// logEnd returns the index, term and checksum of the last entry in the Raft log, or of the last entry that the
+// state machine has applied, whichever is later. The latter has no checksum.
 func (j *Joiner) logEnd() *EntryMark {
 	index, term := j.Config.Machine.Position()
 	end := &EntryMark{Index: index, Term: term}
-	// Ignore the error: the store itself fails the node if the log is damaged.
+	// Ignore the error: the log store itself stops the node if the log is damaged.
 	if last, _ := j.lastEntry(); end.isBefore(last) {
 		return last
 	}

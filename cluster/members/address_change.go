@@ -40,7 +40,8 @@ func (m *Members) checkMove(ctx context.Context, q join.Request) *checkedMove {
 	return m.callForMove(ctx, q, listed)
 }
 
-// callForMove asks whether another process runs as the member, and whether another member runs at its new address.
+// callForMove checks over the network that a member may change its address. It asks whether another process runs as
+// that member, and whether another member runs at its new address.
 func (m *Members) callForMove(ctx context.Context, q join.Request, listed string) *checkedMove {
 	move := &checkedMove{from: addressbook.Plain(listed), holders: m.holdersOf(q.Address)}
 	var calling sync.WaitGroup
@@ -51,7 +52,8 @@ func (m *Members) callForMove(ctx context.Context, q join.Request, listed string
 }
 
 // holdersOf returns the members that Raft's configuration lists at an address, also if its port is written with
-// leading zeros (host:07080). That spelling frees an address for another member.
+// leading zeros (host:07080). A member that has lost its address to another one is listed in that spelling, because
+// Raft allows no duplicate addresses.
 func (m *Members) holdersOf(address string) (ids []raft.ServerID) {
 	for _, s := range m.Servers() {
 		if addressbook.Plain(string(s.Address)) == address {
@@ -61,8 +63,8 @@ func (m *Members) holdersOf(address string) (ids []raft.ServerID) {
 	return ids
 }
 
-// isCurrent reports whether the checks still apply: the member's listed address is unchanged, and no other
-// member has taken the new one.
+// isCurrent reports whether the checks made earlier for a member's change of address still apply: the member's
+// listed address is unchanged, and no other member has taken the new one.
 func (c *checkedMove) isCurrent(listed string, holders []raft.ServerID) bool {
 	isNew := func(id raft.ServerID) bool { return !slices.Contains(c.holders, id) }
 	return c != nil && c.from == addressbook.Plain(listed) && !slices.ContainsFunc(holders, isNew)

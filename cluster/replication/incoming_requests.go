@@ -131,7 +131,7 @@ func (q *requests) handleHeartbeat(rpc raft.RPC) {
 	}
 }
 
-// mayFollow reports whether a server in that state follows the leader of its term.
+// mayFollow reports whether a server in Raft state s accepts another server as the leader of its current term.
 func mayFollow(s raft.RaftState) bool { return s == raft.Follower || s == raft.Candidate }
 
 func (q *requests) close() { q.once.Do(func() { close(q.done) }) }

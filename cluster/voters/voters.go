@@ -101,7 +101,7 @@ func (c Count) Advice() string {
 	return ""
 }
 
-// Faults describes the problems of the voters that writes cannot depend on; "" if there are none.
+// Faults describes the problems of the voters that cannot currently store writes. It returns "" if there are none.
 func Faults(servers []Server) string {
 	var all []string
 	for _, s := range servers {

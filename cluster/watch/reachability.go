@@ -51,11 +51,11 @@ type Peer struct {
 	Missed   uint64        // calls without a response since this node was started
 	Answered bool          // the last call got a response
 	Ever     bool          // any call has got a response since this node started
-	warned   bool          // this node has logged that the member is missing
-	Again    time.Time     // when it last responded after failures
-	left     time.Time     // when it said that it stops; zero if it has not, or is back
-	Back     time.Time     // when it returned from an announced stop
-	ahead    time.Duration // how far its clock is ahead of this node's; valid if clock is set
+	warned   bool          // this node has logged that the member does not respond
+	Again    time.Time     // when the member last began to respond again after failed calls
+	left     time.Time     // when the member announced its shutdown; zero if it has not, or is back
+	Back     time.Time     // when the member came back after an announced shutdown
+	ahead    time.Duration // how far the member's clock is ahead of this node's, if measured (clock is true)
 	clock    bool
 	leader   string // server id of the leader that the member named in its last response
 	term     uint64
@@ -64,7 +64,7 @@ type Peer struct {
 	rejected, rejects string
 }
 
-// quorum is a context that ends when the reachable voters are no majority.
+// quorum is a context that is cancelled when this node can no longer reach a majority of the voters.
 type quorum struct {
 	context.Context
 	lose context.CancelFunc
@@ -118,8 +118,8 @@ func (r *Reach) IsAway(id string) bool {
 	return !p.left.IsZero()
 }
 
-// isLeaving reports whether errors with a member are due to an announced stop: it is away, or has
-// only just come back.
+// isLeaving reports whether a member has announced its shutdown and is still down, or has only just come back.
+// Failed calls to such a member are expected.
 func (r *Reach) isLeaving(id string) bool {
 	p := r.Peer(id)
 	return !p.left.IsZero() || time.Since(p.Back) < reconnectGrace
@@ -227,7 +227,8 @@ func (r *Reach) isRecovering(id string) bool {
 	return p.Failures > 0 || time.Since(p.Again) < reconnectGrace
 }
 
-// newReach returns a Reach that has a quorum and knows no member.
+// newReach returns a reachability tracker with no observations. It starts by assuming that a majority of the voters
+// is reachable.
 func newReach() *Reach {
 	return &Reach{
 		kick: make(chan struct{}, 1), peers: map[string]*Peer{}, quorum: newQuorum(),

@@ -63,8 +63,8 @@ func (w *Writer) HandlePropose(ctx context.Context, body []byte) (command.Code, 
 	return w.serveForwarded(ctx, commands, nil)
 }
 
-// HandleTraced queues another node's commands as HandlePropose does. Its request also carries the commands'
-// trace contexts.
+// HandleTraced queues the commands that another node has forwarded to this leader, and responds when all have an
+// outcome. The request also carries the commands' trace contexts.
 func (w *Writer) HandleTraced(ctx context.Context, body []byte) (command.Code, []byte) {
 	commands, parents, err := decodeTraced(body)
 	if err != nil {

@@ -66,8 +66,8 @@ func sameOutput(a, b io.Writer) bool {
 	return errA == nil && errB == nil && os.SameFile(infoA, infoB)
 }
 
-// queuedStreams returns the queued streams. If standard error is a terminal, it bypasses the queue, so
-// that the password prompt works.
+// queuedStreams returns standard output and standard error, each behind a queue so that a stalled reader cannot
+// block the command. If standard error is a terminal, it bypasses the queue, so that the password prompt works.
 func (v *serviceOutput) queuedStreams() *cli.Streams {
 	if isTerminal(v.stderr) {
 		return &cli.Streams{Out: v.out, Err: v.stderr}

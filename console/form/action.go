@@ -57,8 +57,8 @@ type Field struct {
 	Suggest string
 	// Offered are fixed values that the browser suggests. The user may enter others.
 	Offered []string
-	// Refusals are substrings of the API's error messages that concern this field. "" matches any message
-	// that no earlier field matches.
+	// Refusals are substrings of the API's error messages that concern this field, so that the form shows such a
+	// message beside it. "" matches any message that no earlier field matches.
 	Refusals []string
 }
 

@@ -17,7 +17,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
-// tokenIssuer is the iss claim.
+// tokenIssuer is the value of the issuer claim (iss) in the JWTs that the cluster signs.
 const tokenIssuer = "dapple"
 
 // claims holds the content of a token, which is a JWT signed by Ed25519 with a key of the cluster, named by kid.
@@ -72,7 +72,7 @@ func newParser(at func() time.Time) *jwt.Parser {
 	)
 }
 
-// issueToken signs a token for an account with the newest key that the view has.
+// issueToken signs a token for an account with the cluster's newest signing key, which it reads from v.
 func (t *tokens) issueToken(v state.View, accountName string, identity *account.Identity) (text string, expires time.Time, err error) {
 	if err = t.mayIssue(); err != nil {
 		return "", time.Time{}, err

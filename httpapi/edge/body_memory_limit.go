@@ -55,16 +55,17 @@ func (b *bodyBudget) reserveBytes(n int64) bool {
 
 func (b *bodyBudget) releaseBytes(n int64) { b.used.Add(-n) }
 
-// heldBody records the memory and the slots that a request's body holds.
+// heldBody records what a request's body counts against the limits on memory and on concurrent writes, so that it
+// can be released later.
 type heldBody struct {
 	bytes   int64
-	pending bool     // set while the request is counted in Node.pending
-	shared  int64    // bytes counted against the per-client limits in Node.bodyShares
-	shares  []string // keys in Node.bodyShares under which the body is counted
+	pending bool     // set while the request counts as a write whose body is still being read or decoded
+	shared  int64    // bytes counted against the client's limits on memory for request bodies
+	shares  []string // the account and source address whose memory limits the body counts against
 
-	turns    int       // units held of the account's write semaphore, Node.writeTurns
-	freeTurn func()    // releases the units of the write semaphore
-	deadline time.Time // when a throttled write stops waiting; zero until shareDeadline sets it
+	turns    int       // units held of the semaphore that limits the account's concurrent writes
+	freeTurn func()    // releases this request's share of the account's limit on concurrent writes
+	deadline time.Time // when a throttled write stops waiting and is refused; zero until it first waits
 }
 
 // growBody copies body into a buffer of the given capacity. It fails if the additional bytes exceed the node's or
@@ -175,8 +176,8 @@ func nextBufferSize(size int64) int64 {
 	return size * 2
 }
 
-// ReleaseBody releases the memory budget and the slots that the request's body holds. It is safe to
-// call it more than once.
+// ReleaseBody releases the request's share of the limits on body memory and on its account's concurrent writes. It
+// is safe to call it more than once.
 func (req *Request) ReleaseBody() {
 	req.endPending()
 	held := &req.body

@@ -111,7 +111,7 @@ func (n *Node) Limits() *Limits { return &n.limits }
 // ClusterID returns the id of the cluster, and false until the node belongs to one.
 func (n *Node) ClusterID() ([16]byte, bool) { return n.clusterID() }
 
-// Logger returns the logger for operators.
+// Logger returns the logger that writes the node's server log.
 func (n *Node) Logger() *slog.Logger { return n.log }
 
 // Registry returns the registry of the server's own metrics.
@@ -124,11 +124,11 @@ func (n *Node) CatalogueRegistry() *prometheus.Registry { return n.catalogue }
 // The node continues to serve requests.
 func (n *Node) Leave() { n.leaving.Store(true) }
 
-// Leaving reports whether Leave was called.
+// Leaving reports whether the node has begun to tell load balancers that it is not ready, after a call of Leave.
 func (n *Node) Leaving() bool { return n.leaving.Load() }
 
-// Refused counts a refusal by a limit in the metrics. Call it for refusals that are not sent as a LimitError, which
-// is counted automatically.
+// Refused records in the metrics that a request was refused because it exceeded the given limit. Call it for
+// refusals that are not sent as a LimitError, which is counted automatically.
 func (n *Node) Refused(by Limit) { n.Metrics.countRefusal(by) }
 
 // RequireCluster returns CodeNotReady until this node knows its cluster. A restarted member does not

@@ -74,13 +74,14 @@ func (p *Places) NewSorter(ctx context.Context, v kv.View, order Order, client C
 	return sorter, nil
 }
 
-// hostAt is a host of an RSE.
+// hostAt pairs an RSE with the host name of one of its storage servers.
 type hostAt struct {
 	rse  *rse.RSE
 	host string
 }
 
-// resolveBudget is the total time that one list may spend on resolving host names.
+// resolveBudget is the total time that one listing of replicas may spend on DNS lookups to find the locations of
+// storage hosts.
 const resolveBudget = time.Second
 
 // distanceFunc returns a function that gives a PFN's distance from the client in kilometres. It returns nil if

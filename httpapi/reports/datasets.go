@@ -25,7 +25,7 @@ func readPart(req *edge.Request) (report.Part, error) {
 // partResponse is one page, called a part, of a report over datasets.
 type partResponse[T any] struct {
 	Rows []T `json:"rows"`
-	// Read is the number of datasets that were read for this part.
+	// Read is the number of datasets that were read for this page of the report.
 	Read int `json:"datasets_read"`
 	// Next is the value of the parameter "from" for the next part, or nil after the last part.
 	Next *string `json:"next"`

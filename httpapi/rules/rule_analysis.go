@@ -36,7 +36,8 @@ func analyseRule(req *edge.Request) {
 	st.Finish(writeAnalysis(v, st, req.Param("rule"), reasons, time.Now().Add(long)))
 }
 
-// writeAnalysis writes the analysis of a rule. It stops searching for stuck locks and obstacles at the deadline until.
+// writeAnalysis writes a JSON explanation of why a replication rule is not satisfied. It stops searching for stuck
+// locks and other causes at the deadline until.
 func writeAnalysis(v state.View, st *edge.Stream, id string, reasons int, until time.Time) error {
 	r, err := rule.Get(v, id)
 	if err != nil {

@@ -29,7 +29,7 @@ var eventTypes = []string{
 	"put", "put_sm", "put_sm_a", "sm_put", "sm_put_a", "sfo2eos",
 }
 
-// Routes returns the routes of traces.
+// Routes returns the HTTP route at which clients submit traces: reports of their file accesses, such as downloads.
 func (in *Inbox) Routes() []edge.Route {
 	return []edge.Route{edge.Post("/traces", in.addTraces).Public()}
 }

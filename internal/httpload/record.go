@@ -17,7 +17,7 @@ type record struct {
 	latency         *hdrhistogram.Histogram // latencies of successful requests, in microseconds
 	requests, items int64                   // counts of successful requests and their items
 	rejected        int64
-	failed          map[string]int64 // counts by failureKind
+	failed          map[string]int64 // number of failed requests, by HTTP status or short error description
 	example         string           // description of the first failure
 	last            time.Time        // when the last response arrived
 }

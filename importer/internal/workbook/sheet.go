@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// maxRow bounds the total bytes of the cells of a row. It equals the limit for a line of a text
-	// list.
+	// maxRow bounds the total bytes of the cells of a row. It equals the limit on the length of a line in an
+	// imported text file.
 	maxRow = 4 << 20
 	// maxColumns is the width of a sheet, up to the column XFD.
 	maxColumns = 1 << 14

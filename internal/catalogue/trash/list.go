@@ -13,12 +13,13 @@ import (
 
 const idBytes = 8
 
-// entriesInRange returns the entries whose index keys are between low and high.
+// entriesInRange returns the trash entries whose keys in one of the trash's indexes are between low and high.
 func entriesInRange(v kv.View, low, high []byte) iter.Seq2[*Entry, error] {
 	return kv.Records(v, low, high, entryLoader(v))
 }
 
-// entryLoader returns a function that loads the entry whose ID ends a key.
+// entryLoader returns a function that loads the trash entry that an index key refers to. Each such key ends with
+// the entry's ID.
 func entryLoader(v kv.View) func(key, _ []byte) (*Entry, error) {
 	return func(key, _ []byte) (*Entry, error) {
 		id, _, err := kv.ParseNumber(key[max(len(key)-idBytes, 0):])
@@ -33,12 +34,14 @@ func entryLoader(v kv.View) func(key, _ []byte) (*Entry, error) {
 	}
 }
 
-// All returns the entries whose ids are in all sets, the oldest first.
+// All returns the trash entries (records of deleted files) whose ids are in each of the given sets, the oldest
+// first.
 func All(v kv.View, sets ...idset.Set) iter.Seq2[*Entry, error] {
 	return idset.Records(v, []byte{kv.TableTrash}, sets, entryLoader(v))
 }
 
-// At returns the entries at an RSE whose ids are in all sets, the oldest first.
+// At returns the trash entries (records of deleted files) at an RSE whose ids are in each of the given sets, the
+// oldest first.
 func At(v kv.View, element uint32, sets ...idset.Set) iter.Seq2[*Entry, error] {
 	return idset.Records(v, kv.IDKey(kv.TableTrashAge, element), sets, entryLoader(v))
 }
@@ -78,14 +81,15 @@ func Named(v kv.View, file kv.Ref, from uint64) iter.Seq2[*Entry, error] {
 	return entriesInRange(v, kv.AppendNumber(namePrefix(file), from), kv.PrefixEnd(namePrefix(file)))
 }
 
-// From returns the entries whose files were at a path of an RSE, however it is spelled, the oldest first.
+// From returns the trash entries of the files that were deleted from a path at an RSE, the oldest first. It
+// normalizes the path before the lookup.
 func From(v kv.View, element uint32, path string) iter.Seq2[*Entry, error] {
 	prefix := pathPrefix(element, path)
 	return entriesInRange(v, prefix, kv.PrefixEnd(prefix))
 }
 
-// Due returns the entries at an RSE that are ready to be leased at a log time. purge selects the entries
-// to purge; otherwise it returns those with other tasks.
+// Due returns the trash entries at an RSE that a mover may lease at the log time now. If purge is set, it returns
+// those to delete permanently, and otherwise those to restore or to confirm as moved to the trash.
 func Due(v kv.View, element uint32, purge bool, now int64) iter.Seq2[*Entry, error] {
 	return entriesInRange(v, duePrefix(element, purge), kv.AppendNumber(duePrefix(element, purge), uint64(now+1)))
 }

@@ -11,7 +11,7 @@ func Manages(v kv.View, issuer string, element *rse.RSE) (bool, error) {
 	return account.May(v, issuer, account.ActionDeleteReplicas, element, element.Name)
 }
 
-// IsOwnedBy reports whether an active account owned the DID of the entry, or owns its scope.
+// IsOwnedBy reports whether an active account owned the deleted file of this trash entry, or owns the file's scope.
 func (e *Entry) IsOwnedBy(v kv.View, issuer *account.Account) (bool, error) {
 	if e.File.Name == "" || e.Owner == issuer.ID {
 		return e.File.Name != "", nil

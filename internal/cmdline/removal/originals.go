@@ -17,9 +17,10 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// restoreOriginals writes the restored content of the files over their originals in catalogued folders, and registers
-// these again. An original may be the only copy of an edit, so it first moves to the trash folder. It gets no trash
-// entry, because the catalogue makes entries only for the jobs of movers.
+// restoreOriginals writes the content of restored files over their originals, and registers these again. An
+// original is a user's own file, in a folder that was registered as an RSE without copying its files. An original
+// may be the only copy of an edit, so it first moves to the trash folder. It gets no trash entry, because the
+// catalogue makes entries only for the jobs of movers.
 func (p *Plan) restoreOriginals(ctx context.Context) (failures error) {
 	aside := storage.TrashFolder + "/replaced-" + time.Now().UTC().Format("20060102T150405.000Z")
 	before := map[client.DIDName]map[string][]string{}
@@ -41,7 +42,8 @@ func (p *Plan) restoreOriginals(ctx context.Context) (failures error) {
 		}
 		for _, f := range now.Files {
 			for _, pfn := range before[NameOf(&f)][rse] {
-				// If the file still has a replica in the folder, its restore has failed.
+				// Overwrite the local file only if it is no longer registered at this RSE. If it still is,
+				// restoring the file's earlier content has failed.
 				if strings.HasPrefix(pfn, "file://") && f.States[rse] == "" && ctx.Err() == nil {
 					if err := p.writeOriginal(ctx, stored, &f, rse, pfn, strings.Replace(pfn, folder, folder+"/"+aside, 1)); err != nil {
 						failures = errors.Join(failures, fmt.Errorf("%s:%s is restored, but not at %s: %w", f.Scope, f.Name, rse, err))
@@ -57,7 +59,8 @@ func (p *Plan) restoreOriginals(ctx context.Context) (failures error) {
 	return failures
 }
 
-// writeOriginal copies a file to a PFN of an RSE, and registers it there. A stored file at pfn moves to the PFN aside.
+// writeOriginal copies a file to a PFN of an RSE, and registers it there. If a file already exists at pfn,
+// writeOriginal first moves it to the location given by aside.
 func (p *Plan) writeOriginal(ctx context.Context, stored *storage.Replicas, f *client.Replicas, rse, pfn, aside string) error {
 	var sources []string
 	for source, at := range f.PFNs {

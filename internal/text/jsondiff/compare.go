@@ -12,12 +12,13 @@ import (
 // work on very different lists.
 const maxPairs = 20
 
-// Item stands for the items of a list in a path.
+// Item is the placeholder for any element of a JSON array in the path that locates a difference.
 const Item = "[]"
 
 // Difference is one place where two values differ.
 type Difference struct {
-	// Path locates the difference: it has the keys of objects, and Item for an item of a list.
+	// Path locates the difference: it has the key for each JSON object on the way to it, and "[]" (Item) for each
+	// array.
 	Path []string
 	// Why says what differs, with the values.
 	Why string

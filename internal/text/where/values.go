@@ -19,7 +19,8 @@ var (
 	plainTime    = regexp.MustCompile(`^[0-9]{4}-[0-9]{2}-[0-9]{2}([ T][0-9]{2}:[0-9]{2}:[0-9]{2})?$`)
 	decimalComma = regexp.MustCompile(`^[-+]?[0-9]+,[0-9]+$`)
 	inQuotes     = regexp.MustCompile(`^(".*"|'.*')$`)
-	// secondCondition matches a value that continues with another key and operator.
+	// secondCondition matches the value of a search condition if it seems to contain another condition, as the
+	// value "1,b=2" in a=1,b=2 does.
 	secondCondition = regexp.MustCompile(`[ ,;]\pL[\pL0-9_.]* ?(!?=|[<>])`)
 )
 

@@ -27,18 +27,18 @@ func (e conflictError) Error() string { return string(e) }
 
 // summary is the result of a command, as --json prints it.
 type summary struct {
-	// RSE is the RSE at which put has stored the files.
+	// RSE is the RSE at which dapple put has stored the files.
 	RSE string `json:"rse,omitempty"`
 	// Copied and Bytes count the files that were transferred, and Present those that needed no transfer.
 	Copied  int64  `json:"copied"`
 	Bytes   uint64 `json:"bytes"`
 	Present int64  `json:"present"`
-	// Skipped counts the entries that put has left out because they are not regular files.
+	// Skipped counts the directory entries that dapple put has left out because they are not regular files.
 	Skipped int64 `json:"skipped"`
 	// Excluded counts the files and folders that dapple put has left out because they match --exclude, or are
 	// system files such as .DS_Store.
 	Excluded int64 `json:"excluded,omitempty"`
-	// Unverified counts the files that get could check only by size, because the catalogue has no checksum.
+	// Unverified counts the files that dapple get could check only by size, because the catalogue has no checksum.
 	Unverified int64     `json:"unverified"`
 	Failed     int64     `json:"failed"`
 	Failures   []failure `json:"failures"`
@@ -104,7 +104,8 @@ func (r *report) printMessage(text string) {
 	r.line.Println(r.streams.Err, filetree.Printable(strings.ReplaceAll(text, "\n", "; ")))
 }
 
-// printNote prints a message about one file. It drops all messages after the first maxNamed.
+// printNote prints a message about one file. Once maxNamed such messages have been printed, it only counts further
+// ones.
 func (r *report) printNote(format string, args ...any) {
 	r.mu.Lock()
 	r.notes++

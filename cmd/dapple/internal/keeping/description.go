@@ -14,8 +14,8 @@ import (
 // descriptionBatch is the number of DIDs whose metadata one request reads.
 const descriptionBatch = 500
 
-// Description holds the keys that dapple dump --meta adds to a line. The values of Meta are of the
-// type json.RawMessage.
+// Description holds a DID's creation time and metadata, which dapple dump --meta adds to that DID's line of output.
+// The values of Meta are of the type json.RawMessage.
 type Description struct {
 	Created time.Time      `json:"created_at,omitzero"`
 	Meta    map[string]any `json:"meta"`
@@ -31,7 +31,7 @@ func Descriptions(ctx context.Context, api *client.Client, dids []client.DIDName
 				return nil, fmt.Errorf("read metadata: %w", err)
 			}
 			text := func(key string) (value string) {
-				_ = json.Unmarshal(meta[key], &value) // these keys have a text or null
+				_ = json.Unmarshal(meta[key], &value) // the metadata keys read here hold a JSON string or null, so decoding cannot fail
 				return value
 			}
 			one := Description{Meta: map[string]any{}}

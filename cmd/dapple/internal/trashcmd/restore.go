@@ -25,7 +25,8 @@ type restoreCmd struct {
 	Selection   selection                `embed:""`
 }
 
-// Run asks for the restores, and prints their entries. An entry that is refused does not stop the others.
+// Run asks the catalogue to restore the selected files from the trash, and prints their trash entries. An entry
+// that is refused does not stop the others.
 func (c *restoreCmd) Run(ctx context.Context, s *cli.Streams) error {
 	return c.Do(s, func(api *client.Client) error {
 		found, err := c.Selection.collectEntries(ctx, api, c.All)
@@ -78,8 +79,8 @@ func (c *restoreCmd) replaceFiles(ctx context.Context, s *cli.Streams, r *localc
 			continue
 		}
 		name := client.DIDName{Scope: e.Scope, Name: e.Name}
-		// After an unfinished replacement, the file's latest trash entries may hold the unwanted content, so the
-		// user must choose the entries.
+		// If an earlier command began to replace this file's content and did not finish, the file's latest trash
+		// entries may hold the wrong version. So refuse, and let the user choose the entries by id.
 		if locations.IsWithdrawn(ctx, r.Client, name) {
 			return removal.Refusal("%s is withdrawn by a run that has not finished. Run dapple did meta %[1]s availability=AVAILABLE, "+
 				"and then name the entries to restore by their ids", locations.Quote(e.Scope+":"+e.Name))

@@ -16,7 +16,7 @@ import (
 const (
 	setupBatch   = 1000             // files per request of setup
 	setupClients = 4                // concurrent requests of setup
-	settleTime   = 30 * time.Second // timeout for all targets to catch up with setup
+	settleTime   = 30 * time.Second // timeout for all benchmarked nodes to have the data that setup has created
 )
 
 // setUp creates the scope, RSEs, files and datasets that the workload needs, and waits until every target has them.

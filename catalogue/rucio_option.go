@@ -114,7 +114,7 @@ func matchingOptions(kept []kv.Setting, name string) (all []kv.Setting) {
 	return all
 }
 
-// MissingOption returns the error for a name without an option.
+// MissingOption returns the error for a section or option of Rucio's configuration that does not exist.
 func MissingOption(name string) error {
 	section, option, _ := strings.Cut(name, "/")
 	if option == "" {

@@ -22,7 +22,7 @@ type Declaration struct {
 	Verdict Verdict `json:"verdict,omitempty"`
 }
 
-// DeclarationQuery selects the declarations to list.
+// DeclarationQuery selects which declarations of bad, suspicious or temporarily unavailable replicas to list.
 type DeclarationQuery struct {
 	// State is the letter of the declarations' state: B for BAD, S for SUSPICIOUS.
 	State string
@@ -34,8 +34,9 @@ type DeclarationQuery struct {
 	Since time.Time
 	// Details requests the account and reason of each declaration. Rucio does not support it.
 	Details bool
-	// Open selects the declarations about replicas that are still suspect or changed. It omits reports from accounts
-	// that are not trusted with the file. Nodes of 0.3.0 and earlier ignore Open, and set no Verdict.
+	// Open selects the declarations about replicas that are still suspected of damage, or whose stored file was
+	// edited after its registration. It omits reports from accounts that are not trusted with the file. Nodes of
+	// 0.3.0 and earlier ignore Open, and set no Verdict.
 	Open bool
 }
 
@@ -72,7 +73,7 @@ type DeclarationSummary struct {
 	Suspicious int `json:"SUSPICIOUS"`
 }
 
-// SummarizeDeclarations counts all declarations about replicas.
+// SummarizeDeclarations counts the declarations of replicas as bad or suspicious, by day, RSE and reason.
 func (c *Client) SummarizeDeclarations(ctx context.Context) iter.Seq2[DeclarationSummary, error] {
 	return streamLines[DeclarationSummary](ctx, c, request{method: http.MethodGet, path: "/replicas/bad/summary"})
 }

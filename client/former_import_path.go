@@ -9,8 +9,8 @@ import (
 // it, with a replace directive for the module dapple.
 const formerPath = "dapple/client"
 
-// floatNumbers is true if the program imports this package as formerPath. Such a program expects numbers in metadata
-// as float64, although json.Number would keep more digits.
+// floatNumbers is true if the program imports this package by its import path of the first release. Such a program
+// expects numbers in metadata as float64, although json.Number would keep more digits.
 var floatNumbers = reflect.TypeFor[Client]().PkgPath() == formerPath
 
 // withFloats returns a decoded JSON value with every json.Number converted to float64.

@@ -10,8 +10,8 @@ import (
 // MemberChange holds the conditions for a change of the membership. The zero value has no
 // conditions.
 type MemberChange struct {
-	// Membership is the value from ClusterStatus. If the membership has changed since, the change
-	// is refused.
+	// Membership identifies the members and roles that the caller last saw (ClusterStatus.Membership). If they have
+	// changed since, the change is refused.
 	Membership string `json:"membership,omitempty"`
 	// Force makes the change even if the next loss of a voter would then stop all writes.
 	Force bool `json:"force,omitempty"`
@@ -37,8 +37,8 @@ func (c *Client) TransferLeader(ctx context.Context, name string) error {
 	return c.sendWrite(ctx, http.MethodPut, "/cluster/leader", map[string]string{"member": name})
 }
 
-// ConfirmTime confirms the clock of a single voter after a jump, so that writes resume. It
-// requires root or an admin. The node refuses if its clock differs from now by more than a minute.
+// ConfirmTime confirms that the clock is right in a cluster with one voter, which refuses writes after its clock
+// has jumped. It requires root or an admin. The node refuses if its clock differs from now by more than a minute.
 func (c *Client) ConfirmTime(ctx context.Context, now time.Time) error {
 	return c.sendWrite(ctx, http.MethodPut, "/cluster/time", map[string]string{"time": now.UTC().Format(time.RFC3339)})
 }

@@ -3,14 +3,16 @@ package command
 import "google.golang.org/protobuf/proto"
 
 const (
-	// ruleItems is the weight of a DID that gets a rule in the limit on items per request. A rule may lock many files.
+	// ruleItems is the number of items that one DID with a new rule counts as in the limit on items per request. It
+	// is more than 1 because a rule may lock many files.
 	ruleItems = 10
 	// keysPerItem is the number of metadata keys that count as one item in the limit on items per request.
 	keysPerItem = 32
-	// rseItems is the weight of an imported RSE in the limit on items per request. Each RSE is validated separately.
+	// rseItems is the number of items that one imported RSE counts as in the limit on items per request. It is more
+	// than 1 because each RSE is validated separately.
 	rseItems = 4
-	// keysPerAttribute is the number of metadata keys that one imported RSE attribute counts as, because each attribute
-	// emits an event.
+	// keysPerAttribute weights an imported RSE attribute in the limit on items per request: it counts as this many
+	// metadata keys, because each attribute adds an event to the change feed.
 	keysPerAttribute = 4
 )
 

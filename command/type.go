@@ -84,8 +84,8 @@ const (
 	TypeSetTombstones       Type = 76
 	TypeQuarantine          Type = 77
 	TypeExpireUnavailable   Type = 78
-	// TypeAddReplicasReporting is like AddReplicas, but skips refused files and reports them instead of
-	// failing.
+	// TypeAddReplicasReporting registers replicas. It skips refused files and reports them, instead of failing as a
+	// whole.
 	TypeAddReplicasReporting Type = 79
 	// TypeUpdateReplicaStatesIf and TypeDeleteReplicasIf are conditional writes: they take effect only if the
 	// replicas still have the versions that the command names.
@@ -94,8 +94,8 @@ const (
 	// TypeReleaseQuarantined removes records of quarantined files: files on storage that the catalogue has no
 	// replica for.
 	TypeReleaseQuarantined Type = 82
-	// TypeLoseFiles declares files lost whose last copy has been bad for the grace time. Only the leader
-	// proposes it.
+	// TypeLoseFiles declares files lost whose last copy has been bad for as long as the cluster setting lost-grace
+	// allows. Only the leader proposes it.
 	TypeLoseFiles Type = 83
 	// TypeDeclareDamaged declares a replica bad automatically. A mover proposes it after reading a damaged file, and
 	// the leader after enough reports from clients.
@@ -139,7 +139,7 @@ const (
 	// TypeImport creates or updates the RSEs, distances and accounts of a document.
 	TypeImport Type = 160
 
-	// TypeAddTrash and the next four keep deleted files in the trash, restore them and purge them.
+	// TypeAddTrash and the four commands after it keep deleted files in the trash, restore them and purge them.
 	TypeAddTrash     Type = 170
 	TypeLeaseTrash   Type = 171
 	TypeReportTrash  Type = 172
@@ -193,7 +193,7 @@ func Types() []Type {
 type typeRow struct {
 	number Type
 	name   string
-	// since is the first feature level at which every member knows the command. See kv.Level8.
+	// since is the first feature level at which every member of the cluster knows the command.
 	since uint64
 }
 

@@ -28,7 +28,8 @@ func (l replicaList) Readable() bool {
 // replica is a copy of a file.
 type replica struct {
 	RSE, State string
-	// Since is the time of the replica's last change, or "" if the copy is inside an archive.
+	// Since is the time of the replica's last change, or "" if the copy is inside an archive file, such as a ZIP
+	// file.
 	Since string
 	PFNs  []string
 	// Readable is set if the API offers the replica to clients.
@@ -102,8 +103,8 @@ func (p *page) readReplicas(scope, name string) (l replicaList, err error) {
 	return l, nil
 }
 
-// listReplicas reads the replicas of one file, and records the call in p.Calls if noted is set. It
-// returns the zero value if the file has no replicas.
+// listReplicas reads the replicas of one file. If noted is set, it adds the request to the page's list of the API
+// calls from which it was built. It returns the zero value if the file has no replicas.
 func (p *page) listReplicas(query map[string]any, noted bool) (file listedReplicas, err error) {
 	if noted {
 		body, err := json.Marshal(query)
@@ -129,8 +130,8 @@ func (p *page) replicasOf(query map[string]any) ([]listedReplicas, error) {
 // openDeclarations are the states of declarations that still apply.
 var openDeclarations = []string{"BAD", "TEMPORARY_UNAVAILABLE", "SUSPICIOUS"}
 
-// addDeclarations adds the latest declaration about each replica if it still applies, and lists those
-// about deleted replicas in Gone.
+// addDeclarations attaches to each replica of a file its latest declaration (as bad, suspicious or temporarily
+// unavailable), if that still applies. It collects the declarations about deleted replicas in l.Gone.
 func (l *replicaList) addDeclarations(p *page, scope, name string) error {
 	all, err := getAll[badReplica](p, "/replicas/bad/states", url.Values{"scope": {scope}, "name": {name}, "long": {"true"}})
 	if err != nil {

@@ -17,7 +17,8 @@ var resultReaders = map[string]func(*page, *apiResponse) (notice, error){
 	"declare-bad": readDeclareBadResult, "declare-several-bad": readDeclareSeveralResult, "add-rule": readAddRuleResult,
 }
 
-// actionGuards refuse requests that the API would accept, but that do more than their page says.
+// actionGuards maps the name of a console form to a check that refuses a submission which the API would accept, but
+// which would do more than the form says, such as deleting other protocols too.
 var actionGuards = map[string]func(*page, url.Values) error{"delete-protocol": keepOtherAddresses, "delete-identity": keepWayToRoot}
 
 // keepOtherAddresses refuses to delete an RSE's protocol that has no host name while other protocols have the same

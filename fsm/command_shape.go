@@ -10,7 +10,7 @@ import (
 // maxShapeDepth is the maximum nesting depth of messages that isWellFormed examines.
 const maxShapeDepth = 16
 
-// shape describes the valid encoding of a message. It finds malformed encodings without decoding them: the
+// shape describes the valid encoding of a protobuf message. It finds malformed encodings without decoding them: the
 // leader checks every command, and a bulk command has thousands of messages.
 type shape struct {
 	fields []fieldShape // by field number; unused numbers have kindNone
@@ -19,7 +19,7 @@ type shape struct {
 type fieldShape struct {
 	kind    fieldKind
 	wire    protowire.Type
-	message *shape // set for kindMessage
+	message *shape // valid encoding of the nested protobuf message, if the field holds one
 }
 
 type fieldKind uint8
@@ -65,8 +65,8 @@ func (all shapes) fieldShapeOf(field protoreflect.FieldDescriptor) fieldShape {
 	case protoreflect.Fixed64Kind, protoreflect.Sfixed64Kind, protoreflect.DoubleKind:
 		return numberShape(field, protowire.Fixed64Type)
 	case protoreflect.GroupKind:
-		// The fast check of encodings does not support protobuf groups. The zero shape leaves a message with this
-		// field to the full decoder.
+		// The fast check for malformed protobuf encodings does not support groups. An empty fieldShape makes it
+		// leave a message with this field to the full decoder.
 		return fieldShape{}
 	default:
 		return numberShape(field, protowire.VarintType)
@@ -80,8 +80,8 @@ func numberShape(field protoreflect.FieldDescriptor, wire protowire.Type) fieldS
 	case wire == protowire.VarintType:
 		return fieldShape{kind: kindPacked, wire: protowire.BytesType}
 	default:
-		// The fast check of encodings does not support packed fixed-size numbers. The zero shape leaves a message
-		// with this field to the full decoder.
+		// The fast check for malformed protobuf encodings does not support packed fixed-size numbers. An empty
+		// fieldShape makes it leave a message with this field to the full decoder.
 		return fieldShape{}
 	}
 }

@@ -58,7 +58,7 @@ func (g *referenceGeneration) cacheValue(key, value []byte, found bool) {
 	g.bytes += len(key) + len(value) + referenceOverhead
 }
 
-// memoOrNil returns the generation's cache of decoded records, or nil if g is nil.
+// memoOrNil returns g's cache of decoded accounts, scopes and RSEs, or nil if g is nil.
 func (g *referenceGeneration) memoOrNil() *kv.ReferenceCache {
 	if g == nil {
 		return nil
@@ -71,7 +71,9 @@ func (g *referenceGeneration) memoOrNil() *kv.ReferenceCache {
 // value.
 type referenceData struct {
 	current atomic.Pointer[referenceGeneration]
-	last    uint64 // number of the last generation; guarded by Machine.mu
+	// last numbers the newest cache of accounts, scopes and RSEs. Each change to them starts a new cache.
+	// Machine.mu guards it.
+	last uint64
 }
 
 // endGeneration must be called before a change to reference data becomes visible, and beginGeneration after it.

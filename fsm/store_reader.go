@@ -105,7 +105,7 @@ func (r *dbReader) Scan(low, high []byte, visit func(key, value []byte) (bool, e
 type emptyRange struct {
 	gaps    *gaps.Set
 	low     []byte
-	steps   int  // steps over deleted keys
+	steps   int  // number of deleted keys that the scan's iterator has stepped over in this range
 	skipped bool // the range includes keys that the scan skipped because they were known to be deleted
 	stopped bool // the scan's visitor has ended the scan
 }
@@ -158,8 +158,8 @@ func (r *dbReader) visitAll(iter *pebble.Iterator, visit func(key, value []byte)
 	for valid := iter.First(); ; valid = iter.Next() {
 		if empty != nil {
 			steps := stepsOf(iter)
-			// Add the iterator's internal steps over deleted keys, which measure the cost of scanning the empty
-			// range. The "+1" excludes the next step, which moves off a live key.
+			// Count the iterator's internal steps over deleted keys: if there are many, the range is recorded as a
+			// gap that later scans skip. The "+1" excludes the next step, which moves off a live key.
 			empty.steps, counted = empty.steps+max(steps-counted, 0), steps+1
 		}
 		if !valid {

@@ -16,7 +16,8 @@ type sharedSnapshot struct {
 	store    *store
 	snapshot *pebble.Snapshot
 	index    uint64
-	// reference is the generation of reference data in the snapshot, nil if that is not known.
+	// reference is the cache of accounts, scopes and RSEs that matches the snapshot, or nil if none is known to
+	// match.
 	reference *referenceGeneration
 	refs      atomic.Int64
 }
@@ -53,8 +54,8 @@ func (m *Machine) sharedSnapshot() (*sharedSnapshot, error) {
 
 // newSharedSnapshot opens a snapshot with one reference, which belongs to the cache.
 func (m *Machine) newSharedSnapshot() (*sharedSnapshot, error) {
-	// Cached reference data matches the snapshot only if its generation is current both before and after the
-	// snapshot is taken.
+	// The cache of accounts, scopes and RSEs is replaced whenever one of them changes. It matches the snapshot only
+	// if the same cache is current both before and after the snapshot is taken.
 	reference := m.reference.current.Load()
 	s, err := m.stores.acquire()
 	if err != nil {

@@ -85,7 +85,8 @@ func collectionSizes(req *edge.Request, v state.View, scope, name string, d *did
 
 var dynamicDepths = []string{"FILE", "DATASET"}
 
-// dynamicDepth returns the level down to which sizes are summed: "FILE", "DATASET", or "" for the stored sizes.
+// dynamicDepth reads from the query how to compute a collection's size: by summing its files ("FILE"), by summing
+// its datasets ("DATASET"), or not at all (""), in which case the stored size is used.
 func dynamicDepth(req *edge.Request) (string, error) {
 	dynamic, err := req.QueryFlag("dynamic")
 	if err != nil {

@@ -31,7 +31,8 @@ type entry struct {
 	read func() (*item, error)
 }
 
-// parseOptions holds the defaults and options with which a list is parsed; see Config.
+// parseOptions holds the options for parsing a list of files to import: the default scope and RSE, and the columns
+// to import as metadata.
 type parseOptions struct {
 	scope, rse string
 	meta       []string
@@ -39,7 +40,7 @@ type parseOptions struct {
 	ignored func(Ignored)
 }
 
-// textEntry returns the entry of a line or a JSON object.
+// textEntry wraps one line or JSON object of the input as an entry, which can be parsed later.
 func (o parseOptions) textEntry(at itemPosition, text []byte) entry {
 	return entry{itemPosition: at, length: len(text), read: func() (*item, error) { return o.parseLine(text) }}
 }
@@ -122,8 +123,8 @@ func (t *table) setHeaderPosition(offset, line int) *table {
 	return t
 }
 
-// detectListing returns the reader for a list that has no header and does not begin with an entry.
-// Such a list is usually a storage listing.
+// detectListing returns the reader for an input list that begins with neither a table header, a JSON object nor a
+// row of a replica dump. Such a list is usually a storage listing.
 func (o parseOptions) detectListing(head []byte) listReader {
 	f := listing.FindForm(head)
 	isPaths := o.scope != "" && o.rse != "" && !bytes.ContainsAny(head, "\t{")
@@ -133,8 +134,8 @@ func (o parseOptions) detectListing(head []byte) listReader {
 	return o.eachLine
 }
 
-// HasHeader reports whether text begins with a table header that the importer recognizes. meta is
-// Config.Meta.
+// HasHeader reports whether text begins with a table header that the importer recognizes. meta names the columns to
+// import as metadata.
 func HasHeader(text io.Reader, meta []string) bool {
 	lines, o := bufio.NewScanner(io.LimitReader(text, headLength)), parseOptions{meta: meta}
 	for titles := 0; titles < headLines && lines.Scan(); titles += min(1, len(lines.Bytes())) {
@@ -191,7 +192,8 @@ func isEntry(text []byte) bool {
 	return err == nil
 }
 
-// eachLine reads lines of JSON and of replica dumps.
+// eachLine calls visit for each non-blank line of an input list, in which a line is a JSON object or a row of a
+// replica dump.
 func (o parseOptions) eachLine(name string, from *bufio.Reader, visit func(entry) error) error {
 	return dump.EachLine(name, from, func(number int, line []byte) error {
 		if line = bytes.TrimSpace(line); len(line) == 0 {

@@ -17,7 +17,8 @@ import (
 	"github.com/dapple-catalogue/dapple/importer/internal/mirror"
 )
 
-// rememberedFiles is the size of a dry run's caches. A line is compared with at most this many earlier files.
+// rememberedFiles is the size of a dry run's caches. An input line is checked for conflicts with at most this many
+// earlier files.
 const rememberedFiles = 200_000
 
 // rehearsal replaces the writes of an import in a dry run. It repeats the server's checks, using the
@@ -112,7 +113,7 @@ func (h *rehearsal) handleCheckResult(i *item, where string, err error) (bool, e
 }
 
 // checkWindow checks that the server would accept a group of items: their replicas, dataset attachments and
-// metadata. It replaces importWindow in a dry run, and writes nothing.
+// metadata. A dry run calls it instead of importing the group. It writes nothing.
 func (h *rehearsal) checkWindow(ctx context.Context, items []*item, accepted map[*item]bool) error {
 	for some := range slices.Chunk(items, h.run.cfg.Batch) {
 		if err := h.checkRegistration(ctx, some, accepted); err != nil {

@@ -2,7 +2,7 @@ package migration
 
 import "time"
 
-// timeLayouts lists the time formats that servers use.
+// timeLayouts lists the time formats in the responses of Rucio and Dapple servers.
 var timeLayouts = [...]string{"Mon, 02 Jan 2006 15:04:05 UTC", "2006-01-02T15:04:05", time.RFC3339}
 
 // parseTime parses a time in a response. It returns the zero time for empty or invalid text.

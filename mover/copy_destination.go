@@ -54,7 +54,8 @@ func (c *copier) readDestination(ctx context.Context, job *copyJob, to storage.R
 		return errors.New("no MD5 proves it")
 	}
 	if storage.InFolder(to) {
-		// Do not wrap the error: ErrShared would wrongly say that the destination is the same file as a source.
+		// Return only the error's text. Here, ErrShared means a file name that differs only in case, but the caller
+		// would take it to mean that the destination is the same file as a source.
 		if _, err := c.describeOwnFile(ctx, to); err != nil {
 			return errors.New(err.Error())
 		}
@@ -115,8 +116,8 @@ func (c *copier) learnChecksums(ctx context.Context, job *copyJob) (source strin
 			return one.RSE, nil
 		case errors.Is(err, errDisputed):
 			c.cfg.Logger.Warn("a file is copied without a checksum", "file", job.Scope+":"+job.Name, "error", err)
-			// The sources have different content. Copy only from this one, because the others have not been
-			// checked for edits.
+			// The sources have different content. Copy only from this one: it is the only source that was checked
+			// for edits made to the stored file after its registration.
 			job.Sources = []client.Source{one}
 			return "", nil
 		case errors.Is(err, errChanged):

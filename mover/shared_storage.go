@@ -16,7 +16,7 @@ import (
 const (
 	// probeTime is the time limit for probing whether two storages are the same.
 	probeTime = 20 * time.Second
-	// apartFor is the time for which two storages that have proved distinct are not probed again.
+	// apartFor is the time for which the mover trusts a probe that has shown that two RSEs do not share a storage.
 	apartFor = time.Hour
 )
 
@@ -90,8 +90,9 @@ func (del *deleter) compareWith(ctx context.Context, d *deletion, other client.S
 		}
 	}
 	del.silentPairs.noteResult(ctx, pair, err)
-	// If only symbolic links and mounts were checked, an error other than ErrShared does not block the deletion: if
-	// the other replica's disk hangs while this one responds, they are different disks.
+	// Without a probe, the two replicas were only checked for symbolic links and mounts that make them one file. A
+	// failure of that check does not block the deletion: if the other replica's disk hangs while this one responds,
+	// they are different disks.
 	if !probes && !errors.Is(err, storage.ErrShared) {
 		return nil
 	}

@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	// surveyInterval is the interval at which the mover looks for the markers of its storages.
+	// surveyInterval is the interval at which the mover looks for the marker files that identify its storages.
 	surveyInterval = time.Minute
 	// witnesses is the number of an RSE's replicas that the mover looks for on a storage, to confirm that it is
 	// the right storage before writing a marker file there.
@@ -48,7 +48,8 @@ type surveyor struct {
 // knownStorage is a storage that the mover can reach. PFNs[0] is the root through which the mover accesses it.
 type knownStorage struct {
 	client.MarkedStorage
-	// seen is the time at which the mover last saw the marker, in nanoseconds since the epoch.
+	// seen is the time at which the mover last saw the marker file that identifies the storage, in nanoseconds
+	// since the epoch.
 	seen atomic.Int64
 	// surveyed ensures that a verification run checks this storage's marker file only once. cause is the error of
 	// that check, or nil.
@@ -74,7 +75,8 @@ func (sv *surveyor) noteAway(rse string, away error) bool {
 	return changed
 }
 
-// awayRSEs returns up to mostExcluded RSEs whose storage lacks its marker file. The mover takes no jobs there.
+// awayRSEs returns up to mostExcluded RSEs whose storage lacks the marker file that identifies it, as an unmounted
+// disk does. The mover takes no jobs there.
 func (sv *surveyor) awayRSEs() []string {
 	sv.mu.Lock()
 	defer sv.mu.Unlock()
@@ -241,8 +243,8 @@ func (sv *surveyor) checkStorage(ctx context.Context, rse string) error {
 			return fmt.Errorf("the location or the marker of %s has changed during the job", rse)
 		}
 	}
-	// The storage looks like an empty mount point. That is correct if the RSE's last file was deleted since the
-	// storages were loaded, so ask the catalogue again.
+	// The storage looks like an empty mount point, although the cached data says that the RSE has files. Its last
+	// file may have been deleted since, so ask the catalogue again.
 	if errors.Is(err, marker.ErrEmpty) {
 		if now, _ := sv.loadStorages(ctx); now[rse] != nil && !now[rse].HasFiles {
 			return nil
@@ -251,8 +253,9 @@ func (sv *surveyor) checkStorage(ctx context.Context, rse string) error {
 	return err
 }
 
-// checkStorageForDeletion returns an error if the storage of an RSE must not be used now, as checkStorage does.
-// For a remote storage it skips the check if the mover has seen the marker file there within recentSighting.
+// checkStorageForDeletion returns an error if the storage of an RSE must not be used now, for example because the
+// marker file that identifies it is missing. For a remote storage, it skips the check if the mover has seen that
+// file within recentSighting.
 func (sv *surveyor) checkStorageForDeletion(ctx context.Context, rse string) error {
 	if s := sv.findStorage(rse); s != nil && marker.LocalPath(s.PFNs[0]) == "" && time.Since(time.Unix(0, s.seen.Load())).Abs() < recentSighting {
 		return nil
@@ -341,8 +344,9 @@ func (sv *surveyor) awayError(ctx context.Context) error {
 	return err
 }
 
-// confirmMissing returns an error if a file was not found, but its disk may not be mounted. path is the end of the
-// file's PFN below the prefix of the RSE, or "" if that is unknown.
+// confirmMissing is called after a file was not found. It returns an error if the cause may be an unmounted disk,
+// in which case the file must not count as missing. path is the end of the file's PFN below the prefix of the RSE,
+// or "" if that is unknown.
 func (sv *surveyor) confirmMissing(ctx context.Context, rse, pfn, path string) error {
 	s := sv.findStorage(rse)
 	if s == nil || s.Marker == "" {

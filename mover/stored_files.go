@@ -19,7 +19,8 @@ func (f *storedFile) key() string { return f.RSE + " " + f.Scope + ":" + f.Name 
 
 func (f *storedFile) name() client.DIDName { return client.DIDName{Scope: f.Scope, Name: f.Name} }
 
-// newDeclaration returns a report about the replica. It cuts the reason to the length that the catalogue accepts.
+// newDeclaration returns a report that declares the replica damaged. It cuts the reason to the length that the
+// catalogue accepts.
 func (f *storedFile) newDeclaration(reason string) client.DamagedReplica {
 	text := []rune(strings.Join(strings.Fields(reason), " "))
 	return client.DamagedReplica{RSE: f.RSE, Scope: f.Scope, Name: f.Name, IfVersion: f.version, Reason: string(text[:min(len(text), longestReason)])}

@@ -66,7 +66,8 @@ func (n *Node) hasLevel10() func() bool {
 // activate. If the message is older, the leader repeats it before it raises the level.
 const announcementAge = time.Minute
 
-// announcement records when, and for which feature level, the node last logged the effects of an upgrade.
+// announcement records when, and for which feature level, the node last logged the stored settings that take effect
+// at that level.
 type announcement struct {
 	sync.Mutex
 	level uint64

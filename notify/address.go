@@ -54,7 +54,7 @@ func (a *Address) hostPort(port string) string {
 	return net.JoinHostPort(a.URL.Hostname(), port)
 }
 
-// tlsConfig returns the configuration for the host.
+// tlsConfig returns the TLS configuration for connections to the URL's host.
 func (a *Address) tlsConfig() *tls.Config {
 	config := &tls.Config{MinVersion: tls.VersionTLS12}
 	if a.TLS != nil {

@@ -25,13 +25,13 @@ type item struct {
 	settled uint64
 }
 
-// follower turns the change feed into messages for one target.
+// follower turns the change feed into notification messages for one receiver, such as a message broker.
 type follower struct {
 	api     *client.Client
 	writer  writer
 	items   chan item
 	settled uint64 // the messages of all events up to this revision are queued
-	read    uint64 // the last revision that was read
+	read    uint64 // the last revision that was read from the change feed
 	once    bool
 	logger  *slog.Logger
 	heard   *atomic.Int64
@@ -62,7 +62,8 @@ func (f *follower) followFeed(ctx context.Context) error {
 	return nil
 }
 
-// writeWithRetry creates the messages of an event, and retries while the catalogue is unavailable.
+// writeWithRetry queues the notification messages for an event of the change feed. Building them may need lookups
+// in the catalogue, so it retries while the catalogue is unavailable.
 func (f *follower) writeWithRetry(ctx context.Context, e *client.Change) (settled bool, err error) {
 	pauses := newBackoff()
 	for {

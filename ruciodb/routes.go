@@ -5,7 +5,7 @@ import (
 	"net/http"
 )
 
-// registerRoutes registers all reads.
+// registerRoutes registers the handlers that serve the API's read requests from Rucio's database.
 func (d *Database) registerRoutes() {
 	for _, one := range append(reads[:], optionalReads[:]...) {
 		d.registerRead(one.pattern, func(r *http.Request, out io.Writer) error { return d.serveSimpleRead(r, out, &one) })
@@ -27,7 +27,7 @@ func (d *Database) registerRoutes() {
 	})
 }
 
-// allStatements returns all statements that reads run.
+// allStatements returns the SQL statements with which the API's read requests are served from Rucio's database.
 func allStatements() []string {
 	all := []string{
 		anAccount.sql, anRSE.sql, didQuery, storageQuery, replicasQuery, fixedMetadataQuery, ownMetadataQuery, namesQuery, contentsQuery, rulesQuery,

@@ -9,9 +9,11 @@ import (
 
 // knownDifference is an intended difference between the responses of Dapple and Rucio.
 type knownDifference struct {
-	// route matches the method and path, and what matches finding.What. In both, * stands for any text.
+	// route is a pattern for the request's method and path, and what is a pattern for the description of how the
+	// two responses differ. In both, * stands for any text.
 	route, what string
-	// when restricts the entry to some requests, or is nil.
+	// when reports whether this known difference applies to a request and its responses. If it is nil, it always
+	// does.
 	when func(*exchange) bool
 	// why says what differs, for the reader of the report.
 	why string
@@ -100,7 +102,7 @@ func endsInSlash(e *exchange) bool { return strings.HasSuffix(e.path, "/") }
 
 func endsInAlgorithm(e *exchange) bool { return strings.HasSuffix(e.path, "/lfn2pfn_algorithm") }
 
-// searchKeys are the options and built-in metadata keys of a search.
+// searchKeys are the options and built-in metadata keys of a search for DIDs.
 var searchKeys = strings.Fields("type name long limit offset recursive filters account created_before created_after created_at updated_at " +
 	"expired_at closed_at accessed_at length bytes events guid md5 adler32 project datatype run_number stream_name prod_step version " +
 	"campaign task_id panda_id lumiblocknr provenance phys_group transient monotonic hidden obsolete suppressed is_archive")

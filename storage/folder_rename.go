@@ -77,8 +77,8 @@ func (r *folderReplica) Rename(ctx context.Context, to Stored) error {
 	return nil
 }
 
-// SyncNames syncs the parent folders of local files, so that their names survive a crash. Call it after writes with
-// Content.SyncLater.
+// SyncNames syncs the parent folders of local files, so that their names survive a crash. Call it after writes that
+// have skipped this sync (Content.SyncLater).
 func SyncNames(files []Replica) {
 	synced := map[string]bool{}
 	for _, file := range files {
@@ -176,7 +176,9 @@ func renameByLink(root *os.Root, from, to string) error {
 	if err = reserved.Close(); err == nil {
 		err = root.Rename(from, to)
 	}
-	if _, stays := root.Lstat(from); err != nil && stays == nil { // NFS may report a rename that worked as failed
+	// After a failure, remove the empty file that reserves the new name, but only if the old name still exists: NFS
+	// may report a successful rename as failed.
+	if _, stays := root.Lstat(from); err != nil && stays == nil {
 		return errors.Join(err, root.Remove(to))
 	}
 	return err

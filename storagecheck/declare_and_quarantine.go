@@ -52,10 +52,10 @@ func (l Limit) Check(files, replicas int64) error {
 	return fmt.Errorf("%w: %d, where the catalogue has %d replicas and the limit allows %d", ErrTooMany, files, replicas, allowed)
 }
 
-// DeclareLost declares bad the replicas in a list of lost files that Run wrote. The list may be hours old,
-// so it first confirms with the storage that each file is still missing. known are the Witnesses from that
-// run. refused is called with the reason for each replica that is not declared: it may have reappeared, or
-// been deleted or declared since.
+// DeclareLost declares bad the replicas in a list of lost files that Run wrote. The list may be hours old, so it
+// first confirms with the storage that each file is still missing. known are sample paths from that run's listing:
+// if none of them exists, the storage is unmounted or replaced. refused is called with the reason for each replica
+// that is not declared: it may have reappeared, or been deleted or declared since.
 func DeclareLost(
 	ctx context.Context, c *client.Client, rse, reason string, lost io.Reader, exists storage.Exists, known Witnesses, refused func(string),
 ) (declared int64, err error) {

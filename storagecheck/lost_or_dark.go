@@ -14,9 +14,11 @@ type source byte
 
 const (
 	before source = 'b' // the catalogue before the storage was listed
-	stored source = 's' // the storage
+	stored source = 's' // a record from the storage's listing
 	after  source = 'a' // the catalogue after the storage was listed
-	both   source = 'c' // a single read of the catalogue, which stands for both before and after the listing
+	// both marks a record from a check that reads the catalogue only once, instead of before and after it lists the
+	// storage. The record counts for both times.
+	both source = 'c'
 
 	foreign source = 'f' // a record from the catalogue about a replica of another RSE
 
@@ -57,13 +59,13 @@ func replicaRecord(from source, path, state, scope, name string) record {
 
 func foreignRecord(path string) record { return record(path + "\x00" + string(rune(foreign))) }
 
-// entry combines the records of all sources for one path.
+// entry combines what the storage's listing and the catalogue say about one path.
 type entry struct {
 	path    string
 	stored  []string // the storage's own paths: an object store may have several that differ in slashes
 	notDark bool
-	foreign bool // another RSE has a replica there
-	// before and after are the letters of the replica's state before and after the listing, or "" for no
+	foreign bool // another RSE has a replica at this path
+	// before and after are the letters of the replica's state before and after the storage was listed, or "" for no
 	// replica.
 	before      string
 	after       string
@@ -114,8 +116,9 @@ func (e *entry) add(said string) error {
 	return nil
 }
 
-// resolveUpdated decides the state of a replica that was updated after the storage was listed (stateUpdated). It
-// becomes stateChanged if the change feed shows a change of its state, path or existence, and otherwise available.
+// resolveUpdated decides whether an available replica whose catalogue record was updated after the storage was
+// listed can still be compared with that listing. It cannot (stateChanged) if the change feed shows a change of its
+// state, path or existence. Otherwise it counts as available.
 func (e *entry) resolveUpdated(changed *changedFiles) {
 	if e.after != stateUpdated {
 		return

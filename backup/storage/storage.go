@@ -1,5 +1,5 @@
-// Package storage keeps the names that programs written for 0.1.0 use with package node. They are aliases of
-// package storage at the root of the module.
+// Package storage keeps programs compiling that were written for release 0.1.0, and use its types and functions for
+// backup locations. They are aliases of package storage at the root of the module.
 package storage
 
 import "github.com/dapple-catalogue/dapple/storage"

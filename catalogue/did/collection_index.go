@@ -22,12 +22,12 @@ func ParseCollection(key, value []byte) (ref kv.Ref, t command.DIDType, err erro
 	return ref, command.DIDType(value[0]), err
 }
 
-// PutCollection adds a collection to the index.
+// PutCollection adds a collection to the index of datasets and containers.
 func PutCollection(tx kv.Writer, ref kv.Ref, t command.DIDType) {
 	tx.Put(CollectionKey(ref), []byte{byte(t)})
 }
 
-// IndexNew adds a new DID to the index if it is a collection.
+// IndexNew adds a new DID to the index of collections if it is a dataset or container.
 func IndexNew(tx kv.Writer, ref kv.Ref, t command.DIDType) error {
 	if t == command.TypeFile {
 		return nil
@@ -39,7 +39,7 @@ func IndexNew(tx kv.Writer, ref kv.Ref, t command.DIDType) error {
 	return err
 }
 
-// ForgetCollection takes a collection that is deleted out of the index.
+// ForgetCollection takes a collection that is deleted out of the index of datasets and containers.
 func ForgetCollection(tx kv.Writer, ref kv.Ref) error {
 	indexed, err := kv.Reached(tx, kv.Level9)
 	if indexed {
@@ -48,11 +48,11 @@ func ForgetCollection(tx kv.Writer, ref kv.Ref) error {
 	return err
 }
 
-// systemCollections is the stored name of the system key with the progress of IndexCollections.
+// systemCollections names the record that stores how far the backfill of the index of collections has come.
 const systemCollections = "collections"
 
-// CollectionsIndexed returns the progress of IndexCollections: the key of the last DID that it has read, and whether it
-// has read all DIDs. Below feature level 9, done is always true.
+// CollectionsIndexed returns the progress of the backfill of the index of datasets and containers: the key of the
+// last DID that it has read, and whether it has read all DIDs. Below feature level 9, done is always true.
 func CollectionsIndexed(v kv.View) (last []byte, done bool, err error) {
 	if reached, err := kv.Reached(v, kv.Level9); err != nil || !reached {
 		return nil, true, err
@@ -60,7 +60,7 @@ func CollectionsIndexed(v kv.View) (last []byte, done bool, err error) {
 	return kv.IndexProgress(v, systemCollections)
 }
 
-// HasCollectionIndex reports whether kv.TableCollection has all collections.
+// HasCollectionIndex reports whether the index of datasets and containers is complete, so that a search can use it.
 func HasCollectionIndex(v kv.View) (bool, error) {
 	_, done, err := CollectionsIndexed(v)
 	if err != nil || !done {

@@ -6,7 +6,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 )
 
-// checkName requires that some schema allows the text as a name.
+// checkName asserts that a name is non-empty plain text, and no longer than any naming schema allows.
 func checkName(what, name string) { checkText(what, name, names.MaxNameBytes) }
 
 // checkText requires a plain text of 1 to longest bytes.

@@ -13,7 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
-// Copy is a leased request with the details that a mover needs to make the copy.
+// Copy is a transfer request that a mover has leased, with the details that a mover needs to make the copy.
 type Copy struct {
 	Job     *command.Job
 	Request *transfer.Request
@@ -58,7 +58,7 @@ func Copies(v kv.View, jobs []*command.Job, abilities *command.Mover) ([]Copy, e
 	return all, nil
 }
 
-// Deletion is a leased replica with the details that a mover needs to delete it.
+// Deletion is a replica whose deletion a mover has leased, with the details that the mover needs to delete it.
 type Deletion struct {
 	Job  *command.Job
 	File *did.DID
@@ -97,7 +97,7 @@ type GuardedDeletion struct {
 type Survivor struct {
 	transfer.Source
 	Replica *did.Replica
-	// Proven is set if a mover has written or read it, and its verification has not been revoked since.
+	// Proven is set if a mover has written or read this replica, and its verification has not been revoked since.
 	Proven bool
 }
 
@@ -186,8 +186,8 @@ func leasedDeletion(v kv.View, scopes *did.ScopeIDs, job *command.Job) (ref kv.R
 	return ref, d, err
 }
 
-// MayBeLastCopy reports whether a mover must verify the file before deleting it: the replica was declared bad, possibly
-// by mistake, and no other good copy is reserved to remain.
+// MayBeLastCopy reports whether a mover must verify the file before deleting it: either the file was declared lost,
+// or the replica was declared bad, possibly by mistake, and no other good copy is reserved to remain.
 func (d *GuardedDeletion) MayBeLastCopy() bool {
 	checked := d.File.Adler32 != "" || d.File.MD5 != ""
 	return d.File.Lost || checked && d.Unproven && d.Survivor == nil && d.Replica.Claimant == 0 && d.Replica.Written != 0
@@ -203,7 +203,8 @@ func (d *GuardedDeletion) findSurvivor(v kv.View) error {
 	}
 	d.Survivor = &Survivor{Source: transfer.Source{RSE: element.Name}, Replica: &did.Replica{}}
 	i, there := d.File.Replica(element.ID)
-	// The survivor has become unavailable since the lease, for example because it was declared bad.
+	// The replica that was reserved to remain after this deletion has become unavailable since the lease, for
+	// example because it was declared bad.
 	if !there || d.File.Replicas[i].State != command.StateAvailable {
 		return nil
 	}
@@ -234,7 +235,9 @@ func (d *GuardedDeletion) decidePurge(v kv.View, ref kv.Ref, now int64) error {
 // addSharingReplicas adds the replicas that share the deletion's stored file to SharedWith and Others. A mover never
 // deletes a file whose PFN is in Others.
 func (d *GuardedDeletion) addSharingReplicas(q *storedpath.Question, mover *transfer.Mover) {
-	if trash.Holds(d.Path) { // the path lies inside a trash folder, which could be registered only below feature level 11
+	// Never delete a replica whose path lies inside a trash folder: treat its file as shared with the trash. Such a
+	// path could be registered only below feature level 11.
+	if trash.Holds(d.Path) {
 		d.SharedWith, d.Others = "the trash", append(d.Others, transfer.Source{RSE: d.Element.Name, PFNs: d.PFNs})
 	}
 	for _, other := range q.Found {

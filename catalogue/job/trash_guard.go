@@ -70,8 +70,9 @@ func (g *purgeGuard) keepsEntry(e *trash.Entry) (bool, error) {
 		return false, err
 	}
 	isBad := e.Release.Cause == command.DeletedAsBad
-	// For a lost file, the code below reads the entry's snapshot, which records whether the file was already lost
-	// when the bad replica went to the trash. An entry that no mover has confirmed has no snapshot yet.
+	// For a file that was declared lost, it matters whether the loss came before this bad replica went to the
+	// trash. The code below reads that from the copy of the file's record that is saved with the trash entry. The
+	// copy exists only once a mover has confirmed the entry.
 	if !d.Lost || !e.IsReplica() || isBad && e.Task == trash.TaskConfirm {
 		return g.keepsFile(e.File, d)
 	}
@@ -83,8 +84,9 @@ func (g *purgeGuard) keepsEntry(e *trash.Entry) (bool, error) {
 	return g.lacksCopy(e.File, d)
 }
 
-// isDueAtOnce reports whether a deleted file need not wait in the trash: the RSE keeps no files there, or
-// has evicted the replica to free space. A deletion caused only by a mover's --greedy flag still waits.
+// isDueAtOnce reports whether a deleted file need not wait in the trash: the RSE's retention time for the trash is
+// 0, or the RSE has evicted the replica to free space. A deletion caused only by a mover's --greedy flag still
+// waits.
 func isDueAtOnce(element *rse.RSE, cause command.DeletionCause) bool {
 	return element.TrashDays() == 0 || cause == command.DeletedForSpace || cause == command.DeletedFromCache && isGreedy(element)
 }

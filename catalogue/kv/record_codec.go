@@ -31,7 +31,7 @@ func AppendBool(b []byte, v bool) []byte {
 // RecordReader reads the fields of a record in order. After the first failure every method returns zero values.
 type RecordReader struct {
 	command.FieldReader
-	// format is the error for an invalid format number, or nil.
+	// format is the error if the record's first byte, the version of its encoding, is invalid. Otherwise it is nil.
 	format error
 }
 

@@ -74,8 +74,8 @@ func AllUsage(v kv.View) iter.Seq2[Usage, error] {
 
 type usageID struct{ account, rse uint32 }
 
-// UsageChanges collects the changes of a command, so that each usage is read and written once. The
-// zero value is ready to use.
+// UsageChanges collects a command's changes to the files and bytes that accounts use at RSEs, so that each usage
+// record is read and written once. The zero value is ready to use.
 type UsageChanges struct {
 	changes    map[usageID]*usageDelta
 	unlocked   map[usageID]int64

@@ -125,7 +125,7 @@ func (s *Schema) CheckQuarantined(f *command.Quarantine_File) error {
 	}
 	for _, text := range [...]struct{ what, name string }{{"scope", f.Scope}, {"name", f.Name}} {
 		if text.name == "" {
-			continue // scope and name are optional
+			continue // a quarantined file need not have a scope and name
 		}
 		if err := Validate(text.what, text.name); err != nil {
 			return err

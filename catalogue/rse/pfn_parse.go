@@ -114,14 +114,15 @@ func cutDirectory(path, directory string) (string, bool) {
 	return slashless, len(slashless) < len(path)
 }
 
-// PathOfPFN returns the path of a PFN at this RSE: what follows the prefix of its protocol, with a leading
-// slash. It returns false if the PFN belongs to no protocol; if to several, the longest prefix wins.
-// hashInPath is that of ParsePFN.
+// PathOfPFN returns the path of a PFN at this RSE: what follows the prefix of its protocol, with a leading slash.
+// It returns false if the PFN belongs to no protocol; if to several, the longest prefix wins. If hashInPath is
+// false, the path ends at the first #.
 func (r *RSE) PathOfPFN(pfn string, hashInPath bool) (path string, ok bool) {
 	return r.pathOfPFN(pfn, pathTerminators(hashInPath))
 }
 
-// WholePathOfPFN is PathOfPFN for a file whose name is a path: its PFN has no query, so a ? belongs to the path.
+// WholePathOfPFN returns the part of a PFN that follows the prefix of its protocol, for a file whose name is a
+// path. Such a PFN has no query, so a ? belongs to the path.
 func (r *RSE) WholePathOfPFN(pfn string) (path string, ok bool) { return r.pathOfPFN(pfn, "") }
 
 func (r *RSE) pathOfPFN(pfn, ends string) (path string, ok bool) {

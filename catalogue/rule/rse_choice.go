@@ -17,10 +17,12 @@ import (
 // surveys where collections are stored. It writes nothing, and caches its results for one command.
 type rseSelector struct {
 	*commandState
-	choosers   map[uint64]*chooser            // cached choosers, by rule number
-	refusals   map[uint64]error               // cached errors of newChooser, by rule number; used since feature level 9
+	choosers map[uint64]*chooser // cached objects that choose a rule's RSEs, by rule number
+	// refusals caches, by rule number, the error that explains why no RSEs can be chosen for a rule, such as a lack
+	// of quota. It is used since feature level 9.
+	refusals   map[uint64]error
 	selections map[string][]*rse.RSE          // cached results of RSE expressions
-	sources    map[string]func(*rse.RSE) bool // cached filters of source expressions
+	sources    map[string]func(*rse.RSE) bool // cached filters for the RSEs that a rule may copy from, by RSE expression
 	allowances map[uint32]*limit.Allowance    // remaining quota by account; nil if the account needs none
 	surveys    map[kv.Ref]*fileGroup          // cached size and locations of each collection's files; used since feature level 9
 	crowded    map[uint32]bool                // whether an RSE is below its minimum free space, since feature level 9
@@ -64,7 +66,7 @@ type candidate struct {
 	reserved []string
 }
 
-// chooserOf returns the chooser of a rule, which it caches for the command.
+// chooserOf returns the object that chooses the RSEs for a rule's copies. It caches it until the command ends.
 func (s *rseSelector) chooserOf(r *Rule) (*chooser, error) {
 	if c, refusal := s.choosers[r.Number], s.refusals[r.Number]; c != nil || refusal != nil {
 		return c, refusal
@@ -97,8 +99,8 @@ const (
 	recordsPerFile = 50
 )
 
-// resolveExpression returns the RSEs that an expression selects. Since feature level 9, the evaluation reduces the
-// number of files whose locks the command may still update.
+// resolveExpression returns the RSEs that an expression selects. Since feature level 9, it charges the cost of the
+// evaluation to the command's work budget, which is the number of files whose locks the command may still update.
 func (s *rseSelector) resolveExpression(expression string) ([]*rse.RSE, error) {
 	if known, found := s.selections[expression]; found {
 		return known, nil
@@ -195,8 +197,8 @@ func weightOf(element *rse.RSE, attribute string) (weight float64, usable bool, 
 	return weight, true, nil
 }
 
-// withSpace returns the candidates that have space for the bytes of the group that they lack. It returns
-// CodeRSEOverQuota if fewer candidates than copies remain.
+// withSpace returns the candidate RSEs that have space for those bytes of the file group u that they do not hold
+// yet. It returns CodeRSEOverQuota if fewer RSEs remain than the rule needs copies.
 func (c *chooser) withSpace(candidates []candidate, u *fileGroup) ([]candidate, error) {
 	if c.allowance == nil {
 		return candidates, nil
@@ -236,8 +238,8 @@ type fileGroup struct {
 	claimed map[[2]uint32]uint64
 }
 
-// withClaimsOf returns the group with the unconfirmed replicas that an account has registered at the candidate RSEs
-// counted as present. Such replicas satisfy that account's own rules.
+// withClaimsOf returns the file group as one account's rules see it. Replicas at the candidate RSEs that this
+// untrusted account has registered count as present, although no trusted party has confirmed them.
 func (u *fileGroup) withClaimsOf(account uint32, candidates []candidate) *fileGroup {
 	if len(u.claimed) == 0 {
 		return u

@@ -63,7 +63,8 @@ func AddWithDIDs(tx changes.Tx, at kv.Stamp, c *command.AddDIDsWithRules) ([]byt
 	if _, err := catalogue.AddDIDs(tx, at, dids); err != nil {
 		return nil, err
 	}
-	// Process the attachments made so far first, so that they affect only rules that existed before this command.
+	// Update the locks of existing rules for the DIDs that were just attached. Do that before the new rules are
+	// created, so that these attachments affect only rules that existed before this command.
 	if err := Follow(tx, at); err != nil {
 		return nil, err
 	}
@@ -134,8 +135,8 @@ func (s *settler) findAccount(name string) (*account.Account, error) {
 	return nil, cmp.Or(schema.CheckAccount(name), err)
 }
 
-// uncheckedModel validates options. It returns a template for new rules, without a DID or id, and the chooser of their
-// RSEs. Unlike checkedModel, it does not check permissions.
+// uncheckedModel validates the options of a rule. It returns a template for new rules, without a DID or id, and the
+// chooser of their RSEs. Unlike checkedModel, it does not check permissions.
 func (s *settler) uncheckedModel(holder uint32, o *command.RuleOptions) (*Rule, *chooser, error) {
 	if o.Copies == 0 {
 		return nil, nil, command.Errorf(command.CodeInvalidValueForKey, "The number of copies for a replication rule should be greater than 0.")
@@ -218,8 +219,8 @@ func timeAfter(at kv.Stamp, seconds int64) int64 {
 	return max(at.Time+min(max(seconds, -maxLifetime), maxLifetime)*second, 1)
 }
 
-// impliesLocked reports whether a new rule gets the flag Locked because of an RSE: the RSE is a tape, and the rule has
-// no lifetime.
+// impliesLocked reports whether a new rule gets the flag Locked, which protects it from deletion, because of an
+// RSE: the RSE is a tape, and the rule has no lifetime.
 func impliesLocked(element *rse.RSE, o *command.RuleOptions) bool {
 	return element.Type == rse.TypeTape && o.Lifetime == nil
 }
@@ -329,7 +330,8 @@ func tooManyRules(ref kv.Ref) error {
 	return command.Errorf(command.CodeTooManyItems, "%s has %d rules already, and cannot have more", ref.Name, maxRules)
 }
 
-// duplicatesAny reports whether another of the rules has the same account, expression and number of copies, and is not ending.
+// duplicatesAny reports whether another of the rules has the same account, expression and number of copies, and is
+// not being removed.
 func (r *Rule) duplicatesAny(rules []*Rule) bool {
 	return slices.ContainsFunc(rules, func(other *Rule) bool {
 		return !other.Ending && other != r && other.Account == r.Account && other.Expression == r.Expression && other.Copies == r.Copies

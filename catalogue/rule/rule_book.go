@@ -16,21 +16,21 @@ import (
 type ruleBook struct {
 	tx changes.Tx
 	at kv.Stamp
-	// level10 and level11 are set if the cluster has reached feature level 10 and kv.Level11.
+	// level10 and level11 are set if the cluster has reached feature level 10 and 11, respectively.
 	level10, level11 bool
 
 	rules          map[uint64]*Rule             // by number; nil for a removed rule
-	order          []*Rule                      // in the order of first access
+	order          []*Rule                      // the cached rules, in the order of first access
 	oldStates      map[uint64]command.RuleState // states before the command; a new rule has none
 	edited         map[uint64]bool              // rules with changed options
 	oldWaitingKeys map[uint64][]byte            // by rule, its key in the index of rules that wait for approval, before the command
-	oldIndexKeys   map[uint64][][]byte          // keys in kv.TableRuleIndex before the command
+	oldIndexKeys   map[uint64][][]byte          // by rule, its keys in the search index of rules, before the command
 
 	above          did.Ancestors
-	onDIDs         map[kv.Ref][]*Rule         // cache of rulesOn, for collections
-	applying       map[kv.Ref][]*Rule         // cache of collectionRules
+	onDIDs         map[kv.Ref][]*Rule         // cached rules on each collection itself
+	applying       map[kv.Ref][]*Rule         // cached rules on each collection and on its ancestors
 	reached        map[kv.Ref]map[kv.Ref]bool // caches the collections above each collection, since feature level 10
-	withNewHistory []kv.Ref                   // DIDs whose history has a new entry
+	withNewHistory []kv.Ref                   // DIDs to whose history of past rule states this command has added an entry
 
 	// usage and counters collect the changes to account usage and RSE counters that the locks cause.
 	usage    limit.UsageChanges

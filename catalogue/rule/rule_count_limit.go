@@ -15,10 +15,12 @@ import (
 
 const (
 	// crowdedLimit is the maximum number of a DID's ancestor collections, and of the rules on them, that are read
-	// when the DID's locks are updated. If a DID has more, only the rules that requested the update are handled.
+	// when the DID's locks are updated. If a DID has more, only the locks of the rules that requested the update
+	// are updated.
 	crowdedLimit = 64
-	// crowdedLimitForAll replaces crowdedLimit when a DID's locks must be checked against all rules, as after a
-	// detachment. It is many times the per-account limit on the rules and collections above a DID.
+	// crowdedLimitForAll is the maximum number of a DID's ancestor collections, and of the rules on them, that are
+	// read when the DID's locks must be checked against all rules, as after a detachment. It is many times the
+	// per-account limit on the rules and collections above a DID.
 	crowdedLimitForAll = 30_000
 )
 
@@ -55,8 +57,8 @@ func (s *settler) rulesToSettle(ref kv.Ref, d *did.DID, waiting []uint64) (rules
 }
 
 // stillApplying returns the rules that still apply to a DID, because they are on the DID itself or on an ancestor.
-// It reads only the rules whose numbers are in waiting, and those that already lock the DID. It also returns the
-// number of ancestors.
+// It reads only the rules that have requested an update of the DID's locks (waiting has their numbers), and those
+// that already lock the DID. It also returns the number of ancestors.
 func (s *settler) stillApplying(ref kv.Ref, d *did.DID, waiting []uint64) (rules []*Rule, collections int, err error) {
 	numbers := append(lockNumbers(d), waiting...)
 	locks, err := DatasetLocks(s.tx, ref)

@@ -12,8 +12,8 @@ import (
 )
 
 // AddFor creates a rule on a collection for a subscription. If it returns a refusal, no rule was created. If quota
-// is lacking, the rule becomes stuck. The parameter files limits how many files this call locks; later
-// CarryOutRules commands of the leader lock the rest.
+// is lacking, the rule becomes stuck. The parameter files limits how many files this call locks; the leader locks
+// the rest in the background.
 func AddFor(tx changes.Tx, at kv.Stamp, ref kv.Ref, id [16]byte, o *command.RuleOptions, files int) error {
 	s, err := newSettler(tx, at, files)
 	if err != nil {
@@ -146,14 +146,14 @@ func (s *rseSelector) missingCopies(o *command.RuleOptions, covered *fileGroup) 
 		return 0, nil
 	case uint32(len(selected)) < o.Copies || open == 0:
 		// The expression selects too few RSEs, or no writable one. Ask for all copies anyway, so that the later
-		// check of the rule (uncheckedModel) refuses it.
+		// validation of the rule refuses it with the proper error.
 		return o.Copies, nil
 	default:
 		return min(o.Copies, open), nil
 	}
 }
 
-// addSingleCopyRule creates a rule from model for one copy at one RSE, unless such a rule exists.
+// addSingleCopyRule creates a rule from the template rule model for one copy at one RSE, unless such a rule exists.
 func (s *settler) addSingleCopyRule(ref kv.Ref, d *did.DID, model *Rule, target uint32, o *command.RuleOptions) error {
 	element, err := rse.SharedByID(s.tx, target)
 	if err != nil {

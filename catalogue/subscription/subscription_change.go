@@ -79,7 +79,8 @@ func (s *Subscription) putAndNote(tx changes.Tx, at kv.Stamp, kind changes.Kind)
 	tx.Note(at, changes.Change{Kind: kind, Key: s.Name, OwnerID: s.Account, Value: s.Filter})
 }
 
-// applyOptions validates options and applies them to the subscription. A lifetime of 0 deactivates it until its next change.
+// applyOptions validates options and applies them to the subscription. A lifetime of 0 deactivates the subscription
+// until it is next updated.
 func (s *Subscription) applyOptions(v kv.View, at kv.Stamp, o *command.SubscriptionOptions) error {
 	if o == nil {
 		o = &command.SubscriptionOptions{}

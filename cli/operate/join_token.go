@@ -93,7 +93,8 @@ func settingLines(addresses, flags []string) []string {
 		case !hasValue:
 			value = "true"
 		case strings.HasPrefix(value, "NAME"):
-			// Make the file name absolute, because the service does not run in /etc/dapple.
+			// The value names a file that belongs in /etc/dapple. Make its path absolute, because that is not the
+			// service's working directory.
 			value = strconv.Quote("/etc/dapple/" + value)
 		default:
 			value = strconv.Quote(value)

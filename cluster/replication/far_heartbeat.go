@@ -17,7 +17,8 @@ import (
 const (
 	// beatRoundTrips is the number of round trips that a heartbeat may take, including the handshakes of a new connection.
 	beatRoundTrips = 6
-	// nearRoundTrip is the longest round-trip time at which beatRoundTrips round trips fit into the leader's lease.
+	// nearRoundTrip is the longest round-trip time at which a peer counts as near: a heartbeat, even on a new
+	// connection, then returns before the Raft leader's lease expires.
 	nearRoundTrip = 20 * time.Millisecond
 )
 

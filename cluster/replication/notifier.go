@@ -15,7 +15,9 @@ type notifier struct {
 	failures map[raft.ServerID]uint64 // how often each peer did not respond
 	last     uint64                   // index of the last entry in the log
 	wake     chan struct{}            // closed by the next notification; nil if no pipeline waits
-	rush     int                      // number of active requests to shorten the sleep of idle pipelines to hurryPause
+	// rush counts the callers, such as a leadership transfer, that currently need idle replication pipelines to
+	// sleep only briefly between requests.
+	rush int
 }
 
 // hurryPause is the time that a pipeline sleeps during a leadership transfer. Raft keeps asking whether the next

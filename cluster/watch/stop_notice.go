@@ -22,7 +22,8 @@ const noticeTime = 300 * time.Millisecond
 // Notify tells all other members that this node is stopping or has started, and reports whether all have
 // responded. Members that are down or run an earlier version miss the notice, and find out by themselves.
 func (w *Watcher) Notify(ctx context.Context, stopping bool) bool {
-	limit := core.AskTime // a start notice may take longer than a stop notice, because no caller waits for it
+	// The timeout for announcing a start is longer than that for announcing a stop, because no caller waits for it.
+	limit := core.AskTime
 	message := noticeMessage{ServerID: w.ServerID(), Stopping: stopping}
 	if stopping {
 		limit = noticeTime

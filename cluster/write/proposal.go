@@ -11,24 +11,28 @@ import (
 // Proposal is a pending command, from a client of this node or from another node, until it has a result or
 // fails. It is safe for concurrent use once it is in a Queue.
 type Proposal struct {
-	issuer    string // account that issued the command; "" for the cluster's internal commands
-	size      int
-	deadline  time.Time
-	checked   bool          // the leader has verified that the command will not stop a state machine
+	issuer   string // account that issued the command; "" for the cluster's internal commands
+	size     int
+	deadline time.Time
+	// checked is set once the leader has checked the command for faults that would halt the state machines that
+	// apply it.
+	checked   bool
 	forwarded bool          // came from another node with its session and sequence number; that node does any retries
 	added     time.Time     // when it last entered the queue; guarded by Queue.mu
-	done      chan struct{} // closed when finished
+	done      chan struct{} // closed when the command has a result or has failed
 	onFinish  func(*Proposal)
 	stages    *stages // nil if the request is not traced
 
-	mu       sync.Mutex
-	cmd      command.Command
-	session  *Session // nil until a command of this node has its sequence number
-	copies   int      // number of times that the command was sent and may have taken effect
+	mu  sync.Mutex
+	cmd command.Command
+	// session numbers this node's commands, so that a retried one takes effect only once. It is nil until this
+	// command has its sequence number, and for a command that another node has forwarded.
+	session  *Session
+	copies   int // number of times that the command was sent and may have taken effect
 	finished bool
 	result   command.Result
 	err      *command.Error
-	hint     *command.Error // error of the last failed attempt, which giveUp reports to the caller
+	hint     *command.Error // error of the last failed attempt to send the command; reported if the caller stops waiting
 }
 
 // newProposal returns a proposal for a command of this node. Its caller waits until the deadline of ctx.

@@ -41,8 +41,8 @@ const firstLaterName = 9
 // namePart is a part of a distinguished name, such as CN=x.
 type namePart struct{ key, value string }
 
-// nameParts returns the parts of a distinguished name. Only the first shortNames entries of attributeNames are
-// used as keys; other attributes get their numeric OID.
+// nameParts returns the parts of a distinguished name. A part's key is a short name such as CN if its attribute is
+// among the first shortNames entries of the table attributeNames, and otherwise the numeric OID.
 func nameParts(name pkix.RDNSequence, shortNames int) []namePart {
 	var all []namePart
 	for _, set := range name {

@@ -70,7 +70,8 @@ func importData(req *edge.Request, who *auth.Service) {
 	req.WriteCreated()
 }
 
-// importSteps returns an import as one command. If it has more than limit items, its distances go into further commands.
+// importSteps splits an import of RSEs, accounts and distances into commands of at most limit items. If it does not
+// fit into one command, the distances between RSEs go into further commands.
 func importSteps(c *command.Import, limit int) ([]*command.Import, error) {
 	if command.Items(c) <= limit {
 		return []*command.Import{c}, nil
@@ -87,7 +88,8 @@ func importSteps(c *command.Import, limit int) ([]*command.Import, error) {
 	return steps, nil
 }
 
-// plannedChange describes one change that an import would make, with the keys of the change feed.
+// plannedChange describes one change that an import would make. Its JSON field names are those of an event in the
+// change feed.
 type plannedChange struct {
 	Kind  string          `json:"kind"`
 	Name  string          `json:"name,omitempty"`

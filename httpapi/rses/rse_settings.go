@@ -102,7 +102,7 @@ func setAvailability(body rucio.Object, s *command.RSESettings) error {
 	if !body.Has("availability") {
 		return nil
 	}
-	// Scripts that convert the exports of information systems write the number as a text.
+	// Accept a quoted number too: scripts that convert RSE data from grid information systems write it as a string.
 	n, err := rucio.Object{"availability": unquotedNumber(body["availability"])}.OptionalUint("availability", 7, 0)
 	if err != nil {
 		return err
@@ -139,7 +139,8 @@ func setCoordinate(body rucio.Object, key string, field **float64, unset *bool) 
 	return err
 }
 
-// newPathAlgorithm reads the path algorithm of a new RSE. Below feature level 1, it ignores the key.
+// newPathAlgorithm reads the name of the algorithm that derives file paths from DIDs at a new RSE. Below feature
+// level 1, it returns nil.
 func newPathAlgorithm(req *edge.Request, body rucio.Object) (*string, error) {
 	name, err := body.RequiredString(rse.AttributePathAlgorithm)
 	if err != nil {

@@ -15,7 +15,7 @@ const (
 
 // MetalinkEncoder writes files with their replicas as elements of a metalink document.
 type MetalinkEncoder struct {
-	// brief omits the attributes domain and client_extract.
+	// brief omits the XML attributes domain and client_extract from each URL element.
 	brief bool
 	glfn  string
 	limit int

@@ -63,7 +63,7 @@ func limitPFNs(pfns []query.ListedPFN, limit int) []query.ListedPFN {
 	return pfns
 }
 
-// AppendFile appends the line of a file.
+// AppendFile appends a file with its replicas as one line of JSON.
 func (e *ReplicaEncoder) AppendFile(b []byte, f *query.ListedFile) []byte {
 	b = AppendJSONString(append(b, `{"scope": `...), f.Scope)
 	b = AppendJSONString(append(b, `, "name": `...), f.Name)
@@ -134,8 +134,8 @@ func AppendComma(b []byte, i int) []byte {
 	return b
 }
 
-// appendPFNs appends the members of "pfns", up to the limit. It skips a PFN that another RSE also has, which
-// would be a duplicate key.
+// appendPFNs appends the members of the JSON object "pfns" of a file, up to the encoder's limit on PFNs per file.
+// It skips a PFN that another RSE also has, which would be a duplicate key.
 func (e *ReplicaEncoder) appendPFNs(b []byte, f *query.ListedFile) []byte {
 	e.pfns = e.pfns[:0]
 	written := 0
@@ -170,7 +170,8 @@ func (e *ReplicaEncoder) appendPFN(b []byte, p *query.ListedPFN, priority int) [
 	return append(b, '}')
 }
 
-// appendRSEs appends the PFNs of each RSE, the RSEs in the order of their best PFN.
+// appendRSEs appends the members of the JSON object "rses" of a file, which maps each RSE to its PFNs. The RSEs are
+// in the order in which they first occur in f.PFNs.
 func (e *ReplicaEncoder) appendRSEs(b []byte, f *query.ListedFile) []byte {
 	written := 0
 	for i := range f.PFNs {

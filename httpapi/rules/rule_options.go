@@ -169,7 +169,7 @@ func unquoteNumber(raw json.RawMessage) json.RawMessage {
 	return json.RawMessage(number)
 }
 
-// decodeCopies reads a number of copies. A negative number becomes 0, which apply refuses.
+// decodeCopies reads a rule's number of copies. A negative number becomes 0, which the state machine refuses.
 func decodeCopies(raw json.RawMessage) (uint32, error) {
 	copies, err := rucio.DecodeField[int64](raw, "copies", "an integer")
 	return uint32(min(max(copies, 0), math.MaxUint32)), err

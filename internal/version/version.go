@@ -45,7 +45,7 @@ func recordedCommit(settings []debug.BuildSetting) string {
 	return revision + dirty
 }
 
-// formatVersion returns Number, followed by the first of the commits that is known.
+// formatVersion returns the release number, followed by the first known hash among the given Git commits.
 func formatVersion(commits ...string) string {
 	for _, commit := range commits {
 		revision, dirty, changed := strings.Cut(commit, ".")

@@ -93,7 +93,7 @@ func (n *Network) forEachOther(name string, do func(a, b string)) {
 	}
 }
 
-// linkOf returns the link of a pair; the caller holds the lock.
+// linkOf returns the fault and the connections of the traffic from pair[0] to pair[1]. The caller holds n.mu.
 func (n *Network) linkOf(pair [2]string) *link {
 	if n.links[pair] == nil {
 		n.links[pair] = &link{conns: map[*conn]struct{}{}}

@@ -10,11 +10,11 @@ import (
 const (
 	// Setting is the cluster setting that lists the metadata keys with an index, separated by commas.
 	Setting = "indexed-metadata"
-	// GUID is the metadata key that is indexed even if Setting does not list it.
+	// GUID is the metadata key that is indexed even if the cluster setting indexed-metadata does not list it.
 	GUID = "guid"
 )
 
-// SplitKeys returns the keys in a value of Setting.
+// SplitKeys splits a comma-separated list of metadata keys, as in the cluster setting indexed-metadata.
 func SplitKeys(setting string) (keys []string) {
 	if setting == "" {
 		return nil
@@ -25,7 +25,8 @@ func SplitKeys(setting string) (keys []string) {
 	return keys
 }
 
-// Keys returns the metadata keys that are indexed: GUID, and those in Setting. It returns none below feature level 10.
+// Keys returns the metadata keys that are indexed: guid, and those in the cluster setting indexed-metadata. It
+// returns none below feature level 10.
 func Keys(v kv.View) ([]string, error) {
 	if reached, err := kv.Reached(v, kv.Level10); err != nil || !reached {
 		return nil, err
@@ -59,7 +60,8 @@ func NewTerm(key, value string, files bool) Term {
 // of the given metadata keys that has a value.
 type TermsOf func(v kv.View, ref kv.Ref, record []byte, keys []string) ([]Term, error)
 
-// loadTerms reads the metadata record of a DID, if it has one, and returns its terms for keys and the record's size in bytes.
+// loadTerms reads the metadata record of a DID, if it has one, and returns the index lookup keys (terms) for its
+// values of the given metadata keys. It also returns the record's size in bytes.
 func (of TermsOf) loadTerms(v kv.View, ref kv.Ref, keys []string) (terms []Term, size int, err error) {
 	record, found, err := v.Get(kv.AppendRef(kv.TableKey(kv.TableMetadata, 4+len(ref.Name)), ref))
 	if err != nil || !found {

@@ -22,7 +22,8 @@ type response struct {
 	conn   *conn
 	header http.Header
 	status int // 0 until the header is written
-	// length is the body length that the handler has declared, or -1.
+	// length is the body length that the handler has declared, or -1. written counts the body bytes that it has
+	// written.
 	length, written int64
 	// typed is set if the response needs no Content-Type to be detected from its body.
 	typed bool
@@ -135,7 +136,7 @@ func (w *response) Write(p []byte) (int, error) {
 	}
 	w.written += int64(len(p))
 	if w.length >= 0 && w.written > w.length {
-		return 0, http.ErrContentLength // the connection closes after this response
+		return 0, http.ErrContentLength // the body exceeds its Content-Length; the connection closes after this response
 	}
 	if w.length >= 0 && !w.begun {
 		w.guessType(p)

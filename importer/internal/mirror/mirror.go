@@ -32,7 +32,7 @@ func (r records) Delete(key []byte) { delete(r, string(key)) }
 // Cluster is a catalogue that has only settings. It is not safe for concurrent use.
 type Cluster struct{ records records }
 
-// New returns a cluster with the given settings. All other settings have their defaults.
+// New returns an in-memory stand-in for a cluster with the given settings. All other settings have their defaults.
 func New(settings map[string]string) *Cluster {
 	c := &Cluster{records{}}
 	kv.PutFeatureLevel(c.records, kv.NewestFeatureLevel)

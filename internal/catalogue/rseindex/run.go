@@ -51,7 +51,9 @@ func appendEntry(b []byte, previous, entry string) []byte {
 		tail++
 	}
 	if head > 0 {
-		head -= (len(entry) - head - tail) % 2 // digits are packed in pairs
+		// Hexadecimal digits are packed two per byte. Shorten the prefix shared with the previous entry if
+		// necessary, so that an even number of characters remains to be stored.
+		head -= (len(entry) - head - tail) % 2
 	}
 	var digits [32]byte
 	own := entry[head : len(entry)-tail]

@@ -2,24 +2,25 @@ package share
 
 import "github.com/dapple-catalogue/dapple/catalogue/kv"
 
-// Lone names the account that has exceeded its Work rate while no other account has issued a command since. It is
-// empty if there is none, and below feature level 11. Such an account has delayed no other account, so it is not
-// throttled. Lone is an in-memory copy of a stored record.
+// Lone names the account that has exceeded its limit on records read and written per second, while no other account
+// has issued a command since. It is empty if there is none, and below feature level 11. Such an account has delayed
+// no other account, so it is not throttled. Lone is an in-memory copy of a stored record.
 type Lone string
 
 var loneKey = kv.SystemKey("lone-writer")
 
-// LoadLone reads the stored value of Lone.
+// LoadLone reads the name of the account that is exempt from throttling because it is the only one that writes.
 func LoadLone(v kv.View) (Lone, error) {
 	name, _, err := v.Get(loneKey)
 	return Lone(name), err
 }
 
-// Is reports whether l names the account issuer.
+// Is reports whether issuer is the account that is exempt from throttling because it is the only one that writes.
 func (l *Lone) Is(issuer string) bool { return issuer != "" && issuer == string(*l) }
 
-// NoteCommand updates l and its stored record after a command of the account issuer. owes is set if the command
-// was admitted, and has left the account above its Work rate.
+// NoteCommand updates, in memory and in the store, which account is exempt from throttling as the only writer. Call
+// it after each command, with the account that issued it. owes is set if the command was admitted, and has left
+// that account above its limit on records per second.
 func (l *Lone) NoteCommand(tx kv.Writer, issuer string, owes bool) {
 	switch {
 	case issuer == "" || l.Is(issuer):

@@ -97,8 +97,9 @@ func (s *storageTokens) fileOf(host string) string {
 	return filepath.Join(s.folder, host)
 }
 
-// openStoragePasswords returns the function for storage.WebAccess.Password. The folder has a file with
-// USER:PASSWORD for each server, named HOST or HOST:PORT. The files are read again like tokens.
+// openStoragePasswords returns a function that looks up the login for a storage server. The folder has a file with
+// USER:PASSWORD for each server, named HOST or HOST:PORT. Each file is cached only briefly, so a changed password
+// takes effect without a restart.
 func openStoragePasswords(folder string, secret SecretReader) (func(server string) (string, error), error) {
 	files := &storageTokens{folder: folder, secret: secret, cache: map[string]cachedToken{}}
 	password := func(server string) (string, error) {

@@ -27,11 +27,12 @@ type localFile struct {
 	at   storage.Stored
 	// known is the catalogue's file of this name, or nil.
 	known *client.Replicas
-	// held are the replicas of the known file by RSE, before this run.
+	// held has, by RSE, the replicas that the catalogue listed for this file's name before the upload began.
 	held map[string]keeping.Replica
 	// foundAt is the RSE whose replica makes the upload unnecessary.
 	foundAt string
-	// vanished is set if the destination has an available replica, but its storage lacks the file.
+	// vanished is set if the catalogue lists an available replica at the destination RSE, but that RSE's storage
+	// lacks the file.
 	vanished bool
 	// available is set once the catalogue has an available replica. resumed is set if the destination had an
 	// unfinished replica. stored is set if the destination's storage has the content already.
@@ -232,7 +233,9 @@ func (u *upload) removeParts(ctx context.Context, batch []*localFile) error {
 	err := u.storages.runTransfer(ctx, u.to.RSE.RSE, resumed[0], func(ctx context.Context, w *watchdog.Watchdog) error {
 		return storage.RemoveParts(ctx, resumed, w.Step)
 	})
-	if err != nil && ctx.Err() == nil { // only warn: finding these files needs a listing, which some servers lack
+	// Only warn if the leftover temporary files cannot be removed: finding them needs a directory listing, which
+	// some servers lack.
+	if err != nil && ctx.Err() == nil {
 		u.report.printNote("warning: temporary files of an earlier upload may be left at %s: %v", u.to.RSE.RSE, err)
 	}
 	return ctx.Err()

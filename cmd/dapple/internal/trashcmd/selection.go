@@ -16,7 +16,8 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// selection says which entries a command is about. An entry must match one argument, if there are any, and all flags.
+// selection says which trash entries a dapple trash command acts on. An entry must match one command-line argument,
+// if there are any, and all flags.
 type selection struct {
 	RSE   string       `name:"rse" env:"-" help:"Only at the RSEs of this expression." placeholder:"EXPRESSION" predictor:"rse"`
 	Since cli.Duration `env:"-" help:"Only files that were deleted within this time, such as 2h." placeholder:"DURATION"`
@@ -177,7 +178,7 @@ func (s *selection) collectEntries(ctx context.Context, api *client.Client, all 
 	return client.Collect(s.listEntries(ctx, api, true))
 }
 
-// namesID reports whether an argument is the id of the entry.
+// namesID reports whether one of the command-line arguments is the id of the trash entry e.
 func (s *selection) namesID(e *client.TrashEntry) bool {
 	return slices.Contains(s.Files, strconv.FormatUint(e.ID, 10))
 }

@@ -60,7 +60,7 @@ func compileAnchored(text string) (_ expression, size int, err error) {
 	if err != nil {
 		return nil, 0, err
 	}
-	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(text) }), countInstructions(parsed), nil // only parsing can fail
+	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(text) }), countInstructions(parsed), nil // text has been parsed, so MustCompile cannot panic
 }
 
 // leadingFlags are the flags of a whole pattern, such as (?i).

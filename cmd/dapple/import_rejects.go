@@ -11,7 +11,7 @@ import (
 // rejectsFile is the file of --rejects, which lists the refused items. Writes are not buffered, so the file lacks
 // no item when an interrupted import resumes.
 type rejectsFile struct {
-	file *os.File // nil for none
+	file *os.File // nil if --rejects was not given
 	err  error    // the error of a failed write
 }
 

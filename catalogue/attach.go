@@ -19,8 +19,8 @@ type attacher struct {
 	ignoreDuplicate bool
 	// intoClosed also attaches to closed collections, if the issuer may reopen them.
 	intoClosed bool
-	// named holds the kinds of change for which the issuer's permission has already been checked. It applies
-	// only to the collections that the request names.
+	// named holds the kinds of change that the command's issuer is already known to be allowed to make to the
+	// collections named in the request. These permissions are not checked again, except for other collections.
 	named    didEffect
 	rses     []*filesAtRSE // the files to register, grouped by RSE in the order of the request
 	atRSEs   map[string]*filesAtRSE
@@ -126,7 +126,8 @@ func areNamesAscending(children []*command.Child) bool {
 	return true
 }
 
-// attachToDataset checks every file before it attaches the first, so that a missing file is reported first.
+// attachToDataset attaches files to a dataset. It checks all files before it attaches any, so that the error for a
+// missing file takes precedence over errors from attaching.
 func (a *attacher) attachToDataset(parent *changedDID, name did.FullName, children []*command.Child) error {
 	files := make([]*changedDID, len(children))
 	for i, child := range children {
@@ -157,7 +158,7 @@ func (a *attacher) attachToDataset(parent *changedDID, name did.FullName, childr
 	return nil
 }
 
-// checkLost refuses a lost file, unless the command itself registers a good copy of it.
+// checkLost refuses to attach a file that was declared lost, unless the same command registers a good copy of it.
 func (a *attacher) checkLost(child *command.Child, d *did.DID) error {
 	if !d.Lost {
 		return nil
@@ -381,9 +382,8 @@ func AttachDIDs(tx changes.Tx, at kv.Stamp, c *command.AttachDIDs) ([]byte, erro
 	return nil, attachDIDs(tx, at, c, effectAttach)
 }
 
-// Attach is like AttachDIDs, but is called by other commands that create DIDs and attach them. Since
-// feature level 10, the issuer must be allowed either to attach to each collection or to create DIDs in the
-// collection's scope.
+// Attach attaches DIDs to collections on behalf of another command, which creates those DIDs. Since feature level
+// 10, the issuer must be allowed either to attach to each collection or to create DIDs in the collection's scope.
 func Attach(tx changes.Tx, at kv.Stamp, c *command.AttachDIDs) error { return attachDIDs(tx, at, c, 0) }
 
 func attachDIDs(tx changes.Tx, at kv.Stamp, c *command.AttachDIDs, named didEffect) error {

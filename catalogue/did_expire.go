@@ -60,8 +60,9 @@ type didWork struct {
 	// level9 is set if the cluster has reached feature level 9. From that level on, the number of changes that a
 	// command may make is divided among the DIDs that wait for it, and a lost file keeps its record.
 	level9 bool
-	// looks bounds reads that lead to no change. An expired file stays in some of its datasets, such as monotonic
-	// ones, and looks is the number of such datasets that the command may still read and skip.
+	// looks limits the reads that change nothing. An expiring file is detached from its datasets, but stays in
+	// some, such as monotonic ones, which may not lose files. looks is the number of such datasets that the
+	// command may still read and skip.
 	looks int
 	// orphans are files that existed only inside a removed archive, and so must be removed too.
 	orphans []kv.Ref
@@ -91,8 +92,8 @@ func (w *didWork) findNamedRefs(names []*command.DIDName) (refs []kv.Ref, err er
 	return refs, nil
 }
 
-// maxLimitParts bounds how finely an expiry command divides its budget of changes. If several DIDs wait, each may
-// use an equal share of the budget, but the share is at least 1/maxLimitParts.
+// maxLimitParts bounds how finely a command that expires DIDs divides the number of changes that it may make. If
+// several DIDs wait to be expired, each gets an equal share, but at least 1/maxLimitParts of the total.
 const maxLimitParts = 4
 
 // hashMultiplier hashes the revision of an expiry command to pick which of the waiting DIDs it handles first. The
@@ -287,7 +288,7 @@ func (w *didWork) releaseChildren(ref kv.Ref, d *did.DID) error {
 	return did.AddEvents(w.tx, w.at, ref, d, -events)
 }
 
-// fileEvents returns the number of events in a file, or 0 for any other DID.
+// fileEvents returns the number of physics events that a file's metadata records, or 0 for any other DID.
 func fileEvents(v kv.View, ref kv.Ref, d *did.DID) (int64, error) {
 	if d.Type != command.TypeFile {
 		return 0, nil

@@ -46,7 +46,8 @@ func durationSetting(v kv.View, name string, usual time.Duration) (int64, error)
 	return d.Microseconds(), nil
 }
 
-// FilesToLose returns up to limit files whose grace time is over, the earliest first.
+// FilesToLose returns up to limit files that are due to be declared lost, because they have had no good copy for
+// the whole grace period. Those that have waited longest come first.
 func FilesToLose(v kv.View, now int64, limit int) ([]kv.Ref, error) {
 	grace, err := durationSetting(v, SettingLostGrace, DefaultLostGrace)
 	if err != nil {

@@ -29,8 +29,8 @@ type Node struct {
 	time      *timekeeper
 }
 
-// Start opens the node's folder and its port, and returns. Forming, joining and everything after
-// run in the background until Shutdown. ctx bounds only Start itself.
+// Start opens the node's data folder and its port, and returns. In the background, the node then forms or joins a
+// cluster, and runs until Shutdown. ctx bounds only Start itself.
 func Start(ctx context.Context, cfg Config) (*Node, error) {
 	n, err := Open(ctx, cfg)
 	if err == nil {
@@ -60,7 +60,7 @@ func Open(ctx context.Context, cfg Config) (*Node, error) {
 	return n, nil
 }
 
-// Join lets a node from Open form, join or rejoin its cluster in the background. Call it once.
+// Join makes the node form, join or rejoin its cluster in the background. Call it once, after Open.
 func (n *Node) Join() {
 	n.core.Transport.Start()
 	n.core.Tasks.Go(n.watch.WatchDisk)
@@ -75,7 +75,8 @@ func (n *Node) Failed() <-chan error { return n.core.Failed() }
 // been elected.
 func (n *Node) IsLeader() bool { return n.core.IsLeader() }
 
-// open opens the port, reads the folder, and applies the entries that the node knows to be committed.
+// open opens the port for other nodes, reads the data folder, and applies the Raft log entries that the node knows
+// to be committed.
 func (n *Node) open(ctx context.Context) error {
 	if err := n.core.Listen(n.internalMethods(), n.join.IsMember); err != nil {
 		return err

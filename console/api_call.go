@@ -132,7 +132,7 @@ func (p *page) getTail(path string, lines int) (*apiResponse, error) {
 	return p.callAPIInto(&apiResponse{header: http.Header{}, tail: lines}, call{Method: http.MethodGet, Path: path}, nil)
 }
 
-// callAPI sends a request to the API without recording it in p.Calls.
+// callAPI sends a request to the API without adding it to the list of API calls that the page shows to the user.
 func (p *page) callAPI(c call, header http.Header) (*apiResponse, error) {
 	return p.callAPIInto(&apiResponse{header: http.Header{}}, c, header)
 }
@@ -217,9 +217,10 @@ func serveAPI(api http.Handler, w http.ResponseWriter, r *http.Request) (whole b
 var searchTime = 150 * time.Millisecond
 
 const (
-	// fullSearchTime replaces searchTime if the user asks for the complete result.
+	// fullSearchTime is the time limit for a page's slow searches if the user asks for the complete result.
 	fullSearchTime = 15 * time.Second
-	// queryWhole is the query parameter by which the user asks a slow search to run for fullSearchTime instead of searchTime.
+	// queryWhole is the query parameter by which the user asks for the complete result of a slow search, which
+	// then gets a longer time limit.
 	queryWhole = "whole"
 )
 

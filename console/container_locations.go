@@ -108,8 +108,8 @@ func (c *locationCount) listChildren(container didName) error {
 	}
 }
 
-// addChild queues a container or a dataset, unless it was seen before. It counts the queued datasets
-// when a batch is full.
+// addChild queues a child container or dataset, unless it was seen before. When a full batch of datasets is
+// queued, it reads their replicas and adds them to the totals.
 func (c *locationCount) addChild(child didLine) error {
 	name := didName{child.Scope, child.Name}
 	if c.seen[name] {

@@ -32,7 +32,8 @@ func (g ruleGroup) StuckCopies() (n int64) {
 	return n
 }
 
-// readRules sets r.Stuck and r.Unfinished, so that the page can say that rules lack copies even if all queues are empty.
+// readRules finds the stuck rules and, if nothing is stuck or queued, whether any rule is unfinished. The page can
+// then say that rules lack copies even if all transfer queues are empty.
 func (r *requestPage) readRules(p *page) error {
 	stuck, _, err := readList[rule](p, "/rules", url.Values{"state": {"STUCK"}, "page_size": {strconv.Itoa(countedRules)}})
 	if err != nil {

@@ -25,8 +25,8 @@ const (
 
 const (
 	fileBuffer = 64 << 10
-	// zstdWindow bounds the memory of a zstd writer. It is small, because Split has one writer per
-	// RSE.
+	// zstdWindow bounds the memory of a zstd writer. It is small, because splitting a dump into one file per RSE
+	// keeps a writer open for each RSE.
 	zstdWindow = 512 << 10
 	// partSuffix is the suffix of a file's name while it is being written.
 	partSuffix = ".part"
@@ -108,13 +108,14 @@ func (f *File) Close() error {
 	return durable.Replace(f.file, f.name)
 }
 
-// Discard removes what was written.
+// Discard closes and deletes the unfinished file. An older file with the final name stays.
 func (f *File) Discard() {
 	_ = f.file.Close()
 	_ = os.Remove(f.file.Name())
 }
 
-// Save copies from into a new file, as Create and Close do.
+// Save copies everything from a reader into a new file, in the format that the name's extension selects. The file
+// appears under its name only when it is complete.
 func Save(from io.Reader, name string) error {
 	f, err := Create(name)
 	if err != nil {

@@ -21,7 +21,8 @@ type commandHandler struct {
 	// newMessage returns an empty payload message.
 	newMessage func() proto.Message
 	run        func(m *Machine, at kv.Stamp, message proto.Message) ([]byte, error)
-	// undoable is set for a command that may be refused after it has written.
+	// undoable is set for a command that may be refused after it has written to the store, so that its writes must
+	// be rolled back.
 	undoable bool
 
 	shape *shape         // describes the valid encodings of the payload
@@ -30,7 +31,8 @@ type commandHandler struct {
 	later []laterField   // fields that were added after the command's release
 }
 
-// laterField is a field of a command that members may not know below a feature level.
+// laterField is a protobuf field that was added to a command in a later release. Below the feature level since,
+// some cluster members may not know the field.
 type laterField struct {
 	number protowire.Number
 	since  uint64
@@ -46,7 +48,8 @@ func laterFields(message protoreflect.MessageDescriptor) (later []laterField) {
 	return later
 }
 
-// ownCommands are the commands of the machine itself. Package registry has the others.
+// ownCommands are the commands that the state machine implements itself, such as registering a session. Package
+// registry lists the commands that change the catalogue.
 var ownCommands = [...]commandHandler{
 	ownCommand(command.TypeTermStart, termStart),
 	ownCommand(command.TypeRegisterSession, registerSession),
@@ -100,7 +103,8 @@ func ownCommand[M any, P interface {
 	}
 }
 
-// termStart does nothing. Its entry exists only to advance the log time, as every entry does.
+// termStart executes the command that a new leader proposes at the start of its term. It does nothing: the entry
+// exists only for its timestamp, which advances the log time (the clock that commands see).
 func termStart(*Machine, kv.Stamp, *command.TermStart) ([]byte, error) { return nil, nil }
 
 func registerSession(m *Machine, _ kv.Stamp, c *command.RegisterSession) ([]byte, error) {

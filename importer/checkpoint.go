@@ -45,7 +45,8 @@ type savedPosition struct {
 	Sources []savedSource `json:"sources"`
 	// Dataset is the default dataset for lines that name none. A resumed import must use the same one.
 	Dataset client.DIDName `json:"dataset"`
-	// Options are the other settings that change what a line means.
+	// Options are the import's other settings that affect how input lines are interpreted. A resumed import must
+	// use the same ones.
 	Options string `json:"options,omitempty"`
 	position
 	// Refused is the number of items refused so far, so that a resumed import includes them in its

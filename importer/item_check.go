@@ -33,7 +33,7 @@ func (r *importRun) prepareItem(ctx context.Context, i *item) error {
 	if err := r.checkValues(i); err != nil {
 		return itemError{err}
 	}
-	if r.destinations == nil { // a preview without a cluster
+	if r.destinations == nil { // the import only previews its input, and has no cluster to check against
 		if r.cfg.PathNames {
 			r.keepSpaces(i)
 		}
@@ -83,8 +83,9 @@ func (r *importRun) checkValues(i *item) error {
 	return nil
 }
 
-// checkNewRSEs returns an error if Config.Create would add an RSE that refuses the file's path. For
-// a storage listing the error ends the import, because its other lines would fail too.
+// checkNewRSEs returns an error if the option --create would add a missing RSE as a deterministic one, whose
+// computed path differs from the file's listed path. For a storage listing the error ends the import, because its
+// other lines would fail too.
 func (r *importRun) checkNewRSEs(ctx context.Context, i *item) error {
 	for _, one := range i.replicas {
 		if _, known := r.destinations.rses[one.rse]; known || !r.cfg.Create || one.path == "" || i.dumped {
@@ -159,8 +160,8 @@ func (r *importRun) checkPath(i *item, given string, at *rse.RSE) error {
 	return itemError{fmt.Errorf("%s is deterministic, and would look for the file at %s, not at the path %s; %s", at.Name, computed, given, advice)}
 }
 
-// pfnOf returns the PFN of a path at an RSE, using the RSE's first protocol. It refuses a path with
-// a ?, which would end the PFN, unless the scope accepts paths as names.
+// pfnOf returns the PFN of a path at an RSE, using the RSE's first protocol. It refuses a path with a ?, which
+// would start the PFN's query string, unless pathNames is set: the file's scope accepts file paths as names.
 func pfnOf(at *rse.RSE, path string, pathNames bool) (string, error) {
 	if strings.Contains(path, "?") && !pathNames {
 		return "", itemError{fmt.Errorf("path %q: a PFN ends at ?, so rename the file", path)}

@@ -89,8 +89,9 @@ func (o parseOptions) storedItem(e *listing.Entry) (*item, error) {
 	return i, nil
 }
 
-// resolveListedPath resolves the name and the RSE path of a file from a storage listing, and reads
-// a missing size from the local file. at is nil without a cluster.
+// resolveListedPath derives a file's name, and its path at the RSE at, from the path in a storage listing. If the
+// listing has no size, it reads the size from the local file. at is nil if the import only previews its input,
+// without a cluster.
 func (r *importRun) resolveListedPath(i *item, at *rse.RSE) error {
 	if i.unusable {
 		r.addWarning(i, "rounded sizes, and checksums other than Adler-32 and MD5, are not imported", "")

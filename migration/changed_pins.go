@@ -7,9 +7,10 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// requestPinsForChanged requests pins (protective rules in Rucio) for replicas that both sides have, that the source
-// keeps without a rule, and that changed later at the source than in Rucio. Such a replica may have been uploaded
-// again or lost its tombstone, while Rucio still has the tombstone.
+// requestPinsForChanged requests pins (rules that protect replicas from deletion) in Rucio, the migration's
+// target. It pins each replica that both catalogues have, that the source keeps without a rule, and that changed
+// later at the source than in Rucio. Such a replica may have been uploaded again or lost its tombstone (its mark
+// for deletion), while Rucio still has the tombstone.
 func (r *fileCopier) requestPinsForChanged(ctx context.Context, files []client.DIDName, there, here *fileData) error {
 	kept := map[replicaID]bool{}
 	for _, file := range files {
@@ -25,8 +26,8 @@ func (r *fileCopier) requestPinsForChanged(ctx context.Context, files []client.D
 	}
 	changed, latest := map[replicaID]bool{}, time.Time{}
 	for at, updated := range listed {
-		// Find the replicas that have changed at the source since they were copied there. An unchanged one has the
-		// creation time of its file as its update time.
+		// Find the replicas that have changed in the source catalogue (Dapple) since they were migrated into it.
+		// The update time of an unchanged replica equals the creation time of its file.
 		if updated.Sub(parseTime(there.fixed[at.file.Name].text(keyCreated))) > timeTolerance {
 			if changed[at] = true; updated.After(latest) {
 				latest = updated

@@ -78,7 +78,7 @@ func (r *run) findGone(ctx context.Context, scope, kind string, there *nameList,
 	}
 	for here, err := range r.target.SearchDIDs(ctx, client.DIDSearch{Scope: scope, Type: kind}) {
 		if err != nil {
-			if isRefusal(err) { // the target lacks the scope, as in a comparison before the first copy
+			if isRefusal(err) { // the target lacks the scope, for example because nothing has been migrated yet
 				return nil
 			}
 			return targetError(err)
@@ -98,7 +98,8 @@ func (r *run) findGone(ctx context.Context, scope, kind string, there *nameList,
 	return check()
 }
 
-// fileData holds one side's metadata and replicas of some files.
+// fileData holds the metadata and replicas of some files, as read from either the migration's source or its
+// target.
 type fileData struct {
 	metadata
 	replicas replicasByFile
@@ -131,7 +132,8 @@ func (r *run) readFiles(ctx context.Context, api *client.Client, files []client.
 // readAttempts limits how often readFiles starts again because a file was deleted while it read.
 const readAttempts = 10
 
-// fileBatch collects the changes that a batch of files needs at the target. add and states are keyed by RSE.
+// fileBatch collects the changes that a batch of files needs at the migration's target. The maps of replicas to
+// add (add) and of replica state changes (states) are keyed by RSE name.
 type fileBatch struct {
 	add    map[string][]client.NewFile
 	states map[string][]client.NewState
@@ -139,7 +141,8 @@ type fileBatch struct {
 	added  map[string]bool
 	// arrived are replicas that are COPYING at the target, and that the source has meanwhile finished.
 	arrived []replicaID
-	// lost are the files to add as LOST, which happens before replicas are added.
+	// lost are the files to create at the target with the availability LOST. They are created before the batch's
+	// replicas are added.
 	lost []client.NewFile
 	// pending counts, by file name, the replicas to add that the target has not refused. left holds, by file name,
 	// the reason why a file is not migrated.

@@ -10,7 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// Table says what became of the records of one table of the source. Records is the sum of Copied and of the counts in LeftOut.
+// Table reports how many records of one table of the migration's source were copied or left out. Records is the
+// sum of Copied and of the counts in LeftOut.
 type Table struct {
 	// Table is the table's name in Rucio's database, also if the source is not a database.
 	Table   string `json:"table"`
@@ -21,10 +22,11 @@ type Table struct {
 	LeftOut   []Note `json:"left_out,omitempty"`
 }
 
-// Note groups the items of a report that were left out, changed or have no effect for the same reason.
+// Note is an entry of the migration report. It groups the items that, for one reason, were not copied, were
+// changed when copied, or have no effect at the target.
 type Note struct {
-	// Kind is the kind of the items, such as rule. It is "" for a note in Table.LeftOut, where the table implies
-	// it.
+	// Kind is the kind of the items, such as rule. It is "" if the note is listed under a database table
+	// (Table.LeftOut), because the table implies the kind.
 	Kind   string `json:"kind,omitempty"`
 	Reason string `json:"reason"`
 	Count  int64  `json:"count"`
@@ -95,13 +97,15 @@ func (t *tally) countRecords(kind string, read, left int64, item, reason string)
 	t.countRecordsLocked(kind, read, left, item, reason)
 }
 
-// leaveOut records that an item is not copied. The item must already be counted with countCompared.
+// leaveOut records in the migration report that an item is not copied. It does not add to the number of records
+// read, so the caller must already have counted the item (countCompared).
 func (t *tally) leaveOut(kind, item, reason string) { t.countRecords(kind, 0, 1, item, reason) }
 
 // countSkipped counts a record that is neither compared nor copied.
 func (t *tally) countSkipped(kind, item, reason string) { t.countRecords(kind, 1, 1, item, reason) }
 
-// countCopied counts a record that needs no comparison of its own, such as one that is copied as part of another.
+// countCopied counts a source record as read and copied in the migration report. It is for records that are not
+// compared with the target on their own, such as one that is copied as part of another.
 func (t *tally) countCopied(kind string) { t.countRecords(kind, 1, 0, "", "") }
 
 // reportRefusedAdd reports that the target refused to add an item, and counts the item as left out.

@@ -8,8 +8,9 @@ import (
 	"github.com/dapple-catalogue/dapple/fsm"
 )
 
-// hasReplaced implements cluster.Config.Replaced. It drops the error, because any fault found by a read has
-// already stopped the state machine.
+// hasReplaced reports whether this node's cluster was recovered from the data of the cluster with the given id,
+// and so succeeds it. It returns false on a read error, because such an error has already stopped the state
+// machine.
 func (n *Node) hasReplaced(clusterID [16]byte) bool {
 	replaced, err := n.machine.Replaced(clusterID)
 	return err == nil && replaced
@@ -32,14 +33,15 @@ func (m machine) Registered() ([]*command.RegisterSession, error) {
 	return sessions, nil
 }
 
-// leaderLog implements committedLog, from which the archive reads.
+// leaderLog gives the log archiver, which saves Raft log entries for point-in-time restores, access to this node's
+// committed entries. It implements committedLog.
 type leaderLog struct {
 	*cluster.Node
 	machine *fsm.Machine
 }
 
-// Ready returns nil once this node has applied everything that is committed. Unlike the node's
-// readiness, it does not depend on the clock.
+// Ready returns nil once this node has applied all committed log entries. Unlike the node's readiness check for
+// clients, it does not depend on the node's clock.
 func (l leaderLog) Ready(ctx context.Context) error {
 	index, err := l.ReadIndex(ctx)
 	if err != nil {

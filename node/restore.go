@@ -84,8 +84,8 @@ func restoreFolder(ctx context.Context, from io.Reader, dataDir, nodeID string, 
 	return r, nil
 }
 
-// newFolder makes a data folder, or takes an empty one, and marks it as unfinished. A folder left by
-// an interrupted restore counts as empty.
+// newFolder creates a data folder, or accepts an existing empty one, and records in it that a restore is in
+// progress. A folder left by an interrupted restore counts as empty.
 func newFolder(dir, nodeID string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return halt.Classify(err)
@@ -125,8 +125,8 @@ func emptyFolder(dir string) error {
 	return nil
 }
 
-// withState installs the state of a backup in a new folder and works with it. The state is read
-// back, and must have the digest that it had when the backup was made.
+// withState installs the state of a backup in a new folder, and calls work with a state machine on that state. The
+// state is read back, and must have the digest that it had when the backup was made.
 func withState(ctx context.Context, dir string, b *backup.Reader, work func(*fsm.Machine) error) (err error) {
 	m, err := fsm.Open(fsm.Config{Dir: dir, CacheBytes: restoreCacheBytes})
 	if err != nil {

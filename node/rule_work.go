@@ -25,8 +25,9 @@ func rulesDue(v kv.View, now int64, size *stepSize) (due, error) {
 		return due{}, err
 	}
 	c := &command.CarryOutRules{Limit: size.nextLimit(filesPerStep)}
-	// After a refused command, Turn makes the next one try a different piece of the pending work, because a single
-	// piece may cost too much. Members below feature level 9 do not know this field.
+	// The pending work of rules is split into pieces, and a command is refused if its piece costs too much. Pass
+	// the number of refusals in the field Turn, so that the next command tries a different piece. Members below
+	// feature level 9 do not know this field.
 	if level >= kv.Level9 {
 		c.Turn = uint32(size.refusals)
 	}

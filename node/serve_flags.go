@@ -115,9 +115,10 @@ type Config struct {
 	PasswordMinLength, ChangesReaders, ChangesReadersPerAccount          int               `kong:"-"`
 	OIDCIssuers                                                          map[string]string `kong:"-"`
 	NoConsole                                                            bool              `kong:"-"`
-	// These fields remain for compatibility with release 0.1.0, and must not become flags. Embedded structs have
-	// settings with the same field names, whose flags the parser kong would drop too if these fields had the tag
-	// "-". They therefore have the tag "embed", which creates no flag for a number.
+	// These fields remain for compatibility with release 0.1.0, and must not become flags. The usual tag for that,
+	// kong:"-", cannot be used: the flag parser kong would then also drop the flags of the fields with the same
+	// names in the structs that Config embeds. The tag "embed" is used instead, because on a numeric field it
+	// creates no flag.
 	TokenLifetime, LoginInterval, IdempotencyWindow, SnapshotInterval time.Duration `kong:"embed"`
 	LoginFailures, LogBytes                                           int           `kong:"embed"`
 	MinFreeDisk                                                       int64         `kong:"embed"`

@@ -10,14 +10,15 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// cacheSize is the number of rules, copies and files that a writer caches. A lower value costs more
-// requests, and messages about copies then lack more fields.
+// cacheSize is the capacity of each cache (of rules, transfer requests and files) from which notification messages
+// are filled in. A lower value costs more API requests, and more messages about finished transfers then lack
+// fields.
 const cacheSize = 10_000
 
 // clusterAccount is the account that messages name for the cluster's own changes. Rucio's daemons act as root.
 const clusterAccount = "root"
 
-// catalogueWriter makes the messages that go to brokers and webhooks.
+// catalogueWriter turns events of the catalogue's change feed into notifications for message brokers and webhooks.
 type catalogueWriter struct {
 	api *client.Client
 	// silent caches the ids of rules whose accounts want no messages.

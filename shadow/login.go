@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// maxSessions bounds the logins that are remembered.
+	// maxSessions bounds the number of cached Dapple logins, one per Rucio token.
 	maxSessions = 100_000
 	// sessionTime is the time for which a token is used if Dapple does not report its expiry.
 	sessionTime = time.Hour
@@ -41,7 +41,7 @@ type sessions struct {
 func newSessions() *sessions {
 	known, err := lru.New[string, func() (session, error)](maxSessions)
 	if err != nil {
-		panic(err) // only for a size below 1
+		panic(err) // lru.New fails only for a cache size below 1
 	}
 	return &sessions{known: known}
 }
@@ -79,7 +79,7 @@ func (s *Shadow) expectLogin(ctx context.Context, e *exchange) {
 	s.sessions.known.Add(token, sync.OnceValues(func() (session, error) {
 		got, err := e.login()
 		if err == nil && got.status != http.StatusOK {
-			err = errNoLogin // Dapple refused this login, so tokenFor logs in as Config.User instead
+			err = errNoLogin // Dapple refused the client's own login; log in as the configured user instead
 		}
 		if err != nil {
 			return session{}, err
@@ -104,7 +104,8 @@ func (s *Shadow) tokenFor(ctx context.Context, e *exchange) (string, error) {
 	}
 	token, err := s.sessions.findToken(theirs, func() (session, error) { return s.logInFor(ctx, theirs) })
 	if err == nil && token == "" && e.kind == read && s.cfg.User != "" {
-		// Fall back to the default account of Config.User: all accounts may read the same data.
+		// The client's account has no Dapple token, so read with the default account of the configured user: all
+		// accounts may read the same data.
 		token, err = s.sessions.findToken("", func() (session, error) { return s.logIn(ctx, "") })
 	}
 	if err == nil && token == "" {

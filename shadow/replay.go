@@ -60,7 +60,7 @@ func (s *Shadow) replayExchange(ctx context.Context, e *exchange) {
 	default:
 		found := s.compareResponses(e, got)
 		if s.recheckLater(e, got, found) {
-			return // keep the bodies: the responses are compared again later, and recheckAll then frees them
+			return // keep the response bodies: they are needed for the later recheck, which frees them
 		}
 		s.report.addResult(e, got, found)
 	}

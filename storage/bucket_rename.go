@@ -22,7 +22,8 @@ func (r *bucketReplica) Stat(ctx context.Context) (Info, error) {
 	return info, nil
 }
 
-// describeObject returns the headers of the object. The error is ErrMissing only if the bucket exists.
+// describeObject returns the S3 object's metadata. It returns ErrMissing for a missing object, but a different
+// error if the bucket itself is missing.
 func (r *bucketReplica) describeObject(ctx context.Context) (minio.ObjectInfo, error) {
 	object, err := r.client.StatObject(ctx, r.name, r.key, minio.StatObjectOptions{})
 	if minio.ToErrorResponse(err).Code != minio.NoSuchKey {

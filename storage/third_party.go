@@ -43,8 +43,9 @@ func ThirdParties(from, to Replica) (ways []ThirdParty) {
 
 func (t *ThirdParty) routeKey() string { return t.Way + " " + t.from.url.Host + " " + t.to.url.Host }
 
-// ErrWayGivenUp marks the failed server-to-server copy after which ThirdParties omits that mode (pull or push) for a
-// while. Only the first such failure after a success carries it.
+// ErrWayGivenUp is added to the error of a server-to-server copy when its mode (pull or push) has failed so many
+// times in a row between the two servers that the mode is skipped for a while. Further failures do not carry it,
+// until a success has reset the count.
 var ErrWayGivenUp = errors.New("this way is not tried for 10 minutes")
 
 // Write copies the file, whole or not at all.
@@ -160,8 +161,8 @@ const (
 	failureBackoff = 10 * time.Minute
 )
 
-// wayFailures counts consecutive failures per route, such as pulls between two servers or renames at one. It is safe
-// for concurrent use.
+// wayFailures counts consecutive failures by route, which is a kind of operation together with its servers: for
+// example, pull copies between two given servers, or renames on one server. It is safe for concurrent use.
 type wayFailures struct {
 	mu    sync.Mutex
 	count map[string]int

@@ -133,8 +133,9 @@ func (w *web) sendRequest(request *http.Request) (*http.Response, error) {
 	return nil, &statusError{request.Method, request.URL, response.Request.URL, response.Status, response.StatusCode, w.explainResponse(request, response)}
 }
 
-// learnTraits sends OPTIONS to a server that has not responded yet, to learn its properties, such as whether it is an
-// XRootD. It returns only timeouts: after another error, the next request shows what is wrong.
+// learnTraits sends OPTIONS to a server that has never responded to this client, to learn its properties, such as
+// whether it runs XRootD. It returns an error only for a timeout. It ignores other errors, because the caller's
+// next request reports them.
 func (w *web) learnTraits(ctx context.Context, u *url.URL) error {
 	if w.servers.traitsOf(u).heard.Load() {
 		return nil

@@ -11,9 +11,11 @@ type Followed struct {
 	Kind Kind
 	// Ref is the DID that the event is about. Child is the DID that was attached to Ref or detached from it.
 	Ref, Child kv.Ref
-	// DID is the type of Child if the event has one, and otherwise the type of Ref.
+	// DID is the type (file, dataset or container) of the attached or detached child, if the event has one.
+	// Otherwise it is the type of the DID that the event is about.
 	DID command.DIDType
-	// RSE is the name of the replica's RSE. Old and New are the letters of its states.
+	// For an event about a replica, RSE is the name of the replica's RSE. Old and New are the one-letter codes of
+	// its state before and after the change.
 	RSE, Old, New string
 	// Purge is set if the event is the expiry of a DID, and the replicas that only this DID's rules lock may then
 	// be deleted at once, without a grace period.
@@ -41,7 +43,7 @@ type Edit struct {
 const RSEBack Kind = 252
 
 // ReplicaVouched is an event that only rules see: a trusted account has confirmed a replica that an untrusted one
-// registered. The file is locked, and its rules can now copy from that replica.
+// registered. The rules that lock the file can now use that replica as the source of copies.
 const ReplicaVouched Kind = 251
 
 // collectFollowed queues a change to the catalogue if replication rules or subscriptions must react to it. It drops

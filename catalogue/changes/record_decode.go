@@ -13,7 +13,8 @@ import (
 type recordHeader struct {
 	index uint64
 	time  int64
-	// Total is the size of all earlier records, including those that have been trimmed.
+	// Total is the size in bytes of all earlier records of the change feed, including those that have been deleted
+	// to keep the feed short.
 	Total  uint64
 	issuer string
 	count  uint64
@@ -41,7 +42,8 @@ type Record struct {
 	names changeNames
 }
 
-// OpenRecord reads the header of a record. The events are read later, so value must stay valid.
+// OpenRecord reads the header of a stored change feed record, which holds the events of one command. The events
+// are decoded later, so value must stay valid.
 func OpenRecord(key, value []byte) (*Record, error) {
 	last, rest, err := kv.ParseNumber(key[1:])
 	if err != nil || len(rest) != 0 {

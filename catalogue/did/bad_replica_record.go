@@ -14,7 +14,7 @@ import (
 // the file and the revision of the declaring command.
 type BadReplica struct {
 	State command.BadState
-	// Account is the number of the account that made the declaration.
+	// Account is the number of the account that declared the replica bad, suspicious or unavailable.
 	Account uint32
 	Reason  string
 	Bytes   uint64
@@ -47,7 +47,7 @@ func AppendBadReplica(b []byte, r *BadReplica) []byte {
 	return kv.AppendString(b, r.Reason)
 }
 
-// ParseBadReplica decodes the record of a declaration about a replica.
+// ParseBadReplica decodes a stored declaration that a replica is bad, suspicious or temporarily unavailable.
 func ParseBadReplica(b []byte) (BadReplica, error) {
 	d := kv.NewRecordReader(b, badFormatStranger)
 	r := BadReplica{State: command.BadState(d.Byte()), Account: d.Uint32(), Bytes: d.Uvarint(), Created: d.Varint()}
@@ -57,7 +57,7 @@ func ParseBadReplica(b []byte) (BadReplica, error) {
 	return r, d.Done()
 }
 
-// BadKey is the parsed key of a declaration about a replica.
+// BadKey is the parsed key of a declaration that a replica is bad, suspicious or temporarily unavailable.
 type BadKey struct {
 	RSE      uint32
 	Ref      kv.Ref
@@ -85,13 +85,13 @@ type Declaration struct {
 	BadReplica
 }
 
-// Declarations returns the declarations whose keys in kv.TableBadReplica start with prefix, in
+// Declarations returns the bad-replica declarations whose keys in kv.TableBadReplica start with prefix, in
 // ascending order of RSE, file and revision.
 func Declarations(v kv.View, prefix []byte) iter.Seq2[Declaration, error] {
 	return kv.Records(v, prefix, kv.PrefixEnd(prefix), ParseDeclaration)
 }
 
-// ParseDeclaration decodes a declaration from its key in kv.TableBadReplica and its value.
+// ParseDeclaration decodes a bad-replica declaration from its key in kv.TableBadReplica and its value.
 func ParseDeclaration(key, value []byte) (Declaration, error) {
 	k, err := ParseBadKey(key[1:])
 	if err != nil {
@@ -109,7 +109,8 @@ func parseBadReplicaOf(k BadKey, b []byte) (BadReplica, error) {
 	return r, err
 }
 
-// DeclarationKeys returns the keys of the declarations about a replica in one state.
+// DeclarationKeys returns the keys of a replica's bad-replica declarations that have the given state, such as
+// suspicious.
 func DeclarationKeys(v kv.View, state command.BadState, rse uint32, ref kv.Ref) (keys []BadKey, err error) {
 	prefix := kv.AppendRef0(BadStatePrefix(byte(state), rse), ref)
 	err = v.Scan(prefix, kv.PrefixEnd(prefix), func(key, _ []byte) (bool, error) {
@@ -120,12 +121,13 @@ func DeclarationKeys(v kv.View, state command.BadState, rse uint32, ref kv.Ref) 
 	return keys, err
 }
 
-// IsDeclaredBad reports whether a replica has a declaration in the state BAD.
+// IsDeclaredBad reports whether a replica is currently declared bad, rather than only suspicious or unavailable.
 func IsDeclaredBad(v kv.View, rse uint32, ref kv.Ref) (bool, error) {
 	return kv.HasPrefix(v, kv.AppendRef0(BadStatePrefix(byte(command.BadStateBad), rse), ref))
 }
 
-// PutBadReplica stores a declaration with its indexes.
+// PutBadReplica stores a declaration that a replica is bad, suspicious or temporarily unavailable, and indexes it
+// by state and, if it expires, by expiry time.
 func PutBadReplica(tx changes.Tx, k BadKey, r *BadReplica) {
 	tx.Put(BadReplicaKey(k.RSE, k.Ref, k.Revision), AppendBadReplica(nil, r))
 	tx.Put(BadStateKey(byte(r.State), k.RSE, k.Ref, k.Revision), nil)
@@ -134,7 +136,8 @@ func PutBadReplica(tx changes.Tx, k BadKey, r *BadReplica) {
 	}
 }
 
-// MustLoadBadReplica returns the declaration that an index refers to. A missing one is ErrRecord.
+// MustLoadBadReplica returns the bad-replica declaration for a key that was found in an index. The declaration
+// must exist: if it is missing, the store is inconsistent, and the error is kv.ErrRecord.
 func MustLoadBadReplica(v kv.View, k BadKey) (BadReplica, error) {
 	b, _, err := v.Get(BadReplicaKey(k.RSE, k.Ref, k.Revision))
 	if err != nil {
@@ -143,23 +146,25 @@ func MustLoadBadReplica(v kv.View, k BadKey) (BadReplica, error) {
 	return parseBadReplicaOf(k, b)
 }
 
-// BadReplicaPrefix returns the prefix of the declarations about a replica.
+// BadReplicaPrefix returns the key prefix of all declarations that one replica is bad, suspicious or temporarily
+// unavailable.
 func BadReplicaPrefix(rse uint32, ref kv.Ref) []byte {
 	return kv.AppendRef0(kv.IDKey(kv.TableBadReplica, rse), ref)
 }
 
-// BadReplicaKey returns the key of a declaration about a replica. revision is that of the declaring
-// command.
+// BadReplicaKey returns the key of a declaration that a replica is bad, suspicious or temporarily unavailable.
+// revision is that of the declaring command.
 func BadReplicaKey(rse uint32, ref kv.Ref, revision uint64) []byte {
 	return kv.AppendNumber(BadReplicaPrefix(rse, ref), revision)
 }
 
-// BadStatePrefix returns the prefix of the declarations in one state at an RSE.
+// BadStatePrefix returns the index key prefix of the bad-replica declarations at an RSE that have one state, such
+// as suspicious.
 func BadStatePrefix(state byte, rse uint32) []byte {
 	return kv.AppendID([]byte{kv.TableBadState, state}, rse)
 }
 
-// BadStateKey returns the key of a declaration in the index by state.
+// BadStateKey returns the key of a bad-replica declaration in the index by state (such as bad or suspicious).
 func BadStateKey(state byte, rse uint32, ref kv.Ref, revision uint64) []byte {
 	return kv.AppendNumber(kv.AppendRef0(BadStatePrefix(state, rse), ref), revision)
 }

@@ -60,12 +60,13 @@ func Load(v kv.View, ref kv.Ref) (*DID, bool, error) {
 	return d, true, nil
 }
 
-// LoadInto does the same as Load, but reuses the memory of d.
+// LoadInto reads the record of a DID into d, reusing the memory of d. It returns false if there is no record.
 func LoadInto(v kv.View, ref kv.Ref, d *DID) (bool, error) {
 	return loadAt(v, Key(ref), ref, d)
 }
 
-// loadAt is like LoadInto, but takes the record's key.
+// loadAt reads the DID record with the given store key into d, or returns false if there is none. ref names the
+// DID in errors.
 func loadAt(v kv.View, key []byte, ref kv.Ref, d *DID) (bool, error) {
 	b, found, err := v.Get(key)
 	if err != nil || !found {
@@ -77,7 +78,8 @@ func loadAt(v kv.View, key []byte, ref kv.Ref, d *DID) (bool, error) {
 	return true, nil
 }
 
-// MustLoad returns the record of a DID that another record refers to. A missing one is ErrRecord.
+// MustLoad returns the record of a DID that another record refers to. The DID must exist: if it is missing, the
+// store is inconsistent, and the error wraps kv.ErrRecord.
 func MustLoad(v kv.View, ref kv.Ref) (*DID, error) {
 	d, found, err := Load(v, ref)
 	if err == nil && !found {

@@ -16,7 +16,7 @@ func MetadataKey(ref kv.Ref) []byte { return kv.AppendRef([]byte{kv.TableMetadat
 // ChildrenPrefix returns the prefix of the attachments to a collection.
 func ChildrenPrefix(parent kv.Ref) []byte { return kv.AppendRef0([]byte{kv.TableAttachment}, parent) }
 
-// ParentsPrefix returns the prefix of the reverse index of attachments.
+// ParentsPrefix returns the key prefix of a DID's entries in the index from children to their parent collections.
 func ParentsPrefix(child kv.Ref) []byte { return kv.AppendRef0([]byte{kv.TableParent}, child) }
 
 // ConstituentsPrefix returns the prefix of the files in an archive.
@@ -28,7 +28,8 @@ func ArchivesPrefix(c kv.Ref) []byte { return kv.AppendRef0([]byte{kv.TableArchi
 // AttachmentKey returns the key of the attachment of c to parent.
 func AttachmentKey(parent, c kv.Ref) []byte { return kv.AppendRef(ChildrenPrefix(parent), c) }
 
-// ParentKey returns the key in the reverse index of the attachment of child to parent.
+// ParentKey returns the key that lists parent as a parent collection of child, in the index from children to
+// parents.
 func ParentKey(child, parent kv.Ref) []byte { return kv.AppendRef(ParentsPrefix(child), parent) }
 
 // EndKey returns the key that orders a DID by the time at which it expires, in microseconds.

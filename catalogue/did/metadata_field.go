@@ -154,7 +154,7 @@ func (f MetadataField) Stored(at kv.Stamp, value string) (string, bool) {
 	switch f.Kind {
 	case MetaText:
 		if !isText {
-			text = value // a number is stored as text, as in a database column
+			text = value // a text field also accepts a JSON number, and stores it as written
 			if _, err := strconv.ParseFloat(value, 64); err != nil {
 				return "", false
 			}
@@ -214,8 +214,9 @@ func needsNoEscaping(text string) bool {
 	return true
 }
 
-// storedWideInteger does the same as Stored for integers since feature level 8: they have 64 bits, and may be written
-// with a fraction or exponent, such as 5.0 and 5e9.
+// storedWideInteger returns the stored form of an integer metadata value by the rules of feature level 8 and
+// later: it has 64 bits, and may be written with a fraction or exponent, such as 5.0 and 5e9. It returns false for
+// any other value, and below that level.
 func (f MetadataField) storedWideInteger(v kv.View, value string) (string, bool, error) {
 	if wide, err := kv.Reached(v, kv.Level8); err != nil || !wide {
 		return "", false, err

@@ -10,13 +10,14 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// EditsCountFrom returns the log time after which a modification of a stored file counts as a person's edit,
-// since feature level 11. It returns 0 at an RSE with hashed paths, where people edit no files. written is
-// Replica.WrittenAt, and upgraded is kv.Level11Time.
+// EditsCountFrom returns the log time after which a modification of a stored file counts as a person's edit, since
+// feature level 11. It returns 0 at an RSE with hashed paths, where people edit no files. written is the time at
+// which the replica's file arrived (Replica.WrittenAt), and upgraded the time at which the cluster reached feature
+// level 11.
 //
-// The result is normally written. But for a replica that was imported below feature level 11, written is the file's
-// creation date, which may precede its arrival. If written looks like such a date (it has no fraction of a
-// second, or is older than the RSE), the result is the later of written and upgraded.
+// The result is normally the value of written. But for a replica that was imported below feature level 11, written
+// is the file's creation date, which may precede its arrival. If written looks like such a date (it has no
+// fraction of a second, or is older than the RSE), the result is the later of written and upgraded.
 func EditsCountFrom(element *rse.RSE, written, upgraded int64) int64 {
 	switch {
 	case !element.SharesPaths():
@@ -35,7 +36,7 @@ func (r *Replica) WrittenAt() int64 { return cmp.Or(r.Written, r.Updated) }
 // the new state is BAD or COPYING, the stored file will be replaced, so it also clears r.Changed, the flag for a
 // file that was modified on the storage. was and updated are the replica's previous state and update time.
 func (r *Replica) KeepWritten(was command.ReplicaState, updated int64) {
-	if r.State == command.StateBad || r.State == command.StateCopying { // the file is to be replaced
+	if r.State == command.StateBad || r.State == command.StateCopying { // a new copy will replace the stored file
 		r.Changed = false
 	}
 	switch {

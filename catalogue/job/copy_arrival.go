@@ -14,8 +14,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// arrivals collects completed copies by RSE, since feature level 10. Their replicas become available and
-// verified.
+// arrivals collects the file copies that movers have reported as complete, grouped by destination RSE, since
+// feature level 10. The new replicas become available and count as verified.
 type arrivals []arrivalsAt
 
 type arrivalsAt struct {
@@ -103,9 +103,8 @@ func readingOf(v kv.View, at kv.Stamp, report *command.JobReport, r catalogue.Ed
 	if level11, err := kv.Reached(v, kv.Level11); err != nil {
 		return nil, err
 	} else if !level11 && r.File().Adler32 == "" && r.File().MD5 == "" {
-		// Below feature level 11, a file without any checksum gets its first one from the mover at the
-		// destination. An empty reporter skips the check that this account is the mover of the file's oldest
-		// replica.
+		// Normally only the mover at the RSE of a file's oldest replica may supply the file's first checksum.
+		// Below feature level 11, the mover at the copy's destination may too. An empty reporter skips that check.
 		reporter = ""
 	}
 	if err := reading.NoteOrigin(v, reporter, source.ID, r.File()); err != nil {

@@ -179,8 +179,8 @@ const (
 	// TableLostChild lists the lost files that each dataset lacks, since feature level 11.
 	// Layout: dataset: scope id(4) name 0, file: scope id(4) name -> time(8) at which the file left.
 	TableLostChild byte = 0x4a
-	// TableBadSince indexes files without a good copy by the time at which they lost their last one, since
-	// Level9.
+	// TableBadSince indexes files without a good copy by the time at which they lost their last one, since feature
+	// level 9.
 	// Layout: time(8) scope id(4) name -> nothing.
 	TableBadSince byte = 0x47
 

@@ -67,7 +67,8 @@ type ListedRef struct {
 	direct bool
 }
 
-// Ref returns a reference that stays valid after the next iteration, for ReplicaList.Again.
+// Ref returns a reference to the file that, unlike f, stays valid when the list advances to the next file. Pass it
+// to ReplicaList.Again to list the file a second time.
 func (f *ListedFile) Ref() ListedRef { return f.ref }
 
 // ListedReplica is one replica of a file, or of an archive that contains it.
@@ -97,8 +98,8 @@ type ReplicaList struct {
 	// named contains the DIDs of the query, each once. Unknown DIDs at the start are dropped, so named[0]
 	// exists.
 	named []kv.Ref
-	// ahead is set while the field d still holds the record of the query's first DID, named[0], so that it need not
-	// be read again.
+	// ahead is set while the list's buffer for one DID record (the field d) still holds the record of the query's
+	// first DID, so that this record need not be read again.
 	ahead bool
 	names kv.ScopeNames
 	// direct contains the DIDs that the query names. visited contains the datasets whose files have been listed.
@@ -233,7 +234,8 @@ func (l *ReplicaList) loadDID(ref kv.Ref, d *did.DID) (bool, error) {
 	return l.loader.Load(l.v, ref, d)
 }
 
-// yieldNamedFile lists the file in l.d, which the query names.
+// yieldNamedFile lists a file that the query names directly. The caller must have loaded the file's DID record
+// into the buffer l.d.
 func (l *ReplicaList) yieldNamedFile(ref kv.Ref, yield func(*ListedFile) bool) (more bool, err error) {
 	if err := l.fillRow(ListedRef{ref, true}); err != nil {
 		return false, err
@@ -241,8 +243,9 @@ func (l *ReplicaList) yieldNamedFile(ref kv.Ref, yield func(*ListedFile) bool) (
 	return l.yieldRow(ref, yield)
 }
 
-// fillRow builds the result for the file whose record is loaded in l.d. It adds the replicas of archives that
-// contain the file only if the query names that file directly.
+// fillRow builds the result for the file whose DID record the caller has just loaded into the buffer l.d. It adds
+// the replicas of archive files (such as zip files) that contain the file only if the query names that file
+// directly.
 func (l *ReplicaList) fillRow(f ListedRef) error {
 	if err := l.resetRow(f); err != nil {
 		return err
@@ -256,7 +259,8 @@ func (l *ReplicaList) fillRow(f ListedRef) error {
 	return nil
 }
 
-// yieldCollection lists the files of the dataset in l.d, or of all datasets under the container.
+// yieldCollection lists the files of the dataset ref or, if ref is a container, of all datasets under it. The
+// caller must have loaded the DID record of ref into the buffer l.d.
 func (l *ReplicaList) yieldCollection(ref kv.Ref, yield func(*ListedFile) bool) (more bool, err error) {
 	for dataset, err := range did.Datasets(l.v, ref, l.d.Type) {
 		if err != nil {
@@ -300,8 +304,9 @@ func (l *ReplicaList) markVisited(dataset kv.Ref) {
 	l.visited[dataset] = true
 }
 
-// isListed reports whether the file in l.d was already listed, because the query names it or an earlier dataset
-// contains it. It checks the file's parents, so that no set of files is needed.
+// isListed reports whether a file was already listed, because the query names it or an earlier dataset contains
+// it. It checks the file's parents, so that no set of listed files is needed. The caller must have loaded the
+// file's DID record into the buffer l.d.
 func (l *ReplicaList) isListed(dataset, file kv.Ref) (listed bool, err error) {
 	if l.direct[file] {
 		return true, nil
@@ -414,7 +419,8 @@ func (l *ReplicaList) addArchiveReplicas(file kv.Ref) error {
 	})
 }
 
-// judgeReplica returns the verdict on a replica of a file, or "" if the query does not ask for verdicts.
+// judgeReplica returns whether a replica of a file is a good copy, or why not. It returns "" if the query does not
+// ask for this verdict.
 func (l *ReplicaList) judgeReplica(file kv.Ref, r *did.Replica) (did.Verdict, error) {
 	if !l.q.Verdicts {
 		return "", nil
@@ -422,8 +428,9 @@ func (l *ReplicaList) judgeReplica(file kv.Ref, r *did.Replica) (did.Verdict, er
 	return did.VerdictOn(l.v, file, r)
 }
 
-// addState records the state and the verdict (good, or why not) of the replica of an archive that contains the file
-// being listed. They override those of the file's own replica at that RSE.
+// addState adds the replica of an archive (such as a zip file) to the result for a file inside that archive, with
+// its state and its verdict (good copy, or why not). If the result already has a replica at that RSE, addState
+// overwrites the state and verdict of that one.
 func (l *ReplicaList) addState(rse *rse.RSE, state command.ReplicaState, verdict did.Verdict) {
 	for i := range l.row.Replicas {
 		if l.row.Replicas[i].RSE == rse {

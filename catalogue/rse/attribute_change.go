@@ -72,7 +72,8 @@ func checkPathAlgorithmKnown(v kv.View, key, value string) error {
 	return requirePathAlgorithm(v, value)
 }
 
-// DeleteAttribute executes command.DeleteRSEAttribute. The attribute with the RSE's own name stays.
+// DeleteAttribute executes command.DeleteRSEAttribute. Every RSE has an attribute named after the RSE itself, and
+// that one cannot be deleted.
 func DeleteAttribute(tx changes.Tx, at kv.Stamp, c *command.DeleteRSEAttribute) ([]byte, error) {
 	r, err := findRSEToChange(tx, at, c.Rse, account.ActionDeleteRSEAttribute)
 	switch {

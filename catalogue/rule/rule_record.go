@@ -21,7 +21,8 @@ type Rule struct {
 	Account  uint32
 	State    command.RuleState
 	Grouping command.RuleGrouping
-	// Notification is Rucio's letter for when to notify the account: Y, N, C or P.
+	// Notification is Rucio's letter for when to send the account messages about the rule: Y (yes), N (no), C
+	// (when the rule is OK and its dataset is closed) or P (on progress).
 	Notification byte
 	// Locked keeps the rule from expiring or being deleted. PurgeReplicas lets its replicas be deleted as soon as it ends.
 	Locked, PurgeReplicas                                  bool
@@ -33,10 +34,11 @@ type Rule struct {
 	// Unmet is set if a rule is stuck for a reason other than stuck locks: some files could not be locked, or an
 	// account has set the rule to STUCK. It stays set until the rule is retried.
 	Unmet bool
-	// Halted is set, since feature level 9, for an Unmet rule that can lock no more files, because it lacks quota or RSEs.
-	// The leader does no background work for such a rule until it is retried.
+	// Halted is set, since feature level 9, for a stuck rule that can lock no more files, because it lacks quota
+	// or RSEs. The leader does no background work for such a rule until it is retried.
 	Halted bool
-	// Surplus is set, since feature level 11, if an admin has given the rule more locks than copies on a file or dataset.
+	// Surplus is set, since feature level 11, if an admin has made the rule lock more replicas of a file or
+	// dataset than the number of copies that the rule asks for.
 	Surplus bool
 	// Lacks is the size in bytes of the smallest file or dataset that the rule could not lock for lack of quota,
 	// or 0. It applies to a rule that has stopped locking files until its next retry (Halted).
@@ -66,8 +68,8 @@ type Rule struct {
 	OK, Replicating, Stuck uint64
 	// DatasetLocks is the number of datasets that the rule locks.
 	DatasetLocks uint64
-	// Unsettled is the number of kv.TableUnsettled entries that the rule waits for: some of its locks have
-	// yet to be created or removed.
+	// Unsettled is the number of queued lock updates (entries of kv.TableUnsettled) that the rule waits for. While
+	// it is not 0, some of the rule's locks have yet to be created or removed.
 	Unsettled uint64
 	// Retries counts the retries since the rule was last OK. Each retry doubles the pause before the next.
 	Retries uint32
@@ -85,8 +87,9 @@ type Held struct {
 
 const ruleFormat = 1
 
-// ruleLacks and ruleSurplus are flag bits of a stored rule, after the bits of flagFields. ruleLacks says that
-// the record ends with the field Rule.Lacks. ruleSurplus stores Rule.Surplus.
+// ruleLacks and ruleSurplus are the two highest flag bits in use in a stored rule. ruleLacks says that the record
+// ends with the optional field Rule.Lacks (a size that exceeded the quota). ruleSurplus stores the boolean
+// Rule.Surplus (the rule locks more replicas than it asks for).
 const ruleLacks, ruleSurplus = 1 << 9, 1 << 10
 
 func (r *Rule) flagFields() [9]*bool {

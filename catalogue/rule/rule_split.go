@@ -8,9 +8,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// splitOntoDataset creates rules on the dataset of the queue entry u: one for each container rule above it that
-// is being split into dataset rules (taskSplit). The same queue entry then creates the new rules' locks. It
-// returns the dataset's updated record.
+// splitOntoDataset creates rules on a dataset: one for each rule on a container above it that is being split into
+// one rule per dataset. u is the dataset's entry in the queue of pending lock updates, and processing that entry
+// later creates the new rules' locks. It returns the dataset's updated record.
 func (s *settler) splitOntoDataset(u *Unsettled, d *did.DID) (*did.DID, error) {
 	rules, _, err := s.rulesToSettle(u.DID, d, u.Rules)
 	if err != nil {

@@ -49,9 +49,10 @@ func CarryOut(tx changes.Tx, at kv.Stamp, c *command.CarryOutRules) ([]byte, err
 	return nil, m.compareEdited()
 }
 
-// compareWaiting removes new collections from the queue, and compares them with the subscriptions. Since feature level 10,
-// those that exceed the budget are not removed. Deleting and requeuing them would slow later scans, because the store
-// keeps each version of a key until compaction.
+// compareWaiting removes new collections from the queue, and compares them with the subscriptions. Since feature
+// level 10, it stops when the command's work budget is used up, and leaves the remaining collections queued.
+// Deleting and requeuing them would slow later scans, because the store keeps each version of a key until
+// compaction.
 func (m *matching) compareWaiting(waiting []kv.Ref) error {
 	if !m.level10 {
 		for _, ref := range waiting {
@@ -68,7 +69,8 @@ func (m *matching) compareWaiting(waiting []kv.Ref) error {
 	return nil
 }
 
-// Due reports whether CarryOut has work to do at a log time in microseconds.
+// Due reports whether replication rules have pending work, or new or edited collections wait to be compared with
+// the subscriptions. now is a log time in microseconds.
 func Due(v kv.View, now int64) (bool, error) {
 	if due, err := rule.Due(v, now); err != nil || due {
 		return due, err
@@ -83,8 +85,9 @@ func Due(v kv.View, now int64) (bool, error) {
 
 func waitingKey(ref kv.Ref) []byte { return kv.AppendRef([]byte{kv.TableUnmatched}, ref) }
 
-// systemMatched is the system key that stores the first scope whose queued collections the previous command
-// compared with the subscriptions. It lets successive commands start at different scopes, round-robin.
+// systemMatched names a stored cursor into the queue of new collections that wait to be compared with the
+// subscriptions: the scope at which the previous command started. It lets successive commands start at different
+// scopes, round-robin.
 const systemMatched = "matched-scope"
 
 // nextWaiting returns the next batch of queued collections. Since feature level 10, the scopes take turns to be

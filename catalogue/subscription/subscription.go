@@ -37,7 +37,7 @@ type Subscription struct {
 
 const (
 	subscriptionFormat = 1
-	problemFormat      = 2 // the record format that ends with the field Problem, since feature level 9
+	problemFormat      = 2 // since feature level 9: the record also stores the latest failure to create a rule
 
 	flagRetroactive, flagInactive, flagBroken = 1, 2, 4
 )

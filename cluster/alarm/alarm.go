@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Reasons of an alarm. Each is a label of dapple_cluster_alarms.
+// The reasons for which an alarm is raised. Each is a label value of the Prometheus metric dapple_cluster_alarms.
 const (
 	// Replication is raised for a member that responds, but accepts none of the pending entries.
 	Replication = "replication_stalled"
@@ -24,7 +24,7 @@ const (
 	Clock = "clock_differs"
 	// Backup is raised for a leader that cannot make the scheduled backups.
 	Backup = "backup_failed"
-	// Archive is raised for a leader that cannot archive the log in time.
+	// Archive is raised for a leader that falls behind in copying the Raft log to the backup storage.
 	Archive = "archive_behind"
 	// State is raised for a member whose state differs from that of a majority of the voters, or for all
 	// members if no majority agrees.
@@ -93,7 +93,7 @@ func (a *List) Clear(reason, member string) {
 	}
 }
 
-// ClearAll ends the alarms of all members for a reason.
+// ClearAll ends all alarms that have the given reason, for every member.
 func (a *List) ClearAll(reason string) {
 	for _, x := range a.All() {
 		a.Clear(reason, x.Member)

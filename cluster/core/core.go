@@ -50,7 +50,7 @@ type Core struct {
 	failedWrites prometheus.Counter
 	repeats      logging.Repeats // rate-limits the log messages about failed writes
 
-	identityWrite sync.Mutex // one change of the identity at a time; it may wait for the disk
+	identityWrite sync.Mutex // serializes writes of the node's identity file (server and cluster ids); held during disk I/O
 	mu            sync.Mutex
 	identity      nodefile.Identity
 	phase         string // the startup step that the node is waiting for; "" once it takes part in the cluster

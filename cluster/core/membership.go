@@ -57,7 +57,7 @@ func (c *Core) Alive(ctx context.Context, s raft.Server) bool {
 // RunOf asks the server with an id at an address for the random id of its process (Core.Run), and reports
 // whether the server has responded. Earlier versions respond with "".
 func (c *Core) RunOf(ctx context.Context, id, address string) (run string, responds bool) {
-	var a struct { // only the needed fields of the response to MethodPoll
+	var a struct { // the part of the server's response to the status poll that is needed here
 		ServerID string `json:"server_id"`
 		Run      string `json:"run"`
 	}

@@ -38,7 +38,7 @@ type Health struct {
 // Answers reports whether the member can be reached.
 func (h Health) Answers() bool { return h.Grade > Silent }
 
-// Commits reports whether the member acknowledges entries of the log.
+// Commits reports whether the member stores and acknowledges Raft log entries, and so helps to commit them.
 func (h Health) Commits() bool { return h.Grade >= Full }
 
 // Writes reports whether the member can be counted on for the quorum of writes: it responds, its log keeps up, and
@@ -53,13 +53,13 @@ type Signs struct {
 	Name    string
 	Answers bool
 	Report  Report
-	// Behind is the number of entries by which the member's log lags, once it has lagged for longer than
-	// Patience; otherwise 0.
+	// Behind is the number of entries by which the member's Raft log lags behind the leader's, once it has lagged
+	// for longer than 5 s (Patience). Otherwise it is 0.
 	Behind uint64
 	Alarms []alarm.Alarm
 }
 
-// Health returns the grade and the fault that follow from the observations.
+// Health computes a cluster member's health grade, and the description of its fault, from the observations in s.
 func (s Signs) Health() Health {
 	switch {
 	case !s.Answers:

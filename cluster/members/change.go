@@ -28,7 +28,7 @@ type Change struct {
 	Membership string `json:"membership,omitempty"`
 	// Force allows a membership change after which the failure of one more voter would stop all writes.
 	Force bool `json:"force,omitempty"`
-	// By is the account that requests it, for the log.
+	// By is the account that requests the membership change. It appears in log messages.
 	By string `json:"by,omitempty"`
 }
 
@@ -100,7 +100,7 @@ func (m *Members) HandleChange(ctx context.Context, body []byte) (command.Code, 
 	return command.CodeOK, nil
 }
 
-// changeMember makes a change as the leader.
+// changeMember checks and carries out an operator's change of the cluster membership. It runs on the leader.
 func (m *Members) changeMember(ctx context.Context, v core.View, c Change) *command.Error {
 	if !v.Leading || !v.Ready {
 		return command.Errorf(command.CodeNotLeader, "the leader has just changed")
@@ -139,9 +139,9 @@ func (m *Members) changeMember(ctx context.Context, v core.View, c Change) *comm
 	return m.changeChecked(ctx, c, s)
 }
 
-// ifStillLeader returns outcome once a majority has confirmed this leader, and otherwise the error of the
-// confirmation. A deposed leader's membership may contain a change that never commits. The caller holds
-// m.membership.
+// ifStillLeader returns outcome, a result that was derived from this node's view of the membership, once a
+// majority has confirmed that this node is still the leader. Otherwise it returns the error of the confirmation: a
+// deposed leader's view may contain a change that never commits. The caller holds the lock m.membership.
 func (m *Members) ifStillLeader(ctx context.Context, outcome *command.Error) *command.Error {
 	if _, err := m.read.Confirm(ctx); err != nil {
 		return err
@@ -149,8 +149,9 @@ func (m *Members) ifStillLeader(ctx context.Context, outcome *command.Error) *co
 	return outcome
 }
 
-// checkRepeatedChange handles a change that names an earlier membership. It returns nil if the change has
-// already taken effect, because the response to the first request may have been lost.
+// checkRepeatedChange handles a request whose expected version of the cluster membership is out of date. If the
+// requested change is already in effect, it returns nil, because the request may be a retry after a lost response.
+// Otherwise it returns CodeVersionMismatch.
 func checkRepeatedChange(c Change, s voters.Server, found bool) *command.Error {
 	switch {
 	case c.Action == voters.Remove && !found, c.Action == voters.Promote && s.Voter, c.Action == voters.Demote && !s.Voter && s.Stays != "":
@@ -159,7 +160,8 @@ func checkRepeatedChange(c Change, s voters.Server, found bool) *command.Error {
 	return command.Errorf(command.CodeVersionMismatch, "the membership has changed since you looked: look again, then repeat the command")
 }
 
-// changeChecked carries out a change that voters.Check has allowed.
+// changeChecked promotes, demotes or removes the member s. The caller must have checked that the change is safe
+// for the cluster (voters.Check).
 func (m *Members) changeChecked(ctx context.Context, c Change, s voters.Server) *command.Error {
 	// To change the leader itself, transfer leadership first, so that writes continue. The caller then retries
 	// at the next leader.

@@ -66,7 +66,7 @@ func writeSynced(path string, b []byte) error {
 	return errors.Join(err, f.Close())
 }
 
-// SyncDir makes the names in a folder durable.
+// SyncDir calls fsync on a folder, so that the creation, renaming and deletion of its files survive a crash.
 func SyncDir(dir string) error {
 	d, err := os.Open(dir)
 	if err != nil {

@@ -29,7 +29,8 @@ func (r *Reader) Confirm(ctx context.Context) (index uint64, err *command.Error)
 	return r.confirms.awaitNext(ctx, r.Ctx)
 }
 
-// ConfirmSoon asks the voters in the background to confirm this node as the leader, which keeps LeaderContact current.
+// ConfirmSoon asks the voters in the background to confirm this node as the leader. That refreshes the time of the
+// last confirmation by a majority, which tells how stale this node's reads may be.
 func (r *Reader) ConfirmSoon() { r.confirms.addCaller() }
 
 // confirmLeadership returns the commit index, once a majority of the voters has responded that it knows no
@@ -101,8 +102,9 @@ func (f *confirmer) askVoters(ctx context.Context, own raft.ServerID, term uint6
 	return awaitConfirmations(ctx, terms, term, need-have, voters-have)
 }
 
-// awaitConfirmations reads the terms of up to voters voters, with 0 for a failed call. It returns nil once
-// need of them equal term, and an error once that is impossible.
+// awaitConfirmations waits until need voters have confirmed the leader's Raft term. Each of the voters that were
+// asked sends its own term to the channel terms, or 0 if the call to it failed. It returns an error as soon as too
+// few voters remain, a voter reports a later term, or ctx ends.
 func awaitConfirmations(ctx context.Context, terms <-chan uint64, term uint64, need, voters int) *command.Error {
 	for need > 0 {
 		if voters < need {

@@ -42,14 +42,15 @@ type Hooks struct {
 	ID raft.ServerID
 	// RoundTrip, if set, returns the measured round-trip time to a server, or 0.
 	RoundTrip func(serverID string) time.Duration
-	// While Stuck returns true, a leader's followers hear nothing from it, and elect another one: Raft's own
-	// heartbeats continue even if the disk hangs.
+	// Stuck reports whether this server's disk hangs. While it does, a leader sends nothing to its followers, so
+	// that they elect another leader. Raft by itself would keep sending heartbeats.
 	Stuck func() bool
-	// Find returns the address at which to dial a server that the membership lists at an address.
+	// Find returns the current address at which to dial a server. address is the one in the Raft membership, which
+	// is out of date if the server has moved.
 	Find func(serverID, address string) string
 	// Skip, if set, may remove the entries that this server already has from a leader's request.
 	Skip func(*raft.AppendEntriesRequest)
-	// Wrap may replace a pipeline in tests and is else nil.
+	// Wrap lets tests wrap or replace the replication pipeline to a server. It is nil outside tests.
 	Wrap func(raft.ServerID, raft.AppendPipeline) raft.AppendPipeline
 }
 
@@ -78,8 +79,8 @@ func (t *Transport) SendEarly() (writing func(entries []*raft.Log)) {
 // index to send to the followers, or when the pipelines must stop.
 func (t *Transport) Notify() { t.news.notify() }
 
-// Notifying returns a log that notifies the transport of new entries. stored is called with the outcome of
-// each append.
+// Notifying wraps a Raft log so that appending entries wakes the transport's idle replication pipelines. stored is
+// called with the outcome of each append.
 func (t *Transport) Notifying(log *raft.LogCache, stored func(error)) raft.LogStore {
 	t.log = log
 	return notifyingLog{log, t, stored}
@@ -159,10 +160,10 @@ func (t *Transport) maySend(peer raft.ServerID, q *raft.AppendEntriesRequest) er
 	return leadsIn(t.requests.owner.Load(), q.Term)
 }
 
-// leadsIn returns raft.ErrNotLeader unless a server is the leader of a term. Raft's senders outlive
-// its leadership and read the log entry by entry, so a late request may mix this server's old log
-// with that of its successor. A leader never truncates its log, so it is enough to check after the
-// request is built.
+// leadsIn returns raft.ErrNotLeader unless this server is still the leader in the given term. Raft's replication
+// goroutines keep running after the server loses leadership, and read the log entry by entry. A late request could
+// therefore mix this server's old entries with those that the next leader has written over them. A leader never
+// truncates its log, so it is enough to check after the request is built.
 func leadsIn(r *raft.Raft, term uint64) error {
 	if r != nil && (r.State() != raft.Leader || r.CurrentTerm() != term) {
 		return raft.ErrNotLeader

@@ -68,9 +68,9 @@ func (w *Watcher) lostConnection(serverID string) {
 	}
 }
 
-// updateCut sets the flag Cut if this leader's heartbeats reach no majority of the voters, and clears it
-// otherwise. A response to one of this node's own polls counts as a heartbeat too, because Raft may drop the event
-// that reports a voter's recovery.
+// updateCut records in w.Cut whether this leader is cut off: its heartbeats reach no majority of the voters. A
+// response to one of this node's own status polls counts as a heartbeat too, because Raft may drop the event that
+// reports a voter's recovery.
 func (w *Watcher) updateCut() {
 	voters, have := w.VotersThat(func(id string) bool { return !w.failsHeartbeat(raft.ServerID(id)) })
 	cut := voters > 0 && have <= voters/2

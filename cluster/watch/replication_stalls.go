@@ -26,9 +26,9 @@ type Stalls struct {
 type Stall struct {
 	Match    uint64
 	advanced time.Time // when the member last acknowledged a new log entry, or had none outstanding
-	Moved    time.Time // when a request to the member last ended
+	Moved    time.Time // when a replication request to the member last succeeded or failed
 	acted    time.Time // when this leader last restarted the replication, or tried to transfer leadership
-	Restarts int       // how often the leader has restarted the replication since a request last ended
+	Restarts int       // restarts of the member's replication since a request to it last succeeded or failed
 }
 
 func newRestarts() prometheus.Counter {
@@ -63,7 +63,7 @@ func (s *Stalls) LookAt(ctx context.Context, now time.Time, server raft.Server, 
 	seen := s.stallOf(server.ID, now)
 	match := p.Match.Index
 	if p.Match.Term != s.term {
-		match = 0 // nothing was acknowledged in this term yet
+		match = 0 // the member has acknowledged no log entry in this leader's term yet
 	}
 	if p.Answered.After(seen.Moved) {
 		seen.Moved, seen.Restarts = p.Answered, 0

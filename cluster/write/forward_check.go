@@ -14,7 +14,8 @@ func refuseForwarded(c *command.Command) *command.Result {
 	case c.Type.LeaderOnly():
 		return newRefusal(command.CodeAccessDenied, "%s: only the leader itself makes this command", c.Type)
 	case c.Type == command.TypeRegisterSession:
-		// Other forwarded commands must belong to a session of the sending node. This one creates that session.
+		// A forwarded command must normally belong to a session of the sending node, which deduplicates retries.
+		// This command is exempt, because it creates that session.
 		return nil
 	case c.Session == command.SessionID{}:
 		return newRefusal(command.CodeInvalidValue, "%s: a command of another node belongs to a session", c.Type)

@@ -74,7 +74,7 @@ var dailyActions = map[string]Action{
 			return []string{"replica", "state", v.Get("rse"), v.Get("did"), v.Get("state")}
 		},
 		Request: func(v url.Values) (Request, error) {
-			return stateRequest(v, v.Get("state")[:min(1, len(v.Get("state")))]) // the API takes the letter
+			return stateRequest(v, v.Get("state")[:min(1, len(v.Get("state")))]) // the API takes the state's first letter
 		},
 	},
 	"add-rule": {

@@ -37,7 +37,7 @@ type longReads struct {
 	turns               *semaphore.Weighted
 	limits              *Limits
 	pace                *share.Pace
-	open                atomic.Int64 // number of reads that hold a slot
+	open                atomic.Int64 // number of long reads in progress
 
 	mu           sync.Mutex
 	meanDuration time.Duration // moving average of the duration of reads
@@ -57,8 +57,9 @@ func newLongReads(limits *Limits) *longReads {
 	}
 }
 
-// beginRead waits up to Limits.Refusal until a long read may start: it needs a slot, which bounds memory, and a turn
-// on the CPU. If it gets none, it returns a LimitError.
+// beginRead waits until a long read (one that scans or sends much data) may start. The read needs one of a limited
+// number of slots, which bound memory, and a time slice on the CPU. If it does not get both within the timeout
+// Limits.Refusal, beginRead returns a LimitError.
 func (l *longReads) beginRead(ctx context.Context, account string) (*longRead, error) {
 	waiting, cancel := context.WithTimeout(ctx, l.limits.Refusal)
 	defer cancel()
@@ -102,7 +103,7 @@ type longRead struct {
 	freeSlot, freeTurn func()
 
 	sent    int           // bytes sent since the last check of the client's speed
-	sending time.Duration // time spent sending these bytes
+	sending time.Duration // time spent sending since the last check of the client's speed
 }
 
 // awaitTurn yields the CPU to other long reads, and waits until this read may run again.
@@ -131,8 +132,8 @@ func (r *longRead) endTurn() {
 	}
 }
 
-// keepsUp records that sending some bytes took the given time. It returns false if the client reads too
-// slowly while other reads lack a slot.
+// keepsUp records that sending some bytes took the given time. It returns false if the client reads too slowly
+// while other long reads are being refused because too many are in progress.
 func (r *longRead) keepsUp(bytes int, took time.Duration) bool {
 	r.sent += bytes
 	r.sending += took
@@ -147,7 +148,8 @@ func (r *longRead) keepsUp(bytes int, took time.Duration) bool {
 	return !slow || min(time.Since(r.all.lastRefusal[""]), time.Since(r.all.lastRefusal[r.account])) > stall
 }
 
-// releaseSlot ends the read, and adds its duration to the average.
+// releaseSlot ends the long read, so that another one may start, and adds its duration to the moving average of
+// all long reads.
 func (r *longRead) releaseSlot() {
 	r.endTurn()
 	r.all.open.Add(-1)

@@ -59,9 +59,9 @@ var ErrPageFull = errors.New("the page is full")
 // errPositionGone refuses a cursor whose position is no longer in the list.
 var errPositionGone = command.Errorf(command.CodeInvalidValue, "what '%s' stands after is no longer in the list: begin again", queryAfter)
 
-// listPosition identifies a line of a list, so that the next page can resume after it. keys holds the current key of
-// each nested scan of the store, the outermost first. If the line came from no scan, line identifies it, and count
-// is the number of times that this value has occurred.
+// listPosition identifies a line of a list, so that the next page can resume after it. keys holds the current key
+// of each nested scan of the store, the outermost first. If the keys of a scan do not identify the line, the field
+// line holds a hash that does, and count is the number of lines so far with that hash.
 type listPosition struct {
 	keys  [][]byte
 	line  []byte
@@ -183,7 +183,8 @@ type pagedView struct {
 	page  *page
 	stack [][]byte // the current key of each nested scan, the outermost first
 	seen  map[string]uint64
-	// byItem is set if lines are identified by their content, not by the keys of the scans.
+	// byItem is set if the page cursor identifies a line of the list by a hash of its content, instead of by the
+	// store keys from which the line was read.
 	byItem bool
 	// resumed is set once the query has passed the cursor's position, or if there is no cursor.
 	resumed bool
@@ -198,14 +199,15 @@ func newPagedView(v state.View, p *page) *pagedView {
 // the lines of earlier pages.
 func (req *Request) PageByItem() { req.byItem = true }
 
-// ReferenceCache returns the reference cache of the underlying view.
+// ReferenceCache returns the underlying view's cache of decoded accounts, scopes and RSEs.
 func (v *pagedView) ReferenceCache() *kv.ReferenceCache { return kv.CacheOf(v.View) }
 
 func (v *pagedView) Scan(low, high []byte, visit func(key, value []byte) (bool, error)) error {
 	return v.ScanFrom(kv.View.Scan, low, high, visit)
 }
 
-// ScanFrom implements the interface of kv.ScanFrom.
+// ScanFrom visits the keys from low to high that source yields, but skips those that earlier pages have covered.
+// It tracks the current key for the next page's cursor.
 func (v *pagedView) ScanFrom(source kv.Source, low, high []byte, visit func(key, value []byte) (bool, error)) error {
 	depth := len(v.stack)
 	v.stack = append(v.stack, nil)
@@ -290,7 +292,7 @@ type PageFilter struct {
 	page  *page
 	view  *pagedView
 	lines int
-	at    listPosition // position after the last line
+	at    listPosition // position of the last line that was accepted for the page; the next page resumes after it
 }
 
 // openPage returns a view that resumes at the request's cursor, and the filter that selects the page's lines. It

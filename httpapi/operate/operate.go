@@ -34,8 +34,8 @@ type Cluster interface {
 	// ReadyWithout returns an error with the reason if the node cannot serve reads or knows no leader that
 	// accepts writes. Otherwise it returns the members that the leader cannot reach.
 	ReadyWithout(ctx context.Context) (missing []cluster.Missing, err error)
-	// ChangeMember returns when the change is committed, within the context's deadline. An error has
-	// a command.Error in its chain.
+	// ChangeMember changes the cluster's membership, and waits until the change is committed or the context ends.
+	// Every error wraps a command.Error.
 	ChangeMember(ctx context.Context, c cluster.MemberChange) error
 	// JoinFlags returns the flags with which a new node is started.
 	JoinFlags() []string

@@ -31,7 +31,7 @@ type TransferMetrics struct {
 
 	mu    sync.Mutex
 	links []busyLink
-	stale time.Time // the time at which the cached links expire
+	stale time.Time // when the cached statistics of transfers between pairs of RSEs expire
 }
 
 // busyLink sums up the copies between two RSEs in the last day.
@@ -88,7 +88,7 @@ func (m *TransferMetrics) Collect(out chan<- prometheus.Metric) {
 // collectQueues sends the queue metrics of each RSE, at the cost of a few reads per RSE.
 func collectQueues(v kv.View, out chan<- prometheus.Metric) error {
 	now := time.Now().UnixMicro()
-	for counters, err := range rse.AllCounters(v) { // an RSE without counters has no copies
+	for counters, err := range rse.AllCounters(v) { // skips RSEs that never had a replica, and so have no transfers
 		if err != nil {
 			return err
 		}

@@ -98,7 +98,8 @@ func listNeighbours(req *edge.Request) {
 	})
 }
 
-// appendLocked appends the fields that name the replica of a lock.
+// appendLocked appends the JSON fields that identify the replica that a rule's lock is on: its scope, name and
+// RSE.
 func appendLocked(b []byte, v state.View, names *rule.Names, l rule.Lock) ([]byte, error) {
 	scope, err := names.Scope(l.File.Scope)
 	if err != nil {

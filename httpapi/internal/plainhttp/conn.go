@@ -76,7 +76,7 @@ func newConn(l *Listener, on net.Conn) *conn {
 	return c
 }
 
-// unwrapConn removes the limit wrappers around a connection, but not TLS.
+// unwrapConn removes the wrappers that enforce connection limits from a connection. It keeps a TLS layer.
 func unwrapConn(on net.Conn) net.Conn {
 	for {
 		over, ok := on.(interface{ NetConn() net.Conn })
@@ -105,7 +105,8 @@ func (c *conn) serveRequests() {
 	c.handOver()
 }
 
-// finishConn closes the connection unless it was handed over, and logs a panic as net/http does.
+// finishConn closes the connection unless it was handed over to net/http. If a handler has panicked, it recovers
+// and logs the panic.
 func (c *conn) finishConn() {
 	cause := recover()
 	if err, ok := cause.(error); cause != nil && (!ok || !errors.Is(err, http.ErrAbortHandler)) {
@@ -300,7 +301,7 @@ func (c *conn) handOver() {
 type readConn struct {
 	net.Conn
 	read   []byte
-	headBy time.Time // zero if the header has no deadline yet
+	headBy time.Time // deadline for reading the rest of the current request header; zero if there is none yet
 }
 
 // SetReadDeadline sets the read deadline. If the connection was handed over to net/http in the middle of a request

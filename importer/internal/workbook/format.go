@@ -65,7 +65,7 @@ func parseFormat(code string) format {
 	switch {
 	case strings.Contains(code, "e+"), strings.Contains(code, "0e-"):
 		return format{kind: scientific}
-	case strings.ContainsAny(code, "0#?@"): // letters beside digits are a unit, as in 0.0 mm
+	case strings.ContainsAny(code, "0#?@"): // a number: letters beside digit placeholders are a unit (0.0 mm), not a date
 		return format{}
 	case strings.Contains(code, "["):
 		return format{kind: elapsed}
@@ -103,7 +103,8 @@ const (
 	day1904  = 1462    // 1 January 1904, which is day 0 in workbooks from old Macs
 )
 
-// numberCell returns the cell of a stored number with a style.
+// numberCell converts a number, given as the workbook stores it, to a cell. style is the index of the cell's
+// style, whose number format says whether the number is a date or a time.
 func (b *Book) numberCell(stored, style string) (Cell, error) {
 	n, err := strconv.ParseFloat(stored, 64)
 	// Format the number with the fewest digits: a workbook may store 0.1 as 0.10000000000000001.

@@ -23,7 +23,8 @@ const (
 // cellText collects the text of a cell, which can have several runs in different fonts.
 type cellText []byte
 
-// appendElement appends the content of an element if it is a part of the value. Phonetic hints (rPh) and formulas are not.
+// appendElement appends the text of an XML element if it belongs to the cell's value. It skips formulas and
+// phonetic hints (the element rPh).
 func (c *cellText) appendElement(parent, name string, text []byte) error {
 	if name == "v" || name == "t" && parent != "rPh" {
 		*c = append(*c, text...)
@@ -56,7 +57,7 @@ func unescapeText(text string) string {
 type sharedTexts struct {
 	ends   []uint32
 	file   *os.File
-	inFile uint32 // the number of bytes written to file
+	inFile uint32 // the number of bytes of shared strings that were written to the temporary file
 	rest   []byte
 }
 

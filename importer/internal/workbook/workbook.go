@@ -19,11 +19,13 @@ import (
 )
 
 const (
-	// maxDirectory bounds the bytes of the archive's list of parts.
+	// maxDirectory bounds the bytes of the list of files in the workbook's zip archive.
 	maxDirectory = 4 << 20
-	// maxKept bounds the unpacked bytes of a part whose content stays in memory, such as the styles.
+	// maxKept bounds the unpacked bytes of a file in the workbook's zip archive whose content stays in memory,
+	// such as the styles.
 	maxKept = 16 << 20
-	// maxStreamed bounds the unpacked bytes of a sheet, and of the shared texts with their temporary file.
+	// maxStreamed bounds the unpacked bytes of a sheet, and of the table of strings that cells share. It also
+	// bounds the temporary file that holds those strings.
 	maxStreamed = 1<<32 - 1
 	maxSheets   = 1000
 )
@@ -76,7 +78,7 @@ func (d *directoryReader) ReadAt(to []byte, offset int64) (int, error) {
 	return d.from.ReadAt(to, offset)
 }
 
-// Close removes the temporary file.
+// Close removes the temporary file to which the workbook's shared strings were spilled, if there is one.
 func (b *Book) Close() error { return b.texts.removeFile() }
 
 func partName(folder, target string) string {
@@ -127,10 +129,12 @@ func (b *Book) readWorkbook(ctx context.Context) error {
 	return err
 }
 
-// links holds the names of the parts to which one part refers, by relationship id and by type.
+// links holds the names of the parts (files in the workbook's zip archive) to which one part refers, by the id and
+// by the type of the reference.
 type links struct{ byID, byType map[string]string }
 
-// readLinks reads the relationships of a part, or of the archive if the name is "".
+// readLinks reads the references from a part (a file in the workbook's zip archive) to other parts. If part is "",
+// it reads the archive's top-level references.
 func (b *Book) readLinks(ctx context.Context, part string) (links, error) {
 	found := links{map[string]string{}, map[string]string{}}
 	folder, name := path.Split(partName("", part))
@@ -154,8 +158,9 @@ type visitor struct {
 	end   func(name string) error
 }
 
-// walkPart passes the XML of a part to v. It refuses a part that unpacks to more than limit bytes.
-// It reads the part to its end, so that archive/zip verifies the checksum.
+// walkPart parses the XML of a part (a file in the workbook's zip archive), and calls the callbacks of v. It
+// refuses a part that unpacks to more than limit bytes. It reads the part to its end, so that archive/zip verifies
+// the checksum.
 func (b *Book) walkPart(ctx context.Context, name string, limit uint64, v visitor) error {
 	part := b.findPart(name)
 	switch {

@@ -39,13 +39,15 @@ func Guard(ctx context.Context, limit time.Duration, work func(context.Context) 
 	})
 }
 
-// Await runs call and marks it with watchdog.Busy, so that a Guard on ctx notices if it hangs.
+// Await runs call, a file system operation on path, and returns its result. If ctx comes from Guard, which times
+// out hung disk operations, the call is subject to that timeout.
 func Await[T any](ctx context.Context, path string, call func() (T, error)) (T, error) {
 	defer watchdog.Busy(ctx, path)()
 	return call()
 }
 
-// Guarded wraps a file so that its reads and its Close are marked with watchdog.Busy.
+// Guarded wraps a file so that each read and its Close are subject to the timeout for hung disk operations, if ctx
+// comes from Guard.
 func Guarded(ctx context.Context, path string, file io.ReadCloser) io.ReadCloser {
 	return guardedFile{file, func() func() { return watchdog.Busy(ctx, path) }}
 }

@@ -16,7 +16,8 @@ import (
 // adds records to such a table also examines the next few records and deletes those that are too old. This
 // bounds the table without a background task on the leader.
 
-// SettingHistory is the setting that says how long the history of rules and of declarations is kept.
+// SettingHistory names the cluster setting for how long the catalogue keeps the history of rules, and the records
+// of replicas that were declared bad or suspicious.
 const SettingHistory = "history"
 
 // DefaultHistory is the default value of SettingHistory.

@@ -70,9 +70,9 @@ func (c *planCheck) fillChecksums(p *plannedFile, f *command.NewFile) error {
 	return nil
 }
 
-// writeKept updates an existing replica that has been registered again. If p.adopts is set, the replica becomes
-// trusted. If p.lends is set, deleting the rules of the account that first registered it no longer makes it
-// deletable. The file also gains the missing checksums in p.filled.
+// writeKept updates an existing replica that has been registered again, as planned in p. The replica may become
+// trusted (p.adopts). It may become borrowed (p.lends): deleting the rules of the account that first registered it
+// then no longer makes it deletable. The file also gains the checksums that it lacked (p.filled).
 func (p *plannedFile) writeKept(tx changes.Tx, element uint32) {
 	i, _ := p.d.Replica(element)
 	r := &p.d.Replicas[i]

@@ -28,7 +28,7 @@ func (d *drain) countLastCopies(ctx context.Context) (one string, n int, err err
 		if more = err == nil; !more && !errors.Is(err, io.EOF) {
 			return "", 0, err
 		}
-		if columns := strings.Split(line, "\t"); len(columns) > 2 { // RSE, scope, name and more
+		if columns := strings.Split(line, "\t"); len(columns) > 2 { // a line of the replica dump begins with RSE, scope and name
 			files = append(files, client.DIDName{Scope: columns[1], Name: columns[2]})
 		}
 		if len(files) < atOnce && more || len(files) == 0 {

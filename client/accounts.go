@@ -111,7 +111,7 @@ func (c *Client) Scopes(ctx context.Context) (names []string, err error) {
 type OwnedScope struct {
 	Scope   string `json:"scope"`
 	Account string `json:"account"`
-	// PathNames is set for a scope that AddPathScope has added.
+	// PathNames is set if any relative file path is a valid DID name in the scope (see AddPathScope).
 	PathNames bool `json:"path_names,omitempty"`
 }
 

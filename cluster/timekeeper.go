@@ -35,12 +35,12 @@ type timekeeper struct {
 	join *join.Joiner
 	path string
 
-	kick     chan struct{} // signals run to compare the clocks now
+	kick     chan struct{} // wakes the background loop, so that it compares the voters' clocks now
 	known    chan struct{} // closed once there is a trusted time
 	setKnown func()
 	compared atomic.Pointer[chan struct{}] // closed when the next clock comparison, not one in progress, has finished
 
-	saved clock.Saved // the time last written to the data folder; only run uses it
+	saved clock.Saved // the clock state last written to the data folder; only the method run uses it
 }
 
 func newTimekeeper(c *core.Core, j *join.Joiner) *timekeeper {
@@ -64,7 +64,7 @@ func newTimekeeper(c *core.Core, j *join.Joiner) *timekeeper {
 	return t
 }
 
-// run compares the clocks until the node ends.
+// run periodically compares this node's clock with the voters' clocks, until the node stops.
 func (t *timekeeper) run() {
 	for {
 		done := t.compared.Swap(new(make(chan struct{})))
@@ -90,7 +90,8 @@ func (t *timekeeper) run() {
 	}
 }
 
-// wakeIfKnown wakes the goroutines that wait for a trusted time, if there is one now.
+// wakeIfKnown wakes the goroutines that wait for a trusted time (one that a majority of the voters' clocks
+// confirms), if the node now has one.
 func (t *timekeeper) wakeIfKnown() {
 	if t.isKnown() {
 		t.setKnown()
@@ -169,7 +170,8 @@ func (t *timekeeper) checkReading(r clock.Reading) *command.Error {
 	return nil
 }
 
-// checkClock returns an error if this node's clock is wrong. A node without a trusted time asks the voters first.
+// checkClock returns an error if this node's wall clock is wrong. If no majority of the voters has confirmed the
+// time yet, it first waits for a comparison with their clocks.
 func (t *timekeeper) checkClock(ctx context.Context) error {
 	if !t.awaitTrustedTime(ctx) && ctx.Err() != nil {
 		return command.Errorf(command.CodeNotReady, "this node has not compared its clock with the voters yet")

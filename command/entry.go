@@ -26,7 +26,7 @@ type Command struct {
 	Lowest uint64
 	// Issuer is the account on whose behalf the command runs, or "" for the cluster itself.
 	Issuer string
-	// Payload is the protobuf encoding of the message of that Type.
+	// Payload holds the command's arguments, as the protobuf message that belongs to the command's type.
 	Payload []byte
 }
 
@@ -147,7 +147,7 @@ var (
 	})
 )
 
-// readCommand reads a command as AppendCommand writes it.
+// readCommand decodes one command from d: its type, session, sequence numbers, issuer and payload.
 func readCommand(d *FieldReader) Command {
 	var c Command
 	number := d.Uvarint()

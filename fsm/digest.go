@@ -33,9 +33,10 @@ func Digest(ctx context.Context, v kv.View) (string, error) {
 	return digestOf(v, func() error { return ctx.Err() })
 }
 
-// gentleDigest computes the same hash as Digest, but sleeps for pause after each digestWork of work.
+// gentleDigest computes the SHA-256 of the replicated state in v, as Digest does. To limit its CPU use, it sleeps
+// for pause each time that it has hashed for the duration digestWork.
 //
-//nolint:forbidigo // the clock gives the rests alone: nothing of the state comes from it
+//nolint:forbidigo // reading the clock is safe here: it only times the sleeps, and does not affect the hash
 func gentleDigest(ctx context.Context, v kv.View, pause time.Duration) (string, error) {
 	keys, since := 0, time.Now()
 	return digestOf(v, func() error {
@@ -72,7 +73,8 @@ func digestOf(v kv.View, next func() error) (string, error) {
 	return hex.EncodeToString(h.Sum(nil)), nil
 }
 
-// digests makes digests in the background, one at a time, and keeps the last ones.
+// digests computes hashes of the replicated state, by which nodes compare their copies. It computes them in the
+// background, one at a time, and keeps the most recent ones.
 type digests struct {
 	log    *slog.Logger
 	ctx    context.Context
@@ -99,8 +101,8 @@ func newDigests(log *slog.Logger) *digests {
 	}
 }
 
-// startDigest digests the current state of a store in the background, throttled if gently is set. The
-// caller holds the store and prevents writes.
+// startDigest starts hashing the current contents of the store s in the background, throttled if gently is set.
+// The caller must keep the store open and prevent writes to it until startDigest returns.
 func (d *digests) startDigest(index uint64, s *store, gently bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -204,7 +206,8 @@ func (d *digests) close() {
 	d.tasks.Wait()
 }
 
-// DigestAt returns the digest of the state at the index of a Digest command, in hexadecimal, if it is kept.
+// DigestAt returns the hash of the replicated state, in hexadecimal, that the Digest command at a log index
+// requested. found is false if the node does not have that hash; it keeps only the most recent ones.
 func (m *Machine) DigestAt(index uint64) (digest string, found bool) {
 	return m.digests.digestAtIndex(index)
 }

@@ -28,14 +28,14 @@ const (
 // storeLoad holds the sizes and usage counters of the store at one moment.
 type storeLoad struct {
 	runs           int
-	runBytes       int64 // size of level 0
-	bytes          int64 // bytes that a compaction of level 0 rewrites
+	runBytes       int64 // size in bytes of level 0 of Pebble's LSM tree
+	bytes          int64 // bytes that a compaction of Pebble's level 0 would rewrite
 	reads, applied uint64
 }
 
 func (l storeLoad) compactionCost() time.Duration { return time.Duration(l.bytes) * compactionByteCost }
 
-// compactionPlan decides when level 0 is worth compacting.
+// compactionPlan decides when compacting level 0 of the Pebble store saves reads enough time to be worth its cost.
 type compactionPlan struct {
 	last         storeLoad
 	readOverhead time.Duration // estimated total time that the sorted runs of level 0 have added to reads
@@ -56,7 +56,8 @@ func (p *compactionPlan) isDue(now storeLoad) bool {
 	return now.runBytes >= leastCompactedBytes && (p.readOverhead >= now.compactionCost() || p.paused >= pauseTime && now.runs >= pauseRuns)
 }
 
-// compactEarly compacts level 0 whenever compactionPlan says so, until the context ends.
+// compactEarly periodically checks the load of the Pebble store, and compacts level 0 before Pebble would if that
+// is worth its cost. It runs until the context ends.
 func (m *Machine) compactEarly(ctx context.Context) {
 	var plan compactionPlan
 	var waited time.Duration
@@ -114,7 +115,7 @@ func (m *Machine) compactionDelay(load storeLoad) (delay time.Duration) {
 	return delay
 }
 
-// compactRuns merges level 0 into the level below it, unless the disk is nearly full.
+// compactRuns merges level 0 of the Pebble store into the level below it, unless the disk is nearly full.
 func (m *Machine) compactRuns(ctx context.Context, s *store, load storeLoad) error {
 	if usage, err := m.disk.GetDiskUsage(m.cfg.Dir); err == nil && usage.AvailBytes < 4*uint64(load.bytes) {
 		return nil

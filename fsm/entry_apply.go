@@ -25,7 +25,7 @@ func (m *Machine) ApplyBatch(entries []*raft.Log) []any {
 	m.suspect.Begin()
 	defer m.suspect.Done()
 	answers := make([]any, len(entries))
-	committed := 0 // entries before this one are in the store
+	committed := 0 // number of this batch's entries whose writes are already committed to the store
 	for i, entry := range entries {
 		answer, err := m.applyEntry(entry)
 		if err == nil && (i == len(entries)-1 || m.digestDue || m.trimDue || m.overlay.size() > commitBytes) {
@@ -55,7 +55,8 @@ func (m *Machine) refuseAll(answers []any, entry *raft.Log, err error) {
 	}
 }
 
-// applyEntry applies one entry to the overlay and to the state in memory. After an error the machine must stop.
+// applyEntry applies one log entry. It updates the state in memory, and buffers the entry's writes until the batch
+// is committed to the store. After an error, the state machine must stop.
 func (m *Machine) applyEntry(entry *raft.Log) (any, error) {
 	if err := m.checkUsable(); err != nil {
 		return nil, err

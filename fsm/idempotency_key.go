@@ -12,7 +12,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// errCarried refuses a Once command that wraps anything other than a command of the catalogue.
+// errCarried is the error for a command.Once, the wrapper that adds an idempotency key, if the wrapped command
+// does not operate on the catalogue.
 var errCarried = errors.New("a command to be done once may only carry one of the catalogue")
 
 // firstCatalogue is the lowest command type that operates on the catalogue. Lower types manage the cluster itself.

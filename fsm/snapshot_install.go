@@ -10,8 +10,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Restore implements raft.FSM. It makes a received snapshot the live store. A checkpoint of the live
-// store itself changes nothing.
+// Restore implements raft.FSM. It replaces the live store with a snapshot received from another node. If Raft
+// passes a snapshot that was taken from the live store itself, Restore changes nothing.
 func (m *Machine) Restore(stream io.ReadCloser) error {
 	for {
 		wrapped, ok := stream.(raft.ReadCloserWrapper)
@@ -87,7 +87,8 @@ func (m *Machine) installSnapshot(from *receivedSnapshot) error {
 	return nil
 }
 
-// checkReceived checks that a received state is at the announced position and belongs to this cluster.
+// checkReceived checks that the state in a received snapshot belongs to this cluster, and has been applied up to
+// at, the log index and term that its sender announced.
 func (m *Machine) checkReceived(st *state, at position) error {
 	switch {
 	case st.applied != at:

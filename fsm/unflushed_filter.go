@@ -51,13 +51,14 @@ func newUnflushedFilter(db *pebble.DB, keys int) *unflushedFilter {
 	}
 }
 
-// placeOf returns the filter word of a key, and its four bits in that word.
+// placeOf hashes a key to its position in a Bloom filter: the index of a 64-bit word, and four bits in that word.
 func (u *unflushedFilter) placeOf(key []byte) filterPlace {
 	h := maphash.Bytes(u.seed, key)
 	return filterPlace{int((h >> 32) % uint64(len(u.newer))), 1<<(h&63) | 1<<(h>>6&63) | 1<<(h>>12&63) | 1<<(h>>18&63)}
 }
 
-// addKey records a key that is about to be written or deleted. mayContain sees it after the next rotateFilters.
+// addKey records that a DID's key is about to be written or deleted, and so will be in a memtable. It only buffers
+// the key: lookups in the Bloom filters may miss it until the next call of rotateFilters.
 func (u *unflushedFilter) addKey(key []byte) {
 	if !kv.IsDID(key) {
 		return
@@ -103,7 +104,8 @@ func (u *unflushedFilter) getFlushed(key []byte) (value []byte, found bool, err 
 	return value, err == nil, err
 }
 
-// closeIterator closes the iterator of getFlushed, so that later reads see newer flushes.
+// closeIterator closes the cached Pebble iterator over the tables on disk, so that later reads open a new one and
+// see the data flushed since.
 func (u *unflushedFilter) closeIterator() error {
 	if u == nil || u.disk == nil {
 		return nil

@@ -37,7 +37,8 @@ func quarantineFiles(req *edge.Request) {
 	req.ProposeEmpty(command.TypeQuarantine, message)
 }
 
-// readQuarantine reads the files to quarantine. Without files, it ignores the rest of the body.
+// readQuarantine parses the body of a request to quarantine files. If the body lists no files, it returns an empty
+// command without validating the other fields.
 func readQuarantine(body rucio.Object, limit int) (*command.Quarantine, error) {
 	items, err := rucio.OptionalItems(body, "replicas", limit)
 	if err != nil || len(items) == 0 {
@@ -73,8 +74,8 @@ type quarantinedResponse struct {
 	// PFNs lists the URLs at which to delete the file, the preferred one first. It is empty while the RSE
 	// is not available for deletions.
 	PFNs []string `json:"pfns"`
-	// CreatedMicros is CreatedAt in microseconds. It is set only with older_than. A mover does not delete a
-	// file that was modified after this time.
+	// CreatedMicros is the time at which the file was quarantined, in microseconds. It is set only if the request
+	// has the parameter older_than. A mover does not delete a file that was modified after this time.
 	CreatedMicros int64 `json:"created_us,omitempty"`
 }
 

@@ -12,7 +12,7 @@ import (
 
 func isLost(file fields) bool { return file.text("availability") == "LOST" }
 
-// hasNoCopy reports whether a file is lost, and has not been found since.
+// hasNoCopy reports whether a file is marked as lost, and none of its replicas is on storage.
 func hasNoCopy(file fields, replicas map[string]replica) bool {
 	for _, one := range replicas {
 		if one.isStored() {
@@ -162,7 +162,8 @@ func (r *fileCopier) queueLossAtRucio(file client.DIDName, givenUp bool, replica
 	}
 }
 
-// compareLosses compares the declarations with the state LOST, which record where lost files were stored.
+// compareLosses compares the bad-replica records in the state LOST between the migration's source and target.
+// These records show where lost files were stored.
 func (r *declarationCopier) compareLosses(ctx context.Context) error {
 	there, here, err := fromBoth(ctx, r.run, func(ctx context.Context, api *client.Client) ([]client.Declaration, error) {
 		return client.Collect(api.ListDeclarations(ctx, client.DeclarationQuery{State: "L", Details: true}))

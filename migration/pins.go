@@ -41,8 +41,9 @@ func (r *fileCopier) requestPinsForFile(file client.DIDName, replicas map[string
 	}
 }
 
-// requestPinForNew requests a pin (a protective rule) for a new replica that gets a tombstone in Rucio, but has
-// neither a tombstone nor a rule at the source.
+// requestPinForNew requests a pin (a rule that keeps Rucio from deleting a replica) for a replica that the
+// migration adds at an RSE where Rucio marks every new replica for deletion. It does so only if the source
+// catalogue keeps the replica, with neither a rule nor a tombstone.
 func (g *reaperGuard) requestPinForNew(at replicaID, want replica) {
 	if g != nil && g.temporary[at.rse] && useOf(want) == useKept && want.tombstone == "" {
 		g.pinRequests.add(at)

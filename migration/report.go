@@ -44,7 +44,8 @@ type Refusal struct {
 // String returns the refusal as a line for people.
 func (r Refusal) String() string { return fmt.Sprintf("%s %s: refused: %v", r.Kind, r.Item, r.Err) }
 
-// Count holds the numbers of compared, differing and refused items of one kind.
+// Count holds the numbers of items of one kind, such as files or rules, that a migration compared, found
+// different, or could not copy because its target refused them.
 type Count struct {
 	Kind     string `json:"kind"`
 	Compared int64  `json:"compared"`
@@ -58,7 +59,8 @@ type Count struct {
 
 // Report is the outcome of a run.
 type Report struct {
-	// Counts has one entry per kind, in the order in which they are copied.
+	// Counts has one entry per kind of item, such as files or rules, in the order in which the migration copies
+	// them.
 	Counts []Count `json:"counts"`
 	// Users are user names that have no password at the target yet: passwords cannot be copied.
 	Users []string `json:"users_without_login"`
@@ -72,7 +74,8 @@ type Report struct {
 	Tables []Table `json:"tables,omitempty"`
 	// Changed lists the items that the target cannot store exactly as the source has them.
 	Changed []Note `json:"changed,omitempty"`
-	// WithoutEffect has settings that are copied, and have an effect only in Rucio.
+	// WithoutEffect lists the settings that the migration copies, but that only Rucio acts on: Dapple ignores
+	// them.
 	WithoutEffect []Note `json:"without_effect,omitempty"`
 	// NotReadable lists the kinds of data that a server's API does not expose, so the migration neither copies nor
 	// counts them.
@@ -112,7 +115,8 @@ type tally struct {
 	notedOnce map[[3]string]bool
 }
 
-// kindEntry returns the report's counts for a kind, and adds them if needed. The caller holds t.mu.
+// kindEntry returns the report's counters for a kind of item, such as files, and creates them if they are missing.
+// The caller holds t.mu.
 func (t *tally) kindEntry(kind string) *Count {
 	i := slices.IndexFunc(t.report.Counts, func(c Count) bool { return c.Kind == kind })
 	if i < 0 {

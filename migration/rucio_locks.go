@@ -80,7 +80,7 @@ func (g *reaperGuard) staysBelow(ctx context.Context, did client.DIDName, others
 			if parents, err = parentsOf(ctx, g.target, child); err != nil {
 				return false, targetError(err)
 			}
-			if child != did { // cache only collections, which many files share
+			if child != did { // cache the parents only of collections, because the lookups for many files reach the same ones
 				g.parents[child] = parents
 			}
 		}

@@ -38,8 +38,8 @@ func (c *copier) newDisplacer(job *copyJob, from storage.Replica, moved func() e
 	}
 }
 
-// displaceFile moves the file that occupies the destination of a copy to the trash. If the catalogue gives the
-// file no trash entry, displaceFile purges it.
+// displaceFile moves the file that occupies the destination of a copy to the trash. If the catalogue creates no
+// trash entry for the file, displaceFile deletes it permanently.
 func (c *copier) displaceFile(ctx context.Context, job *copyJob, file storage.Stored, from storage.Replica, pfn string) error {
 	info, err := c.describeOwnFile(ctx, file)
 	if errors.Is(err, storage.ErrMissing) {

@@ -12,7 +12,8 @@ import (
 )
 
 const (
-	// longestReading is the time limit for reading a last copy, even after the lease has ended.
+	// longestReading is the time limit for reading a file's last replica to check it before it is deleted. The
+	// read continues even after the mover's lease on the deletion job has expired.
 	longestReading = 24 * time.Hour
 	// intactFor is how long a mover remembers that a file's last replica was found intact although it was declared
 	// bad. During that time it does not read the replica again.
@@ -71,8 +72,8 @@ func (del *deleter) checkLastCopy(ctx context.Context, job *deletionJob) (missin
 	return false, errors.Join(errIntact, err)
 }
 
-// readLastCopy reports whether the file of a deletion is intact or missing. If it is neither and there is no
-// error, its damage is proven.
+// readLastCopy reads the replica that a deletion job would delete, and reports whether it is intact (whole) or
+// missing. If both are false and err is nil, the replica is proven to be damaged.
 func (del *deleter) readLastCopy(ctx context.Context, job *deletionJob) (whole, missing bool, err error) {
 	file, pfn, err := del.findFile(job.PFNs)
 	if err != nil {

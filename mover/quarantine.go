@@ -29,7 +29,7 @@ func (del *deleter) emptyQuarantines(ctx context.Context) error {
 }
 
 func (del *deleter) emptyEachQuarantine(ctx context.Context) error {
-	del.refreshFolders(ctx) // reopens folders that were missing and have reappeared
+	del.refreshFolders(ctx) // reopens the local storage folders that were missing and have reappeared
 	usable, err := del.cfg.UsablePFNs(ctx)
 	if err != nil {
 		return err
@@ -46,7 +46,7 @@ func (del *deleter) emptyEachQuarantine(ctx context.Context) error {
 	for _, rse := range rses {
 		err := del.emptyQuarantine(ctx, rse.RSE, until, func(pfns []string) []string { return usable(rse.RSE, pfns) })
 		switch {
-		case err == nil, errors.Is(err, client.ErrNotFound): // an RSE may have been deleted
+		case err == nil, errors.Is(err, client.ErrNotFound): // "not found" is no failure: the RSE may have been deleted meanwhile
 			allowed = true
 		// A denial at one RSE is expected: the mover's account may have permission only at other RSEs.
 		case errors.Is(err, client.ErrDenied):
@@ -117,7 +117,7 @@ func (del *deleter) deleteQuarantined(ctx context.Context, rse string, files []c
 			return nil
 		})
 	}
-	_ = work.Wait() // always nil, so that one failed file does not stop the others
+	_ = work.Wait() // the goroutines always return nil, so that one failed deletion does not stop the others
 	if len(done) == 0 {
 		return ctx.Err()
 	}
@@ -131,7 +131,8 @@ func (del *deleter) deleteQuarantined(ctx context.Context, rse string, files []c
 // The file is not deleted, only removed from the quarantine list. A later storage check finds it again.
 var errNotDark = errors.New("it has changed since it was quarantined, and leaves the quarantine")
 
-// deleteDarkFile moves a quarantined file to the trash. It returns false for one that has become a replica.
+// deleteDarkFile moves a quarantined file (a stored file that the catalogue did not know) to the trash. It keeps
+// the file and returns false if the file has since become a replica.
 func (del *deleter) deleteDarkFile(ctx context.Context, dark *client.QuarantinedFile, pfns []string) (deleted bool, err error) {
 	file, pfn, err := del.findFile(pfns)
 	if err != nil {

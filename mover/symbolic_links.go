@@ -84,7 +84,8 @@ func (l *links) resolveName(name string) string {
 	return name
 }
 
-// findAliases returns the other PFNs that RSEs have for a path, through a link or a second mount of one of its folders.
+// findAliases returns the other file:// URLs by which RSEs can reach the local file name, through a symbolic link
+// or a second mount of one of its folders.
 func (l *links) findAliases(name string) (pfns []string) {
 	if l == nil || name == "" {
 		return nil
@@ -109,7 +110,7 @@ func (l *links) pathsOf(folder string) (paths []string) {
 			paths = append(paths, path.Join(parent, path.Base(folder)))
 		}
 	}
-	// After an error, info is nil, and os.SameFile matches no root.
+	// The error can be ignored: info is then nil, for which os.SameFile is false for every RSE's folder.
 	info, _ := os.Stat(folder)
 	for _, root := range l.roots {
 		if os.SameFile(root.folder, info) {

@@ -35,7 +35,7 @@ func (s *silences) isSilent(rse string) bool {
 	return silent && (time.Now().Before(until.(time.Time)) || !s.CompareAndSwap(rse, until, time.Now().Add(silentFor)))
 }
 
-// avoidRSE makes the mover avoid an RSE for the time silentFor.
+// avoidRSE makes the mover avoid an RSE whose storage does not respond, for the duration silentFor.
 func (s *silences) avoidRSE(rse string) { s.Store(rse, time.Now().Add(silentFor)) }
 
 // noteResult takes the result of a request to the storage of an RSE. After a timeout the mover avoids the RSE, and
@@ -53,7 +53,8 @@ func (s *silences) noteResult(ctx context.Context, rse string, err error) {
 	}
 }
 
-// listRSEs returns the RSEs that the mover avoids now, up to mostExcluded.
+// listRSEs returns the names of up to mostExcluded RSEs that the mover currently avoids because their storage did
+// not respond.
 func (s *silences) listRSEs() (all []string) {
 	s.Range(func(rse, until any) bool {
 		if time.Now().Before(until.(time.Time)) {

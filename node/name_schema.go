@@ -7,8 +7,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 )
 
-// compareNameSchema waits until the node has caught up, and then warns if the cluster's name schema is not
-// want.
+// compareNameSchema waits until the node has caught up, and then logs a warning if the cluster's name schema (its
+// rules for valid names) differs from want, the value of --name-schema.
 func (n *Node) compareNameSchema(ctx context.Context, want string) {
 	if want == "" || !n.awaitReady(ctx) {
 		return

@@ -15,8 +15,8 @@ import (
 // Remains describes the data that the folder of one member still has.
 type Remains struct {
 	recovery.Remains
-	// Applied is the index of the last entry in the state, and Written is its log time. Later entries are
-	// only in the log.
+	// Applied is the index of the last log entry that was applied to the node's stored catalogue, and Written is
+	// that entry's timestamp. Later entries are only in the Raft log.
 	Applied uint64
 	Written time.Time
 }
@@ -50,9 +50,9 @@ func Recover(ctx context.Context, dataDir string, force bool) (cluster string, e
 	return cluster, err
 }
 
-// RecoverAt makes a stopped node the only voter of a new cluster, as Recover does, if the timestamps in its log
-// are in the future. It sets the log time back to now, together with the times of records that are later. It
-// leaves the ends of lifetimes unchanged, so nothing expires early.
+// RecoverAt makes a stopped node the only voter of a new cluster, and is meant for a log whose timestamps are in
+// the future. It sets the log time back to now, and also the timestamps of records that are later than now. It
+// leaves expiry times unchanged, so nothing expires early.
 func RecoverAt(ctx context.Context, dataDir string, force bool, now time.Time) (cluster string, err error) {
 	err = withStoppedState(dataDir, func(m *fsm.Machine) error {
 		cluster, err = recovery.Recover(ctx, dataDir, rewindingMachine{m, now}, force)

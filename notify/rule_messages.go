@@ -24,7 +24,7 @@ func (w *catalogueWriter) writeRuleOK(ctx context.Context, id string, emit emit)
 		return w.writeSatisfied(ctx, &r, emit)
 	case "CLOSE", "PROGRESS":
 		meta, _, err := ifFound(w.api.Metadata(ctx, client.DIDName{Scope: r.Scope, Name: r.Name}))
-		if err != nil || meta["is_open"] == true { // writeRulesOfClosed notifies once the collection is closed
+		if err != nil || meta["is_open"] == true { // the message is due only once the rule's collection is closed, and is sent then
 			return err
 		}
 		return w.writeSatisfied(ctx, &r, emit)

@@ -23,8 +23,8 @@ type Webhook struct {
 	http    *http.Client
 }
 
-// NewWebhook returns the target at an http or https URL. With a user, it uses basic authentication. Without
-// one, the password is a bearer token.
+// NewWebhook returns a Webhook that posts to an http or https URL. If a has a user name, requests use basic
+// authentication. Otherwise, a's password is sent as a bearer token.
 func NewWebhook(a Address) (*Webhook, error) {
 	if err := a.checkURL("http", "https"); err != nil {
 		return nil, err
@@ -85,7 +85,7 @@ func (w *Webhook) postBatch(ctx context.Context, messages []Message) error {
 	answer, err := w.http.Do(request)
 	if err != nil {
 		if named, ok := errors.AsType[*url.Error](err); ok {
-			err = named.Err // without the URL, which may be secret
+			err = named.Err // unwrap the error, because its text contains the webhook's URL, which may be secret
 		}
 		return err
 	}

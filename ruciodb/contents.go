@@ -11,8 +11,8 @@ import (
 
 const didQuery = `SELECT 1 FROM dids WHERE scope = $1 AND name = $2`
 
-// contentsSize is the maximum number of children that one statement returns, across all its collections. It
-// bounds the memory of a read.
+// contentsSize is the maximum number of child DIDs that one SQL query returns, across all the collections that it
+// lists. It bounds the memory of a read.
 const contentsSize = 20_000
 
 // contentsQuery returns the next page of children, up to $5, of each collection whose scope and name are in the

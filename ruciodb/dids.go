@@ -43,7 +43,7 @@ func timeText(column string) string {
 	return `to_char(` + column + `, 'Dy, DD Mon YYYY HH24:MI:SS "UTC"')`
 }
 
-// didsOf is a FROM clause for the DIDs whose scopes and names are the statement's first two arguments.
+// didsOf is an SQL FROM clause that selects the DIDs whose scopes and names are in the array parameters $1 and $2.
 const didsOf = `unnest($1::text[], $2::text[]) f(scope, name) JOIN dids d ON d.scope = f.scope AND d.name = f.name`
 
 var fixedMetadataQuery = `
@@ -61,7 +61,8 @@ const ownMetadataQuery = `
 	SELECT (CASE jsonb_typeof(m.meta) WHEN 'object' THEN m.meta ELSE '{}' END || jsonb_build_object('scope', d.scope, 'name', d.name))::text
 	FROM ` + didsOf + ` LEFT JOIN did_meta m ON m.scope = d.scope AND m.name = d.name`
 
-// listMetadata lists the metadata of DIDs that one plugin of Rucio keeps.
+// listMetadata lists the metadata of DIDs from the Rucio metadata plugin that the request names: DID_COLUMN for
+// the built-in fields, or JSON for user-defined keys.
 func (d *Database) listMetadata(r *http.Request, out io.Writer) error {
 	var body struct {
 		DIDs    dids

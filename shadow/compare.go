@@ -69,7 +69,8 @@ func (s *Shadow) findDifferences(e *exchange, got *reply) []string {
 	return slices.Compact(places)
 }
 
-// describeStatus describes a response by its status and exception class, or as "200 empty".
+// describeStatus returns the response's HTTP status and Rucio exception class as text. It returns "200 empty" for
+// status 200 with an empty body.
 func (a *reply) describeStatus() string {
 	if a.status == http.StatusOK && len(bytes.TrimSpace(a.body)) == 0 {
 		return "200 empty"
@@ -105,7 +106,8 @@ func (a *reply) isUnrouted() bool {
 		(a.status == http.StatusNotFound || a.status == http.StatusMethodNotAllowed) && a.exceptionClass() == ""
 }
 
-// sortedLines returns the lines of a text such as a Metalink, whose files have no order.
+// sortedLines returns the lines of a response body in sorted order, so that a comparison ignores their order. For
+// example, a Metalink document may list its files in any order.
 func sortedLines(text []byte) []string {
 	return slices.Sorted(strings.SplitSeq(strings.TrimSpace(string(text)), "\n"))
 }

@@ -18,9 +18,11 @@ const maxKinds = 1000
 
 // Difference is one way in which Dapple's responses differ from Rucio's, with how often it was found.
 type Difference struct {
-	// Route is the method and the path, with names in braces.
+	// Route is the request's method and path pattern, in which placeholders in braces stand for the variable
+	// parts.
 	Route string `json:"route"`
-	// What names the difference: the two statuses, "text", or a path in the JSON of the response.
+	// What names the difference between the two servers' responses: their two HTTP statuses, "text" if bodies that
+	// are not JSON differ, or the path of a differing JSON value.
 	What string `json:"what"`
 	// Known explains an intended difference. It is "" for an unexpected one.
 	Known string `json:"known,omitempty"`

@@ -37,7 +37,7 @@ const partBytes = 32 << 20
 type bucket struct {
 	client *minio.Client
 	name   string
-	prefix string // "" or with a slash at its end
+	prefix string // the common prefix of the object keys; "" or ends with a slash
 	part   uint64
 }
 
@@ -157,7 +157,7 @@ func (b *bucket) exists(ctx context.Context, name string) (bool, error) {
 		return b.client.BucketExists(ctx, b.name)
 	}
 	_, err := b.client.StatObject(ctx, b.name, b.prefix+name, minio.StatObjectOptions{})
-	if minio.ToErrorResponse(err).Code != minio.NoSuchKey { // no other error proves that it is missing
+	if minio.ToErrorResponse(err).Code != minio.NoSuchKey { // only NoSuchKey shows that the object is missing
 		return err == nil, b.explainError(name, err)
 	}
 	found, err := b.client.BucketExists(ctx, b.name) // a missing bucket also causes NoSuchKey, so rule that out

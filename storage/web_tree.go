@@ -19,7 +19,7 @@ const webFolders = 8
 type webListing struct {
 	server *web
 	url    *url.URL // supplies the scheme and host for all requests
-	root   string   // with a slash at its end
+	root   string   // the path of the folder to list, with a trailing slash
 	group  *errgroup.Group
 	names  atomic.Int32 // whether the server percent-encodes the names in its listings, once that is known
 

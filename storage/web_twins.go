@@ -13,7 +13,7 @@ import (
 type (
 	// expectedKey is the context key for the Info that a file must match to be deleted. OnlyLike sets it.
 	expectedKey struct{}
-	// pinnedKey marks the context of a request that follows no redirect.
+	// pinnedKey is the context key that tells the HTTP client not to follow redirects for a request.
 	pinnedKey struct{}
 )
 

@@ -9,8 +9,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// dial connects to the server with the id to at an address, and completes the handshake for a kind of
-// connection. It reports the outcome to Config.Observe.
+// dial connects to address, where it expects the server whose id is the parameter to, and completes the handshake
+// for the given kind of connection. It reports the outcome to the callback Config.Observe.
 func (t *Transport) dial(ctx context.Context, kind byte, address, to string) (net.Conn, error) {
 	c, took, err := t.establishConn(ctx, kind, address, to)
 	// Report the outcome of the dial, unless the peer refused for a reason such as "not ready yet". Such a refusal

@@ -101,7 +101,8 @@ func mayBeSelfChosen(v kv.View, name, holder string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	// Evaluate the permission directly: the function May returns false for a suspended account, which still knows the password.
+	// Evaluate the permission to add identities without checking the account's status. The usual check denies a
+	// suspended account everything, but its user still knows the password.
 	if allowedBy, err := p.findAlternative(&accessRequest{v: v, account: holder, objects: []string{holder}}); err != nil || allowedBy == nil {
 		return false, err
 	}

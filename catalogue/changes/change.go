@@ -19,7 +19,7 @@ const (
 
 	DIDAdded   Kind = 10
 	DIDChanged Kind = 11 // the status changed from Old to New, or the metadata under Key changed
-	DIDDeleted Kind = 12 // also covers the DID's metadata; attachments and constituents get their own events
+	DIDDeleted Kind = 12 // implies that the DID's metadata is deleted; its attachments and archive contents get their own events
 
 	AttachmentAdded    Kind = 20
 	AttachmentRemoved  Kind = 21
@@ -51,7 +51,7 @@ const (
 	RuleChanged Kind = 81 // the rule's state or options changed; not emitted if only its locks changed
 	RuleDeleted Kind = 82
 
-	SubscriptionAdded   Kind = 90 // Key is the subscription's name, OwnerID its account, and Value its filter
+	SubscriptionAdded   Kind = 90 // the event's Key is the subscription's name, OwnerID its account, and Value its filter
 	SubscriptionChanged Kind = 91
 	SubscriptionFailed  Kind = 92 // a subscription could not create its rule for the DID; Value says why
 )
@@ -95,22 +95,24 @@ type Change struct {
 	Old, New string
 	// DID is the type of the DID that the event is about. For an attachment, it is the type of the child.
 	DID command.DIDType
-	// Bytes, Adler32 and MD5 are those of a new file.
+	// Bytes, Adler32 and MD5 are the size and checksums of the file, in the event for a new file.
 	Bytes        uint64
 	Adler32, MD5 string
 	// Monotonic is set for a new collection that never shrinks.
 	Monotonic bool
 	// Type is the aspect of an RSE or account that has changed, such as ChangedSettings.
 	Type string
-	// Key and Value are a metadata entry or an attribute. Value is JSON, or "" if the key has been removed.
+	// Key and Value are the name and new value of the metadata entry or attribute that has changed. Value is JSON,
+	// or "" if the key has been removed.
 	Key, Value string
 	// Path is the storage path of a replica or a quarantined file, or a PFN. Tombstone is the time from which the
 	// replica may be deleted.
 	Path      string
 	Tombstone int64
 
-	// Ref is the DID that the event concerns. child is a DID that is attached to it or packed into it. An account's
-	// Ref has only a name, and a scope's Ref only a scope.
+	// Ref is the DID that the event concerns. child is the DID that is attached to it or, if it is an archive
+	// file, contained in it. In an event about an account, Ref holds only the account's name; about a scope, only
+	// the scope.
 	Ref, child kv.Ref
 	// OwnerID is the number of the account that owns a new collection.
 	OwnerID uint32
@@ -131,7 +133,8 @@ type Event struct {
 	Change
 }
 
-// EdgeChange returns the event of an attachment, or of a constituent of an archive.
+// EdgeChange returns an event about the link between two DIDs: a collection and a child attached to it, or an
+// archive file and a file inside it. t is the child's type.
 func EdgeChange(kind Kind, parent, child kv.Ref, t command.DIDType) Change {
 	return Change{Kind: kind, Ref: parent, child: child, DID: t}
 }
@@ -152,7 +155,8 @@ func StateText(letter byte) string {
 	return stateLetters[letter-'A' : letter-'A'+1]
 }
 
-// StateName converts the letter of a state, from Old or New, to the API's name. It returns any other text unchanged.
+// StateName converts the one-letter code of a state, as found in the event's fields Old and New, to the state's
+// name in the API. It returns any other text unchanged.
 func (e *Event) StateName(text string) string {
 	if len(text) != 1 {
 		return text
@@ -169,7 +173,8 @@ func (e *Event) StateName(text string) string {
 	}
 }
 
-// Cleared reports whether the event says that Key no longer has a value.
+// Cleared reports whether the event records a removal: the item named in e.Key, such as a metadata key or an
+// attribute, no longer has a value.
 func (e *Event) Cleared() bool {
 	if e.Key == "" || e.Value != "" || e.Kind == RuleChanged || e.Kind == RuleDeleted {
 		return false

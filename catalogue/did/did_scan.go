@@ -15,7 +15,7 @@ type FullName struct{ Scope, Name string }
 // String returns scope:name.
 func (n FullName) String() string { return n.Scope + ":" + n.Name }
 
-// NameOf returns the full name of the DID with a reference.
+// NameOf returns the scope name and the name of the DID ref, which holds its scope only as a number.
 func NameOf(v kv.View, s kv.ScopeNames, ref kv.Ref) (FullName, error) {
 	scope, err := s.Name(v, ref.Scope)
 	return FullName{scope, ref.Name}, err
@@ -160,7 +160,7 @@ func datasetsWithin(v kv.View, ref kv.Ref, t command.DIDType, within func() bool
 	})
 }
 
-// ChildRef is the reference and the type of a child.
+// ChildRef identifies a DID that is attached to a collection, and gives its type.
 type ChildRef struct {
 	kv.Ref
 	Type command.DIDType

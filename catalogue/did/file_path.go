@@ -6,8 +6,9 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 )
 
-// FilePath returns the path of a file at an RSE, for rse.Protocol.PFN. At a non-deterministic RSE it is
-// that of the replica, and FilePath returns false if there is none.
+// FilePath returns the path of a file at an RSE, from which rse.Protocol.PFN builds its URL. A deterministic RSE
+// computes the path from the file's name. At any other RSE, the path is stored with the replica, and found is
+// false if there is no such replica.
 func FilePath(v kv.View, r *rse.RSE, scope, name string) (path string, found bool, err error) {
 	if r.Deterministic {
 		return r.Path(scope, name), true, nil

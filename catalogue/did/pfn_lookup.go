@@ -29,7 +29,8 @@ type PFNFinder struct {
 	level uint64
 }
 
-// NewPFNFinder returns a finder for one command.
+// NewPFNFinder returns a PFNFinder, which finds the replicas that file URLs (PFNs) refer to. It caches the RSEs
+// and has a search budget, so each command needs a new one.
 func NewPFNFinder(v kv.View) (*PFNFinder, error) {
 	level, err := kv.FeatureLevel(v)
 	return &PFNFinder{v: v, level: level}, err
@@ -67,9 +68,9 @@ func (f *PFNFinder) findBestMatch(pfn string) (PFNMatch, bool, error) {
 	return candidates[0], true, nil
 }
 
-// FindOnly returns the RSE and file of a replica that a command changes, or false if the PFN belongs to no
-// RSE. If several RSEs have a replica with the PFN, it is CodeAmbiguousPFN. Below feature level 8 the first is
-// used.
+// FindOnly returns the RSE and file that a PFN refers to, or false if the PFN belongs to no RSE. Commands that
+// change the replica use it, so if several RSEs have a replica with the PFN, it returns CodeAmbiguousPFN. Below
+// feature level 8, it returns the first of these replicas instead.
 func (f *PFNFinder) FindOnly(pfn string) (PFNMatch, bool, error) {
 	candidates, err := f.findCandidates(pfn)
 	if err != nil || len(candidates) == 0 {

@@ -9,7 +9,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// deletionFlags returns the flags in the record that only a replica in the state BEING_DELETED has.
+// deletionFlags returns the flag bits of a replica's stored record that describe a deletion in progress. It
+// returns 0 unless the replica is in the state BEING_DELETED.
 func (r *Replica) deletionFlags() (flags byte) {
 	if r.State != command.StateBeingDeleted {
 		return 0
@@ -106,7 +107,7 @@ func readRelease(r *kv.RecordReader, v *Replica, flags uint64) {
 	}
 }
 
-// AppendRelease appends the fields of a Release, which ReadRelease reads.
+// AppendRelease appends to b the encoding of r, which says why a replica became deletable. ReadRelease decodes it.
 func AppendRelease(b []byte, r Release) []byte {
 	b = binary.AppendUvarint(append(b, byte(r.Cause)), uint64(r.Account))
 	if r.Rule == [ruleIDBytes]byte{} {
@@ -115,7 +116,7 @@ func AppendRelease(b []byte, r Release) []byte {
 	return append(kv.AppendBool(b, true), r.Rule[:]...)
 }
 
-// ReadRelease reads the fields of a Release.
+// ReadRelease decodes a Release, which says why a replica became deletable, from a stored record.
 func ReadRelease(r *kv.RecordReader) Release {
 	release := Release{Cause: command.DeletionCause(r.Byte()), Account: r.Uint32()}
 	if r.Bool() {

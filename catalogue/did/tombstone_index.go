@@ -16,8 +16,9 @@ func (r *Replica) MustGo() bool {
 	return r.Tombstone == Obsolete || r.State == command.StateBeingDeleted
 }
 
-// ObsoleteKey returns a replica's key in the index of deletable replicas, or nil if it has no tombstone.
-// The index lists replicas with MustGo first, and sorts each group by tombstone.
+// ObsoleteKey returns a replica's key in the index of deletable replicas, or nil if it has no tombstone. The index
+// first lists the replicas to delete at once, then those to delete only when space is needed. Each group is sorted
+// by tombstone time.
 func ObsoleteKey(ref kv.Ref, r *Replica) []byte {
 	if r.Tombstone == 0 {
 		return nil

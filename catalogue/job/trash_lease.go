@@ -15,10 +15,10 @@ import (
 )
 
 const (
-	// trashLooks is the maximum number of trash entries that one lease examines.
+	// trashLooks is the maximum number of trash entries that are examined when a mover asks for trash jobs.
 	trashLooks = 5 * maxJobs
-	// restoresAtOnce is the maximum number of restores in one lease or one report. Each restore may attach a
-	// file to trash.MaxDatasets datasets.
+	// restoresAtOnce is the maximum number of files to restore from the trash that a mover can lease, or report as
+	// done, in one command. Each restore may attach its file to up to trash.MaxDatasets datasets.
 	restoresAtOnce = 50
 	// reportWork is the work limit of one ReportTrash command, in record reads. Restores that exceed it stay
 	// unfinished, and movers lease them again.
@@ -209,7 +209,8 @@ func trashPFNs(e *trash.Entry, element *rse.RSE, mover *transfer.Mover) (files, 
 	return files, places
 }
 
-// ReportTrash executes command.ReportTrash. A report counts only from the mover that had the last lease of the entry.
+// ReportTrash executes command.ReportTrash, in which a mover reports the results of its jobs on files in the
+// trash. A result is ignored unless it belongs to the latest lease of its trash entry.
 func ReportTrash(tx changes.Tx, at kv.Stamp, c *command.ReportTrash) ([]byte, error) {
 	if err := rse.AuthorizeMover(tx, at.Issuer, "report files of the trash"); err != nil {
 		return nil, err
@@ -280,7 +281,8 @@ type TrashJob struct {
 	TrashPFNs, PFNs []string
 }
 
-// TrashJobs returns the entries that a mover has leased. Those whose lease has ended since are left out.
+// TrashJobs returns the trash entries that a mover has leased, with the URLs of their files. It omits entries that
+// no longer have that lease.
 func TrashJobs(v kv.View, leased *command.TrashJobs, abilities *command.Mover) (all []TrashJob, err error) {
 	mover, err := transfer.NewMover(abilities, "")
 	if err != nil {

@@ -55,7 +55,8 @@ func Delete(tx changes.Tx, at kv.Stamp, c *command.DeleteAccountLimit) ([]byte, 
 type limit struct {
 	key     []byte
 	account *account.Account
-	// local is the RSE of a local limit. A global one has an expression, and the RSEs that it selects.
+	// local is the RSE, if the quota applies to a single RSE. A global quota instead has an RSE expression, and
+	// selected lists the RSEs that match it.
 	local      *rse.RSE
 	expression string
 	selected   []*rse.RSE
@@ -96,8 +97,8 @@ func findLimitToChange(v kv.View, at kv.Stamp, action account.Action, holder, el
 	return l, nil
 }
 
-// checkGlobal refuses a global limit whose expression selects no RSE or is too long, or that would exceed
-// maxGlobals.
+// checkGlobal refuses a global limit (a quota over an RSE expression) if the expression selects no RSE or is too
+// long, or if the account would have more than maxGlobals such limits.
 func checkGlobal(v kv.View, l limit) error {
 	if len(l.selected) == 0 {
 		return command.Errorf(command.CodeInvalidRSEExpression, "RSE Expression resulted in an empty set.")

@@ -31,10 +31,10 @@ const keyScope = "scope"
 
 type condition struct {
 	key       string
-	field     did.ShownField // set for a built-in key
+	field     did.ShownField // the DID field to compare, if the key is built in rather than user-defined
 	operator  operator
 	kind      searchKind
-	text      string // the value as written; a pattern if wild is set
+	text      string // the value to compare with, as the client wrote it; may be a wildcard pattern
 	wild      bool
 	wildcards string
 	any       bool // the value is a single wildcard, which matches everything
@@ -51,7 +51,7 @@ const (
 	searchNumber
 	searchBoolean
 	searchTime
-	searchJSON // a user-defined key: the comparison depends on the value
+	searchJSON // user-defined metadata, compared as a number, time, boolean or text, depending on the value
 )
 
 // parseCondition parses one condition. onlyOwn is set if the search uses user-defined keys and no built-in ones.
@@ -89,7 +89,9 @@ func parseCondition(c Condition, onlyOwn bool) (condition, error) {
 // isName reports whether a key is name, scope or account. Every DID has these, and "None" is an ordinary value for them.
 func isName(key string) bool { return key == "name" || key == keyScope || key == "account" }
 
-// resolveKey sets the condition's field and kind from its key, or returns CodeKeyNotFound.
+// resolveKey determines from the condition's key which DID field it tests, and whether values are compared as
+// text, numbers, booleans or times. It returns CodeKeyNotFound if the key is neither built in nor accepted as
+// user-defined metadata.
 func (c *condition) resolveKey(onlyOwn bool) error {
 	field, shown := did.FindShown(c.key)
 	c.field = field

@@ -11,7 +11,7 @@ type PendingLocks struct {
 	v     kv.View
 	any   bool
 	above did.Ancestors
-	known map[kv.Ref]bool // cached results of hasPendingRule, by collection
+	known map[kv.Ref]bool // caches, by collection, whether it has a rule that has not finished locking its files
 }
 
 // NewPendingLocks returns a PendingLocks for a view. The view must not change while the result is in use.

@@ -18,8 +18,8 @@ type sweep struct {
 	// Running is the kind of change, such as more quota, that caused the current scan of the stuck rules. Asked is
 	// the kind of change that has happened since that scan began, and calls for another scan.
 	Asked, Running retryCause
-	// Began is the start of the sweep, and Next the time at which it continues or the next one starts. Both
-	// are log times in microseconds.
+	// Began is the time at which the scan of the stuck rules started. Next is the time at which it continues, or
+	// the next scan starts. Both are log times in microseconds.
 	Began, Next int64
 	// After is the position of the scan: the last key that it has examined in kv.TableRuleWake, the index of rules
 	// by retry time.
@@ -50,8 +50,8 @@ const (
 	// The scan of stuck rules may use 1/sweepBudgetDivisor of a command's work budget, which is counted in files.
 	// The rest is for updating locks.
 	sweepBudgetDivisor = 2
-	// The pause between two scans of the stuck rules is sweepRest times the duration of the last scan, but at least
-	// sweepPause microseconds and at most repairPause.
+	// The pause between two scans of the stuck rules is sweepRest times the duration of the last scan, but at
+	// least sweepPause microseconds, and at most the shortest regular retry delay of a stuck rule (repairPause).
 	sweepPause, sweepRest int64 = 10 * 1_000_000, 10
 	// After a failure, a stuck rule waits at least 1/earlyRetryDivisor of its retry delay, even if it could make
 	// progress sooner.

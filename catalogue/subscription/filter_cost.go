@@ -25,7 +25,8 @@ const (
 	recordsPerWork = pausePrice / workPerCommand
 )
 
-// errCostly is the problem that a subscription reports if a comparison exceeded maxComparison.
+// errCostly is the error that a subscription reports if matching a collection against its filter would cost more
+// than the limit maxComparison.
 var errCostly = fmt.Errorf("the collection was not compared with the filter, because its name or metadata is too long for patterns of this size: "+
 	"shorten the texts or the patterns (a comparison may cost %d records)", maxComparison)
 
@@ -64,7 +65,8 @@ func (f *Filter) size() int {
 	return size
 }
 
-// checkPatternSize refuses a filter whose patterns are larger than share.PatternSize. It compiles none.
+// checkPatternSize refuses a subscription filter whose regular expressions would compile to more instructions than
+// the cluster's limit pattern-size allows. It estimates their size without compiling them.
 func checkPatternSize(v kv.View, text string) error {
 	f, err := ParseFilter(text, true)
 	if err != nil {

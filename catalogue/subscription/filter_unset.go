@@ -7,8 +7,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 )
 
-// MatchesUnset returns the keys for which a filter matches a field without a value, which filters do only since
-// feature level 9. It returns nil for an invalid filter.
+// MatchesUnset returns the built-in metadata keys for which a subscription filter also matches DIDs that have no
+// value. Filters match such DIDs only since feature level 9. It returns nil for an invalid filter.
 func MatchesUnset(filter string) []string {
 	f, err := ParseFilter(filter, true)
 	if err != nil {

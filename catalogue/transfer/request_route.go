@@ -11,9 +11,9 @@ import (
 
 // Route holds the possible sources and the destination of a copy.
 type Route struct {
-	job  *command.Job // has the name of the file
+	job  *command.Job // the copy job, which has the name of the file
 	to   origin
-	from []origin // the nearest first
+	from []origin // the possible sources of the copy, the nearest first
 
 	operations Operations
 	// Barred says why the copy may not be made although the file has a source, or is "".
@@ -45,7 +45,8 @@ func (r *Request) Route(v kv.View, file *did.DID, job *command.Job) (*Route, err
 	return route, route.applyRestrictions(r.newPrivilege(v, file))
 }
 
-// applyRestrictions drops the sources that the copy may not use, and sets Barred if the copy cannot be made.
+// applyRestrictions drops the sources at read-restricted RSEs that the copy has no privilege to use. If that drops
+// all sources, or the copy may not write to its destination, it stores the reason in c.Barred.
 func (c *Route) applyRestrictions(p *privilege) error {
 	defer func() { c.Rules = p.read }()
 	if may, err := p.allows(c.to.element, attributeRestrictedWrite); err != nil || !may {
@@ -83,7 +84,7 @@ func (m *Mover) canRead(c *Route, o origin) bool {
 	return m.CanUse(o.element, c.operations.Read, c.job, o.replica)
 }
 
-// IsNear reports whether the copy, or one of its sources, is in the mover's own folders.
+// IsNear reports whether the mover has the copy's destination RSE, or one of its source RSEs, in a local folder.
 func (m *Mover) IsNear(c *Route) bool {
 	return m.hasFolderOf(c.to.element) || slices.ContainsFunc(c.from, func(o origin) bool { return m.hasFolderOf(o.element) })
 }
@@ -91,7 +92,7 @@ func (m *Mover) IsNear(c *Route) bool {
 // Neighbours finds the active movers that have a copy's source or destination in their own folders.
 type Neighbours struct {
 	movers []*Mover
-	owners map[uint32][]*Mover // by RSE
+	owners map[uint32][]*Mover // caches, by RSE id, the movers that have the RSE in a local folder
 }
 
 // neighbourTime is the time, in microseconds, for which a mover that has asked for copies is expected to ask again. An

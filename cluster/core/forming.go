@@ -35,8 +35,9 @@ func (c *Core) FormingMessage() string {
 	return fmt.Sprintf("forming: %d of %d voters", c.Voters(), c.Identity().Forming)
 }
 
-// NoteFormed records that the cluster has reached its expected number of voters. Followers record it too,
-// because one may become the leader when fewer voters are left. The leader also calls CheckFormed.
+// NoteFormed saves in the node's identity that a new cluster has reached its expected number of voters. Followers
+// save it too, so that one that later leads with fewer voters does not wait for more. On the leader, CheckFormed
+// must also run before writes are accepted.
 func (c *Core) NoteFormed() error {
 	leading := c.Leadership.Get().Leading
 	if c.FirstVoters() == 0 || c.IsForming() {

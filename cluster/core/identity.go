@@ -5,7 +5,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Identity returns this node's name, incarnation and cluster.
+// Identity returns this node's name, its cluster, and its incarnation: an id that changes if the node starts again
+// with an empty data folder.
 func (c *Core) Identity() nodefile.Identity {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -42,7 +43,8 @@ func (c *Core) Phase() string {
 	return c.phase
 }
 
-// SetPhase sets the text that Phase returns, and reports whether the text has changed.
+// SetPhase sets the description of the step that this node must finish before it takes part in the cluster. It
+// reports whether the description has changed.
 func (c *Core) SetPhase(phase string) (news bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -12,7 +12,7 @@ import (
 // tuneLog converts Config.LogBytes, the wanted size of the log, into Raft's snapshot settings, which count entries.
 func (c *Core) tuneLog() {
 	if !c.tuning.TryLock() {
-		return // CutLog holds the lock while it truncates the log for a new member, so skip this round
+		return // the log is being truncated for a new member (CutLog), so leave Raft's settings until the next call
 	}
 	defer c.tuning.Unlock()
 	r := c.Raft()

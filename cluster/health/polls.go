@@ -44,8 +44,8 @@ func (p *Polls) Get(id string) Poll {
 // Missed records a poll that got no response.
 func (p *Polls) Missed(id string) { p.updatePoll(id, func(m *Poll) { m.OK = false }) }
 
-// Heard records the fields Applied, Match, Features and Stays of a member's response. committed and end are
-// the leader's commit index and last index when the poll began.
+// Heard records a member's response to the leader's health poll, and updates whether the member keeps up with the
+// leader. committed and end are the leader's commit index and last log index when the poll began.
 func (p *Polls) Heard(id string, response Poll, committed, end uint64) {
 	p.updatePoll(id, func(m *Poll) {
 		response.OK, response.At, response.State, response.Log = true, time.Now(), m.State, m.Log

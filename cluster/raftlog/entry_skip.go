@@ -84,7 +84,8 @@ func withLog(dataDir string, do func(*Store) error) error {
 	return errors.Join(do(s), s.Close())
 }
 
-// readSkippable reads an entry that may be skipped.
+// readSkippable reads a log entry that an operator may want to replace with a no-op. It returns ErrNoCommands for
+// Raft's own entries, such as membership changes, which must not be replaced.
 func (s *Store) readSkippable(index uint64) (StoredEntry, *raft.Log, error) {
 	var l raft.Log
 	if err := s.GetLog(index, &l); errors.Is(err, raft.ErrLogNotFound) {

@@ -23,7 +23,8 @@ const JournalName = "raft.journal"
 // data folder. If the text is there but the journal file is not, the journal has been lost.
 const journalMark, keyJournalTerm = "journal", "JournalTerm"
 
-// journalPause is the time for which appends go straight to bbolt after the journal has found the disk full.
+// journalPause is how long log appends bypass the write-ahead journal and go straight to the bbolt database, after
+// a write to the journal has failed because the disk is full.
 const journalPause = time.Minute
 
 // journal is a small write-ahead file in front of bbolt. It stores a small append with one sync, where bbolt
@@ -95,7 +96,7 @@ func (s *Store) appendLocked(logs []*raft.Log) error {
 	if errors.Is(err, ErrMustRestart) {
 		return err
 	}
-	if err != nil { // the disk is full, but bbolt may have free pages
+	if err != nil { // the journal write failed on a full disk; retry in bbolt, whose file may have free pages
 		s.journalFailed = time.Now()
 		return s.appendLocked(logs)
 	}
@@ -103,8 +104,8 @@ func (s *Store) appendLocked(logs []*raft.Log) error {
 	return nil
 }
 
-// continuesLog reports whether entries have consecutive indexes after last, the end of a log that is not
-// empty.
+// continuesLog reports whether logs have consecutive indexes that start at last+1, where last is the index of the
+// last stored entry. It returns false if last is 0, that is, if the stored log is empty.
 func continuesLog(logs []*raft.Log, last uint64) bool {
 	for i, l := range logs {
 		if l.Index != last+1+uint64(i) {
@@ -231,7 +232,8 @@ func (s *Store) beginJournal() error {
 	return err
 }
 
-// EndJournal moves all entries into bbolt and removes the journal and its mark.
+// EndJournal moves the entries of the write-ahead journal into bbolt, removes the journal file, and clears bbolt's
+// record that a journal is in use.
 func (s *Store) EndJournal() error { return s.withWriteLock(s.endJournal) }
 
 func (s *Store) endJournal() error {
@@ -288,7 +290,7 @@ func (s *Store) isMarked() (bool, error) {
 	if err != nil && !isBenign(err) {
 		return false, err
 	}
-	term, _ := s.Term() // 0 if it is damaged
+	term, _ := s.Term() // ignore the error: a damaged Raft term reads as 0, and so counts as missing
 	last, err := s.lastInBolt()
 	return string(value) == journalMark || term == 0 && last > 0 && !isMissing(s.journalPath()), err
 }
@@ -303,12 +305,13 @@ type JournalDamage struct {
 	// Lost describes damage that may have destroyed acknowledged entries, or is nil. Such a store can be opened only
 	// for a recovery.
 	Lost error
-	// Stored is the last entry that the journal is known to have had before it lost entries, or 0.
+	// Stored is the index of the last log entry that the journal is known to have held before damage destroyed
+	// entries, or 0.
 	Stored uint64
 }
 
-// loadJournal reads the journal that a crash has left. If entries may be lost, it keeps those before them, and returns
-// s.Damage.Lost.
+// loadJournal reads the write-ahead journal that a crash has left. If damage may have destroyed log entries, it
+// loads the entries before the damage, and returns an error, which it also stores in s.Damage.Lost.
 func (s *Store) loadJournal() error {
 	if marked, err := s.isMarked(); err != nil || !marked {
 		return err
@@ -340,7 +343,8 @@ func (s *Store) loadJournal() error {
 	return s.Damage.Lost
 }
 
-// loadRemains loads the journal for a recovery. Unlike loadJournal, it returns no error if entries are lost.
+// loadRemains loads the intact entries of the write-ahead journal, for a disaster recovery. It returns no error if
+// damage has destroyed other entries.
 func (s *Store) loadRemains() error {
 	if err := s.loadJournal(); s.Damage.Lost == nil {
 		return err

@@ -5,7 +5,7 @@ import "github.com/dapple-catalogue/dapple/cluster/nodefile"
 // Remedy is the way to repair a node whose log is damaged.
 type Remedy int
 
-// The remedies.
+// The ways to repair a node whose Raft log is damaged.
 const (
 	RemedyUnknown Remedy = iota // no repair can be advised: the data folder's record of the cluster's members is unreadable
 	RemedyRejoin                // join the cluster again with an empty data folder: other voters have the data
@@ -13,7 +13,8 @@ const (
 	RemedyRestore               // restore a backup: the node is the only member, and has lost the file with its server and cluster ids
 )
 
-// RemedyFor returns the remedy for a data folder, by the membership that it remembers.
+// RemedyFor returns how to repair a node whose log is damaged, based on the list of cluster members that is saved
+// in its data folder dir.
 func RemedyFor(dir string) Remedy {
 	memory, err := nodefile.LoadMemory(dir, true)
 	if err != nil {

@@ -57,7 +57,7 @@ func (t *Transport) resizeRequest(peer raft.ServerID, q *raft.AppendEntriesReque
 	for last := r.LastIndex(); bytes < requestBytes && lastIndex(q) < last; {
 		e := &raft.Log{}
 		if t.log.GetLog(lastIndex(q)+1, e) != nil {
-			return // Raft will hit the same error when it builds its next request
+			return // send the request without more entries; Raft will get the same read error when it builds the next one
 		}
 		q.Entries, bytes = append(q.Entries, e), bytes+sizeOf(e)
 	}
@@ -70,7 +70,7 @@ type window struct {
 	raft.AppendPipeline
 	roundTrip func() time.Duration
 	responses chan raft.AppendFuture
-	freed     chan struct{} // holds a token when a request has left the window
+	freed     chan struct{} // signals that a request has completed, so another may be sent
 	done      chan struct{}
 	once      sync.Once
 
@@ -78,7 +78,7 @@ type window struct {
 	requests int
 	bytes    int
 	answered time.Time     // time of the last response
-	service  time.Duration // the peer's time per request with entries, without the round trip; 0 until measured
+	service  time.Duration // average time that the peer needs to store a request, without the round trip; 0 until measured
 }
 
 func newWindow(inner raft.AppendPipeline, roundTrip func() time.Duration) *window {
@@ -136,7 +136,8 @@ func (w *window) passResponses() {
 	}
 }
 
-// releaseRequest removes a completed request from the window, and updates the peer's service time.
+// releaseRequest stops counting a completed AppendEntries request as in flight, and updates the estimate of how
+// long the peer needs to store one request.
 func (w *window) releaseRequest(f raft.AppendFuture) {
 	now, roundTrip, entries := time.Now(), w.roundTrip(), f.Request().Entries
 	w.mu.Lock()

@@ -46,7 +46,8 @@ func (t *Term) checkUnreachable() {
 	}
 }
 
-// updateUnreachableAlarm raises or clears the alarm of one member. A missed poll changes nothing.
+// updateUnreachableAlarm raises or clears the alarm that a member cannot connect to the leader. If the member has
+// merely missed the leader's last health poll, the alarm stays unchanged.
 func (t *Term) updateUnreachableAlarm(s voters.Server) {
 	w, m := t.w, t.notesOf(s.ID)
 	switch {

@@ -58,7 +58,7 @@ func (l *lane) peekNext() *Proposal {
 	return l.accounts[l.cursor].list[0]
 }
 
-// removeNext removes the proposal that peekNext returns.
+// removeNext removes the first proposal of the account that is served next, and moves on to the following account.
 func (l *lane) removeNext() {
 	l.cursor %= len(l.accounts)
 	from := l.accounts[l.cursor]
@@ -66,7 +66,7 @@ func (l *lane) removeNext() {
 	l.count--
 	if len(from.list) == 0 {
 		l.accounts = slices.Delete(l.accounts, l.cursor, l.cursor+1)
-		return // keep the cursor, because the next account has shifted to its position
+		return // do not advance the round-robin cursor: removing the empty queue has moved the next account's to this index
 	}
 	l.cursor++
 }

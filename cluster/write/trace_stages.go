@@ -16,7 +16,7 @@ type Stage string
 
 // The stages of a command. One that is sent again passes through some of them again.
 const (
-	queued     Stage = "queue"   // waiting in the queue
+	queued     Stage = "queue"   // waiting in the node's queue of proposed writes
 	forwarded  Stage = "forward" // waiting for the leader's response
 	committing Stage = "commit"  // waiting until a majority has stored the entry
 	applying   Stage = "apply"   // waiting for the state machine
@@ -62,7 +62,7 @@ func (p *Proposal) enterApplyStage(begun time.Time) {
 	}
 }
 
-// enterStage ends the present stage and begins the next one.
+// enterStage ends the trace span of the proposal's current stage, such as "queue", and starts that of the next.
 func (p *Proposal) enterStage(next Stage, at time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -74,7 +74,8 @@ func (p *Proposal) enterStage(next Stage, at time.Time) {
 	_, s.span = s.tracer.Start(trace.ContextWithSpanContext(context.Background(), s.parent), string(next), trace.WithTimestamp(at))
 }
 
-// leaveStage ends the present stage; err is why it failed, nil if it did not. The caller holds mu.
+// leaveStage ends the trace span of the proposal's current stage. err is the stage's failure, or nil. The caller
+// holds p.mu.
 func (p *Proposal) leaveStage(err *command.Error) {
 	if p.stages != nil {
 		p.stages.end(time.Now(), err)

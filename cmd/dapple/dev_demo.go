@@ -102,7 +102,7 @@ func (c *demo) addRSE(ctx context.Context, rse string) error {
 	return errors.Join(c.SetRSEAttribute(ctx, rse, "site", site), c.SetAccountLimit(ctx, "root", rse, 1e9))
 }
 
-// addDatasets adds a dataset every demoPause, until there are demoRuns of them or ctx ends.
+// addDatasets adds demo datasets at a fixed interval (demoPause), until it has added demoRuns of them or ctx ends.
 func (c *demo) addDatasets(ctx context.Context) error {
 	pause := time.NewTicker(demoPause)
 	defer pause.Stop()

@@ -14,7 +14,8 @@ import (
 	"github.com/dapple-catalogue/dapple/ruciodb"
 )
 
-// migrationSource holds the flags for the address of the source and the login there.
+// migrationSource holds the flags for the address of, and the login at, the catalogue that a migration copies
+// from.
 type migrationSource struct {
 	URL           []string `name:"from" required:"" help:"Base URLs of the Rucio or Dapple to copy from, or postgres://USER@HOST/DATABASE of Rucio's database." placeholder:"URL"`
 	User          string   `name:"from-user" help:"User name for the login at the source."`
@@ -39,8 +40,8 @@ const (
 // connection.
 type connector func(context.Context) (source *client.Client, done func(), err error)
 
-// newConnector returns a function that connects to the source, or an error for settings that do not
-// go together.
+// newConnector returns a function that connects to the server or database that the migration copies from. It
+// returns an error if the flags conflict.
 func (m *migrationSource) newConnector(requests *float64, clients int) (connector, error) {
 	if slices.ContainsFunc(m.URL, func(url string) bool { return strings.HasPrefix(url, "postgres") }) {
 		return m.databaseConnector(requests, clients)
@@ -93,7 +94,7 @@ func (m *migrationSource) databaseConnector(requests *float64, clients int) (con
 		return nil, errors.New("--from-token-file and --from-ca are for servers: the URL of a database can have sslmode=verify-full&sslrootcert=FILE")
 	}
 	cfg := ruciodb.Config{
-		URL:  strings.Join(m.URL, ","), // kong splits a URL with several hosts at its commas
+		URL:  strings.Join(m.URL, ","), // rejoin a URL with several hosts, which the flag parser has split at its commas
 		User: m.User, Connections: clients, PathAlgorithm: m.PathAlgorithm,
 	}
 	if m.PasswordFile != "" {

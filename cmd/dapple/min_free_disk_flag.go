@@ -11,7 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/flagvalue"
 )
 
-// decodeFreeDisk parses the value of --min-free-disk. It stores "auto" as 0, and 0 (off) as -1.
+// decodeFreeDisk parses the value of --min-free-disk into the node's setting. "auto" becomes 0, which derives the
+// limit from the size of the file system. The flag value 0 becomes -1, which disables the check.
 func decodeFreeDisk(ctx *kong.DecodeContext, target reflect.Value) error {
 	token, err := ctx.Scan.PopValue("bytes")
 	if err != nil {

@@ -20,7 +20,8 @@ func (w *workSession) buildConfig(s *cli.Streams) (client.Config, error) {
 	return w.ClientConfig(s, w.Account)
 }
 
-// withClient calls work with a client, like cli.Session.Do.
+// withClient calls work with a client for the session's account. It adds an exit code and a readable message to
+// the error that work returns.
 func (w *workSession) withClient(s *cli.Streams, work func(*client.Client) error) error {
 	w.applyOldDefaults()
 	return w.Do(s, work)

@@ -25,8 +25,8 @@ func (s *Service) renewToken(req *edge.Request) {
 	writeToken(req, grant)
 }
 
-// extendToken replaces a token of this cluster with one that has the same id and key but expires later. So a
-// revocation, a deleted key or a changed password invalidates both.
+// extendToken replaces a token of this cluster with one that expires later. Both tokens have the same id and
+// signing key, so revoking the login, deleting that key or changing the password invalidates both.
 func (t *tokens) extendToken(req *edge.Request, grant *issuedToken) error {
 	held, err := t.claimsOf(req, grant.token)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 type dumpRSE struct {
 	*rse.RSE
 	algorithm string
-	// pfns is nil if the RSE has no protocol.
+	// pfns builds the URLs (PFNs) of the RSE's replicas. It is nil if the RSE has no protocol.
 	pfns *rse.PFNBuilder
 }
 
@@ -41,7 +41,7 @@ func (e dumpRSEs) add(r *rse.RSE) {
 }
 
 // pathOf returns a replica's path below the prefix of the RSE's protocols, without a leading slash. The caller
-// has called paths.SetFile.
+// must first give paths the scope and name of the replica's file, with paths.SetFile.
 func (e *dumpRSE) pathOf(paths *rse.PathBuilder, r *did.Replica) string {
 	if e.Deterministic {
 		return paths.Path(e.RSE, e.algorithm)

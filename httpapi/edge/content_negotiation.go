@@ -8,9 +8,10 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Negotiate returns the content type that the client prefers among offers; the first offer wins a tie.
-// If the client accepts none, Negotiate responds with 406 and ok is false. If the client accepts JSON
-// but no offer, it gets TypeLines, and the Stream sends the lines as one array.
+// Negotiate returns the content type that the client prefers among offers; the first offer wins a tie. If the
+// client accepts none, Negotiate responds with 406 and ok is false. As an exception, if line-delimited JSON
+// (TypeLines) is offered and the client accepts only plain JSON, Negotiate returns TypeLines, and the lines of the
+// response are sent as one JSON array.
 func (req *Request) Negotiate(offers ...string) (chosen string, ok bool) {
 	req.addVary(varyAccept)
 	accept := strings.Join(req.Request.Header.Values("Accept"), ",")

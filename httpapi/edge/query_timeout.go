@@ -12,8 +12,8 @@ import (
 const (
 	// queryCheck is the number of store reads after which a query checks whether it should continue.
 	queryCheck = 256
-	// lineTime is the time by which each line of the response extends the query's deadline, up to
-	// Limits.Query from now.
+	// lineTime is the time by which each line of the response extends the query's deadline. The deadline is never
+	// more than the query time limit (Limits.Query) in the future.
 	lineTime = 5 * time.Millisecond
 )
 
@@ -26,14 +26,14 @@ type QueryView struct {
 	limit time.Duration
 	until time.Time
 	reads int
-	lines int // lines produced since the last check
+	lines int // lines of the response produced since the query's deadline was last checked
 	err   error
 	// untimed disables the time limit.
 	untimed bool
 
 	longReads *longReads // limits the concurrent long-running queries; nil on routes that have none
 	account   string
-	long      *longRead // the query's long-read slot; nil until it has read or sent much data
+	long      *longRead // one of the limited slots for long queries; nil until this query has read or sent much data
 	resting   bool      // set if the query let other long-running queries use the CPU while it waited for its client
 }
 
@@ -68,7 +68,7 @@ func (v *QueryView) Scan(low, high []byte, visit func(key, value []byte) (bool, 
 	})
 }
 
-// Close releases the view, and the slot of a long query.
+// Close releases the view. If the query holds one of the limited slots for long-running queries, Close frees it.
 func (v *QueryView) Close() {
 	if v.long != nil {
 		v.long.releaseSlot()
@@ -116,7 +116,8 @@ func (v *QueryView) recordSend(bytes int, took time.Duration) bool {
 	return v == nil || v.long == nil || v.long.keepsUp(bytes, took)
 }
 
-// mayContinue reports whether the query may continue; otherwise err says why not.
+// mayContinue reports whether the query may continue, by its context, its deadline and the limit on concurrent
+// long queries. If it may not, the reason is stored in v.err.
 func (v *QueryView) mayContinue() bool {
 	if v.err != nil {
 		return false
@@ -148,7 +149,7 @@ func (v *QueryView) extendDeadline(d time.Duration) {
 	}
 }
 
-// countLine counts a line of the response.
+// countLine counts a line of the response. Each line extends the query's deadline.
 func (v *QueryView) countLine() {
 	if v != nil {
 		v.lines++

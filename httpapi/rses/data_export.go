@@ -53,7 +53,7 @@ func exportData(req *edge.Request) {
 type exporter struct {
 	view   state.View
 	stream *edge.Stream
-	// inner is set once the open object or list has an item.
+	// inner is set once the JSON object or array that is being written has an item, so the next one needs a comma.
 	inner bool
 }
 

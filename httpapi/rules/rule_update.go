@@ -112,7 +112,8 @@ var updateReaders = map[string]func(u *command.UpdateRule, options rucio.Object,
 	"state":         updateState,
 }
 
-// updateText returns a reader for a string option. Null means the empty string.
+// updateText returns a function that parses a string option of a rule update, and passes the value to set. JSON
+// null becomes the empty string.
 func updateText(set func(u *command.UpdateRule, value *string)) func(*command.UpdateRule, rucio.Object, string) error {
 	return func(u *command.UpdateRule, options rucio.Object, key string) error {
 		value, err := options.OptionalString(key)
@@ -129,7 +130,8 @@ func updateFlag(set func(u *command.UpdateRule, value bool)) func(*command.Updat
 	}
 }
 
-// updateTime returns a reader for a time option. Null means 0, which is no time.
+// updateTime returns a function that parses a time option of a rule update, and passes the value to set in
+// microseconds. JSON null becomes 0, which means that no time is set.
 func updateTime(set func(u *command.UpdateRule, at *int64)) func(*command.UpdateRule, rucio.Object, string) error {
 	return func(u *command.UpdateRule, options rucio.Object, key string) error {
 		var at int64
@@ -149,7 +151,8 @@ func updateTime(set func(u *command.UpdateRule, at *int64)) func(*command.Update
 	}
 }
 
-// updateChild reads the id of the child rule. Null detaches the child.
+// updateChild parses the option of a rule update that gives the id of the rule's child rule. JSON null removes the
+// link to the child rule.
 func updateChild(u *command.UpdateRule, options rucio.Object, key string) error {
 	u.Child = []byte{}
 	if !options.Has(key) {
@@ -184,8 +187,8 @@ func updateMeta(u *command.UpdateRule, options rucio.Object, key string) error {
 	return nil
 }
 
-// updateState reads a state, in any case. Only STUCK and SUSPENDED can be set: like Rucio, the server
-// ignores the others.
+// updateState parses the new state in a rule update, in upper or lower case. Only STUCK and SUSPENDED can be set:
+// like Rucio, the server ignores the other states.
 func updateState(u *command.UpdateRule, options rucio.Object, key string) error {
 	name, err := options.RequiredString(key)
 	if err != nil {
@@ -196,7 +199,8 @@ func updateState(u *command.UpdateRule, options rucio.Object, key string) error 
 	return nil
 }
 
-// updateLocks reads the option locks. It refuses unknown keys, because a misspelt "rses" would remove all locks of a file.
+// updateLocks parses the option "locks" of a rule update, which lists files and the RSEs at which the rule locks
+// them. It refuses unknown keys, because a misspelt "rses" would read as no RSEs, and remove all locks of a file.
 func updateLocks(u *command.UpdateRule, options rucio.Object, key string) error {
 	raw, err := options.Required(key)
 	if err != nil {

@@ -75,7 +75,7 @@ func listPastRequests(req *edge.Request) {
 	req.ReadLines(func(v state.View, line func(value any) error) error {
 		from, to, err := q.resolveRSEs(v)
 		if latest && q.source == "*" && q.destination == "*" && command.CodeOf(err) == command.CodeInvalidRSEExpression {
-			return nil // "*" matches nothing while the catalogue has no RSEs, so the list is empty
+			return nil // the RSE expression "*" is invalid only if the catalogue has no RSEs, so return an empty list
 		}
 		if err != nil {
 			return err
@@ -142,7 +142,8 @@ func (h *attemptList) writeTry(t *transfer.Try) error {
 	return h.line(answer)
 }
 
-// maxLatest is the maximum number of attempts in the list of the latest ones, since they are merged in memory.
+// maxLatest is the maximum number of transfer attempts in a history listing that is sorted by time across RSEs.
+// Such a listing is merged in memory.
 const maxLatest = 1000
 
 // writeLatest writes up to limit attempts to any of the destinations, the latest first.

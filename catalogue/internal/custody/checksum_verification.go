@@ -24,7 +24,7 @@ func (c Checksums) Contradict(d *did.DID) bool {
 	return differs(d.Adler32, c.Adler32) || differs(d.MD5, c.MD5)
 }
 
-// Missing returns those of the checksums that the catalogue does not know.
+// Missing returns the checksums in c that the catalogue's record d of the file lacks. The others are "".
 func (c Checksums) Missing(d *did.DID) Checksums {
 	if d.Adler32 != "" {
 		c.Adler32 = ""

@@ -46,7 +46,7 @@ func Scan(v kv.View, terms []Term, low, high []byte, visit func(key, value []byt
 		if err != nil {
 			return err
 		}
-		if !found { // skip a DID that was deleted before its queued entry reached the index
+		if !found { // the index is updated asynchronously, so it may still list a deleted DID
 			continue
 		}
 		if more, err := visit(key, bytes.Clone(record)); err != nil || !more { // clone the record: a Get by visit would invalidate it
@@ -91,7 +91,8 @@ func (p *postings) readAhead(v kv.View) error {
 	})
 }
 
-// takeFirst removes the lowest key from all lists and returns it, or nil at their end.
+// takeFirst returns the lowest DID key in the sorted lists, and removes it from each list that has it. It returns
+// nil once all lists are exhausted.
 func takeFirst(v kv.View, lists []*postings) (first []byte, err error) {
 	for _, p := range lists {
 		if err := p.readAhead(v); err != nil {

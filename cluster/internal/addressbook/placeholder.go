@@ -13,7 +13,8 @@ func Placeholder(address string, taken func(string) bool) string {
 	return address
 }
 
-// Plain removes the zeros that Placeholder has put before the port of an address. It returns any other address unchanged.
+// Plain removes leading zeros from the port of an address: host:07080 becomes host:7080. Placeholder adds such
+// zeros, so that Raft treats the address as a different one.
 func Plain(address string) string {
 	port := strings.LastIndexByte(address, ':') + 1
 	digits := strings.TrimLeft(address[port:], "0")

@@ -44,7 +44,7 @@ type Saved struct {
 // An origin stays the same while its clock runs steadily, so readings of different moments can be compared.
 type Keeper struct {
 	wall    func() time.Time
-	started time.Time // only its monotonic reading is used
+	started time.Time // when the Keeper was created; only its monotonic clock reading is used
 	saved   Saved
 	jumped  chan struct{}
 
@@ -58,7 +58,7 @@ type state struct {
 	// own is the time that the wall clock would have shown when the Keeper was made. It is computed whenever the
 	// Keeper decides which time to trust.
 	own time.Time
-	// alone is set if there is no other voter to ask.
+	// alone is set if this node has no other voter to compare its clock with.
 	alone bool
 	// held is set while the cluster's only voter ignores an implausible jump of its wall clock. heldAt is the age of
 	// the Keeper at that jump.
@@ -90,7 +90,8 @@ type Reading struct {
 	Held bool
 	// Wrong is set if other voters contradict the wall clock, or if it is implausible and they have not confirmed it yet.
 	Wrong bool
-	// Undecided is set after a jump of the wall clock, until Weigh or WeighAlone has decided which time to trust.
+	// Undecided is set after the wall clock has jumped, until the node has decided whether to trust the wall clock
+	// or the time that it kept before the jump.
 	Undecided bool
 	// Doubt is the uncertainty of the time: the size of a clock jump that nothing confirms, or the difference
 	// between the voters' clocks before there is a trusted time. No record may get a timestamp unless Doubt is 0.

@@ -85,7 +85,8 @@ func mergeLists(lists []refs) refs {
 	})
 }
 
-// Entries returns the index entries in a record of kv.TableRSEFile or kv.TableRSERun.
+// Entries decodes a record of the index of files by RSE into entries, each an encoded RSE id, scope id and file
+// name. A record of kv.TableRSEFile holds one entry, and a record of kv.TableRSERun may hold several.
 func Entries(key, value []byte) ([]string, error) {
 	if key[0] == kv.TableRSEFile {
 		return []string{string(key[1:])}, nil

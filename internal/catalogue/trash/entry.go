@@ -124,7 +124,8 @@ func Holds(path string) bool {
 	return strings.Contains(path, Folder) && strings.Contains("/"+path+"/", "/"+Folder+"/")
 }
 
-// CheckOutside refuses a path in a trash folder, since feature level 11.
+// CheckOutside returns CodeInvalidPath if a storage path lies inside a trash folder. Below feature level 11, it
+// accepts every path.
 func CheckOutside(v kv.View, path string) error {
 	if !Holds(path) {
 		return nil
@@ -135,7 +136,7 @@ func CheckOutside(v kv.View, path string) error {
 	return command.Errorf(command.CodeInvalidPath, "Path %.512s lies in the trash, from which only a purge removes files", path)
 }
 
-// Count adds the entry n times to the size of a trash. n is 1 or -1.
+// Count updates the totals of an RSE's trash: it adds the entry's file if n is 1, and subtracts it if n is -1.
 func (e *Entry) Count(size *rse.TrashSize, n int64) {
 	size.Files += uint64(n)
 	size.Bytes += uint64(n) * e.Bytes
@@ -194,8 +195,8 @@ func Replace(tx kv.Writer, was, e *Entry) {
 	tx.Put(Key(e.ID), AppendEntry(nil, e))
 }
 
-// Delete removes an entry, its indexes and its snapshot, and updates the size of the trash. e must equal
-// the stored entry.
+// Delete removes a trash entry, its index keys and the catalogue data that was saved to restore its file. It also
+// updates the size of the trash. e must equal the stored entry.
 func Delete(tx kv.Writer, e *Entry) error {
 	size, err := rse.TrashSizeOf(tx, e.RSE)
 	if err != nil {

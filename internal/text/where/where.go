@@ -18,7 +18,7 @@ var suffixes = map[string]string{"=": "", "!=": ".ne", "<": ".lt", "<=": ".lte",
 // Filter returns the key with its operator, as the API's search accepts it.
 func (c Condition) Filter() string { return c.Key + suffixes[c.Operator] }
 
-// String returns the condition as Parse reads it.
+// String returns the condition as a user writes it, such as temp>=10.
 func (c Condition) String() string { return c.Key + c.Operator + c.Value }
 
 // Plain returns the condition with an operator instead of the API's key suffix: a.gt=1 becomes a>1.
@@ -101,7 +101,8 @@ func Parse(text string) (Condition, error) {
 	return Condition{}, fmt.Errorf("%q is not KEY=VALUE, or a comparison such as temp>=10", text)
 }
 
-// checkComparison refuses comparisons that would find the wrong DIDs.
+// checkComparison returns an error for a condition with <, <=, > or >= that would find the wrong DIDs: its value
+// is empty, begins with another operator, or is a number with a comma.
 func (c Condition) checkComparison() error {
 	switch {
 	case !c.isOrdering():

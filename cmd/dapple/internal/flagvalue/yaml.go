@@ -77,7 +77,7 @@ func scalarText(flag *kong.Flag, node *yaml.Node) string {
 			return node.Value + "ns"
 		}
 	case isInteger(flag) && node.ShortTag() == "!!float":
-		if n, err := units.ParseSize(node.Value); err == nil { // 1e6 or 1000.0
+		if n, err := units.ParseSize(node.Value); err == nil { // accepts an integer written as a float, such as 1e6 or 1000.0
 			return strconv.FormatUint(n, 10)
 		}
 	}

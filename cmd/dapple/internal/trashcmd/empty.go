@@ -34,7 +34,8 @@ func (c *emptyCmd) Run(ctx context.Context, s *cli.Streams) error {
 		} else if paused {
 			return cli.WithCode(cli.ExitConflict, errors.New("nothing was destroyed: "+client.DeletionsPausedHelp))
 		}
-		// The node refuses an entry that is being restored, which matters only if the user has named it.
+		// The server refuses to destroy a file that is being restored from the trash. Skip such files, unless the
+		// user has named one by its id and so should see the refusal.
 		found = slices.DeleteFunc(found, func(e client.TrashEntry) bool { return e.State == client.TrashRestoring && !c.Selection.namesID(&e) })
 		c.IfEmpty("the trash has no such files")
 		if err := printEntries(s, &c.Format, cli.Each(found)); err != nil || len(found) == 0 {

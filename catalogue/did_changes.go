@@ -19,14 +19,15 @@ type didChanges struct {
 	issuer uint32 // number of the issuing account
 	schema *names.Schema
 
-	dids    map[kv.Ref]*changedDID
-	order   []*changedDID // in the order in which the DIDs were first read
-	edges   map[edge]bool // pending attachments to collections: true to attach, false to detach
-	written []edge        // the attachments and detachments in edges, in the order of the request
+	dids  map[kv.Ref]*changedDID
+	order []*changedDID // in the order in which the DIDs were first read
+	edges map[edge]bool // pending attachments to collections: true to attach, false to detach
+	// written lists the pending attachments to collections and detachments from them, in the order of the request.
+	written []edge
 	packed  map[edge]bool
-	archive []edge    // the keys of packed (files added to archives), in the order of the request
-	parents parentMap // the collections that the command attaches each DID to; built from edges when first needed
-	holders parentMap // the archives that each file is added to; built from packed when first needed
+	archive []edge    // the pending additions of files to archive files, in the order of the request
+	parents parentMap // the collections that the command attaches each DID to; built on first use
+	holders parentMap // the archive files that the command adds each file to; built on first use
 	names   kv.ScopeNames
 	scopes  map[string]uint32
 	rses    map[string]bool // RSEs that are known to exist
@@ -35,7 +36,8 @@ type didChanges struct {
 	// counting them against its limit on work (see maxForeignParents).
 	foreign int
 
-	allowed map[scopeEffect]bool // cache of the permissions that authorizeChanges has granted
+	// allowed caches the kinds of change, by scope, for which the issuing account has passed the permission check.
+	allowed map[scopeEffect]bool
 	// creatorsAttach lets an issuer that may create DIDs in a scope also attach to its collections.
 	creatorsAttach bool
 }
@@ -49,9 +51,9 @@ type changedDID struct {
 	// its limit on work.
 	foreign bool
 	allowed didEffect           // the kinds of change to this DID (create, attach and so on) that are already authorized
-	empty   bool                // the stored collection has no children
+	empty   bool                // set if the DID is a collection that has no children in the store
 	stored  []did.MetadataEntry // the DID's metadata before the command; read from the store when first needed
-	read    bool                // set once the DID's metadata has been read into the field stored
+	read    bool                // set once the DID's existing metadata has been loaded from the store
 	meta    did.MetadataEdits   // the command's changes to the DID's metadata
 	planned []did.MetadataEntry // the initial metadata, if the command registers the DID as a new file
 	events  did.WideInt         // the change to a dataset's sum of its files' "events" metadata
@@ -257,8 +259,8 @@ func (c *didChanges) parentsOf(d *changedDID) (parents []kv.Ref, err error) {
 	if level10 {
 		spare = maxForeignParents - c.foreign
 	}
-	// The owners of the datasets are known only after the scan. So raise the work limit beforehand by the
-	// number of other accounts' datasets that may still be read free of charge.
+	// Reading up to spare datasets of other accounts does not count against the command's work limit. The scan
+	// below charges for every dataset, because their owners are not known yet, so raise the limit by spare first.
 	c.work.Left += spare
 	what := "the datasets of '" + d.ref.Name + "'"
 	err = did.ScanParentRefs(c.v, d.ref, d.did, func(parent kv.Ref) (bool, error) {
@@ -383,7 +385,8 @@ func (d *changedDID) putRecord(tx changes.Tx) {
 	did.Put(tx, d.ref, d.did)
 }
 
-// writeMetadata stores the metadata changes of a DID. Call it after the DID's MetaEvents total has been updated.
+// writeMetadata stores the metadata changes of a DID. Call it after updating DID.MetaEvents, a dataset's sum of its
+// files' "events" metadata (numbers of physics events).
 func (c *didChanges) writeMetadata(tx changes.Tx, d *changedDID) error {
 	meta := d.meta.Entries()
 	if len(meta) == 0 {

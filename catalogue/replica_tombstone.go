@@ -53,8 +53,8 @@ func SetTombstones(tx changes.Tx, at kv.Stamp, c *command.SetTombstones) ([]byte
 	return nil, edits.Write(tx)
 }
 
-// tombstoneTimes returns the explicit tombstone times in a command, one per replica, or nil if it has none. Only admins
-// may give such times, since feature level 10.
+// tombstoneTimes returns the tombstones (earliest deletion times) that a command gives explicitly, one per replica,
+// or nil if it gives none. Giving such times requires feature level 10 and an admin account.
 func tombstoneTimes(v kv.View, at kv.Stamp, c *command.SetTombstones) ([]int64, error) {
 	if len(c.Times) == 0 {
 		return nil, nil
@@ -79,8 +79,8 @@ func clearTombstone(v kv.View, r *did.Replica) (err error) {
 	case r.State == command.StateUnavailable && r.Tombstone == did.Obsolete:
 		stays, err = kv.Reached(v, kv.Level9)
 	case r.State == command.StateBeingDeleted && r.Unproven && r.Claimant == 0:
-		// The replica's copy was not known to have arrived, but the mover that leased its deletion has read the stored
-		// file and refused to delete it. So keep the replica, since feature level 10.
+		// It was never confirmed that this replica's file reached the storage. But the mover that was to delete the
+		// replica has read the stored file and refused to delete it. So keep the replica, since feature level 10.
 		stays, err = kv.Reached(v, kv.Level10)
 	}
 	if stays {

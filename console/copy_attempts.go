@@ -61,7 +61,7 @@ func showCopies(p *page) (err error) {
 	return p.renderUnless(err, "copies", page)
 }
 
-// readLatest reads the latest attempts between RSEs.
+// readLatest loads the latest attempts to copy files between RSEs that match the page's filters.
 func (c *copyPage) readLatest(p *page) (err error) {
 	words := []string{"replica", "history"}
 	for _, option := range [][2]string{{"--from", c.From}, {"--to", c.To}} {

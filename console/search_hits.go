@@ -102,7 +102,7 @@ func (s *searchPage) Shows(kind string) bool { return s.Show == "" || s.Show == 
 // Left counts the scopes that were not fully searched in time.
 func (s *searchPage) Left() int { return max(s.Collections.Left, s.Files.Left) }
 
-// Full reports whether the search for the selected tab stopped at mostHits.
+// Full reports whether the search for the selected tab stopped early because it reached the maximum number of hits.
 func (s *searchPage) Full() bool { return s.Files.Full || s.Collections.Full && s.Show != "file" }
 
 // Next returns the URL of the next page of hits.

@@ -11,21 +11,24 @@ import (
 // timeline holds the events of a DID, the latest first.
 type timeline struct {
 	Events []change
-	// Searched is the number of recent changes that were searched; 0 if all retained changes were.
+	// Searched is the number of recent changes in the change feed that were searched for this DID's events. It is 0
+	// if the whole feed was searched.
 	Searched int64
 }
 
 const (
 	// timelineEvents is the maximum number of events that a timeline shows. It shows the latest ones.
 	timelineEvents = 50
-	// timelinePart is the number of changes that are searched at a time, going back from the present.
+	// timelinePart is the number of change feed revisions that one request searches for a DID's events. The search
+	// goes back from the present.
 	timelinePart = 50_000
 )
 
 // showTimeline shows the events of a DID that the change feed still has, within the page's time limit.
 func showTimeline(p *page) error {
 	did := didName{p.r.PathValue("scope"), p.r.PathValue("name")}
-	now, err := p.readChanges(url.Values{}) // returns only the current revision
+	// Without parameters, this request returns no events, only the current revision of the change feed.
+	now, err := p.readChanges(url.Values{})
 	if err != nil {
 		return err
 	}
@@ -35,7 +38,9 @@ func showTimeline(p *page) error {
 			since := end - min(end, timelinePart)
 			var some []change
 			if some, err = p.changesOf(did, since, end); statusOf(err) == http.StatusGone {
-				since = 0 // the start of this range was trimmed, so read from the oldest retained event
+				// The change feed has already dropped the start of this range, so read from its oldest remaining
+				// event.
+				since = 0
 				some, err = p.changesOf(did, since, end)
 			}
 			if err == nil {

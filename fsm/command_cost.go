@@ -35,16 +35,20 @@ const (
 	smallPayload = 16 << 10
 )
 
-// cost tracks the cost of the running command. It counts records and bytes of the catalogue, so it is
-// the same on every node. Reference data is not counted, since it may come from a cache.
+// cost tracks the cost of the running command. It counts records and bytes of the catalogue, so it is the same on
+// every node. Reference data (accounts, scopes and RSEs) is not counted, since it may come from a cache.
 type cost struct {
-	limited bool // whether maxWork, maxWritten and maxResult apply (from feature level 9 on)
+	// limited is set from feature level 9 on. The fixed limits on one command's records, written bytes and result
+	// size then apply.
+	limited bool
 	// finished is set once the command has ended. Later reads and writes are the state machine's bookkeeping, and
 	// are not charged to the command.
 	finished      bool
 	work, written int
-	extra         int   // work that counts against the issuing account's limits, but not against maxWork
-	exceeded      error // the refusal once a limit is exceeded; the command then reads and writes nothing
+	// extra is additional work in records, such as for starting scans. It counts against the issuing account's
+	// limits, but not against the fixed limit for all commands (maxWork).
+	extra    int
+	exceeded error // the refusal once a limit is exceeded; the command then reads and writes nothing
 	// most is the number of records that one command of the issuing account may cost (work plus extra), or 0 for no
 	// limit. It is loaded before the command begins, because a read from the store during the command would
 	// invalidate a value that the command has read and still uses.
@@ -62,7 +66,8 @@ func (c *cost) chargeRead(key, value []byte) error {
 	return c.chargeRecords(1 + len(value)/readPerRecord)
 }
 
-// chargeSeek counts the start of a scan.
+// chargeSeek adds the cost of starting a range scan at the key low to the running command. It returns an error if
+// the command has exceeded a limit.
 func (c *cost) chargeSeek(low []byte) error {
 	if !c.finished && len(low) > 0 && low[0] >= kv.TableDID {
 		c.extra += perScan
@@ -112,7 +117,8 @@ func (c *cost) chargeWrite(records, size int) {
 	_ = c.chargeRecords(records)
 }
 
-// checkBytes marks the command as refused if size, that of its payload or its writes, exceeds the issuing account's limit.
+// checkBytes marks the command as refused if size exceeds the issuing account's limit on bytes per command. size is
+// the length of the command's payload, or the number of bytes that the command has written.
 func (c *cost) checkBytes(size int) {
 	if c.exceeded == nil {
 		c.exceeded = share.CheckBytes(size, c.most)

@@ -58,7 +58,7 @@ type Machine struct {
 	overlay   *overlay
 	counters  rseCounters   // cache of the committed RSE counters, which commands read
 	reference referenceData // cache of the live store's accounts, scopes and RSEs
-	// snapshots caches the snapshot that views read.
+	// snapshots caches the Pebble snapshot of the current state, which read-only views share.
 	snapshots snapshotCache
 	// digestDue is set if a Digest command has asked for a hash of the whole state. Hashing starts, and the flag
 	// is cleared, once the command's log entry is written to the store.
@@ -74,7 +74,7 @@ type Machine struct {
 	trimDue bool
 
 	applied      atomic.Uint64
-	ownWork      atomic.Int64  // total nanoseconds spent applying the cluster's own commands
+	ownWork      atomic.Int64  // total nanoseconds spent applying internal commands, which no account issued
 	level        atomic.Uint64 // cached lower bound of the state's feature level
 	position     publishedPosition
 	logTime      atomic.Int64 // log time of the last applied entry, in microseconds
@@ -176,7 +176,8 @@ func (m *Machine) adoptStore(s *store, st *state) {
 	m.publishIndex()
 }
 
-// publishIndex makes the committed position visible to other goroutines, and wakes the waiters.
+// publishIndex makes the index, term and time of the last applied log entry visible to other goroutines, and wakes
+// those that wait for that index.
 func (m *Machine) publishIndex() {
 	if at := m.state.applied; !m.position.advanceInTerm(at) {
 		m.position.set(at, m.state.terms)
@@ -196,7 +197,8 @@ func (m *Machine) LogTime() time.Time { return time.UnixMicro(m.logTime.Load()) 
 // used to delay accounts that occupy the state machine for too long.
 func (m *Machine) Pace() *share.Pace { return &m.pace }
 
-// OwnWork returns the total time that this node has spent applying commands of the cluster itself.
+// OwnWork returns the total time that this node has spent applying internal commands: those that the cluster issues
+// itself, not on behalf of an account.
 func (m *Machine) OwnWork() time.Duration { return time.Duration(m.ownWork.Load()) }
 
 // WaitApplied waits until the state has the effect of every entry up to index.

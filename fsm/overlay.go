@@ -25,7 +25,7 @@ type overlay struct {
 
 	journal          []undo      // undo log of the running command
 	cost             cost        // work and bytes that the running command has used
-	noted            changes.Log // events of the running command
+	noted            changes.Log // change feed events that the running command has emitted
 	writes           int         // counts all writes, so that a running Scan can detect one
 	referenceChanged bool        // set if the current batch has changed reference data
 	// changedReference caches the reference data that includes the batch's changes. Each further change
@@ -52,7 +52,9 @@ type undo struct {
 	place int
 	value []byte
 	kind  changeKind
-	size  uint32 // bytes of the longest value that the running command has written to the key; only growth beyond it is charged
+	// size is the length in bytes of the longest value that the running command has written to the key. Another
+	// write to the key counts against the command's byte limit only as far as its value is longer.
+	size uint32
 }
 
 // maxReusedIndexes is the largest number of keys at which the overlay reuses its key-to-change map for the next batch.
@@ -168,11 +170,14 @@ func (o *overlay) writeChange(key, value []byte, kind changeKind) {
 		place = len(o.changes)
 		key = o.memory.copy(key)
 		o.changes = append(o.changes, change{key: key})
-		o.indexes[unsafe.String(unsafe.SliceData(key), len(key))] = place // safe, because the map is cleared before the arena is reused
+		// The map key shares its bytes with key, which lies in o.memory. That is safe, because the map is cleared
+		// before that memory is reused.
+		o.indexes[unsafe.String(unsafe.SliceData(key), len(key))] = place
 		o.order.addChange(o.changes, place)
 	}
 	c := &o.changes[place]
-	if int(c.undo) >= len(o.journal) || o.journal[c.undo].place != place { // the command's first change of the key
+	// On the running command's first write to this key, save the key's previous state in the undo log.
+	if int(c.undo) >= len(o.journal) || o.journal[c.undo].place != place {
 		c.undo = uint32(len(o.journal))
 		o.journal = append(o.journal, undo{place: place, value: c.value, kind: c.kind})
 		o.cost.chargeWrite(1, len(key))

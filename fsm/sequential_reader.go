@@ -14,7 +14,8 @@ const (
 	// An iterator is faster than point lookups only if it reaches most keys by stepping to them. Once it has needed
 	// seekCredit more seeks than steps, it is dropped, and the next pausedGets keys are read by point lookups.
 	seekCredit, pausedGets = 8, 256
-	// maxForeignGets is the number of consecutive reads of other tables after which reads stop using the iterator.
+	// maxForeignGets ends a sequence of ascending reads in one table: after this many consecutive reads of other
+	// tables, that table is read by point lookups again instead of through an iterator.
 	maxForeignGets = 8
 )
 
@@ -23,7 +24,7 @@ const (
 // apart are read with point lookups, which can use Bloom filters.
 type sequentialReader struct {
 	last    []byte // last key of the current ascending sequence
-	count   int    // number of keys in that sequence
+	count   int    // number of keys read so far in the current sequence of ascending keys
 	foreign int    // reads of keys in other tables since the last key of the ascending sequence
 	iter    *pebble.Iterator
 	credit  int // seeks left before the iterator is dropped; each key reached by stepping adds one
@@ -70,8 +71,8 @@ func (r *sequentialReader) continuesRun(key []byte) bool {
 	return true
 }
 
-// seekKey moves the iterator to the first key at or after key. It ends the run and returns false if the keys
-// are too far apart.
+// seekKey moves the iterator to the first key at or after key. If the keys being read are too far apart for an
+// iterator to pay off, it stops using the iterator and returns false.
 func (r *sequentialReader) seekKey(db pebble.Reader, key []byte) (near bool, err error) {
 	switch {
 	case r.iter == nil:

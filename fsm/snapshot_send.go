@@ -14,7 +14,8 @@ import (
 	"github.com/dapple-catalogue/dapple/fsm/archive"
 )
 
-// checkpoint is a stream of the store as it was when Open was called.
+// checkpoint streams the files of a Pebble checkpoint, a point-in-time copy of the store, for a Raft snapshot or a
+// backup.
 type checkpoint struct {
 	m    *Machine
 	name string
@@ -84,9 +85,10 @@ func (m *Machine) checkpointError(name string, err error) error {
 	return fmt.Errorf("checkpoint: %w", err)
 }
 
-// Copy is the state as of one index, for a backup. It keeps old data on disk until Close.
+// Copy is a copy of the state machine's store as of one log index, for a backup. It keeps the store's files of that
+// moment on disk until Close.
 type Copy struct {
-	// Index and Term are those of the last entry whose effect is in the copy.
+	// Index and Term identify the last Raft log entry that was applied before the state was copied.
 	Index, Term uint64
 	// Size is the length in bytes of the stream that Read returns, which Machine.Install accepts.
 	Size   int64
@@ -116,7 +118,8 @@ func (m *Machine) Copy(ctx context.Context) (*Copy, error) {
 	return c, nil
 }
 
-// copyCacheBytes is enough for reading a copy in order.
+// copyCacheBytes is the size of the block cache for a backup's copy of the store. It is enough for reading that
+// copy in key order.
 const copyCacheBytes = 8 << 20
 
 // Flush writes the state to the disk and waits for that, at most until ctx ends.
@@ -142,10 +145,10 @@ func (m *Machine) Flush(ctx context.Context) error {
 	return m.Err()
 }
 
-// View returns the copy as the catalogue reads it. It must not be used concurrently, nor after Close.
+// View returns a read-only key-value view of the copied state. It must not be used concurrently, nor after Close.
 func (c *Copy) View() kv.View { return c.reader }
 
-// Digest returns the digest of the copy. It reads the whole copy, throttled to half a processor.
+// Digest returns a hash of the copied state. It reads the whole copy, throttled to half a processor.
 func (c *Copy) Digest(ctx context.Context) (string, error) {
 	return gentleDigest(ctx, c.reader, copyRest)
 }
@@ -153,7 +156,7 @@ func (c *Copy) Digest(ctx context.Context) (string, error) {
 // Read implements io.Reader.
 func (c *Copy) Read(b []byte) (int, error) { return c.stream.Read(b) }
 
-// Close removes the copy.
+// Close closes the copied store and deletes its files.
 func (c *Copy) Close() error {
 	err := errors.Join(c.reader.releaseIterators(), c.store.close())
 	c.cache.Unref()

@@ -99,8 +99,8 @@ func declareSuspicious(req *edge.Request) {
 	}
 }
 
-// decodeTargets reads the first non-empty list among keys. A list has either PFNs or replicas by DID
-// and RSE, never both.
+// decodeTargets decodes the replicas that a request declares bad or suspicious. It uses the first of the JSON
+// fields keys that holds a non-empty list. A list has either PFNs or replicas by DID and RSE, never both.
 func decodeTargets(fields rucio.Object, limit int, keys ...string) (pfns []string, replicas []*command.ReplicaAt, err error) {
 	for _, key := range keys {
 		raw, found := fields[key]
@@ -197,7 +197,8 @@ func declareBadPFNs(req *edge.Request) {
 	req.ProposeCreated(command.TypeDeclareBadPFNs, message)
 }
 
-// declaredState reads the name or letter of the state that PFNs are declared to be in.
+// declaredState parses the field "state" of a request that declares replicas bad, suspicious or temporarily
+// unavailable. The field holds the state's name or its one-letter code.
 func declaredState(fields rucio.Object) (uint32, error) {
 	text, err := fields.RequiredString("state")
 	if err != nil {

@@ -18,8 +18,8 @@ import (
 //go:embed *.yaml */*.yaml
 var descriptions embed.FS
 
-// busyResponse matches the line of a 503 response in the OpenAPI YAML. OpenAPI inserts a 429 response after each
-// match.
+// busyResponse matches the line of a 503 response in the OpenAPI YAML files. When the API description is built, a
+// 429 response is inserted after each match.
 var busyResponse = regexp.MustCompile(`(?m)^( *)'503': .*$`)
 
 // OpenAPI returns the description of the whole API in JSON. An error indicates a bug in the embedded files.

@@ -35,7 +35,8 @@ func listSuspicious(req *edge.Request) {
 		}
 		filter.YoungerThan = now - tenDays
 	}
-	// Page by item, not by store key, because a replica is listed only after all its declarations are counted.
+	// Split pages by result item, not by store key: a replica is listed only after all the stored reports that
+	// declare it suspicious have been counted.
 	req.PageByItem()
 	paged, gather, err := req.Paged(v)
 	if err != nil {

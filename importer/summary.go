@@ -35,7 +35,7 @@ func (s Summary) Rate(n int64) float64 {
 	return float64(n) / s.Elapsed.Seconds()
 }
 
-// Refusal is an item that was refused. The import continues.
+// Refusal describes an input line, replica or dataset member that could not be imported. The import continues.
 type Refusal struct {
 	// Source and Line (from 1) locate the item. If Object is set, Line counts the objects of a JSON array.
 	Source string
@@ -62,7 +62,7 @@ type tally struct {
 	read, lines, files, replicas, datasets, attached, refused atomic.Int64
 	withoutChecksum, described                                atomic.Int64
 
-	mu        sync.Mutex // serializes the calls of refusedTo
+	mu        sync.Mutex // serializes the calls of the callback that reports refused items
 	refusedTo func(Refusal)
 }
 

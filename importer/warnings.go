@@ -56,8 +56,8 @@ func (r *importRun) reportWarnings() {
 	}
 }
 
-// recordUsedFlags records which flags affected an item, so that reportWarnings can name the flags
-// that had no effect.
+// recordUsedFlags records which command-line flags affected an imported item, so that the import can warn at its
+// end about flags that had no effect.
 func (r *importRun) recordUsedFlags(i *item) {
 	if i.stored {
 		r.usedFlags["--folder"] = true

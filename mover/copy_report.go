@@ -28,8 +28,9 @@ func (c *copier) reportCopies(ctx context.Context, reports []client.JobReport) e
 	return c.cfg.Client.ReportCopies(ctx, reports)
 }
 
-// countFailures tracks the failed attempts of a copy in a run with Config.Once. If a later attempt succeeds, it
-// subtracts them from Progress.Failed. err is the result of an attempt.
+// countFailures tracks the failed attempts of a copy job, if the mover is set to exit when no work is left
+// (Config.Once). If a later attempt succeeds, it subtracts them from the mover's count of failures. err is the
+// result of an attempt.
 func (c *copier) countFailures(ctx context.Context, job client.Job, err error) {
 	if job.Lease = 0; !c.cfg.Once || ctx.Err() != nil {
 		return

@@ -128,8 +128,8 @@ func (r *claimReader) readRound(ctx context.Context) (more bool, err error) {
 	return more, err
 }
 
-// readPage reads the replicas on the next page of an RSE's list, and reports the correct ones. It returns an error if
-// the storage or the catalogue fails.
+// readPage verifies the next page of an RSE's unverified replicas from untrusted accounts, and reports the correct
+// ones to the catalogue. It returns an error if the storage or the catalogue fails.
 func (r *claimReader) readPage(ctx context.Context, rse string) error {
 	claims, next, err := r.listClaimPage(ctx, rse, r.cursors[rse], claimsPerRound)
 	r.cursors[rse] = next

@@ -30,7 +30,7 @@ const indexQueueInterval = time.Second
 // returns none until the next interval, so that indexing does not slow down a bulk load.
 func indexQueueDue() finder {
 	var stepping bool
-	var before uint64 // the end of the queue when the previous command was proposed
+	var before uint64 // the end position of the metadata index's queue when the previous command was proposed
 	return func(v kv.View, _ int64, size *stepSize) (due, error) {
 		head, end, err := catalogue.IndexQueue(v)
 		stepping, before = err == nil && head < end && (!stepping || end == before), end

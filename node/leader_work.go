@@ -41,12 +41,14 @@ func (n *Node) periodicTasks(cfg *Config) []chore {
 	}
 }
 
-// ifLeading runs work if this node is the leader and its time is certain enough for the timestamps of writes.
+// ifLeading runs work if this node is the leader, unless expiry is paused because the cluster's clock may be wrong.
+// If work fails, ifLeading logs complaint as a warning.
 func (n *Node) ifLeading(ctx context.Context, complaint string, work func(context.Context) error) {
 	if !n.cluster.IsLeader() || n.cluster.ExpiryPaused() {
 		return
 	}
-	// A node that has just lost the lead may be refused; the next leader does the work.
+	// Do not log an error if this node has lost leadership meanwhile: its proposals are then refused, and the next
+	// leader does the work.
 	if err := work(ctx); err != nil && ctx.Err() == nil && n.cluster.IsLeader() {
 		n.logger.Warn(complaint+"; it is tried again", "error", err)
 	}
@@ -113,7 +115,7 @@ func (n *Node) proposeAllDue(ctx context.Context, size *stepSize, find finder) e
 	return nil
 }
 
-// proposeOwn proposes a command of the cluster itself.
+// proposeOwn proposes an internal command: one that the cluster issues itself, not on behalf of an account.
 func (n *Node) proposeOwn(ctx context.Context, t command.Type, message proto.Message) error {
 	_, err := n.proposeAs(ctx, "", t, message)
 	return err

@@ -6,8 +6,8 @@ import "time"
 // costly, the next one has half as many. The zero value is the full size.
 type stepSize struct {
 	halved   int
-	refusals int  // number of consecutive refused commands
-	failed   bool // whether the last command was refused
+	refusals int  // number of the leader's background commands that were refused in a row
+	failed   bool // whether the leader's last background command was refused
 }
 
 // nextLimit returns the maximum number of items for the leader's next background command, at most full. After a

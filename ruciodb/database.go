@@ -44,7 +44,7 @@ type Database struct {
 // connectionParameters are the defaults for each connection. The URL can override them.
 var connectionParameters = map[string]string{
 	"application_name": "dapple migrate",
-	// Most statements take milliseconds. The longest one counts all declarations of bad replicas.
+	// Most SQL queries take milliseconds. The slowest one counts all of Rucio's records of replicas declared bad.
 	"statement_timeout": "300s",
 }
 
@@ -120,7 +120,7 @@ const priorityColumn = `FROM pg_attribute WHERE attrelid = 'rse_protocols'::regc
 // include their VO.
 const otherVOsQuery = `SELECT coalesce(array_agg(vo::text), '{}') FROM vos WHERE vo <> 'def'`
 
-// addAdvice wraps the error of a statement with advice on how to fix it.
+// addAdvice wraps the PostgreSQL error of an SQL statement with advice on how to fix it.
 func addAdvice(ctx context.Context, conn *pgx.Conn, err error) error {
 	var failure *pgconn.PgError
 	if !errors.As(err, &failure) {

@@ -26,7 +26,8 @@ func renameExclusive(root *os.Root, from, to string) error {
 	return renameBetween(source, target, from, to)
 }
 
-// renameBetween is renameExclusive for two files whose folders are open.
+// renameBetween atomically renames the file from, in the open folder source, to the name to in the open folder
+// target. It fails if the new name is in use.
 func renameBetween(source, target *os.File, from, to string) error {
 	for {
 		err := useDescriptor(source, func(old int) error {

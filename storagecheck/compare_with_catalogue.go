@@ -36,8 +36,8 @@ type Config struct {
 	Doubtful func(path string, err error)
 	// MaxLost, if set, ends Run with ErrTooMany when more files are lost.
 	MaxLost *Limit
-	// Witnesses, if set, receives a sample of the listed files. DeclareLost looks for them to check that the
-	// storage is still mounted, before it treats a missing file as lost.
+	// Witnesses, if set, receives a sample of the files found in the storage. Before a missing file is declared
+	// lost, these files are looked up again to check that the storage is still mounted.
 	Witnesses *Witnesses
 	// Folders are the RSE's root folders, as the listing names them. The default is the prefixes of
 	// the RSE's protocols.
@@ -52,14 +52,15 @@ type Config struct {
 	MinAge time.Duration
 	// Progress, if set, is called now and then with the current step and its number of files, one call at a time.
 	Progress func(step string, files int64)
-	// Lost gets a line for each lost file: scope, name and path, separated by tabs. Dark gets the path
-	// of each dark file, as pathLine writes it. Both are in ascending order of path.
+	// Lost gets a line for each file that is in the catalogue but missing from the storage: scope, name and path,
+	// separated by tabs. Dark gets the path of each stored file that the catalogue does not know, quoted if a
+	// script could misread it. Both are in ascending order of path.
 	Lost, Dark io.Writer
 }
 
-// Summary counts what a check has seen.
+// Summary counts the files and replicas that a comparison of an RSE's storage with the catalogue has found.
 type Summary struct {
-	// Replicas counts the available replicas in the catalogue after the listing.
+	// Replicas counts the RSE's available replicas, as the catalogue had them after the storage was listed.
 	Replicas int64 `json:"replicas"`
 	// Listed counts the listed files in the RSE's folders. Elsewhere counts those outside them.
 	Listed    int64 `json:"listed"`
@@ -73,10 +74,11 @@ type Summary struct {
 	// files whose existence the storage could not confirm or deny.
 	Unlisted int64 `json:"unlisted"`
 	Unknown  int64 `json:"unknown"`
-	// Trashed counts the files in the trash. They do not count as listed, and are never dark.
+	// Trashed counts the files in the RSE's trash folder. They are not included in Listed, and are never reported
+	// as dark (unknown to the catalogue).
 	Trashed int64 `json:"trashed,omitempty"`
-	// Foreign counts the listed files that belong to another RSE with an overlapping prefix. They
-	// are not dark.
+	// Foreign counts the stored files that belong to another RSE with an overlapping path prefix. They are not
+	// reported as dark (unknown to the catalogue).
 	Foreign int64 `json:"foreign,omitempty"`
 	// Differing counts the files whose size or checksum in the listing differs from the catalogue.
 	// Uncompared counts those with a rounded size, or with a kind of checksum that the catalogue
@@ -91,7 +93,7 @@ type Summary struct {
 // ErrConfig is returned, wrapped, by Run for incompatible settings.
 var ErrConfig = errors.New("wrong setting")
 
-// check holds the state of one call of Run.
+// check holds the state of one comparison of an RSE's storage with the catalogue.
 type check struct {
 	Config
 	ctx     context.Context // the context of Run
@@ -102,7 +104,9 @@ type check struct {
 	changed *changedFiles
 	prover  prover
 	listed  Witnesses
-	missing []*entry // unlisted files to query at the storage, in ascending order
+	// missing holds the catalogued files that the storage's listing lacks, in ascending order. The storage is asked
+	// about each of them before it counts as lost.
+	missing []*entry
 	asked   int64
 	step    string
 	files   int64 // number of files in the current step
@@ -114,8 +118,8 @@ type check struct {
 	// once a path has occurred in both.
 	listedPath, knownPath string
 	matched               bool
-	// mapping is nil unless the listing is a file. measures is set if that file has sizes or
-	// checksums.
+	// mapping translates the paths in a listing of the storage that was saved to a file earlier. It is nil if the
+	// storage is listed live. measures is set if that file has sizes or checksums.
 	mapping       *pathMapping
 	measures      bool
 	needChecksums []*entry // files whose checksums must be fetched from the catalogue
@@ -152,7 +156,7 @@ func Run(ctx context.Context, cfg Config) (Summary, error) {
 	}
 	c := &check{Config: cfg, ctx: ctx, changed: &changedFiles{}}
 	c.prover = prover{exists: cfg.Exists, healthCheck: func(ctx context.Context) error { return c.listed.checkAnyExists(ctx, cfg.Exists) }}
-	rse, err := cfg.Client.GetRSE(ctx, cfg.RSE) // also to see that it exists
+	rse, err := cfg.Client.GetRSE(ctx, cfg.RSE) // this also checks that the RSE exists
 	if err != nil {
 		return Summary{}, err
 	}
@@ -184,7 +188,8 @@ func Run(ctx context.Context, cfg Config) (Summary, error) {
 	return c.summary, err
 }
 
-// readBothSides adds the records of the storage and of the catalogue.
+// readBothSides calls add with a record for each file in the RSE's storage, and for each of its replicas in the
+// catalogue.
 func (c *check) readBothSides(ctx context.Context, add func(record) error) (err error) {
 	if c.ListingName != "" {
 		err = c.readListed(ctx, add)
@@ -262,8 +267,8 @@ func (c *check) readCatalogue(ctx context.Context, from source, name string, add
 	return err
 }
 
-// noteCatalogueRecord counts a record from the catalogue for progress reports, and uses its path to
-// detect the listing's base folder.
+// noteCatalogueRecord counts a replica from the catalogue for progress reports. It also uses the replica's path to
+// detect the folder to which the paths in the storage's listing are relative.
 func (c *check) noteCatalogueRecord(r record) {
 	path, said, _ := strings.Cut(string(r), "\x00")
 	if source(said[0]) == catalogued {
@@ -315,7 +320,8 @@ func (c *check) addStored(f storage.File, add func(record) error) (string, error
 	}
 	c.summary.Listed++
 	c.listed.add(own, c.summary.Listed)
-	isRecent := f.Modified.After(c.darkCutoff)  // a client may be about to register a recent file
+	// Do not report a recently modified file as unknown to the catalogue: a client may be about to register it.
+	isRecent := f.Modified.After(c.darkCutoff)
 	isLine := !strings.ContainsAny(own, "\r\n") // the report of uncatalogued files has one path per line
 	return relative, add(storageRecord(relative, own, !isRecent && !f.Alias && isLine))
 }
@@ -324,7 +330,8 @@ func (c *check) addStored(f storage.File, add func(record) error) (string, error
 // It avoids the first lines, which may be titles or folders.
 const exampleAfter = 10
 
-// classifyPath classifies a path as lost, dark, changed or consistent.
+// classifyPath classifies a path as lost (only in the catalogue), dark (only in the storage), changed during the
+// check, or consistent.
 func (c *check) classifyPath(e *entry) (err error) {
 	c.countFile()
 	if err := c.flushDarkBefore(e.path); err != nil {

@@ -36,14 +36,16 @@ func (d *darkPaths) add(e *entry) {
 	d.waiting, d.open = append(d.waiting, one), append(d.open, one)
 }
 
-// flushDarkBefore resolves the waiting paths that sort before path: it drops folders and writes the
-// rest as dark. If path is "", it resolves all.
+// flushDarkBefore decides about the held-back paths that sort before path, or about all if path is "". These paths
+// are in the storage but unknown to the catalogue. It drops those that are folders, and reports the rest as dark
+// files.
 func (c *check) flushDarkBefore(path string) error {
 	d := &c.dark
 	for len(d.open) > 0 {
 		last := d.open[len(d.open)-1]
 		rest, found := strings.CutPrefix(path, last.path)
-		// Keep last open: path sorts between last and the paths below last, as a.txt sorts between a and a/b.
+		// The path last may still turn out to be a folder, so do not decide yet: path sorts between last and the
+		// paths below last, as a.txt sorts between a and a/b.
 		if found && rest != "" && rest[0] < '/' {
 			break
 		}

@@ -29,7 +29,7 @@ var identityTypes = [...]string{
 	IdentitySSH: "SSH", IdentitySAML: "SAML", IdentityOIDC: "OIDC",
 }
 
-// String returns the API's name of the type.
+// String returns the name that the REST API uses for the identity type.
 func (t IdentityType) String() string { return nameAt(identityTypes[:], int(t)) }
 
 // ParseIdentityType reads the API's name of a type in any case. Any other text is CodeInvalidValue.
@@ -40,7 +40,7 @@ func ParseIdentityType(text string) (IdentityType, error) {
 	return 0, command.Errorf(command.CodeInvalidValue, "'%s' is not a type of identity", text)
 }
 
-// IdentityTypes returns the API's names of all types.
+// IdentityTypes returns the names that the REST API uses for all identity types (methods of authentication).
 func IdentityTypes() []string { return slices.Clone(identityTypes[1:]) }
 
 // asciiUpper converts only the letters a to z to upper case. Unlike strings.ToUpper, it cannot turn a non-ASCII

@@ -27,7 +27,8 @@ func checkSources(v kv.View, reports []*command.JobReport) error {
 	return nil
 }
 
-// copyCounter counts the copies that a command reports, since feature level 9.
+// copyCounter adds the file transfers that movers report in one command to the traffic statistics. It counts
+// nothing below feature level 9.
 type copyCounter struct {
 	tx      changes.Tx
 	counted map[string]bool // the keys of the requests already counted, because a command may repeat a report

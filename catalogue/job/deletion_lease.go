@@ -87,10 +87,10 @@ type deletionLease struct {
 	limit int // maximum number of jobs
 	// looks is the number of replicas that the command may still examine.
 	looks int
-	// copies finds the other copies of files.
+	// copies checks whether a file has another good replica besides the one that is to be deleted.
 	copies   did.CopySearch
 	leased   *command.Leased
-	replicas []catalogue.EditedReplica // the replicas of the leased jobs
+	replicas []catalogue.EditedReplica // the replicas whose deletion this command has leased to the mover
 	// level9 is set since feature level 9. From that level on, a file keeps its last good copy if its other copies are
 	// unreachable or damaged.
 	level9 bool
@@ -105,7 +105,7 @@ type deletionLease struct {
 	// shared holds the replicas that are removed only from the catalogue, because their stored file also belongs to
 	// another replica.
 	shared goneReplicas
-	// freed is the number of bytes that the jobs free, by RSE.
+	// freed is the number of bytes that the deletions in this lease will free, by RSE id.
 	freed map[uint32]uint64
 }
 
@@ -116,10 +116,12 @@ func deletionCursorKey(element *rse.RSE, mustGo bool) []byte {
 const (
 	// deletionLooks is the maximum number of replicas that a command examines to find deletable ones.
 	deletionLooks = 2 * maxJobs
-	// otherLooks is the maximum number of records that a command reads to check that the files it deletes have other
-	// good copies. It counts their other replicas, and the declarations that call those bad or suspicious.
+	// otherLooks is the maximum number of records that a command reads to check that the files it deletes have
+	// other good copies. These records are the files' other replicas, and the reports that declare such a replica
+	// bad or suspicious.
 	otherLooks = 10 * deletionLooks
-	// archiveLooks is the number of record reads charged to the budget for one search for a good archive that contains a file.
+	// archiveLooks is the assumed cost, in record reads, of searching for an intact archive file that contains a
+	// given file. It counts against the command's limit on reads for finding other copies (otherLooks).
 	archiveLooks = 40
 )
 
@@ -171,7 +173,8 @@ func (l *deletionLease) leaseAfter(element *rse.RSE, mustGo bool, after []byte) 
 		if err != nil {
 			return nil, err
 		}
-		if !found || !bytes.Equal(entry.Key, did.ObsoleteKey(entry.File, r.Replica)) { // this command has already leased the replica
+		// Skip an index entry that no longer matches its replica: this command has already leased that deletion.
+		if !found || !bytes.Equal(entry.Key, did.ObsoleteKey(entry.File, r.Replica)) {
 			continue
 		}
 		if _, err := l.leaseReplica(element, entry.File, r); err != nil {
@@ -248,7 +251,8 @@ func (l *deletionLease) isShared(element *rse.RSE, file kv.Ref, r catalogue.Edit
 	name, err := did.NameOf(l.v, l.names, other)
 	if err == nil && !l.shared.has(&command.Job{Scope: name.Scope, Name: name.Name, Rse: element.Name}) {
 		l.shared.add(job)
-		l.edits.SetState(r, command.StateBeingDeleted) // so that r no longer counts as a remaining copy of the file
+		// Mark the replica r, so that later checks in this command do not count it as a remaining copy of its file.
+		l.edits.SetState(r, command.StateBeingDeleted)
 	}
 	return true, err
 }
@@ -264,8 +268,8 @@ func (l *deletionLease) mustStay(file kv.Ref, r catalogue.EditedReplica) (bool, 
 	// The file has no good copy. Keep all of its replicas, because any of them may yet turn out to be intact.
 	case r.File().BadSince != 0:
 		return true, nil
-	// r may be deleted only if another good copy remains. Since feature level 10, the caller checks that separately,
-	// in chooseSurvivor.
+	// The replica r may be deleted only if its file keeps another good copy. Since feature level 10, the caller
+	// checks that itself, when it reserves that other copy (chooseSurvivor), so r is not held back here.
 	case needsCopy(r) && l.level10:
 		return false, nil
 	case needsCopy(r):

@@ -67,7 +67,7 @@ func (r *budget) addLockedAndUnlocked(locked, unlocked int64) {
 // rseQuota is an account's quota and usage at one RSE.
 type rseQuota struct {
 	budget
-	space int64 // bytes left under the RSE's own limit
+	space int64 // bytes left under the RSE's limit on the total size of all its replicas
 }
 
 // globalQuota is an account's quota over all RSEs of an expression, with these RSEs.
@@ -125,7 +125,8 @@ func (a *Allowance) newGlobalQuota(limit Global) (*globalQuota, error) {
 	return g, nil
 }
 
-// countAt adds the account's usage at an RSE to a budget, with the changes of the running command.
+// countAt adds the bytes that the account uses at the RSE with id element to the usage in r. It includes the
+// changes that the running command has made so far.
 func (a *Allowance) countAt(element uint32, r *budget) error {
 	a.cost++
 	u, err := GetUsage(a.v, a.account, element)

@@ -21,8 +21,8 @@ type Syntax struct {
 	fits func(name string) bool
 }
 
-// regexpSyntax returns a syntax that checks names with a regular expression. It is compiled on first use,
-// because compiling those of CMS would slow every start by milliseconds.
+// regexpSyntax returns a Syntax that checks names with a regular expression. The expression is compiled on first
+// use, because compiling the naming patterns of the CMS experiment would slow every start by milliseconds.
 func regexpSyntax(pattern string, longest int) Syntax {
 	compiled := sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(pattern) })
 	return Syntax{pattern, longest, func(name string) bool { return compiled().MatchString(name) }}

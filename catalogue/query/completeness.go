@@ -52,7 +52,7 @@ type missingCount struct {
 	v    kv.View
 	left int
 	d    did.DID
-	// goodAt counts the good copies by RSE.
+	// goodAt maps an RSE's id to the number of examined files that have a good replica there.
 	goodAt map[uint32]uint64
 }
 

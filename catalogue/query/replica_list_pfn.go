@@ -33,7 +33,7 @@ func (l *ReplicaList) newListedRSE(rse *rse.RSE) *listedRSE {
 	if listed.shown {
 		listed.protocols = l.q.selectProtocols(rse)
 	}
-	// Copy the query: the result is cached, and may outlive this list.
+	// Copy the query's fields for the closure below, which is cached and may outlive this replica listing.
 	q := ReplicaQuery{Schemes: slices.Clone(l.q.Schemes), Domain: l.q.Domain, Site: l.q.Site}
 	listed.archives = sync.OnceValue(func() []listedProtocol { return q.selectProtocols(rse, schemeRoot) })
 	return listed

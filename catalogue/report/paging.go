@@ -19,7 +19,7 @@ type Part struct {
 	Scope string
 	// From is the cursor at which to continue: Read.Next of the previous request, or "" for the first request.
 	From string
-	// Size is the number of collections to read, up to MaxPart.
+	// Size is the number of datasets and containers that one request of the report reads, at most MaxPart.
 	Size int
 }
 
@@ -75,8 +75,8 @@ func (p Part) visitDatasets(v kv.View, visit func(ref kv.Ref, d *did.DID) (more 
 	return read, err
 }
 
-// visitDatasetsUnindexed implements visitDatasets without the index of collections. It skips from one
-// collection to the next in kv.TableAttachment.
+// visitDatasetsUnindexed calls visit for each non-empty dataset in the range that p selects, without using the
+// index of collections. It finds them by skipping from one parent to the next in the table of attachments.
 func (p Part) visitDatasetsUnindexed(v kv.View, visit func(ref kv.Ref, d *did.DID) (more bool, err error)) (read Read, err error) {
 	low, end, err := p.keyRange(v, kv.TableAttachment)
 	if err != nil {

@@ -98,7 +98,7 @@ func (r *RSE) findHostless(v kv.View, key Protocol) (i int, found bool, err erro
 	return i, found, err
 }
 
-// changeProtocol changes the protocol with an index.
+// changeProtocol applies the settings s to r.Protocols[i], and validates the result.
 func (r *RSE) changeProtocol(v kv.View, i int, s *command.ProtocolSettings) error {
 	p := r.Protocols[i]
 	if err := p.applySettings(s); err != nil {

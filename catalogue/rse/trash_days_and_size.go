@@ -42,7 +42,7 @@ func checkTrashDays(v kv.View, key, value string) error {
 	return command.Errorf(command.CodeInvalidValue, "%s is '%.64s', and must be a number from 0 to %d; 0 turns the trash off", key, value, maxTrashDays)
 }
 
-// TrashSize counts the entries in the trash of an RSE.
+// TrashSize counts the files and bytes in an RSE's trash, where deleted files stay until they are purged.
 type TrashSize struct {
 	Files, Bytes uint64
 	// Purging is the part of Bytes that movers are due to delete now.

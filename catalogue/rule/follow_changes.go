@@ -32,7 +32,8 @@ func Follow(tx changes.Tx, at kv.Stamp) error {
 	if err != nil {
 		return err
 	}
-	// Lock counters depend on replica states, so handle all state changes first.
+	// A rule counts its locks by the state of their replicas, so handle all changes of replica states before the
+	// command's other events.
 	var bad, supplied []kv.Ref
 	for i := range followed {
 		e := &followed[i]

@@ -5,8 +5,8 @@ import "github.com/dapple-catalogue/dapple/catalogue/kv"
 // QueueState describes the progress of the copies to an RSE.
 type QueueState struct {
 	Counts
-	// ReadySince is the log time in microseconds since which the longest-waiting copy has been ready for a lease.
-	// It is 0 if no copy waits for a mover.
+	// ReadySince is the time since which the longest-waiting transfer to the RSE has been ready for a mover to
+	// take, as a Raft log timestamp in microseconds. It is 0 if no transfer waits for a mover.
 	ReadySince int64
 	// Copied and Failures are the totals of all successful and failed attempts since feature level 9.
 	Copied, Failures Totals

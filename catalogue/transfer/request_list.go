@@ -30,7 +30,8 @@ func Leased(v kv.View, at func(rse uint32) bool) iter.Seq2[*Request, error] {
 	})
 }
 
-// leasedUnsorted yields the requests that were leased before feature level 9.
+// leasedUnsorted yields the transfer requests that movers leased before feature level 9. These share their RSE's
+// queue with the requests that still wait for a mover.
 func leasedUnsorted(v kv.View, at func(rse uint32) bool, now int64, yield func(*Request) bool) (more bool, err error) {
 	low := []byte{kv.TableTransferCount}
 	var elements []uint32

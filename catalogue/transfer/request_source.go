@@ -39,7 +39,7 @@ func (r *Request) Targets(v kv.View, element *rse.RSE, job *command.Job, replica
 	return mover.PFNs(element, operations.Write, job, replica), err
 }
 
-// Nearest returns the number of the RSE that Sources names first, or 0 if there is none.
+// Nearest returns the id of the preferred source RSE for this transfer request, or 0 if the file has no source.
 func (r *Request) Nearest(v kv.View, file *did.DID) (uint32, error) {
 	route, err := r.Route(v, file, nil)
 	if err != nil || len(route.from) == 0 {

@@ -33,7 +33,7 @@ type Traffic struct {
 
 // TrafficWeek holds the totals copied in one week.
 type TrafficWeek struct {
-	// Start is its Monday, 0:00 UTC, in microseconds.
+	// Start is the beginning of the week (Monday, 0:00 UTC), in microseconds since 1970.
 	Start int64
 	rse.Tally
 }
@@ -49,7 +49,7 @@ type TrafficHour struct {
 // Failures counts failures by command.FailureCause.
 type Failures [command.FailureCauses]uint64
 
-// Add adds other failures.
+// Add adds the counts of failed transfers in other to f, cause by cause.
 func (f *Failures) Add(other *Failures) {
 	for cause, n := range other {
 		f[cause] += n
@@ -77,7 +77,7 @@ func (f *Failures) read(r *kv.RecordReader) {
 	}
 }
 
-// Day sums the transfers between two RSEs in the last TrafficHours.
+// Day sums the transfers between two RSEs in the last 24 hours (TrafficHours).
 type Day struct {
 	Link
 	Copied rse.Tally
@@ -118,8 +118,8 @@ func trafficKey(link Link) []byte {
 	return kv.AppendID(kv.IDKey(kv.TableTraffic, link.Source), link.Destination)
 }
 
-// AppendTraffic appends the record of the traffic between two RSEs, which ParseTraffic reads. It begins with the latest
-// hour, for LastDays.
+// AppendTraffic appends the stored encoding of the transfer history between two RSEs to b. The latest hour comes
+// first, so that a reader of recent traffic can stop decoding early.
 func AppendTraffic(b []byte, t *Traffic) []byte {
 	b = binary.AppendUvarint(append(b, trafficFormat), uint64(len(t.Hours)))
 	for _, h := range slices.Backward(t.Hours) {
@@ -168,8 +168,8 @@ func AllTraffic(v kv.View) iter.Seq2[*Traffic, error] {
 	return kv.Records(v, low, kv.PrefixEnd(low), ParseTraffic)
 }
 
-// TrafficChanges collects the copies and failures that a command reports, so that each record is read and written once.
-// The zero value is ready to use.
+// TrafficChanges collects the successful and failed transfers that a command reports, so that the stored statistics
+// of each pair of RSEs are read and written only once. The zero value is ready to use.
 type TrafficChanges struct{ tries []linkTries }
 
 // linkTries holds the copies and failures that one command reports for a link.

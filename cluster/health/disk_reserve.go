@@ -34,7 +34,7 @@ type Reserve struct {
 	mu     sync.Mutex
 	off    bool      // set if the file system cannot preallocate space, so there is no reserve
 	next   time.Time // earliest time for the next attempt to create the file
-	logged string    // the last message of logOnce
+	logged string    // the last message logged about the reserve, kept to suppress repeats
 
 	allocate func(*os.File, int64) error // tests replace it
 }
@@ -129,8 +129,8 @@ func (r *Reserve) createFile(size uint64) error {
 	return errors.Join(err, os.Truncate(r.path, before.Size()))
 }
 
-// isUnsupported reports whether an error means that no reserve is possible: the file system cannot allocate
-// space, or has a quota.
+// isUnsupported reports whether an error means that disk space cannot be reserved with a preallocated file: the
+// file system does not support preallocation, or a disk quota is exceeded.
 func isUnsupported(err error) bool {
 	return errors.Is(err, errors.ErrUnsupported) || errors.Is(err, unix.EDQUOT)
 }

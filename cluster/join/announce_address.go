@@ -57,8 +57,8 @@ func (j *Joiner) announceOnce() bool {
 		return err == nil
 	}
 	for _, address := range j.peerAddresses(v) {
-		// v.Epoch cancels the call when the leader changes. Otherwise the call could keep waiting at an address
-		// that its member no longer uses.
+		// The context v.Epoch ends when the leader changes, which cancels this call. Otherwise the call could keep
+		// waiting for a response from an address that the other member no longer uses.
 		a, err := j.askJoin(v.Epoch, address, true)
 		if err != nil {
 			j.Log.Debug("address not announced", "to", address, "error", err)

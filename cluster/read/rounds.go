@@ -14,7 +14,7 @@ type rounds struct {
 	mu sync.Mutex
 	// next is the read-index request that new callers join until it is sent, or nil if no caller waits for one.
 	next *round
-	// wake tells the goroutine in run that next is waiting to be sent.
+	// wake signals the sending goroutine (rounds.run) that a read-index request is waiting to be sent.
 	wake chan struct{}
 }
 
@@ -29,7 +29,8 @@ type round struct {
 // newRounds returns a batcher of read-index requests. It sends none until its method run is called.
 func newRounds() *rounds { return &rounds{wake: make(chan struct{}, 1)} }
 
-// addCaller adds a caller to the next round, which it creates if necessary, and returns that round.
+// addCaller adds a caller to the next round, a read-index request that callers share and that has not been sent
+// yet. It creates that round if necessary, and returns it.
 func (r *rounds) addCaller() *round {
 	r.mu.Lock()
 	defer r.mu.Unlock()

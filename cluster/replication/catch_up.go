@@ -52,8 +52,8 @@ func (known *Peer) recordAccepted(q *raft.AppendEntriesRequest) {
 	}
 }
 
-// NeededFrom returns the first entry that a member needs to catch up from a snapshot of this term,
-// or 0 for none. If the log loses that entry, the member needs another snapshot.
+// NeededFrom returns the lowest log index that any member still needs to catch up after a snapshot sent in the
+// given Raft term, or 0 if there is none. If the log drops that entry, the member needs another snapshot.
 func (p *Progress) NeededFrom(term uint64) (index uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -119,7 +119,8 @@ func (p *Progress) changePeer(id raft.ServerID, change func(*Peer)) {
 	change(p.peerLocked(id))
 }
 
-// Ended records the outcome of a request. If it has succeeded, the peer has reached the mark m.
+// Ended records a peer's response to a replication request. If the request has succeeded, the peer has the log up
+// to the position m.
 func (p *Progress) Ended(id raft.ServerID, m Mark, succeeded bool) {
 	p.changePeer(id, func(known *Peer) { known.recordOutcome(m, succeeded) })
 }

@@ -28,7 +28,8 @@ const (
 
 // diskRefusal holds the leader's refusal of writes while the voters lack disk space.
 type diskRefusal struct {
-	// refusal is the result for commands that need space, or nil if there is enough. Every command loads it.
+	// refusal is the error result that the leader returns for commands that need disk space, or nil while there is
+	// enough space. It is atomic because it is read for every command.
 	refusal atomic.Pointer[command.Result]
 	mu      sync.Mutex // serialises checkDisks
 	low     time.Time  // since when this leader's own disk has been low; zero while it is not

@@ -158,9 +158,10 @@ type PollMessage struct {
 	// Disk is the member's complete health report, not only the state of its disk. Members of
 	// earlier versions omit it.
 	Disk health.Report `json:"disk,omitzero"`
-	// Stays is the reason why the member must stay a learner, or empty if it may vote.
+	// Stays is the reason why the member must stay a non-voting member (learner), or empty if it may vote.
 	Stays string `json:"stays,omitempty"`
-	Clock int64  `json:"clock,omitempty"` // in microseconds since 1970; members of earlier versions do not send it
+	// Clock is the time on the member's clock, in microseconds since 1970. Members of earlier versions omit it.
+	Clock int64 `json:"clock,omitempty"`
 	// Leader is the server id of the leader of Term, if the member is that leader or has just heard from it.
 	// Members of earlier versions send neither Leader nor Term.
 	Leader string `json:"leader,omitempty"`

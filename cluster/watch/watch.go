@@ -50,7 +50,7 @@ type Term struct {
 	began time.Time
 	// surveyed is the time at which the voters last reported which members they can connect to.
 	surveyed time.Time
-	polled   bool // all members have been polled once
+	polled   bool // set once the leader has polled every member's health in this term
 }
 
 // termNotes holds the state that a leader keeps from one check to the next.

@@ -11,7 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// traceparent is the name of the W3C Trace Context header, whose values MethodTraced carries.
+// traceparent is the name of the W3C Trace Context header. A node sends its value along with each traced command
+// that it forwards to the leader.
 const traceparent = "traceparent"
 
 // traceparentsOf returns the traceparent of each proposal's current stage, or "" for a proposal that is not
@@ -43,8 +44,8 @@ func withTraceparent(ctx context.Context, parent string) context.Context {
 	return propagation.TraceContext{}.Extract(ctx, propagation.MapCarrier{traceparent: parent})
 }
 
-// encodeTraced returns the body of a call that forwards commands of which some are traced: for each
-// command its traceparent after its length, and then the body that EncodeCommands returned.
+// encodeTraced returns the body of a call that forwards commands with their W3C traceparent values. The body holds
+// the number of commands, a length-prefixed traceparent for each, and then the encoded commands.
 func encodeTraced(parents []string, commands []byte) []byte {
 	b := make([]byte, 0, len(commands)+len(parents)*64)
 	b = binary.AppendUvarint(b, uint64(len(parents)))
@@ -54,7 +55,8 @@ func encodeTraced(parents []string, commands []byte) []byte {
 	return append(b, commands...)
 }
 
-// decodeTraced decodes the result of encodeTraced, or returns an error if it is malformed.
+// decodeTraced decodes the body of a call that forwards commands with their W3C traceparent values. It returns an
+// error if the body is malformed.
 func decodeTraced(b []byte) (commands []command.Command, parents []string, err error) {
 	count, b, err := parseCount(b)
 	if err != nil {

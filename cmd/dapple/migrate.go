@@ -31,7 +31,8 @@ type migrateCmd struct {
 	JSON            bool     `name:"json" help:"Print JSON: one object per difference, then the report."`
 }
 
-// Run copies and compares. Any difference that is left at the end is a failure.
+// Run copies the source server's catalogue into the cluster, and compares the two catalogues. It fails if they
+// still differ at the end.
 func (m *migrateCmd) Run(ctx context.Context, s *cli.Streams) error {
 	connect, err := m.Source.newConnector(m.Rate, m.Clients)
 	if err != nil {

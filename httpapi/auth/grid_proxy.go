@@ -37,7 +37,8 @@ func checkProxy(chain []*x509.Certificate, now time.Time) error {
 	return nil
 }
 
-// extendsName reports whether a proxy's subject is its signer's subject plus one part.
+// extendsName reports whether the subject of an X.509 proxy certificate is its signer's subject followed by exactly
+// one more name component.
 func extendsName(proxy, signer *x509.Certificate) bool {
 	var long, short pkix.RDNSequence
 	if _, err := asn1.Unmarshal(proxy.RawSubject, &long); err != nil {

@@ -46,8 +46,8 @@ func (s *Service) identifyUser(req *edge.Request, login *oidcLogin) error {
 	if nonceOf(client.browserSecret(req)) != login.Nonce {
 		return errOtherBrowser()
 	}
-	// Prevent a mix-up attack: a malicious issuer could redirect the browser to another issuer and then
-	// receive that issuer's code.
+	// Prevent an OAuth mix-up attack: a malicious OIDC issuer could redirect the browser to another issuer, and
+	// then receive the authorization code that the other issuer grants.
 	if answers := req.Query("iss"); answers != "" && answers != client.issuer.url {
 		return errCannotAuthenticate("the response is from another issuer, %.256s; begin again", answers)
 	}
@@ -153,7 +153,8 @@ func (s *Service) storeOnce(req *edge.Request, key []byte, text string) error {
 	return err
 }
 
-// loadStored returns the text that storeOnce has stored under a key, or false if this node has none.
+// loadStored returns the temporary, replicated text that an OIDC login has stored under a key, or false if this
+// node has none.
 func (s *Service) loadStored(key []byte) (text string, found bool, err error) {
 	v, err := s.node.Reader().View()
 	if err != nil {

@@ -15,7 +15,7 @@ type bodyProgress struct {
 	stall, timeout time.Duration
 	begin          time.Time
 	window         time.Time // start of the current measurement of the rate
-	bytesBefore    int       // bytes received before the window
+	bytesBefore    int       // body bytes received before the current measurement of the rate began
 }
 
 func newBodyProgress(limits Limits) bodyProgress {

@@ -59,7 +59,7 @@ func TooOften(by Limit, after time.Duration, format string, args ...any) error {
 // Error implements error.
 func (e *LimitError) Error() string { return e.cause.Error() }
 
-// Unwrap returns the command.Error that has the code.
+// Unwrap returns the underlying command.Error, whose code is CodeOverloaded.
 func (e *LimitError) Unwrap() error { return e.cause }
 
 // retryAfter returns the value of the header Retry-After.

@@ -55,8 +55,8 @@ const (
 	maxCachedHosts = 100_000
 )
 
-// OpenPlaces opens a database. The file stays mapped into memory: replace it by another file, but
-// do not write to it.
+// OpenPlaces opens a GeoIP database. The file stays mapped into memory: replace it by another file, but do not
+// write to it.
 func OpenPlaces(path string) (*Places, error) {
 	db, err := maxminddb.Open(path)
 	if err != nil {

@@ -102,7 +102,8 @@ func (o *Operator) showDigest(req *edge.Request) {
 	ctx, cancel := context.WithTimeout(req.Context(), req.Limits().Stall)
 	defer cancel()
 	digest, err := o.StateDigest(ctx, index)
-	// Tell the client to retry with the index, because a request without it would start a new digest.
+	// The state hash for this log index is not ready yet. Tell the client to retry with the index, because a
+	// request without it would start computing a new hash.
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = command.Errorf(command.CodeDeadline, "the digest is not ready yet: ask again with ?index=%d", index)
 	}

@@ -28,7 +28,7 @@ func AppendJSONString(b []byte, s string) []byte {
 			b = append(append(b, s[start:i]...), `\ufffd`...)
 			start = i + size
 		case r == '\u2028' || r == '\u2029':
-			// Some JavaScript parsers treat these as line ends.
+			// Escape U+2028 and U+2029, because some JavaScript parsers treat them as line ends.
 			b = append(append(b, s[start:i]...), `\u202`...)
 			b = append(b, hexDigits[r&0xf])
 			start = i + size

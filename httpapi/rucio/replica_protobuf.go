@@ -15,7 +15,8 @@ const (
 
 // ProtobufEncoder writes files with their replicas as length-prefixed Protocol Buffers messages.
 type ProtobufEncoder struct {
-	// Limit is the number of a file's PFNs that get a priority, -1 for all.
+	// Limit is the number of a file's PFNs that are ranked by preference with priorities from 1, or -1 for all. The
+	// other PFNs get priority 0.
 	Limit int
 	// Versions and Times add the version and the update time of each replica.
 	Versions, Times bool

@@ -68,14 +68,15 @@ type linkMetrics struct {
 // linkReader finds the links that a request asks for.
 type linkReader struct {
 	v state.View
-	// source and destination are the numbers of RSEs, or 0 for all.
+	// source and destination are the ids of the RSEs at the two ends of the wanted links. 0 matches any RSE.
 	source, destination uint32
 	activity            string
 	// group is an RSE attribute, or "". If it is set, links are summed by the values that their RSEs have for it.
 	group string
 }
 
-// maxLinkGroups is the maximum number of pairs of groups in a response, since they are summed up in memory.
+// maxLinkGroups limits a response that groups RSEs by an attribute: it is the maximum number of pairs of a source
+// group and a destination group. The transfer metrics of each pair are summed in memory.
 const maxLinkGroups = 100_000
 
 // eachLink calls yield for the links that a request asks for.
@@ -112,7 +113,7 @@ func eachLink(req *edge.Request, v state.View, yield func(l *linkMetrics) error)
 	return nil
 }
 
-// wantedRSE returns the number of an RSE, or 0 for "".
+// wantedRSE returns the id of the named RSE, or 0 if name is "".
 func wantedRSE(v kv.View, name string) (uint32, error) {
 	if name == "" {
 		return 0, nil

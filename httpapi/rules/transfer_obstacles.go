@@ -16,7 +16,7 @@ import (
 type obstacles struct {
 	v      state.View
 	names  *rule.Names
-	movers *transfer.Obstacles // nil until it is needed
+	movers *transfer.Obstacles // finds why no mover can make a copy; created on first use
 }
 
 // ofRequest returns why no mover can make a requested copy, or "" if a mover is making it or could make it.

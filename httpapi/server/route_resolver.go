@@ -104,7 +104,8 @@ func compareTemplates(a, b *pathTemplate) int {
 			return 1
 		}
 	}
-	// Templates of different lengths never match the same path here. Compare them only to make the order total.
+	// The templates that reach this line can match the same path only if they have equally many segments. Compare
+	// their lengths only to make the sort order total.
 	return len(a.segments) - len(b.segments)
 }
 

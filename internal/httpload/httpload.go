@@ -19,7 +19,7 @@ import (
 
 const (
 	progressInterval = 200 * time.Millisecond
-	drainTimeout     = responseTimeout // for the requests still in flight at the end of a run
+	drainTimeout     = responseTimeout // how long to wait for requests in flight at the end of a run
 )
 
 // Request is one request. The client's next request reuses the buffers Path and Body.
@@ -58,7 +58,8 @@ type Client struct {
 
 // Load says for how long and how fast to send.
 type Load struct {
-	// Warmup runs before Duration and is not reported.
+	// Duration is the length of the measured run. Warmup is a period of load before it, whose results are not
+	// reported.
 	Duration, Warmup time.Duration
 	// Requests ends the run after this many requests, including those of the warm-up. 0 means no limit.
 	Requests int64

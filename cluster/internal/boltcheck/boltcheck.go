@@ -77,7 +77,7 @@ type file struct {
 // meta holds the contents of the newer of the two meta pages.
 type meta struct {
 	pageSize                       uint32
-	root, freelist, pages, version uint64 // version is the number of the transaction
+	root, freelist, pages, version uint64 // version is the id of the bbolt transaction that wrote this meta page
 }
 
 func verifyFile(r io.ReaderAt, size int64, buckets ...string) error {
@@ -132,7 +132,8 @@ func readMeta(r io.ReaderAt, id uint64, offset, size int64) (meta, error) {
 	return read, nil
 }
 
-// readPage reads a page with its overflow, which must be of one of the types and is read only once.
+// readPage reads a bbolt page together with its overflow pages. It returns an error if the page's type is not in
+// the bit mask types, or if the page was read before.
 func (f *file) readPage(id uint64, types uint16) (content []byte, kind uint16, count int, err error) {
 	if id < 2 || id >= f.pages {
 		return nil, 0, 0, newDamageError("page %d is out of bounds", id)
@@ -211,7 +212,8 @@ func (f *file) verifyElements(id uint64, content []byte, kind uint16, count int,
 	return nil
 }
 
-// hasElements reports whether the number of elements fits their layout: the first key follows the last element.
+// hasElements reports whether a bbolt page really has count elements. The fixed-size element headers come first in
+// a page, so the first key must start right after the last of them.
 func hasElements(content []byte, kind uint16, count int) bool {
 	if len(content) < headerBytes+elementBytes {
 		return count == 0

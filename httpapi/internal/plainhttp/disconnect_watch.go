@@ -20,7 +20,9 @@ type disconnectWatch struct {
 	mu   sync.Mutex
 	over bool
 
-	spare  [1]byte // receives a byte that arrives while the buffer is full
+	// spare receives the first byte of the client's next request, if it arrives while the connection's read buffer
+	// is full.
+	spare  [1]byte
 	spared bool
 }
 

@@ -41,15 +41,17 @@ type Plan struct {
 	// Folders are the usable folders of the files' RSEs, and Unreached says for each other folder why it is not usable, by RSE.
 	Folders   []string
 	Unreached map[string]error
-	// HasTrash has the RSEs whose copies would stay in a trash.
+	// HasTrash holds the RSEs at which a deleted file would be kept in a trash folder, from which it can be
+	// restored.
 	HasTrash map[string]bool
 
 	places map[string]*locations.Place
-	// copies and originals list the files by RSE: originals for folders that were catalogued in place, and copies
-	// for all other RSEs. members lists the files by dataset.
+	// originals lists the files by RSE, for RSEs that are a user's existing folder whose files were registered
+	// where they lie. copies does the same for all other RSEs. members lists the files by dataset.
 	copies, originals map[string][]client.DIDName
 	members           map[client.DIDName][]client.DIDName
-	// rules are the rules directly on the files. closed names one of their datasets that is closed, or is "".
+	// rules are the replication rules set on the files themselves, not on their collections. closed names a closed
+	// dataset that contains one of the files, or is "".
 	rules  []client.Rule
 	closed string
 }
@@ -57,22 +59,25 @@ type Plan struct {
 // NameOf returns the DID of a listed file.
 func NameOf(f *client.Replicas) client.DIDName { return client.DIDName{Scope: f.Scope, Name: f.Name} }
 
-// IsInPlace reports whether an RSE of the files is a folder that was catalogued in place.
+// IsInPlace reports whether the RSE holds originals of the plan's files: it is a user's existing folder, whose
+// files were registered where they lie instead of being copied.
 func (p *Plan) IsInPlace(rse string) bool { return p.originals[rse] != nil }
 
-// Refusal returns an error that has the exit code of a conflict.
+// Refusal returns an error which says that nothing was changed, and why. The command line exits with its exit code
+// for conflicts on this error.
 func Refusal(format string, args ...any) error {
 	return newRefusal(&client.Error{Status: http.StatusConflict}, fmt.Sprintf(format, args...))
 }
 
-// newRefusal returns kind with a message that gives the cause. It wraps kind, so that the command line prints only
-// that message.
+// newRefusal sets the message of the API error kind to say that nothing was changed because of cause. It returns
+// kind wrapped, because the command line then prints only that message.
 func newRefusal(kind *client.Error, cause string) error {
 	kind.Message = "nothing was changed, because " + cause
 	return fmt.Errorf("%w", kind)
 }
 
-// Locate returns a plan that knows only the replicas of some files, and which of them this host can reach.
+// Locate returns a partial Plan without datasets and rules. It holds only the replicas of the files, and which of
+// these this host can reach.
 func (h Host) Locate(ctx context.Context, files []client.DIDName) (*Plan, error) {
 	p := &Plan{Host: h, Unreached: map[string]error{}, HasTrash: map[string]bool{}, places: map[string]*locations.Place{}}
 	p.copies, p.originals = map[string][]client.DIDName{}, map[string][]client.DIDName{}
@@ -151,7 +156,8 @@ func (h Host) Prepare(ctx context.Context, files []client.DIDName) (*Plan, error
 }
 
 func (p *Plan) checkAllowed(ctx context.Context) error {
-	// Only administrators may read the status. By default, the permissions below refuse all other accounts.
+	// Check the cluster's feature level, but ignore errors: only administrators may read the cluster status. By
+	// default, the permission checks below refuse all other accounts anyway.
 	if status, err := p.API.ClusterStatus(ctx); err == nil && status.FeatureLevel < neededLevel {
 		return Refusal("this needs feature level %d, and the cluster has %d: finish the upgrade of all nodes", neededLevel, status.FeatureLevel)
 	}
@@ -193,15 +199,15 @@ func (p *Plan) checkAllowed(ctx context.Context) error {
 	return nil
 }
 
-// PrepareReplacement returns the plan for Withdraw or Replace. Besides the checks of Prepare, it returns an error
-// if the old copies could not be moved to the trash now.
+// PrepareReplacement returns the plan for replacing the content of files (Plan.Withdraw or Plan.Replace). It
+// returns an error if the catalogue would refuse a step, or if the old copies could not be moved to the trash now.
 func (h Host) PrepareReplacement(ctx context.Context, files []client.DIDName) (*Plan, error) {
 	p, err := h.Prepare(ctx, files)
 	if err != nil {
 		return nil, err
 	}
-	// A replacement needs an administrator. So does reading the cluster status, which therefore serves as the
-	// test.
+	// Only an administrator may replace a file's content. Test for that by reading the cluster status, which also
+	// needs an administrator.
 	if _, err := h.API.ClusterStatus(ctx); errors.Is(err, client.ErrDenied) && len(files) > 0 {
 		return nil, newRefusal(&client.Error{Status: http.StatusUnauthorized, Class: "AccessDenied"}, "only an administrator may replace the content of a file")
 	}

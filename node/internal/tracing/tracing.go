@@ -81,7 +81,7 @@ func (t *Tracing) Tracer() trace.Tracer {
 	return t.provider.Tracer("github.com/dapple-catalogue/dapple")
 }
 
-// Collector returns the metrics of the spans.
+// Collector returns the Prometheus metrics about the export of trace spans.
 func (t *Tracing) Collector() prometheus.Collector { return t.outbox.spans }
 
 // Close sends the spans that wait, for at most two seconds. Spans that end afterwards are lost.

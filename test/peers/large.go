@@ -111,7 +111,12 @@ func (w workload) runAs(ctx context.Context, c *client.Client, n *nodes, d time.
 }
 
 func loadLarge(ctx context.Context, c *client.Client, files int) error {
-	err, on := c.AddScope(ctx, "root", "bench"), client.Priorities{Read: 1, Write: 1, Delete: 1}
+	return errors.Join(c.AddScope(ctx, "root", "bench"), addLargeFiles(ctx, c, files))
+}
+
+// addLargeFiles adds the RSEs of lookupLarge, and registers each file at two of them. The scope must exist.
+func addLargeFiles(ctx context.Context, c *client.Client, files int) (err error) {
+	on := client.Priorities{Read: 1, Write: 1, Delete: 1}
 	for i := 0; i < largeRSEs && err == nil; i++ {
 		err = errors.Join(c.AddRSE(ctx, largeRSE(i), client.RSESettings{}), c.AddProtocol(ctx, largeRSE(i), client.Protocol{
 			Scheme: "davs", Hostname: fmt.Sprintf("se%d.example.org", i), Port: 443, Prefix: "/data/", Impl: "rucio.rse.protocols.gfal.Default", WAN: on,

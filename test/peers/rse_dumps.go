@@ -98,7 +98,9 @@ func (t dumpTimer) measureDapple(ctx context.Context, n *nodes) error {
 		return err
 	}
 	defer c.Close()
-	err = loadLarge(ctx, c, t.files)
+	// Fill the dumped RSEs first. Otherwise their files would be the last ones written, and lie side by side in the
+	// store's newest tables, which makes a dump of scattered files twice as fast as in a catalogue that has aged.
+	err = c.AddScope(ctx, "root", "bench")
 	for _, r := range dumpedRSEs(t.files) {
 		err = errors.Join(err, c.AddRSE(ctx, r.name, client.RSESettings{}))
 		for numbers := range slices.Chunk(r.files(t.files), largeDataset) {
@@ -111,7 +113,7 @@ func (t dumpTimer) measureDapple(ctx context.Context, n *nodes) error {
 			}
 		}
 	}
-	if err := errors.Join(err, n.awaitIdle(ctx, t.idle)); err != nil {
+	if err := errors.Join(err, addLargeFiles(ctx, c, t.files), n.awaitIdle(ctx, t.idle)); err != nil {
 		return err
 	}
 	return t.timeDumps("dapple", func(rse string, to io.Writer) error {

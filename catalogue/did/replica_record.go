@@ -33,7 +33,7 @@ type Replica struct {
 	// Leased is set from the time that a mover leases the replica's deletion until it reports, since feature level 9.
 	// Tombstone then holds the end of the lease. Leased is stored only in the state BEING_DELETED.
 	Leased bool
-	// Unproven is set if the replica was UNAVAILABLE when its deletion was first leased, since feature level 9. The file at
+	// Unproven is set if the replica was UNAVAILABLE or BAD when its deletion was first leased, since feature level 9. The file at
 	// its path may then belong to another replica, because no copy is known to have arrived there. Unproven is stored
 	// only in the state BEING_DELETED.
 	Unproven bool

@@ -162,7 +162,7 @@ func (r *sheetReader) startElement(parent string, e *xml.StartElement) (err erro
 }
 
 func (r *sheetReader) addText(parent, name string, text []byte) error {
-	// Skip the value element of an inline string: some programs write a second copy of the text there.
+	// Skip the value element of an inline string: some programs repeat the text there.
 	if name == "v" && r.kind == "inlineStr" {
 		return nil
 	}

@@ -45,7 +45,8 @@ func (a *attacher) queueReplicas(rse string, children []*command.Child) {
 	}
 }
 
-// addFile records a file. If the file is named again, it fills in a missing size.
+// addFile adds a dataset's child to the files to register at the RSE. If the request has already named that file
+// without a size, addFile fills in the size.
 func (r *filesAtRSE) addFile(name did.FullName, child *command.Child) {
 	file := child.GetFile()
 	// Clients always send the child's file details. If they are missing, use empty ones, which validation later
@@ -65,8 +66,8 @@ func (r *filesAtRSE) addFile(name did.FullName, child *command.Child) {
 	}
 }
 
-// planReplicas checks the files that queueReplicas has recorded. Below feature level 8, every file needs its size and can
-// be registered at only one RSE.
+// planReplicas validates the replicas that an attach command registers for the files that it attaches. Below
+// feature level 8, the request must give each file's size, and may register a file at only one RSE.
 func (a *attacher) planReplicas() error {
 	if len(a.rses) == 0 {
 		return nil

@@ -13,7 +13,7 @@ import (
 )
 
 // planChecksumCorrection plans the correction of a file's checksums if an administrator sets the metadata keys
-// adler32 or md5, since feature level 11. It returns the remaining metadata to set. For any other account it
+// adler32 or md5. It returns the remaining metadata to set. For any other account, or below feature level 11, it
 // returns set unchanged, so the two keys are refused later as reserved.
 func (c *didChanges) planChecksumCorrection(d *changedDID, set map[string]string) (rest map[string]string, err error) {
 	if cmp.Or(set["adler32"], set["md5"]) == "" || d.did.Type != command.TypeFile {

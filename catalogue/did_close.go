@@ -8,7 +8,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// SetDIDStatus executes command.SetDIDStatus: it opens or closes a collection. Closing stores the current totals.
+// SetDIDStatus executes command.SetDIDStatus: it opens or closes a collection. Closing stores the collection's
+// current length and total size.
 func SetDIDStatus(tx changes.Tx, at kv.Stamp, c *command.SetDIDStatus) ([]byte, error) {
 	action := account.ActionCloseDID
 	if c.Open {
@@ -38,8 +39,8 @@ func SetDIDStatus(tx changes.Tx, at kv.Stamp, c *command.SetDIDStatus) ([]byte, 
 	return nil, nil
 }
 
-// closeDID stores the totals of a collection. Since feature level 8 the totals of a container stay unknown if
-// summing them would exceed the work limit.
+// closeDID closes a collection, and stores its length and total size. Since feature level 8, both stay unknown for
+// a container if summing them would exceed the limit on the work of one command.
 func closeDID(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID) error {
 	work, err := did.NewWorkLimit(tx)
 	if err != nil {

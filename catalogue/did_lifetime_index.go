@@ -11,9 +11,10 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// A lifetime is stored as the time at which the DID expires, in its metadata. Since feature level 8
-// there is an index of these times, and the leader proposes commands that remove expired DIDs. The
-// log time decides, because apply has no clock.
+// A lifetime is stored as the time at which the DID expires, in its metadata. Since feature level 8 there is an
+// index of these times, and the leader proposes commands that remove expired DIDs. Expiry is judged by the
+// timestamp of the command's Raft log entry, because all nodes must reach the same result whatever their clocks
+// say.
 
 // LifetimeWork says which maintenance commands the leader must propose: to backfill indexes (Index), to remove
 // expired DIDs (Expire), to delete the data saved for restoring them once it is too old (Forget), and to mark

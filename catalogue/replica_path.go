@@ -27,7 +27,7 @@ type pathCheck struct {
 	scopeSchema *names.Schema
 }
 
-// schemaIn returns the syntax of new names in a scope.
+// schemaIn returns the name schema of a scope: the rules that the names of new DIDs in it must satisfy.
 func (c *pathCheck) schemaIn(v kv.View, scope string) (*names.Schema, error) {
 	if c.scopeSchema == nil || scope != c.lastScope {
 		schema, err := account.SchemaIn(v, c.schema, scope)
@@ -125,8 +125,8 @@ func (c *pathCheck) releasePath(ref kv.Ref, path string) {
 	}
 }
 
-// attachedFiles describes files that are registered at an RSE because they are attached to a dataset. nil
-// stands for a plain registration.
+// attachedFiles holds extra details for a command that attaches files to a dataset and also registers their
+// replicas at an RSE. It is nil for a command that only registers replicas.
 type attachedFiles struct {
 	// sizeless says for each file of the command whether its size is missing.
 	sizeless []bool

@@ -11,8 +11,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// explainRefusal adds the cause to a refused registration, since feature level 10, if the account has a quota at the
-// RSE and lacks only free quota or ownership of a scope. Other refusals keep the text that Rucio has.
+// explainRefusal adds the cause to the error that denies an account the registration of replicas. It does so if
+// the account has a quota at the RSE, and either has too little of it left or does not own a file's scope. Other
+// refusals, and all below feature level 10, keep Rucio's error text.
 func (n *newReplicas) explainRefusal(v kv.View, issuer string, refusal error) error {
 	if explains, err := kv.Reached(v, kv.Level10); err != nil || !explains {
 		return cmp.Or(err, refusal)

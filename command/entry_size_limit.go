@@ -14,7 +14,7 @@ const (
 	MaxDecoded = 80 << 20
 )
 
-// MaxIssuer is the longest name of an issuer in bytes.
+// MaxIssuer is the maximum length, in bytes, of the name of the account that issues a command.
 const MaxIssuer = 1 << 10
 
 // checkDecodedSize returns an upper bound of the size of an entry with these commands before compression, in bytes.

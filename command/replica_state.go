@@ -50,7 +50,7 @@ func ParseReplicaState(text string) (ReplicaState, bool) {
 	return 0, false
 }
 
-// IsReplicaState reports whether a number is the letter of a state.
+// IsReplicaState reports whether letter is the character code of a replica state, such as 'A' for AVAILABLE.
 func IsReplicaState(letter uint32) bool {
 	for i := range replicaStates {
 		if letter == uint32(replicaStates[i].state) {

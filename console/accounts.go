@@ -95,7 +95,8 @@ func showAccount(p *page) (err error) {
 		return err
 	}
 	page.Usage, err = p.accountSpaces(name)
-	// 403 and 404 only hide the usage: the user may not see it, or the account may be suspended.
+	// After a 403 or 404, still show the account's page, but without its storage usage. The user may lack
+	// permission to see the usage, or the account may be suspended.
 	if err != nil && statusOf(err) != http.StatusForbidden && statusOf(err) != http.StatusNotFound {
 		return err
 	}

@@ -23,8 +23,8 @@ func (v verification) At(rse string) *client.Verification {
 	return nil
 }
 
-// readVerification reads the verification totals with a time limit, because the node reads the record of every file
-// that it counts.
+// readVerification requests the counts of replicas by when they were last verified. It has a time limit, because
+// the node reads the record of every file that it counts.
 func (p *page) readVerification(limit time.Duration, query url.Values) (v verification, err error) {
 	v.Uncounted, err = p.withTimeout(limit, func() (err error) {
 		v.Sums, _, err = readList[client.Verification](p, "/verification", query)

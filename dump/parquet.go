@@ -30,7 +30,7 @@ const parquetRows = 100_000
 type parquetWriter struct {
 	rows  *parquet.GenericWriter[parquetRow]
 	count int
-	part  []byte // an incomplete last line
+	part  []byte // the start of a dump line whose end has not been passed to Write yet
 }
 
 func newParquetWriter(to io.Writer) *parquetWriter {

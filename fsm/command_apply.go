@@ -15,7 +15,8 @@ import (
 // this error stops the state machine.
 var errDirty = errors.New("command was refused after it had written")
 
-// applyCommand executes a command, unless its session shows that it is a duplicate or stale.
+// applyCommand executes a command, unless the session of the node that proposed it is closed, or shows that the
+// command has already been answered.
 func (m *Machine) applyCommand(index uint64, c *command.Command) (command.Result, error) {
 	run, known := m.handlers[c.Type]
 	if !known {

@@ -18,7 +18,7 @@ const maxClosed = 16
 type session struct {
 	id     command.SessionID
 	member Member
-	lowest uint64 // the node has received the results of all lower sequence numbers
+	lowest uint64 // the session's node has received the results of all its commands with a lower sequence number
 	kept   []keptResult
 	// bytes is the total size of the messages and payloads of the command results that the session keeps for
 	// retries.

@@ -78,7 +78,8 @@ func (r *collectionCopier) compareContentBatch(ctx context.Context, dids []clien
 	return targetError(r.changeContents(ctx, all))
 }
 
-// contents holds one side's metadata and children of some collections, by name.
+// contents holds the metadata and the children of some collections, by collection name, as read from either the
+// source or the target of the migration.
 type contents struct {
 	metadata
 	children map[string]didSet

@@ -117,9 +117,9 @@ func (r *collectionCopier) removeCollections(ctx context.Context, gone []client.
 		if !hasEnded(here.fixed[did.Name].text(keyExpired)) {
 			r.removeCollection(did)
 		} else if r.guard != nil {
-			// The collection has already expired at the target, a Rucio server, which removes it once its rules are
-			// unlocked. That may delete files, so it must pass the same check against unintended deletions as any other
-			// removal.
+			// The source no longer has this collection, and it has already expired at the target, a Rucio server.
+			// Rucio removes it once its rules are unlocked, which may delete files. So queue it like any other
+			// removal, for the migration's check against unintended deletions.
 			r.queueWithRemovals(rankCollection, r.collectionRemoval(did))
 		}
 	}

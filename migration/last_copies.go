@@ -7,7 +7,8 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// readSourceDeclarations reads which replicas of the source are declared bad or, for a copy into Rucio, suspicious.
+// readSourceDeclarations reads which replicas have been declared bad in the migration's source catalogue. If the
+// target is Rucio, it also reads those recently declared suspicious.
 func (r *run) readSourceDeclarations(ctx context.Context) error {
 	queries := []client.DeclarationQuery{{State: stateBad[:1]}}
 	if r.system.rucio {
@@ -57,8 +58,8 @@ func (r *run) annotateReplicas(files []client.DIDName, all replicasByFile) {
 // the file would remain. Rucio's reaper has no such protection.
 func (r *run) markLastCopies(file client.DIDName, replicas map[string]replica) {
 	wanted, stored := r.guard != nil && len(r.guard.unmet[file]) > 0, 0
-	// lastGood and lastOther are the latest future tombstones among the good copies and among the other
-	// replicas.
+	// A tombstone is the time from which a replica may be deleted. lastGood is the latest future tombstone among
+	// the file's good copies, and lastOther the latest among its other replicas.
 	var lastGood, lastOther time.Time
 	for rse, one := range replicas {
 		kept, good := one.tombstone == "", r.isGoodCopy(replicaID{file, rse}, one)

@@ -15,7 +15,8 @@ type outage struct {
 	Ends                     string `json:"expires_at"`
 }
 
-// readOutages returns the last declaration of each replica that is temporarily unavailable.
+// readOutages lists a server's declarations that replicas are temporarily unavailable. It returns all of them, and
+// for each replica the one that ends last.
 func readOutages(ctx context.Context, api *client.Client) (last map[replicaID]outage, all []outage, err error) {
 	query := url.Values{"state": {"T"}, "long": {"true"}}
 	all, err = client.Collect(client.Lines[outage](ctx, api, []string{"replicas", "bad", "states"}, query, nil))
@@ -48,7 +49,8 @@ func (r *fileCopier) stateToCopy(at replicaID, want replica) string {
 	return want.state
 }
 
-// compareOutages compares the declarations of temporarily unavailable replicas, with their end times.
+// compareOutages compares the source catalogue's declarations that replicas are temporarily unavailable (there)
+// with those of the target catalogue, including their end times.
 func (r *declarationCopier) compareOutages(ctx context.Context, there []outage) error {
 	if len(there) == 0 {
 		return nil

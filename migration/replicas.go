@@ -23,7 +23,8 @@ const (
 	stateTemporary = "TEMPORARY_UNAVAILABLE"
 )
 
-// whyNotAdded returns why a replica that the target lacks is left out, or "".
+// whyNotAdded returns why the migration does not copy the source's replica want to the target catalogue, which
+// lacks it. It returns "" if the replica is to be copied.
 func (r *fileCopier) whyNotAdded(rse string, want replica) string {
 	switch at := r.owners.storages[rse]; {
 	case want.state == stateCopying:
@@ -72,9 +73,10 @@ func (r *fileCopier) compareReplica(b *fileBatch, at replicaID, meta fields, wan
 	r.planStateChange(b, at, want, is, change)
 }
 
-// planStateChange schedules a replica's state change for the step of the migration at which it is safe. That is
-// normally the batch b. A change that must follow the removal of rules is queued with the removals. In a Rucio
-// target, some changes wait for the last step, which adds rules that protect replicas from Rucio's reaper.
+// planStateChange schedules the change of a replica's state in the target catalogue, from that of is to that of
+// the source's replica want. Normally the change joins the batch of writes b. A change to BEING_DELETED is queued
+// until the rules that lock the replica are removed. If the target is Rucio, some changes wait for the migration's
+// last step, which adds rules that protect replicas from deletion by Rucio's reaper.
 func (r *fileCopier) planStateChange(b *fileBatch, at replicaID, want, is replica, change client.NewState) {
 	switch {
 	// Queue this change with the removals, so that it runs after the rules that lock the replica are removed.

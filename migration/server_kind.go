@@ -15,7 +15,8 @@ import (
 type targetInfo struct {
 	// rucio is set for a Rucio, which lacks some requests of a Dapple.
 	rucio bool
-	// historyKeys are the metadata keys with a DID's times and access counts that the target lets a client set.
+	// historyKeys are the built-in metadata keys, such as a DID's timestamps and access count, that the migration
+	// can copy because the target server lets a client set them.
 	historyKeys []string
 	// zeroPriority says how the target server reads a protocol priority of 0. Depending on the server and its
 	// version, 0 may mean the first choice, or that the operation is disabled.
@@ -38,7 +39,8 @@ func readSystem(ctx context.Context, target *client.Client) (targetInfo, error) 
 	return targetInfo{historyKeys: []string{keyCreated, keyUpdated, keyClosed, keyAccessed, keyAccesses}}, err
 }
 
-// sourceInfo describes the kind of server that the source is.
+// sourceInfo says whether the migration reads from Rucio rather than Dapple and, if so, whether it reads Rucio's
+// database rather than its API.
 type sourceInfo struct{ rucio, database bool }
 
 func (o sourceInfo) isRucioAPI() bool { return o.rucio && !o.database }
@@ -82,7 +84,8 @@ func (r *fileCopier) addToRucio(ctx context.Context, rse string, files []client.
 	return nil
 }
 
-// existingByMetadata returns those of the DIDs that a server has, omitting lost files. It works with Rucio too.
+// existingByMetadata returns those of the DIDs that exist at the server api, except for files that are marked as
+// lost. It finds them by requesting their metadata, which both Dapple and Rucio support.
 func (r *run) existingByMetadata(ctx context.Context, api *client.Client, dids []client.DIDName) (didSet, error) {
 	known := didSet{}
 	for some := range byScope(dids) {
@@ -145,7 +148,8 @@ func (r *collectionCopier) detachableChildren(ctx context.Context, parent client
 	return may, nil
 }
 
-// wasCopied reports whether a file in Rucio has a replica that a migration would have copied.
+// wasCopied reports whether an earlier migration from Rucio to Dapple would have copied a file with these
+// replicas. That requires a replica whose data is stored at a known, non-volatile RSE.
 func (r *collectionCopier) wasCopied(replicas map[string]replica) bool {
 	for rse, one := range replicas {
 		if at, known := r.owners.storages[rse]; known && one.isStored() && !at.Volatile {

@@ -12,8 +12,8 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// task is a leased job and the function that does it. That function returns the source RSE of a copy, and is nil if
-// this mover cannot do the job.
+// task is a job that the mover has leased from the catalogue, with the function do that runs it. If the job copies
+// a file, do returns the RSE from which it read. do is nil if this mover cannot run the job.
 type task struct {
 	job client.Job
 	do  func(ctx context.Context) (source string, err error)
@@ -101,8 +101,8 @@ const (
 	lastPause    = 200 * time.Millisecond
 	// largestLease is the maximum number of jobs that the catalogue leases at once.
 	largestLease = 1000
-	// lastLease is the maximum time that a stopping mover waits for jobs that it has requested, in order to
-	// return them. Otherwise no mover gets them until their lease ends.
+	// lastLease is the maximum time that a stopping mover waits for the response to a lease request in flight, so
+	// that it can give those jobs back to the catalogue. Otherwise no mover gets them until their lease expires.
 	lastLease = 3 * time.Second
 )
 
@@ -217,8 +217,8 @@ const (
 	// jobsAhead is the number of jobs leased at once per worker (see Config.Parallel). It is small enough that,
 	// even if the storage hangs, a worker's jobs all time out one after the other before their lease expires.
 	jobsAhead = 4
-	// mostAhead is the maximum to which the number of jobs per worker grows from jobsAhead while jobs finish
-	// quickly.
+	// mostAhead is the maximum number of jobs that a mover leases at once per worker. The number starts at
+	// jobsAhead, and doubles while jobs finish quickly.
 	mostAhead = 16
 )
 

@@ -2,8 +2,9 @@ package node
 
 import "time"
 
-// stepSize adapts the number of items in each of the leader's commands. If apply refuses a command as too
-// costly, the next one has half as many. The zero value is the full size.
+// stepSize adapts the number of items that each of the leader's background commands processes, such as expired
+// DIDs. If the state machine refuses a command as too costly, the next one has half as many. The zero value means
+// no reduction.
 type stepSize struct {
 	halved   int
 	refusals int  // number of the leader's background commands that were refused in a row

@@ -41,7 +41,8 @@ func (p Point) isBeforeEntry(index uint64, written time.Time) bool {
 	return written.After(p.Time)
 }
 
-// ErrNotArchived is returned by RestoreTo if the backups and the archive do not reach to the point.
+// ErrNotArchived is returned by RestoreTo if the backups and the archived Raft log do not cover the index or time
+// to restore.
 var ErrNotArchived = errors.New("the archive does not have this state")
 
 // RestoreTo makes a data folder as Restore does, but with the state as of a point in the log. It takes the
@@ -80,7 +81,8 @@ func RestoreTo(ctx context.Context, place storage.Place, name string, to Point, 
 	return r, err
 }
 
-// fillFromState flushes the state, and sets Index, Written and Digest from it.
+// fillFromState flushes the restored state machine to disk, and records in r the index and the timestamp of its
+// last applied log entry, and a digest of its content.
 func (r *Restored) fillFromState(ctx context.Context, m *fsm.Machine) error {
 	if err := m.Flush(ctx); err != nil {
 		return err
@@ -223,7 +225,8 @@ func (r *logReplay) replayLog(ctx context.Context, m *fsm.Machine) error {
 			return fmt.Errorf("%s: %w: it is another one than its name says", r.place.Locate(s.Name), segment.ErrDamaged)
 		}
 		if !r.continuesState(&h, entries) {
-			// Skip this segment: it is from another history of the log, with entries that the cluster later lost.
+			// Skip this archive file: its entries do not continue the state restored so far. They belong to a
+			// diverged branch of the Raft log, which the cluster later lost.
 			continue
 		}
 		if err := r.applyEntries(ctx, m, entries[r.index+1-h.First:]); err != nil {

@@ -31,7 +31,8 @@ type request struct {
 	} `json:"attributes"`
 }
 
-// storedFile holds the details of a file and of one copy that appear in messages.
+// storedFile holds a file's size and checksums, and the URL of one of its replicas, for the notification messages
+// about that replica.
 type storedFile struct {
 	bytes, adler32, md5 any
 	url, protocol       any

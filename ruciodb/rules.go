@@ -16,7 +16,7 @@ const rulesSize = 10_000
 var rulesQuery = rulesSelect + ` AND (r.name, r.account, r.rse_expression, r.copies) > ($2, $3, $4, $5)
 	ORDER BY r.name, r.account, r.rse_expression, r.copies LIMIT $6`
 
-// namedRulesQuery returns the rules of one DID.
+// namedRulesQuery is the SQL query for the rules on one DID in Rucio's database.
 var namedRulesQuery = rulesSelect + ` AND r.name = $2`
 
 var rulesSelect = `
@@ -40,7 +40,8 @@ func locksIn(table string) string {
 		FROM ` + table + ` l JOIN rses r ON r.id = l.rse_id AND NOT r.deleted WHERE l.rule_id = $1::text::uuid`
 }
 
-// ruleRow is a row of rulesQuery.
+// ruleRow is one replication rule as read from Rucio's database: the columns by which the SQL query pages, and the
+// whole rule as JSON (Line).
 type ruleRow struct {
 	Name, Account, RSEExpression string
 	Copies                       int

@@ -34,7 +34,8 @@ type session struct {
 // sessions maps Rucio's tokens to Dapple's. Tokens are kept only in memory.
 type sessions struct {
 	mu sync.Mutex
-	// known holds a function per token that returns its session, and waits if the login is still in flight.
+	// known maps each Rucio token to a function that returns the corresponding Dapple login. The function blocks
+	// while that login is in flight.
 	known *lru.Cache[string, func() (session, error)]
 }
 

@@ -15,7 +15,8 @@ const readAheadBytes = 64 << 10
 // aborts the response if that read fails. So the result never reads the underlying body again after its end.
 func readAhead(body io.Reader, header http.Header) io.ReadCloser {
 	rest := &endedOnce{from: body}
-	// With an Expect header, do not read ahead: reading would ask the client for the body before Rucio does.
+	// A client that sends "Expect: 100-continue" waits for permission to send the body. Do not read ahead then:
+	// reading would give that permission before Rucio, to which the request is proxied, has given it.
 	if header.Get("Expect") != "" {
 		return io.NopCloser(rest)
 	}

@@ -25,13 +25,15 @@ type bucketReplica struct {
 // objectStore is an S3 server, with its client and its known capabilities.
 type objectStore struct {
 	client *minio.Client
-	// unconditional is set once the store has shown that it does not know If-None-Match.
+	// unconditional is set once a response has shown that the S3 server does not support conditional writes with
+	// the header If-None-Match.
 	unconditional atomic.Bool
 	// wholeCopy is the size up to which the store copies an object in one request.
 	wholeCopy int64
 }
 
-// withTransportOf returns the settings with the transport of an HTTP client, which has the trusted authorities.
+// withTransportOf returns a copy of the S3 settings that uses the HTTP client's transport, and so trusts the same
+// certificate authorities.
 func (s S3) withTransportOf(client *http.Client) S3 {
 	if client == nil {
 		return s

@@ -19,7 +19,8 @@ type folderListing struct {
 	// resolved.
 	root  string
 	visit func(File) error
-	// following are the targets of the links that lead to the current folder. None is entered twice.
+	// following holds the targets of the symbolic links that the listing has followed to reach the current folder.
+	// It does not enter one of them again, which would be an endless loop.
 	following []string
 	// outside maps each folder outside the root that the listing has entered to the symbolic link that led there.
 	outside map[string]string
@@ -36,8 +37,8 @@ func folderTree(root string) *Tree {
 	}}
 }
 
-// checkLinks returns an error if a missing file is behind a broken symbolic link: a disk may not be
-// mounted.
+// checkLinks is called for a file that was not found. It returns an error if the file's path leads through a
+// broken symbolic link, because the file may then still exist on a disk that is not mounted.
 func checkLinks(name string, stat, lstat func(string) (fs.FileInfo, error)) error {
 	for ; name != "."; name = filepath.Dir(name) {
 		_, err := lstat(name)

@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// AtHosts reports whether requests for a PFN go to one of some hosts, or domains such as .example.org.
+// AtHosts reports whether the host in a PFN (a replica's URL) matches an entry of hosts. An entry is a host name
+// or a domain, such as .example.org.
 func AtHosts(pfn string, hosts []string) bool {
 	u, err := parsePFN(pfn)
 	return err == nil && slices.ContainsFunc(hosts, func(domain string) bool { return isWithin(u.Hostname(), domain) })

@@ -10,8 +10,9 @@ import (
 	"time"
 )
 
-// lookupTimeout is the maximum time that an upload waits for a redirector before it sends the file. A
-// redirector first asks all its servers for a new name, which takes 5 seconds by default.
+// lookupTimeout is the maximum time that an upload waits for 100 Continue or a redirect before it sends the file's
+// content. An XRootD redirector, which assigns requests to data servers, first asks all of them whether they have
+// the file. For a new file, that takes 5 seconds by default.
 const lookupTimeout = 30 * time.Second
 
 // serverTraits records the properties of one server, as learned from its responses.

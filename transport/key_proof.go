@@ -90,8 +90,8 @@ func (k *KeyFile) secureClient(ctx context.Context, c *trackedConn) (net.Conn, e
 	return secure, nil
 }
 
-// handshakeAndBind runs the TLS handshake, and returns the exporter value that binds a proof to the
-// connection (RFC 9266).
+// handshakeAndBind runs the TLS handshake, and returns the connection's channel binding value (RFC 9266). A peer's
+// proof that it has the cluster key covers this value, so the proof cannot be replayed on another connection.
 func handshakeAndBind(ctx context.Context, c *tls.Conn) ([]byte, error) {
 	if err := c.HandshakeContext(ctx); err != nil {
 		return nil, fmt.Errorf("cluster key: %w", err)

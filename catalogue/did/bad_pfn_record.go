@@ -25,12 +25,13 @@ func AppendBadPFN(b []byte, p *BadPFN) []byte {
 	return kv.AppendString(b, p.Reason)
 }
 
-// ParseBadPFN decodes the record of a declaration about a PFN.
+// ParseBadPFN decodes the stored record of a PFN (a replica's URL) that was declared bad or unavailable.
 func ParseBadPFN(b []byte) (BadPFN, error) {
 	d := kv.NewRecordReader(b, badPFNFormat)
 	p := BadPFN{Account: d.Uint32(), Created: d.Varint(), Expires: d.Varint(), Reason: d.Text()}
 	return p, d.Done()
 }
 
-// BadPFNKey returns the key of a declaration about a PFN.
+// BadPFNKey returns the key of the record of a PFN that was declared bad or unavailable. state is the declared
+// state.
 func BadPFNKey(state byte, pfn string) []byte { return append([]byte{kv.TableBadPFN, state}, pfn...) }

@@ -19,10 +19,12 @@ func ChildrenPrefix(parent kv.Ref) []byte { return kv.AppendRef0([]byte{kv.Table
 // ParentsPrefix returns the key prefix of a DID's entries in the index from children to their parent collections.
 func ParentsPrefix(child kv.Ref) []byte { return kv.AppendRef0([]byte{kv.TableParent}, child) }
 
-// ConstituentsPrefix returns the prefix of the files in an archive.
+// ConstituentsPrefix returns the key prefix of the entries that list the files inside an archive file, such as a
+// ZIP file.
 func ConstituentsPrefix(a kv.Ref) []byte { return kv.AppendRef0([]byte{kv.TableConstituent}, a) }
 
-// ArchivesPrefix returns the prefix of the archives that contain a file.
+// ArchivesPrefix returns the key prefix of the entries that list the archive files, such as ZIP files, that
+// contain the file c.
 func ArchivesPrefix(c kv.Ref) []byte { return kv.AppendRef0([]byte{kv.TableArchive}, c) }
 
 // AttachmentKey returns the key of the attachment of c to parent.

@@ -47,7 +47,8 @@ func (c *invariants) checkTransferQueue(key, value []byte) {
 	requireCanonical(value, nil)
 }
 
-// checkActivityQueue checks that an entry in the queue of an activity belongs to a request.
+// checkActivityQueue checks that an entry in the transfer queue of an activity (a category of transfers) belongs
+// to an existing transfer request.
 func (c *invariants) checkActivityQueue(key, value []byte) {
 	at, rest := mustGet2(kv.ParseID(key))
 	if len(rest) < 17 {
@@ -58,7 +59,8 @@ func (c *invariants) checkActivityQueue(key, value []byte) {
 	requireCanonical(value, nil)
 }
 
-// checkCopyLease checks that a lease belongs to a running copy.
+// checkCopyLease checks that an entry in the index of movers' leases on copy jobs belongs to a transfer request
+// that is in progress.
 func (c *invariants) checkCopyLease(key, value []byte) {
 	at, file, err := transfer.ParseLease(key)
 	must(err)

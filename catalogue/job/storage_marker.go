@@ -67,7 +67,8 @@ func MarkedStorages(v kv.View, issuer string) (all []MarkedStorage, err error) {
 	return all, nil
 }
 
-// rootPFNs returns the URLs of an RSE's prefix in the order in which movers prefer them.
+// rootPFNs returns the URLs of an RSE's root folder, without duplicates: first for the protocols that can write,
+// then for those that can delete, and then for those that can read. Movers prefer them in that order.
 func rootPFNs(element *rse.RSE) []string {
 	pfns := []string{}
 	for _, operation := range [...]string{rse.OperationWrite, rse.OperationDelete, rse.OperationRead} {

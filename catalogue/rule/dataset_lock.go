@@ -15,7 +15,8 @@ type DatasetLock struct {
 	Rule    uint64
 	// Created is the log time at which the lock was created, in microseconds.
 	Created int64
-	// RSEs are the numbers of the RSEs in the order in which they were chosen.
+	// RSEs are the internal ids of the RSEs that the rule has chosen for the dataset's files, in the order of
+	// choice.
 	RSEs []uint32
 }
 
@@ -29,7 +30,8 @@ func datasetLockKey(dataset kv.Ref, rule uint64) []byte {
 	return kv.AppendNumber(datasetLockPrefix(dataset), rule)
 }
 
-// rseLockKey returns the entry of a lock in the index by RSE.
+// rseLockKey returns the key of a dataset lock in the index of dataset locks by RSE. lockKey is the key of the
+// lock's own record.
 func rseLockKey(rse uint32, lockKey []byte) []byte {
 	return append(kv.IDKey(kv.TableRSELock, rse), lockKey[1:]...)
 }

@@ -8,8 +8,8 @@ import (
 )
 
 // pausePrice is the cost, in record reads, after which a command suspends the comparison of one collection with
-// the subscriptions, since feature level 10. The collection stays queued, and kv.TableComparing stores the
-// subscription at which the next command resumes.
+// the subscriptions. The collection stays queued, and kv.TableComparing stores the subscription at which the next
+// command resumes. Below feature level 10, a comparison is never suspended.
 const pausePrice = 25_000
 
 // resumeKey returns the key that stores how far a collection's comparison with the subscriptions has got. queued

@@ -21,8 +21,8 @@ type name struct {
 	port    string
 }
 
-// parseName reads a value of --join, and reports whether it is a name for several nodes. Otherwise
-// it is the address of one.
+// parseName parses a value of --join. isName is true if the value is a DNS name that resolves to several nodes
+// (dns+HOST:PORT or dnssrv+NAME), and false if it is the address of one node.
 func parseName(entry string) (n name, isName bool, err error) {
 	if service, ok := strings.CutPrefix(entry, servicePrefix); ok {
 		if service == "" || strings.Contains(service, ":") {

@@ -25,8 +25,9 @@ import (
 // which progress they remember for it.
 
 const (
-	// RecallGrace is the time that a starting node waits for more responses once it has enough. A member
-	// that is down must not delay the start.
+	// RecallGrace is the time that a starting node waits for the remaining members once a majority has reported
+	// how much of the log it had acknowledged. It is short, so that a member that is down does not delay the
+	// start.
 	RecallGrace = 300 * time.Millisecond
 	// recallPause is the pause before a starting node repeats its RecallQuestion to a member that does not respond.
 	recallPause = 100 * time.Millisecond
@@ -199,8 +200,8 @@ func (j *Joiner) recallAddresses() (addresses []string, enough int) {
 	return addresses, max(1, j.KnownVoters()/2)
 }
 
-// HandleRecall tells a starting member which progress this node remembers for it, and whether a second
-// process runs under its id.
+// HandleRecall tells a starting member how much of the Raft log this node remembers it acknowledging, and whether
+// a second process runs under that member's server id.
 func (j *Joiner) HandleRecall(ctx context.Context, body []byte) (command.Code, []byte) {
 	var q RecallQuestion
 	if err := json.Unmarshal(body, &q); err != nil || q.ServerID == "" {
@@ -264,7 +265,7 @@ func (j *Joiner) renewIncarnation() error {
 	return nil
 }
 
-// rejoinCluster asks the members to add this node's new incarnation, until one does.
+// rejoinCluster asks the members to add this node again under its new server id, until one does.
 func (j *Joiner) rejoinCluster() error {
 	own := nodefile.PublicName(j.Identity().ClusterID())
 	for _, s := range j.KnownServers() {
@@ -322,7 +323,8 @@ type RecallAnswer struct {
 	// releases do not send Led, so a non-nil Last also means that the member has a leader.
 	Led  bool       `json:"led,omitempty"`
 	Last *EntryMark `json:"last,omitempty"`
-	// Later is the responding member's membership, if its log ends later than that of the asking member.
+	// Later is the cluster's list of members as the responding member knows it. It is set only if that member's
+	// Raft log ends later than the asking member's.
 	Later *LaterMembership `json:"later,omitempty"`
 	// Contradicts is set if the responding member's log conflicts with the last entry of the asking member's log.
 	Contradicts bool `json:"contradicts,omitempty"`

@@ -21,8 +21,9 @@ func (m *Members) securityMode() admission.Security {
 	return admission.Security{Key: m.Config.Key != nil, Certificates: m.Config.TLS != nil}
 }
 
-// authorizeJoin returns an error if a node may not become a member in place of old, its earlier incarnations.
-// It also reports whether the join uses up a join token. The caller holds m.membership.
+// authorizeJoin returns an error if a node may not become a member. old lists the members that it would replace:
+// the same node under earlier server ids. authorizeJoin also reports whether the join uses up a join token. The
+// caller holds the lock m.membership.
 func (m *Members) authorizeJoin(q join.Request, old []raft.Server) (token bool, err *command.Error) {
 	var replaces []string
 	for _, s := range old {

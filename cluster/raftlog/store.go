@@ -70,7 +70,7 @@ type Store struct {
 	// that a crash in between cannot give the new vote to the previous candidate.
 	voteTerm   atomic.Uint64
 	storedTerm atomic.Uint64 // the last value written for Raft's current term; an equal value is not written again
-	held       atomic.Uint64 // first index that Hold protects from truncation; 0 for none
+	held       atomic.Uint64 // first log index that must survive truncation after a snapshot; 0 for none
 	cut        atomic.Bool   // the end of the log was dropped, and nothing has been appended since
 
 	writeLock     chan struct{}           // a mutex, as a channel of size 1, that every user of the journal file holds
@@ -234,7 +234,8 @@ func (s *Store) isOwnChange(logs []*raft.Log) bool {
 	return s.Leads != nil && s.Leads() && slices.ContainsFunc(logs, func(l *raft.Log) bool { return l.Type == raft.LogConfiguration })
 }
 
-// appendEntries writes entries, unless a test makes that fail.
+// appendEntries appends entries to the Raft log under the write lock. Tests can inject a failure with
+// RefuseAppend.
 func (s *Store) appendEntries(logs []*raft.Log) error {
 	if s.RefuseAppend != nil {
 		if err := s.RefuseAppend(); err != nil {
@@ -297,8 +298,9 @@ func (s *Store) Set(key, value []byte) error {
 	return s.runTransaction(func() error { return s.bolt.Set(key, value) })
 }
 
-// maxStuckStep is the most time that Stuck counts between two of its calls. A higher value mistakes longer
-// pauses of the process for a stuck disk. A value below the interval of the calls detects a stuck disk too late.
+// maxStuckStep caps how much one periodic check for a hung disk (Store.Stuck) adds to the measured duration of an
+// append. A higher value mistakes longer pauses of the process for a hung disk. A value below the interval of the
+// checks detects a hung disk too late.
 const maxStuckStep = 2 * time.Second
 
 // Stuck returns for how long the running append has taken, or 0 if none runs. Call it every second. At most

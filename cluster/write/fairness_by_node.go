@@ -11,10 +11,10 @@ type lanes struct {
 
 func newLanes() lanes { return lanes{all: []*lane{{}}} }
 
-// ownLane returns the lane of this node's own proposals.
+// ownLane returns the queue of the commands that were proposed at this node, not forwarded by another.
 func (s *lanes) ownLane() *lane { return s.all[0] }
 
-// laneOf returns the lane of a proposal's node, which it creates if necessary.
+// laneOf returns the queue for the node at which p was proposed. It creates that queue if necessary.
 func (s *lanes) laneOf(p *Proposal) *lane {
 	if !p.forwarded {
 		return s.ownLane()

@@ -78,7 +78,8 @@ Lifetimes that were set while the log time was ahead keep their late ends.
 	chooseHelp = `If several nodes are left, look at each: take the one with the highest term,
 and among those of one term the one with the highest index.
 If the other nodes are lost for good, run it again with --yes:`
-	// rejoinHelp ends the output of the commands that make a cluster of one node.
+	// rejoinHelp tells the operator how to add the other nodes after `dapple cluster recover` or `dapple cluster
+	// restore` has created a one-node cluster. Both commands print it last.
 	rejoinHelp = `Then add each other node:
   1. Make a join token for it at this node: dapple cluster join
   2. Start it with an empty folder, with the token, and with this node's cluster address in --join.

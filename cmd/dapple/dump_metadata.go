@@ -66,8 +66,8 @@ func linesOf(from io.Reader) iter.Seq2[[]byte, error] {
 	}
 }
 
-// datasetsKey marks the start of the last key in a line of a dump. A DID name cannot contain this
-// text, because JSON escapes the quotation marks in names.
+// datasetsKey is the text that starts the last JSON key, "datasets", in a line of a dump of the catalogue's files.
+// It cannot occur inside a DID name, because JSON escapes the quotation marks in names.
 const datasetsKey = `,"datasets":[`
 
 // dumpedFile holds the file and its datasets from one line of a dump.
@@ -80,8 +80,9 @@ type dumpedFile struct {
 	}
 }
 
-// writeWithMetadata writes some lines of a dump with the metadata of their files. A dataset gets
-// its metadata in the first line that names it. seen has the datasets of earlier lines.
+// writeWithMetadata fetches the metadata for a batch of dump lines, each of which describes a file and its
+// datasets, and writes the lines with that metadata added. A dataset's metadata appears only in the first line
+// that names the dataset. seen holds the datasets that earlier lines have named.
 func writeWithMetadata(ctx context.Context, api *client.Client, lines [][]byte, seen map[client.DIDName]bool, to io.Writer) error {
 	files := make([]dumpedFile, len(lines))
 	var names []client.DIDName

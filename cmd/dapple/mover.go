@@ -120,8 +120,8 @@ func (m *moverCmd) runMover(ctx context.Context, v *serviceOutput, log *slog.Log
 	return m.printOutcome(v, summary, err)
 }
 
-// allowNamedFolders implements --named-folders: it lets the mover also use the RSE folders that this user has named
-// with dapple add or rse add. It skips folders that no longer belong to an RSE.
+// allowNamedFolders implements --named-folders: it lets the mover also access the local folders that this user has
+// passed to `dapple add` or `dapple rse add`. It skips folders that no longer belong to an RSE.
 func (m *moverCmd) allowNamedFolders(ctx context.Context, catalogue *client.Client) error {
 	if !m.Named {
 		return nil
@@ -200,7 +200,8 @@ func newMoverSummary(work *mover.Mover, checks *checkTotals) *moverSummary {
 	return s
 }
 
-// countLeft counts the copies that are still missing or not good at the RSEs of an expression.
+// countLeft records in the summary the work that remains when the mover ends: the waiting and the failed transfers
+// to the RSEs of the expression rses, and the replicas reported as damaged, missing or changed.
 func (s *moverSummary) countLeft(ctx context.Context, c *client.Client, work *mover.Mover, rses string) error {
 	for at, failed := range c.ReportTransfers(ctx, rses) {
 		if failed != nil { // nodes of older versions lack the transfer report, so leave the counts as they are

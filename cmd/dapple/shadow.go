@@ -92,7 +92,8 @@ func (c *shadowCmd) Run(ctx context.Context, s *cli.Streams, v *serviceOutput) e
 	return nil
 }
 
-// serveProxy runs the proxy and the report until ctx ends, and then drains the requests in flight.
+// serveProxy runs two HTTP servers until ctx ends: the proxy in front of Rucio and, if configured, the pages that
+// report how Dapple's responses differ from Rucio's. It then drains the requests in flight.
 func (c *shadowCmd) serveProxy(ctx context.Context, between *shadow.Shadow, reportPages http.Handler, logger *slog.Logger) error {
 	proxy := &http.Server{Handler: between, ReadHeaderTimeout: shadowHeaderTimeout, ConnState: connlimit.NoteState}
 	report := &http.Server{Handler: reportPages, ReadHeaderTimeout: shadowHeaderTimeout, ConnState: connlimit.NoteState}
@@ -144,7 +145,8 @@ func (c *shadowCmd) serveProxy(ctx context.Context, between *shadow.Shadow, repo
 	return err
 }
 
-// printShadowReport prints the counts, and a row for each kind of difference.
+// printShadowReport prints the number of proxied requests per outcome, and a row for each kind of difference
+// between Rucio's and Dapple's responses.
 func printShadowReport(w io.Writer, summary shadow.Summary) error {
 	rows := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, outcome := range slices.Sorted(maps.Keys(summary.Requests)) {

@@ -18,7 +18,8 @@ const (
 	throttleSlice = 5 * time.Millisecond
 	maxSlice      = 50 * time.Millisecond
 	throttleRatio = 1
-	// throttleCheckInterval is the interval at which the throttle checks the backlog.
+	// throttleCheckInterval is the interval at which the throttle measures Pebble's pending compaction and flush
+	// work, to see whether it may still slow them down.
 	throttleCheckInterval = 250 * time.Millisecond
 )
 
@@ -33,7 +34,7 @@ type Throttle struct {
 	abandon  atomic.Bool
 
 	mu      sync.Mutex
-	checked time.Time // when backlog was last called
+	checked time.Time // when the pending compaction and flush work was last measured
 	last    Backlog   // the most recently measured backlog
 }
 
@@ -52,7 +53,8 @@ func NewThrottle(limit Backlog) *Throttle {
 	return &Throttle{limit: limit, stopped: make(chan struct{})}
 }
 
-// Watch sets the function that returns the backlog. It is called without any of Pebble's locks.
+// Watch sets the function with which the throttle measures Pebble's pending compaction and flush work. The
+// throttle calls that function while none of Pebble's locks is held.
 func (t *Throttle) Watch(backlog func() Backlog) { t.backlog.Store(&backlog) }
 
 // Stop disables the throttle permanently and wakes all sleepers. Call it before closing the store.
@@ -121,7 +123,7 @@ type throttledFile struct {
 	vfs.File
 	throttle *Throttle
 	category vfs.DiskWriteCategory
-	resumed  time.Time // start of the current slice of work
+	resumed  time.Time // when writing to the file began, or last resumed after the throttle's pause
 }
 
 func (f *throttledFile) Write(b []byte) (int, error) {

@@ -11,7 +11,8 @@ import (
 // reads its own writes on every node.
 const SessionCookie = "dapple-session"
 
-// setSession sets the session cookie to index, so that the client reads its write on every node.
+// setSession stores index, the Raft log index of the client's write, in the session cookie. A node that gets the
+// cookie waits until it has applied that index, so the client reads its own write on every node.
 func (req *Request) setSession(index uint64) {
 	req.committed = true
 	req.SetIndex(index)
@@ -27,8 +28,8 @@ func (req *Request) setSession(index uint64) {
 	req.Tell("Set-Cookie", cookie+"; SameSite=Lax") // replaces the cookie of an earlier command of this request
 }
 
-// SessionIndex returns the highest index among the request's session cookies, 0 for none. A cookie
-// of another cluster, or one that cannot be read, does not count.
+// SessionIndex returns the Raft log index of the client's last write: the highest index in the request's session
+// cookies, or 0 if there is none. It ignores malformed cookies and those of other clusters.
 func (req *Request) SessionIndex() uint64 {
 	id, formed := req.Node.clusterID()
 	if !formed {

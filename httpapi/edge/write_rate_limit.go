@@ -178,7 +178,8 @@ func (req *Request) takeTurns(turns int) (err error) {
 	return err
 }
 
-// endTurn lets the account's next write begin. Call it before responding, because the client may read slowly.
+// endTurn releases this request's part of the semaphore that limits its account's concurrent writes, so that the
+// next write can begin. Call it before responding, because the client may read slowly.
 func (req *Request) endTurn() {
 	if held := &req.body; held.turns > 0 {
 		held.freeTurn()

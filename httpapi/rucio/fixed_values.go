@@ -13,8 +13,8 @@ var (
 	stateLetters = []string{"A", "U", "C", "B", "D", "T"}
 )
 
-// Values from a fixed list are compared exactly. Unknown values are refused, because ignoring them would
-// silently change the response.
+// If a request parameter has a fixed list of valid values, its value must match one of them exactly. Unknown
+// values are refused, because ignoring them would silently change the response.
 
 // OneOf returns CodeInvalidValue if value is not in the list. The message names the key and the
 // list.

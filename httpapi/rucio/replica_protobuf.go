@@ -18,12 +18,13 @@ type ProtobufEncoder struct {
 	// Limit is the number of a file's PFNs that are ranked by preference with priorities from 1, or -1 for all. The
 	// other PFNs get priority 0.
 	Limit int
-	// Versions and Times add the version and the update time of each replica.
+	// Versions adds each replica's version, the revision of the change feed at which it last changed. Times adds
+	// the time of that change.
 	Versions, Times bool
 	file, part      []byte
 }
 
-// AppendFile appends the message of a file.
+// AppendFile appends to b the length-prefixed Protocol Buffers message that describes a file and its replicas.
 func (e *ProtobufEncoder) AppendFile(b []byte, f *query.ListedFile) []byte {
 	m := appendText(appendText(e.file[:0], fileScope, f.Scope), fileName, f.Name)
 	m = appendText(appendText(appendNumber(m, fileBytes, f.Bytes), fileAdler32, f.Adler32), fileMD5, f.MD5)

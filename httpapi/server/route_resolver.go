@@ -104,8 +104,8 @@ func compareTemplates(a, b *pathTemplate) int {
 			return 1
 		}
 	}
-	// The templates that reach this line can match the same path only if they have equally many segments. Compare
-	// their lengths only to make the sort order total.
+	// Neither template takes precedence here: if their lengths differ, no path can match both. Compare the lengths
+	// only to make the sort order total.
 	return len(a.segments) - len(b.segments)
 }
 
@@ -168,7 +168,8 @@ func (t *pathTemplate) match(segments []string) (gin.Params, bool) {
 			got = strings.Join(segments[at-1:at+spare], "/")
 			at += spare
 		}
-		// Skip fixed segments, which have no value to decode. The template of the root path has an empty one.
+		// Skip the template's fixed segments: only variables have a value to decode. The template "/" has an empty
+		// segment, which is fixed too.
 		if want == "" || !isVariable(want) {
 			continue
 		}

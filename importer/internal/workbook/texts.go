@@ -14,7 +14,8 @@ import (
 const (
 	// maxCell bounds the bytes of a cell. It is enough for the 32,767 characters that Excel allows.
 	maxCell = 256 << 10
-	// maxTexts bounds the number of shared texts, each of which needs 4 bytes of memory.
+	// maxTexts bounds the number of entries in the workbook's table of strings that cells share. Each needs 4
+	// bytes of memory.
 	maxTexts = 8 << 20
 	// textsInMemory is the size in bytes above which the shared texts go to a temporary file.
 	textsInMemory = 4 << 20

@@ -34,7 +34,7 @@ const (
 type Book struct {
 	Sheets []*Sheet
 
-	parts    map[string]*zip.File // by their names in lower case
+	parts    map[string]*zip.File // the files in the workbook's zip archive, by lower-case name
 	texts    sharedTexts
 	formats  []format // number formats, indexed by a cell's style number
 	from1904 bool
@@ -142,8 +142,8 @@ func (b *Book) readLinks(ctx context.Context, part string) (links, error) {
 		return found, nil
 	}
 	return found, b.walkPart(ctx, name, maxKept, visitor{start: func(_ string, e *xml.StartElement) error {
-		// Reuse the archive's own name strings, so that many links to long names need no extra
-		// memory.
+		// Store the target file's name string from the zip directory instead of a copy, so that many references to
+		// long names need no extra memory.
 		if target := b.parts[partName(folder, attributeOf(e, "Target"))]; target != nil {
 			found.byID[attributeOf(e, "Id")], found.byType[path.Base(attributeOf(e, "Type"))] = target.Name, target.Name
 		}

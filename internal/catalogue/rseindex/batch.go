@@ -17,7 +17,8 @@ import (
 // single keys are cheaper than reading and rewriting the run.
 const minRun = 16
 
-// rseBytes is the length of the RSE's number at the start of an entry.
+// rseBytes is the length in bytes of the RSE's numeric id, with which each entry in the index of files by RSE
+// starts.
 const rseBytes = 4
 
 func entryOf(texts *kv.TextArena, rse uint32, file kv.Ref) string {

@@ -10,8 +10,9 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 )
 
-// checkGood returns an error if a copy that the rules lock is not good (see client.Verdict), or if their datasets
-// have lost a file. The rule state OK says only that the catalogue lists all copies.
+// checkGood returns an error if a replica locked by the awaited rules is not a good copy, for example because it
+// is damaged, or if the rules' datasets have lost a file. The rule state OK does not show this: it says only that
+// the catalogue lists all replicas.
 func (w *waiter) checkGood(ctx context.Context) error {
 	for _, r := range w.rules {
 		did := client.DIDName{Scope: r.Scope, Name: r.Name}
@@ -49,7 +50,8 @@ func (w *waiter) checkGood(ctx context.Context) error {
 	return nil
 }
 
-// findNotGood returns the verdicts on the replicas below a DID that are not good, by scope, name and RSE.
+// findNotGood finds the replicas of a DID's files that are not good copies. It returns the reason for each, by
+// scope, name and RSE.
 func (w *waiter) findNotGood(ctx context.Context, did client.DIDName) (map[[3]string]client.Verdict, error) {
 	found := map[[3]string]client.Verdict{}
 	query := client.ReplicaQuery{DIDs: []client.DIDName{did}, AllStates: true, IgnoreAvailability: true, Verdicts: true, OnlyOwn: true}

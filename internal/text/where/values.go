@@ -49,7 +49,8 @@ func convertValue(key, text string) (string, error) {
 	return text, nil
 }
 
-// withAPIValue returns the condition with its value in the API's form.
+// withAPIValue returns the condition with a size, duration or time converted to the form that the API accepts,
+// such as 1000 for 1kB.
 func (c Condition) withAPIValue() Condition {
 	c.Value = Value(c.Plain().Key, c.Value)
 	return c

@@ -15,7 +15,8 @@ type Condition struct{ Key, Operator, Value string }
 // suffixes maps each operator to the key suffix that selects it in the API.
 var suffixes = map[string]string{"=": "", "!=": ".ne", "<": ".lt", "<=": ".lte", ">": ".gt", ">=": ".gte"}
 
-// Filter returns the key with its operator, as the API's search accepts it.
+// Filter returns the condition's key with the suffix by which the API's search selects the operator: temp>=10
+// gives temp.gte.
 func (c Condition) Filter() string { return c.Key + suffixes[c.Operator] }
 
 // String returns the condition as a user writes it, such as temp>=10.

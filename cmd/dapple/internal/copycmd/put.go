@@ -17,7 +17,8 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// batchBytes ends a batch of large files early, so that finished files become available soon.
+// batchBytes is the total file size at which a batch of uploads may end before it has the maximum number of files,
+// so that large files become available soon after their upload.
 const batchBytes = 1 << 30
 
 // Put is the command `dapple put`, which uploads local files to an RSE and registers them in a dataset.

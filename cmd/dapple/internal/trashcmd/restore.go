@@ -64,8 +64,9 @@ func restoreNow(ctx context.Context, r *localcopies.Restore, entries []client.Tr
 	return r.Wait(ctx)
 }
 
-// replaceFiles restores trash entries whose names now belong to other content, and replaces that content. It
-// replaces a file only if its MD5 differs from the entry's, so an entry without an MD5 replaces nothing.
+// replaceFiles restores files from the trash even if different files have since been registered under their names,
+// and replaces those newer files. It replaces a file only if its MD5 differs from that of the trash entry, so an
+// entry without an MD5 replaces nothing.
 func (c *restoreCmd) replaceFiles(ctx context.Context, s *cli.Streams, r *localcopies.Restore, entries []client.TrashEntry) error {
 	web, err := c.Storage.OpenForUser(cli.TLSConfig, cli.ReadSecret)
 	if err != nil {

@@ -53,6 +53,9 @@ type cost struct {
 	// limit. It is loaded before the command begins, because a read from the store during the command would
 	// invalidate a value that the command has read and still uses.
 	most int
+	// explains selects the more detailed message of share.CheckBytes. It is set from feature level 11 on, if the
+	// issuer has a work limit.
+	explains bool
 	// ownBytes counts the written bytes that are subject to the issuer's limit on bytes: all except those under ExemptBytes.
 	ownBytes int
 	exempt   bool
@@ -121,7 +124,7 @@ func (c *cost) chargeWrite(records, size int) {
 // the length of the command's payload, or the number of bytes that the command has written.
 func (c *cost) checkBytes(size int) {
 	if c.exceeded == nil {
-		c.exceeded = share.CheckBytes(size, c.most)
+		c.exceeded = share.CheckBytes(size, c.most, c.explains)
 	}
 }
 

@@ -53,6 +53,9 @@ func (m *Machine) runWithLimits(run *commandHandler, at kv.Stamp, payload []byte
 	}
 	if cost.most > 0 {
 		m.pace.Begin(at.Issuer, started)
+		if cost.explains, err = kv.Reached(m.overlay, kv.Level11); err != nil {
+			return nil, err
+		}
 	}
 	if cost.limited = m.state.bounded; cost.limited {
 		if err := run.texts.Check(payload); err != nil {

@@ -336,6 +336,7 @@ func TestBytesOfOneWrite(t *testing.T) {
 	t.Log("bytes written:", s.m.overlay.cost.written)
 
 	require.Contains(t, notes("eve", "a", 100).Message, "the limit is 9000000 (cluster setting share/work)")
+	require.Contains(t, notes("eve", "a", 100).Message, "30 bytes for each of the 300000 records")
 	require.Equal(t, command.CodeOK, notes("eve", "a", 74).Code, "the refused command has left nothing")
 	require.Equal(t, command.CodeOK, notes("root", "b", 100).Code)
 	s.do(command.TypeSetSetting, &command.SetSetting{Setting: &command.Setting{Name: "share/work", Value: "500000"}})

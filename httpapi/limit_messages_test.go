@@ -142,5 +142,5 @@ func TestRefusalsExplainDerivedLimits(t *testing.T) {
 		ts.Do("PUT", "/rses/ONE/usage", fmt.Sprintf(`{"source": "s%d", "used": 1, "free": 1}`, i)).Want(t, 200, "")
 	}
 	refused := ts.Do("PUT", "/rses/ONE/usage", `{"source": "more", "used": 1, "free": 1}`).Want(t, 413, "InvalidRequest")
-	require.Contains(t, refusalMessage(t, refused), "16 sources already")
+	require.Contains(t, refusalMessage(t, refused), "16 sources already, which is the limit")
 }

@@ -2,6 +2,7 @@ package rse
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"iter"
@@ -202,7 +203,12 @@ func checkUsageSources(v kv.View, r *RSE) error {
 			return err
 		}
 		if sources+1 >= maxUsageSources {
-			return command.Errorf(command.CodeTooManyItems, "RSE '%s' has reports of %d sources already", r.Name, maxUsageSources)
+			refusal := command.Errorf(command.CodeTooManyItems, "RSE '%s' has reports of %d sources already", r.Name, maxUsageSources)
+			explains, err := kv.Reached(v, kv.Level11) // the message is replicated state, so only a new feature level may change it
+			if explains {
+				refusal.Message += ", which is the limit: use one of these sources"
+			}
+			return cmp.Or(err, error(refusal))
 		}
 		next = kv.PrefixEnd(source)
 	}

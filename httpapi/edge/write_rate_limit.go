@@ -51,7 +51,7 @@ func (req *Request) proposeInShare(t command.Type, payload []byte) (command.Resu
 // checkBytes refuses a command that is too large for its account. The state machine would refuse it too, but only
 // after it had entered the log.
 func (n *Node) checkBytes(account string, size int) error {
-	if share.CheckBytes(size, share.UsualWork) == nil {
+	if share.CheckBytes(size, share.UsualWork, false) == nil {
 		return nil
 	}
 	v, err := n.reader.View()
@@ -63,7 +63,7 @@ func (n *Node) checkBytes(account string, size int) error {
 	if err != nil {
 		return err
 	}
-	return share.CheckBytes(size, most)
+	return share.CheckBytes(size, most, true)
 }
 
 // awaitShare waits until a throttled account may write again, and its earlier writes have ended.

@@ -133,12 +133,17 @@ func MostWork(v kv.View, name string) (int, error) {
 const bytesPerWork = 30
 
 // CheckBytes returns an error if a command contains or writes too many bytes. most is the result of MostWork for
-// its issuer.
-func CheckBytes(size, most int) error {
+// its issuer. If explains is set, the message also says how the limit is derived. Below kv.Level11, the state
+// machine must pass false, because the message is part of the replicated state.
+func CheckBytes(size, most int, explains bool) error {
 	if most == 0 || (size-1)/bytesPerWork < most {
 		return nil
 	}
-	return Work.Refuse(most*bytesPerWork, "the request contains or stores too many bytes, so name fewer items at once, or shorten the texts")
+	refusal := Work.Refuse(most*bytesPerWork, "the request contains or stores too many bytes, so name fewer items at once, or shorten the texts")
+	if !explains {
+		return refusal
+	}
+	return command.Errorf(command.CodeTooManyItems, "%v, which is %d bytes for each of the %d records that one write may cost", refusal, bytesPerWork, most)
 }
 
 // Applies reports whether the per-account limits apply to an account. They never apply to admins, and to no

@@ -14,6 +14,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/files/checksum"
+	"github.com/dapple-catalogue/dapple/internal/files/marker"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
@@ -45,7 +46,7 @@ func (p *Plan) restoreOriginals(ctx context.Context) (failures error) {
 				// Overwrite the local file only if it is no longer registered at this RSE. If it still is,
 				// restoring the file's earlier content has failed.
 				if strings.HasPrefix(pfn, "file://") && f.States[rse] == "" && ctx.Err() == nil {
-					if err := p.writeOriginal(ctx, stored, &f, rse, pfn, strings.Replace(pfn, folder, folder+"/"+aside, 1)); err != nil {
+					if err := p.writeOriginal(ctx, stored, &f, rse, pfn, insertSubfolder(pfn, folder, aside)); err != nil {
 						failures = errors.Join(failures, fmt.Errorf("%s:%s is restored, but not at %s: %w", f.Scope, f.Name, rse, err))
 					}
 				}
@@ -58,6 +59,21 @@ func (p *Plan) restoreOriginals(ctx context.Context) (failures error) {
 	}
 	return failures
 }
+
+func isWritable(folder string) bool {
+	probe, err := os.MkdirTemp(folder, ".dapple-")
+	return err == nil && os.Remove(probe) == nil
+}
+
+// insertSubfolder returns the PFN that a local file below folder has after a move to a subfolder of folder.
+func insertSubfolder(pfn, folder, subfolder string) string {
+	return "file://localhost" + path.Join(folder, subfolder, strings.TrimPrefix(marker.LocalPath(pfn), folder))
+}
+
+// modeOnly describes a file without its modification time, so that a copy inherits only its mode.
+type modeOnly struct{ os.FileInfo }
+
+func (modeOnly) ModTime() time.Time { return time.Time{} }
 
 // writeOriginal copies a file to a PFN of an RSE, and registers it there. If a file already exists at pfn,
 // writeOriginal first moves it to the location given by aside.
@@ -84,8 +100,12 @@ func (p *Plan) writeOriginal(ctx context.Context, stored *storage.Replicas, f *c
 	}
 	defer body.Close()
 	checked := checksum.NewReader(body, checksum.Sums{Bytes: f.Bytes, Adler32: f.Adler32, MD5: f.MD5}, func(*checksum.Mismatch) error { return storage.ErrDamaged })
+	var displaced os.FileInfo // a server keeps no mode, so a private file stays private only by that of the file it replaces
+	if info, err := os.Stat(marker.LocalPath(pfn)); err == nil {
+		displaced = modeOnly{info}
+	}
 	err = to.Write(ctx, storage.Content{
-		From: from, Resumable: true,
+		From: from, Original: displaced, Resumable: true,
 		Open:     func() (io.ReadCloser, error) { return io.NopCloser(checked), nil },
 		Mine:     func(context.Context) bool { return false },
 		Displace: func(ctx context.Context) error { return to.(storage.Stored).Rename(ctx, trashed.(storage.Stored)) },

@@ -69,10 +69,15 @@ func (p *Plan) Withdraw(ctx context.Context) error {
 // Replace rolls files back to an earlier version. It moves their present copies to the trash (Withdraw), and calls
 // restore to bring the earlier version back from the trash. It then writes that version over the user's original
 // files, in the folders from which they were registered. It returns an error, and changes nothing, if such a folder
-// is out of reach, or if no trash would keep the present copies.
+// is out of reach or not writable, or if no trash would keep the present copies.
 func (p *Plan) Replace(ctx context.Context, restore func(context.Context) error) error {
 	for _, err := range p.Unreached {
 		return Refusal("%v", err)
+	}
+	for rse := range p.originals {
+		if place := p.places[rse]; place.Folder != "" && (!place.Writable || !isWritable(place.Folder)) {
+			return Refusal("%s is closed for writing, or you cannot write to %s", rse, place.Folder)
+		}
 	}
 	for _, f := range p.Files {
 		copies := slices.DeleteFunc(slices.Collect(maps.Keys(f.States)), func(rse string) bool { return p.IsInPlace(rse) || f.States[rse] != "AVAILABLE" })

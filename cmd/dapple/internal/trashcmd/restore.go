@@ -64,6 +64,10 @@ func restoreNow(ctx context.Context, r *localcopies.Restore, entries []client.Tr
 	return r.Wait(ctx)
 }
 
+// howToFinish is the advice after a replacement has stopped halfway, when the latest trash entries may hold the edit.
+const howToFinish = "To finish a file, run dapple did meta SCOPE:NAME availability=AVAILABLE. If its old content is still in the trash, " +
+	"restore those entries by their ids, with --replace. Otherwise, move the edited file away, put the old one there with dapple get, and run dapple add"
+
 // replaceFiles restores files from the trash even if different files have since been registered under their names,
 // and replaces those newer files. It replaces a file only if its MD5 differs from that of the trash entry, so an
 // entry without an MD5 replaces nothing.
@@ -83,8 +87,7 @@ func (c *restoreCmd) replaceFiles(ctx context.Context, s *cli.Streams, r *localc
 		// If an earlier command began to replace this file's content and did not finish, the file's latest trash
 		// entries may hold the wrong version. So refuse, and let the user choose the entries by id.
 		if locations.IsWithdrawn(ctx, r.Client, name) {
-			return removal.Refusal("%s is withdrawn by a run that has not finished. Run dapple did meta %[1]s availability=AVAILABLE, "+
-				"and then name the entries to restore by their ids", locations.Quote(e.Scope+":"+e.Name))
+			return removal.Refusal("%s is withdrawn by a run that has not finished. %s", locations.Quote(e.Scope+":"+e.Name), howToFinish)
 		}
 		if now, err := r.Client.GetDID(ctx, name); err != nil && !errors.Is(err, client.ErrNotFound) {
 			return err
@@ -102,5 +105,9 @@ func (c *restoreCmd) replaceFiles(ctx context.Context, s *cli.Streams, r *localc
 	if err != nil {
 		return err
 	}
-	return plan.Replace(ctx, func(ctx context.Context) error { return restoreNow(ctx, r, entries) })
+	err = plan.Replace(ctx, func(ctx context.Context) error { return restoreNow(ctx, r, entries) })
+	if len(successors) > 0 && (r.Failed > 0 || err != nil && !errors.Is(err, client.ErrConflict)) { // a refusal has changed nothing
+		fmt.Fprintln(s.Err, howToFinish)
+	}
+	return err
 }

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -61,6 +62,9 @@ func TestUndoKeepsEditsThatHaveNoOtherCopy(t *testing.T) {
 	require.NoError(t, os.Rename("data", "away"))
 	l.expect("trash restore --replace lab:*", cli.ExitConflict, "nothing was changed")
 	require.NoError(t, os.Rename("away", "data"))
+	l.prints("rse update DATA --no-write")
+	l.expect("trash restore --replace lab:*", cli.ExitConflict, "nothing was changed, because DATA is closed for writing")
+	l.prints("rse update DATA --write")
 
 	l.expect("trash restore --replace lab:*", 0, "data/.dapple-trash/replaced-")
 	require.Equal(t, map[string]string{"sub/a #1%": "old", "again": "first", "other": "unrelated"}, l.stored("data"))
@@ -81,6 +85,43 @@ func TestAcceptLeavesAnOriginalOfAnotherFolder(t *testing.T) {
 	l.expect("add data lab:all", 0, "1 unchanged")
 }
 
+func TestSharedFileIsAcceptedOnceItHasLeftTheOtherFolder(t *testing.T) {
+	l := newLaboratory(t, map[string]string{"cal": "same"})
+	l.write("run2", map[string]string{"cal": "same"})
+	l.prints("add data lab:all")
+	l.prints("add run2 lab:run2")
+	l.prints("rse add DISK2 backup")
+	l.prints("rule add lab:all 1 DISK2 --wait")
+	l.writeAt("run2/cal", "edited", time.Minute)
+	l.expect("add run2 lab:run2 --accept --yes", exitFindings, "move it out of DATA")
+	require.NoError(t, os.Rename("data/cal", "shelf"))
+	l.prints("add data lab:all --accept --yes")
+	l.prints("add run2 lab:run2 --accept --yes")
+	l.prints("rule wait lab:all")
+	require.Equal(t, map[string]string{"cal": "edited"}, l.stored("backup/lab"))
+}
+
+func TestAdviceFinishesAnUndo(t *testing.T) {
+	l := newBackedUp(t, map[string]string{"a": "old"})
+	l.writeAt("data/a", "edited", time.Minute)
+	l.prints("add data lab:all --accept --yes")
+	l.prints("rule wait lab:all")
+	old := strings.TrimSpace(l.prints("trash list lab:a -o {{.id}}"))
+	l.prints("did meta lab:a availability=WITHDRAWN") // the first step of a run that is then killed
+	l.expect("trash restore --replace lab:a", cli.ExitConflict, "by their ids")
+	l.prints("did meta lab:a availability=AVAILABLE")
+
+	require.NoError(t, os.Remove("data/a"))
+	l.write("data", map[string]string{"a/file": "a folder in the way"})
+	l.expect("trash restore --replace "+old, exitFailure, "move the edited file away")
+	require.NoError(t, os.Rename("data/a", "shelf"))
+	l.prints("get lab:a data")
+	l.prints("add data lab:all")
+	l.expect("rule wait lab:all", 0, "all 2 copies")
+	require.Equal(t, map[string]string{"a": "old"}, l.stored("data"))
+	require.Equal(t, map[string]string{"a": "old"}, l.stored("backup/lab"))
+}
+
 func TestAddDoesNotAttachTheCopyOfARule(t *testing.T) {
 	l := newBackedUp(t, map[string]string{"copied": "1", "same": "2"})
 	l.write("run2", map[string]string{"own": "3", "same": "2"})
@@ -88,7 +129,10 @@ func TestAddDoesNotAttachTheCopyOfARule(t *testing.T) {
 	l.prints("rule add lab:all 1 RUN2 --wait")
 	require.Contains(t, l.stored("run2"), "copied")
 	l.expect("add run2 lab:run2", 0, "dapple did attach lab:run2 lab:copied")
+	l.writeAt("run2/copied", "new data", time.Minute)
+	l.expect("add run2 lab:run2", exitFindings, "changed: copied")
 	require.ElementsMatch(t, []string{"own", "same"}, l.names("lab:run2"))
+	l.write("run2", map[string]string{"copied": "1"})
 
 	// Originals still join a second dataset, also after a check or a repair.
 	l.prints("verify lab:all")

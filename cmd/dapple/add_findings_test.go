@@ -42,6 +42,15 @@ func TestFindingsOfAddCountUntilTheFilesAreBack(t *testing.T) {
 	l.requireAllClear()
 }
 
+func TestFindingsOfAddCountAfterItsFailure(t *testing.T) {
+	l := newBackedUp(t, map[string]string{"deleted": "1", "kept": "2"})
+	l.prints("did close lab:all")
+	require.NoError(t, os.Remove("data/deleted"))
+	l.write("data", map[string]string{"new": "3"})
+	l.expect("add data lab:all", cli.ExitConflict, "is closed")
+	l.expect("rule wait lab:all", exitFailure, "1 of 4 copies are not good")
+}
+
 func TestFindingsOfAddEndWhenTheyAreAccepted(t *testing.T) {
 	l := newBackedUp(t, map[string]string{"deleted": "1", "edited": "2"})
 	require.NoError(t, os.Remove("data/deleted"))

@@ -156,7 +156,8 @@ func (a *acceptance) judgeChanged(ctx context.Context, f *difference, known *rem
 	case unfinished != "":
 		a.printMessage("leave %s: %s", f.Path, unfinished)
 	case shared >= 0:
-		a.printMessage("leave %s: the catalogued folder %s has this file too, and would lose it; save the edit under another name, and undo it here", f.Path, f.otherRSEs[shared])
+		a.printMessage("leave %s: the catalogued folder %s has this file too, and would lose it; save the edit under another name and undo it here or, "+
+			"to change the file in all its datasets, first move it out of %[2]s and accept that there", f.Path, f.otherRSEs[shared])
 	case f.wrongAt != "":
 		a.printMessage("leave %s: its copy at %s differs too; first give that up with dapple replica bad", f.Path, f.wrongAt)
 	case len(kept) == 0 && !a.named && !locations.IsWithdrawn(ctx, a.api, f.DID):

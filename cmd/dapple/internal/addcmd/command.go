@@ -6,6 +6,7 @@
 package addcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -71,8 +72,8 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 		}
 		r.report = findings.New(s.Out, c.JSON, progress.Show(s.Err, r.formatProgress))
 		err := filetree.Guard(ctx, c.Stall, r.scanFolder)
-		if err == nil {
-			err = r.recordFindings(ctx, c.Stall)
+		if ctx.Err() == nil && !errors.Is(err, filetree.ErrNoAnswer) {
+			err = cmp.Or(err, r.recordFindings(ctx, c.Stall))
 		}
 		result := r.buildSummary()
 		if err = errors.Join(err, r.report.Close(result)); err != nil {

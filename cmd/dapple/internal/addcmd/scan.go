@@ -270,17 +270,17 @@ func (r *run) examineFile(ctx context.Context, f *file) (one readFile, wanted bo
 		content, ok := r.readNew(ctx, f.Path)
 		return readFile{*f, content}, ok
 	}
-	if f.Copied {
+	content, same := r.compareFile(ctx, f)
+	if f.Available && (!same || f.Doubted) {
+		r.toRecord.Store(f.DID, true)
+	}
+	if same && f.Copied {
 		r.addFinding(skipped, f.Path, fmt.Sprintf("Dapple has copied it here; to include it: dapple did attach %s %s",
 			locations.Quote(r.dataset.Scope+":"+r.dataset.Name), locations.Quote(f.DID.Scope+":"+f.DID.Name)))
 		return one, false
 	}
 	if r.prefix != "" && f.DID.Name != r.prefix+f.Path {
 		r.unprefixed.Add(1)
-	}
-	content, same := r.compareFile(ctx, f)
-	if f.Available && (!same || f.Doubted) {
-		r.toRecord.Store(f.DID, true)
 	}
 	if same && f.InDataset && (f.MD5 != "" || !f.Available) {
 		if !r.accepted[f.DID] {

@@ -34,19 +34,18 @@ type run struct {
 	did        client.DIDName
 	expression string
 	report     *findings.Report
-	// isFile and isDataset give the type of the DID.
-	isFile, isDataset bool
+	// isFile is set if the DID is a file.
+	isFile bool
 
 	// These maps are keyed by RSE. away has the error for a folder that is not mounted. unnamed has the path of a
 	// folder that the user has not named. closed is true for an RSE that is closed for reading.
 	away    map[string]error
 	unnamed map[string]string
 	closed  map[string]bool
-	// attributes has the attributes of each RSE with a mounted folder, and folders has its path.
+	// attributes has the attributes of each RSE with a mounted folder.
 	attributes map[string]map[string]any
-	folders    map[string]string
-	// edited holds the path of one catalogued folder with a changed or missing original.
-	edited atomic.Value
+	// edited is set if a file in a catalogued folder is changed or missing.
+	edited atomic.Bool
 	// skipped counts the copies that were not read because their storage is not mounted. reportedAway has a key
 	// for each of their RSEs.
 	skipped      atomic.Int64
@@ -66,12 +65,12 @@ type run struct {
 // surveyFolders returns the local folders that hold copies of the DID. more are the folders of --folder. All of
 // these folders are read, but results are recorded in the catalogue only for folders that the user has named,
 // because this host may have unrelated files at an RSE's path.
-func (r *run) surveyFolders(ctx context.Context, more []string) ([]string, error) {
+func (r *run) surveyFolders(ctx context.Context, more []string) (folders []string, err error) {
 	found, err := r.api.GetDID(ctx, r.did) // fails for an unknown DID, which a replica list would skip
 	if err != nil {
 		return nil, err
 	}
-	r.isFile, r.isDataset = found.Type == "FILE", found.Type == "DATASET"
+	r.isFile = found.Type == "FILE"
 	named, err := locations.Named(r.api)
 	if err != nil {
 		return nil, err
@@ -84,7 +83,7 @@ func (r *run) surveyFolders(ctx context.Context, more []string) ([]string, error
 		named = append(named, resolved)
 	}
 	r.away, r.unnamed, r.closed = map[string]error{}, map[string]string{}, map[string]bool{}
-	r.attributes, r.folders = map[string]map[string]any{}, map[string]string{}
+	r.attributes = map[string]map[string]any{}
 	holders := map[string]string{}
 	for file, err := range r.api.ListReplicas(ctx, r.replicaQuery(r.did)) {
 		if err != nil {
@@ -98,7 +97,7 @@ func (r *run) surveyFolders(ctx context.Context, more []string) ([]string, error
 			continue
 		}
 		if err := p.CheckMounted(ctx, r.api); err == nil {
-			if r.folders[p.Name] = p.Folder; !p.IsWithin(named) {
+			if folders = append(folders, p.Folder); !p.IsWithin(named) {
 				r.unnamed[p.Name] = p.Folder
 			}
 			if r.attributes[p.Name], err = r.api.RSEAttributes(ctx, p.Name); err != nil {
@@ -108,7 +107,7 @@ func (r *run) surveyFolders(ctx context.Context, more []string) ([]string, error
 			r.away[p.Name] = err
 		}
 	}
-	return slices.Sorted(maps.Values(r.folders)), err
+	return folders, err
 }
 
 // recordsAt reports whether the results at an RSE are recorded in the catalogue.
@@ -155,7 +154,7 @@ func (r *run) takeResult(file client.DIDName, rse string, result mover.Result, c
 		r.unrecorded.Store(folder)
 	}
 	if (result == mover.Changed || result == mover.Missing) && r.attributes[rse][locations.InPlace] == true {
-		r.edited.Store(r.folders[rse])
+		r.edited.Store(true)
 	}
 	if result == mover.Right {
 		r.right.Add(1)
@@ -177,13 +176,8 @@ func (r *run) hasOldNodes(ctx context.Context) bool {
 // printAdvice says what the run could not do, and what to do about its findings.
 func (r *run) printAdvice(ctx context.Context, s *cli.Streams, result *summary) {
 	wait := "dapple rule wait " + filetree.Printable(locations.Quote(r.did.Scope+":"+r.did.Name))
-	if folder, found := r.edited.Load().(string); found {
-		dataset := r.did.Scope + ":DATASET"
-		if r.isDataset {
-			dataset = r.did.Scope + ":" + r.did.Name
-		}
-		fmt.Fprintf(s.Err, "if you have edited or deleted originals on purpose, run: dapple add %s %s --accept\n",
-			filetree.Printable(locations.Quote(folder)), filetree.Printable(locations.Quote(dataset)))
+	if r.edited.Load() {
+		fmt.Fprintln(s.Err, "if you have edited or deleted originals on purpose, repeat your dapple add with --accept")
 	}
 	if left := r.right.Load() - result.Recorded; left > 0 {
 		why := []string{"that needs an administrator or a mover of the RSE, in a cluster whose nodes are all upgraded"}

@@ -176,7 +176,7 @@ func (m *Mover) Run(ctx context.Context) error {
 		// which identifies the RSE's storage. If writing it fails, the next run writes it.
 		_ = m.markers.surveyStorages(ctx)
 	}
-	return cmp.Or(err, m.markers.awayError(ctx), m.missing.firstError())
+	return cmp.Or(err, m.markers.awayError(ctx))
 }
 
 // runAllWork does all kinds of work at the same time. It calls stop when one of them fails.

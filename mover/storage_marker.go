@@ -329,10 +329,11 @@ func (sv *surveyor) findWitnesses(ctx context.Context, s *knownStorage) error {
 	return fmt.Errorf("the storage has only %d of the RSE's first %d files", found, len(files))
 }
 
-// awayError returns an error with one line for each of the mover's RSEs whose storage is away.
+// awayError returns an error with one line for each of the mover's RSEs whose storage is away, and one for each
+// missing folder that holds none of those RSEs.
 func (sv *surveyor) awayError(ctx context.Context) error {
-	away := sv.awayRSEs()
-	if len(away) == 0 {
+	missing := sv.missing.cloneErrors()
+	if len(sv.awayRSEs())+len(missing) == 0 {
 		return nil
 	}
 	own, err := sv.cfg.selectRSEs(ctx, sv.cfg.RSEExpression)
@@ -340,6 +341,14 @@ func (sv *surveyor) awayError(ctx context.Context) error {
 	defer sv.mu.Unlock()
 	for _, rse := range slices.Sorted(maps.Keys(own)) {
 		err = errors.Join(err, sv.away[rse])
+		if s := sv.known[rse]; s != nil && sv.away[rse] != nil {
+			maps.DeleteFunc(missing, func(folder string, _ error) bool {
+				return strings.HasPrefix(marker.LocalPath(s.PFNs[0])+"/", folder+"/")
+			})
+		}
+	}
+	for _, folder := range slices.Sorted(maps.Keys(missing)) {
+		err = errors.Join(err, fmt.Errorf("the folder %s is missing: %w", folder, missing[folder]))
 	}
 	return err
 }

@@ -3,7 +3,6 @@ package mover
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -40,14 +39,11 @@ type missingFolders struct {
 	all map[string]error
 }
 
-// firstError returns an error if a folder is missing.
-func (f *missingFolders) firstError() error {
+// cloneErrors returns the cause for each missing folder, by path.
+func (f *missingFolders) cloneErrors() map[string]error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for _, folder := range slices.Sorted(maps.Keys(f.all)) {
-		return fmt.Errorf("the folder %s is missing: %w", folder, f.all[folder])
-	}
-	return nil
+	return maps.Clone(f.all)
 }
 
 // refreshFolders reopens the mover's local storage folders that were missing and exist again, and returns all those

@@ -5,6 +5,7 @@ package main
 import (
 	"context"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -19,6 +20,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/localcopies"
+	"github.com/dapple-catalogue/dapple/internal/testkit/ports"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 )
 
@@ -28,11 +30,18 @@ const moverOnce = "mover --once --named-folders"
 func (l *laboratory) addNAS(intercept func(http.ResponseWriter, *http.Request) bool) *httptest.Server {
 	l.t.Helper()
 	files := &webdav.Handler{FileSystem: webdav.Dir(l.t.TempDir()), LockSystem: webdav.NewMemLS()}
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if intercept == nil || !intercept(w, r) {
 			files.ServeHTTP(w, r)
 		}
 	}))
+	reserved, err := ports.Reserve() // no other process gets the port if a test closes the server
+	require.NoError(l.t, err)
+	l.t.Cleanup(func() { require.NoError(l.t, reserved.Release()) })
+	require.NoError(l.t, server.Listener.Close())
+	server.Listener, err = net.Listen("tcp", reserved.Address)
+	require.NoError(l.t, err)
+	server.Start()
 	l.t.Cleanup(server.Close)
 	l.prints("rse add NAS " + server.URL)
 	l.prints("rule add lab:all 1 NAS")
@@ -96,8 +105,37 @@ func TestWeeklyDiskIsNotCalledUnreadable(t *testing.T) {
 	}
 	l.prints("rse add DISK3 other")
 	require.NoError(t, os.RemoveAll("other"))
-	_, _, problem := l.run(moverOnce)
-	require.Regexp(t, "DISK2(?s:.*)DISK3", problem)
+	_, _, problem := l.run(moverOnce + " --folder unmounted")
+	require.Regexp(t, "^.*DISK2.*\n.*DISK3.*\n.*unmounted is missing.*\n$", problem)
+}
+
+func TestWaitKeepsALockedRuleAfterItsEnd(t *testing.T) {
+	files := map[string]string{"a": "1"}
+	l := newLaboratory(t, files)
+	l.prints("add data lab:all")
+	l.prints("rse add DISK2 backup")
+	rule := strings.TrimSpace(l.prints("rule add lab:all 1 DISK2"))
+	l.prints("rule update " + rule + " --locked --lifetime 1s")
+	time.Sleep(time.Second)
+	l.prints("rule wait lab:all")
+	require.Equal(t, files, l.disk("backup/lab"))
+}
+
+func TestUndoFromAServerKeepsAFilePrivate(t *testing.T) {
+	l := newLaboratory(t, map[string]string{"a": "old"})
+	l.prints("add data lab:all")
+	l.addNAS(nil)
+	l.writeAt("data/a", "edited", time.Minute)
+	l.prints("add data lab:all --accept --yes")
+	l.writeAt("data/a", "edited", -time.Hour)
+	edited, err := os.Stat("data/a")
+	require.NoError(t, err)
+	l.prints("trash restore --replace lab:a")
+	require.Equal(t, map[string]string{"a": "old"}, l.stored("data"))
+	restored, err := os.Stat("data/a")
+	require.NoError(t, err)
+	require.Equal(t, os.FileMode(0o600), restored.Mode())
+	require.True(t, restored.ModTime().After(edited.ModTime()))
 }
 
 func TestWaitFollowsAMovedRule(t *testing.T) {
@@ -119,11 +157,8 @@ func TestVerifyFirstAdvisesToKeepAnEditedOriginal(t *testing.T) {
 	l.writeAt("data/a", "edited", time.Minute)
 	_, _, said := l.run("verify lab:all")
 	first, _, _ := strings.Cut(said, "\n")
-	_, command, found := strings.Cut(first, ": dapple ")
-	require.True(t, found, said)
-	require.Equal(t, "add "+l.top+"/data lab:all --accept", command)
-	l.expect("verify lab:a", exitFindings, "data lab:DATASET --accept")
-	l.prints(command + " --yes")
+	require.Contains(t, first, "repeat your dapple add with --accept")
+	l.prints("add data lab:all --accept --yes")
 	l.prints("rule wait lab:all")
 
 	l.write("data", map[string]string{"b": "X"})

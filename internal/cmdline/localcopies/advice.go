@@ -93,7 +93,7 @@ func (w *waiter) findWaitingFiles(ctx context.Context) (map[string]client.DIDNam
 }
 
 // searchedCopies is the maximum number of waiting copies that awaitsRetry examines to find a failed one. Each costs a request.
-const searchedCopies = 200
+const searchedCopies = 20
 
 // awaitsRetry reports whether one of a rule's own copies to an RSE has failed, and prints why, once per rule and RSE.
 // If it cannot examine all waiting copies, it returns true.

@@ -53,14 +53,14 @@ type Unfinished struct {
 func (u *Unfinished) Error() string { return u.Reason + "\n  " + u.Command }
 
 // RulesOf returns the ids of the rules of a DID. It leaves out a rule that has expired, or that will be deleted once
-// its successor is OK, as after dapple rule move.
+// its successor is OK, as after dapple rule move. A locked rule never expires.
 func RulesOf(ctx context.Context, api *client.Client, did client.DIDName) (ids []string, err error) {
 	for r, err := range api.RulesOf(ctx, did) {
 		if err != nil {
 			return nil, err
 		}
 		end, endless := time.Parse(time.RFC1123, *cmp.Or(r.ExpiresAt, new("")))
-		if endless != nil || r.ChildID == nil && time.Now().Before(end) {
+		if endless != nil || r.Locked || r.ChildID == nil && time.Now().Before(end) {
 			ids = append(ids, r.ID)
 		}
 	}

@@ -71,7 +71,8 @@ func (s *Storage) Check(ctx context.Context, missing string) (seen bool, err err
 		case err == nil:
 			return false, fmt.Errorf("%w: %s lacks the marker of %s: mount its disk; for a new disk or a deleted marker, run dapple rse mark %[3]s",
 				ErrAway, location, s.RSE)
-		case errors.As(err, &network) && network.Op == "dial" && ctx.Err() == nil:
+		case errors.As(err, &network) && network.Op == "dial" && ctx.Err() == nil &&
+			!errors.As(err, new(*net.DNSError)) && !errors.Is(err, syscall.ENETUNREACH): // these two may be faults of this host
 			return false, fmt.Errorf("%w: the server of %s cannot be reached: %w", ErrAway, s.RSE, network)
 		case errors.Is(err, ErrAway):
 			return false, fmt.Errorf("%w: mount the disk of %s", err, s.RSE)

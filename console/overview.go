@@ -155,16 +155,16 @@ const countedDeclarations = 100
 func (o *overview) findDamage(p *page) (err error) {
 	var declared, reported []badReplica
 	var nextDeclared, nextReported string
-	o.Uncounted, err = p.withTimeout(searchTime, func() error {
-		anywhere, err := getJSON[client.Completeness](p, "/completeness?scope=*")
-		if err != nil {
-			return err
-		}
-		o.Lost = anywhere.Lost
+	o.Uncounted, err = p.withTimeout(p.searchTimeout(), func() (err error) {
 		size := url.Values{"page_size": {strconv.Itoa(countedDeclarations)}}
 		if declared, nextDeclared, err = readList[badReplica](p, "/replicas/bad/states", size, url.Values{"state": {"B"}}); err == nil {
 			reported, nextReported, err = readList[badReplica](p, "/replicas/bad/states", size, url.Values{"state": {"S"}, "open": {"true"}})
 		}
+		if err != nil {
+			return err
+		}
+		anywhere, err := getJSON[client.Completeness](p, "/completeness?scope=*")
+		o.Lost = anywhere.Lost
 		return err
 	})
 	o.MoreBad = nextDeclared != "" || nextReported != ""

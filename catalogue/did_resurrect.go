@@ -202,7 +202,7 @@ func (w *didWork) restoreChildren(ref kv.Ref, d *did.DID) (whole bool, err error
 		}
 		with := sum
 		if with.Add(n); !with.Fits() {
-			continue // the dataset's sum of "events" would overflow, so the file is not reattached
+			continue // do not reattach the file: the dataset's total of the metadata value "events" would overflow
 		}
 		attached, err := w.restoreAttachment(ref, d, row.Other, child, row.Attachment)
 		if err != nil {
@@ -271,8 +271,8 @@ func (w *didWork) restoreParents(ref kv.Ref, d *did.DID) (whole bool, err error)
 // type t.
 func (w *didWork) saveAttachment(row did.KeptAttachment, key []byte, t command.DIDType) error {
 	if t == command.TypeFile {
-		// Only expired collections keep their attachments for a restore. A deleted file can be restored only from
-		// the trash.
+		// Save nothing for a file. Attachments are saved only for expired collections, to be restored with them. A
+		// deleted file can be restored only from the trash.
 		return nil
 	}
 	comes, err := did.ComesBack(w.tx, row.Other, t)
@@ -282,9 +282,10 @@ func (w *didWork) saveAttachment(row did.KeptAttachment, key []byte, t command.D
 	return err
 }
 
-// saveAttachmentInTrash records a restored dataset in the trash entries of one of its former files, so that
-// restoring the file from the trash reattaches it. It does so even if the file's record still exists, because a
-// mover may be about to report the file's deletion. It does nothing below feature level 11.
+// saveAttachmentInTrash is called while an expired dataset is restored, for a file that it used to contain. It adds
+// the dataset to that file's trash entries, so that restoring the file from the trash attaches the file to the
+// dataset again. It does so even if the file's record still exists, because a mover may be about to report the
+// file's deletion. It does nothing below feature level 11.
 func (w *didWork) saveAttachmentInTrash(dataset kv.Ref, row did.KeptAttachment) error {
 	if reached, err := kv.Reached(w.tx, kv.Level11); err != nil || !reached || row.Attachment.Child != command.TypeFile {
 		return err

@@ -132,7 +132,7 @@ type DatasetFilter struct {
 	Parts int
 }
 
-// ReadDatasets reports how much of the catalogue a report has read.
+// ReadDatasets says how many datasets the server examined for a dataset report, and whether those were all.
 type ReadDatasets struct {
 	Datasets int
 	// Complete is false if the report stopped at the limit DatasetFilter.Parts before it had read all datasets.

@@ -150,7 +150,7 @@ func (c *locationCount) addCopies() error {
 		}
 		c.addCopy(&copies[i].datasetReplica)
 	}
-	c.p.addTotals(c.datasets) // look up the sizes that are still unknown because no RSE has the dataset
+	c.p.addTotals(c.datasets) // sizes come with a dataset's replicas, so look them up for datasets that have none
 	for _, d := range c.datasets {
 		c.Datasets++
 		if d.Length != nil && d.Bytes != nil {

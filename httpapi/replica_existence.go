@@ -79,7 +79,8 @@ type existenceLines struct {
 	scopes  did.ScopeIDs
 }
 
-// appendLine appends the line for one DID. A file's line lists the chosen RSEs that have an available replica.
+// appendLine appends the JSON response line that says whether a DID exists. For a file, the line also lists those
+// of the requested RSEs that have an available replica.
 func (l *existenceLines) appendLine(b []byte, did did.FullName) ([]byte, error) {
 	d, found, err := l.dids.Load(did.Scope, did.Name)
 	if err != nil {
@@ -163,7 +164,8 @@ func tombstoneText(at int64) any {
 	return time.UnixMicro(at).UTC().Format("2006-01-02T15:04:05.000000")
 }
 
-// appendRSEs appends the sorted names of the RSEs with available replicas, and the closing bracket.
+// appendRSEs completes a JSON array that b has opened: it appends the sorted names of the requested RSEs that have
+// an available replica, and the closing bracket.
 func (l *existenceLines) appendRSEs(b []byte, replicas []did.Replica) []byte {
 	l.rses = l.rses[:0]
 	for i := range replicas {

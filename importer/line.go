@@ -29,7 +29,7 @@ type line struct {
 	Replicas []lineReplica `json:"replicas"`
 	Dataset  *lineDataset  `json:"dataset"`
 	Datasets []lineDataset `json:"datasets"`
-	// PathNames is set if the scope accepts any path as a name.
+	// PathNames is set if the file's scope accepts any file path as a DID name.
 	PathNames bool                       `json:"path_names"`
 	Meta      map[string]json.RawMessage `json:"meta"`
 
@@ -76,7 +76,7 @@ func (p *linePFN) UnmarshalJSON(b []byte) error {
 
 // item is a parsed file to import, with its position in the input.
 type item struct {
-	source int // index of the item's source
+	source int // index of the input from which the item was read, among all inputs of the import
 	itemPosition
 	file     client.NewFile
 	replicas []replica
@@ -106,7 +106,8 @@ type replica struct {
 	rse, state, pfn string
 	listed          bool
 	path            string // below the prefix of the RSE
-	// at holds the details of the RSE. It is nil unless the replica has a path or the import is a dry run.
+	// at is the replica's RSE, as read from the catalogue. It is read only if the replica has a path or the import
+	// is a dry run, and is nil otherwise.
 	at *rse.RSE
 }
 
@@ -288,8 +289,8 @@ func (i *item) setReplicas(l *line, o parseOptions) error {
 	return nil
 }
 
-// addListedReplicas copies the replicas from a line of a replica listing into the item. Copies
-// inside an archive belong to the archive, not to the file.
+// addListedReplicas copies the replicas from a line of a replica listing into the item. It skips an RSE that holds
+// the file only inside a ZIP archive, because that is a replica of the archive, not of the file.
 func (i *item) addListedReplicas(l *line) {
 	var rses []string
 	for rse, pfns := range l.RSEs {

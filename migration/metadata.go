@@ -26,7 +26,8 @@ func (f fields) text(key string) string {
 	return text
 }
 
-// adler32 returns the checksum of a file with its leading zeros, which old clients left out.
+// adler32 returns a file's Adler-32 checksum, padded to 8 hexadecimal digits, because old clients left out the
+// leading zeros.
 func (f fields) adler32() string {
 	sum := f.text("adler32")
 	if sum == "" {
@@ -101,8 +102,8 @@ const (
 	keyEndOfLife = "eol_at"
 )
 
-// fixedKeys are the built-in metadata keys that are copied directly. The other built-in keys are derived, such
-// as the size of a closed dataset, or belong to the DID's history.
+// fixedKeys are the built-in metadata keys whose values a migration copies unchanged. The other built-in keys are
+// derived, such as the size of a closed dataset, or record past events, such as the DID's creation and last access.
 var fixedKeys = [...]string{
 	"campaign", "datatype", "hidden", "lumiblocknr", "panda_id", "phys_group", "prod_step", "project", "provenance",
 	"purge_replicas", "run_number", "stream_name", "task_id", "transient", "version",
@@ -235,7 +236,8 @@ func (r *run) compareMetadata(did client.DIDName, there, here metadata, past map
 		}
 	}
 	compare(fixedKeys[:]...)
-	// Skip the end-of-life date for Rucio, which stores a different day than the one in the request.
+	// Do not copy the DID's end-of-life date if the migration's target is a Rucio server: Rucio would store a
+	// different day than the one that it is sent.
 	if !r.system.rucio {
 		compare(keyEndOfLife)
 	}
@@ -268,7 +270,7 @@ func (r *run) compareMetadata(did client.DIDName, there, here metadata, past map
 // which are not reported a second time.
 func (r *run) setMetadata(ctx context.Context, kind string, added map[string]bool, changes []*metadataChange) error {
 	for _, c := range changes {
-		if !added[c.Name] { // a new DID is already reported as missing
+		if !added[c.Name] { // a DID that the target lacked was already reported as missing, so do not report its metadata too
 			r.reportDifference(Difference{Kind: kind, Item: c.String(), Change: Update, Detail: c.keys})
 		}
 	}

@@ -13,7 +13,9 @@ import (
 
 const kindQuarantined = "quarantined file"
 
-// compareQuarantine adds the quarantined files that the target lacks. It removes none: the target may have found them itself.
+// compareQuarantine copies to the migration's target the entries of quarantined files (stored files that are listed
+// for deletion) that only the source has. It keeps entries that only the target has, because the target may have
+// found those files itself.
 func (r *declarationCopier) compareQuarantine(ctx context.Context) error {
 	if r.origin.isRucioAPI() {
 		return nil
@@ -86,8 +88,9 @@ func (r *declarationCopier) compareQuarantined(ctx context.Context, rse string, 
 	return nil
 }
 
-// withoutReplicas drops the quarantined files whose paths belong to replicas at the target, because movers
-// delete quarantined files.
+// withoutReplicas filters the quarantined files (stored files that are listed for deletion) that a migration is
+// about to copy. It drops those whose path belongs to a replica at the target, because a mover would otherwise
+// delete that replica's file.
 func (r *declarationCopier) withoutReplicas(ctx context.Context, rse string, files []quarantined) ([]quarantined, error) {
 	at := r.owners.storages[rse]
 	pfns := make([]string, len(files))

@@ -102,8 +102,8 @@ func (r *tombstoneCopier) guessTombstone(at replicaID, is replica) (want replica
 	return want, !cache
 }
 
-// lacksProtection reports whether the target may lack a rule, collection or attachment of the source, so that
-// replicas there may be unlocked by mistake.
+// lacksProtection reports whether the migration's target catalogue may lack a rule, collection or attachment of the
+// source, so that replicas which are locked at the source may be unprotected from deletion at the target.
 func (t *tally) lacksProtection() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -114,8 +114,9 @@ func (t *tally) lacksProtection() bool {
 
 const tombstoneLayout = "2006-01-02T15:04:05.000000"
 
-// tombstoneDiffers reports whether a replica's tombstone must be changed, and records the difference. It
-// ignores bad replicas, which the target handles itself.
+// tombstoneDiffers reports whether a replica's tombstone (earliest deletion time) at the migration's target must be
+// changed to match the source, and records the difference. It ignores bad replicas, which the target handles
+// itself.
 func (r *tombstoneCopier) tombstoneDiffers(at replicaID, want, is replica) bool {
 	if want.locked && !is.locked && is.isStored() {
 		r.noteInexact(kindReplica, at.String(), "locked at the source by a rule that has ended or is not copied: it has no tombstone until Rucio's cleaner has run and you copy again")

@@ -65,9 +65,10 @@ func (c *copier) displaceFile(ctx context.Context, job *copyJob, file storage.St
 	return c.deleter.purgeFile(ctx, file)
 }
 
-// recordDisplaced checks that a copy may displace a file, and returns the file's trash entry, if it gets one. The
-// file must be the registered replica that is being repaired, or a leftover of this copy. Any other file may
-// belong to another replica, because only the storage knows which names lead to the same file.
+// recordDisplaced checks that a copy job may remove the existing file at its destination, and returns that file's
+// trash entry, if it gets one. The file must be the registered replica that is being repaired, or a leftover of
+// this copy. Any other file may belong to another replica, because different paths can lead to the same file, and
+// only the storage knows which do.
 func (c *copier) recordDisplaced(ctx context.Context, job *copyJob, file storage.Stored, from storage.Replica, pfn string, info storage.Info) (none trashEntry, _ error) {
 	if inTrash(pfn) {
 		return none, errors.New("it is in the trash")

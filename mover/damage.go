@@ -14,9 +14,9 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// A file that looks damaged is declared bad only if three checks prove the damage. The storage sends the same
-// wrong content twice, it does not send content for every name that is requested, and it sends another file of the
-// RSE intact.
+// A file that looks damaged is declared bad only if three checks rule out a fault of the storage. First, reading
+// the file again gives the same wrong content. Second, the storage does not send content for a name that does not
+// exist. Third, another file of the RSE reads back intact.
 
 const (
 	// waitingProofs is the maximum number of suspect files that may wait for the checks that confirm their damage.
@@ -96,8 +96,8 @@ func (scr *scrubber) examineFile(ctx context.Context, f *storedFile, batch *veri
 		return away
 	}
 	switch claimed, failed := scr.findClaimedRSEs(ctx, f.name()); {
-	// Declare nothing about a replica that an untrusted account has registered: its file may never have been
-	// correct.
+	// Do not declare a replica bad or suspicious if an untrusted account has registered it: its file may never have
+	// been correct.
 	case failed != nil || claimed[f.RSE]:
 		return errors.Join(err, failed)
 	case errors.Is(err, storage.ErrMissing):
@@ -212,9 +212,9 @@ func (scr *scrubber) rememberIntact(f *storedFile) {
 	}
 }
 
-// findIntactFile tests whether a storage works, before the file but is declared damaged. It returns nil if another
-// file of the same RSE reads back intact, or if the RSE has no other file. An error means that the storage itself
-// may be broken.
+// findIntactFile tests whether a storage works, before a suspect file (the parameter but) is declared damaged. It
+// returns nil if another file of the same RSE reads back intact, or if the RSE has no other file. An error means
+// that the storage itself may be broken.
 func (scr *scrubber) findIntactFile(ctx context.Context, but *storedFile) error {
 	if known, found := scr.intactFiles.Load(but.RSE); found {
 		if f := known.(*storedFile); f.key() != but.key() && scr.isIntact(ctx, f) {

@@ -22,14 +22,16 @@ func (w *worker) newLeaseRequest(ctx context.Context, limit int, except []string
 // longestLease is the longest lease that the catalogue gives.
 const longestLease = 24 * time.Hour
 
-// fixedLease returns how long deletions and jobs of the trash are leased. These leases cannot be renewed.
+// fixedLease returns the duration for which the mover leases jobs that delete files or work on the trash. These
+// leases cannot be renewed.
 func (del *deleter) fixedLease() time.Duration {
 	return del.cfg.Lease + time.Duration(del.extraLease.Load())
 }
 
-// adjustLease adapts the length of later leases to the result err of a job whose lease cannot be renewed, and
-// returns err. If the job has failed after its lease ended, later leases become long enough to move a file of that
-// size by copying. They return to their normal length once such a job succeeds.
+// adjustLease sets the duration of the mover's future leases for deletion and trash jobs, which cannot be renewed.
+// size, end and err are the file size, lease expiry and result of a finished job; err is returned unchanged. If the
+// job has failed after its lease expired, future leases become long enough to move a file of that size by copying
+// it. They return to their normal duration once a job with a file that large succeeds.
 func (del *deleter) adjustLease(size uint64, end time.Time, err error) error {
 	seconds := min(movePasses*(size/slowestMove), uint64(max(longestLease-del.cfg.Lease, 0)/time.Second))
 	need, extra := int64(seconds)*int64(time.Second), del.extraLease.Load()

@@ -33,14 +33,17 @@ const (
 	Away Result = "away"
 )
 
-// Verification says what Verify reads, and takes its results.
+// Verification holds the arguments of Mover.Verify: the files whose copies to check, and the callbacks that handle
+// the results.
 type Verification struct {
-	// Files are the files to verify, listed with the versions of their replicas. Verify reads the copy at each RSE
-	// in a file's map RSEs.
+	// Files are the files to verify, as a replica listing returns them. The listing must include each replica's
+	// version number, which is used for conditional writes to the catalogue. Verify reads the copy at each RSE that
+	// is listed for a file.
 	Files iter.Seq2[client.Replicas, error]
 	// Records reports whether the results at an RSE are to be recorded in the catalogue.
 	Records func(rse string) bool
-	// RecordsFaults, if set, selects further RSEs at which only damaged, changed and missing copies are recorded.
+	// RecordsFaults, if set, reports whether damaged, changed and missing copies at an RSE are to be recorded in
+	// the catalogue even though its intact copies are not (Records returns false).
 	RecordsFaults func(rse string) bool
 	// Found gets the result of each copy, and the cause unless it is Right. Several goroutines call it.
 	Found func(file client.DIDName, rse string, result Result, cause error)
@@ -181,7 +184,7 @@ func (v *verifier) verifyCopy(ctx context.Context, f *storedFile) (Result, error
 }
 
 func (v *verifier) readCopy(ctx context.Context, f *storedFile, replica storage.Replica) (checksum.Sums, error) {
-	if storage.InFolder(replica) { // reading a named pipe would wait for a writer
+	if storage.InFolder(replica) { // stat a local file first: it may be a named pipe, and reading that would block
 		if _, err := v.describeFile(ctx, replica); err != nil {
 			return checksum.Sums{}, err
 		}

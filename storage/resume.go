@@ -40,9 +40,9 @@ func OpenAt(ctx context.Context, file Replica, offset int64) (io.ReadCloser, int
 	return body, 0, err
 }
 
-// The name of a resumable write's temporary file contains a UUID. Its first tagBytes bytes derive from the final
-// name. The rest differs between writers, so that two never share a temporary file. tagLength is the offset in the
-// name at which the derived bytes end.
+// The name of a resumable write's temporary file contains a UUID. The UUID's first tagBytes bytes derive from the
+// file's final name. The rest differs between writers, so that two never share a temporary file. tagLength is the
+// offset in the temporary name at which the derived bytes end.
 const (
 	tagBytes  = 6
 	tagLength = len(".dapple-12345678-1234")

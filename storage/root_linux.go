@@ -19,7 +19,8 @@ func useDescriptor(file *os.File, use func(fd int) error) (failure error) {
 	return cmp.Or(err, failure)
 }
 
-// resolveAtOnce opens a path that stays below the root, and has no symbolic link.
+// resolveAtOnce opens a path below the root folder with a single openat2 call, and returns the file descriptor. It
+// fails if the path leaves that folder or contains a symbolic link.
 func (r *Root) resolveAtOnce(name string, flag int, mode fs.FileMode) (fd int, err error) {
 	how := unix.OpenHow{Flags: uint64(flag | unix.O_CLOEXEC), Mode: uint64(mode), Resolve: unix.RESOLVE_BENEATH | unix.RESOLVE_NO_SYMLINKS}
 	err = useDescriptor(r.top, func(top int) (err error) {

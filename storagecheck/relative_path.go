@@ -21,8 +21,9 @@ func newFolders(names []string) folders {
 	return slices.Compact(all)
 }
 
-// relativePath returns the path of a file relative to the folder that contains it, or false if none
-// does. The result relative is cleaned by cleanPath, and own keeps the listing's spelling.
+// relativePath returns the path of a file from a storage listing, relative to the RSE root folder that contains it.
+// relative is that path normalized for comparison, and own is the same path as the listing spells it. found is
+// false if no root folder contains the file.
 func (f folders) relativePath(file string) (relative, own string, found bool) {
 	if !strings.HasPrefix(file, "/") {
 		return cleanPath(file), strings.TrimPrefix(file, "./"), true

@@ -27,7 +27,8 @@ func IsReserved(key string) bool {
 	return reserved
 }
 
-// Inherited returns the entries that a recursive change also applies to the children of a collection.
+// Inherited returns the metadata entries that a recursive metadata update also applies to the children of a
+// collection.
 func Inherited(entries []MetadataEntry) []MetadataEntry {
 	return slices.DeleteFunc(slices.Clone(entries), func(e MetadataEntry) bool {
 		switch e.Key {
@@ -59,8 +60,9 @@ type MetadataField struct {
 	filesOnly bool
 }
 
-// metadataFields are the keys that the API defines. Never change a row: old log entries must replay with the same
-// result. Since feature level 8, the limits of integers do not apply.
+// metadataFields are the DID metadata keys that are built into the API. Never change a row: old log entries must
+// replay with the same result. Since feature level 8, the maximum (limit) in an integer key's row is ignored, and
+// any 64-bit value is accepted.
 var metadataFields = [...]MetadataField{
 	{key: "access_cnt", Kind: MetaInteger, limit: math.MaxInt32},
 	{key: MetaAccessedAt, Kind: MetaTime},
@@ -98,8 +100,8 @@ const (
 	// MetaAccessedAt is the key of a last access time that a client has set. Reads that clients report are stored in
 	// the DID's record instead.
 	MetaAccessedAt = "accessed_at"
-	// MetaIsNew is the key that makes subscriptions evaluate a collection, even if they have done so
-	// before.
+	// MetaIsNew is the metadata key that marks a collection as new. Subscriptions, which create rules for new
+	// collections, then evaluate it even if they have done so before.
 	MetaIsNew = "is_new"
 )
 
@@ -113,7 +115,7 @@ func FindMetadataField(key string) (MetadataField, bool) {
 	return MetadataField{}, false
 }
 
-// IsFixedMetadata reports whether the API defines a key. All other keys belong to the clients.
+// IsFixedMetadata reports whether a DID metadata key is built into the API. All other keys are user-defined.
 func IsFixedMetadata(key string) bool {
 	_, fixed := FindMetadataField(key)
 	return fixed || key == MetaExpiredAt

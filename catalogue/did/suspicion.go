@@ -43,7 +43,8 @@ type Suspicion struct {
 	found bool
 }
 
-// Count adds a declaration to the summary. Call it oldest first: a declaration in any state but SUSPICIOUS resets the summary.
+// Count adds d, a report that the replica is suspicious or bad, to the summary s. Add the reports oldest first,
+// because one in any state but SUSPICIOUS resets the summary.
 func (s *Suspicion) Count(d *BadReplica, now int64) {
 	s.Damaged = d.State == command.BadStateSuspicious && (s.Damaged || d.ProvesDamage())
 	s.found = d.State == command.BadStateSuspicious && (s.found || d.IsFinding())
@@ -84,7 +85,9 @@ func SuspicionOf(v kv.View, ref kv.Ref, r *Replica, now int64, looks *int) (s Su
 			s.Count(&d.BadReplica, now)
 		}
 	}
-	if s.found && !s.Damaged { // since feature level 11, a file that a tool found damaged or missing stays suspect after the report expires
+	// Reports of a suspicious replica expire. But since feature level 11, a replica that a mover or dapple verify
+	// has found damaged or missing stays suspect afterwards.
+	if s.found && !s.Damaged {
 		s.Damaged, err = kv.Reached(v, kv.Level11)
 	}
 	return s, err

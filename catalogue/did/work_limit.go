@@ -34,12 +34,12 @@ func (w *WorkLimit) Spend(n int) bool {
 // Exceeded reports whether the command has tried to read more records than its limit allows.
 func (w *WorkLimit) Exceeded() bool { return w.Limited && w.Left < 0 }
 
-// Allow lets the command read two more records for each of the items that it names explicitly, so that the limit
-// restricts only its additional work.
+// Allow raises a command's limit on record reads by two for each item, such as a DID, that its request names. The
+// limit then restricts only the reads of records that the request does not name.
 func (w *WorkLimit) Allow(items int) { w.Left += 2 * items }
 
-// SpendOn is like Spend, but returns CodeTooManyItems if the limit is exceeded. The parameter what names the records in
-// the error message.
+// SpendOn subtracts n from the number of records that the command may still read, and returns CodeTooManyItems if
+// the limit is exceeded. The parameter what names the records in the error message.
 func (w *WorkLimit) SpendOn(n int, what string) error {
 	if w.Spend(n) {
 		return nil

@@ -98,8 +98,8 @@ func (c *invariants) checkDIDRule(key, value []byte) {
 	require(r.DID == ref, "rule %d is about %d:%s", number, r.DID.Scope, r.DID.Name)
 	requireCanonical(value, nil)
 	if r.Ending {
-		// Skip the DID's flags. While a rule is being deleted, its DID may be gone, or replaced by a new one with
-		// the same name.
+		// The rule is being deleted, so do not check it against its DID's record: the DID may be gone, or replaced
+		// by a new one with the same name.
 		return
 	}
 	d, found := mustGet2(did.Load(c.v, ref))
@@ -142,9 +142,9 @@ func (c *invariants) checkRuleHistory(key, value []byte) {
 	requireCanonical(value, rule.AppendPast(nil, past.Rule))
 }
 
-// checkTurn reads an entry of kv.TableTurn, the per-account queue of DIDs whose locks rules have yet to update,
-// and notes that the DID is queued. It does not check the entry's account, because the rule may have moved to
-// another account.
+// checkTurn reads an entry of kv.TableTurn, and notes that its DID is queued. That table queues the DIDs that wait
+// for a rule to update their locks, by the rule's account. The entry's account is not checked, because the rule may
+// have moved to another account since.
 func (c *invariants) checkTurn(key, value []byte) {
 	_, rest := mustGet2(kv.ParseID(key))
 	_, rest = mustGet2(kv.ParseNumber(rest))
@@ -152,8 +152,8 @@ func (c *invariants) checkTurn(key, value []byte) {
 	requireCanonical(value, nil)
 }
 
-// checkUnsettled checks the record of a DID whose locks rules have yet to update: that work must be in the queue
-// kv.TableTurn. It also counts the record for each rule that waits for the work.
+// checkUnsettled checks a record which says that a DID waits for some rules to update its locks. The DID must also
+// be in the queue of that background work (kv.TableTurn). For each of those rules, it counts one pending update.
 func (c *invariants) checkUnsettled(key, value []byte) {
 	u := mustGet(rule.ParseUnsettled(append([]byte{kv.TableUnsettled}, key...), value))
 	for _, number := range u.Rules {

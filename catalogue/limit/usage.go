@@ -15,7 +15,7 @@ import (
 // Usage counts the files and bytes that the rules of an account lock at an RSE. A file counts once for each
 // rule that locks it there.
 type Usage struct {
-	// Account and RSE are the numbers that identify them in keys.
+	// Account and RSE are the internal numeric ids of the account and the RSE, as used in the store's keys.
 	Account, RSE uint32
 	rse.Tally
 	// Updated is the log time of the last change in microseconds.

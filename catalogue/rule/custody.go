@@ -19,8 +19,9 @@ func (f *lockedFile) custodyLock(r *Rule, replica *did.Replica) *custody.Lock {
 	return &custody.Lock{Account: r.Account, DID: r.DID, File: f.ref, Record: f.d, Replica: replica}
 }
 
-// countClaim adds n times a replica's size to its RSE's totals of unlocked bytes and of bytes that no mover has
-// verified, as far as they apply to it. Call it with n = -1 before changing the replica, and with n = 1 afterwards.
+// countClaim keeps two totals of an RSE up to date: the bytes of replicas that no rule locks, and the bytes of
+// replicas that no mover has verified. It adds n times the replica's size to each total that counts this replica.
+// Call it with n = -1 before changing the replica, and with n = 1 afterwards.
 func (f *lockedFile) countClaim(replica *did.Replica, n int64) {
 	custody.Count(&f.counters, replica, f.d.Bytes, n)
 	if holder, claims := custody.ClaimsOf(replica, f.d.Bytes); claims.Unlocked != 0 {
@@ -172,8 +173,8 @@ func (f *lockedFile) requestVerificationAt(i int) error {
 	return f.noteReplica(changes.ReplicaChanged, i, was)
 }
 
-// unlockAndKeep unlocks an untrusted account's replica of a lost file without giving it a tombstone: a mover may still
-// find it to be good.
+// unlockAndKeep removes all locks from replica i, which an untrusted account registered for a file that is now
+// lost. It sets no tombstone, so the replica is not deleted: a mover may still verify it and find it intact.
 func (f *lockedFile) unlockAndKeep(i int) error {
 	replica := &f.d.Replicas[i]
 	replica.Borrowed, replica.Returns = len(replica.Locks) > 0, 0

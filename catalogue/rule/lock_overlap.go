@@ -17,7 +17,8 @@ type Neighbour struct {
 	RSE  uint32
 }
 
-// maxNeighbours is the maximum number of pairs of rule and RSE that Neighbours keeps in memory.
+// maxNeighbours is the maximum number of pairs of rule and RSE that Neighbours keeps in memory while it counts the
+// locks that all rules hold on one rule's files.
 const maxNeighbours = 100_000
 
 // Neighbours finds all locks on the files below a rule, including the rule's own. It returns the pairs of rule

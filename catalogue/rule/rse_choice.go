@@ -25,7 +25,7 @@ type rseSelector struct {
 	sources    map[string]func(*rse.RSE) bool // cached filters for the RSEs that a rule may copy from, by RSE expression
 	allowances map[uint32]*limit.Allowance    // remaining quota by account; nil if the account needs none
 	surveys    map[kv.Ref]*fileGroup          // cached size and locations of each collection's files; used since feature level 9
-	crowded    map[uint32]bool                // whether an RSE is below its minimum free space, since feature level 9
+	crowded    map[uint32]bool                // caches whether each RSE is below its minimum free space; used since feature level 9
 }
 
 // datasetTargets caches the RSEs that a rule has chosen for one dataset, because a dataset's files are locked
@@ -62,7 +62,8 @@ type candidate struct {
 	// crowded is set if the RSE lacks free space, or is an existing folder whose files were catalogued where they
 	// are. A rule chooses such an RSE only if there is no other.
 	crowded bool
-	// reserved lists the only scopes that the RSE accepts from this rule, or is nil if it accepts all.
+	// reserved lists the only scopes, each as SCOPE:*, whose files the rule may copy to this RSE. It is nil if the
+	// rule may copy files of any scope there.
 	reserved []string
 }
 
@@ -112,8 +113,9 @@ func (s *rseSelector) resolveExpression(expression string) ([]*rse.RSE, error) {
 		}
 		price := len(expression) * int(next)
 		s.budget -= min(price/comparisonsPerFile, maxEvaluationCost)
-		// A command that creates rules is refused if it does too much work, so charge the evaluation to that limit
-		// too. For other commands, it only reduces the number of files that they process (s.budget).
+		// A command that creates rules has a hard work limit, above which it is refused. Charge the cost of
+		// evaluating the RSE expression to that limit too. For other commands, the cost only reduces the number of
+		// files that they process (s.budget).
 		if s.strict {
 			if err := kv.Spend(s.tx, price/rse.EvaluationSpeed); err != nil {
 				return nil, err

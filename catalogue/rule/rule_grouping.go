@@ -97,8 +97,9 @@ func (s *settler) targetsIn(r *Rule, dataset kv.Ref, err error) ([]uint32, error
 	if err != nil {
 		return nil, err
 	}
-	// Cache the RSEs for the dataset's next file. Since feature level 9, an empty result is cached too, because
-	// the choice would fail for the other files as well.
+	// Cache the RSEs that the rule has chosen for this dataset, to reuse them for its next file. An empty result
+	// means that no RSEs could be chosen. Since feature level 9, that is cached too, because choosing would fail
+	// for the other files as well.
 	if len(rses) > 0 || s.level9 {
 		s.lastTargets = datasetTargets{r, dataset, rses}
 	}

@@ -102,8 +102,8 @@ func (s *settler) setLocksOn(r *Rule, chosen *command.ChosenRSEs) error {
 	if slices.ContainsFunc(chosen.Stuck, func(name string) bool { return d.Type != command.TypeFile || !slices.Contains(chosen.Rses, name) }) {
 		return command.Errorf(command.CodeInvalidValue, "%s:%s: only the chosen RSEs of a file can be stuck", chosen.Scope, chosen.Name)
 	}
-	// An imported rule may have more locks than copies: Rucio adds locks when the set of RSEs that a rule's
-	// expression selects changes.
+	// An imported rule may have more locks on a file than the number of copies that it asks for: Rucio adds locks
+	// when the set of RSEs that a rule's expression selects changes.
 	r.Surplus = r.Surplus || len(elements) > int(r.Copies)
 	if d.Type == command.TypeDataset {
 		return s.setDatasetLock(r, ref, elements)

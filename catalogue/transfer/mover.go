@@ -133,7 +133,8 @@ type coverage byte
 
 const (
 	reachNone coverage = iota
-	// reachPart means that the mover can use some files, because its folders lie below the prefix of a protocol.
+	// reachPart means that the mover can access only some of an RSE's files, because the local folders that it may
+	// use are subfolders of the RSE's root (a protocol's path prefix).
 	reachPart
 	reachAll
 )

@@ -53,8 +53,9 @@ type origin struct {
 	element  *rse.RSE
 	replica  *did.Replica
 	distance uint32
-	// penalty ranks a source: 1 if the file must be staged from tape (since feature level 10), 2 if the file was modified after it
-	// arrived, and otherwise 0. A mover reads a modified file only to check whether it matches the catalogue again.
+	// penalty ranks the replica as a source for a copy; lower is better. It is 2 if the stored file was modified
+	// after it arrived at the RSE, 1 if it must be staged from tape (only since feature level 10), and otherwise 0.
+	// A mover reads a modified file only to check whether it matches the catalogue again.
 	penalty int
 }
 

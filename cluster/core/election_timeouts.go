@@ -41,7 +41,7 @@ func (t *Timing) computeTimeouts(c conditions) (follower, election time.Duration
 	}
 	roundTrips := followerRoundTrips * c.toLeader
 	switch {
-	case !c.hasLeader: // the candidate that this node voted for needs time to collect the other votes
+	case !c.hasLeader: // no leader yet: wait longer, so that a candidate has time to collect its votes
 		return t.Heartbeat + election - t.Election, election
 	case c.leaderAge < election: // a new leader may still be connecting to this node, so allow more round trips
 		roundTrips = electionRoundTrips * c.toLeader

@@ -12,7 +12,9 @@ import (
 // tuneLog converts Config.LogBytes, the wanted size of the log, into Raft's snapshot settings, which count entries.
 func (c *Core) tuneLog() {
 	if !c.tuning.TryLock() {
-		return // the log is being truncated for a new member (CutLog), so leave Raft's settings until the next call
+		// CutLog is truncating the log so that a new member gets a snapshot. Do not change Raft's snapshot settings
+		// meanwhile; the next call does that.
+		return
 	}
 	defer c.tuning.Unlock()
 	r := c.Raft()

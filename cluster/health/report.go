@@ -25,7 +25,8 @@ type Report struct {
 	Leaving bool `json:"leaving,omitempty"`
 	// Backup is the start time of the last complete backup known to the member, as Unix time; 0 for none.
 	Backup int64 `json:"backup,omitempty"`
-	// CannotDial is the server id of a leader that the member hears but cannot dial; "" for none.
+	// CannotDial is the server id of a leader from which the member receives messages, but to which it cannot open
+	// a connection; "" for none.
 	CannotDial string `json:"cannot_dial,omitempty"`
 	// Preferred says that the member's own settings name it as a preferred leader.
 	Preferred bool `json:"preferred,omitempty"`

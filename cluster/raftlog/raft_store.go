@@ -9,10 +9,9 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
-// RaftStore is Raft's log and stable store. Raft panics if it cannot read an entry to apply or
-// cannot store its term or vote, and the process would exit with the code of a wrong flag.
-// RaftStore fails the node instead, so that it stops in order, and ends the Raft goroutine that hit
-// the error.
+// RaftStore is Raft's log and stable store. Raft panics if it cannot read an entry to apply or cannot store its
+// term or vote, and a panic's exit code is the same as that for an invalid command-line flag. RaftStore fails the
+// node instead, so that it stops in order, and ends the Raft goroutine that hit the error.
 type RaftStore struct {
 	*Store
 	fail func(error)
@@ -26,8 +25,8 @@ var (
 	_ raft.StableStore = RaftStore{}
 )
 
-// exitIfFatal fails the node and ends the caller's goroutine if err is damage, or if fatal is set. Raft would
-// panic at such an error, or never recover. Otherwise it returns err.
+// exitIfFatal stops the node and ends the calling goroutine if err shows that the Raft log is damaged, or if the
+// caller marks err as fatal. Raft would panic at such an error, or never recover. Otherwise it returns err.
 func (s RaftStore) exitIfFatal(fatal bool, err error) error {
 	if err == nil || isBenign(err) || !fatal && !errors.Is(err, halt.ErrLogDamaged) {
 		return err
@@ -57,7 +56,8 @@ func (s RaftStore) GetLog(index uint64, l *raft.Log) error {
 // StoreLog implements raft.LogStore.
 func (s RaftStore) StoreLog(l *raft.Log) error { return s.StoreLogs([]*raft.Log{l}) }
 
-// StoreLogs implements raft.LogStore. Raft can recover from a full disk, so that is an ordinary error, but not from ErrMustRestart.
+// StoreLogs implements raft.LogStore. It returns errors from which Raft can recover, such as a full disk. If the
+// failed write leaves Raft relying on entries that the log lacks (ErrMustRestart), it stops the node instead.
 func (s RaftStore) StoreLogs(logs []*raft.Log) error {
 	err := s.Store.StoreLogs(logs)
 	return s.exitIfFatal(errors.Is(err, ErrMustRestart), err)
@@ -72,8 +72,8 @@ func (s RaftStore) DeleteRange(low, high uint64) error {
 // The keys of Raft's stable store.
 const keyTerm, keyVoteTerm, keyVoteCandidate = "CurrentTerm", "LastVoteTerm", "LastVoteCand"
 
-// Set implements raft.StableStore. After the candidate of a vote, it also stores the vote's term, which
-// SetUint64 has deferred.
+// Set implements raft.StableStore. Raft stores a vote in two calls: SetUint64 with the term, and then Set with the
+// candidate. For crash safety, SetUint64 only remembers that term, and Set writes it after the candidate.
 func (s RaftStore) Set(key, value []byte) error {
 	err := s.Store.Set(key, value)
 	if err == nil && string(key) == keyVoteCandidate {

@@ -30,16 +30,16 @@ func (w *Watcher) watchReach() {
 			continue
 		}
 		if v.LeaderID != "" && w.trackFault(&cause, w.presentFault(v, true)) {
-			// This node refuses writes while it cannot reach the leader. The leader or the cause of that failure has now
-			// changed, so try writes again without waiting for the next probe, unless a majority of voters is
-			// unreachable.
+			// This node refuses writes while it cannot reach the leader. Now there is another leader, or the reason
+			// why it is unreachable has changed. So accept writes again without waiting for the next probe, unless
+			// a majority of voters is unreachable.
 			w.setQuorum(!loss.lost)
 		}
 		if w.Probe() {
 			w.suspected.Store(false)
 		}
-		// Recheck whether this node, if it leads, reaches a majority. Probe does not trigger that check if there is no
-		// other member to call.
+		// If this node is the leader, recheck whether it can reach a majority of voters. Polling the other members
+		// (Probe) normally triggers that check, but not if there is no other member.
 		w.updateCut()
 		has := w.hasQuorum()
 		refuses := w.updateDiagnosis(&cause, has)

@@ -54,7 +54,9 @@ func newOIDCIssuer(url string, audiences []string, refused func()) *oidcIssuer {
 func newOIDCIssuers(audiences map[string]string, refused func()) (map[string]*oidcIssuer, error) {
 	all := make(map[string]*oidcIssuer, len(audiences))
 	for url, texts := range audiences {
-		accepted := []string{texts} // also accept the unsplit text, because an audience may contain a comma
+		// texts is a comma-separated list of audiences. Also accept all of it as one audience, because an audience
+		// may contain a comma.
+		accepted := []string{texts}
 		for text := range strings.SplitSeq(texts, ",") {
 			accepted = append(accepted, strings.TrimSpace(text))
 		}

@@ -266,8 +266,9 @@ func inTableOf(read, key []byte) []byte {
 	return append([]byte{read[0]}, key[1:]...)
 }
 
-// locateLine reports whether the current line comes after the request's cursor, and returns the line's position. id
-// distinguishes the line from the others of its list.
+// locateLine reports whether the current line of a paged list comes after the end of the previous page (the
+// request's cursor), and returns the line's position in the list. id distinguishes the line from the others of its
+// list.
 func (v *pagedView) locateLine(id []byte) (bool, listPosition) {
 	if len(v.stack) > 0 && !v.byItem {
 		keys := make([][]byte, len(v.stack))
@@ -349,7 +350,8 @@ func (g *PageFilter) setNextCursor(req *Request) {
 	req.Header("Link", "<"+target.String()+`>; rel="next"`)
 }
 
-// filterSlice returns the items of a slice that belong to the page. It returns other values unchanged.
+// filterSlice applies pagination to a response value. If value is a slice, it returns the items on the requested
+// page. Otherwise it returns value unchanged.
 func (g *PageFilter) filterSlice(req *Request, value any) (any, error) {
 	items := reflect.ValueOf(value)
 	if items.Kind() != reflect.Slice {

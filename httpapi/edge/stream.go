@@ -56,8 +56,8 @@ type Stream struct {
 	query *QueryView
 	// count is the number of lines written so far.
 	count int
-	// encoder compresses the output, and writes it to the buffer packed. It is nil if the response is not
-	// compressed.
+	// encoder compresses the response body into the buffer in the next field, packed. It is nil if the response is
+	// not compressed.
 	encoder compressor
 	packed  bytes.Buffer
 	// uncompressed disables compression, for data that is already compressed.
@@ -136,7 +136,9 @@ func (st *Stream) Item(id, b []byte) error {
 	if st.gather != nil {
 		show, err := st.gather.acceptLine(id, len(st.buffer))
 		if err != nil || !show {
-			return err // the line is not on the requested page, or err is set: drop it by not keeping b as the buffer
+			// Drop the line, because it is outside the requested page or an error has occurred. It was appended
+			// only to b, so leaving st.buffer unchanged discards it.
+			return err
 		}
 		if st.IsPage() {
 			st.count++

@@ -17,7 +17,8 @@ import (
 )
 
 const (
-	// distancesPerItem times Limits.Items is the maximum number of distances in an import document.
+	// distancesPerItem limits the number of distances between RSEs in an import document. The limit is this factor
+	// times the maximum number of items in a request (Limits.Items).
 	distancesPerItem = 32
 	// maxImportedKeys is the maximum number of JSON keys in an import document. An export has 7 keys per distance,
 	// so it stays below this limit even at the default maximum body size of 64 MB.
@@ -79,10 +80,12 @@ func (r *importReader) readRSE(name string, item rucio.Object) (err error) {
 	id := uuid.New()
 	imported := &command.ImportedRSE{Name: name, Uuid: id[:]}
 	r.command.Rses = append(r.command.Rses, imported)
-	if string(item["rse_type"]) == `"UNKNOWN"` { // Rucio's exports may have this value
+	if string(item["rse_type"]) == `"UNKNOWN"` { // Rucio's exports may give this RSE type; treat it as not set
 		delete(item, "rse_type")
 	}
-	if item.Has("ASN") { // a string, but information systems write it as a number
+	// The RSE's autonomous system number (ASN) is stored as a string, but grid information systems export it as a
+	// JSON number.
+	if item.Has("ASN") {
 		item["ASN"] = quotedNumber(item["ASN"])
 	}
 	if imported.Settings, err = rseSettings(item); err != nil {
@@ -184,7 +187,9 @@ func (r *importReader) readDistances(source string, destinations rucio.Object) e
 func (r *importReader) readAccounts(document rucio.Object) error {
 	items, err := rucio.OptionalItems(document, "accounts", r.req.Limits().Items)
 	if err == nil && len(items) > 0 {
-		err = catchUp(r.req) // this node must know identities that were just created through other nodes
+		// Bring this node's state up to date before the accounts' login identities are looked up, because other
+		// nodes may just have created some of them.
+		err = catchUp(r.req)
 	}
 	if err != nil {
 		return err

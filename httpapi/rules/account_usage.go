@@ -100,7 +100,8 @@ func usageHolder(req *edge.Request, v state.View) (uint32, error) {
 
 // listLocalUsage lists the RSEs where the account has locks or a limit.
 func listLocalUsage(req *edge.Request) {
-	// Page by item, not by store key, because the list combines two tables.
+	// The list merges two tables of the store, usage and limits, so a page cannot resume at a store key. Each page
+	// reads the list from its start instead, and skips the lines of earlier pages.
 	req.PageByItem()
 	req.ReadLines(func(v state.View, line func(any) error) error {
 		holder, err := usageHolder(req, v)
@@ -238,7 +239,8 @@ type holderUsage struct {
 // listHolders lists the accounts that have locks or a quota at an RSE. Rucio sends these lines with the content type
 // of a single JSON value, so its own client cannot read more than one line.
 func listHolders(req *edge.Request) {
-	// Page by item, not by store key, because the list combines several tables.
+	// The list merges several tables of the store, so a page cannot resume at a store key. Each page reads the list
+	// from its start instead, and skips the lines of earlier pages.
 	req.PageByItem()
 	req.ReadLines(func(v state.View, line func(any) error) error {
 		r, err := rse.Get(v, req.Param("rse"))

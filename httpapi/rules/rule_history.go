@@ -8,8 +8,8 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
-// refuseRuleHistory responds to GET /rules/<id>/history with an error. Rucio fails too, because it reads the id as a
-// scope that lacks a name.
+// refuseRuleHistory responds to GET /rules/<id>/history with an error. Rucio refuses this request too: it matches
+// the path to /rules/<scope>/<name>/history, takes the rule id for the scope, and finds no name.
 func refuseRuleHistory(req *edge.Request) {
 	req.Fail(command.Errorf(command.CodeInvalidValue, "Cannot parse scope and name: ask for /rules/<scope>/<name>/history"))
 }

@@ -12,7 +12,7 @@ import (
 // schedule assigns start times to the requests of all clients.
 type schedule struct {
 	start, measured, end time.Time
-	rate                 float64 // requests per second, 0 for a closed loop
+	rate                 float64 // requests per second, or 0 if each client sends as soon as it has its last response
 	limit                int64   // number of requests, 0 for no limit
 	lateness             time.Duration
 	// taken counts the scheduled requests that clients have claimed. missed counts the requests after the
@@ -55,7 +55,8 @@ func (s *schedule) takeTurn(ctx context.Context) (time.Time, bool) {
 	return at, timing.Sleep(ctx, at.Sub(now)) == nil
 }
 
-// countUnsent returns how many requests of a fixed rate were due after the warm-up and never sent.
+// countUnsent returns how many requests the load test scheduled after its warm-up but never sent. It returns 0 if
+// the test has no fixed request rate.
 func (s *schedule) countUnsent() int64 {
 	if s.rate == 0 {
 		return 0

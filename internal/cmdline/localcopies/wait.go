@@ -124,11 +124,12 @@ type waiter struct {
 	host
 	status atomic.Pointer[status]
 
-	// open are the rules that are not OK. moved is the last time at which their counts changed or copies were
-	// in progress.
+	// rules are the awaited rules, and open those of them that are not OK yet. lastProgress is the last time at
+	// which their lock counts changed or copies were in progress.
 	rules, open  []client.Rule
 	lastProgress time.Time
-	// printedFailures holds the pairs of rule and RSE for which awaitsRetry has printed a failure.
+	// printedFailures holds the pairs of rule and RSE for which a failed copy has been shown to the user, so that
+	// each is shown only once.
 	printedFailures map[[2]string]bool
 }
 
@@ -175,7 +176,8 @@ func (w *waiter) readRules(ctx context.Context) error {
 	return nil
 }
 
-// checkWorthWaiting returns an error if waiting longer would not help. failure is the result of makeOwnCopies.
+// checkWorthWaiting returns an error if waiting longer for the rules' copies would not help. failure is the cause
+// of the first failed copy that this command tried to make itself, or "".
 func (w *waiter) checkWorthWaiting(ctx context.Context, failure string) error {
 	if !slices.ContainsFunc(w.open, canProgress) {
 		return w.explainHalt(ctx, &w.open[0])
@@ -230,10 +232,12 @@ func (w *waiter) describeActivity(ctx context.Context) (note string, err error) 
 	return note, nil
 }
 
-// hasNoMover reports whether the catalogue gives a reason why no mover takes the copies of an unfinished rule.
+// hasNoMover reports whether one of the unfinished rules waits for copies that, according to the catalogue, no
+// mover can make.
 func (w *waiter) hasNoMover(ctx context.Context) bool {
 	return slices.ContainsFunc(w.open, func(r client.Rule) bool {
-		obstacles, _ := w.Client.RuleObstacles(ctx, r.ID) // on error, the wait simply times out after Patience
+		// Ignore an error: the wait then ends at its normal timeout (Config.Patience) instead of early.
+		obstacles, _ := w.Client.RuleObstacles(ctx, r.ID)
 		return len(obstacles) > 0
 	})
 }
@@ -249,7 +253,8 @@ func (w *waiter) showNote(text string) {
 type status struct {
 	done, all, stuck int64
 	note             string
-	// copying is the mover of this command while it runs.
+	// copying is the mover that this command runs in its own process to make local copies, or nil if none is
+	// running.
 	copying *mover.Mover
 }
 

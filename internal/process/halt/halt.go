@@ -56,8 +56,9 @@ func Classify(err error) error {
 	return err
 }
 
-// Damaged wraps err in the cause damage, unless the operating system's error shows another cause,
-// such as a full disk or too many open files. A missing file and an I/O error count as damage.
+// Damaged marks err as data corruption by wrapping it in damage, a sentinel such as ErrLogDamaged. It does not do
+// so if the operating system's error shows another cause, such as a full disk or too many open files. A missing
+// file and an I/O error count as damage.
 func Damaged(damage, err error) error {
 	if known := Classify(err); known == nil || errors.Is(known, ErrDiskFull) || errors.Is(known, ErrPermission) {
 		return known

@@ -24,8 +24,8 @@ var (
 	unixTime = regexp.MustCompile(`^(1[0-9]{9})(\.[0-9]+)?$`)
 )
 
-// namedMonths lists the accepted date layouts in which day and month cannot be confused, besides those with
-// separated numbers. All but the last spell out the month.
+// namedMonths lists accepted date layouts in which day and month cannot be confused: those that spell out the
+// month, and YYYYMMDD. Numeric dates with separators, such as 2024-03-04, are parsed separately.
 var namedMonths = []string{"2 Jan 2006", "2 January 2006", "2-Jan-2006", "Jan 2, 2006", "January 2, 2006", "Jan 2 2006", "20060102"}
 
 // ParseTime reads a date, or a date with a time of the day, such as 2024-03-04, 2024-03-04 06:00 or

@@ -56,9 +56,10 @@ func describeEmptyPlan(plan upgrade.Plan) string {
 	return fmt.Sprintf("No stored setting starts to delete or declare anything when the feature level rises from %d to %d.", plan.From, plan.To)
 }
 
-// formatCount returns the table cell for n, a count of the files, bytes or records that the upgrade affects
-// through the setting e. text is n already formatted. It appends + if counting stopped at its limit, and returns
-// "" if n is 0 while another count of e is not.
+// formatCount formats a cell of the table that dapple cluster check-upgrade prints. The row e describes a stored
+// setting that takes effect with the upgrade, n is the number of files, bytes or records that it affects, and text
+// is n already formatted. formatCount appends + if counting stopped at its limit, so that n is a lower bound. It
+// returns "" if n is 0 while another count in the row is not.
 func formatCount(e *upgrade.Effect, n uint64, text string) string {
 	switch {
 	case n == 0 && e.Files+e.Records > 0:

@@ -36,7 +36,8 @@ func (c *didChanges) checkEvents() error {
 	return nil
 }
 
-// setEvents applies metadata changes to a file, and adds the change in its "events" value to the sums of its datasets.
+// setEvents applies metadata changes to a file. Each dataset keeps the sum of its files' "events" metadata (numbers
+// of physics events), so setEvents also updates that sum in the file's datasets.
 func (c *didChanges) setEvents(d *changedDID, set []did.MetadataEntry) error {
 	before, err := c.eventsOf(d)
 	if err != nil {

@@ -87,8 +87,9 @@ func IsReplaceable(v kv.View, d *did.DID) (bool, error) {
 	return true, nil
 }
 
-// planReplacement plans to give a withdrawn file the size and checksums in f. It does so only if IsReplaceable is true,
-// and an administrator registers the file again at an RSE that has it.
+// planReplacement plans to replace a file's size and checksums with those in f. An administrator must first have
+// withdrawn the file (released it from its rules), and now register it again at an RSE that has it. IsReplaceable
+// must also be true for the file.
 func (c *planCheck) planReplacement(p *plannedFile, f *command.NewFile) error {
 	if _, there := p.d.Replica(c.plan.rse.ID); !p.d.Withdrawn || !there || c.attached != nil {
 		return nil
@@ -105,8 +106,8 @@ func (c *planCheck) planReplacement(p *plannedFile, f *command.NewFile) error {
 	return names.CheckChecksums(f)
 }
 
-// ReplaceContent removes the replicas that hold a withdrawn file's old content. former is the file's old
-// record, which lists these replicas. d is the record with the new content, which the caller stores.
+// ReplaceContent removes a file's old replicas when an administrator replaces the file's content. former is the
+// file's old record, which lists these replicas. d is the record with the new content, which the caller stores.
 func ReplaceContent(tx changes.Tx, at kv.Stamp, ref kv.Ref, former, d *did.DID) error {
 	var dropped droppedReplicas
 	for _, r := range slices.Clone(former.Replicas) {

@@ -96,10 +96,10 @@ func (c *planCheck) checkLost(p *plannedFile, f *command.NewFile) error {
 	return c.checkBadCopy(p, &p.d.Replicas[i], lost)
 }
 
-// mayRegisterAgain reports whether a client may register an existing replica again. That is allowed if the
-// replica is present, is being copied, or already has the requested state. For a lost file, it must be
-// present or be the client's own upload. When a file that is not lost is being attached, any replica is
-// accepted unless a mover is deleting it.
+// mayRegisterAgain reports whether a client may register the file f at an RSE that already has its replica r. That
+// is allowed if r's data is present, r is being copied, or r already has the requested state. If the request also
+// attaches the file to a dataset, r may be in any state, unless a mover is deleting it. If the file is lost, r must
+// be present, or be the client's own upload in progress.
 func (c *planCheck) mayRegisterAgain(f *command.NewFile, r *did.Replica, lost bool) bool {
 	switch {
 	case command.LockOf(r.State) == command.LockOK:

@@ -155,8 +155,8 @@ func deleteReplicas(tx changes.Tx, at kv.Stamp, element *rse.RSE, files []doomed
 		if err := dropped.drop(tx, at, element, f.ref, f.d); err != nil {
 			return err
 		}
-		// The file was waiting for a good copy and has no replica left, so it is lost unless an archive
-		// contains it.
+		// The file had no good copy (BadSince is set), and now its last replica is gone. End its grace period, and
+		// mark it as lost unless an archive file, such as a zip file, contains it.
 		if len(f.d.Replicas) == 0 && f.d.BadSince != 0 {
 			did.SetBadSince(tx, f.ref, f.d, 0)
 			f.d.Lost = !f.d.Constituent

@@ -15,14 +15,15 @@ const (
 	// uploadTime is the maximum time that an upload may take, in microseconds. After that, package rule
 	// handles the upload as timed out (rule.EndTemporary).
 	uploadTime = 24 * 3600 * 1_000_000
-	// unlockedLifetime is the lifetime, in microseconds, of an unlocked replica that the account was allowed to
-	// register only because it had free quota. An hour before the lifetime ends, the leader creates a rule for
-	// the replica if the account still has the quota.
+	// unlockedLifetime applies if an account without the privilege to register replicas registers one within its
+	// quota. It is the time, in microseconds, after which that replica may be deleted unless a rule locks it. An
+	// hour before that time, the leader creates such a rule if the account still has the quota.
 	unlockedLifetime = uploadTime + 3600*1_000_000
 )
 
-// Upload is an entry in the index of replicas that are checked uploadTime after their registration: uploads, and
-// replicas that an account without other permission could register because it had free quota.
+// Upload is an entry in the index of replicas that are checked one day (uploadTime) after their registration.
+// Uploads are checked for a timeout. Replicas that an unprivileged account registered within its quota are checked
+// for whether they need a rule to keep them.
 type Upload struct {
 	File    kv.Ref
 	RSE     uint32

@@ -24,7 +24,8 @@ type Error struct {
 	RetryAfter time.Duration
 	// Versions lists the first 1000 replicas whose version did not match in a conditional write.
 	Versions []OtherVersion
-	// Oldest is the oldest retained revision, if the requested changes have been trimmed.
+	// Oldest is set if the client asked the change feed for events that have been discarded. It is the oldest
+	// revision that the feed still has.
 	Oldest uint64
 	// Accounts lists the choices for Config.Account, if the identity has several accounts and no
 	// default.

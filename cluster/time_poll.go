@@ -19,10 +19,12 @@ const timeCallLimit = 3 * time.Second
 // (core.MethodPoll) also has the fields ServerID and Clock.
 type timeMessage struct {
 	ServerID string `json:"server_id"`
-	Clock    int64  `json:"clock,omitempty"`   // the wall clock, in microseconds since 1970
-	Trusted  int64  `json:"trusted,omitempty"` // the time that the node trusts after comparing clocks with the voters, if any
-	Sure     bool   `json:"sure,omitempty"`
-	Learner  bool   `json:"learner,omitempty"` // the node will never vote
+	Clock    int64  `json:"clock,omitempty"` // the wall clock, in microseconds since 1970
+	// Trusted is the node's estimate of the correct time, from comparing its clock with the voters' clocks. It is
+	// in microseconds since 1970, or 0 if the node has none.
+	Trusted int64 `json:"trusted,omitempty"`
+	Sure    bool  `json:"sure,omitempty"`
+	Learner bool  `json:"learner,omitempty"` // the node will never vote
 }
 
 func (t *timekeeper) handleTime(context.Context, []byte) (command.Code, []byte) {
@@ -104,7 +106,8 @@ func (t *timekeeper) compareClocks() {
 	}
 }
 
-// askMember asks a voter for its clock. If the voter's release reports no clock, the result has no vote.
+// askMember asks a voting member for its clock. If the member runs a release that does not report its clock, the
+// result has only the member's id.
 func (t *timekeeper) askMember(id string) timeResponse {
 	ctx, cancel := context.WithTimeout(t.core.Ctx, t.core.TimeFor(id, timeCallLimit))
 	defer cancel()

@@ -47,8 +47,8 @@ const (
 	oldColumns = 8
 )
 
-// ParseReplica reads the line of a replica, without its line break. It ignores columns behind the state, as
-// Rucio's auditor does.
+// ParseReplica parses one line of a replica dump, without its line break. Like Rucio's auditor, it ignores any
+// columns after the one with the replica's state.
 func ParseReplica(line string) (r Replica, err error) {
 	var column [columns]string
 	count, rest, more := 0, line, true

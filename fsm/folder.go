@@ -119,8 +119,9 @@ func (f *folder) findLive(names []string) error {
 	return f.checkLive(names)
 }
 
-// checkLive returns an error if the store that the pointer file names is missing. Only a folder's first store
-// may be missing, because it alone is created after the pointer is written.
+// checkLive returns an error if the folder of the live store (the Pebble database in use) is missing. A pointer
+// file holds that folder's name. A node's first store may be missing, because it alone is created after the pointer
+// file is written.
 func (f *folder) checkLive(names []string) error {
 	if slices.Contains(names, f.current) {
 		return nil
@@ -170,8 +171,8 @@ func (f *folder) writePointer(name string) error {
 	return disk.SyncDir(f.fs, f.dir)
 }
 
-// hasTables reports whether a store's folder has data files. Without a manifest, Pebble must not create an
-// empty store there.
+// hasTables reports whether the folder of a Pebble database has data files. If it does, and the database's manifest
+// is missing, Pebble must not be allowed to create an empty database there.
 func (f *folder) hasTables(name string) (bool, error) {
 	files, err := f.fs.List(f.path(name))
 	if errors.Is(err, os.ErrNotExist) {

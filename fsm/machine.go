@@ -54,7 +54,7 @@ type Machine struct {
 	// snapshots.
 	mu        sync.Mutex
 	state     *state
-	reader    *dbReader // reads the live store, without the uncommitted writes in overlay
+	reader    *dbReader // reads the database, and so does not see uncommitted writes
 	overlay   *overlay
 	counters  rseCounters   // cache of the committed RSE counters, which commands read
 	reference referenceData // cache of the live store's accounts, scopes and RSEs
@@ -187,7 +187,7 @@ func (m *Machine) publishIndex() {
 	m.waiters.advanceTo(m.state.applied.index)
 }
 
-// AppliedIndex returns the index of the last entry that new views show.
+// AppliedIndex returns the index of the last applied Raft log entry. A read that starts now sees its effects.
 func (m *Machine) AppliedIndex() uint64 { return m.applied.Load() }
 
 // LogTime returns the log time of the last applied entry. It does not block.

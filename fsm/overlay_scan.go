@@ -107,7 +107,8 @@ func (m *mergeScan) visitBaseKey(key, value []byte) (bool, error) {
 			return m.visitChange(c)
 		}
 	}
-	if m.writes != m.o.writes { // the visit callback has written to the overlay since the scan began
+	// If the scan's callback has written anything since the scan began, it may have changed or deleted this key.
+	if m.writes != m.o.writes {
 		if place, ok := m.o.indexes[string(key)]; ok {
 			switch c := &m.o.changes[place]; c.kind {
 			case changePut:

@@ -12,7 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
-// changeFilter selects the events that a reader of the feed receives.
+// changeFilter selects the catalogue change events that one client of the change feed receives.
 type changeFilter struct {
 	scope      string   // prefix of the scope
 	name       string   // exact name of a DID
@@ -62,7 +62,8 @@ func newChangeFilter(scope, name, kinds, expression string) (changeFilter, error
 	return filter, err
 }
 
-// resolveRSEs evaluates the filter's RSE expression in a view.
+// resolveRSEs determines which RSEs match the filter's RSE expression in the catalogue state v, and stores them in
+// the filter.
 func (filter *changeFilter) resolveRSEs(v state.View) error {
 	if filter.stale = false; filter.expression == nil {
 		return nil

@@ -51,7 +51,7 @@ type replicaListing struct {
 	client geo.Client
 	// sample is the number of files to choose at random, 0 for all.
 	sample int
-	// versions adds each replica's version to the response.
+	// versions adds each replica's version number, which clients need for conditional writes, to the response.
 	versions bool
 	// times adds the time of each replica's last change.
 	times bool
@@ -243,8 +243,8 @@ func (r *replicaLists) sendReplicas(req *edge.Request, l *replicaListing) {
 	st.Finish(l.writeReplicas(st, v, list, sorter, &signer, req.Context().Err))
 }
 
-// writeReplicas streams the files of the list, or a random sample of them. While it samples, it calls alive, and
-// stops if that returns an error.
+// writeReplicas streams the files of the list, or a random sample of them. Sampling sends nothing for a while, so
+// it calls alive to check that the client is still connected, and stops if that returns an error.
 func (l *replicaListing) writeReplicas(st *edge.Stream, v kv.View, list *query.ReplicaList, sorter *geo.Sorter, signer *signing.List, alive func() error) error {
 	files := list.Files()
 	if l.sample > 0 {

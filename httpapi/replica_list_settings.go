@@ -49,7 +49,8 @@ func siteCache(v kv.View, site string) (string, error) {
 // applySettings rewrites a file's sorted PFNs. It prepends the address of the client site's caching proxy, and
 // appends the options that turn off multi-range HTTP requests at RSEs with the multirange attribute.
 func (l *replicaListing) applySettings(pfns []query.ListedPFN) {
-	// Clients of the protobuf format treat everything after the host as the path, so their PFNs get no options appended.
+	// Some PFNs get options appended below. Omit those in protobuf responses, whose clients would take them for a
+	// part of the file's path.
 	changed, hasOptions := false, l.contentType != edge.TypeReplicas
 	for i := range pfns {
 		p := &pfns[i]
@@ -60,7 +61,9 @@ func (l *replicaListing) applySettings(pfns []query.ListedPFN) {
 			continue
 		}
 		if value, found := p.RSE.Attribute(query.AttributeMultirange); found {
-			connections, _ := strconv.Atoi(value) // as in Rucio, anything but a positive number counts as 1
+			// The attribute's value is the number of connections that the client should open. As in Rucio, anything
+			// but a positive number counts as 1.
+			connections, _ := strconv.Atoi(value)
 			changed, p.PFN = true, p.PFN+"&#multirange=false&nconnections="+strconv.Itoa(max(connections, 1))
 		}
 	}

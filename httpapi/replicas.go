@@ -45,15 +45,16 @@ func addReplicas(req *edge.Request) {
 	}
 }
 
-// updateReplicaStates changes the states of replicas at an RSE. A replica with if_version must still
-// have that version.
+// updateReplicaStates changes the states of replicas at an RSE. If an item of the request has the field if_version,
+// the request fails unless that replica's current version number equals it.
 func updateReplicaStates(req *edge.Request) {
 	if _, ok := req.ProposeBody(rucio.ReadUpdateReplicaStates); ok {
 		req.WriteEmpty()
 	}
 }
 
-// deleteReplicas deletes replicas at an RSE. A replica with if_version must still have that version.
+// deleteReplicas deletes replicas at an RSE. If an item of the request has the field if_version, the request fails
+// unless that replica's current version number equals it.
 func deleteReplicas(req *edge.Request) {
 	if _, ok := req.ProposeBody(rucio.PathScopes(req.HasPathNames).ReadDeleteReplicas); ok {
 		req.WriteEmpty()

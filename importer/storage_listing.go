@@ -38,7 +38,8 @@ func (o parseOptions) newListingReader(f listing.Form) listReader {
 			if err == nil && (e.Path == "" || e.IsDir) {
 				return nil
 			}
-			// A plain list may quote its paths, as the list of dark files from a storage check does.
+			// Unquote the path if the listing has only paths. A storage check, for example, may quote the paths in
+			// its list of stored files that the catalogue does not know.
 			if unquoted, wrong := strconv.Unquote(e.Path); wrong == nil && f.Name == "" && e.Path[0] == '"' {
 				e.Path = unquoted
 			}

@@ -32,7 +32,8 @@ type Config struct {
 	Differs func(Difference)
 	// Refused, if set, is called with each item that the target refused, one at a time.
 	Refused func(Refusal)
-	// Progress, if set, is called with the current kind of items and the total so far, one call at a time.
+	// Progress, if set, is called with the kind of items that the migration is working on, and the total number of
+	// items compared so far. The calls are never concurrent.
 	Progress func(stage string, compared int64)
 }
 

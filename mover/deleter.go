@@ -31,8 +31,8 @@ type deleter struct {
 	// halfMoved maps a PFN to the time at which its move to the trash stopped halfway: the storage copied the file,
 	// but refused to delete the original. The mover waits a day before it tries that move again.
 	halfMoved sync.Map
-	// unconfirmed has a trashReport for each file that was moved to the trash, keyed by client.Job, until the job
-	// is reported.
+	// unconfirmed holds the moves to the trash that the mover has yet to confirm to the catalogue. It maps a
+	// deletion job (client.Job) to its trashReport until the job is reported.
 	unconfirmed sync.Map
 	// extraLease is the time.Duration added to new leases of deletion jobs after a job has outlasted its lease, as
 	// can happen when a large file is moved to the trash by copying.

@@ -30,7 +30,8 @@ type Config struct {
 	RSEExpression string
 	// Quarantined is the time that files must spend in quarantine before the mover deletes them, or 0 to keep them.
 	Quarantined time.Duration
-	// Scrub is the time in which the mover reads each file at its RSEs in full, to find damaged ones; 0 for never.
+	// Scrub is the period within which the mover reads every file at its RSEs once, to find damaged ones. 0
+	// disables this.
 	Scrub time.Duration
 	// OtherWork lets New accept a configuration that enables no copying, deleting or other job. It is for a caller
 	// that does work of its own beside the mover.
@@ -57,12 +58,13 @@ type Config struct {
 	// Folders are the only local folders that the mover may access through file:// PFNs. The mover skips a missing
 	// folder until it appears.
 	Folders []string
-	// FolderRSEs selects the RSEs whose files are in Folders, "" for all. It tells sites apart that use the same paths.
+	// FolderRSEs is an RSE expression that selects the RSEs whose files are in this host's Folders, or "" for all.
+	// It is needed if hosts at different sites use the same local paths.
 	FolderRSEs string
 	// OnlyToFolders lets the mover copy only into Folders. It may still read from servers.
 	OnlyToFolders bool
-	// CheckMD5 compares a known MD5 during each copy, besides the Adler-32, which a small edit can keep. It takes several
-	// times as much processor time.
+	// CheckMD5 makes each copy verify the file's MD5, if the catalogue has one, as well as its Adler-32. A small
+	// edit can leave the Adler-32 unchanged. MD5 takes several times as much processor time.
 	CheckMD5 bool
 	// Resumable makes each copy use a temporary name that a later run can find and clean up. It is for commands
 	// that a person runs again after a kill. See storage.Content.Resumable.
@@ -138,7 +140,8 @@ func (m *Mover) Progress() Progress {
 
 // TrashProgress counts a mover's trash operations so far.
 type TrashProgress struct {
-	// Trashed files went to the trash, by a deletion, a repair or the quarantine. Purged ones were destroyed there.
+	// Trashed counts the files moved to the trash: deleted replicas, bad files that a repair replaced, and
+	// quarantined files. Purged counts the files that were permanently deleted from the trash.
 	Trashed  int64 `json:"trashed"`
 	Restored int64 `json:"restored"`
 	Purged   int64 `json:"purged"`
@@ -152,9 +155,9 @@ func (m *Mover) TrashProgress() TrashProgress {
 	return TrashProgress{m.deleter.trashed.Load(), m.deleter.restored.Load(), m.deleter.purged.Load(), m.deleter.abandoned.Load()}
 }
 
-// Run works until the context ends or, with Once, until nothing is left to do. It returns unfinished jobs to the
-// catalogue. It fails if the catalogue refuses to lease jobs. With Once, it also fails if a folder is missing or a
-// storage is away.
+// Run does the mover's jobs until the context ends or, with Config.Once, until none is left. It returns unfinished
+// jobs to the catalogue. It fails if the catalogue refuses to lease jobs. With Config.Once, it also fails if a
+// folder is missing or a storage seems unmounted.
 func (m *Mover) Run(ctx context.Context) error {
 	defer m.replicas.Close()
 	ctx, stop := context.WithCancel(ctx)
@@ -210,8 +213,9 @@ func (m *Mover) runAllWork(outer context.Context, stop func()) error {
 	return group.Wait()
 }
 
-// repairOnce ends a run with Config.Once. It makes the copies that became necessary during the run because
-// replicas were declared bad, or possible because the mover has verified replicas of untrusted accounts.
+// repairOnce is the last step of a mover that exits when no work is left (Config.Once). It makes the copies that
+// became necessary during the run because replicas were declared bad. It also makes those that became possible
+// because the mover has verified an untrusted account's replica, which can now serve as a source.
 func (m *Mover) repairOnce(ctx context.Context) error {
 	declared := m.cfg.OtherWorkDone != nil && m.cfg.OtherWorkDone()
 	if !m.cfg.Copy || ctx.Err() != nil || !declared && m.scrubber.declared.Load() == 0 && m.found.vouched.Load() == 0 {

@@ -15,7 +15,8 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// pathUser is a replica whose file is at a PFN that the mover has looked up.
+// pathUser is a replica that the catalogue has at a given PFN. The mover looks these up so that it does not delete
+// a stored file that another replica uses.
 type pathUser struct {
 	client.DIDName
 	PFN   string `json:"pfn"`

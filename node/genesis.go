@@ -23,7 +23,7 @@ func firstSettings(cfg Config) []*command.Setting {
 	return []*command.Setting{{Name: names.SettingSchema, Value: cfg.NameSchema}}
 }
 
-// errNoRoot refuses to form a cluster without a first login.
+// errNoRoot is the error for forming a cluster without a user name and password for the root account.
 var errNoRoot = markWrongSetting(errors.New("no cluster can be formed without root's first identity: " +
 	"set DAPPLE_ROOT_USER and DAPPLE_ROOT_PASSWORD or DAPPLE_ROOT_PASSWORD_FILE"))
 

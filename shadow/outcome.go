@@ -17,11 +17,12 @@ const (
 	Passing Outcome = "passing"
 	// Unanswered means that Dapple did not respond in time.
 	Unanswered Outcome = "unanswered"
-	// Dropped means that the queue of requests to replay was full.
+	// Dropped means that the request was not replayed against Dapple, because the proxy's queue was full.
 	Dropped Outcome = "dropped"
 	// NoLogin means that the proxy could not log in to Dapple for the account.
 	NoLogin Outcome = "no_login"
-	// LeftOut means that the request is a write, and Config.ReadsOnly is set.
+	// LeftOut means that the request is a write, and was not replayed against Dapple because Config.ReadsOnly is
+	// set.
 	LeftOut Outcome = "left_out"
 	// RucioFailed means that Rucio responded with a server error.
 	RucioFailed Outcome = "rucio_failed"

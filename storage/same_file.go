@@ -141,7 +141,7 @@ func checkApart(ctx context.Context, from Replica, to, beside string) error {
 	return err
 }
 
-// hasBeside reports whether there is a file with a name in the folder of a replica.
+// hasBeside reports whether the folder that contains the replica r also has a file with the given name.
 func hasBeside(ctx context.Context, r Replica, name string) (bool, error) {
 	switch r := r.(type) {
 	case *webReplica:

@@ -12,7 +12,8 @@ import (
 	"sync"
 )
 
-// Silence collects the errors of calls that got no response, for a message. It is safe for concurrent use.
+// Silence collects the errors of calls to other nodes that got no response, so that an error message can list them.
+// It is safe for concurrent use.
 type Silence struct {
 	mu  sync.Mutex
 	why []string

@@ -15,9 +15,9 @@ const (
 	// sendChunk is the number of bytes of a large Raft request that are written at a time. Each such chunk gets a new
 	// write deadline.
 	sendChunk = 32 << 10
-	// slowestLink is the bandwidth, in bytes per second, at which a request still arrives in time once
-	// it is written. Buffers on the way may hold all of it, and its progress there cannot be seen. A
-	// lower value notices later that a connection has stalled during a large request.
+	// slowestLink is the lowest supported bandwidth, in bytes per second. A written Raft request may still lie in
+	// network buffers, where its progress cannot be seen, so its deadline allows for sending it at this rate. With
+	// a lower value, a connection that stalls during a large request is noticed later.
 	slowestLink = 32 << 10
 	// longestDrain caps the extra time that a large Raft request gets to pass through the network buffers after it is
 	// written. The buffers hold only a few megabytes, so larger requests need no more time.
@@ -38,7 +38,7 @@ type raftDialled struct {
 	lost   func()
 
 	mu       sync.Mutex
-	limit    time.Duration // the time that Raft gives a request
+	limit    time.Duration // the timeout that Raft has set for a request, regardless of its size
 	requests []int         // bytes of each pending request, oldest first
 	awaited  bool          // set once the read deadline for the response to the oldest pending Raft request is in place
 }

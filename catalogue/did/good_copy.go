@@ -92,7 +92,9 @@ func (c *CopySearch) IsGood(ref kv.Ref, r *Replica) (bool, error) {
 func (c *CopySearch) computeVerdict(ref kv.Ref, r *Replica) (Verdict, error) {
 	c.Looks--
 	element, err := rse.SharedByID(c.View, r.RSE)
-	awaited := !r.IsPresent() && len(r.Locks) > 0 // if a rule waits for this copy, call it Unavailable even if an untrusted account registered it
+	// awaited is set if a rule locks the replica and its data has not arrived. The verdict is then Unavailable,
+	// even if an untrusted account registered the replica.
+	awaited := !r.IsPresent() && len(r.Locks) > 0
 	switch {
 	case err != nil:
 		return "", err
@@ -109,7 +111,9 @@ func (c *CopySearch) computeVerdict(ref kv.Ref, r *Replica) (Verdict, error) {
 			return Away, err
 		}
 	}
-	if r.Verified != 0 { // checksum verified, and no trusted report of damage since: that would clear Verified
+	// A mover has verified this replica's checksum. A later report of damage from a trusted account would have
+	// cleared Verified, so the reports need not be read.
+	if r.Verified != 0 {
 		return Good, nil
 	}
 	reported, err := kv.HasPrefix(c.View, kv.AppendRef0(BadStatePrefix(byte(command.BadStateSuspicious), r.RSE), ref))
@@ -144,7 +148,9 @@ func (d *DID) CheckDeletable(v kv.View, now int64, ref kv.Ref, element *rse.RSE,
 		return err
 	}
 	isGood := func(r *Replica) (bool, error) {
-		const looks = 100 // a budget of record reads per copy, so that many reports of damage about one copy cannot hide a good one
+		// Each replica gets its own limit on record reads. With a shared limit, many damage reports about one
+		// replica could use it up before a good replica is examined.
+		const looks = 100
 		copies := CopySearch{View: v, Now: now, Trusts: Unsuspected, Looks: looks}
 		return copies.IsGood(ref, r)
 	}

@@ -12,8 +12,8 @@ type Replica struct {
 	// RSE is the number of the storage element.
 	RSE   uint32
 	State command.ReplicaState
-	// Revision is the revision of the last change to the replica. Conditional writes use it as the
-	// version.
+	// Revision is the catalogue's revision (its counter of changes) at the replica's last change. Clients see it as
+	// the replica's version, and can make a write conditional on it.
 	Revision uint64
 	// Created and Updated are log times in microseconds.
 	Created, Updated int64
@@ -86,7 +86,9 @@ const (
 	replicaAccessed
 	replicaUploader // stored only in version 2 (didFormatUploads) or later of the DID record's encoding
 	replicaLeased   // stored only in version 2 (didFormatUploads) or later of the DID record's encoding
-	replicaClaimant // this and all later flags exceed one byte, so they need version 3 of the encoding (didFormatCustody)
+	// replicaClaimant and the later flags do not fit into a one-byte field of flags, so they are stored only in
+	// version 3 (didFormatCustody) of the DID record's encoding.
+	replicaClaimant
 	replicaVerified
 	replicaAdopted
 	replicaOffered

@@ -9,8 +9,8 @@ import (
 // keptBytes bounds the size of a view's cache. At the limit, the view clears the cache.
 const keptBytes = 1 << 20
 
-// view caches the reads that a check repeats for every file: the records of its scope, RSEs and
-// dataset, and the key ranges that are empty.
+// view reads the catalogue for the consistency check, and caches the reads that the check repeats for every file:
+// the records of the file's scope, RSEs and dataset, and the key ranges that are empty.
 type view struct {
 	store kv.View
 	// gaps caches, for each table, the last key range found to be empty, so that reads in that range skip the

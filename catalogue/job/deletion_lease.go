@@ -142,7 +142,8 @@ func (l *deletionLease) leaseAtRSE(element *rse.RSE, mustGo bool) error {
 	began := bytes.Clone(last)
 	place.last = began
 	last, err = l.leaseAfter(element, mustGo, began)
-	// The scan began at a stored cursor and reached the end of the RSE's deletable replicas, so wrap around.
+	// The scan of the RSE's deletable replicas resumed where an earlier command had stopped, and reached the end.
+	// If this command may still do more, scan again from the beginning.
 	if err == nil && len(began) > 0 && !l.isBudgetSpent() && len(l.replicas) < l.limit {
 		place.last = nil
 		last, err = l.leaseAfter(element, mustGo, nil)
@@ -235,8 +236,8 @@ func (l *deletionLease) isShared(element *rse.RSE, file kv.Ref, r catalogue.Edit
 	if !l.level9 || !element.SharesPaths() {
 		return false, nil
 	}
-	// If the file is marked as lost, treat its replica as not shared, so that its deletion is leased. The mover
-	// checks the stored file before it deletes, and keeps it if another replica uses it.
+	// Another replica may use the same stored file as r. If r's file is lost, skip that check and let a mover have
+	// the deletion. The mover checks before it deletes, and keeps a stored file that another replica uses.
 	if l.level10 && r.File().Lost {
 		return false, nil
 	}

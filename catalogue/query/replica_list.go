@@ -51,7 +51,8 @@ type ListedFile struct {
 	Replicas []ListedReplica
 	// Parents are the collections above the file, nearest first, if the query asks for them.
 	Parents []did.FullName
-	// Multirange is set if the RSE of a replica has AttributeMultirange.
+	// Multirange is set if one of the file's replicas is at an RSE whose storage cannot serve several byte ranges
+	// in one response (AttributeMultirange).
 	Multirange bool
 	ref        ListedRef
 }
@@ -77,7 +78,8 @@ type ListedReplica struct {
 	State command.ReplicaState
 	// Verdict says whether the replica is a good copy, or why not. It is "" unless ReplicaQuery.Verdicts is set.
 	Verdict did.Verdict
-	// Version is the revision that last changed the file's own replica, or 0 if only an archive has one.
+	// Version is the catalogue revision at which the file's replica at this RSE last changed. It is 0 if the RSE
+	// has the file only inside an archive, such as a zip file.
 	Version uint64
 	// Updated is the log time of the replica's last change, and Written the log time at which its file arrived at the
 	// RSE. Both are in microseconds.
@@ -95,8 +97,8 @@ type ReplicaList struct {
 	q    ReplicaQuery
 	rses map[uint32]*listedRSE
 	only map[uint32]bool // the RSEs that the query's expression selects, or nil if it has none
-	// named contains the DIDs of the query, each once. Unknown DIDs at the start are dropped, so named[0]
-	// exists.
+	// named lists the DIDs that the query asks for, each once. Leading DIDs that the catalogue does not have are
+	// dropped, so the first one is known to exist.
 	named []kv.Ref
 	// ahead is set while the list's buffer for one DID record (the field d) still holds the record of the query's
 	// first DID, so that this record need not be read again.
@@ -118,8 +120,8 @@ var replicaLists = sync.Pool{New: func() any {
 	return &ReplicaList{names: kv.ScopeNames{}, rses: map[uint32]*listedRSE{}, direct: map[kv.Ref]bool{}}
 }}
 
-// maxKeptNames is the maximum number of entries that each map of a closed ReplicaList may have for the list to be
-// pooled for reuse.
+// maxKeptNames limits the memory that the pool of closed ReplicaLists retains. A list is not reused if one of its
+// maps has more entries than this.
 const maxKeptNames = 64
 
 // Close returns the list's memory to a pool. Neither the list nor the strings of its files may be used afterwards.
@@ -234,8 +236,8 @@ func (l *ReplicaList) loadDID(ref kv.Ref, d *did.DID) (bool, error) {
 	return l.loader.Load(l.v, ref, d)
 }
 
-// yieldNamedFile lists a file that the query names directly. The caller must have loaded the file's DID record
-// into the buffer l.d.
+// yieldNamedFile passes to yield a file that the query names itself, not through a dataset. The file must be the
+// DID that the list has read last, because the list keeps only that record (in l.d).
 func (l *ReplicaList) yieldNamedFile(ref kv.Ref, yield func(*ListedFile) bool) (more bool, err error) {
 	if err := l.fillRow(ListedRef{ref, true}); err != nil {
 		return false, err
@@ -243,9 +245,8 @@ func (l *ReplicaList) yieldNamedFile(ref kv.Ref, yield func(*ListedFile) bool) (
 	return l.yieldRow(ref, yield)
 }
 
-// fillRow builds the result for the file whose DID record the caller has just loaded into the buffer l.d. It adds
-// the replicas of archive files (such as zip files) that contain the file only if the query names that file
-// directly.
+// fillRow builds the result for the file f, which must be the DID whose record the list has read last. If the query
+// names the file itself, the result also gets the replicas of archives (such as zip files) that contain the file.
 func (l *ReplicaList) fillRow(f ListedRef) error {
 	if err := l.resetRow(f); err != nil {
 		return err
@@ -259,8 +260,8 @@ func (l *ReplicaList) fillRow(f ListedRef) error {
 	return nil
 }
 
-// yieldCollection lists the files of the dataset ref or, if ref is a container, of all datasets under it. The
-// caller must have loaded the DID record of ref into the buffer l.d.
+// yieldCollection lists the files of the dataset ref or, if ref is a container, of all datasets under it. ref must
+// be the DID that the list has read last, because the list keeps only that record (in l.d).
 func (l *ReplicaList) yieldCollection(ref kv.Ref, yield func(*ListedFile) bool) (more bool, err error) {
 	for dataset, err := range did.Datasets(l.v, ref, l.d.Type) {
 		if err != nil {
@@ -304,9 +305,9 @@ func (l *ReplicaList) markVisited(dataset kv.Ref) {
 	l.visited[dataset] = true
 }
 
-// isListed reports whether a file was already listed, because the query names it or an earlier dataset contains
-// it. It checks the file's parents, so that no set of listed files is needed. The caller must have loaded the
-// file's DID record into the buffer l.d.
+// isListed reports whether a file of a dataset was already listed, because the query names it or an earlier dataset
+// contains it. It checks the file's parents, so that no set of listed files is needed. The file must be the DID
+// whose record the list has read last.
 func (l *ReplicaList) isListed(dataset, file kv.Ref) (listed bool, err error) {
 	if l.direct[file] {
 		return true, nil

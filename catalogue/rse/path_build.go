@@ -12,8 +12,9 @@ import (
 const (
 	algorithmHash     = "hash"
 	algorithmIdentity = "identity"
-	// AlgorithmName is the path algorithm that uses a file's name as its path, since feature level 10. It is named
-	// after its path template, so that the name cannot clash with an algorithm that a cluster setting defines.
+	// AlgorithmName is the path algorithm that uses a file's name as its path. It exists since feature level 10.
+	// Its value is its own path template, so that it cannot clash with the name of an algorithm that an operator
+	// defines.
 	AlgorithmName = "{name}"
 	// algorithmDefault is the name with which an RSE selects the cluster's default algorithm for file paths.
 	algorithmDefault = "default"
@@ -56,7 +57,7 @@ func (r *RSE) Path(scope, name string) string {
 // concurrent use.
 type PathBuilder struct {
 	scope, name string
-	directory   string // cached directory part of a path for scope
+	directory   string // caches the directories that the current scope contributes to a path
 	built       []builtPath
 	texts       kv.TextArena
 	hash, buf   []byte

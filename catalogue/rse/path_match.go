@@ -15,10 +15,12 @@ const matchSteps = 1 << 14
 // since feature level 8.
 const MaxMatchSteps = 1 << 20
 
-// LookSteps is the number of path-matching steps that are charged for checking whether a file exists.
+// LookSteps is the cost of checking whether a file exists. It counts against the limit on search steps for
+// splitting paths into scopes and names.
 const LookSteps = 64
 
-// digestSteps is the number of path-matching steps that are charged for computing a digest.
+// digestSteps is the cost of hashing a candidate scope and name. It counts against the limit on search steps for
+// splitting a path into a scope and a name.
 const digestSteps = 16
 
 // isReversible reports whether a file's scope and name can be recovered from the path that the template makes.
@@ -56,8 +58,8 @@ func (t *pathTemplate) filesWithin(steps int, path string, visit func(scope, nam
 	return steps - m.steps
 }
 
-// pathMatch splits a path by a template. It tries every possible end of each field, and verifies a result
-// by building the path again.
+// pathMatch recovers a file's scope and name from its path, given the path template that produced the path. It
+// tries every possible end of the scope and of the name, and verifies a result by building the path again.
 type pathMatch struct {
 	template    *pathTemplate
 	path        string
@@ -198,9 +200,9 @@ func (m *pathMatch) captureField(i, p int, field *string, unjoin func(string) st
 	return true
 }
 
-// fieldEnd returns the first path offset, from end on, at which a field can end if the template piece with the
-// given index follows it. That is where the piece's literal text begins, or else the end of the path. The last
-// field can end only there.
+// fieldEnd returns the next path offset, from end on, at which a scope or name can end. piece is the index of the
+// template piece that follows it, whose literal text must begin at that offset. If no piece follows, or the text
+// does not occur, fieldEnd returns the length of the path.
 func (m *pathMatch) fieldEnd(piece, end int) int {
 	if piece == len(m.template.pieces) {
 		return len(m.path)

@@ -18,10 +18,11 @@ import (
 // usage under this name.
 const UsageSourceCatalogue = "rucio"
 
-// maxUsageHistory is the maximum number of reports kept per source and RSE.
+// maxUsageHistory is the maximum number of space usage reports that are kept per RSE and reporter (source).
 const maxUsageHistory = 1000
 
-// Usage is one report of a source about the space of an RSE. Values that were not reported are nil.
+// Usage is a report about the used and free space of an RSE. Source names the reporter. Values that were not
+// reported are nil.
 type Usage struct {
 	Source string
 	// Used and Free are in bytes. Files is a number of files.
@@ -58,7 +59,8 @@ func AppendUsage(b []byte, u *Usage) []byte {
 	return b
 }
 
-// ParseUsage decodes a report of the given source.
+// ParseUsage decodes a stored report about an RSE's space usage. source is the name of the reporter, which b does
+// not contain.
 func ParseUsage(source string, b []byte) (Usage, error) {
 	r := kv.NewRecordReader(b, usageFormat)
 	u := Usage{Source: source, Reported: r.Varint()}
@@ -94,8 +96,9 @@ func usageReports(v kv.View, rse uint32) iter.Seq2[Usage, error] {
 	})
 }
 
-// UsageHistory returns the reports of a source about an RSE, or of all sources if source is "", ordered by
-// source and then from the newest to the oldest. A report is valid until the next iteration.
+// UsageHistory returns the space usage reports about an RSE from one reporter (source), or from all if source is
+// "". They are ordered by source, and then from the newest to the oldest. A report is valid until the next
+// iteration.
 func UsageHistory(v kv.View, rse uint32, source string) iter.Seq2[*Usage, error] {
 	return kv.Rows(func(yield func(*Usage) bool) error {
 		var reports []Usage // the reports of the current source
@@ -125,7 +128,7 @@ func UsageHistory(v kv.View, rse uint32, source string) iter.Seq2[*Usage, error]
 	})
 }
 
-// LatestUsage returns the latest report of every source about an RSE, in ascending order of source.
+// LatestUsage returns each reporter's latest report about an RSE's space usage, sorted by the reporter's name.
 func LatestUsage(v kv.View, rse uint32) ([]Usage, error) {
 	var latest []Usage
 	for u, err := range usageReports(v, rse) {

@@ -13,7 +13,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// activityRecovery is the activity of copies that replace bad replicas.
+// activityRecovery is the activity (Rucio's label for the purpose of a transfer) of transfers that replace bad
+// replicas.
 const activityRecovery = "Recovery"
 
 // recoverFile handles the bad replicas of a file. If the file has a good copy, locked replicas are copied again, and
@@ -78,8 +79,9 @@ func (f *lockedFile) replaceBadReplica(i int) error {
 	return f.requestCopy(r, i, element, activityRecovery, 0)
 }
 
-// allowAnySource clears the source expression of the rules that lock a replica, and returns the first of these rules.
-// It returns nil if none of them exists any more; a later pass over the file releases their locks.
+// allowAnySource lets a replica be copied from any RSE, by clearing the source RSE expression of each rule that
+// locks it. It returns the first of these rules, or nil if all were deleted. The locks of deleted rules are
+// released when the file's locks are next updated.
 func (b *ruleBook) allowAnySource(replica *did.Replica) (first *Rule, err error) {
 	for _, number := range replica.Locks {
 		r, err := b.loadRule(number)
@@ -111,9 +113,9 @@ func (f *lockedFile) markLost() error {
 		}
 		before := *replica
 		was := before.State
-		// The file is lost, so change the declarations that its replicas are bad to declarations that they are lost.
-		// This includes replicas that are not in the state BAD: while a file waits for a good copy (BadSince is
-		// set), its locked bad replicas are COPYING.
+		// The file is lost, so change the record that declares this replica bad to say "lost". A replica in another
+		// state than BAD may have such a record too: while a file has no good copy (BadSince is set), its bad
+		// replicas that rules lock are in the state COPYING.
 		if was == command.StateBad || f.d.BadSince != 0 {
 			element, err := rse.SharedByID(f.tx, replica.RSE)
 			if err != nil {
@@ -144,7 +146,8 @@ func (f *lockedFile) markLost() error {
 	return f.queue.enqueue(f.ref)
 }
 
-// markObsolete lets a replica be deleted at once. was is the replica before the change.
+// markObsolete makes the file's replica i deletable at once. was is that replica as it was last indexed, so that
+// its old entry in the index of deletable replicas can be removed.
 func (f *lockedFile) markObsolete(i int, was *did.Replica) error {
 	replica := &f.d.Replicas[i]
 	replica.Tombstone = obsoleteTombstone

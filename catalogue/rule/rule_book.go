@@ -21,16 +21,20 @@ type ruleBook struct {
 
 	rules          map[uint64]*Rule             // by number; nil for a removed rule
 	order          []*Rule                      // the cached rules, in the order of first access
-	oldStates      map[uint64]command.RuleState // states before the command; a new rule has none
+	oldStates      map[uint64]command.RuleState // by rule number, the rule's state before the command; a new rule has none
 	edited         map[uint64]bool              // rules with changed options
 	oldWaitingKeys map[uint64][]byte            // by rule, its key in the index of rules that wait for approval, before the command
 	oldIndexKeys   map[uint64][][]byte          // by rule, its keys in the search index of rules, before the command
 
-	above          did.Ancestors
-	onDIDs         map[kv.Ref][]*Rule         // cached rules on each collection itself
-	applying       map[kv.Ref][]*Rule         // cached rules on each collection and on its ancestors
-	reached        map[kv.Ref]map[kv.Ref]bool // caches the collections above each collection, since feature level 10
-	withNewHistory []kv.Ref                   // DIDs to whose history of past rule states this command has added an entry
+	above    did.Ancestors
+	onDIDs   map[kv.Ref][]*Rule // cached rules on each collection itself
+	applying map[kv.Ref][]*Rule // cached rules on each collection and on its ancestors
+	// reached caches, for each collection, the set of containers that contain it at any depth. It is used since
+	// feature level 10.
+	reached map[kv.Ref]map[kv.Ref]bool
+	// withNewHistory lists the DIDs whose rule history (the stored past states of their rules) this command has
+	// extended.
+	withNewHistory []kv.Ref
 
 	// usage and counters collect the changes to account usage and RSE counters that the locks cause.
 	usage    limit.UsageChanges
@@ -86,8 +90,9 @@ func (b *ruleBook) markEdited(r *Rule) {
 	b.edited[r.Number] = true
 }
 
-// trackRule adds a rule to the cache, and deletes its keys in the indexes of expiry and retry times. writeRules stores
-// the current keys.
+// trackRule adds a rule to the command's cache of rules. It deletes the rule's entries in the indexes of expiry and
+// retry times, because the command may change those times. writeRules adds the entries again when it stores the
+// rule.
 func (b *ruleBook) trackRule(r *Rule) {
 	deleteTimeKeys(b.tx, r)
 	b.rules[r.Number] = r

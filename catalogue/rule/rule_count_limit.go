@@ -103,7 +103,7 @@ func (b *ruleBook) rulesByNumber(numbers []uint64) (rules []*Rule, err error) {
 	return rules, nil
 }
 
-// ruleSet returns a function that reports in constant time whether a number belongs to one of the rules.
+// ruleSet returns a function that reports in constant time whether rules contains the rule with a given number.
 func ruleSet(rules []*Rule) func(number uint64) bool {
 	if len(rules) <= rulesPerFile {
 		return func(number uint64) bool {
@@ -117,9 +117,9 @@ func ruleSet(rules []*Rule) func(number uint64) bool {
 	return func(number uint64) bool { return set[number] }
 }
 
-// checkShareAbove refuses a command if one of the DIDs in refs would have more rules or ancestor collections of
-// one account than the per-account limits allow. holder is that account's name. scopes are the scopes of the
-// collections to which the command attached the DIDs.
+// checkShareAbove enforces two per-account limits on each DID in refs: on the number of an account's rules that
+// cover the DID, and on the number of its collections that contain the DID. It refuses the command if the account
+// named holder exceeds one. scopes are the scopes of the collections to which the command attached the DIDs.
 func checkShareAbove(tx changes.Tx, at kv.Stamp, holder string, refs []kv.Ref, scopes ...uint32) error {
 	if len(refs) == 0 {
 		return nil

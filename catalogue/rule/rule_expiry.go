@@ -54,7 +54,7 @@ func (s *settler) endRule(r *Rule) error {
 	return s.queue.enqueue(r.DID, r.Number)
 }
 
-// expireWhenSatisfied makes r expire as soon as other is satisfied.
+// expireWhenSatisfied makes the rule r expire as soon as the rule other is satisfied, that is, has all its copies.
 func (s *settler) expireWhenSatisfied(r, other *Rule) error {
 	s.markEdited(r)
 	r.Expires = s.at.Time

@@ -20,7 +20,7 @@ const maxEarlier = 256
 type editedCollection struct {
 	key []byte
 	ref kv.Ref
-	// earlier are the changed keys with their values before the first change, or "" for none.
+	// earlier holds each changed metadata key with its value before the first queued change, or "" if it was unset.
 	earlier []did.MetadataEntry
 }
 
@@ -87,7 +87,9 @@ func queueEdited(tx changes.Tx, at kv.Stamp, edits []changes.Edit) error {
 	return nil
 }
 
-// ParseEdited decodes an entry of kv.TableEdited. key excludes the table's byte.
+// ParseEdited decodes an entry of the queue of collections whose metadata has changed (kv.TableEdited). It returns
+// the collection and the earlier values of the changed keys. key must not include its first byte, which identifies
+// the table.
 func ParseEdited(key, value []byte) (kv.Ref, []did.MetadataEntry, error) {
 	_, rest, err := kv.ParseNumber(key)
 	if err != nil {

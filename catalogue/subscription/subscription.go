@@ -26,8 +26,9 @@ type Subscription struct {
 	Retroactive bool
 	// Inactive is set from the subscription's deactivation until its next change. Deactivation does not change Expires.
 	Inactive bool
-	// Problem is the reason for the latest failure to create a rule, including the DID, or "". Broken is set until
-	// the subscription creates all rules for a collection again. Changing the subscription clears both.
+	// Problem says why the subscription last failed to create a rule, and for which DID, or is "". Broken is set
+	// from such a failure until the subscription next creates all of its rules for a collection. Changing the
+	// subscription clears both.
 	Problem string
 	Broken  bool
 	// Created, Updated and Expires are log times in microseconds; Expires is 0 for never. Updated equals

@@ -12,7 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 )
 
-// Obstacles explains why no mover makes a waiting copy.
+// Obstacles explains why a queued transfer is not being carried out by any mover (a process that copies files).
 type Obstacles struct {
 	now int64
 	// known is set if the catalogue has recorded the abilities of all active movers. Only then does the lack of a
@@ -70,7 +70,8 @@ func lastAsked(movers []*Mover) string {
 	return time.UnixMicro(last.Asked).UTC().Format("2006-01-02 15:04 UTC")
 }
 
-// explainMissingAbility returns a message that names the ability which the active movers lack for a copy.
+// explainMissingAbility returns a message that says why no active mover can do the transfer c: none serves the
+// destination RSE, none can write to it, or none of those can read the source.
 func (o *Obstacles) explainMissingAbility(c *Route) string {
 	to, from := c.to.element, c.from[0].element
 	there := slices.DeleteFunc(slices.Clone(o.working), func(m *Mover) bool { return !m.selects(m.Expression, to) })

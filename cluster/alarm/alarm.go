@@ -15,7 +15,8 @@ const (
 	Replication = "replication_stalled"
 	// Disk is raised for a member whose data folder is on a nearly full file system.
 	Disk = "disk_low"
-	// Diverged is raised for a member that has stopped because it has entries that the cluster has lost.
+	// Diverged is raised for a member that has stopped because it holds committed Raft log entries that the rest of
+	// the cluster has lost.
 	Diverged = "diverged"
 	// RolledBack is raised for a member that lacks entries that it had acknowledged: its folder is an older
 	// copy.
@@ -29,7 +30,7 @@ const (
 	// State is raised for a member whose state differs from that of a majority of the voters, or for all
 	// members if no majority agrees.
 	State = "state_differs"
-	// Settings is raised for a member whose shared settings differ from the leader's.
+	// Settings is raised for a member that differs from the leader in a setting that must be equal on all nodes.
 	Settings = "settings_differ"
 	// ClockJump is raised for a node whose clock has jumped, and that has no other voter to confirm the new
 	// time.

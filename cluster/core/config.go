@@ -49,8 +49,8 @@ type StateMachine interface {
 	Registered() ([]*command.RegisterSession, error)
 }
 
-// Digests are the digests of the state, which members compare. All methods must be safe for
-// concurrent use.
+// Digests provides hashes of the replicated state, which members compare to detect that their copies have diverged.
+// All methods must be safe for concurrent use.
 type Digests interface {
 	// LatestDigest returns the most recent digest of the state, and the log index at which it was made, or 0 for none.
 	LatestDigest() (index uint64, digest string)
@@ -78,8 +78,8 @@ type Config struct {
 	// PreferredLeaders are the names of the nodes that should be the leader, in any order. Another leader transfers
 	// the leadership to one of them once it is healthy.
 	PreferredLeaders []string
-	// Settings holds the values of the settings that must be equal on all nodes, by name. The leader compares
-	// their digests.
+	// Settings holds, by name, the values of the settings that must be equal on all nodes. The leader compares
+	// hashes of each member's values with its own.
 	Settings map[string]string
 	// Machine is the state machine; the caller closes it after Shutdown.
 	Machine StateMachine
@@ -172,10 +172,17 @@ type Timing struct {
 	ForwardTimeout time.Duration `kong:"-" default:"5s"`    // limit of one call that forwards commands to the leader
 	PollInterval   time.Duration `kong:"-" default:"500ms"` // how often the leader polls the members while a node joins; twice as long otherwise
 	RecallTime     time.Duration `kong:"-" default:"3s"`    // how long a starting node waits for peers to report which log entries it had acknowledged
-	SilentAfter    time.Duration `kong:"-" default:"3s"`    // a leader whose write of the log takes longer stops its heartbeats, so that another is elected
-	ApplyLimit     time.Duration `kong:"-" default:"30s"`   // a leader that takes longer to apply a batch stops its heartbeats
-	StallLimit     time.Duration `kong:"-" default:"10s"`   // a write of the log that takes longer is a failure of the node
-	PledgeTime     time.Duration `kong:"-" default:"10s"`   // during bootstrap, how long this node's promise to let another node form the cluster holds
+	// SilentAfter is the time that a leader's write to its Raft log may take. After that, the leader stops its
+	// heartbeats, so that another node is elected.
+	SilentAfter time.Duration `kong:"-" default:"3s"`
+	// ApplyLimit is the time that a leader may take to apply a batch of log entries. After that, it stops its
+	// heartbeats, so that another node is elected.
+	ApplyLimit time.Duration `kong:"-" default:"30s"`
+	// StallLimit is the time that a write to the Raft log may take. After that, the node counts as failed.
+	StallLimit time.Duration `kong:"-" default:"10s"`
+	// PledgeTime applies while a new cluster is being formed, when nodes promise one node that it may form the
+	// cluster. It is the time for which this node's promise holds.
+	PledgeTime time.Duration `kong:"-" default:"10s"`
 
 	// ReplicationStall is the maximum time that a responsive member may accept none of the pending
 	// entries. After that, an alarm is raised and, if this node is sending no entries, the replication is

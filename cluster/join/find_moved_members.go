@@ -88,8 +88,8 @@ func (j *Joiner) searchRound(busy *sync.Map) (allFound bool) {
 			taken = append(taken, at)
 		} else {
 			candidates = append(candidates, j.Addresses.Hints(id, listed)...)
-			// Also look for the missing member at this node's own advertised address. If this node has taken over that
-			// DNS name, it may still resolve to the member's host.
+			// Also look for the missing member at this node's own advertised address. If that DNS name has just
+			// been reassigned from the member to this node, it may still resolve to the member's host.
 			candidates = append(candidates, j.Config.ClusterAdvertise)
 		}
 		allFound = allFound && slices.Contains(taken, at) && at == listed
@@ -141,9 +141,9 @@ func (j *Joiner) probeAddress(address string) {
 	if err != nil {
 		return
 	}
-	// Accept the new address if the peer's certificate identifies the member, by its listed host or its node name.
-	// Any other certificate is accepted only if it is for a known host and this node has no leader. IsMember applies
-	// the same rule.
+	// A member has responded at a new address. Accept the address if the peer's certificate is for the member's
+	// host in the membership, or for its node name. Accept a certificate for another known host only while this
+	// node has no leader.
 	if !p.Covers(listed, core.NameOf(id)) && !p.IsNamed() && (j.Leadership.Get().LeaderID != "" || !j.isListed(p)) {
 		return
 	}

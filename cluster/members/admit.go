@@ -211,8 +211,8 @@ func (m *Members) freeAddress(q join.Request) error {
 	return m.awaitJoinChange(m.Raft().AddServer(servers[i].ID, raft.ServerAddress(placeholder), servers[i].Suffrage))
 }
 
-// updateSettingsAlarm raises the alarm for a member whose shared settings differ from this leader's, or
-// clears it.
+// updateSettingsAlarm compares the settings that must be equal on all nodes between a joining member and this
+// leader. It raises an alarm for the member if they differ, and otherwise clears it.
 func (m *Members) updateSettingsAlarm(q join.Request) {
 	names := admission.Differing(admission.Digests(m.Config.Settings), q.Settings)
 	if len(names) == 0 {

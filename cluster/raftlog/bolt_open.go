@@ -34,8 +34,8 @@ func openBolt(path string) (*raftboltdb.BoltStore, error) {
 	return bolt, classifyOpenError(err)
 }
 
-// verifyBolt verifies the pages of an existing file, and returns its garbled entries. It locks the file, because
-// concurrent writes would look like damage.
+// verifyBolt verifies the pages of an existing bbolt file, and returns the indexes of the Raft log entries in it
+// that are corrupt. It locks the file, because concurrent writes would look like damage.
 func verifyBolt(path string) (garbled []uint64, err error) {
 	if isMissing(path) {
 		return nil, nil

@@ -17,7 +17,7 @@ const (
 	// 2 MiB in memory in several places, so it stays low, and the transport sizes requests by bytes.
 	RaftEntries = 16
 
-	// windowBytes bounds the requests in flight to a peer.
+	// windowBytes is the limit on the total size of the AppendEntries requests in flight to a peer.
 	windowBytes = 16 << 20
 	// MostInFlight is the maximum number of requests in flight to a peer, and the value for
 	// raft.NetworkTransportConfig.MaxRPCsInFlight.

@@ -40,13 +40,13 @@ func (q *requests) forgetLeader() {
 	}
 }
 
-// busyVoting is the minimum time that a pre-vote request must have waited for Raft before this server assumes
-// that it was storing its own vote meanwhile, and refuses the request.
+// busyVoting is a threshold for a candidate that receives a rival's pre-vote request. If Raft's main loop stays
+// busy for this long, the candidate assumes that it was writing its own vote to disk, and refuses the request.
 const busyVoting = 50 * time.Millisecond
 
-// refuseOvertakenPreVote refuses a pre-vote, and returns true, if this server was still storing its own vote in
-// that term when the request arrived. Raft would grant it, and the two candidates would split the
-// votes. On slow disks, that window is seconds long.
+// refuseOvertakenPreVote refuses a rival's pre-vote request, and returns true, if this server is a candidate that
+// was still writing its own vote for that term to disk when the request arrived. Raft would grant the request, and
+// the two candidates would split the votes. On slow disks, that write takes seconds.
 func (q *requests) refuseOvertakenPreVote(rpc raft.RPC, asked *raft.RequestPreVoteRequest) bool {
 	r := q.owner.Load()
 	if r == nil || r.State() != raft.Candidate || r.CurrentTerm() == 0 {

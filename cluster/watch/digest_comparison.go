@@ -49,8 +49,9 @@ func (c *digestComparison) AgreedIndex() uint64 {
 	return c.last
 }
 
-// silentVoterPolls is the number of polls for which a comparison without a majority waits for a silent voter.
-// That voter could break the tie, but may be down for long.
+// silentVoterPolls applies when the leader compares the members' state hashes, and no hash has a majority. It is
+// the number of polls for which the leader waits for a voter that has sent none. That voter could break the tie,
+// but may be down for long.
 const silentVoterPolls = 3
 
 // evaluateDigests compares the members' digests of the replicated state. It returns the digest that a majority of
@@ -118,7 +119,7 @@ func (c *digestComparison) findMajority(servers []raft.Server, known map[string]
 	return len(votes) > 1, silent
 }
 
-// Own returns this node's digest and its index.
+// Own returns the log index at which the members' states are compared, and the hash of this node's state there.
 func (c *digestComparison) Own() (index uint64, digest string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -9,8 +9,9 @@ import (
 )
 
 const (
-	// contactPatience is the time that a node on a LAN waits for a leader that the others follow, before it
-	// reports a fault. A lower value also reports nodes that the leader is about to reach after a restart.
+	// contactPatience is the time that a node on a LAN waits to hear from the leader that the other members follow,
+	// before it reports a fault. A lower value causes false reports from restarted nodes that the leader has yet to
+	// reach.
 	contactPatience = 3 * time.Second
 	// electionPatience is the maximum time that an election may take before the node reports it as failing.
 	electionPatience = 15 * time.Second
@@ -163,7 +164,9 @@ func (w *Watcher) hasLasted(d *diagnosis, v core.View) bool {
 	switch d.kind {
 	case noFault:
 		return false
-	case cannotDial: // also require recent heartbeats: calls to a leader that has died fail too, and that is no dial fault
+	// Calls to a dead leader fail too. So report that the leader cannot be dialled only if its heartbeats have kept
+	// arriving since the calls began to fail.
+	case cannotDial:
 		return w.Peer(d.leader).Failures > 1 && w.LastHeard(v).Sub(d.since) >= quorumPatience
 	case noWinner:
 		return time.Since(d.since) >= max(electionPatience, 10*w.Config.Election)

@@ -10,8 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// keepSession registers a session for this node, and a new one whenever the state machine no longer
-// knows it.
+// keepSession registers a session for this node, and a new one whenever the state machine no longer knows it. A
+// session stores the results of the node's commands, so that a retried command executes only once.
 func (w *Writer) keepSession() {
 	for {
 		v := w.Leadership.Get()

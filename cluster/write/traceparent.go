@@ -15,8 +15,8 @@ import (
 // that it forwards to the leader.
 const traceparent = "traceparent"
 
-// traceparentsOf returns the traceparent of each proposal's current stage, or "" for a proposal that is not
-// traced. It returns nil if none is traced.
+// traceparentsOf returns, for each proposed command, the W3C traceparent value of its current tracing span, or ""
+// if the command is not traced. It returns nil if none is traced.
 func traceparentsOf(ps []*Proposal) []string {
 	if !anyTraced(ps) {
 		return nil

@@ -77,7 +77,8 @@ func (m *migrateCmd) Run(ctx context.Context, s *cli.Streams) error {
 	})
 }
 
-// printReaping prints what Rucio's reaper will delete, and what it may delete.
+// printReaping prints which stored files Rucio's deletion daemon (the reaper) will or may delete as a result of a
+// migration to Rucio.
 func printReaping(w io.Writer, r *migration.Reaping) {
 	fmt.Fprintln(w, r)
 	if warning := r.Warning(); warning != "" {

@@ -37,9 +37,9 @@ func trashMode(element *rse.RSE, level uint64) string {
 	return "on"
 }
 
-// proposeTrash proposes a command that leases trash entries, and responds with the JSON form that the callback show
-// gives them. Below feature level 10 it proposes nothing and passes no entries to show, so that movers keep working during
-// an upgrade.
+// proposeTrash proposes a command that leases entries of the trash to a mover, and responds with the JSON value
+// that the callback show builds from those entries. The trash exists only since feature level 10. Below that level,
+// it proposes nothing and calls show without entries, so that movers keep working during an upgrade.
 func proposeTrash(req *edge.Request, body *rucio.Fields, t command.Type, c proto.Message, show func(state.View, *command.TrashJobs) (any, error)) {
 	level, err := req.FeatureLevel()
 	if err != nil {

@@ -86,8 +86,8 @@ func requestedRules(v state.View, c proto.Message) (wanted []*command.RuleOption
 	return wanted, nil
 }
 
-// requestedByExisting returns the account and RSE expression that a command on the existing rule id asks for. An
-// empty holder or expression defaults to the rule's own.
+// requestedByExisting returns the account and RSE expression whose quota a change to the existing rule id needs.
+// holder and expression are the new account and RSE expression. If one is empty, the rule's current value is used.
 func requestedByExisting(v state.View, id []byte, holder, expression string) ([]*command.RuleOptions, error) {
 	r, err := rule.Get(v, hex.EncodeToString(id))
 	if err != nil {

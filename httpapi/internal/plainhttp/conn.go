@@ -45,14 +45,14 @@ type conn struct {
 	from, to int    // bounds of the unparsed bytes in buffer
 	heads    heads
 	body     body
-	posted   bool // the last request was a POST, after which stray line breaks are skipped
+	posted   bool // the last request was a POST; some clients send extra line breaks after one, which are skipped
 
 	cancel   context.CancelFunc // cancels the context of the request in progress
 	response response
 	watch    disconnectWatch
 	readBy   deadline
 	writeBy  deadline
-	headBy   time.Time // deadline of a header that needs more than one read
+	headBy   time.Time // deadline for receiving the rest of a request header that arrives in several reads
 }
 
 // The states of a conn.
@@ -160,7 +160,9 @@ func (c *conn) readRequest() (*http.Request, error) {
 		wait = c.server.ReadHeaderTimeout
 	}
 	c.readBy.setTimeout(wait)
-	if c.headBy = (time.Time{}); c.first { // the first header's timeout starts when the connection opens
+	// Reset the deadline for the request header. For a connection's first request, that timeout runs from the time
+	// that the connection was opened, so keep the current read deadline.
+	if c.headBy = (time.Time{}); c.first {
 		c.headBy = c.readBy.current
 	}
 	var bodyBy time.Time
@@ -234,7 +236,8 @@ func (c *conn) markBusy() bool {
 // largeBuffers pools the buffers for requests above smallBuffer, so that idle connections do not hold them.
 var largeBuffers = sync.Pool{New: func() any { return new([maxPlain]byte) }}
 
-// fillBuffer reads more bytes into the buffer. It returns errNotPlain if the buffer holds maxPlain unparsed bytes.
+// fillBuffer reads more bytes from the connection into its buffer. If the request is too large for the buffer
+// (maxPlain bytes), it returns errNotPlain, so that net/http serves the request.
 func (c *conn) fillBuffer() error {
 	unread := c.buffer[c.from:c.to]
 	switch len(unread) {

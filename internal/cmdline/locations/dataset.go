@@ -19,7 +19,9 @@ func EnsureDataset(ctx context.Context, api *client.Client, dataset client.DIDNa
 	case err == nil && found.Type != "DATASET":
 		return fmt.Errorf("%s is a %s, not a dataset: choose another name", name, strings.ToLower(found.Type))
 	case !errors.Is(err, client.ErrNotFound) && !errors.Is(err, client.ErrInvalid):
-		// ErrInvalid counts as missing: the name may become valid in the new scope, which allows more names.
+		// Return if the dataset exists or the lookup failed. An invalid name (ErrInvalid) is treated as a missing
+		// dataset: the scope may not exist yet, and a scope that is created below accepts more names than the
+		// default.
 		return err
 	}
 	if err := ensureScope(ctx, api, dataset.Scope, say); err != nil {
@@ -66,8 +68,8 @@ type refusal struct {
 	cause   error
 }
 
-// newRefusal returns a refusal with a formatted message. It wraps the cause twice, because package cli
-// prints only the node's text for an error that wraps a response directly.
+// newRefusal returns an error with a formatted message for the user, which wraps cause. It adds a second layer of
+// wrapping: if an error directly wraps an API error, package cli prints the server's text instead of the message.
 func newRefusal(cause error, format string, args ...any) error {
 	return &refusal{fmt.Sprintf(format, args...), fmt.Errorf("%w", cause)}
 }

@@ -24,7 +24,8 @@ func namedFile() (string, error) {
 	return filepath.Join(folder, "dapple", "folders"), err
 }
 
-// Named returns the folders that the user has named for any of the client's nodes.
+// Named returns the local folders that the user has given to earlier commands for any of the client's nodes.
+// Commands write only below these folders.
 func Named(api *client.Client) (folders []string, err error) {
 	file, err := namedFile()
 	if err != nil {
@@ -45,7 +46,8 @@ func Named(api *client.Client) (folders []string, err error) {
 	return folders, nil
 }
 
-// Name adds a folder to the user's named folders. Its path must be canonical.
+// Name adds a folder to the saved list of local folders below which the user's commands may write. Its path must be
+// absolute and without symbolic links.
 func Name(api *client.Client, folder string) error {
 	known, err := Named(api)
 	if err != nil || slices.Contains(known, folder) {
@@ -61,8 +63,8 @@ func Name(api *client.Client, folder string) error {
 	return nil
 }
 
-// appendNamed appends lines to the file of named folders. It uses a single write, so that
-// concurrent commands lose no lines.
+// appendNamed appends lines to the file that lists the folders below which the user's commands may write. It uses a
+// single write, so that concurrent commands lose no lines.
 func appendNamed(lines string) error {
 	name, err := namedFile()
 	if err == nil {

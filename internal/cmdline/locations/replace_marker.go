@@ -26,7 +26,8 @@ type Marking struct {
 	RSE string
 	// Folder is the RSE's new folder, or "" if the RSE keeps its location.
 	Folder string
-	// DeclareLost allows a storage that lacks files, whose replicas are then declared bad.
+	// DeclareLost allows writing the marker file even if registered files are missing from the storage. Their
+	// replicas are then declared bad.
 	DeclareLost bool
 	// Servers gives access to the storage of an RSE that has no local folder.
 	Servers Servers
@@ -71,7 +72,8 @@ func (m Marking) replaceMarker(ctx context.Context, api *client.Client, s *marke
 	if len(missing) > 0 && !m.DeclareLost {
 		return newRefusal(newConflictError(), "%s: if this is the right disk, add --declare-lost, and rules copy them again", describeMissing(s, missing, all))
 	}
-	// Declare the replicas bad first, so that no purge relies on them once the storage counts as present.
+	// Declare the missing replicas bad before writing the marker file. With the marker, the storage's replicas
+	// count as good again, and a mover might purge the last real copy of a file from the trash.
 	for batch := range slices.Chunk(missing, replicasAtOnce) {
 		refused, err := api.DeclareBadAt(ctx, name, batch, command.ReasonMissing+", or of another size")
 		if err == nil && len(refused) > 0 {
@@ -108,7 +110,8 @@ func checkMarkable(ctx context.Context, api *client.Client, p *Place, folder str
 	if err = cmp.Or(err, unknown); err != nil {
 		return err
 	}
-	id, _ := filetree.Ask(folder, func() (string, error) { return marker.ReadFolder(folder) }) // checkNoOverlap reports a disk that hangs
+	// Read the id in the folder's marker file. Ignore errors: if the disk hangs, checkNoOverlap reports that.
+	id, _ := filetree.Ask(folder, func() (string, error) { return marker.ReadFolder(folder) })
 	if i := slices.IndexFunc(all, func(at Place) bool { return at.RealFolder() == folder }); i >= 0 && owners[id].RSE != "" && owners[id].RSE != all[i].Name {
 		return newRefusal(newConflictError(), "%s is the folder of %s, but has the marker of %s: mount each disk at the folder of its own RSE", folder, all[i].Name, owners[id].RSE)
 	}

@@ -65,10 +65,13 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 		}
 		if c.Accept {
 			if err := c.acceptDifferences(ctx, s, r); err != nil {
-				_ = r.recordFindings(ctx, c.Stall) // the cause of the refusal matters more to the user
+				// --accept has failed. Still record the changed and missing files in the catalogue, but ignore an
+				// error from that: the first error matters more to the user.
+				_ = r.recordFindings(ctx, c.Stall)
 				return err
 			}
-			r.toRecord.Clear() // the pass below finds the differences that are left
+			// Forget the changed and missing files that --accept has found. The scan below finds those that remain.
+			r.toRecord.Clear()
 		}
 		r.report = findings.New(s.Out, c.JSON, progress.Show(s.Err, r.formatProgress))
 		err := filetree.Guard(ctx, c.Stall, r.scanFolder)
@@ -90,7 +93,8 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 	})
 }
 
-// checkArguments validates the arguments before anything is created. It returns a new run and the protocol of the folder.
+// checkArguments validates the arguments before anything is created. It returns the state for this invocation of
+// dapple add, and the RSE protocol by which the folder's files are accessed.
 func (c *Command) checkArguments() (*run, client.Protocol, error) {
 	var none client.Protocol
 	scope, name, _ := strings.Cut(c.Dataset, ":")
@@ -157,7 +161,7 @@ const (
 	excluded = "excluded"
 )
 
-// summary is the result of a run.
+// summary holds the totals that dapple add prints at its end.
 type summary struct {
 	Dataset string `json:"dataset"`
 	RSE     string `json:"rse"`

@@ -28,7 +28,7 @@ type copyAt struct {
 	rse  string
 }
 
-// run is one run of the command.
+// run holds the state of one invocation of dapple verify.
 type run struct {
 	api        *client.Client
 	did        client.DIDName
@@ -57,8 +57,9 @@ type run struct {
 
 	listed, withoutChecksum int64
 	right, read             atomic.Int64
-	// unrecorded holds the path of one folder whose results were not recorded in the catalogue, because the user
-	// has not named it.
+	// unrecorded is the path of one folder whose verification results were not recorded in the catalogue. That
+	// happens if the user has never given the folder to a command, so it may only happen to have the path of an
+	// RSE.
 	unrecorded atomic.Value
 }
 
@@ -110,14 +111,16 @@ func (r *run) surveyFolders(ctx context.Context, more []string) (folders []strin
 	return folders, err
 }
 
-// recordsAt reports whether the results at an RSE are recorded in the catalogue.
+// recordsAt reports whether the results of verifying the copies at an RSE are recorded in the catalogue.
 func (r *run) recordsAt(rse string) bool { return r.unnamed[rse] == "" }
 
-// hasMarker reports whether the folder of an RSE has the RSE's marker file. Its faults are then recorded even if the
-// user has not named it. Its intact copies are not, because the folder may be a clone on another host.
+// hasMarker reports whether an RSE's folder has the marker file that identifies the RSE's storage. Damaged or
+// missing copies there are then recorded in the catalogue, even if the user has never given the folder to a
+// command. Intact copies are not recorded in that case, because the folder may be a clone on another host.
 func (r *run) hasMarker(rse string) bool { return r.attributes[rse][marker.Attribute] != nil }
 
-// listAway returns the names of the RSEs that were reported as away.
+// listAway returns the comma-separated names of the RSEs whose copies were skipped because their storage is not
+// mounted.
 func (r *run) listAway() string {
 	var names []string
 	for rse := range r.reportedAway.Range {
@@ -145,7 +148,7 @@ func (r *run) addFinding(file client.DIDName, rse string, result mover.Result, r
 	r.report.Add(finding)
 }
 
-// takeResult counts a copy that the mover has tried to read, and reports it unless it is right.
+// takeResult counts the result of verifying one copy of a file, and reports the copy unless it is intact.
 func (r *run) takeResult(file client.DIDName, rse string, result mover.Result, cause error) {
 	if result != mover.Missing && result != mover.Unreadable && result != mover.Away {
 		r.read.Add(1)
@@ -163,7 +166,8 @@ func (r *run) takeResult(file client.DIDName, rse string, result mover.Result, c
 	}
 }
 
-// hasOldNodes reports whether the nodes lack the routes for verifications.
+// hasOldNodes reports whether the cluster runs a release that lacks the API routes for replica verification
+// results.
 func (r *run) hasOldNodes(ctx context.Context) bool {
 	for _, err := range r.api.Verification(ctx, client.VerificationQuery{Scope: r.did.Scope, Name: r.did.Name}) {
 		if err != nil {

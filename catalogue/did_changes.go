@@ -56,7 +56,7 @@ type changedDID struct {
 	read    bool                // set once the DID's existing metadata has been loaded from the store
 	meta    did.MetadataEdits   // the command's changes to the DID's metadata
 	planned []did.MetadataEntry // the initial metadata, if the command registers the DID as a new file
-	events  did.WideInt         // the change to a dataset's sum of its files' "events" metadata
+	events  did.WideInt         // change to the total number of physics events in a dataset's files
 
 	corrected custody.Checksums // replacements for the file's checksums
 	// rejoins is set if the command begins or ends a replacement of the file's content (DID.Withdrawn). The sizes
@@ -243,13 +243,14 @@ func (c *didChanges) eventsOf(d *changedDID) (int64, error) {
 	return c.storedEvents(d)
 }
 
-// maxForeignParents is the number of other accounts' datasets that a command may read without charging its work
-// limit, since feature level 10. It equals the default of share.CollectionsAbove, so an account cannot block changes
-// to another account's file by attaching the file to many datasets.
+// maxForeignParents is the number of other accounts' datasets that a command may read without counting them against
+// its limit on records read. The allowance exists from feature level 10 on. It equals the default limit on one
+// account's collections above a DID (share.CollectionsAbove), so an account cannot block changes to another
+// account's file by attaching the file to many datasets.
 const maxForeignParents = 10_000
 
-// parentsOf returns the datasets that a file was attached to before the command. It charges them to the
-// command's work limit, except for up to maxForeignParents datasets of other accounts.
+// parentsOf returns the datasets that a file was attached to before the command. Each counts against the limit on
+// the records that one command may read, except for up to maxForeignParents datasets of other accounts.
 func (c *didChanges) parentsOf(d *changedDID) (parents []kv.Ref, err error) {
 	level10, err := kv.Reached(c.v, kv.Level10)
 	if err != nil {
@@ -259,8 +260,9 @@ func (c *didChanges) parentsOf(d *changedDID) (parents []kv.Ref, err error) {
 	if level10 {
 		spare = maxForeignParents - c.foreign
 	}
-	// Reading up to spare datasets of other accounts does not count against the command's work limit. The scan
-	// below charges for every dataset, because their owners are not known yet, so raise the limit by spare first.
+	// A command may read only a limited number of records, but up to spare datasets of other accounts are exempt.
+	// The scan below counts every dataset, because their owners are not known yet, so raise the limit by spare
+	// first.
 	c.work.Left += spare
 	what := "the datasets of '" + d.ref.Name + "'"
 	err = did.ScanParentRefs(c.v, d.ref, d.did, func(parent kv.Ref) (bool, error) {
@@ -362,8 +364,8 @@ func (c *didChanges) writeAuthorized(tx changes.Tx) error {
 			d.putRecord(tx)
 		}
 	}
-	// Update the datasets of the files whose content replacement begins or ends. This comes last, because
-	// did.Rejoin modifies the datasets' records, which must already be stored.
+	// If the command begins or ends replacing a file's content, update the sizes of the file's datasets. This comes
+	// last, because it modifies the datasets' records, which must already be stored.
 	for _, d := range c.order {
 		if d.rejoins {
 			if err := did.Rejoin(tx, c.at, d.ref, d.did, d.did.Bytes); err != nil {
@@ -374,8 +376,8 @@ func (c *didChanges) writeAuthorized(tx changes.Tx) error {
 	return nil
 }
 
-// putRecord stores the DID's record. If the DID is another account's dataset, the write does not count against
-// the issuer's byte limit.
+// putRecord stores the DID's record. If the DID is a dataset of an account other than the command's issuer, the
+// record does not count against the limit on the bytes that one command may write.
 func (d *changedDID) putRecord(tx changes.Tx) {
 	if d.foreign {
 		if counting, ok := tx.(interface{ ExemptBytes() (end func()) }); ok {

@@ -10,8 +10,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Verify records that a mover has read or written a whole replica and found it intact, since feature level 10. The replica
-// gets a new version only if it was not available, or if no trusted account had vouched for it.
+// Verify records that a mover has read or written a whole replica and found it intact. It is used from feature
+// level 10 on. The replica's version (the revision of its last change) advances only if the replica was not
+// available, or if an untrusted account had registered it and it was still unconfirmed.
 func (e *ReplicaEdits) Verify(r EditedReplica, reading *custody.Reading) {
 	if r.Replica.State != command.StateAvailable || r.Replica.Claimant != 0 {
 		e.SetState(r, command.StateAvailable)
@@ -53,7 +54,8 @@ func (c *planCheck) planTrustedReplica(p *plannedFile, f *command.NewFile) error
 	return err
 }
 
-// fillChecksums gives a known file the checksums that it lacks, if the account may add them.
+// fillChecksums handles a file that is registered again: it takes from the request f the checksums that the
+// catalogue lacks for the file, if the registering account may add them.
 func (c *planCheck) fillChecksums(p *plannedFile, f *command.NewFile) error {
 	missing := custody.Checksums{Adler32: f.Adler32, MD5: f.Md5}.Missing(p.d)
 	if missing == (custody.Checksums{}) {
@@ -70,9 +72,10 @@ func (c *planCheck) fillChecksums(p *plannedFile, f *command.NewFile) error {
 	return nil
 }
 
-// writeKept updates an existing replica that has been registered again, as planned in p. The replica may become
-// trusted (p.adopts). It may become borrowed (p.lends): deleting the rules of the account that first registered it
-// then no longer makes it deletable. The file also gains the checksums that it lacked (p.filled).
+// writeKept updates an existing replica that has been registered again. If p.adopts is set, it marks the replica as
+// confirmed by a trusted account. If p.lends is set, it marks the replica as Borrowed, so that deleting the rules
+// of the account that first registered it no longer makes it deletable. It also stores any checksums that the new
+// registration has added to the file.
 func (p *plannedFile) writeKept(tx changes.Tx, element uint32) {
 	i, _ := p.d.Replica(element)
 	r := &p.d.Replicas[i]

@@ -56,8 +56,8 @@ func AuthorizeOption(v kv.View, issuer, what, name string) error {
 	return account.Authorize(v, issuer, account.ActionOperate, what)
 }
 
-// setOptions changes configuration options atomically. A name that ends with a slash removes a section. As
-// in Rucio, admins may do so.
+// setOptions changes options of Rucio's /config API atomically. Options are named SECTION/OPTION, and the name
+// SECTION/ removes a whole section. As in Rucio, admins may change options.
 func setOptions(tx changes.Tx, at kv.Stamp, options []*command.Setting) ([]byte, error) {
 	for _, o := range options {
 		if err := AuthorizeOption(tx, at.Issuer, "change the configuration", o.GetName()); err != nil {

@@ -96,8 +96,8 @@ const (
 	explainedRules = 100
 )
 
-// stuckReasons returns a function that gives the reason why a rule is stuck: the error of its last
-// attempt, or else the obstacle that the node reports. The function returns "" for a rule that is not
+// stuckReasons returns a function that gives the reason why a rule is stuck: the error of its last transfer
+// attempt, or else the explanation that it requests from the server. The function returns "" for a rule that is not
 // stuck.
 func stuckReasons(ctx context.Context, api *client.Client) func(*client.Rule) string {
 	left := explainedRules

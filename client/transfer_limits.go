@@ -50,7 +50,8 @@ func (c *Client) DeleteTransferLimit(ctx context.Context, l TransferLimit) error
 
 const shareSetting = "activity-share/"
 
-// ActivityShares returns the weights by which copies are divided between activities.
+// ActivityShares returns the scheduling weight of each activity (a category of transfers, such as "User
+// Subscriptions"). Transfers are divided between activities in proportion to these weights.
 func (c *Client) ActivityShares(ctx context.Context) (map[string]string, error) {
 	var settings map[string]string
 	if err := c.callJSON(ctx, request{method: http.MethodGet, path: "/cluster/settings"}, &settings); err != nil {

@@ -229,9 +229,9 @@ func (t *timekeeper) updateAlarms() {
 	}
 }
 
-// saveTime writes the trusted time to the data folder if it has advanced by savePause, or gone back by
-// clock.Limit. A failure is only logged: the file serves only to let a single voter detect a clock jump across
-// a restart.
+// saveTime writes the trusted time (the one that the voters' clocks confirm) to the data folder, if it has advanced
+// by savePause or gone back by clock.Limit since the last write. A failure is only logged: the file serves only to
+// let a cluster's sole voter detect that its clock has jumped across a restart.
 func (t *timekeeper) saveTime() {
 	now, worth := t.Save()
 	moved := now.Time.Sub(t.saved.Time)

@@ -20,7 +20,8 @@ type Config struct {
 	API http.Handler
 	// Node and Version are shown at the foot of each page.
 	Node, Version string
-	// Metrics gathers all metrics of /metrics. Load gathers the subset from which charts are drawn.
+	// Metrics gathers all Prometheus metrics that the node serves at /metrics. The field Load gathers only those
+	// from which the console draws its charts.
 	Metrics, Load prometheus.Gatherer
 	// FollowerLag returns how many entries the slowest follower has yet to apply, or 0 if this node is not the
 	// leader.

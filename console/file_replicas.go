@@ -127,7 +127,7 @@ func (p *page) replicasOf(query map[string]any) ([]listedReplicas, error) {
 	return postAll[listedReplicas](p, "/replicas/list", query)
 }
 
-// openDeclarations are the states of declarations that still apply.
+// openDeclarations lists the states in which a report of a problem with a replica is still unresolved.
 var openDeclarations = []string{"BAD", "TEMPORARY_UNAVAILABLE", "SUSPICIOUS"}
 
 // addDeclarations attaches to each replica of a file its latest declaration (as bad, suspicious or temporarily

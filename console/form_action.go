@@ -18,8 +18,8 @@ type actionPage struct {
 	form.Action
 	Name string
 	Back string
-	// Settled are the fields whose values come from the URL, except those that the explanation in Text already names.
-	// Open are the fields that the user fills in.
+	// Settled are the form's read-only fields, whose values come from the URL. It omits those that the page's
+	// explanation of the action already mentions. Open are the fields that the user fills in.
 	Settled, Open []input
 	Values        url.Values
 	Text          string
@@ -146,8 +146,8 @@ func (a *actionPage) renderForm(p *page, refusal error) error {
 	return p.renderAs(status, "action", a)
 }
 
-// assignProblems puts each problem beside its input, and the other problems above the form. It returns
-// the HTTP status of the page.
+// assignProblems distributes the errors of a refused form: an error about one field appears beside that field, and
+// any other above the form. It returns the HTTP status of the page.
 func (a *actionPage) assignProblems(refusal error) (status int) {
 	status, problems := http.StatusBadRequest, form.Problems(refusal)
 	if len(problems) == 0 {

@@ -176,8 +176,8 @@ func (p *page) Query(name string) string { return p.r.URL.Query().Get(name) }
 
 // Headers that the console shares with static/parts.js.
 const (
-	headerPage     = "X-Dapple-Page"     // the URL of the page whose script sends the request
-	headerRedirect = "X-Dapple-Redirect" // the page that the script must open
+	headerPage     = "X-Dapple-Page"     // in a request from a page's JavaScript: the URL of that page
+	headerRedirect = "X-Dapple-Redirect" // in a response to a page's JavaScript: the URL to navigate to
 )
 
 // fromScript reports whether the request comes from the JavaScript of an open page, not from a browser navigation.

@@ -62,9 +62,9 @@ func showTimeline(p *page) error {
 	return p.renderPage("timeline.part", t)
 }
 
-// addLastChanges adds the last change of each replica of a file to the timeline, unless the timeline already
-// covers it. The timeline covers the revisions of the change feed after searched. A replica's version is the
-// revision of its last change, so that event can be read directly.
+// addLastChanges adds the latest event of each replica of a file to the file's timeline, if it is missing there.
+// The timeline has only the change feed's events with a revision above searched. Older ones need no search, because
+// each replica records the revision of its last change.
 func (t *timeline) addLastChanges(p *page, file didName, searched uint64) error {
 	got, err := p.callAPI(call{Method: http.MethodGet, Path: apiPath("dids", file.Scope, file.Name)}, nil)
 	if err != nil {

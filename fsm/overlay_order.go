@@ -18,7 +18,8 @@ const (
 	// openRuns limits how many sorted runs (lists of changes in ascending key order) addChange starts. At the
 	// limit, a change that extends no run goes to the unsorted list keyOrder.recent.
 	openRuns = 4
-	// sortRecent is the maximum number of unsorted changes that a scan searches; with more, it sorts them.
+	// sortRecent is the maximum number of unsorted uncommitted writes that a range scan searches one by one. If
+	// there are more, the scan first sorts them by key.
 	sortRecent = 64
 )
 
@@ -129,10 +130,11 @@ func (k *keyOrder) reset() {
 	k.recent = k.recent[:0]
 }
 
-// keyOrders holds a keyOrder per table. The table is the first byte of a key.
+// keyOrders tracks the key order of uncommitted writes, separately for each table of the store. The first byte of a
+// key identifies its table.
 type keyOrders struct {
 	tables [256]*keyOrder
-	used   []byte // tables with changes, ascending
+	used   []byte // first key bytes of the store's tables that have uncommitted writes, in ascending order
 }
 
 func (o *keyOrders) addChange(changes []change, place int) {

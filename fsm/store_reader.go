@@ -20,8 +20,8 @@ type dbReader struct {
 	// releaseIterators closes that iterator.
 	again bool
 	idle  *pebble.Iterator
-	// unflushed is a filter of the keys in the memtables, which lets most reads skip them. It is nil except in the
-	// reader that applies commands.
+	// unflushed tells whether a key may be in Pebble's memtables (its writes that are not yet in table files), so
+	// that most reads need not search the memtables. It is nil except in the reader that applies commands.
 	unflushed *unflushedFilter
 	gaps      gaps.Set // key ranges known to hold no live keys; only the reader that applies commands uses them
 	// gets and scans count the searches in the store.
@@ -158,8 +158,9 @@ func (r *dbReader) visitAll(iter *pebble.Iterator, visit func(key, value []byte)
 	for valid := iter.First(); ; valid = iter.Next() {
 		if empty != nil {
 			steps := stepsOf(iter)
-			// Count the iterator's internal steps over deleted keys: if there are many, the range is recorded as a
-			// gap that later scans skip. The "+1" excludes the next step, which moves off a live key.
+			// Count the deleted keys that Pebble's iterator has stepped over: if there are many, their key range is
+			// remembered, and later scans skip it. The "+1" keeps the next step from being counted, because it
+			// leaves a key that is not deleted.
 			empty.steps, counted = empty.steps+max(steps-counted, 0), steps+1
 		}
 		if !valid {

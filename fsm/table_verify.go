@@ -49,7 +49,9 @@ func verifyBlocks(table *sstable.Reader) error {
 	if err != nil {
 		return err
 	}
-	for _, at := range layout.ValueBlock { // older versions of keys, which ValidateBlockChecksums leaves out
+	// Pebble keeps the values of older versions of keys in separate blocks, which its own ValidateBlockChecksums
+	// does not check. Reading such a block verifies its checksum.
+	for _, at := range layout.ValueBlock {
 		values, err := table.ReadValueBlockExternal(context.Background(), at)
 		if err != nil {
 			return err

@@ -11,8 +11,8 @@ import (
 
 const whyEnded = "the lifetime of the collection has ended, and the source is about to remove it"
 
-// noteIfExpired records a source collection whose expiry time, end, has passed: in r.overdue if a locked rule
-// prevents its removal, and otherwise in r.ended.
+// noteIfExpired remembers a collection in the migration's source catalogue if its expiry time, end, has passed. The
+// collection is overdue if a locked rule prevents its removal, and has otherwise ended.
 func (r *collectionCopier) noteIfExpired(ctx context.Context, did client.DIDName, end string) error {
 	if !hasEnded(end) {
 		return nil
@@ -31,9 +31,9 @@ func hasLockedRule(ctx context.Context, api *client.Client, did client.DIDName) 
 	return slices.ContainsFunc(rules, func(one rule) bool { return one.Locked && one.Name == did.Name }), err
 }
 
-// suspendExpiry clears the target's lifetime of an overdue collection (expired, but kept by a locked rule) before its
-// rules change. Otherwise the target would remove the collection as soon as no rule is locked. compareOverdue
-// restores the lifetime.
+// suspendExpiry handles a collection that has expired in the migration's source, but is kept by a locked rule. It
+// clears the collection's lifetime in the target catalogue before the migration changes its rules. Otherwise the
+// target would remove the collection as soon as no rule is locked. compareOverdue restores the lifetime later.
 func (r *run) suspendExpiry(ctx context.Context, did client.DIDName) error {
 	if !r.overdue.has(did) {
 		return nil

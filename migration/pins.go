@@ -10,8 +10,9 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// A pin is a rule that only Rucio has. It locks one replica that the source uses and that may have a tombstone in Rucio, now or
-// when its rules expire. Rucio's API does not show tombstones, and only a lock removes one.
+// When Rucio is the target of a migration, a pin is an extra rule that the migration adds there to prevent a
+// deletion. It locks one replica that the source catalogue uses and that may have a tombstone (a mark for deletion)
+// in Rucio, now or when its rules expire. Rucio's API does not show tombstones, and only a lock removes one.
 const (
 	pinComment = "dapple migrate: keeps a stored file that may have had a tombstone"
 	whyPin     = "added in Rucio to keep a stored file that may have or get a tombstone there"
@@ -63,9 +64,10 @@ func (r *fileCopier) requestPinsIfRevived(file client.DIDName, from, to fields, 
 	}
 }
 
-// protectRewrittenFile keeps Rucio from deleting or overwriting a file that the source has recreated with other
-// content. It makes the replicas available, so that no rule copies the old content there, and requests pins
-// (protective rules). It returns the replicas that Rucio will then have.
+// protectRewrittenFile handles a file that the migration's source has recreated with other content. It keeps the
+// target, Rucio, from deleting or overwriting the new stored files: it marks the replicas available there, so that
+// no rule copies the old content over them, and requests protective rules (pins) for them. It returns the replicas
+// that Rucio will then have.
 func (r *fileCopier) protectRewrittenFile(b *fileBatch, file client.DIDName, from fields, replicas, present map[string]replica) map[string]replica {
 	all := map[string]replica{}
 	maps.Copy(all, present)
@@ -91,8 +93,9 @@ func (r *fileCopier) protectRewrittenFile(b *fileBatch, file client.DIDName, fro
 // addRequestedPins adds each requested pin (a protective rule in Rucio), unless another rule locks the replica for
 // long enough. It runs after all other rule changes.
 func (g *reaperGuard) addRequestedPins(ctx context.Context) error {
-	// A run that only compares has already reported each rule and attachment to remove, and cannot know which of
-	// these removals a copying run would hold back. So it decides on pins as if none of them were removed.
+	// A migration that only compares the catalogues has already reported the rules and attachments to remove from
+	// the target, Rucio. It cannot know which of them a real migration would keep to protect stored files. So it
+	// assumes that all stay when it decides which replicas need a protective rule (a pin).
 	if !g.copies {
 		clear(g.ending)
 		clear(g.leaving)
@@ -111,8 +114,8 @@ func (g *reaperGuard) addRequestedPins(ctx context.Context) error {
 var errPinWaits = errors.New("its rule has no lock yet; " + adviceDaemons)
 
 func (g *reaperGuard) pinReplica(ctx context.Context, at replicaID, d pinRequest) error {
-	// A run that only compares has already reported that the replica's state differs, so it does not report the
-	// missing protective rule too.
+	// The replica needs both a state change and a protective rule in the target. A migration that only compares the
+	// catalogues has already reported the differing state, so it does not report the missing rule too.
 	if d != (pinRequest{}) && !g.copies {
 		return nil
 	}
@@ -163,8 +166,9 @@ func (g *reaperGuard) keepsStuckLock(ctx context.Context, at replicaID) (bool, e
 	return keeps, nil
 }
 
-// makeAvailable sets a replica in Rucio to AVAILABLE, after cancelling any transfer to it. It does so only if
-// d.was, the state that the replica must leave, is set. It reports whether Rucio now lists the replica as stored.
+// makeAvailable sets a replica to AVAILABLE in Rucio, the migration's target, after cancelling any transfer to it.
+// It changes nothing unless d asks for this state change (d.was is not empty). It reports whether Rucio now lists
+// the replica as stored.
 func (g *reaperGuard) makeAvailable(ctx context.Context, at replicaID, d pinRequest) (bool, error) {
 	here, err := g.readFiles(ctx, g.target, []client.DIDName{at.file}, false)
 	is := here.replicas[at.file.Name][at.rse]
@@ -223,8 +227,9 @@ func (g *reaperGuard) keepsPin(ctx context.Context, is *rule) (bool, error) {
 		if g.pinKey(s.replicaID).expression != key.expression || s.use < useKept {
 			continue
 		}
-		// Report the pin (the rule that protects the replica from deletion) only if it holds no lock. Testing for
-		// the state OK would be wrong: a pin on a file's last copy never becomes OK if that copy is bad.
+		// This rule is a pin, which the migration added to protect a replica from deletion. Report it as a
+		// difference between the catalogues only if it holds no lock. Requiring the state OK would be wrong: a pin
+		// on a file's last copy never becomes OK if that copy is bad.
 		if g.noteInexact(kindRule, key.String(), whyPin); countLocks(&is.Rule) == 0 {
 			g.reportDifference(Difference{Kind: kindRule, Item: key.String(), Change: Update, Detail: is.State + " instead of " + ruleOK})
 		}

@@ -21,7 +21,8 @@ var clusterSections = map[string]string{
 	"check":  "the progress of a mover",
 }
 
-// listOptions lists the configuration options. Options are never removed from a Rucio, because its daemons need them.
+// listOptions lists a server's configuration options, each with the API requests that copy it to the migration's
+// target. If the target is Rucio, there is no request to remove an option, because Rucio's daemons need them.
 func listOptions(ctx context.Context, r *run, api *client.Client, _ string) (list []reference, err error) {
 	var sections map[string]map[string]any
 	err = api.Call(ctx, http.MethodGet, []string{"config"}, nil, &sections)

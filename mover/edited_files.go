@@ -59,8 +59,9 @@ func (scr *scrubber) reportModified(ctx context.Context, f *storedFile, info sto
 	return changed, err
 }
 
-// seemsChanged reports whether a file was modified after its registration, without recording anything in the
-// catalogue. A node of release 0.3.0 provides only the time of the replica's last update, in whole seconds.
+// seemsChanged reports whether a stored file was modified after its registration, without recording anything in the
+// catalogue. A node of release 0.3.0 does not report the time after which a modification counts, so the time of the
+// replica's last update is used instead, in whole seconds.
 func (scr *scrubber) seemsChanged(ctx context.Context, f *storedFile, info storage.Info) (bool, error) {
 	var file struct {
 		Updated map[string]string `json:"updated_at"`
@@ -87,8 +88,8 @@ type levelRoutes struct{ missingUntil atomic.Int64 }
 // upgradeLook is the time after which the mover retries an API route that the cluster did not support.
 const upgradeLook = 10 * time.Minute
 
-// sendIfSupported calls request, unless the cluster has recently lacked the API route. It returns errNotRecorded
-// if the route is missing or the account may not use it.
+// sendIfSupported calls request, which uses an API route that older clusters lack. It skips the call if the route
+// was recently found missing. It returns errNotRecorded if the route is missing or the account may not use it.
 func (n *levelRoutes) sendIfSupported(request func() error) error {
 	if time.Now().UnixNano() < n.missingUntil.Load() {
 		return errNotRecorded

@@ -20,8 +20,8 @@ const (
 	trashOff = "off"
 )
 
-// trashRequest asks the catalogue for a trash entry. It identifies the file by its job, or a quarantined file by
-// its path.
+// trashRequest asks the catalogue to record a file that is about to be moved to the trash. It identifies the file
+// by the mover's job for it or, if the file is quarantined, by its path.
 type trashRequest struct {
 	client.Job
 	Repair bool   `json:"repair,omitempty"`
@@ -36,7 +36,8 @@ type trashRequest struct {
 	Mover     *client.MoverAbilities `json:"mover,omitempty"`
 }
 
-// trashEntry is the response to a trashRequest. ID is 0 if the catalogue has made no entry.
+// trashEntry is the catalogue's record of a file that a mover is about to move to the trash. ID is 0 if the
+// catalogue has made no record.
 type trashEntry struct {
 	Trash          string `json:"trash"`
 	ID             uint64 `json:"id"`
@@ -45,8 +46,8 @@ type trashEntry struct {
 	TrashPath      string `json:"trash_path"`
 	DeclaredBad    bool   `json:"declared_bad"`
 	UnchangedSince int64  `json:"unchanged_since"`
-	// MayStay is set if the catalogue allows the file to stay at its path, should the storage be unable to move
-	// it.
+	// MayStay is set if the catalogue allows a deleted file to stay at its original path until it is purged, in
+	// case the storage cannot move it to the trash folder.
 	MayStay bool `json:"may_stay"`
 }
 
@@ -113,9 +114,10 @@ func (del *deleter) trashFile(ctx context.Context, entry trashEntry, file storag
 // freed.
 var errUnmoved = errors.New("the storage cannot move the file to the trash")
 
-// moveToTrash moves a file to the trash path of its trash entry, and returns the moved file. If the file has
-// certainly not arrived there, it tells the catalogue to drop the entry. With errUnmoved the entry stays, so that
-// the file is later purged at its original path.
+// moveToTrash moves a file to the path in the trash folder that the catalogue's trash entry names, and returns the
+// moved file. If the file has certainly not arrived there, it tells the catalogue to drop the entry. The exception
+// is a file that the storage cannot move and that may stay: moveToTrash then returns errUnmoved and keeps the
+// entry, so that the file is later deleted at its original path.
 func (del *deleter) moveToTrash(ctx context.Context, entry trashEntry, file storage.Stored, pfn string, info storage.Info) (to storage.Stored, err error) {
 	err = fmt.Errorf("the path of %s has changed to %s", pfn, entry.Path)
 	if root, found := strings.CutSuffix(pfn, strings.TrimLeft(entry.Path, "/")); found {

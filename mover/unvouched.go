@@ -27,7 +27,8 @@ const (
 	// longestClaimPause is the maximum delay before a missing or wrong replica is read again. The pause
 	// doubles with each attempt.
 	longestClaimPause = 6 * time.Hour
-	// comparedCopies is the maximum number of other replicas that are read for comparison with a replica.
+	// comparedCopies is the maximum number of a file's other replicas that the mover reads to verify a replica from
+	// an untrusted account, if the catalogue has no MD5 for the file.
 	comparedCopies = 3
 	// rememberedClaims is the maximum number of unverified replicas from untrusted accounts that the mover keeps
 	// in memory.
@@ -215,8 +216,9 @@ func (scr *scrubber) readClaim(ctx context.Context, f *storedFile, reports *clai
 	for i := range others {
 		pfns = append(pfns, others[i].PFNs...)
 	}
-	// Refuse a replica that is the same stored file as another replica. The probe for that writes to the storage.
-	// Ignore its other errors, because a storage that refuses writes can still be read.
+	// Refuse a replica whose PFN leads to the same stored file as another replica. Detecting that needs a test
+	// write to the storage. Ignore all other errors of this test, because a storage that refuses writes can still
+	// be read.
 	if err := scr.probeShared(ctx, replica, scr.findFiles(pfns)); errors.Is(err, storage.ErrShared) {
 		return err
 	}

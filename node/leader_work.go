@@ -24,8 +24,8 @@ type chore struct {
 	work      func(context.Context) error
 }
 
-// periodicTasks lists the leader's periodic tasks. carryOutRules handles rules after each change instead, and
-// FollowRules in cluster/members promotes and removes members.
+// periodicTasks lists the tasks that the leader runs at fixed intervals. Processing replication rules, and
+// promoting or removing members, are not among them: they run in separate loops.
 func (n *Node) periodicTasks(cfg *Config) []chore {
 	keys := keyRotation{cfg.SigningKeyAge, cfg.Auth.LongestLogin(cfg.Logins.TokenLifetime)}
 	return []chore{
@@ -67,8 +67,8 @@ type due struct {
 // time in microseconds, and size limits the number of items in the command.
 type finder func(v kv.View, now int64, size *stepSize) (due, error)
 
-// inSteps returns a task that proposes the commands from find, one after the other, until none is due or this
-// node is no longer the leader. After a refusal, the next command is smaller.
+// inSteps returns a task that proposes the commands that find returns, one after the other, until none is due or
+// this node is no longer the leader. If a command fails, the task's next run puts fewer items into each command.
 func (n *Node) inSteps(find finder) func(context.Context) error {
 	var size stepSize
 	return func(ctx context.Context) error {

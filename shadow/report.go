@@ -132,7 +132,7 @@ func (r *Report) addKind(e *exchange, f finding) {
 // formatRoute returns the request's method and route pattern.
 func (e *exchange) formatRoute() string { return e.method + " " + e.route.path }
 
-// record is a line of the file of differences.
+// record is one JSON line in the log of the requests to which Dapple and Rucio responded differently.
 type record struct {
 	Time    time.Time      `json:"time"`
 	Method  string         `json:"method"`
@@ -193,7 +193,8 @@ func truncateBody(body []byte) string {
 	return string(body)
 }
 
-// hidePasswords drops a body that sets a password.
+// hidePasswords returns a placeholder instead of an HTTP body that contains the word "password", so that no
+// password is logged. It returns any other body unchanged.
 func hidePasswords(body string) string {
 	if strings.Contains(strings.ToLower(body), "password") {
 		return "(left out, it has a password)"

@@ -164,8 +164,9 @@ func countReports(v kv.View, element *rse.RSE, ref kv.Ref, file *did.DID, now in
 		if refuted || d.Created < file.Replicas[i].Created || d.State == command.BadStateSuspicious && strangers[d.Account] {
 			continue
 		}
-		// Each untrusted account counts only once as a reporter. If this record leaves the count of suspicion reports
-		// at 0, because it has expired or cancels the earlier ones, let those accounts count again.
+		// An untrusted account can report a replica as suspicious only once: strangers lists those that have. If
+		// the count of reports is 0 after the declaration d, because d has expired or cancels the earlier reports,
+		// let those accounts count again.
 		if counted.Count(&d.BadReplica, now); counted.Reports == 0 {
 			clear(strangers)
 			continue

@@ -10,8 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// checkSources refuses reports whose source cannot be the name of an RSE, since feature level 9. It need not exist: an RSE may be
-// deleted while a mover still copies from it.
+// checkSources refuses movers' transfer reports if one names a source that is not a valid RSE name. The RSE need
+// not exist: it may be deleted while a mover still copies from it. Below feature level 9, nothing is checked.
 func checkSources(v kv.View, reports []*command.JobReport) error {
 	if level9, err := kv.Reached(v, kv.Level9); err != nil || !level9 {
 		return err

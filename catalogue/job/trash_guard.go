@@ -30,8 +30,9 @@ func isWanted(d *did.DID) bool {
 	})
 }
 
-// lacksCopy reports whether a file has no good copy on a storage that is known to be mounted. A replica that is being
-// deleted is not good, so two purges never rely on each other's copy.
+// lacksCopy reports whether a file has no good copy on a storage that is known to be mounted. A replica that is
+// being deleted does not count, so two copies of a file are never each destroyed on the grounds that the other
+// exists.
 func (g *purgeGuard) lacksCopy(ref kv.Ref, d *did.DID) (bool, error) {
 	for i := 0; i < len(d.Replicas) && g.Looks > 0; i++ {
 		r := &d.Replicas[i]
@@ -70,9 +71,9 @@ func (g *purgeGuard) keepsEntry(e *trash.Entry) (bool, error) {
 		return false, err
 	}
 	isBad := e.Release.Cause == command.DeletedAsBad
-	// For a file that was declared lost, it matters whether the loss came before this bad replica went to the
-	// trash. The code below reads that from the copy of the file's record that is saved with the trash entry. The
-	// copy exists only once a mover has confirmed the entry.
+	// If a file was declared lost, its bad replica in the trash is protected only if it went there before the loss.
+	// The file's record as of that moment shows the order. It is saved with the trash entry only once a mover has
+	// confirmed the move to the trash, so until then use the ordinary check.
 	if !d.Lost || !e.IsReplica() || isBad && e.Task == trash.TaskConfirm {
 		return g.keepsFile(e.File, d)
 	}

@@ -192,8 +192,8 @@ func (s *BadSummary) Each(visit func(state command.BadState, count int)) {
 
 const dayMicros = 24 * 3600 * 1_000_000
 
-// SummarizeBad counts declarations by RSE, day and reason, in this order. from and to are log times in
-// microseconds, both exclusive, and 0 is no limit. The expression "" selects all RSEs.
+// SummarizeBad counts the declarations of bad or suspicious replicas by RSE, day and stated reason, in this order.
+// from and to are log times in microseconds, both exclusive, and 0 is no limit. The expression "" selects all RSEs.
 func SummarizeBad(v kv.View, expression string, from, to int64) ([]BadSummary, error) {
 	rses, err := catalogue.RsesOf(v, expression)
 	if err != nil {

@@ -95,8 +95,8 @@ func (r *RSE) locationField(key string) *string {
 	}
 }
 
-// normalizePropertyValue converts the value that an expression compares a property with into the form that
-// propertyValue returns.
+// normalizePropertyValue validates the value in a term key=value of an RSE expression, where key names a built-in
+// property of RSEs. It returns the value in the canonical form for comparison, such as "true" for "1".
 func normalizePropertyValue(key, value string) (string, error) {
 	switch {
 	case new(RSE).flagField(key) != nil:

@@ -14,7 +14,8 @@ import (
 // mover has verified. They are included in the RSE's usage counters, and tracked separately since feature level
 // 10. The record of account 0 holds the sum over all accounts.
 type Claims struct {
-	// Unlocked are the bytes that the account has registered, and that no rule locks. They count against its quota.
+	// Unlocked is the total size of the replicas that an account has registered at an RSE and that no rule locks.
+	// It counts against the account's quota.
 	Unlocked uint64
 	// Unread are the bytes of replicas whose files may not exist: no mover has read them, and they are either
 	// unlocked or unconfirmed by a trusted account. They do not keep other accounts from writing to the RSE,
@@ -133,8 +134,9 @@ func (c *CounterChanges) writeClaims(tx kv.Writer) error {
 	return nil
 }
 
-// noteClaimsReported records how many unverified bytes the catalogue counts on an RSE's storage at the moment that
-// the storage reports its free space. The reported figures already account for those of the files that really exist.
+// noteClaimsReported is called when an RSE's storage reports its free space. It saves the current total size of the
+// unverified replicas there, whose files may not exist. Those that do exist are already reflected in the reported
+// free space.
 func noteClaimsReported(tx kv.Writer, rse uint32) error {
 	claims, err := GetClaims(tx, 0, rse)
 	if err == nil && claims.Reported != claims.Stored {

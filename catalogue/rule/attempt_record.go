@@ -9,8 +9,9 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/transfer"
 )
 
-// KeepTry records a finished or failed transfer attempt, since feature level 9. The caller sets the request and the outcome in t,
-// and KeepTry fills in the rest. find returns the rule with a number, or nil if the rule has ended.
+// KeepTry adds a successful or failed transfer attempt to the history of attempts, which is kept from feature level
+// 9 on. The caller sets the transfer request and the outcome in t, and KeepTry fills in the rest. find looks up a
+// rule by its number, and returns nil if the rule has ended.
 func KeepTry(tx changes.Tx, at kv.Stamp, find func(number uint64) (*Rule, error), t *transfer.Try, file *did.DID) (err error) {
 	t.Bytes, t.Ended = file.Bytes, at.Time
 	if t.Source, err = t.Nearest(tx, file); err != nil {

@@ -50,7 +50,8 @@ func EndedWithDID(v kv.View, scope, name string) iter.Seq2[*Rule, error] {
 	})
 }
 
-// isCutShort reports whether a rule has ended before its expiry time, other than by being denied or split into dataset rules.
+// isCutShort reports whether a rule has ended before its expiry time. It is false for a rule that was denied
+// approval, and for a rule on a container that was replaced by one rule per dataset.
 func (r *Rule) isCutShort() bool {
 	return r.Ending && (r.Expires == 0 || r.Expires > r.Updated) && r.State != command.RuleWaitingApproval && !r.SplitContainer
 }

@@ -118,9 +118,9 @@ func (s *settler) endGraceTime(ref kv.Ref) error {
 	if err != nil {
 		return err
 	}
-	// An archive with a good copy contains the file, so it is not lost. Move BadSince into the future to check
-	// again after archivePause. Restarting the grace time would not delay that check, because the grace time may be
-	// 0.
+	// The file has no good replica, but can be read from an archive file (such as a ZIP file), so it is not lost. A
+	// file is declared lost once a grace time has passed since its BadSince. Set BadSince to a future time to
+	// postpone the next check by archivePause. The current time would not do, because the grace time may be 0.
 	if packed {
 		did.SetBadSince(s.tx, ref, d, s.at.Time+archivePause)
 		did.Put(s.tx, ref, d)

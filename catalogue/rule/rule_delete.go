@@ -47,7 +47,8 @@ func (r *Rule) checkDeletable() error {
 	return nil
 }
 
-// authorizedRule returns the rule with the id in a command, if the issuer may apply an action to it.
+// authorizedRule looks up a rule by its id. It returns an error unless the account that issued the command has the
+// permission for action on that rule.
 func authorizedRule(v kv.View, at kv.Stamp, id []byte, action account.Action) (*Rule, error) {
 	r, err := findByCommandID(v, id)
 	if err != nil {

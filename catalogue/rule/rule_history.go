@@ -31,7 +31,8 @@ func (b *ruleBook) addHistory(r *Rule) {
 }
 
 const (
-	// maxHistoryEntries is the maximum number of entries in the history of a DID. Each rule has about two.
+	// maxHistoryEntries is the maximum number of snapshots of rules that are kept for one DID. Each rule leaves
+	// about two: one when it is applied and one when it is removed.
 	maxHistoryEntries = 100
 	// maxPrunedPerEntry is the maximum number of old entries removed from a DID's rule history per new entry. It
 	// exceeds 1, so that overlong histories that were written before feature level 9 shrink.

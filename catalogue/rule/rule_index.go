@@ -10,7 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/idset"
 )
 
-// The next four functions return key prefixes in kv.TableRuleIndex. The letters are stored, so they must not change.
+// The next four functions return key prefixes in the index that finds rules by account, RSE, state or subscription.
+// The second byte of each prefix ('a', 'r', 's' or 'u') is stored on disk, so it must not change.
 
 func accountPrefix(id uint32) []byte { return kv.AppendID([]byte{kv.TableRuleIndex, 'a'}, id) }
 

@@ -20,7 +20,8 @@ type commandState struct {
 	budget int
 	// strict makes the command refuse a new rule that cannot be satisfied, instead of creating a stuck rule.
 	strict bool
-	// sizeWork limits the collections that the command may still read to compute the size of new rules.
+	// sizeWork limits how many more datasets and containers the command may read to add up the sizes of the files
+	// that new rules cover.
 	sizeWork *did.WorkLimit
 }
 
@@ -35,14 +36,15 @@ type settler struct {
 	immobile    map[uint64]bool
 	lastTargets datasetTargets
 	rights      custody.Rights
-	// rulesAboveLimit is the per-account limit on the rules on and above one DID (share.RulesAbove).
+	// rulesAboveLimit is the maximum number of rules that one account may have on a DID and on the collections that
+	// contain it, directly or indirectly.
 	rulesAboveLimit int
 	// awaitingApproval counts each account's rules that wait for approval. It is nil until the command adds such a rule.
 	awaitingApproval map[uint32]int
 	// retryCause records what this command has changed that may let stuck rules succeed, so that they are retried.
 	retryCause retryCause
-	// unverified lists the files for which this command has made a replica available that an untrusted account
-	// registered, and that rules of other accounts lock.
+	// unverified lists the files for which this command has marked a replica as available, where an untrusted
+	// account had registered that replica and rules of other accounts lock it.
 	unverified []kv.Ref
 	file       did.DID // reused for each file record
 	// through maps each ancestor collection of the file being processed to the dataset through which it contains

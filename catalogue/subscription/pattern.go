@@ -19,7 +19,8 @@ type branch struct {
 	size          int // total number of instructions in the branch's compiled regular expressions
 }
 
-// expression returns a regular expression that is compiled on first use, so that its size can be checked beforehand.
+// expression is a function that compiles a regular expression on its first call, and returns it. The delay lets a
+// pattern that is too large be refused before it is compiled.
 type expression func() *regexp.Regexp
 
 // MatchString reports whether the pattern matches the beginning of a text.
@@ -66,9 +67,10 @@ func compileAnchored(text string) (_ expression, size int, err error) {
 // leadingFlags are the flags of a whole pattern, such as (?i).
 var leadingFlags = regexp.MustCompile(`\A\(\?[ims]+\)`)
 
-// newBranch parses one alternative of a pattern. A look-ahead after a part of fixed length applies at one known
-// position, so that part and the look-ahead can be matched as an expression of their own. left is the number of
-// look-aheads still allowed.
+// newBranch parses one alternative (a part between top-level | signs) of a regular expression. Go's regexp has no
+// look-ahead, so each (?=x) or (?!x) is joined with the text before it into a separate expression that must, or
+// must not, match. That works only if the text before it matches a fixed number of characters. left is the number
+// of look-aheads still allowed.
 func newBranch(flags, text string, left *int) (b branch, ok bool) {
 	add := func(to *[]expression, text string) bool {
 		r, size, err := compileAnchored(text)

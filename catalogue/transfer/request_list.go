@@ -61,7 +61,8 @@ func leasedUnsorted(v kv.View, at func(rse uint32) bool, now int64, yield func(*
 	return err == nil, err
 }
 
-// queueEntryReader returns a function that loads the request for an entry in an RSE's queue from before feature level 9.
+// queueEntryReader returns a function that takes a key of an RSE's transfer queue, and loads the transfer request
+// that the key refers to. The key must have the format that was used below feature level 9.
 func queueEntryReader(v kv.View, rse uint32) func(key, _ []byte) (*Request, error) {
 	return func(key, _ []byte) (*Request, error) {
 		if len(key) < 6 {

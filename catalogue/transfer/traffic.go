@@ -172,7 +172,7 @@ func AllTraffic(v kv.View) iter.Seq2[*Traffic, error] {
 // of each pair of RSEs are read and written only once. The zero value is ready to use.
 type TrafficChanges struct{ tries []linkTries }
 
-// linkTries holds the copies and failures that one command reports for a link.
+// linkTries counts the successful and failed transfers that one command reports from one RSE to another.
 type linkTries struct {
 	Link
 	copied rse.Tally

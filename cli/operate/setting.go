@@ -40,7 +40,8 @@ func (c *clusterSettingCmd) Run(ctx context.Context, s *cli.Streams) error {
 		}
 		value, err := units.ClusterSetting(name, value)
 		if err != nil {
-			// Not ExitUsage: the exit code must be the same as for an invalid value that a node refuses.
+			// The client has found the setting's value invalid. Return a plain error, not a usage error, so that
+			// the exit code is the same as when the server refuses a value.
 			return fmt.Errorf("%s: %w", name, err)
 		}
 		changes = append(changes, setting{name, value})

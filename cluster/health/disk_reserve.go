@@ -61,8 +61,8 @@ func (r *Reserve) Measure(free func() (Space, error), minFree int64) (s Space, i
 	s.Free += s.Held
 	size := min(s.watermark(minFree)*3/2, mostReserve)
 	if info, err := os.Stat(r.path); err == nil && uint64(info.Size()) > size && os.Truncate(r.path, int64(size)) == nil {
-		// The reserve file was too large and has just been truncated, so measure it again. An earlier version, or a
-		// higher threshold for low disk space, had created it.
+		// The file that reserves disk space was larger than needed and has just been truncated, so measure it
+		// again. It was created by an earlier release, or while the threshold for low disk space was higher.
 		s.Held, inUse = r.heldBytes()
 	}
 	if s.Held < size && s.Free >= 2*size && !r.off && !time.Now().Before(r.next) {
@@ -109,7 +109,8 @@ func (r *Reserve) heldBytes() (held uint64, inUse bool) {
 	return uint64(s.Blocks) * 512, s.Size == 0
 }
 
-// createFile allocates size bytes for the file. If that fails, the file is unchanged.
+// createFile allocates size bytes for the file that reserves disk space. If that fails, it restores the file's
+// previous size, or removes the file if it is new or preallocation is unsupported.
 func (r *Reserve) createFile(size uint64) error {
 	before, missing := os.Stat(r.path)
 	f, err := os.OpenFile(r.path, os.O_CREATE|os.O_WRONLY, 0o600)

@@ -128,7 +128,7 @@ func (m *Memory) Members() []raft.Server {
 	return all
 }
 
-// IsOnlyVoter reports whether the last known membership has no other voter than a server. It returns false if the
+// IsOnlyVoter reports whether the last known membership has no voter other than serverID. It returns false if the
 // membership is not known.
 func (m *Memory) IsOnlyVoter(serverID string) bool {
 	members := m.Members()

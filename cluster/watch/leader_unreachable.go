@@ -13,7 +13,8 @@ import (
 // arrive, which may make the leader transfer leadership instead.
 const unreachableAlarmPolls = 6
 
-// cannotDialLeader reports whether a member has told this leader, in its last response, that it cannot dial it.
+// cannotDialLeader reports whether the member id has said, in response to the last health poll, that it cannot open
+// a connection to this node, the leader.
 func (w *Watcher) cannotDialLeader(id string) bool {
 	return w.Polls.Get(id).OK && w.Peer(id).Report.CannotDial == w.ServerID()
 }

@@ -36,7 +36,7 @@ type Reach struct {
 	silences   map[raft.ServerID]silence
 }
 
-// silence records, at a failed heartbeat, for how long the member had not responded to any of Raft's requests.
+// silence records for how long a member had not responded to any Raft request when a heartbeat to it failed.
 type silence struct {
 	length time.Duration
 	seen   time.Time
@@ -55,7 +55,7 @@ type Peer struct {
 	Again    time.Time     // when the member last began to respond again after failed calls
 	left     time.Time     // when the member announced its shutdown; zero if it has not, or is back
 	Back     time.Time     // when the member came back after an announced shutdown
-	ahead    time.Duration // how far the member's clock is ahead of this node's, if measured (clock is true)
+	ahead    time.Duration // how far the member's clock is ahead of this node's, if that has been measured
 	clock    bool
 	leader   string // server id of the leader that the member named in its last response
 	term     uint64

@@ -21,7 +21,7 @@ type Proposal struct {
 	added     time.Time     // when it last entered the queue; guarded by Queue.mu
 	done      chan struct{} // closed when the command has a result or has failed
 	onFinish  func(*Proposal)
-	stages    *stages // nil if the request is not traced
+	stages    *stages // records the command's progress as tracing spans; nil if it is not traced
 
 	mu  sync.Mutex
 	cmd command.Command
@@ -159,9 +159,9 @@ func (p *Proposal) handleFailure(sure bool, why *command.Error) bool {
 	return false
 }
 
-// giveUp fails the proposal because its caller has stopped waiting. The error is CodeUnknownOutcome if a sent
-// copy of the command may have taken effect. Otherwise it is the failure of the last attempt or, without one,
-// the error why.
+// giveUp fails the proposal because its caller has stopped waiting. The error is CodeUnknownOutcome if the command
+// was sent and may have taken effect. Otherwise it is the error of the last attempt to send it, or the parameter
+// why if there is no such error or it was CodeNotLeader.
 func (p *Proposal) giveUp(why *command.Error, cause error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -20,7 +20,7 @@ type ReplicaEncoder struct {
 	limit int
 	// parents is set if the collections above a file were asked for.
 	parents bool
-	// versions is set if the versions of replicas were asked for.
+	// versions is set if the output includes each replica's version, the revision of its last change.
 	versions bool
 	// times is set if the time of each replica's last change was asked for.
 	times bool
@@ -111,7 +111,8 @@ func (e *ReplicaEncoder) AppendFile(b []byte, f *query.ListedFile) []byte {
 	return append(b, '}', '\n')
 }
 
-// appendPerReplica appends a JSON member for each of the file's own replicas, keyed by RSE, and closes the object.
+// appendPerReplica appends one member "RSE name": value per replica of a file to an open JSON object, and then the
+// closing brace. It skips copies inside archive files, which are not replicas of the file itself.
 func appendPerReplica(b []byte, f *query.ListedFile, value func([]byte, *query.ListedReplica) []byte) []byte {
 	written := 0
 	for i := range f.Replicas {
@@ -189,8 +190,9 @@ func (e *ReplicaEncoder) appendRSEs(b []byte, f *query.ListedFile) []byte {
 				if at := e.pfns[j]; at.to > 0 {
 					b = append(b, b[at.from:at.to]...)
 				} else {
-					// There is no encoded text to copy: the field "pfns" omitted this PFN as a duplicate or as
-					// beyond the limit.
+					// A PFN is normally copied from where it was already encoded, in the JSON field "pfns". This
+					// one was omitted there, as a duplicate or because of the limit on PFNs per file, so encode it
+					// now.
 					b = AppendJSONString(b, f.PFNs[j].PFN)
 				}
 				listed++

@@ -49,7 +49,8 @@ func judgeRule(req *edge.Request, body *rucio.Fields, id []byte, options rucio.O
 	req.ProposeEmpty(command.TypeJudgeRule, &command.JudgeRule{Id: id, Approve: approve, Reason: reason})
 }
 
-// readComment returns the comment, or "" if there is none.
+// readComment returns the field "comment" of a rule's options, or "" if there is none. It refuses a comment that is
+// too long.
 func readComment(options rucio.Object) (string, error) {
 	comment, err := options.OptionalString("comment")
 	if err == nil && utf8.RuneCountInString(comment) > maxComment {

@@ -52,7 +52,8 @@ func newSubscription(req *edge.Request, options rucio.Object) (*command.Subscrip
 	return o, fields.Err
 }
 
-// readLifetime reads a number of days, or noLifetime. Rucio's client sends null to keep the lifetime.
+// readLifetime reads a subscription's option "lifetime" into o: a number of days, or false for no expiry. Rucio's
+// client sends null to leave the lifetime unchanged.
 func readLifetime(options rucio.Object, o *command.SubscriptionOptions) error {
 	if string(options["lifetime"]) == noLifetime {
 		o.Endless = true
@@ -116,8 +117,8 @@ func checkNewSubscription(options rucio.Object) error {
 	return nil
 }
 
-// dropUnchanged deletes the empty options, which leave a subscription unchanged, as in Rucio. It keeps the
-// lifetime noLifetime, which is the only way to remove the expiry.
+// dropUnchanged deletes the options with empty values from a subscription update, because in Rucio an empty value
+// means no change. It keeps "lifetime": false, which is the only way to remove a subscription's expiry.
 func dropUnchanged(options rucio.Object) {
 	maps.DeleteFunc(options, func(key string, value json.RawMessage) bool {
 		switch key {
@@ -141,7 +142,8 @@ var filterKinds = map[string]string{
 	"[": "datatype prod_step stream_name project scope account", `"`: "pattern excluded_pattern group provenance grouping", "tf": "split_rule",
 }
 
-// quotedSize finds a bound on the average file size whose number is in quotes.
+// quotedSize matches min_avg_file_size or max_avg_file_size in the JSON of a subscription's filter if the value is
+// a quoted number, so that the quotes can be removed.
 var quotedSize = regexp.MustCompile(`([{ ]"m(?:in|ax)_avg_file_size": )"((?:0|[1-9]\d*)(?:\.\d+)?)"`)
 
 // checkFilter refuses filter values of the wrong type, as Rucio does. The catalogue itself would accept more types.

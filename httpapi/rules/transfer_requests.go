@@ -150,14 +150,15 @@ func listRequests(req *edge.Request) {
 	})
 }
 
-// nullRequestFields are the fields of a request that only Rucio's transfer daemons fill. They are always null.
+// nullRequestFields are the JSON fields of a transfer request that only Rucio's transfer daemons fill. Dapple
+// always returns null for them.
 var nullRequestFields = [...]string{
 	"estimated_started_at", "transfertool", "dest_url", "estimated_transferred_at", "submitted_at", "staging_started_at",
 	"started_at", "staging_finished_at", "transferred_at", "estimated_at", "requested_at", "external_id", "submitter_id", "last_processed_by",
 	"external_host", "last_processed_at",
 }
 
-// newRequestResponse returns a request as the API shows it.
+// newRequestResponse returns the fields of a transfer request for a JSON response of the API.
 func newRequestResponse(v state.View, names *rule.Names, r *transfer.Request) (map[string]any, error) {
 	answer, err := describeRequest(v, names, r)
 	if err != nil {

@@ -37,7 +37,8 @@ func (o outcome) isSuccess() bool { return o.err == nil && o.status >= 200 && o.
 // errShort reports a response with a different number of lines than the request expects (Request.Lines).
 var errShort = errors.New("the answer has another number of lines")
 
-// errRefused reports a successful response that Client.Check has refused.
+// errRefused is the error for a response that has a successful HTTP status, but fails the caller's own validation
+// (the callback Client.Check).
 var errRefused = errors.New("the answer is no success")
 
 // sender sends the requests of one client to its target, and reuses its memory.

@@ -11,7 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
-// entriesPerPath is the maximum number of trash entries whose paths are compared with that of a new replica.
+// entriesPerPath is the maximum number of trash entries that are examined to find out whether a new replica would
+// take the original path of a file in the trash, and so block that file's restore.
 const entriesPerPath = 20
 
 // CheckPath refuses the path of a new replica if it lies inside a trash folder. It also refuses the original

@@ -23,7 +23,7 @@ type Pace struct {
 	mu      sync.Mutex
 	running string // the account whose command is being applied, or ""
 	started time.Time
-	alone   string // the account of the last command, or "" if another account has tried to write since
+	alone   string // the account that issued the last command, or "" once another account has tried to write
 	until   map[string]time.Time
 }
 

@@ -85,8 +85,9 @@ func PFNs(element *rse.RSE, path string) []string {
 	return all
 }
 
-// Questions returns a Question for each PFN. If a PFN belongs to the RSE name, its Question also has the PFNs of
-// the same path under all protocols of that RSE. name may be "".
+// Questions returns, for each PFN, a query for the replicas that are stored there. The parameter name is the name
+// of an RSE, or "". If a PFN belongs to that RSE, its query also covers the same path under all the RSE's
+// protocols.
 func Questions(v kv.View, name string, pfns []string) ([]Question, error) {
 	element := &rse.RSE{}
 	if name != "" {

@@ -20,7 +20,8 @@ type Snapshot struct {
 	Datasets []kv.Ref
 }
 
-// TakeSnapshot returns the snapshot of a file with the replica at index i.
+// TakeSnapshot returns the catalogue data that is needed to restore a file from the trash: its record, its metadata
+// and its datasets. The record keeps only d.Replicas[i], the replica that goes to the trash.
 func TakeSnapshot(v kv.View, ref kv.Ref, d *did.DID, i int) (s *Snapshot, err error) {
 	kept := *d
 	kept.Replicas = d.Replicas[i : i+1]
@@ -31,8 +32,8 @@ func TakeSnapshot(v kv.View, ref kv.Ref, d *did.DID, i int) (s *Snapshot, err er
 	if s.Datasets, err = did.FirstParents(v, ref, d, kv.Ref{}, MaxDatasets); err != nil || len(s.Datasets) < MaxDatasets {
 		return s, err
 	}
-	// Any account can attach a file to its own datasets. Those must not crowd out the datasets in the file's own
-	// scope.
+	// The file is in too many datasets to save them all for its restore from the trash. Prefer those in the file's
+	// own scope, because any account can attach the file to datasets in other scopes.
 	own, err := did.FirstParents(v, ref, d, kv.Ref{Scope: ref.Scope}, MaxDatasets)
 	isOwn := func(dataset kv.Ref) bool { return dataset.Scope == ref.Scope }
 	own = slices.DeleteFunc(own, func(dataset kv.Ref) bool { return !isOwn(dataset) })
@@ -45,7 +46,7 @@ const snapshotFormat = 1
 // SnapshotKey returns the store key of the Snapshot, the saved catalogue data of a file, for the trash entry id.
 func SnapshotKey(id uint64) []byte { return kv.AppendNumber([]byte{kv.TableTrashSnapshot}, id) }
 
-// AppendSnapshot appends the record of a snapshot, which ParseSnapshot reads.
+// AppendSnapshot encodes the saved catalogue data of a file in the trash, and appends it to b.
 func AppendSnapshot(b []byte, s *Snapshot) []byte {
 	b = kv.AppendString(append(b, snapshotFormat), string(did.AppendRecord(nil, s.DID)))
 	b = kv.AppendString(b, string(did.AppendMetadata(nil, s.Meta)))
@@ -56,7 +57,7 @@ func AppendSnapshot(b []byte, s *Snapshot) []byte {
 	return b
 }
 
-// ParseSnapshot decodes the record of a snapshot.
+// ParseSnapshot decodes the saved catalogue data of a file in the trash.
 func ParseSnapshot(b []byte) (s *Snapshot, err error) {
 	r := kv.NewRecordReader(b, snapshotFormat)
 	record, meta := r.Take(r.Uvarint()), r.Take(r.Uvarint())

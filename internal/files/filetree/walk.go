@@ -113,8 +113,8 @@ func (w *walk) listFolder(path string) (below []string, more bool) {
 	}
 }
 
-// isDappleFile reports whether Dapple itself creates this name: the trash, a file that is being
-// written, or a probe.
+// isDappleFile reports whether name is that of a file or folder that Dapple itself creates: the trash folder, or a
+// temporary file for a write in progress or for a test of the storage.
 func isDappleFile(name string) bool {
 	return name == trashFolder || strings.HasPrefix(name, ".dapple-") && strings.HasSuffix(name, ".part")
 }

@@ -11,8 +11,9 @@ import (
 	"github.com/dapple-catalogue/dapple/mover"
 )
 
-// recordFindings verifies the files in r.toRecord as dapple verify does. The catalogue then stops counting a missing
-// or changed file as a good copy, and counts a file that is right again. A dry run records nothing.
+// recordFindings rereads the files whose condition may differ from what the catalogue has recorded, and reports the
+// results to the catalogue. A missing or changed file then stops counting as a good copy, and a file that is intact
+// again counts as one. A dry run records nothing.
 func (r *run) recordFindings(ctx context.Context, stall time.Duration) error {
 	var names []client.DIDName
 	for name := range r.toRecord.Range {

@@ -31,7 +31,8 @@ func (t *badTarget) label() string {
 	return t.scope + ":" + t.name
 }
 
-// unknownMessage returns the text in the response for a replica that does not exist.
+// unknownMessage returns the text that tells the client that the replica it has declared bad or suspicious does not
+// exist.
 func (t *badTarget) unknownMessage() string {
 	if t.pfn != "" {
 		return t.pfn + " Unknown replica"

@@ -91,8 +91,8 @@ func checkBadPFNs(v kv.View, at kv.Stamp, c *command.DeclareBadPFNs) error {
 	return checkExpiryTime(v, c.ExpiresAt)
 }
 
-// importsLoss reports whether the command is an import of LOST declarations from another catalogue. Only
-// admins may import them, since feature level 10.
+// importsLoss reports whether the command declares replicas LOST, as a migration from another catalogue does, and
+// is allowed to. That requires an admin, and at least feature level 10.
 func importsLoss(v kv.View, at kv.Stamp, c *command.DeclareBadPFNs) (bool, error) {
 	if c.State != uint32(command.BadStateLost) || c.ExpiresAt != 0 {
 		return false, nil
@@ -103,7 +103,8 @@ func importsLoss(v kv.View, at kv.Stamp, c *command.DeclareBadPFNs) (bool, error
 	return did.MayImport(v, at)
 }
 
-// checkExpiryTime refuses an expiry time before 1970, which the expiry index cannot represent, since feature level 8.
+// checkExpiryTime refuses an expiry time before 1970, which the expiry index cannot represent. Below feature level
+// 8, it accepts any time.
 func checkExpiryTime(v kv.View, expires int64) error {
 	if expires >= 0 {
 		return nil

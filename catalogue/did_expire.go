@@ -57,8 +57,8 @@ type didWork struct {
 	at    kv.Stamp
 	left  int
 	ended uint32
-	// level9 is set if the cluster has reached feature level 9. From that level on, the number of changes that a
-	// command may make is divided among the DIDs that wait for it, and a lost file keeps its record.
+	// level9 is set if the cluster has reached feature level 9. From that level on, one command divides its budget
+	// of changes among all DIDs that wait to be expired or restored, and a lost file keeps its DID record.
 	level9 bool
 	// looks limits the reads that change nothing. An expiring file is detached from its datasets, but stays in
 	// some, such as monotonic ones, which may not lose files. looks is the number of such datasets that the
@@ -66,7 +66,7 @@ type didWork struct {
 	looks int
 	// orphans are files that existed only inside a removed archive, and so must be removed too.
 	orphans []kv.Ref
-	// endsEmptied is set if a closed dataset expires when its last file is removed.
+	// endsEmptied is set if removing the last file of a closed dataset must also make that dataset expire.
 	endsEmptied bool
 }
 

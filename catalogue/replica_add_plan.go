@@ -27,7 +27,7 @@ type replicaPlan struct {
 	// witness decides for which files the catalogue trusts the issuing account. bytes is the total size of the new replicas.
 	witness custody.Witness
 	bytes   uint64
-	// files are in the order of their keys.
+	// files are the files to register, in the order of their keys in the store.
 	files []plannedFile
 }
 
@@ -41,7 +41,8 @@ type plannedFile struct {
 	isNew, isKept bool
 	// vouches is set if the account is trusted at the RSE, or owns the file or its scope.
 	vouches bool
-	// pathKept is set if an existing replica keeps a path other than the given one.
+	// pathKept is set if the file already has a replica at the RSE, and that replica keeps its path although the
+	// request gives another.
 	pathKept bool
 	// item is the index of the file in the command.
 	item int
@@ -165,7 +166,8 @@ type planCheck struct {
 	paths     pathCheck
 	attached  *attachedFiles
 	tombstone int64
-	// uploads is set if new COPYING replicas record the uploading account, since feature level 9.
+	// uploads is set from feature level 9 on. A new replica in the state COPYING then records which account is
+	// uploading it.
 	uploads bool
 	// records and replicas hold the DID and replica records of all files being registered, so that each kind needs
 	// only one allocation.

@@ -30,8 +30,8 @@ type rseDrainCmd struct {
 	RSE      string   `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
 }
 
-// maxFilesMoving is the maximum number of files that may be in transit when the next rule starts. A
-// larger rule moves alone.
+// maxFilesMoving is the maximum number of files that may be in transit when a drain starts to move the next rule
+// off the RSE. A rule with more files than that moves alone.
 const maxFilesMoving = 10_000
 
 // drainedRule is the command's output for one rule.
@@ -39,7 +39,8 @@ type drainedRule struct {
 	ID      string `json:"id"`
 	Account string `json:"account"`
 	DID     string `json:"did"`
-	// Result is MOVES, or STAYS for a rule that cannot move or whose copies are stuck. Reason says why.
+	// Result is MOVES if the rule moves off the drained RSE, or STAYS if it cannot move or its new copies are
+	// stuck. Reason says why.
 	Result string `json:"result"`
 	Reason string `json:"reason"`
 	// RSEExpression says where the rule moves, and Successor is the id of the new rule there.
@@ -393,9 +394,10 @@ func (d *drain) rsesIn(ctx context.Context, expression string) ([]string, error)
 	return rses, err
 }
 
-// findOccupiedRSEs returns the RSEs where other rules keep copies of the files of r. If r moved there, the files
-// would have fewer copies than before. It leaves out the RSEs that r already uses, and those to which other
-// rules have moved from the drained RSE.
+// findOccupiedRSEs returns the RSEs that the rule r must avoid when it moves off the drained RSE, because other
+// rules keep copies of its files there. The rules would share one copy, so the files would have fewer copies than
+// before. RSEs that r already uses do not count, nor do those that other rules gained by moving off the drained
+// RSE.
 func (d *drain) findOccupiedRSEs(ctx context.Context, r *client.Rule) (rseSet, error) {
 	all, err := d.findRSEsByRule(ctx, r)
 	if err != nil {

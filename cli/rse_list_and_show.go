@@ -200,7 +200,8 @@ type rseUsageCmd struct {
 	RSE     string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
 }
 
-// Run lists the RSE's usage as reported by each source.
+// Run lists the RSE's usage as reported by each source of figures, such as the catalogue's own count or the
+// storage.
 func (u *rseUsageCmd) Run(ctx context.Context, s *Streams) error {
 	return u.Do(s, func(api *client.Client) error {
 		return PrintList(s, &u.Format, api.RSEUsage(ctx, u.RSE),

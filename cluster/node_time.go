@@ -38,9 +38,9 @@ func (n *Node) ExpiryPaused() bool {
 	return !r.Sure() || n.time.logAhead(r) > 0
 }
 
-// ConfirmTime tells a single voter that its clock is right after a jump, so writes resume. now is the
-// operator's time, which must be within a minute of this node's clock. Without a jump, ConfirmTime changes
-// nothing. An error is a *command.Error.
+// ConfirmTime tells a cluster's only voter that its wall clock is right. After that clock has jumped, the node
+// refuses writes, and this call makes it accept them again. now is the operator's time, which must be within a
+// minute of this node's clock. Without a jump, ConfirmTime changes nothing. An error is a *command.Error.
 func (n *Node) ConfirmTime(ctx context.Context, now time.Time) error {
 	if v := n.core.Leadership.Get(); n.core.Voters() == 1 && v.LeaderID != "" && !v.Leading {
 		return command.Errorf(command.CodeInvalidValue, "this node is a learner: confirm the time at the voter %s", core.NameOf(v.LeaderID))

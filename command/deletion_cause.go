@@ -15,7 +15,7 @@ const (
 	DeletedFromCache DeletionCause = 'C'
 	DeletedAsBad     DeletionCause = 'B' // the replica was declared bad, or never arrived
 	DeletedByRepair  DeletionCause = 'P' // a repair replaced the stored file with a new copy
-	DeletedAsDark    DeletionCause = 'Q' // the file was quarantined
+	DeletedAsDark    DeletionCause = 'Q' // the stored file was unknown to the catalogue, and was quarantined
 )
 
 var deletionCauses = map[DeletionCause]string{

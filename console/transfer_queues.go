@@ -85,7 +85,7 @@ const maxEstimateDays = 9999
 // Files counts the RSE's pending copies: waiting, running and failed.
 func (q queue) Files() int64 { return q.Waiting + q.Running + q.Failed }
 
-// Late reports whether a copy has waited longer than lateCopy.
+// Late reports whether a copy in the queue has waited more than 4 hours (lateCopy) for a mover.
 func (q queue) Late() bool { return q.longestWait() > lateCopy }
 
 // longestWait returns how long the oldest copy has waited for a mover.

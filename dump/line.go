@@ -14,9 +14,9 @@ const maxLine = 4 << 20
 // EachLine calls visit for each non-empty line, with its number, counted from 1. The line is valid
 // until visit returns. Errors begin with name and the line number.
 //
-// EachLine does not visit a line during which reading fails. It also refuses a last line that is
-// cut off before the state column of a replica dump, because that line would pass for the older
-// format.
+// EachLine does not visit a line during which reading fails. In a replica dump, it also refuses a last line that is
+// cut off before the column with the replica's state. An older dump format lacks that column, so the truncated line
+// would look valid.
 func EachLine(name string, from io.Reader, visit func(number int, line []byte) error) error {
 	lines := bufio.NewScanner(from)
 	lines.Buffer(make([]byte, 64<<10), maxLine)

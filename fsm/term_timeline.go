@@ -20,8 +20,8 @@ const maxSpans = 1024
 // between two spans are unknown, because Raft's own no-ops never reach the state machine.
 type span struct{ term, first, last uint64 }
 
-// timeline is the history of terms in the state, in ascending order. Two states whose timelines contradict
-// each other have applied different entries. Snapshots carry it; digests leave it out.
+// timeline lists the Raft terms whose entries the state machine has applied, in ascending order. Two states whose
+// timelines contradict each other have applied different entries. Snapshots carry it; digests leave it out.
 type timeline []span
 
 // extendTo returns the history of applied Raft terms, extended to the later log position p. It also reports
@@ -131,7 +131,8 @@ func (p *publishedPosition) advanceInTerm(at position) bool {
 	return true
 }
 
-// Position returns index and term of the last entry whose effect is in the state that View shows.
+// Position returns the index and term of the last applied Raft log entry whose effect is visible to readers
+// (Machine.View).
 func (m *Machine) Position() (index, term uint64) {
 	m.position.mu.Lock()
 	defer m.position.mu.Unlock()

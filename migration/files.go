@@ -28,7 +28,8 @@ func (r *fileCopier) compareFiles(ctx context.Context, scope string) error {
 	return r.compareDIDs(ctx, scope, "file", r.compareFileBatch, r.removeFiles)
 }
 
-// compareDIDs compares the DIDs of one type, and then looks for those that are gone at the source.
+// compareDIDs calls compare with batches of the DIDs of one type and scope at the migration's source. It then calls
+// remove with those that only the target still has.
 func (r *run) compareDIDs(ctx context.Context, scope, kind string, compare, remove func(context.Context, []client.DIDName) error) error {
 	list, err := listNames(ctx, r.source, scope, kind)
 	if err != nil {
@@ -58,8 +59,8 @@ func (r *run) eachBatch(
 	return g.Wait()
 }
 
-// findGone calls remove with batches of the target's DIDs that the source no longer has. there lists the source's
-// names.
+// findGone calls remove with batches of the DIDs that the migration's target has, but its source no longer has. The
+// parameter there lists the DID names at the source.
 func (r *run) findGone(ctx context.Context, scope, kind string, there *nameList, remove func(context.Context, []client.DIDName) error) error {
 	var missing []string
 	check := func() error {
@@ -313,8 +314,8 @@ func sameContent(a, b fields) bool {
 	return a.size() == b.size() && a.adler32() == b.adler32() && strings.EqualFold(a.text("md5"), b.text("md5"))
 }
 
-// removeFiles queues the removal of files that are gone at the source. Removing its last replica removes a
-// file, unless it is lost.
+// removeFiles queues the removal from the migration's target of files that its source no longer has. A file is
+// removed with its last replica, unless it is marked as lost.
 func (r *fileCopier) removeFiles(ctx context.Context, files []client.DIDName) error {
 	here, err := r.readFiles(ctx, r.target, files, false)
 	if err != nil {

@@ -84,7 +84,7 @@ func filesBelow(ctx context.Context, api *client.Client, did client.DIDName) (di
 	return files, nil
 }
 
-// sourceReplicas are the replicas of a file that rules lock, and that may still be needed as the source of a
+// sourceReplicas are those replicas of one file that are locked by rules and may still be needed as the source of a
 // transfer. If they are reliable (the field good), keeping any one of them is enough.
 type sourceReplicas struct {
 	rses []string

@@ -21,7 +21,8 @@ type scrubber struct {
 	*worker
 	// name is a random id that distinguishes this mover from others that scrub the same RSEs.
 	name string
-	// suspects queues replicas for verification that delivered wrong content, or none, as the source of a copy.
+	// suspects is a queue of replicas to verify. Each was the source of a copy, and delivered wrong content or
+	// none.
 	suspects chan client.Job
 	// intactFiles has the smallest *storedFile that was found intact at each RSE. findIntactFile reads it again to
 	// tell a damaged file from a broken storage.
@@ -48,8 +49,9 @@ const (
 	// largeFile is the size in bytes above which reading a file takes long. Before it reads such a file, the mover
 	// reports the files that it has verified so far to the catalogue.
 	largeFile = 100 << 20
-	// longestBreak limits how much missed scrubbing a mover catches up on after downtime. If the interval
-	// between two files of an RSE is longer than this, that interval is the limit.
+	// longestBreak limits how much missed scrubbing a mover catches up on after downtime. If an RSE has so few
+	// files that they become due for verification less often than this, the limit is the interval between two of
+	// them.
 	longestBreak = 24 * time.Hour
 	// scrubClaim is the time for which a mover reserves the scrub of an RSE, so that other movers skip it. It is
 	// longer than most calls of scrubRSE take.

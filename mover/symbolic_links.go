@@ -25,10 +25,11 @@ type prefixFolder struct {
 	folder fs.FileInfo
 }
 
-// rootTime is the time limit for resolving the prefixes of RSEs. Their disks may hang.
+// rootTime is the time limit for looking up the root folders (prefixes) of RSEs on this host. Their disks may hang.
 const rootTime = 5 * time.Second
 
-// newLinks resolves the prefixes of RSEs. It leaves out those whose disks do not respond.
+// newLinks returns a resolver of symbolic links for the given root folders of RSEs. It leaves out folders whose
+// disks do not respond.
 func (del *deleter) newLinks(roots []string) *links {
 	l, resolved, asked := &links{}, make(chan prefixFolder, len(roots)), 0
 	for _, root := range roots {

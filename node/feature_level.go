@@ -42,8 +42,9 @@ func (n *Node) raiseFeatures(ctx context.Context) error {
 	return nil
 }
 
-// heldLevel returns the feature level that a node with --hold-feature-level reports: that of its
-// state. A leader of any version raises the level only if all members report a higher one.
+// heldLevel returns the feature level that a node with --hold-feature-level reports as the highest that it
+// supports: the cluster's current level. That blocks the upgrade, because a leader of any version raises the level
+// only if all members report a higher one.
 func (n *Node) heldLevel() (uint64, error) {
 	n.logger.Warn("this node holds the feature level: features of a new version stay off until you restart it without --hold-feature-level")
 	return readState(n, kv.FeatureLevel)

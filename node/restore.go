@@ -91,8 +91,8 @@ func newFolder(dir, nodeID string) error {
 		return halt.Classify(err)
 	}
 	if left, err := nodefile.LoadIdentity(dir); err == nil && left.Unfinished == restoreCommand {
-		// Open the state only to check its lock, because another restore may still be running. Ignore other
-		// errors, since the files are about to be removed.
+		// The folder holds an unfinished restore. Open its database only to see whether it is locked, which means
+		// that the restore is still running. Ignore other errors, since the files are about to be removed.
 		nothing := func(*fsm.Machine) error { return nil }
 		if err := withStoppedState(dir, nothing); errors.Is(err, halt.ErrInUse) {
 			return err

@@ -16,7 +16,8 @@ import (
 
 // finding is one way in which two responses differ.
 type finding struct {
-	// What describes the difference. It has few distinct values, because it names no item of the catalogue.
+	// What describes the difference between the two responses. It contains no names of DIDs, RSEs or the like, so
+	// it has few distinct values.
 	What string
 	// Known explains an intended difference. It is "" for an unexpected one.
 	Known string
@@ -126,7 +127,7 @@ func (a *reply) decodeBody() (value any, ok bool) {
 	if !stream && json.Unmarshal(text, &value) == nil {
 		return value, true
 	}
-	lines, err := jsondiff.ParseLines(text) // some routes of Rucio send lines without that content type
+	lines, err := jsondiff.ParseLines(text) // Rucio sometimes sends lines of JSON without the type x-json-stream
 	return lines, err == nil && (stream || len(lines) > 0)
 }
 

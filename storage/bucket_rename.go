@@ -113,7 +113,8 @@ func hasSameContent(ctx context.Context, a, b Replica) bool {
 	return err == nil && one == other
 }
 
-// storageClassHeader must be sent with a copy, which otherwise gets the class STANDARD.
+// storageClassHeader names the header that sets an S3 object's storage class. A request to copy an object must send
+// it, or the new object gets the class STANDARD.
 const storageClassHeader = "X-Amz-Storage-Class"
 
 // copyFrom lets the store copy an object to this name, unless the name is in use.

@@ -50,7 +50,8 @@ var ErrWayGivenUp = errors.New("this way is not tried for 10 minutes")
 
 // Write copies the file, whole or not at all.
 func (t *ThirdParty) Write(ctx context.Context, c Content) error {
-	// Ignore an HTTP error status here: it usually means that the collection already exists.
+	// Ignore an HTTP error status here: it usually means that the destination's parent folder (a WebDAV collection)
+	// already exists.
 	if err := t.to.makeCollection(ctx, parentOf(t.to.url)); err != nil && !hasWebStatus(err) {
 		return err
 	}

@@ -75,7 +75,7 @@ func isMissing(err error) bool {
 	return errors.As(err, &answer) && (answer.code == http.StatusNotFound || answer.code == http.StatusGone) && sameResource(answer.asked, answer.from)
 }
 
-// isFolder reports whether there is a folder with a name. Servers without WebDAV have no folders.
+// isFolder reports whether the URL names an existing folder. Servers without WebDAV have no folders.
 func (w *web) isFolder(ctx context.Context, u *url.URL) (bool, error) {
 	found, err := w.getProperties(ctx, u, "0")
 	if hasWebStatus(err, http.StatusNotFound, http.StatusGone, http.StatusBadRequest, http.StatusMethodNotAllowed, http.StatusNotImplemented) || errors.Is(err, errNoWebDAV) {

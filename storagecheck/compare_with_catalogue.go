@@ -44,8 +44,9 @@ type Config struct {
 	Folders []string
 	// Before and After are files with replica dumps from before and after the storage was listed.
 	Before, After string
-	// ListedAt is the start time of a listing that was made earlier. The catalogue is then asked once, and
-	// replicas whose state, path or existence has changed since are left out.
+	// ListedAt is set if the storage was listed before this check, and is the time at which that listing began. The
+	// catalogue is then read only once, and replicas whose state, path or existence has changed since that time are
+	// not compared.
 	ListedAt time.Time
 	// MinAge is the minimum age of a file that is reported as dark (unknown to the catalogue), because a client may be
 	// about to register a younger one. It applies only if the listing has modification times.
@@ -114,8 +115,8 @@ type check struct {
 	// darkCutoff is the latest modification time at which a file without a replica is reported as dark (unknown to
 	// the catalogue). A client may be about to register a newer file.
 	darkCutoff time.Time
-	// listedPath and knownPath are example paths from the listing and the catalogue. matched is set
-	// once a path has occurred in both.
+	// listedPath and knownPath are example paths from the storage's listing and from the catalogue. matched is set
+	// once any path has occurred in both.
 	listedPath, knownPath string
 	matched               bool
 	// mapping translates the paths in a listing of the storage that was saved to a file earlier. It is nil if the

@@ -26,10 +26,11 @@ const (
 	catalogued    source = 'k' // a record of a file's size and checksums according to the catalogue
 )
 
-// available is the letter of the replica state AVAILABLE, in which the storage must have the file.
+// available is the one-letter code of the replica state AVAILABLE, in which the storage must have the file.
 const available = string(rune(command.StateAvailable))
 
-// record encodes one source's data about a path: the path, a zero byte, the source, and then
+// record encodes what the storage's listing or the catalogue says about one file path. It consists of the path, a
+// zero byte, a byte that names that source, and then
 //
 //   - from the catalogue: the letter of the replica's state, the scope, the name, and the replica's own path, if it
 //     is written differently
@@ -65,8 +66,8 @@ type entry struct {
 	stored  []string // the storage's own paths: an object store may have several that differ in slashes
 	notDark bool
 	foreign bool // another RSE has a replica at this path
-	// before and after are the letters of the replica's state before and after the storage was listed, or "" for no
-	// replica.
+	// before and after are the one-letter codes of the replica's state before and after the storage was listed, or
+	// "" for no replica.
 	before      string
 	after       string
 	scope, name string // the DID of the replica at this path

@@ -60,8 +60,8 @@ func (l *Log) collectFollowed(c *Change) {
 		}
 		return
 	case MetadataEdited:
-		// Queue the metadata edit for the subscriptions, unless this command has just created the collection: they
-		// are compared with a new collection's final metadata anyway.
+		// Queue the metadata edit for the subscriptions, unless this command has just created the collection:
+		// subscriptions are matched against a new collection's final metadata anyway.
 		if n := len(l.made); n == 0 || l.made[n-1] != c.Ref {
 			l.edits = append(l.edits, Edit{c.Ref, c.Key, c.Old})
 		}

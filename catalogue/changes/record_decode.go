@@ -71,7 +71,8 @@ func (c *Record) readError() error {
 // First returns the revision of the first event.
 func (c *Record) First() uint64 { return c.Last - c.count + 1 }
 
-// eachEvent calls visit with every event until visit returns false or an error. The event is reused.
+// eachEvent calls visit with every event of the record until visit returns false or an error. Each call overwrites
+// the same Change, so visit must not keep the pointer.
 func (c *Record) eachEvent(visit func(revision uint64, e *Change) (bool, error)) error {
 	var e Change
 	for revision := c.First(); revision <= c.Last; revision++ {

@@ -41,7 +41,7 @@ func CheckIndexedKeys(_, value string) error {
 	return nil
 }
 
-// updateMetadataIndex updates the entries in the index of a DID whose metadata changes.
+// updateMetadataIndex updates a DID's entries in the index for metadata searches, when its metadata changes.
 func updateMetadataIndex(tx kv.Writer, ref kv.Ref, d *DID, old, delta []MetadataEntry, batch *metaindex.Batch) error {
 	keys, err := batch.Keys(tx)
 	for _, key := range keys {

@@ -49,7 +49,8 @@ type Release struct {
 	Rule [ruleIDBytes]byte
 }
 
-// NoteTombstone records that the issuer of a command set the replica's tombstone, since feature level 10.
+// NoteTombstone records the command's issuer as the account that set the replica's tombstone, which marks it for
+// deletion. Below feature level 10, it does nothing.
 func (r *Replica) NoteTombstone(v kv.View, at kv.Stamp) error {
 	if keeps, err := kv.Reached(v, kv.Level10); err != nil || !keeps {
 		return err

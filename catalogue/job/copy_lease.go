@@ -64,8 +64,8 @@ type copyLease struct {
 	looks  int
 	names  kv.ScopeNames
 	leased *command.Leased
-	// level10 is set since feature level 10. From that level on, an RSE's restricted_read and restricted_write attributes
-	// also apply to movers that do not declare their schemes, hosts or folders.
+	// level10 is set if the cluster has reached feature level 10. From that level on, an RSE's restricted_read and
+	// restricted_write attributes also apply to movers that do not declare their schemes, hosts or folders.
 	level10 bool
 	// neighbours finds the movers that have a transfer's source or destination in their local folders. It is nil
 	// until first needed.
@@ -182,7 +182,8 @@ func (j *jobFinder) findRequest(job *command.Job) (*transfer.Request, *rse.RSE, 
 	return r, element, err
 }
 
-// findAnyRequest is like findRequest, but also returns a request that was canceled while a mover held its lease.
+// findAnyRequest returns the transfer request of a job, and its RSE. Unlike findRequest, it also returns a request
+// that was canceled while a mover held its lease.
 func (j *jobFinder) findAnyRequest(job *command.Job) (*transfer.Request, *rse.RSE, error) {
 	element, err := rse.GetShared(j.v, job.GetRse())
 	if command.CodeOf(err) == command.CodeRSENotFound {

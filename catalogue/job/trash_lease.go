@@ -134,8 +134,9 @@ func (l *trashLease) leaseUrgent(e *trash.Entry) (bool, error) {
 		if l.restores++; l.restores > restoresAtOnce {
 			return false, nil
 		}
-		// If an earlier lease ended without a report, the file may already be restored. Only a mover can
-		// check that, so lease the entry again instead of failing it.
+		// Fail a restore that is no longer possible, unless a mover has leased it before and sent no report. The
+		// file may then already be restored. Only a mover can check that, so lease the entry again instead of
+		// failing it.
 		if err := l.checkRestore(e); e.Lease == 0 && err != nil {
 			l.changed = append(l.changed, e)
 			return true, failRestore(e, err)

@@ -77,8 +77,8 @@ type globalQuota struct {
 	expression string
 }
 
-// Allowance returns the remaining quotas of the account with a number. The result also reflects changes that are added
-// to c later. A global limit whose RSE expression has become invalid applies to no RSE.
+// Allowance returns the remaining quotas of the account with the given id. The result also reflects usage changes
+// that are added to c later. A global limit whose RSE expression has become invalid applies to no RSE.
 func (c *UsageChanges) Allowance(v kv.View, account uint32) (*Allowance, error) {
 	if a := c.allowances[account]; a != nil {
 		return a, nil
@@ -259,7 +259,8 @@ func HasSpace(v kv.View, account uint32, r *rse.RSE, size uint64) (bool, error) 
 	return err == nil && space >= clampToInt64(size), err
 }
 
-// spaceLeft returns how many more bytes an account may add to an RSE under the RSE's LimitTotal.
+// spaceLeft returns how many more bytes an account may add to an RSE under the RSE's limit on the total size of its
+// replicas.
 func spaceLeft(v kv.View, account, element uint32) (int64, error) {
 	total, limited, err := rse.FindLimit(v, element, rse.LimitTotal)
 	if err != nil || !limited {

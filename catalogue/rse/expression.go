@@ -11,9 +11,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Expression is an RSE expression, which selects a set of RSEs. Its primitives are NAME, key=value,
-// key<number, key>number and *. They are joined by | (union), & (intersection) and \ (difference), which
-// apply from left to right, and by parentheses. It only decides whether one RSE is in the set.
+// Expression is an RSE expression, which selects a set of RSEs. Its primitives are NAME, key=value, key<number,
+// key>number and *. They are joined by | (union), & (intersection) and \ (difference), which apply from left to
+// right, and by parentheses. The set is not stored: each RSE is tested against the expression.
 type Expression struct{ terms []term }
 
 // term is an operator and its right operand: a primitive, or an expression in parentheses.
@@ -138,7 +138,7 @@ func newPrimitive(match []string) (primitive, error) {
 	return p, err
 }
 
-// In reports whether an RSE is in the set.
+// In reports whether an RSE is in the set that the expression selects.
 func (e Expression) In(r *RSE) bool { return inTerms(e.terms, r) }
 
 func inTerms(terms []term, r *RSE) bool {

@@ -8,9 +8,9 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
-// skipAppliedEntries removes the entries from a leader's request that are in the state but no longer in the
-// log. Raft v1.7.3 would look for them in the log and refuse the request, so the leader would send the same
-// snapshot forever.
+// skipAppliedEntries removes from a leader's request the entries that this node has already applied, and no longer
+// has in its Raft log. Raft v1.7.3 would look for them in the log and refuse the request, so the leader would send
+// the same snapshot forever.
 func (c *Core) skipAppliedEntries(q *raft.AppendEntriesRequest) {
 	held := c.Config.Machine.AppliedIndex()
 	if q.PrevLogEntry == 0 || q.PrevLogEntry > held {

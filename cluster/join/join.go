@@ -128,8 +128,8 @@ type Request struct {
 	Address  string `json:"address"`
 	// HasState says that the node is a member already and only announces its address.
 	HasState bool `json:"has_state,omitempty"`
-	// Run is the random id of the sender's process, which tells two processes with copies of one folder apart.
-	// Earlier versions do not send it.
+	// Run is the random id of the sender's process. It distinguishes two processes that were started from copies of
+	// one data folder. Earlier versions do not send it.
 	Run string `json:"run,omitempty"`
 	// Settings holds a hash of each of the sender's settings that must be equal on all nodes, by name, for the
 	// leader to compare. Earlier versions do not send them.

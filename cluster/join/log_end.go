@@ -70,8 +70,8 @@ func (j *Joiner) logContradicts(other *EntryMark) bool {
 	return !bytes.Equal(raftlog.Checksum(&l), other.Seal)
 }
 
-// errTwoHistories is the error of a node whose log contradicts that of a cluster which has a
-// leader.
+// errTwoHistories returns the error for a node that finds a cluster with a leader, but whose own Raft log has
+// different entries for the same term. by is the member whose log it was compared with.
 func errTwoHistories(by string) error {
 	return fmt.Errorf("%w: its log and that of %s have different entries of one term, so that a vote was forgotten", halt.ErrDiverged, core.NameOf(by))
 }

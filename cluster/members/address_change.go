@@ -52,8 +52,8 @@ func (m *Members) callForMove(ctx context.Context, q join.Request, listed string
 }
 
 // holdersOf returns the members that Raft's configuration lists at an address, also if its port is written with
-// leading zeros (host:07080). A member that has lost its address to another one is listed in that spelling, because
-// Raft allows no duplicate addresses.
+// leading zeros (host:07080). Raft allows no duplicate addresses, so when one member takes over another's address,
+// the previous holder stays listed with such zeros.
 func (m *Members) holdersOf(address string) (ids []raft.ServerID) {
 	for _, s := range m.Servers() {
 		if addressbook.Plain(string(s.Address)) == address {

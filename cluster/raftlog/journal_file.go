@@ -34,8 +34,8 @@ const (
 	largestRecord = 48 << 10
 )
 
-// label identifies the record to which a sector belongs. Each pass through the file has a higher number than
-// the previous one.
+// label is the header of a sector in the journal file, and identifies the record to which the sector belongs. The
+// file is overwritten in cycles, called passes. Each pass has a higher number than the previous one.
 type label struct {
 	pass         uint64
 	first, count int
@@ -52,7 +52,7 @@ func sectorSum(sector []byte, position int) uint32 {
 	return crc32.Update(uint32(position)+1, castagnoli, sector[4:sectorBytes])
 }
 
-// appendSectors appends the sectors of a record.
+// appendSectors splits a journal record into disk sectors with the header l, and appends them to b.
 func appendSectors(b []byte, l label, record []byte) []byte {
 	for i := range l.count {
 		b = append(b, make([]byte, sectorBytes)...)
@@ -135,7 +135,7 @@ func fillJournal(f *os.File) error {
 // journalContent holds the Raft log entries that parseJournal has read from a journal file, and any damage found.
 type journalContent struct {
 	pass uint64      // number of the latest pass of writes through the file, which is reused in a cycle
-	logs []*raft.Log // entries of the latest pass, from its complete records before any damage
+	logs []*raft.Log // entries from the latest cycle of writes through the file, up to the first damaged or incomplete record
 	last uint64      // highest Raft index in a complete record that follows a damaged part of the file, or 0
 	// flaw describes the first damage in the file. lost is set if damage may have destroyed an acknowledged record.
 	flaw, lost error
@@ -216,7 +216,8 @@ func lastIndexAt(b []byte, labels []label, at int) uint64 {
 	return 0
 }
 
-// joinSectors returns the record that begins at a sector, if all its sectors have been written.
+// joinSectors returns the journal record that begins at the sector with the index at, if all its sectors have been
+// written.
 func joinSectors(b []byte, labels []label, at int) (record []byte, complete bool) {
 	l := labels[at]
 	if l.first != at || l.count == 0 || at+l.count > journalSectors {

@@ -86,7 +86,7 @@ type earlyPipeline struct {
 	// sending is a lock that is held while a request is sent, which may block on the peer. It is a channel, because a
 	// goroutine that waits for a sync.Mutex stops the virtual clock of the simulated clusters in test/world.
 	sending chan struct{}
-	last    *raft.AppendEntriesRequest // the last request that was sent; guarded by sending
+	last    *raft.AppendEntriesRequest // the last request sent; guarded by the lock p.sending
 }
 
 // lastIndex returns the index up to which a peer has the leader's log if it accepts a request.
@@ -109,7 +109,7 @@ func (p *earlyPipeline) AppendEntries(q *raft.AppendEntriesRequest, r *raft.Appe
 	return p.sendRequest(q, r)
 }
 
-// sendRequest sends a request. The caller holds sending.
+// sendRequest sends an AppendEntries request to the follower. The caller must hold the lock p.sending.
 func (p *earlyPipeline) sendRequest(q *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
 	f, err := p.AppendPipeline.AppendEntries(q, r)
 	if err == nil && (p.last == nil || lastIndex(q) >= lastIndex(p.last)) {

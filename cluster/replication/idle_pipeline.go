@@ -24,8 +24,8 @@ type idlePipeline struct {
 	raft.AppendPipeline
 	peer raft.ServerID
 	news *notifier
-	// seen is the number of notifications that there may be something to send to the peer, as of Raft's last call of
-	// AppendEntries.
+	// seen is the value that the wake-up counter had when Raft last called AppendEntries. That counter grows
+	// whenever there may be new entries or a new commit index to send to the peer.
 	seen     uint64
 	failures uint64 // how often the peer had failed to respond when the last request was sent
 	sent     time.Time

@@ -20,7 +20,7 @@ type dialReport struct {
 	Failed []string `json:"failed,omitempty"`
 }
 
-// dialVoters calls all other voters at once.
+// dialVoters calls all other voters concurrently, and reports which of them did not respond.
 func (w *Watcher) dialVoters(ctx context.Context) *dialReport {
 	var report dialReport
 	var mu sync.Mutex
@@ -92,8 +92,8 @@ func (d dialSurvey) countConnected(id string) (count int) {
 	return count
 }
 
-// bestConnected returns the candidate that is connected with the most voters, and among equals the best
-// successor. It returns false if no candidate is connected with atLeast voters.
+// bestConnected returns the candidate for leadership that is connected with the most voters. It breaks ties by
+// fitness to lead (voters.Successor). It returns false if no candidate is connected with atLeast voters.
 func (d dialSurvey) bestConnected(candidates []voters.Server, atLeast int) (voters.Server, bool) {
 	for _, s := range candidates {
 		atLeast = max(atLeast, d.countConnected(s.ID))

@@ -104,8 +104,8 @@ func (w *Writer) sendDirect(ctx context.Context, v core.View, cmd command.Comman
 	return outcomes[0].Result, outcomes[0].err
 }
 
-// ApplyDirect appends one command as an entry of its own and waits for its result. It ends if this
-// node loses the leadership.
+// ApplyDirect appends one command to the leader's Raft log as an entry of its own, and waits for its result. It
+// stops waiting if this node loses the leadership.
 func (w *Writer) ApplyDirect(cmd command.Command) (command.Result, *command.Error) {
 	if r := w.checkCommand(&cmd); r != nil {
 		return *r, nil

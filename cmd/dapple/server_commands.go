@@ -31,8 +31,8 @@ type folderCommands struct {
 	CheckUpgrade upgradecmd.Command `cmd:"" help:"List the stored settings that start to delete data or declare replicas bad, or lose their effect, after an upgrade to this version."`
 }
 
-// declareServerTags returns the variables and mappers that the struct tags of a node's settings
-// refer to.
+// declareServerTags returns an option for kong, the command-line parser. It defines the variables and value
+// decoders that the struct tags of a node's flags refer to.
 func declareServerTags() kong.Option {
 	return kong.OptionFunc(func(k *kong.Kong) error {
 		return errors.Join(

@@ -73,8 +73,8 @@ func parseStreamList(list []byte) ([]streamFile, error) {
 	return files, nil
 }
 
-// plainName reports whether a name can only be a file in the folder it is joined to, and not the
-// store's lock.
+// plainName reports whether a file name from a snapshot is safe to create: it cannot lead out of the destination
+// folder, and is not the name of the store's lock file.
 func plainName(name string) bool {
 	if name == "" || len(name) > maxFileName || name[0] == '.' || name == disk.LockFile {
 		return false

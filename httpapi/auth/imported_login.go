@@ -24,8 +24,8 @@ type ImportedLogins struct {
 
 // importedLogin is a user name in an import document, with its password.
 type importedLogin struct {
-	// first is the command that sets the password of a new user name. Later ones only grant it more
-	// accounts.
+	// first is the command that creates this user name and sets its password. Later commands of the import only let
+	// the user name log in to more accounts.
 	first  *command.AddIdentity
 	secret string
 }

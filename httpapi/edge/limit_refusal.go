@@ -50,8 +50,8 @@ func OverLimit(by Limit, after time.Duration, format string, args ...any) error 
 	return &LimitError{limit: by, after: after, cause: command.Errorf(command.CodeOverloaded, format, args...)}
 }
 
-// TooOften is OverLimit for refusals where a retry within seconds cannot help, such as after many wrong
-// passwords. Its status is 429, so that a load balancer does not count it as a failure of the node.
+// TooOften returns a LimitError for a refused request for which a retry within seconds cannot help, such as after
+// many wrong passwords. Its status is 429, so that a load balancer does not count it as a failure of the node.
 func TooOften(by Limit, after time.Duration, format string, args ...any) error {
 	return &LimitError{limit: by, after: after, cause: command.Errorf(command.CodeOverloaded, format, args...), tooOften: true}
 }

@@ -18,7 +18,8 @@ const (
 	// minResponseRate is the minimum rate, in bytes per second averaged over Limits.Stall, at which a client must read a
 	// long response. It is enforced only while other long reads are refused for lack of a slot.
 	minResponseRate = 16 << 10
-	// maxRetryAfter caps Retry-After, because a slot may become free sooner than the average read takes.
+	// maxRetryAfter caps the Retry-After header of a read that is refused because too many long reads are running.
+	// The header is their average duration, but one of them may end sooner.
 	maxRetryAfter = 30 * time.Second
 	// pausedTurn is how long a long read sleeps before each CPU time slice if its account is being throttled for
 	// writes that were slow to apply. The sleep leaves CPU time to the state machine.

@@ -197,7 +197,7 @@ func newFiles(message proto.Message) (files []*command.NewFile) {
 	return files
 }
 
-// NameSchema returns the syntax of new names in the cluster.
+// NameSchema returns the cluster's rules for which names are valid for new DIDs.
 func (req *Request) NameSchema() (*names.Schema, error) {
 	v, err := req.Node.reader.View()
 	if err != nil {
@@ -207,7 +207,7 @@ func (req *Request) NameSchema() (*names.Schema, error) {
 	return names.SchemaOf(v)
 }
 
-// HasPathNames reports whether the scope exists on this node and its names are paths.
+// HasPathNames reports whether the scope exists on this node and accepts any relative file path as a DID name.
 func (req *Request) HasPathNames(scope string) bool {
 	v, err := req.Node.reader.View()
 	if err != nil {

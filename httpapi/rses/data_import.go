@@ -20,8 +20,9 @@ func dataRoutes(who *auth.Service) []edge.Route {
 	}
 }
 
-// importData adds and updates the items in a document, atomically. A document with more distances than one command may have
-// needs several commands. It is then validated as a whole first, and can be sent again after a failure.
+// importData adds and updates the RSEs, accounts and distances between RSEs that an import document lists,
+// atomically. If the distances do not fit into one command, the import takes several commands. The document is then
+// validated as a whole first, and can be sent again after a failure.
 func importData(req *edge.Request, who *auth.Service) {
 	try, err := req.QueryBool("dry_run")
 	if err == nil {

@@ -111,8 +111,8 @@ func (f *Fields) CheckGuess(items int, right string, known ...string) {
 	}
 }
 
-// namesItems reports whether a value looks like the items of a request: a non-empty list or object, or a string
-// under a key such as "pfn".
+// namesItems reports whether a JSON value in a request body looks as if it names the files or other items to act
+// on: a non-empty list or object, or a string under a key such as "pfn".
 func namesItems(key string, value []byte) bool {
 	if len(bytes.Trim(value, "[]{}\" \t\r\n")) == 0 {
 		return false

@@ -124,7 +124,8 @@ func (o Object) OptionalObject(key string) (Object, error) {
 	return OptionalField[Object](o, key, "an object", nil)
 }
 
-// OptionalField is DecodeField for the value of a key, or absent if the key is missing or null.
+// OptionalField decodes the value of a key as a T, or returns absent if the key is missing or null. want describes
+// the expected type for error messages.
 func OptionalField[T any](o Object, key, want string, absent T) (T, error) {
 	if !o.Has(key) {
 		return absent, nil

@@ -8,7 +8,8 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// netHTTPDrainLimit is the size of an unread body from which net/http closes the connection instead of reading the body.
+// netHTTPDrainLimit is the number of bytes that net/http discards of a request body that the handler has left
+// unread. If more remains, it closes the connection instead.
 const netHTTPDrainLimit = 256 << 10
 
 // anonymousDrainLimit is the maximum number of bytes that drainRefusedBody reads from a client without a token.

@@ -61,7 +61,7 @@ func (l *List) SignWhole(element *rse.RSE, pfn string) string {
 	if store == nil {
 		return pfn
 	}
-	// The path of a PFN is not escaped.
+	// Split the PFN without url.Parse, because its path is literal text, not percent-encoded.
 	host, path, _ := strings.Cut(rest, "/")
 	object := &url.URL{Scheme: "https", Host: strings.TrimSuffix(host, ":443"), Path: "/" + path}
 	if !namesAFile(element, object.Path) {

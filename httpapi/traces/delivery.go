@@ -13,12 +13,13 @@ const (
 	// accessesPerCommand is the maximum number of reported reads that one command records. A larger command delays all
 	// others for longer.
 	accessesPerCommand = 500
-	// flushTimeout is the time limit for writing the accesses of a batch to the log. finalFlushTimeout is the limit
-	// while the node stops.
+	// flushTimeout is the time limit for committing a batch of file accesses, which clients have reported, to the
+	// Raft log. finalFlushTimeout is the limit while the node stops.
 	flushTimeout, finalFlushTimeout = 10 * time.Second, time.Second
 )
 
-// flushBatch writes the current batch to the trace file, and proposes its accesses. within is the timeout for the proposals.
+// flushBatch writes the collected traces (clients' reports of file accesses) to the trace file, and records the
+// accesses in the catalogue. within is the timeout for the writes to the catalogue.
 func (in *Inbox) flushBatch(within time.Duration) {
 	in.mu.Lock()
 	b := in.batch

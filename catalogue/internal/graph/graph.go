@@ -11,7 +11,8 @@ import (
 // Neighbours visits the stored parents or children of a DID, until visit returns false.
 type Neighbours func(ref kv.Ref, visit func(kv.Ref) (bool, error)) error
 
-// Above returns all ancestors of a DID. scan visits the stored parents, and added contains those that the command adds.
+// Above returns all ancestors of a DID. scan visits a DID's stored parents. added holds, by DID, the parents to
+// which the running command is about to attach it.
 func Above(ref kv.Ref, added map[kv.Ref][]kv.Ref, scan Neighbours) (map[kv.Ref]bool, error) {
 	all := map[kv.Ref]bool{}
 	for work := []kv.Ref{ref}; len(work) > 0; {
@@ -38,7 +39,8 @@ func Above(ref kv.Ref, added map[kv.Ref][]kv.Ref, scan Neighbours) (map[kv.Ref]b
 // CycleSearch looks for a cycle of attachments among collections, by following either parents or children. It
 // visits every collection once.
 type CycleSearch struct {
-	// stored visits the stored neighbours of a collection, added has those that the command adds.
+	// stored visits a collection's stored parents or children, depending on the direction of the search. added has
+	// those that the running command is about to attach.
 	stored Neighbours
 	added  map[kv.Ref][]kv.Ref
 	work   did.WorkLimit

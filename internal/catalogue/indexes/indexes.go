@@ -17,8 +17,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
-// source is a table whose records have index entries. The function add writes the entries of one record, which may
-// exist already.
+// source is a table whose records the backfill must index. The function add writes the index entries of one record.
+// These entries may exist already.
 type source struct {
 	table byte
 	add   func(tx kv.Writer, key, value []byte) error
@@ -34,8 +34,9 @@ func listSources(files *fileEntries) []source {
 	}
 }
 
-// bytesPerRecord weights large records: Build counts a record as one, plus one per bytesPerRecord bytes of its
-// value, because a file with many replicas has many index entries.
+// bytesPerRecord makes large records count for more against the limit on one step of the index backfill. Build
+// counts a record as one, plus one per bytesPerRecord bytes of its value, because a file with many replicas has
+// many index entries.
 const bytesPerRecord = 64
 
 // countIndexed names the stored counter of the replicas that the index backfill (Build) has processed so far.
@@ -101,8 +102,8 @@ func Build(tx changes.Tx, at kv.Stamp, c *command.IndexLifetimes) ([]byte, error
 	return nil, files.write(tx)
 }
 
-// fileEntries collects the index entries of the files that one command reads, so that adjacent entries are stored
-// together.
+// fileEntries collects the entries for the index of files by RSE during one step of the backfill, so that adjacent
+// entries are stored together.
 type fileEntries struct {
 	batch    rseindex.Batch
 	replicas uint64

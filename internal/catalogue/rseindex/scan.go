@@ -7,8 +7,9 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// Source returns a kv.Source for a range of kv.TableDID that reaches to the table's end. It visits the files that have a
-// replica at one of the RSEs. While the index is incomplete, it visits all DIDs, so the caller must check each record.
+// Source returns a scan of the DID table (kv.TableDID) that visits only the files with a replica at one of the
+// RSEs. The scanned key range must reach to the table's end. While the index of files by RSE is incomplete, it
+// visits all DIDs, so the caller must check each record.
 func Source(rses []uint32) kv.Source {
 	return func(v kv.View, low, high []byte, visit func(key, value []byte) (bool, error)) error {
 		indexed, err := kv.Indexed(v)

@@ -23,20 +23,21 @@ const leaseDuration = 15 * time.Second
 // host describes the folders and RSEs that this command can use on this host.
 type host struct {
 	places map[string]*locations.Place
-	// named are the folders that the user has named, and usable those of RSEs that are within them and mounted.
+	// named are the local folders that the user has given to this or an earlier command. usable are the folders of
+	// RSEs that lie within those and are mounted.
 	named, usable []string
-	// away maps each RSE whose folder the user has named, but which is unusable, to the reason. It also has the
-	// servers of the rules that are away.
+	// away holds, by RSE name, why the RSE's storage is unusable, as when its disk is unmounted. It covers RSEs in
+	// the user's local folders, and RSEs on servers to which the awaited rules copy.
 	away map[string]error
-	// own are the RSEs of the rules to which this command itself copies. denied are those where the catalogue has
-	// denied that to its account.
+	// own are the destination RSEs to which this command copies files itself, instead of waiting for a mover.
+	// denied are those for which the catalogue has refused the command's account permission to do so.
 	own, denied []string
 	// failed are the first files whose copies have failed in the last call of makeOwnCopies.
 	failed []client.DIDName
 }
 
-// surveyFolders finds out which of the user's named folders can be used. If a folder has been unmounted or
-// mounted again, it records that in the catalogue.
+// surveyFolders finds out which of the RSEs within the user's local folders can be used. If a folder has been
+// unmounted or mounted again, it records that in the catalogue.
 func (w *waiter) surveyFolders(ctx context.Context) (err error) {
 	if w.named, err = locations.Named(w.Client); err != nil {
 		return err
@@ -69,10 +70,10 @@ func (w *waiter) surveyFolders(ctx context.Context) (err error) {
 
 func (h *host) isNamed(p *locations.Place) bool { return p.IsWithin(h.named) }
 
-// findOwnRSEs sets own to the RSEs of the rules whose folders this command can use. It also checks whether their
-// servers that were away are back.
+// findOwnRSEs finds the destination RSEs of the awaited rules that are in usable local folders, and adds them to
+// w.own. For a destination on a server whose storage was recorded as unmounted, it checks whether that is still so.
 func (w *waiter) findOwnRSEs(ctx context.Context) error {
-	storages, _ := w.Client.MarkedStorages(ctx) // on error, the verdicts still say which copies are away
+	storages, _ := w.Client.MarkedStorages(ctx) // on error, only the check of storage servers below is skipped
 	for _, r := range w.rules {
 		for rse, err := range w.Client.ListRSEs(ctx, r.RSEExpression) {
 			if err != nil && !errors.Is(err, client.ErrNoRSE) {
@@ -92,7 +93,8 @@ func (w *waiter) findOwnRSEs(ctx context.Context) error {
 	return nil
 }
 
-// makeOwnCopies runs a mover once for the RSEs in own. It returns the cause of the first copy that fails, or "".
+// makeOwnCopies runs a mover once to copy files to the RSEs in this host's local folders (w.own). It returns the
+// cause of the first copy that fails, or "".
 func (w *waiter) makeOwnCopies(ctx context.Context) (failure string, err error) {
 	if len(w.own) == 0 {
 		return "", nil
@@ -115,8 +117,8 @@ func (w *waiter) makeOwnCopies(ctx context.Context) (failure string, err error) 
 	return log.first, errors.Join(err, ctx.Err())
 }
 
-// hasOwnFailures reports whether one of the failed files belongs to the awaited rules. The mover
-// also makes copies for other rules.
+// hasOwnFailures reports whether a file that this command has failed to copy belongs to a rule that the user is
+// waiting for. The command's built-in mover also makes copies for other rules.
 func (w *waiter) hasOwnFailures(ctx context.Context) bool {
 	for _, file := range w.failed {
 		for r, err := range w.Client.RulesKeeping(ctx, file) {

@@ -29,9 +29,10 @@ func useFolder(rse, folder string, use func(*marker.Storage) error) error {
 	return use(&marker.Storage{RSE: rse, Root: "file://localhost" + strings.TrimSuffix(folder, "/") + "/", Files: files})
 }
 
-// CheckMounted returns an error if the folder is missing on this host, or is not the RSE's storage:
-// see marker.Storage.Check. It records a change in the catalogue only if the user has named the
-// folder, so that a host that never had the folder records nothing.
+// CheckMounted returns an error if the RSE's folder is missing on this host, or lacks the marker file that
+// identifies the RSE's storage (marker.Storage.Check). If the marker has disappeared or reappeared, it records that
+// in the catalogue, but only if the user has given the folder to a command, so that a host that never had the
+// folder records nothing.
 func (p *Place) CheckMounted(ctx context.Context, api *client.Client) error {
 	unusable := p.diskTimeout
 	if unusable == nil {
@@ -54,14 +55,15 @@ func (p *Place) CheckMounted(ctx context.Context, api *client.Client) error {
 	return err
 }
 
-// CheckServer is CheckMounted for the storage of an RSE on a server. root is the PFN of the RSE's prefix. If the RSE has
-// neither a marker nor files yet, CheckServer also refuses a storage that has the marker of another RSE.
+// CheckServer returns an error if an RSE's storage on a server lacks the marker file that identifies it, as
+// CheckMounted does for a local folder. root is the PFN of the RSE's prefix. If the RSE has neither a marker nor
+// files yet, CheckServer also refuses a storage that has the marker of another RSE.
 func CheckServer(ctx context.Context, api *client.Client, rse, root string, files *storage.Replicas) error {
 	s := &marker.Storage{RSE: rse, Root: strings.TrimSuffix(root, "/") + "/", Files: files}
 	if err := checkStorage(ctx, api, s, true); err != nil || s.ID != "" {
 		return err
 	}
-	owners, _ := markerOwners(ctx, api) // if the nodes are failing, the next request reports that
+	owners, _ := markerOwners(ctx, api) // ignore the error: if the cluster is failing, HasFiles below fails too
 	if has, err := (&Place{Name: rse}).HasFiles(ctx, api); err != nil || has || len(owners) == 0 {
 		return err
 	}
@@ -71,8 +73,8 @@ func CheckServer(ctx context.Context, api *client.Client, rse, root string, file
 	return nil
 }
 
-// checkStorage checks a storage against the marker that the catalogue has for its RSE. If record is set, and the
-// marker has disappeared or reappeared, it records that in the catalogue.
+// checkStorage checks that a storage has the marker file that identifies it, with the id that the catalogue has for
+// its RSE. If record is set, and the marker has disappeared or reappeared, it records that in the catalogue.
 func checkStorage(ctx context.Context, api *client.Client, s *marker.Storage, record bool) error {
 	attributes, err := api.RSEAttributes(ctx, s.RSE)
 	if err != nil {
@@ -146,7 +148,7 @@ type Servers struct {
 
 // openStorage returns the storage of an RSE on the first server that the command may use, or nil.
 func (v Servers) openStorage(s *client.MarkedStorage) *marker.Storage {
-	files, _ := storage.OpenReplicas(nil, v.Web) // cannot fail without local folders
+	files, _ := storage.OpenReplicas(nil, v.Web) // OpenReplicas can fail only on local folders, and gets none
 	for _, root := range s.PFNs {
 		if _, err := files.Find([]string{root + marker.Path}); err == nil && (len(v.Hosts) == 0 || storage.AtHosts(root, v.Hosts)) {
 			return &marker.Storage{RSE: s.RSE, Root: root, Files: files}
@@ -155,7 +157,8 @@ func (v Servers) openStorage(s *client.MarkedStorage) *marker.Storage {
 	return nil
 }
 
-// markNew gives the folder of a new RSE a marker. A folder without one works too, so a failure is only a warning.
+// markNew gives the folder of a new RSE a marker file, by which an unmounted disk is detected later. A folder
+// without one works too, so a failure is only a warning.
 func markNew(ctx context.Context, api *client.Client, name, folder string, say func(string)) {
 	all, err := api.MarkedStorages(ctx)
 	if err != nil || !slices.ContainsFunc(all, func(s client.MarkedStorage) bool { return s.RSE == name && s.MayReport }) {
@@ -173,7 +176,7 @@ func markNew(ctx context.Context, api *client.Client, name, folder string, say f
 	}
 }
 
-// markerOwners returns the RSEs that have a marker, keyed by the marker's id.
+// markerOwners returns the RSEs that have a marker file to identify their storage, keyed by the id in that file.
 func markerOwners(ctx context.Context, api *client.Client) (map[string]client.MarkedStorage, error) {
 	all, err := api.MarkedStorages(ctx)
 	owners := map[string]client.MarkedStorage{}

@@ -30,7 +30,8 @@ type target struct {
 	address string
 	// nested has the other RSEs within the given folder, by their folders.
 	nested map[string]locations.Place
-	// hadFiles is set if the catalogue had replicas at the RSE before this run. Otherwise no file needs a lookup.
+	// hadFiles is set if the catalogue had replicas at the RSE before this run. Otherwise the scan of the folder
+	// need not ask which files are already registered there.
 	hadFiles bool
 	// lacksDataset is set if a dry run has left the dataset uncreated.
 	lacksDataset bool
@@ -76,7 +77,8 @@ func (r *run) prepareTarget(ctx context.Context, name string, protocol client.Pr
 // that a new RSE would get.
 func (r *run) prepareDryRun(ctx context.Context, name string, say func(string)) error {
 	dataset, err := r.api.GetDID(ctx, r.dataset)
-	// ErrInvalid counts as missing too: the name may become valid in the new scope, which allows more names.
+	// An invalid dataset name also counts as a missing dataset: a real run may first create the scope, which then
+	// allows more names.
 	r.lacksDataset = errors.Is(err, client.ErrNotFound) || errors.Is(err, client.ErrInvalid)
 	switch did := r.dataset.Scope + ":" + r.dataset.Name; {
 	case r.lacksDataset:
@@ -97,15 +99,16 @@ func (r *run) prepareDryRun(ctx context.Context, name string, say func(string)) 
 	return r.setAddress()
 }
 
-// findRSE finds the RSE that has the folder, if any, and returns all RSEs. If the folder is that of an RSE and has
-// moved, findRSE first updates the RSE's path.
+// findRSE finds the RSE that contains the folder given to dapple add, if any, and returns all RSEs. If that folder
+// is an RSE's root folder that was moved from another path, findRSE first updates the RSE's path.
 func (r *run) findRSE(ctx context.Context, name string, say func(string)) ([]locations.Place, error) {
 	all, err := locations.All(ctx, r.api)
 	if err != nil {
 		return nil, err
 	}
 	if r.locateFolder(all); r.root != "" {
-		// Tolerate a folder that only looks like an empty mount point: the scan reports its files as missing.
+		// Continue if the RSE's folder is empty, although its disk may be unmounted. The scan of the folder then
+		// reports the catalogued files as missing.
 		if err := r.place.CheckMounted(ctx, r.api); !errors.Is(err, marker.ErrEmpty) {
 			return all, err
 		}
@@ -126,7 +129,8 @@ func (r *run) findRSE(ctx context.Context, name string, say func(string)) ([]loc
 	return all, err
 }
 
-// checkNested returns an error if the folder contains a deterministic RSE, which is meant to hold copies.
+// checkNested returns an error if the folder given to dapple add contains the folder of a deterministic RSE. A copy
+// at that RSE would lie inside the added folder, and so would not be an independent second copy.
 func (r *run) checkNested() error {
 	for _, folder := range slices.Sorted(maps.Keys(r.nested)) {
 		if p := r.nested[folder]; p.Deterministic {
@@ -137,7 +141,8 @@ func (r *run) checkNested() error {
 	return nil
 }
 
-// locateFolder finds the innermost RSE that has the folder, and the RSEs within the folder.
+// locateFolder finds the innermost RSE that contains the folder given to dapple add, and the RSEs that lie within
+// that folder.
 func (r *run) locateFolder(all []locations.Place) {
 	r.nested = map[string]locations.Place{}
 	for _, p := range all {
@@ -228,7 +233,8 @@ func (t *target) setAddress() error {
 // localPath returns the name on this host of a path at the RSE.
 func (t *target) localPath(path string) string { return strings.TrimSuffix(t.root, "/") + "/" + path }
 
-// pathOf returns the path at the RSE of the first PFN that is within the given folder.
+// pathOf returns the first of the PFNs that lies within the folder given to dapple add, as a path relative to the
+// RSE's root.
 func (t *target) pathOf(pfns []string) (string, bool) {
 	for _, pfn := range pfns {
 		_, name, _ := strings.Cut(strings.TrimPrefix(pfn, "file://"), "/")

@@ -18,7 +18,8 @@ import (
 )
 
 const (
-	// maxReasons is the maximum number of RSEs that an error explains if none can be used.
+	// maxReasons limits the error message of an upload that finds no usable RSE. It is the maximum number of RSEs
+	// for which the message says why they were rejected.
 	maxReasons = 5
 	// maxQuery is the maximum total size of the names in one URL, in bytes. Proxies refuse URLs of about 8 kB or
 	// more.

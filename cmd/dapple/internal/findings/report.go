@@ -100,7 +100,7 @@ func encodeJSON(value any) string {
 	var text bytes.Buffer
 	encoder := json.NewEncoder(&text)
 	encoder.SetEscapeHTML(false)
-	_ = encoder.Encode(value) // it has only texts and numbers
+	_ = encoder.Encode(value) // cannot fail: the value has only strings and numbers
 	return strings.TrimSpace(text.String())
 }
 

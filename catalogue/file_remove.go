@@ -19,11 +19,12 @@ type fileStep struct {
 	// Gone is set if the removal ends by deleting the file's record. Otherwise the file is only detached from its
 	// datasets.
 	Gone bool
-	// endsEmptied is set if a closed dataset expires when this file, its last one, is removed. The command that began
-	// the removal decides that.
+	// endsEmptied is set if removing this file also expires the closed datasets that it leaves empty. The command
+	// that began the removal sets it, for the later commands that continue the removal.
 	endsEmptied bool
 	// after is the last of the file's datasets that the removal has examined. The next command resumes after it
-	// instead of starting over, because the file stays attached to some datasets.
+	// instead of starting over, because the removal leaves the file attached to some datasets, such as monotonic
+	// ones, and would examine those again.
 	after kv.Ref
 }
 
@@ -184,8 +185,8 @@ func (w *didWork) leaveDatasets(ref kv.Ref, d *did.DID, after kv.Ref, all bool) 
 	return after, true, nil
 }
 
-// metadataPerChange is the number of bytes of rewritten metadata that count as one change against the limit on the
-// changes that one command may make.
+// metadataPerChange converts the size of a DID's metadata into units of work. A command may make only a limited
+// number of changes, and rewriting this many bytes of metadata counts as one change.
 const metadataPerChange = 2 << 10
 
 // expireIfEmptied ends the lifetime of a closed dataset that has no files left, as Rucio removes one. A

@@ -62,8 +62,8 @@ func (l *accountLimitCmd) Run(ctx context.Context, s *Streams) error {
 	return l.Do(s, func(api *client.Client) error { return setQuota(ctx, s, api, l.Name, l.RSE, text) })
 }
 
-// parseQuota parses a size, "unlimited" or "none". It returns the limit in bytes, -1 for both
-// words, and its text for a confirmation.
+// parseQuota parses a size, "unlimited" or "none". limit is the size in bytes, or -1 for either word. stored is the
+// quota as text, for the message that confirms the change.
 func parseQuota(text string) (limit int64, stored string, err error) {
 	if text == "none" || text == "unlimited" {
 		return -1, text, nil

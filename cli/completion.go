@@ -55,8 +55,8 @@ func Complete(ctx context.Context, parser *kong.Kong) bool {
 	return true
 }
 
-// completedNames maps each predictor name to a function that lists its completions. typed is the prefix
-// that the user has typed.
+// completedNames maps each kind of argument that the shell can complete, such as "rse", to a function that lists its
+// values. typed is the prefix that the user has typed.
 var completedNames = map[string]func(ctx context.Context, api *client.Client, typed string) ([]string, error){
 	"rse":   func(ctx context.Context, api *client.Client, _ string) ([]string, error) { return rsesOf(ctx, api, "") },
 	"scope": func(ctx context.Context, api *client.Client, _ string) ([]string, error) { return api.Scopes(ctx) },

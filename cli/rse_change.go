@@ -68,7 +68,7 @@ func (a *rseAddCmd) Run(ctx context.Context, s *Streams) error {
 	})
 }
 
-// addLocation handles the short form of the command, which gives a path or URL instead of --protocol.
+// addLocation handles the short form of "dapple rse add", which gives a path or URL instead of --protocol.
 func (a *rseAddCmd) addLocation(ctx context.Context, s *Streams) error {
 	if len(a.Protocol) > 0 || a.NonDeterministic || a.Volatile || a.Type != "DISK" {
 		return usageError("a path or URL does not go with --protocol, --type, --non-deterministic or --volatile: "+
@@ -183,7 +183,7 @@ type sizeLimit struct {
 	bytes byteSize
 }
 
-// UnmarshalText reads the argument for kong.
+// UnmarshalText parses a command-line argument of the form NAME=BYTES.
 func (l *sizeLimit) UnmarshalText(text []byte) error {
 	name, bytes, found := strings.Cut(string(text), "=")
 	if !found || name == "" {

@@ -22,9 +22,9 @@ const (
 	slotWait = 5 * time.Second
 )
 
-// newPageSlots returns the limiter for pages that are being built, which hold API responses in memory. longReads is
-// the API's limit on concurrent long-running reads. The limiter admits a quarter as many pages, and one account may
-// have a quarter of those pages.
+// newPageSlots returns the limiter on the number of console pages rendered at once, because each holds API responses
+// in memory. longReads is the API's limit on concurrent long-running reads. The limiter admits a quarter as many
+// pages, and one account may have a quarter of those pages.
 func newPageSlots(longReads int) *slots.Slots { return slots.New(pageLimits(longReads)) }
 
 func pageLimits(longReads int) (perAccount, total int) {

@@ -31,8 +31,8 @@ func (m *Machine) Check(c *command.Command) error {
 		return command.Errorf(command.CodeInvalidValue, "%s: %v", c.Type, err)
 	}
 	if once.Type < uint32(firstCatalogue) || once.Type > math.MaxUint16 {
-		// The idempotency wrapper (command.Once) holds a type that is not a catalogue command. That is safe to
-		// append: every member refuses it when applying the entry, and none halts.
+		// A command.Once wraps another command to make it idempotent, and may wrap only catalogue commands. This one
+		// wraps another type, but is still safe to append to the log: every member refuses it, and none halts.
 		return nil
 	}
 	return m.checkBody(command.Type(once.Type), once.Payload)

@@ -11,7 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// errLocalRecord is returned if one of the machine's own records does not parse.
+// errLocalRecord is returned if a record of the state machine's own bookkeeping, such as the last applied log index
+// or the Raft membership, does not parse.
 var errLocalRecord = errors.New("malformed record of the state machine")
 
 // readLocal reads the position of the last applied log entry and the Raft membership from the store. Both are zero

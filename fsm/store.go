@@ -23,8 +23,9 @@ import (
 // read snapshots.
 const storeFormat = pebble.FormatValueSeparation
 
-// Pebble stalls writes at these limits. They are far above the usual backlog of flushes and
-// compactions, because apply must not stall while a memtable rotates.
+// Tuning of the Pebble store. Pebble stalls writes at memTableCount memtables, or at l0StopAt sorted runs in level
+// 0. Both are far above the usual backlog of flushes and compactions, because applying Raft entries must not stall
+// while a full memtable is flushed.
 const (
 	memTableCount = 8
 	l0CompactAt   = 64 // Pebble compacts level 0 once it has half this many sorted runs (overlapping layers of files)
@@ -37,7 +38,7 @@ const (
 	// compacted. Level 0 itself has one large file per flush: with many small files, random lookups would keep
 	// opening files.
 	baseTableBytes    = 4 << 20
-	blockBytes        = 4 << 10  // a lookup that misses the cache reads and decompresses one block
+	blockBytes        = 4 << 10  // size of a table file's data blocks; a lookup that misses the cache reads and decompresses one
 	indexBlockBytes   = 32 << 10 // size of a table file's index blocks; in a large database, a lookup may have to read one too
 	bloomBitsPerKey   = 10
 	maxCompactionJobs = 4
@@ -88,8 +89,9 @@ func openStore(f *folder, name string, o storeOptions) (*store, error) {
 		L0CompactionThreshold:       l0CompactAt,
 		L0StopWritesThreshold:       l0StopAt,
 		LBaseMaxBytes:               baseBytes,
-		TargetFileSizes:             [...]int64{0: o.memTable, 1: baseTableBytes, 6: 0}, // each further level doubles the file size
-		FlushSplitBytes:             o.memTable,
+		// Target sizes of table files, by Pebble level. For each level left at 0, Pebble doubles the previous size.
+		TargetFileSizes: [...]int64{0: o.memTable, 1: baseTableBytes, 6: 0},
+		FlushSplitBytes: o.memTable,
 		CompactionConcurrencyRange: func() (lower, upper int) {
 			return 1, min(maxCompactionJobs, max(2, runtime.GOMAXPROCS(0)/2))
 		},
@@ -139,8 +141,8 @@ func compressionSettings() pebble.DBCompressionSettings {
 	return pebble.UniformDBCompressionSettings(block.FastestCompression)
 }
 
-// removeLogs removes the write-ahead logs. Pebble creates an empty one at each start, and would replay and
-// flush it at the next, even if the disk is broken.
+// removeLogs removes Pebble's write-ahead log files, which the store does not use. Pebble still creates an empty one
+// at each start. At the next start it would replay that file and flush, and so write even to a broken disk.
 func removeLogs(f *folder, name string, readOnly bool) error {
 	names, err := f.fs.List(f.path(name))
 	if readOnly || errors.Is(err, os.ErrNotExist) {
@@ -212,7 +214,7 @@ type storeHolder struct {
 	mu      sync.RWMutex
 	live    *store
 	closed  bool
-	closing atomic.Bool // set at shutdown, like the field closed, but long scans can read it without the lock
+	closing atomic.Bool // set at shutdown; atomic, so that long scans can check it without a lock and stop early
 	retired sync.WaitGroup
 	errors  []error // errors from closing retired stores; guarded by mu
 }

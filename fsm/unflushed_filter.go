@@ -89,8 +89,8 @@ func (u *unflushedFilter) mayContain(key []byte) bool {
 	return u.newer[p.word]&p.bits == p.bits || u.older[p.word]&p.bits == p.bits
 }
 
-// getFlushed reads a key from the flushed tables, skipping the memtables. Use it only if mayContain is
-// false. The value is valid until the next getFlushed or closeIterator.
+// getFlushed reads a key from Pebble's files on disk, skipping the memtables. Use it only for a key that cannot be
+// in a memtable (mayContain is false). The value is valid until the next getFlushed or closeIterator.
 func (u *unflushedFilter) getFlushed(key []byte) (value []byte, found bool, err error) {
 	if u.disk == nil {
 		if u.disk, err = u.db.NewIter(&pebble.IterOptions{OnlyReadGuaranteedDurable: true}); err != nil {

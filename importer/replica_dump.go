@@ -33,7 +33,8 @@ func parseDumped(text string) (*item, error) {
 		return nil, err
 	}
 	i.file.Adler32, i.file.MD5 = fullAdler32(adler32), md5
-	// Some programs write a dash or a number of their own instead of the creation time.
+	// Ignore a creation time that does not parse: some programs that write dumps put a dash or a number in that
+	// column.
 	if isTime(r.Created) {
 		i.setCreated(r.Created)
 	}

@@ -22,9 +22,10 @@ type run struct {
 	cfg            Config
 	source, target *client.Client
 	copies         bool
-	// self is the account that changes the target.
+	// self is the account as which the migration is logged in at its target.
 	self string
-	// system describes the target's server, and origin the source's.
+	// system describes the server that the migration writes to, such as whether it is Rucio or Dapple. origin
+	// describes the server that it reads from.
 	system targetInfo
 	// zeroPriority says how the source server reads a protocol priority of 0. Depending on the server and its
 	// version, 0 may mean the first choice, or that the operation is disabled.
@@ -39,7 +40,7 @@ type run struct {
 	// created for it.
 	activating sync.Mutex
 	// ended are the expired collections that the source is about to remove. overdue has the expiry times of expired
-	// collections that a locked rule keeps.
+	// collections that stay because they have a locked rule, which cannot be deleted.
 	ended   syncMap[client.DIDName, bool]
 	overdue syncMap[client.DIDName, string]
 	// damaged are files with a bad or unavailable replica at the source.
@@ -111,14 +112,15 @@ func (r *run) compareAll(ctx context.Context) error {
 		}
 		return err
 	}
-	// In a Rucio, add the new rules before removing anything, so that they lock replicas before the old rules
-	// release them to Rucio's reaper.
+	// If the migration's target is Rucio, add the new rules before removing anything. They then lock the replicas
+	// before the old rules release them to the reaper, Rucio's deletion daemon.
 	if r.system.rucio {
 		steps = append(steps, each(rules.compareRules), each(tombstones.compareTombstones),
 			func(ctx context.Context) error { return r.guard.requestPinsForBorrowed(ctx) }, func(ctx context.Context) error { return r.guard.requestPinsForSources(ctx) },
 			remove, func(ctx context.Context) error { return r.guard.addRequestedPins(ctx) })
 	} else {
-		// In a Dapple, do the removals first, so that no new rule locks a file that is about to be detached.
+		// If the migration's target is Dapple, first remove the items that the source no longer has, so that no new
+		// rule locks a file that is about to be detached from its dataset.
 		steps = append(steps, remove, each(rules.compareRules), each(tombstones.compareTombstones))
 	}
 	steps = append(steps, func(ctx context.Context) error { return declarations.compareOutages(ctx, outages) },
@@ -217,7 +219,7 @@ func eachScope(ctx context.Context, scopes []string, step func(context.Context, 
 // ErrSource is wrapped by every error that comes from the source rather than the target.
 var ErrSource = errors.New("source")
 
-// sourceError marks an error as coming from the source. It returns nil for nil, as does targetError.
+// sourceError marks an error as coming from the migration's source server. It returns nil for nil.
 func sourceError(err error) error {
 	if err == nil {
 		return nil

@@ -12,7 +12,8 @@ import (
 type replica struct {
 	// path is "" if the server does not report it.
 	state, path string
-	// detailed is set if the server reports locked and tombstone. Rucio's API does not.
+	// detailed is set if the server reports whether a rule locks the replica (locked), and from when it may be
+	// deleted (its tombstone). Rucio's API reports neither.
 	detailed, locked bool
 	// tombstone is the time from which the replica may be deleted, or "" for never.
 	tombstone string
@@ -43,8 +44,9 @@ func (r replica) staysWithoutRule() bool {
 	return !r.locked && r.tombstone == "" || r.outlives.Equal(never)
 }
 
-// keptUntil returns the time until which the source keeps a stored replica even without a rule: its future tombstone,
-// or else r.outlives. It returns the zero time if there is no such time.
+// keptUntil returns the time until which the source keeps a stored replica even without a rule: its tombstone
+// (earliest deletion time) if that is in the future, or else the time until which Dapple keeps it after its rules
+// end. It returns the zero time if there is no such time.
 func (r replica) keptUntil() time.Time {
 	switch {
 	case !r.isStored():
@@ -129,7 +131,7 @@ func readDetails(ctx context.Context, api *client.Client, files []client.DIDName
 		Replicas   []struct {
 			RSE, State, Path, Tombstone, Returns string
 			Locked, Borrowed                     bool
-			Good                                 *bool // nil if the source is Rucio's database
+			Good                                 *bool // whether the replica counts as a good copy; nil if read from Rucio's database
 		}
 	}
 	all := replicasByFile{}
@@ -149,8 +151,8 @@ func readDetails(ctx context.Context, api *client.Client, files []client.DIDName
 				one.outlives = endOf(d.Returns)
 			}
 			switch {
-			// For a replica that is being deleted, d.Tombstone is the end of a mover's lease, not a real
-			// tombstone.
+			// For a replica that is being deleted, d.Tombstone is the end of the mover's lease on the deletion job,
+			// not the earliest deletion time. Use the tombstone that means "delete at once" instead.
 			case d.State == stateBeingDeleted:
 				one.tombstone = obsoleteTombstone
 			case !d.Locked: // a locked replica is not deleted whatever its tombstone says, so omit the tombstone

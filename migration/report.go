@@ -64,8 +64,9 @@ type Report struct {
 	Counts []Count `json:"counts"`
 	// Users are user names that have no password at the target yet: passwords cannot be copied.
 	Users []string `json:"users_without_login"`
-	// Unplaced counts the files that were not copied because they have no replica. They are still being uploaded, or
-	// exist only inside an archive, or the migration's target is a Rucio server.
+	// Unplaced counts the files that were not copied because they have no replica that can be copied. Such a file is
+	// left out if it is still being uploaded, if it exists only inside an archive, or if the migration's target is a
+	// Rucio server.
 	Unplaced int64 `json:"files_without_replica"`
 	// Seconds is the duration of the run.
 	Seconds float64 `json:"seconds"`
@@ -111,7 +112,8 @@ type tally struct {
 	// compares is set if the run only compares source and target, and copies nothing. Items that the target lacks are
 	// then reported as left out instead of as copied.
 	compares bool
-	// notedOnce has the kind, item and reason of each call of noteInexactOnce.
+	// notedOnce prevents duplicate notes about items that the target cannot store exactly. Its keys are the kind of
+	// item, the item and the reason of each note.
 	notedOnce map[[3]string]bool
 }
 

@@ -173,9 +173,9 @@ func (r *ruleCopier) planFileLocks(ctx context.Context, p rulePair, c *lockChang
 	return targetError(err)
 }
 
-// setLocks sends a rule's lock changes to the target. The rule stays suspended until the last request, so that it
-// chooses no RSEs of its own. If the run ends earlier, the next run sees that the rule's state differs from the
-// source's, and continues.
+// setLocks gives a rule at the migration's target the locks that it has at the source, in several requests. The rule
+// stays suspended until the last one, so that it chooses no RSEs of its own. If the migration is interrupted, its
+// next run sees that the rule's state differs from the source's, and continues.
 func (r *ruleCopier) setLocks(ctx context.Context, p rulePair, c *lockChanges) error {
 	send := func(items []chosenRSEs, state string) error {
 		return r.setOptions(ctx, p.is.ID, ruleUpdate{"locks": append([]chosenRSEs{}, items...), "state": state})
@@ -189,8 +189,8 @@ func (r *ruleCopier) setLocks(ctx context.Context, p rulePair, c *lockChanges) e
 		}
 	}
 	state := p.want.State
-	// INJECT means that the source is about to create the rule's locks and start it. So give the target's rule the
-	// state that follows, REPLICATING.
+	// The rule state INJECT means that the migration's source is about to create the rule's locks and start it. So
+	// give the target's rule the state that follows, REPLICATING.
 	if state == ruleInject {
 		state = ruleReplicating
 	}

@@ -128,16 +128,17 @@ func (r *ruleCopier) findEndedRules(ctx context.Context, scope string) error {
 		if !isExpired(&is.Rule) {
 			r.queueRemoval(rankRule, one)
 		} else if r.guard != nil {
-			// The rule has expired, so Rucio's cleaner daemon removes it on its next run. That may delete stored
-			// files that the migration's source still uses. Queue it like a removal, so that it is checked for such
-			// files.
+			// The migration's target is a Rucio server, whose cleaner daemon will remove this expired rule on its
+			// next run. That may delete stored files that the source still uses. Queue the rule with the migration's
+			// own removals, which are checked for such files.
 			r.queueWithRemovals(rankRule, one)
 		}
 	}
 	return nil
 }
 
-// keepRule stops Rucio's daemons from removing a rule when its own lifetime or that of its DID ends.
+// keepRule clears the lifetimes of a rule and of its DID at the migration's target, a Rucio server, so that Rucio's
+// daemons do not remove the rule.
 func (r *ruleCopier) keepRule(ctx context.Context, is *rule) error {
 	did := is.key().did
 	here, err := r.readMetadata(ctx, r.target, []client.DIDName{did}, false)
@@ -321,12 +322,13 @@ func (r *run) endRule(ctx context.Context, is *client.Rule) error {
 	err := r.suspendExpiry(ctx, keyOf(is).did)
 	if err == nil && is.ChildID != nil {
 		if err = r.setOptions(ctx, is.ID, ruleUpdate{"child_rule_id": nil}); hasClass(err, "InputValidationError") {
-			err = nil // the child rule has been detached in the meantime
+			err = nil // the rule's link to its child rule was already removed, which is the goal
 		}
 	}
 	first := ruleUpdate{"locked": false}
 	// Ending the rule must not delete its replicas at once (purge_replicas) if the migration's source still keeps
-	// them unlocked, as a cache. The same applies if the source is Rucio's API, which does not reveal that.
+	// them unlocked, as a cache. If the source is read through Rucio's API, which does not show whether it keeps
+	// them, assume that it does.
 	if r.guard.keepsCache(is.ID) || r.origin.isRucioAPI() {
 		first["purge_replicas"] = false
 	}

@@ -36,8 +36,8 @@ func (scr *scrubber) listOpenReports(ctx context.Context) (open []client.Declara
 		slices.Reverse(reports)
 		open = append(open, slices.CompactFunc(reports, func(a, b client.Declaration) bool { return a.RSE == b.RSE && a.Scope == b.Scope && a.Name == b.Name })...)
 	}
-	// A node that supports the query's Open filter gives each report a verdict on its replica. An older node does
-	// not filter, so drop the reports without a verdict here.
+	// The query asks only for open damage reports, and the node marks each of those with a verdict, such as
+	// "changed". A node of an older release ignores that filter, so drop the reports without a verdict here.
 	return slices.DeleteFunc(open, func(d client.Declaration) bool { return d.Verdict == "" }), err
 }
 
@@ -48,7 +48,8 @@ func isSuspicion(d client.Declaration) bool {
 	return !isFinding && d.Verdict != client.VerdictChanged
 }
 
-// watchFindings calls declareFindings at intervals until the context ends, or once with Config.Once.
+// watchFindings periodically rechecks the copies that dapple verify has found damaged or missing, and declares the
+// confirmed ones bad. It runs until the context ends, or only once if Config.Once is set.
 func (scr *scrubber) watchFindings(ctx context.Context) {
 	for {
 		if err := scr.declareFindings(ctx); err != nil && ctx.Err() == nil {
@@ -115,8 +116,8 @@ func (scr *scrubber) declareAt(ctx context.Context, rse string, names []client.D
 }
 
 // checkWorking returns an error if a file may look damaged or missing only because its whole storage fails. A
-// storage counts as working if it has a marker file. Without a marker, it must return another file intact, or have
-// the folder of the missing file.
+// storage counts as working if it has a marker file, which shows that the right disk is mounted. Without a marker,
+// it must return another file intact, or have the folder of the missing file.
 func (scr *scrubber) checkWorking(ctx context.Context, f *storedFile, result Result) error {
 	if s := scr.markers.findStorage(f.RSE); s != nil && s.Marker != "" {
 		// The storage has a marker file, whose presence shows that the right disk is mounted. The mover has already

@@ -16,10 +16,10 @@ import (
 
 // cursor is a target's position in the change feed.
 type cursor struct {
-	// Revision is the revision after which the target resumes.
+	// Revision is the revision of the change feed after which delivery to the notification target resumes.
 	Revision uint64 `json:"revision"`
-	// Late holds messages from before the cursor's revision that the target has deferred, and that must still be
-	// sent.
+	// Late holds messages from before the cursor's revision that must still be sent, because the notification target
+	// has asked to get them again later.
 	Late []Message `json:"late,omitempty"`
 }
 
@@ -33,7 +33,8 @@ type cursors struct {
 	of map[string]cursor
 }
 
-// openCursors locks and reads the state file. A missing file has no cursors.
+// openCursors locks and reads the file that stores each notification target's position in the change feed. A missing
+// file counts as empty.
 func openCursors(path string) (*cursors, error) {
 	lock, err := os.OpenFile(path+".lock", os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {

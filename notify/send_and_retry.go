@@ -25,10 +25,11 @@ const (
 	// cursorInterval is the interval at which the sender saves its position in the change feed while there is
 	// nothing to send.
 	cursorInterval = 10 * time.Second
-	// maxSuspects is the number of consecutive messages that a target may refuse before the sender tests it with other
-	// messages. If it refuses those too, the target counts as failing.
+	// maxSuspects is the number of consecutive messages that a notification target, such as a webhook, may refuse
+	// before the sender tries later messages from the queue. If it refuses those too, the fault is taken to be the
+	// target's and not the messages'.
 	maxSuspects = 20
-	// lateInterval is the retry interval for messages that the target has deferred.
+	// lateInterval is the retry interval for messages that the notification target has asked to get again later.
 	lateInterval = 15 * time.Minute
 	// lateTime is the maximum age of a message that the target has deferred (asked to have sent again later), and
 	// maxLate the maximum number of them. A message beyond either limit counts as refused.
@@ -49,17 +50,18 @@ type sender struct {
 
 	items   <-chan item
 	pending []Message
-	// settled is the revision of the change feed up to which all messages have arrived on the channel items.
+	// settled is the revision of the change feed up to which the sender has received all messages for its target.
+	// They may not have been delivered yet.
 	settled  uint64
-	late     []Message // the messages that the target has deferred
+	late     []Message // the messages that the target has asked to get again later
 	lateAt   time.Time // when the deferred messages were last tried
 	kept     uint64    // the position in the change feed that was last saved to the state file
 	keptAt   time.Time
 	pauses   *backoff.ExponentialBackOff
 	pause    time.Duration // the delay before the next attempt after a failure
 	failures int           // the number of consecutive failed attempts
-	// keptBack is the latest error with which the target has asked to get a message again later. Each retry of
-	// those messages clears it.
+	// keptBack is the latest error with which the notification target has deferred a message (asked to get it again
+	// later). It is cleared whenever the deferred messages are retried.
 	keptBack error
 
 	sent, refused, failed atomic.Int64
@@ -73,7 +75,8 @@ func newSender(target Target, kept *cursors, logger *slog.Logger, once bool) *se
 	return &sender{target: target, cursors: kept, logger: logger, once: once, pauses: newBackoff()}
 }
 
-// deliverAll delivers messages until items is closed and none is pending, or the context ends.
+// deliverAll delivers the messages from items to the target until items is closed and no message is pending, or the
+// context ends.
 func (s *sender) deliverAll(ctx context.Context, items <-chan item, start cursor) error {
 	defer s.target.Close()
 	s.items, s.settled, s.late, s.kept, s.keptAt = items, start.Revision, start.Late, start.Revision, time.Now()
@@ -240,7 +243,7 @@ func (s *sender) probeTarget(ctx context.Context, rest []Message) (left []Messag
 	return rest, false
 }
 
-// sendLate retries the deferred messages, at most once per lateInterval.
+// sendLate retries the messages that the target has asked to get again later, at most once per lateInterval.
 func (s *sender) sendLate(ctx context.Context) {
 	if len(s.late) == 0 || s.pause > 0 || time.Since(s.lateAt) < lateInterval {
 		return

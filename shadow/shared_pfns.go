@@ -37,7 +37,8 @@ func alignShared(rucio, dapple any) (found bool) {
 	return found
 }
 
-// keepAt removes a PFN from all RSEs except only, if that RSE has it. It reports whether it removed any.
+// keepAt edits rses, a map from RSE names to lists of PFNs. If the RSE named by the parameter only lists pfn, keepAt
+// removes pfn from all other RSEs. It reports whether it removed any.
 func keepAt(rses map[string]any, pfn, only string) (changed bool) {
 	if !slices.Contains(asList(rses[only]), any(pfn)) {
 		return false

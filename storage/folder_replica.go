@@ -190,9 +190,9 @@ func (r *folderReplica) removeFile(ctx context.Context) error {
 	return folder.Remove(path.Base(r.name))
 }
 
-// Confirm checks again that an error from an earlier access to the file, shown, is true of the file itself, and
-// returns nil if so. For ErrMissing, the file's folder must exist, which rules out an unmounted disk, and the name
-// must still be absent. It accepts all other errors without a check.
+// Confirm rechecks shown, the error of an earlier access to the file. It returns nil if the fault lies with the file
+// itself and not with its storage. For ErrMissing, the file's folder must exist, which rules out an unmounted disk,
+// and the name must still be absent. It accepts all other errors without a check.
 func (r *folderReplica) Confirm(_ context.Context, shown error) error {
 	if !errors.Is(shown, ErrMissing) {
 		return nil

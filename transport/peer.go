@@ -12,7 +12,7 @@ import (
 type Peer struct {
 	// Name is the server id that the peer claims; earlier versions claim only their node name.
 	Name string
-	// SameCluster reports whether the peer named this node's cluster.
+	// SameCluster reports whether the cluster id that the peer sent in the handshake is that of this node's cluster.
 	SameCluster bool
 
 	// keyed is set if the peer has proved that it has the cluster key, a shared secret. Nodes of earlier releases
@@ -27,7 +27,7 @@ func (p Peer) Is(serverID string) bool {
 	return p.Name == serverID || !p.keyed && p.Name == nodeOf(serverID)
 }
 
-// nodeOf returns the node name of a server id.
+// nodeOf returns the node name in a Raft server id, which is the part before the "@".
 func nodeOf(serverID string) string {
 	name, _, _ := strings.Cut(serverID, "@")
 	return name

@@ -15,7 +15,7 @@ type Decimal struct {
 	point int64
 }
 
-// maxExponent bounds exponents, so that the position of the point cannot overflow.
+// maxExponent bounds exponents, so that the computed position of the decimal point cannot overflow an int64.
 const maxExponent = 1_000_000_000
 
 // ParseDecimal parses a decimal number with an optional fraction and exponent, or returns false.
@@ -60,7 +60,8 @@ func (d Decimal) Compare(o Decimal) int {
 	if c := cmp.Compare(d.sign(), o.sign()); c != 0 || d.digits == "" {
 		return c
 	}
-	// Without trailing zeros, digits with the same position of the point compare as texts.
+	// Compare the positions of the decimal points first. If they are equal, comparing the digits as strings gives
+	// the numeric order, because the digits have no leading or trailing zeros.
 	return d.sign() * cmp.Or(cmp.Compare(d.point, o.point), strings.Compare(d.digits, o.digits))
 }
 

@@ -20,8 +20,8 @@ const (
 	headStart int64 = 30 * 1_000_000
 )
 
-// suitsMover reports whether the mover can make a copy, and the copy is not reserved for a mover with local
-// access (see headStart).
+// suitsMover reports whether the mover can make a copy, and is allowed to now. For a short time (headStart), a copy
+// is reserved for movers that have its source or destination in a local folder.
 func (l *copyLease) suitsMover(element *rse.RSE, file kv.Ref, job *command.Job) (bool, error) {
 	if !l.mover.Says && !l.level10 {
 		return true, nil

@@ -65,13 +65,14 @@ func AddTrash(tx changes.Tx, at kv.Stamp, c *command.AddTrash) ([]byte, error) {
 			return nil, err
 		}
 	}
-	// A quarantined file goes to the trash even if the RSE has its trash disabled, because a client may
-	// register the file at any moment.
+	// If the RSE's trash is disabled, a deleted replica normally gets no trash entry. A quarantined file (a stored
+	// file that is not a replica, named by c.Path) always gets one, because a client may register it as a replica at
+	// any moment.
 	if element.TrashDays() == 0 && c.Path == "" && !kept {
 		return nil, nil
 	}
-	// The file would be deleted at once, but has no other good copy. That alone keeps it in the trash, so the entry
-	// needs no retention time.
+	// The file is due for immediate deletion, but is still needed and has no other good copy. Such a file is not
+	// purged from the trash whatever its retention time, so the entry needs none.
 	if kept {
 		e.Keep = 0
 	}
@@ -143,8 +144,8 @@ func describeReplica(v kv.View, e *trash.Entry, element *rse.RSE, c *command.Add
 	return trash.TakeSnapshot(v, ref, d, i)
 }
 
-// trashParent returns the folder in which the trash folder for a file lies, or "" for the RSE's prefix. A mover that
-// can access only a folder below that prefix uses a trash inside that folder.
+// trashParent returns the parent of the trash folder to which a mover moves a deleted file. Normally that is the
+// RSE's root folder (its prefix), returned as "". If the mover can access only a subfolder, it is that subfolder.
 func trashParent(e *trash.Entry, element *rse.RSE, mover *transfer.Mover) string {
 	rest, folder := strings.TrimLeft(e.Path, "/"), ""
 	for i := range element.Protocols {

@@ -69,10 +69,11 @@ const (
 	// TableRSEDistance holds the distances between RSEs.
 	// Layout: source id(4) destination id(4) -> distance record.
 	TableRSEDistance byte = 0x24
-	// TableRSEUsage holds the usage reports about RSEs. The last report of a source is the current one.
+	// TableRSEUsage holds the usage reports about RSEs. Each report names its source, such as "storage", and the
+	// last report of a source is the current one.
 	// Layout: id(4) source 0 revision(8) -> usage record.
 	TableRSEUsage byte = 0x25
-	// TableRSELimit holds the named limits of RSEs.
+	// TableRSELimit holds the limits that operators set on RSEs, each a name with a number of bytes.
 	// Layout: id(4) name -> value.
 	TableRSELimit byte = 0x26
 	// TableRSESpace holds each storage's latest report of its free space, since feature level 9.
@@ -179,8 +180,8 @@ const (
 	// TableLostChild lists the lost files that each dataset lacks, since feature level 11.
 	// Layout: dataset: scope id(4) name 0, file: scope id(4) name -> time(8) at which the file left.
 	TableLostChild byte = 0x4a
-	// TableBadSince indexes files without a good copy by the time at which they lost their last one, since feature
-	// level 9.
+	// TableBadSince indexes files without a good copy by the time at which they lost their last one. The table
+	// exists since feature level 9.
 	// Layout: time(8) scope id(4) name -> nothing.
 	TableBadSince byte = 0x47
 
@@ -211,13 +212,14 @@ const (
 	// not match its rules yet.
 	// Layout: scope id(4) name -> record.
 	TableUnsettled byte = 0x66
-	// TableRuleHistory holds a snapshot of each rule from when it was applied and when it ended, since feature level 8.
+	// TableRuleHistory holds snapshots of rules: one from when a rule was applied to its files, and one from when it
+	// ended. The table exists since feature level 8.
 	// Layout: scope id(4) name 0 time(8) rule number(8) -> snapshot.
 	TableRuleHistory byte = 0x67
 
 	// TableTurn schedules the queued updates of locks (TableUnsettled) round-robin by account and rule, since
-	// feature level 9. It has a key for each queued DID and each rule that waits for it. Both numbers are 0 if no
-	// rule waits.
+	// feature level 9. It has a key for each queued DID and each rule that waits for it. The account id and the rule
+	// number are 0 if no rule waits.
 	// Layout: account id(4) rule number(8) scope id(4) name -> nothing.
 	TableTurn byte = 0x6c
 
@@ -229,9 +231,9 @@ const (
 	// TableWaitingRule indexes the rules that wait for approval by account, since feature level 10.
 	// Layout: account id(4) rule number(8) -> nothing.
 	TableWaitingRule byte = 0xb6
-	// TableComparing stores the progress of matching a collection against the subscriptions, if that takes several
-	// commands, since feature level 10.
-	// Layout: key of TableUnmatched or TableEdited -> the next subscription.
+	// TableComparing stores the progress of matching a new or edited collection against the subscriptions' filters,
+	// if that takes several commands. The table exists since feature level 10.
+	// Layout: the collection's key in its queue (TableUnmatched or TableEdited) -> the next subscription to match.
 	TableComparing byte = 0xb7
 
 	// TableTransfer holds the transfer requests: copies that a rule waits for, or that a mover may still write.
@@ -297,8 +299,8 @@ const (
 	// TableTrashPath indexes trash entries by the original path of their file.
 	// Layout: rse id(4) normalized path 0 entry id(8) -> nothing.
 	TableTrashPath byte = 0xa6
-	// TableTrashAccount indexes trash entries by the accounts that owned ('o') and deleted ('d') the file,
-	// since feature level 11.
+	// TableTrashAccount indexes trash entries by the accounts that owned ('o') and deleted ('d') the file. The key's
+	// first field holds that letter. The table exists since feature level 11.
 	// Layout: letter(1) account id(4) entry id(8) -> nothing.
 	TableTrashAccount byte = 0xc9
 
@@ -318,12 +320,12 @@ const (
 	// TableRSEHistory holds the history of each RSE's counters, since feature level 9.
 	// Layout: rse id(4) -> samples.
 	TableRSEHistory byte = 0x74
-	// TableTraffic holds how much movers have copied between two RSEs, since feature level 9.
+	// TableTraffic holds how much movers have copied between two RSEs. The table exists since feature level 9.
 	// Layout: source rse id(4) destination rse id(4) -> totals by week.
 	TableTraffic byte = 0x75
 
-	// TableClaimed lists the replicas that an untrusted account registered and no trusted account has
-	// confirmed, since feature level 10.
+	// TableClaimed lists the replicas that an untrusted account registered and no trusted account has confirmed. The
+	// table exists since feature level 10.
 	// Layout: rse id(4) scope id(4) name -> nothing.
 	TableClaimed byte = 0xa8
 	// TableClaims counts the unlocked and unverified bytes that each unprivileged account has registered at an

@@ -13,7 +13,7 @@ type Completeness struct {
 	Files, Missing uint64
 	// Suspect counts the Files whose best copy is suspected of damage, or was modified on the storage.
 	// SuspectReplicas counts the available replicas with either problem, or at an RSE that is closed for reading or
-	// seems unmounted. It omits those that only an untrusted account has registered.
+	// seems unmounted. It omits replicas that only an untrusted account has registered.
 	Suspect, SuspectReplicas uint64
 	// CompleteAt is the number of RSEs that have a good copy of each of the Files.
 	CompleteAt uint64
@@ -83,8 +83,8 @@ func (c *missingCount) addCollection(ref kv.Ref) (err error) {
 	return err
 }
 
-// addLostFiles counts the files that were detached from a dataset because they are lost. If the count has already
-// visited as many attachments as it may, addLostFiles counts only the first such file.
+// addLostFiles counts the files that were detached from a dataset because they are lost. Each counts against the
+// limit on parent-child attachments to visit. If that limit is already reached, only the first is counted.
 func (c *missingCount) addLostFiles(dataset kv.Ref) error {
 	return did.ScanLostChildren(c.v, dataset, func(file kv.Ref, d *did.DID) (more bool, err error) {
 		// The scan also yields files whose content is being replaced. Skip those: they are still attached to the

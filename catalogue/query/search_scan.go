@@ -12,9 +12,9 @@ import (
 // which the caller can abort the search.
 const searchCheckInterval = 1024
 
-// scanCandidates visits the DIDs of a scope that may match, in order, skipping hidden ones. It filters by type
-// and name before it decodes a record. A search for collections reads no files, and a search for an indexed
-// value reads only the DIDs in the index.
+// scanCandidates visits the DIDs of a scope that may match the search, in order. It skips hidden collections, which
+// are being removed or restored. It filters by type and name before it decodes a record. A search for collections
+// reads no files, and a search for an indexed value reads only the DIDs in the index.
 func (s *Search) scanCandidates(v kv.View, scope uint32, proceed func() error, visit func(ref kv.Ref, d *did.DID) (more bool, err error)) error {
 	d, read := &did.DID{}, 0
 	// next counts one DID, and reports whether the scan continues. Every searchCheckInterval DIDs, it calls

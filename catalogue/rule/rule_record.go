@@ -40,8 +40,8 @@ type Rule struct {
 	// Surplus is set, since feature level 11, if an admin has made the rule lock more replicas of a file or
 	// dataset than the number of copies that the rule asks for.
 	Surplus bool
-	// Lacks is the size in bytes of the smallest file or dataset that the rule could not lock for lack of quota,
-	// or 0. It applies to a rule that has stopped locking files until its next retry (Halted).
+	// Lacks is the size in bytes of the smallest file or dataset that the rule could not lock for lack of quota, or
+	// 0. It is meaningful only while the rule is stuck and locks no more files until its next retry (Halted).
 	Lacks uint64
 	// Tasks holds the operations, such as a retry, that are pending for all of the rule's locks.
 	Tasks Tasks

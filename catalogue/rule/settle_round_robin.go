@@ -8,9 +8,9 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// A turn is the share of a command's budget that goes to one rule. turnsPerStep is the number of turns into which a
-// CarryOutRules command divides its budget. Unused budget goes to further turns. With more turns, a command reads more
-// records for the same number of files.
+// turnsPerStep is the number of equal shares (turns) into which a CarryOutRules command divides its budget, the work
+// that it may spend on updating locks. Each turn serves one rule. Unused budget goes to further turns. With more
+// turns, a command reads more records for the same number of files.
 const turnsPerStep = 4
 
 // noRule stands in for a rule number in the queue of DIDs whose locks need updating (kv.TableUnsettled), if no rule
@@ -146,7 +146,8 @@ func nextKeyWrapping(v kv.View, prefix, from []byte) (first []byte, err error) {
 	return nil, nil
 }
 
-// takeTurn processes the queued lock updates that one rule waits for, until none is left or the budget is spent.
+// takeTurn processes the queued lock updates that one rule waits for, until none is left or the rule has used its
+// share of the command's work limit.
 func (s *settler) takeTurn(t turn) error {
 	prefix := t.prefix()
 	var from []byte
@@ -168,7 +169,9 @@ func (s *settler) takeTurn(t turn) error {
 		if err != nil {
 			return err
 		}
-		if !found { // the lock update is no longer queued; a change of the rule's account left this key behind
+		// Delete a stale key of the round-robin schedule, whose lock update is no longer queued. Keys contain the
+		// rule's account, so one stays behind if the rule moves to another account.
+		if !found {
 			s.tx.Delete(key)
 			continue
 		}

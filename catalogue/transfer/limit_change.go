@@ -13,14 +13,16 @@ import (
 )
 
 const (
-	// maxLimits is the maximum number of transfer limits. Each is compared with each RSE to which a mover copies.
+	// maxLimits is the maximum number of transfer limits. More limits slow down the leasing of copy jobs, which
+	// checks every limit against each destination RSE.
 	maxLimits = 1000
 	// maxSpeed is the highest speed that a transfer limit may set, in bytes per second. The cap prevents integer
 	// overflow when transfer times are computed from the speed.
 	maxSpeed = 1_000_000_000_000
 )
 
-// SetLimit executes command.SetTransferLimit. A new limit that names neither copies nor a speed allows no copies, as in Rucio.
+// SetLimit executes command.SetTransferLimit. A new transfer limit that sets neither a number of concurrent copies
+// nor a speed blocks all copies that it applies to, as in Rucio.
 func SetLimit(tx changes.Tx, at kv.Stamp, c *command.SetTransferLimit) ([]byte, error) {
 	key, err := authorizeLimitKey(tx, at, account.ActionSetTransferLimit, c)
 	if err != nil {

@@ -79,7 +79,8 @@ func (m *Mover) PlaceKey(rse uint32) []byte {
 func Movers(v kv.View) (all []*Mover, err error) {
 	low := []byte{kv.TableMover}
 	err = v.Scan(low, kv.PrefixEnd(low), func(key, value []byte) (bool, error) {
-		if len(key) != moverKeySize { // skip the longer keys, which store a mover's position in an RSE's transfer queues
+		// The table also has longer keys, which store a mover's position in an RSE's transfer queues. Skip those.
+		if len(key) != moverKeySize {
 			return true, nil
 		}
 		m, err := ParseMover(value)
@@ -89,7 +90,8 @@ func Movers(v kv.View) (all []*Mover, err error) {
 	return all, err
 }
 
-// Remember records that the mover has asked for copies at the log time now, since feature level 9.
+// Remember records in the catalogue that the mover has asked for copy jobs at the log time now. It does nothing
+// below feature level 9.
 func (m *Mover) Remember(tx changes.Tx, now int64) error {
 	if reached, err := kv.Reached(tx, kv.Level9); err != nil || !reached {
 		return err
@@ -116,8 +118,8 @@ func (m *Mover) Remember(tx changes.Tx, now int64) error {
 	return nil
 }
 
-// evictOldestMover makes space for a new record if there are maxMovers, by deleting the mover that asked
-// longest ago. It returns false if all movers are active.
+// evictOldestMover makes space for a new mover record if the catalogue has the maximum number of them. It deletes
+// the record of the mover that asked for copy jobs longest ago. It returns false if all movers have asked recently.
 func evictOldestMover(tx changes.Tx, now int64) (room bool, err error) {
 	all, err := Movers(tx)
 	if err != nil || len(all) < maxMovers {

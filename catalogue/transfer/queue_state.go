@@ -8,7 +8,8 @@ type QueueState struct {
 	// ReadySince is the time since which the longest-waiting transfer to the RSE has been ready for a mover to
 	// take, as a Raft log timestamp in microseconds. It is 0 if no transfer waits for a mover.
 	ReadySince int64
-	// Copied and Failures are the totals of all successful and failed attempts since feature level 9.
+	// Copied and Failures are the totals of the successful and of the failed attempts to copy a file to the RSE.
+	// Counting starts when the cluster reaches feature level 9.
 	Copied, Failures Totals
 }
 
@@ -45,8 +46,9 @@ func LoadQueueState(v kv.View, rse uint32, now int64) (s QueueState, err error) 
 	return s, err
 }
 
-// firstExpiredLease returns the time at which the oldest unreported lease at an RSE expired, or 0. It examines
-// only the first expired leases, because there may be many if no mover has asked for work since.
+// firstExpiredLease returns the time at which the oldest lease on a copy to an RSE expired without a report from its
+// mover, or 0. It examines only the first expired leases, because there may be many if no mover has asked for work
+// since.
 func firstExpiredLease(v kv.View, rse uint32, now int64) (first int64, err error) {
 	looks := 1000
 	err = v.Scan([]byte{kv.TableCopyLease}, kv.TimeKey(kv.TableCopyLease, now+1), func(key, _ []byte) (bool, error) {

@@ -15,7 +15,7 @@ type Tx struct {
 	// time. The events are stored when the feed is read, or when the next command emits an event.
 	changes changes.Log
 	running kv.Stamp
-	before  uint64 // size of the feed in bytes before the current command
+	before  uint64 // size of the change feed in bytes before the current command
 	through uint64 // revision of the last event that was deleted from the start of the change feed
 }
 
@@ -85,7 +85,7 @@ func (t *Tx) Trim(through uint64) {
 	t.flushEvents()
 }
 
-// flushEvents stores the events of the running command and returns the size of the feed.
+// flushEvents stores the events of the running command and returns the size of the change feed in bytes.
 func (t *Tx) flushEvents() uint64 {
 	key, value := t.changes.Record(t.running, t.running.Revision, t.before)
 	if key == nil {

@@ -35,7 +35,8 @@ func (c *Core) Listen(methods map[byte]transport.Method, isMember func(transport
 	return err
 }
 
-// OpenFolder opens the log and reads the node's own files. In a new folder, it creates them.
+// OpenFolder opens the Raft log in the data folder, and reads the node's own files there, such as its identity. In a
+// new folder, it creates them.
 func (c *Core) OpenFolder() (err error) {
 	// Opening the store locks it, so a second process on the same folder fails here.
 	if err = c.openStore(); err != nil {

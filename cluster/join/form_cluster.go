@@ -185,7 +185,8 @@ func (j *Joiner) Genesis(id transport.ClusterID) (*command.Genesis, error) {
 // collectPledges asks the other nodes concurrently to let only this node form the cluster, and returns how many
 // have promised that.
 func (j *Joiner) collectPledges(others map[string]helloMessage) int {
-	// Time out early, so that the other nodes' pledges do not expire while this node waits for one that does not respond.
+	// A pledge, a node's promise to let only this node form the cluster, expires after PledgeTime. Time out well
+	// before that, so that granted pledges do not expire while this node waits for one that does not respond.
 	ctx, cancel := context.WithTimeout(j.Ctx, j.Config.PledgeTime*2/5)
 	defer cancel()
 	var granted atomic.Int64
@@ -240,7 +241,8 @@ func (j *Joiner) HandleHello(ctx context.Context, body []byte) (command.Code, []
 	return core.Answer(j.ownHello())
 }
 
-// HandlePledge grants or refuses a pledge to a candidate that wants to form the cluster.
+// HandlePledge responds to a node that wants to form a new cluster. It grants or refuses a pledge: a promise to let
+// no other node form the cluster for a while.
 func (j *Joiner) HandlePledge(ctx context.Context, body []byte) (command.Code, []byte) {
 	var q pledgeMessage
 	if err := json.Unmarshal(body, &q); err != nil || q.Candidate == "" {
@@ -274,5 +276,5 @@ type pledgeMessage struct {
 	Candidate string `json:"candidate"`
 	Granted   bool   `json:"granted,omitempty"`
 	To        string `json:"to,omitempty"` // the candidate that the responding node has promised to let form the cluster
-	By        string `json:"by,omitempty"` // the server that responds; earlier versions do not send it
+	By        string `json:"by,omitempty"` // server id of the responding node; earlier releases of Dapple omit it
 }

@@ -21,11 +21,11 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
-// StateMachine is the state machine as this package uses it. No Raft runs on it.
+// StateMachine is the catalogue's state machine, as recovery uses it. Raft is not running during a recovery.
 type StateMachine interface {
 	raft.FSM
-	// Snapshots returns the state machine's Raft snapshot store. Its snapshot marks the log position up to which
-	// the state is on disk, and so needs no replay of the log.
+	// Snapshots returns the state machine's Raft snapshot store. The store's snapshot marks the log position up to
+	// which the state is on disk. Entries up to there need not be replayed.
 	Snapshots() raft.SnapshotStore
 	// Position is the last entry whose effect is in the state.
 	Position() (index, term uint64)
@@ -77,7 +77,8 @@ func foundCluster(ctx context.Context, dir string, m StateMachine, next nodefile
 	if err := store.DeleteRange(last.Index+1, math.MaxUint64); err != nil {
 		return "", err
 	}
-	// Damage to the log is harmless here, because it is in an entry that the state has already applied.
+	// Drop the log entries that an installed snapshot has replaced. Ignore an error about a damaged entry, because
+	// the state machine has already applied that entry.
 	if err := store.DropReplaced(m.Position()); err != nil && !errors.Is(err, halt.ErrLogDamaged) {
 		return "", err
 	}
@@ -109,7 +110,8 @@ func recoverRaft(store *raftlog.Store, m StateMachine, serverID string) error {
 	_, transport := raft.NewInmemTransport(address)
 	servers := []raft.Server{{ID: config.LocalID, Address: address, Suffrage: raft.Voter}}
 	err := raft.RecoverCluster(config, m, store, store, m.Snapshots(), transport, raft.Configuration{Servers: servers})
-	if failed := m.Err(); failed != nil { // RecoverCluster ignores the results of Apply
+	// raft.RecoverCluster replays the log but ignores failures of the state machine, so check for one here.
+	if failed := m.Err(); failed != nil {
 		return failed
 	}
 	if err != nil {

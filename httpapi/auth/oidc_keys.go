@@ -26,9 +26,9 @@ const (
 )
 
 // issuerTransport is an http.RoundTripper that fetches an OIDC issuer's configuration and keys. If requests exceed
-// the rate limit or the issuer fails, it returns the last good response from its cache. Keys must never be used
-// once they are older than keysStale, and the caller caches each response for another keysFresh. So the returned
-// response is at most keysStale minus keysFresh old.
+// the rate limit or the issuer fails, it returns the last good response from its cache. Keys have a maximum age
+// (keysStale), and the caller keeps each response for a further period (keysFresh). So the age of a returned
+// response is at most the difference of the two.
 type issuerTransport struct {
 	base    http.RoundTripper
 	refused func() // counts a request that the rate limit suppressed

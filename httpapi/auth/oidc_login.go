@@ -28,7 +28,8 @@ type oidcLogin struct {
 	Issuer string `json:"i"` // configured name of the OIDC issuer at which the user logs in
 	// Account is the account that the client asked for, or "" for the identity's default.
 	Account string `json:"a,omitempty"`
-	// Poll is the key under which the result is stored for a polling client, or nil.
+	// Poll is the random key under which the completed login is stored until the client fetches its token. It is nil
+	// unless the client polls for that token while the user logs in with a browser.
 	Poll []byte `json:"p,omitempty"`
 	// From is the network address of the polling client that began the login.
 	From string `json:"f,omitempty"`
@@ -56,7 +57,7 @@ const (
 // loginTime is the time limit for each stage of a login. Rucio's client polls for three minutes.
 const loginTime = 5 * time.Minute
 
-// sealLogin encrypts a login for the nodes of this cluster.
+// sealLogin encrypts the state of an OIDC login in progress, so that only nodes of this cluster can read it.
 func (s *Service) sealLogin(now stage, login oidcLogin) (string, error) {
 	keys, err := s.signingKeys()
 	if err != nil {
@@ -98,7 +99,7 @@ func (s *Service) unsealLogin(now stage, text string) (login oidcLogin, err erro
 	return login, errCannotAuthenticate("this login is not valid, or took longer than %.0f minutes; begin again", loginTime.Minutes())
 }
 
-// signingKeys returns the keys of the cluster, of which there is at least one.
+// signingKeys returns the keys with which the cluster signs tokens. There is at least one.
 func (s *Service) signingKeys() ([]account.SigningKey, error) {
 	v, err := s.node.Reader().View()
 	if err != nil {
@@ -200,8 +201,8 @@ func (s *Service) redirectOIDC(req *edge.Request) {
 		req.Header("Location", target)
 		req.WriteText(http.StatusSeeOther, "")
 	default:
-		// Ask for confirmation: the polling program gets a token for any user who opens this URL, and an
-		// attacker can send the URL to a victim.
+		// Ask the user to confirm the login. The program that began it polls for the token of any user who opens
+		// this URL and logs in, so an attacker could begin a login and send the URL to a victim.
 		writeLoginPage(req, http.StatusOK, &loginPage{
 			Title: "Log in a program?",
 			Text: "A program at " + login.From + " asks to act as you. If you have not started it yourself just now, close this page: " +

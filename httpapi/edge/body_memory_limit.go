@@ -63,9 +63,10 @@ type heldBody struct {
 	shared  int64    // bytes counted against the client's limits on memory for request bodies
 	shares  []string // the account and source address whose memory limits the body counts against
 
-	turns    int       // units held of the semaphore that limits the account's concurrent writes
-	freeTurn func()    // releases this request's share of the account's limit on concurrent writes
-	deadline time.Time // when a throttled write stops waiting and is refused; zero until it first waits
+	turns    int    // units held of the semaphore that limits the account's concurrent writes
+	freeTurn func() // releases this request's share of the account's limit on concurrent writes
+	// deadline is when a write that waits for its account's rate limit is refused. It is zero until the first wait.
+	deadline time.Time
 }
 
 // growBody copies body into a buffer of the given capacity. It fails if the additional bytes exceed the node's or
@@ -93,9 +94,9 @@ func (req *Request) chargeBodyBytes(more int64) error {
 	return req.chargeBodyShares(held.bytes - firstBuffer)
 }
 
-// chargeBodyShares raises the bytes that the body counts against the per-client memory limits to size. It returns
-// a LimitError if that exceeds a limit. Callers leave the first firstBuffer bytes out of size, because most bodies
-// are small and cost no more memory than their connection.
+// chargeBodyShares raises the bytes that the body counts against the per-client memory limits to size. It returns a
+// LimitError if that exceeds a limit. Callers leave the body's initial buffer (firstBuffer bytes) out of size,
+// because most bodies are small and cost no more memory than their connection.
 func (req *Request) chargeBodyShares(size int64) error {
 	held := &req.body
 	if size <= held.shared {
@@ -153,7 +154,8 @@ type countedBody struct {
 	req *Request
 }
 
-// formCopies is the number of copies of a form in memory: as received, decoded, and in the request to the API.
+// formCopies is the factor by which an HTML form posted to the web console counts against the limits on body memory.
+// The form is in memory three times: as received, decoded, and in the request to the API.
 const formCopies = 3
 
 func (b *countedBody) Read(p []byte) (int, error) {

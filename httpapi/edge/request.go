@@ -44,13 +44,13 @@ type Request struct {
 	// digest is the SHA-256 of the body. It is nil unless the request has an idempotency key or asks for a page of a list.
 	digest []byte
 	id     string // the request's id in responses and logs; read it with ID
-	// headerValues is the shared backing array for the values of response headers that Tell sets. It saves one
-	// allocation per header.
+	// headerValues is the shared backing array for the values of response headers that are set with the method Tell.
+	// It saves one allocation per header.
 	headerValues []string
 	headerArray  [8]string
 	// proposals counts the Raft commands that this request has proposed, so that each gets its own idempotency key.
 	proposals int
-	// committed is set once a command of the request is in the log.
+	// committed is set once a command that this request proposed is in the Raft log.
 	committed bool
 }
 
@@ -93,7 +93,7 @@ func (req *Request) Logger() *slog.Logger { return req.Node.log }
 // HeaderIndex is the response header with the log index that the response reflects.
 const HeaderIndex = "X-Dapple-Index"
 
-// SetIndex sets the response header HeaderIndex.
+// SetIndex sets the response header X-Dapple-Index to the Raft log index that the response reflects.
 func (req *Request) SetIndex(index uint64) { req.Tell(HeaderIndex, strconv.FormatUint(index, 10)) }
 
 // Tell sets a response header whose name is already canonical. It is faster than Header, which

@@ -60,8 +60,8 @@ func ReadDeleteReplicas(fields Object, limit int) (command.Type, proto.Message, 
 	return PathScopes(nil).ReadDeleteReplicas(fields, limit)
 }
 
-// ReadDeleteReplicas builds the command that deletes at most limit replicas at an RSE. Unlike the function of the
-// same name, it accepts names without a letter or digit in scopes whose names are paths.
+// ReadDeleteReplicas builds the command that deletes at most limit replicas at an RSE. A DID name normally needs a
+// letter or digit. This method waives that in the scopes that p selects, whose DIDs are named by file paths.
 func (p PathScopes) ReadDeleteReplicas(fields Object, limit int) (command.Type, proto.Message, error) {
 	rse, raw, err := filesAtRSE(fields)
 	if err != nil {
@@ -116,8 +116,9 @@ func ReadNewFiles(raw json.RawMessage, limit int) ([]*command.NewFile, error) {
 	return files, err
 }
 
-// ReadStateChanges reads the files of a state change, and the version that each replica must have. The versions
-// are nil if no file has if_version.
+// ReadStateChanges reads the files of a request that changes replica states. It also returns each file's if_version:
+// the version that its replica must still have for the change to apply. The versions are nil if no file has
+// if_version.
 func ReadStateChanges(raw json.RawMessage, limit int) ([]*command.ReplicaChange, []uint64, error) {
 	var (
 		files    []*command.ReplicaChange
@@ -137,13 +138,14 @@ func ReadStateChanges(raw json.RawMessage, limit int) ([]*command.ReplicaChange,
 	return files, versions, err
 }
 
-// ReadDeletions reads the files of a deletion, and the version that each replica must have. The versions are
-// nil if no file has if_version.
+// ReadDeletions reads the files of a request that deletes replicas. It also returns each file's if_version: the
+// version that its replica must still have to be deleted. The versions are nil if no file has if_version.
 func ReadDeletions(raw json.RawMessage, limit int) ([]*command.ReplicaName, []uint64, error) {
 	return PathScopes(nil).readDeletions(raw, limit)
 }
 
-// PathScopes reports whether the names of a scope are paths. Such a name needs no letter or digit.
+// PathScopes reports whether the DIDs in a scope are named by file paths. Unlike other DID names, such a name need
+// not contain a letter or digit.
 type PathScopes func(scope string) bool
 
 func (p PathScopes) readDeletions(raw json.RawMessage, limit int) ([]*command.ReplicaName, []uint64, error) {
@@ -166,8 +168,8 @@ func ReadLooseDIDs(body Object, limit int) ([]did.FullName, error) {
 	return PathScopes(nil).ReadLooseDIDs(body, limit)
 }
 
-// ReadLooseDIDs returns at most limit DIDs from the list "dids", or nil if the key is missing. Unlike the function
-// of the same name, it accepts names without a letter or digit in scopes whose names are paths.
+// ReadLooseDIDs returns at most limit DIDs from the list "dids", or nil if the key is missing. A DID name normally
+// needs a letter or digit. This method waives that in the scopes that p selects, whose DIDs are named by file paths.
 func (p PathScopes) ReadLooseDIDs(body Object, limit int) ([]did.FullName, error) {
 	raw, found := body["dids"]
 	if !found {
@@ -232,9 +234,11 @@ type itemScanner struct {
 	// loose relaxes the syntax check for DIDs that are only looked up: a scope or name needs only one letter, digit or
 	// underscore.
 	loose bool
-	// pathScopes identifies the scopes whose names are paths, which need no letter or digit. It may be nil.
+	// pathScopes identifies the scopes whose DIDs are named by file paths. Unlike other DID names, those need not
+	// contain a letter or digit. It may be nil.
 	pathScopes PathScopes
-	// conditional is set if an item may name the version that its replica must have.
+	// conditional is set if an item may have the key if_version, which makes the write fail unless the replica still
+	// has that version.
 	conditional bool
 	// scope is the previous item's scope. It is reused, because most items of a list have the same one.
 	scope string
@@ -318,7 +322,7 @@ func (s *itemScanner) stringField(i int, key string, field *string) error {
 	return err
 }
 
-// textField reads a string; the bytes may alias the input.
+// textField reads the JSON string under key in the i-th item of a request's list. The result may alias the input.
 func (s *itemScanner) textField(i int, key string) ([]byte, error) {
 	if s.peekByte() != '"' {
 		return nil, s.invalidItemError(i, "'"+key+"' is not of type 'string'")

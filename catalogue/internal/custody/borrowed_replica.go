@@ -21,8 +21,8 @@ type Lock struct {
 	Replica *did.Replica
 }
 
-// Rights decides which rules may make a replica deletable by releasing it, and caches its lookups for one command. The
-// zero value is ready to use.
+// Rights decides whether the removal of a rule's lock may make the locked replica deletable. It caches its lookups
+// for one command. The zero value is ready to use.
 type Rights struct {
 	deleters map[deleter]bool
 	// owners caches the number of the account that owns each rule's DID, or 0 if the DID no longer exists.
@@ -118,8 +118,9 @@ func (r *Rights) Borrow(v kv.View, l *Lock, first uint32) error {
 		return err
 	}
 	replica, cache := l.Replica, max(l.Replica.Created, l.Replica.Accessed)
-	// Stop charging the replica to the account that registered it, because it now counts against the quota of the
-	// rule's account. The exception is an unverified replica that the rule's own account registered (Claimant).
+	// If the rule has the right to make the replica deletable, the replica stops counting against the limits of the
+	// account that registered it, and counts only against the quota of the rule's account. The exception is a
+	// replica that the rule's own account registered and that is still unverified.
 	if may && (replica.Claimant == 0 || replica.Claimant != l.Account) {
 		replica.Registrant = 0
 	}

@@ -40,7 +40,8 @@ func (c Checksums) Fill(d *did.DID) {
 	d.Adler32, d.MD5 = cmp.Or(d.Adler32, c.Adler32), cmp.Or(d.MD5, c.MD5)
 }
 
-// Note emits an event for each checksum that was added to a file. The caller stores d.
+// Note emits a change feed event for each checksum in c, which has been added to the file record d. It updates d's
+// revision and modification time, so the caller must store d.
 func (c Checksums) Note(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID) {
 	for _, sum := range [...]struct{ key, value string }{{"adler32", c.Adler32}, {"md5", c.MD5}} {
 		if sum.value != "" {
@@ -50,8 +51,8 @@ func (c Checksums) Note(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID) {
 	}
 }
 
-// Correct replaces checksums of a file. Its replicas stop being verified, because movers have compared them with
-// the old checksums. The caller stores d.
+// Correct replaces the checksums in the file record d with those in c that are not "". Its replicas stop being
+// verified, because movers have compared them with the old checksums. The caller stores d.
 func (c Checksums) Correct(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID) error {
 	d.Adler32, d.MD5 = cmp.Or(c.Adler32, d.Adler32), cmp.Or(c.MD5, d.MD5)
 	c.Note(tx, at, ref, d)
@@ -81,8 +82,9 @@ type Reading struct {
 // They must come from the file's oldest trusted replica. Otherwise, one site's wrong checksum would make movers
 // replace the intact replicas at all other sites.
 //
-// Unless mover is "", that account must be the mover at the oldest replica's RSE. Since feature level 11, it must
-// also have read that replica: readAt is the number of the RSE at which it read the file, or 0.
+// mover is the account that reports the checksums. Unless it is "", it must be allowed to act as a mover at the
+// oldest replica's RSE. readAt is the number of the RSE at which the file was read, or 0. Since feature level 11,
+// that must be the oldest replica's RSE.
 func (r *Reading) NoteOrigin(v kv.View, mover string, readAt uint32, d *did.DID) error {
 	if r.Missing(d) == (Checksums{}) {
 		return nil

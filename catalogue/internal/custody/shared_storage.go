@@ -20,7 +20,8 @@ type overlap struct {
 	inner, outer string
 }
 
-// Overlaps are the RSEs that share storage with one RSE, and at which an account is not trusted.
+// Overlaps are the RSEs that share storage with one RSE, and at which the account that registers a replica is not
+// trusted. That account must not register paths that belong to them.
 type Overlaps []overlap
 
 // OverlapsOf returns the RSEs that share storage with element, and at which the named account is not trusted. It

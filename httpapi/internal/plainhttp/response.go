@@ -13,7 +13,8 @@ import (
 const (
 	// heldBody is the maximum number of body bytes buffered until the handler returns and the length is known.
 	heldBody = 2 << 10
-	// maxCoalesced is the maximum number of bytes that are copied together into one write.
+	// maxCoalesced is the maximum number of response bytes that are copied into one buffer, to send them in one
+	// write.
 	maxCoalesced = 8 << 10
 )
 
@@ -153,8 +154,8 @@ func (w *response) Write(p []byte) (int, error) {
 	return len(p), w.err
 }
 
-// beginChunks ends the header of a body that is sent before its length is known. next is the data that
-// follows the buffered part.
+// beginChunks ends the response header and starts chunked encoding, for a body whose length is not known yet. next
+// is the body data about to be written. If no data is buffered, the Content-Type is detected from next.
 func (w *response) beginChunks(next []byte) {
 	w.chunked = true
 	if len(w.held) > 0 {
@@ -183,7 +184,7 @@ func (w *response) writeBody(p []byte) {
 	w.out = append(append(w.out, p...), end...)
 }
 
-// sendBuffered sends the buffered bytes, p and end in one write.
+// sendBuffered sends the buffered bytes, then the body data p, then its terminator end, in one write.
 func (w *response) sendBuffered(p, end []byte) {
 	if !w.timed {
 		w.conn.writeBy.setTimeout(0)

@@ -15,8 +15,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// records is an in-memory key-value store. Scan finds nothing, because the checks only read single
-// keys.
+// records is an in-memory key-value store. Its Scan finds nothing, because the validation code that an import runs
+// against it reads only single keys.
 type records map[string][]byte
 
 func (r records) Get(key []byte) ([]byte, bool, error) {
@@ -42,8 +42,8 @@ func New(settings map[string]string) *Cluster {
 	return c
 }
 
-// Schemas returns the name schema of the cluster. If c is nil, it returns all schemas, the default
-// one first.
+// Schemas returns the cluster's name schema, the rules for valid scopes and DID names. If c is nil, it returns all
+// built-in schemas, the default one first.
 func Schemas(c *Cluster) (all []*names.Schema, err error) {
 	clusters := []*Cluster{c}
 	if c == nil {

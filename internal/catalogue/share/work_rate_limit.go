@@ -17,8 +17,8 @@ const (
 	// limit on records per second. Small writes therefore do not have to store the account's usage of that limit.
 	freeWork = 100
 	// credit is the burst allowance of the per-account limit on records read and written per second (Work). An
-	// account may use this many microseconds' worth of its rate in advance. Other accounts wait for at most that much
-	// of its work, and for one more command.
+	// account may use this many microseconds' worth of its rate in advance. Commands are applied one at a time, so a
+	// burst delays other accounts by at most that much work plus one command.
 	credit = second / 10
 	// maxDebt is the longest time, in microseconds, for which one expensive command makes the rate limit refuse its
 	// account's further commands.
@@ -33,7 +33,7 @@ const (
 // admitting a command reads nothing.
 type Debts map[string]int64
 
-// LoadDebts reads the stored Debts of all accounts.
+// LoadDebts reads, for all accounts, the stored time until which their past commands count against their rate limit.
 func LoadDebts(v kv.View) (Debts, error) {
 	debts, low := Debts{}, kv.SystemKey(systemDebt)
 	err := v.Scan(low, kv.PrefixEnd(low), func(key, value []byte) (bool, error) {
@@ -48,7 +48,8 @@ func LoadDebts(v kv.View) (Debts, error) {
 // its allowed rate of records read and written per second.
 func (d Debts) owedTime(at kv.Stamp) int64 {
 	owed := d[at.Issuer] - at.Time
-	// Debts are capped at maxDebt, so a larger one means that the log time was set back. Ignore such a debt.
+	// owed is the time that the account needs to get back within its rate limit. It was capped at maxDebt when it
+	// was stored, so a larger value means that the log time was set back. Ignore such a value.
 	if owed < 0 || owed > maxDebt {
 		return 0
 	}
@@ -77,7 +78,8 @@ func TooMuchWork(name string, rate int) *command.Error {
 		name, rate, Work.Setting())
 }
 
-// Forgive deletes an account's entry, so that its past commands no longer count against its Work rate.
+// Forgive deletes an account's entry, so that its past commands no longer count against its limit on records read
+// and written per second.
 func (d Debts) Forgive(tx kv.Writer, name string) {
 	if _, owes := d[name]; owes {
 		delete(d, name)
@@ -85,15 +87,15 @@ func (d Debts) Forgive(tx kv.Writer, name string) {
 	}
 }
 
-// Wait returns how long an account must wait after an error from Admit. details are the Details of that error.
-// Wait returns 0 if they contain no time.
+// Wait returns how long an account must wait after Admit has refused its command for exceeding the rate limit.
+// details is the field Details of that error. Wait returns 0 if they contain no time.
 func Wait(details []byte) time.Duration {
 	micros, _ := binary.Varint(details)
 	return time.Duration(min(max(micros, 0), maxDebt)) * time.Microsecond
 }
 
-// Charge counts work, the number of records that a command has read and written, against its issuer's Work rate,
-// even if the command was refused. The cluster's own commands and those of admins are exempt.
+// Charge counts work, the number of records that a command has read and written, against its issuer's limit on
+// records per second, even if the command was refused. The cluster's own commands and those of admins are exempt.
 func (d Debts) Charge(tx kv.Writer, at kv.Stamp, work int) error {
 	if work <= freeWork || at.Issuer == "" || at.Issuer == account.Root {
 		return nil
@@ -146,8 +148,9 @@ func CheckBytes(size, most int, explains bool) error {
 	return command.Errorf(command.CodeTooManyItems, "%v, which is %d bytes for each of the %d records that one write may cost", refusal, bytesPerWork, most)
 }
 
-// Applies reports whether the per-account limits apply to an account. They never apply to admins, and to no
-// account below feature level 10. Since feature level 11, an account that has been granted account.ActionVouch is exempt too.
+// Applies reports whether the per-account limits apply to an account. They never apply to admins, and to no account
+// below feature level 10. Since feature level 11, an account that is trusted to confirm replicas
+// (account.ActionVouch) is exempt too.
 func Applies(v kv.View, name string) (bool, error) {
 	level, err := kv.FeatureLevel(v)
 	if err != nil || level < kv.Level10 || name == "" {

@@ -16,8 +16,8 @@ const (
 	attributeRecovery = "enable_suspicious_file_recovery"
 )
 
-// rseEffect describes a setting of an RSE whose effect changes when the feature level rises. Its field count is a
-// function that counts the affected files later.
+// rseEffect describes a setting of an RSE whose effect changes when the feature level rises. The function in its
+// field count counts the files that the setting affects.
 type rseEffect struct {
 	Effect
 	rse   uint32
@@ -110,7 +110,8 @@ func (s *survey) countUnlocked(e *Effect, id uint32, looks int) error {
 	return nil
 }
 
-// countSuspicious counts the files that were reported as suspicious at an RSE.
+// countSuspicious adds to e the files whose available replica at the RSE id was reported as suspicious. It examines
+// at most looks reports.
 func (s *survey) countSuspicious(e *Effect, id uint32, looks int) error {
 	var counted kv.Ref
 	return s.scanRecords(e, kv.IDKey(kv.TableBadReplica, id), looks, func(key, value []byte) error {

@@ -22,7 +22,8 @@ import (
 // moving its files.
 const InPlace = "in_place"
 
-// The classes with which Rucio's clients use folders and WebDAV without gfal.
+// The Python classes with which Rucio's clients access local folders and WebDAV servers. They need no gfal, the grid
+// file access library.
 const (
 	posixImpl  = "rucio.rse.protocols.posix.Default"
 	webdavImpl = "rucio.rse.protocols.webdav.Default"
@@ -53,7 +54,8 @@ func statFolder(folder string) (os.FileInfo, error) {
 	return filetree.Ask(folder, func() (os.FileInfo, error) { return os.Stat(folder) })
 }
 
-// ServerProtocol completes the protocol of a server, so that Rucio's clients can use it too.
+// ServerProtocol fills in the default prefix of a storage server's protocol and, for HTTP and WebDAV, the default
+// port and Rucio's implementation class, so that Rucio's clients can use it too.
 func ServerProtocol(p client.Protocol) client.Protocol {
 	if port := map[string]int{"http": 80, "dav": 80, "https": 443, "davs": 443}[p.Scheme]; port != 0 {
 		p.Impl, p.Port = webdavImpl, cmp.Or(p.Port, port)
@@ -62,9 +64,9 @@ func ServerProtocol(p client.Protocol) client.Protocol {
 	return p
 }
 
-// Add adds an RSE whose paths are readable names. If the RSE is a local folder, Add also adds it to the user's
-// named folders. Add accepts an RSE that exists with this name and location. It refuses a location that overlaps
-// with that of another RSE.
+// Add adds an RSE that stores files under human-readable paths made from their names. If the RSE is a local folder,
+// Add also adds it to the user's list of folders that dapple commands may access. Add accepts an RSE that exists
+// with this name and location. It refuses a location that overlaps with that of another RSE.
 func Add(ctx context.Context, api *client.Client, name string, p client.Protocol, say func(string)) error {
 	all, err := All(ctx, api)
 	if err != nil {
@@ -175,8 +177,8 @@ func pathAlgorithm(inPlace bool) string {
 	return client.PathsByScope
 }
 
-// addBareRSE adds the RSE without its protocol. It accepts an existing RSE that is unfinished, or
-// that has the protocol p already.
+// addBareRSE adds the RSE without its protocol. It accepts an existing RSE that an interrupted command has left
+// without a protocol, or that has the protocol p already.
 func addBareRSE(ctx context.Context, api *client.Client, name string, p client.Protocol, inPlace bool) error {
 	settings := map[string]any{"deterministic": !inPlace, "availability_delete": !inPlace, "lfn2pfn_algorithm": pathAlgorithm(inPlace)}
 	err := api.Call(ctx, http.MethodPost, []string{"rses", name}, settings, nil)

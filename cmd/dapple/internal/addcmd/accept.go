@@ -28,7 +28,8 @@ type acceptance struct {
 	// such a copy: they are removed from the catalogue.
 	replaced       []readFile
 	freed, dropped []client.DIDName
-	// undoable has the quoted names of the replaced files whose old content stays in a trash.
+	// undoable has the shell-quoted names of the changed files whose previous content can be restored from an RSE's
+	// trash. They are printed as arguments of the command that restores it.
 	undoable []string
 	// wantsHere caches, by rule id, whether a rule may lock files at the folder's RSE.
 	wantsHere map[string]bool
@@ -86,8 +87,9 @@ func (c *Command) confirmPlan(ctx context.Context, s *cli.Streams) error {
 	return nil
 }
 
-// carryOut replaces, forgets and removes the files as planned. It changes nothing unless the catalogue would allow
-// all steps and the function confirm returns nil.
+// carryOut updates the catalogue to match the folder: it registers changed files again, and removes the records of
+// missing files, or only of their replica in this folder if they have a good copy elsewhere. It changes nothing
+// unless the catalogue would allow all steps and the function confirm returns nil.
 func (a *acceptance) carryOut(ctx context.Context, confirm func() error) error {
 	names := make([]client.DIDName, len(a.replaced))
 	for i, f := range a.replaced {
@@ -122,10 +124,11 @@ func (a *acceptance) carryOut(ctx context.Context, confirm func() error) error {
 	return err
 }
 
-// namesInAdvice is the maximum number of files to name in the printed command that undoes a replacement.
+// namesInAdvice is the maximum number of files to name in the suggested "dapple trash restore" command, which brings
+// back the previous content of changed files.
 const namesInAdvice = 20
 
-// registerAgain registers the new content of the replaced files.
+// registerAgain registers the files that have changed on disk in the catalogue again, with their new content.
 func (a *acceptance) registerAgain(ctx context.Context) error {
 	for batch := range slices.Chunk(a.replaced, removal.Batch) {
 		for i := range batch {

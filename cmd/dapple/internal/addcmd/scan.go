@@ -42,7 +42,9 @@ type run struct {
 	differences *differences
 	// accepted has the files that --accept has registered again. They count as added, and not as unchanged.
 	accepted map[client.DIDName]bool
-	// toRecord has a key for the DID of each file whose verdict this run may change.
+	// toRecord has a key for the DID of each file that differs from the catalogue, or that the catalogue has
+	// recorded as damaged, missing or changed. After the scan, the run updates the recorded condition of these
+	// files.
 	toRecord sync.Map
 	counts
 }
@@ -53,11 +55,12 @@ type counts struct {
 	unprefixed atomic.Int64
 }
 
-// file is a file of the folder or of the catalogue. Its fields are exported for package spool.
+// file is a file of the folder or of the catalogue. Its fields are exported so that package spool can encode them.
 type file struct {
 	// Path is the file's path below the prefix of the RSE.
 	Path string
-	// DID is empty unless the catalogue has a replica at Path. If it has one, Sums are the catalogue's values.
+	// DID is empty unless the catalogue has a replica at Path. If it has one, the embedded Sums hold the size and
+	// checksums that the catalogue has recorded.
 	DID client.DIDName
 	filetree.Sums
 	Available, InDataset bool
@@ -151,8 +154,8 @@ func (r *run) listFiles(ctx context.Context, visit func(file) error) error {
 	return r.lookUpPaths(ctx, paths, visit)
 }
 
-// explainSkip returns the reason to skip a subfolder that is another RSE, or "" for any other subfolder. One stored file
-// must not be a replica at two RSEs.
+// explainSkip returns the reason to skip a subfolder that is the root folder of another RSE, or "" for any other
+// subfolder. One stored file must not be a replica at two RSEs.
 func (r *run) explainSkip(path string) (why string) {
 	folder := r.localPath(r.below + path)
 	p, found := r.nested[folder]
@@ -185,8 +188,9 @@ func (r *run) listReplicas(ctx context.Context, dids []client.DIDName) iter.Seq2
 	}
 }
 
-// lookUpPaths calls visit for each of the paths, which are not in the dataset yet. A file that is already registered,
-// by a killed run or for another dataset, keeps its DID.
+// lookUpPaths looks up paths in the catalogue and calls visit for each. The paths belong to files of the scanned
+// folder that are not in the destination dataset yet. A file that is already registered, by a killed run or for
+// another dataset, keeps its DID.
 func (r *run) lookUpPaths(ctx context.Context, paths []string, visit func(file) error) error {
 	known, err := r.findKnownFiles(ctx, paths)
 	if err != nil {
@@ -257,7 +261,8 @@ func (r *run) findKnownInHalves(ctx context.Context, paths []string) (map[string
 }
 
 func (r *run) addFinding(result, path, reason string) {
-	// The first pass of --accept reports only failures. Its second pass reports the other findings.
+	// With --accept, the folder is scanned twice. The first scan, which collects the changed and missing files,
+	// reports only files that could not be added. The second scan reports the other findings.
 	if r.differences == nil || result == notAdded {
 		r.report.Add(findings.Finding{Result: result, Path: path, Reason: reason})
 	}
@@ -321,7 +326,8 @@ func (r *run) readNew(ctx context.Context, path string) (content filetree.File, 
 }
 
 // compareFile reports whether a file on the disk has the size and checksums that the catalogue has for it. It skips
-// reading the file if the cache r.stamps shows that the file is unchanged, and the catalogue does not doubt it.
+// reading the file if a cache from earlier runs shows that the file is unchanged, unless the catalogue has recorded
+// the replica as damaged, missing or changed.
 func (r *run) compareFile(ctx context.Context, f *file) (content filetree.File, same bool) {
 	local := r.localPath(f.Path)
 	info, err := filetree.Await(ctx, local, func() (fs.FileInfo, error) { return os.Lstat(local) })

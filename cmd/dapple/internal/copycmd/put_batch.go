@@ -29,7 +29,7 @@ type localFile struct {
 	known *client.Replicas
 	// held has, by RSE, the replicas that the catalogue listed for this file's name before the upload began.
 	held map[string]keeping.Replica
-	// foundAt is the RSE whose replica makes the upload unnecessary.
+	// foundAt is an RSE that already has an available replica of this file, so that no upload is needed, or "".
 	foundAt string
 	// vanished is set if the catalogue lists an available replica at the destination RSE, but that RSE's storage
 	// lacks the file.
@@ -187,7 +187,8 @@ func (u *upload) adoptKnownFile(f *localFile, known *client.Replicas) error {
 	return nil
 }
 
-// registerReplicas adds the replicas as COPYING.
+// registerReplicas registers a replica of each file at the destination RSE, in the state COPYING, before the upload
+// writes the file.
 func (u *upload) registerReplicas(ctx context.Context, batch []*localFile) error {
 	news := make([]client.NewFile, len(batch))
 	for i, f := range batch {
@@ -251,8 +252,9 @@ func (u *upload) makeAvailable(ctx context.Context, batch []*localFile) error {
 	})
 }
 
-// withdrawReplicas deletes the replicas that this run has registered but certainly not written, which frees their names.
-// It ignores errors: most accounts may not delete replicas, and their unfinished uploads expire after a day.
+// withdrawReplicas deletes the replicas that this upload has registered in the catalogue but certainly not written
+// to storage, so that the files' names can be used again. It ignores errors: most accounts may not delete replicas,
+// and their unfinished uploads expire after a day.
 func (u *upload) withdrawReplicas(ctx context.Context, batch []*localFile) {
 	failed := filterFiles(batch, func(f *localFile) bool { return f.unwritten && !f.resumed && !f.vanished })
 	if len(failed) == 0 {

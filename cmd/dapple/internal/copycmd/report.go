@@ -49,10 +49,11 @@ type failure struct {
 	Error string `json:"error"`
 }
 
-// report collects and shows what a command does. It is safe for concurrent use.
+// report counts the files that dapple put or dapple get handles, and prints progress, failures and a summary. It is
+// safe for concurrent use.
 type report struct {
 	streams *cli.Streams
-	verb    string // such as "uploaded"
+	verb    string // names the transfer in messages, such as "uploaded"
 	line    *progress.Line
 	// total is the number of files if it is known, and moved counts the bytes that were transferred.
 	total, moved atomic.Int64

@@ -65,8 +65,8 @@ func ServerProtocol(p client.Protocol) client.Protocol {
 }
 
 // Add adds an RSE that stores files under human-readable paths made from their names. If the RSE is a local folder,
-// Add also adds it to the user's list of folders that dapple commands may access. Add accepts an RSE that exists
-// with this name and location. It refuses a location that overlaps with that of another RSE.
+// Add also adds it to the saved list of folders below which the user's commands may write. Add accepts an RSE that
+// exists with this name and location. It refuses a location that overlaps with that of another RSE.
 func Add(ctx context.Context, api *client.Client, name string, p client.Protocol, say func(string)) error {
 	all, err := All(ctx, api)
 	if err != nil {

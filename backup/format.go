@@ -63,7 +63,8 @@ type Header struct {
 	StateBytes int64 `json:"state_bytes"`
 }
 
-// Trailer holds the values that are known only after the entire state has been read.
+// Trailer is the part of a backup file that follows the catalogue's data. It holds the values that are known only
+// after all of that data has been read.
 type Trailer struct {
 	// Digest is the digest of the state, as GET /cluster/digest returns it.
 	Digest string `json:"digest"`

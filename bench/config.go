@@ -41,8 +41,8 @@ type Config struct {
 	// If no client is free by then, the request is never sent, so that latency does not grow with the run when the
 	// servers cannot keep up. 0 is no bound.
 	Lateness time.Duration
-	// Progress, if set, is called from time to time with the completed part of a stage, from 0 to
-	// 1. Calls never overlap.
+	// Progress, if set, is called from time to time with the name of the benchmark's current stage and the fraction
+	// of it that is done, from 0 to 1. Calls never overlap.
 	Progress func(stage string, part float64)
 }
 

@@ -17,10 +17,11 @@ import (
 type attacher struct {
 	*didChanges
 	ignoreDuplicate bool
-	// intoClosed also attaches to closed collections, if the issuer may reopen them.
+	// intoClosed allows attaching DIDs to closed collections too, if the command's issuer may reopen them.
 	intoClosed bool
 	// named holds the kinds of change that the command's issuer is already known to be allowed to make to the
-	// collections named in the request. These permissions are not checked again, except for other collections.
+	// collections named in the request. For these collections, the permission for such a change is not checked
+	// again.
 	named    didEffect
 	rses     []*filesAtRSE // the files to register, grouped by RSE in the order of the request
 	atRSEs   map[string]*filesAtRSE

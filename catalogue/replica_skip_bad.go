@@ -10,14 +10,15 @@ import (
 // A command that registers several files may name one whose replica at the RSE is declared bad. At feature level 9,
 // that fails the whole command. At all other levels, that file is skipped and the others are registered.
 
-// badCopyError refuses to register a file where its replica is bad.
+// badCopyError is the error for registering a file at an RSE where its existing replica is declared bad.
 type badCopyError struct{ error }
 
 // Unwrap returns the wrapped error, which carries the command.Code.
 func (e badCopyError) Unwrap() error { return e.error }
 
-// skipBad leaves out a file whose replica is bad, so that it does not stop the other files of the command. The
-// replica stays bad. If no other file is left, the command is refused.
+// skipBad handles the refusal to register one of a command's files. If the cause is that the file's replica at the
+// RSE is declared bad, it skips that file, so that the other files are still registered. The replica stays bad. If
+// no other file is left, the command is refused.
 func (c *planCheck) skipBad(refusal error) error {
 	if refusal == nil {
 		return nil

@@ -86,7 +86,7 @@ func changeState(edits *ReplicaEdits, paths *pathCheck, witness *custody.Witness
 	return nil
 }
 
-// checkState refuses a state that a replica may not get.
+// checkState returns an error if the replica r may not change from its current state to the given one.
 func checkState(edits *ReplicaEdits, r EditedReplica, name did.FullName, state command.ReplicaState) error {
 	if err := r.Replica.CheckNoReaper(edits.at.Time, name, r.rse.Name); err != nil {
 		return err

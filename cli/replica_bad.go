@@ -95,9 +95,9 @@ type replicaListBadCmd struct {
 	Limit   int      `env:"-" help:"Maximum number of lines." placeholder:"N"`
 }
 
-// Run lists the declarations of bad or suspicious replicas.
+// Run lists the replicas that have been declared bad or suspicious, with who declared them, when and why.
 func (l *replicaListBadCmd) Run(ctx context.Context, s *Streams) error {
-	// The API identifies a state by its first letter.
+	// The API identifies the state to list, such as bad or suspicious, by its first letter.
 	query := client.DeclarationQuery{State: string(l.State[:1]), RSE: l.RSE, Details: true}
 	if l.Younger > 0 {
 		query.Since = time.Now().Add(-time.Duration(l.Younger))

@@ -31,7 +31,8 @@ func (d *drain) warnIfRefused(ctx context.Context, r *client.Rule, expression st
 			return err
 		}
 		may, err := d.api.May(ctx, me.Account, "move_rule", r.Account, d.RSE)
-		// Ignore errors, because older nodes lack the permission query.
+		// Warn only if the server says that the user may not move the rule. If the permission query fails, as it
+		// does on older nodes that lack it, print no warning.
 		if err == nil && !may.Allowed {
 			d.streams.printWarnings([]string{fmt.Sprintf("the rules of %s would stay: %s lacks the permission move_rule", r.Account, me.Account)})
 		}
@@ -46,7 +47,8 @@ func (d *drain) warnIfRefused(ctx context.Context, r *client.Rule, expression st
 	return err
 }
 
-// lackOfQuota says which quota a rule lacks at the RSEs of an expression, or returns "".
+// lackOfQuota checks whether a rule's owner has enough quota to move the rule to the RSEs of an expression. It
+// returns a description of the missing quota, or "" if there is enough.
 func (d *drain) lackOfQuota(ctx context.Context, r *client.Rule, expression string) (string, error) {
 	rses, err := d.rsesIn(ctx, expression)
 	if err != nil {

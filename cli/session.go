@@ -12,8 +12,8 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// DefaultPort is the port at which nodes serve clients by default. Tags of flags refer to it as
-// ${http_port}.
+// DefaultPort is the port at which nodes serve clients by default. The struct tags that define command-line flags
+// refer to it as the variable ${http_port}.
 const DefaultPort = "8080"
 
 // defaultURL is the URL of the node to connect to if neither a flag nor a saved login names one.
@@ -29,7 +29,8 @@ type Connection struct {
 	Password `embed:"" group:"login"`
 }
 
-// Session is a Connection with the account to act for.
+// Session holds the command-line flags that select the nodes and the login, and the account that a command acts
+// for.
 type Session struct {
 	Connection `embed:""`
 	Account    string `group:"login" help:"Account to act for. The default is the account of the saved login, or else the user's default or only account."`

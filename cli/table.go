@@ -17,7 +17,7 @@ import (
 // its first rows appear early.
 const tableBlock = 500
 
-// shownDigits is the number of digits of an id that are shown on a terminal.
+// shownDigits is the number of characters to which a table shortens a long id, such as a rule's, on a terminal.
 const shownDigits = 8
 
 // table prints rows in aligned columns. On a terminal, each row takes one line; elsewhere nothing is cut.

@@ -16,7 +16,8 @@ type trashList struct {
 	Usages []client.TrashUsage
 }
 
-// Restorable returns the ids of the listed replicas that wait in the trash.
+// Restorable returns the ids of the trash entries on this page that hold a deleted replica which can still be
+// restored.
 func (l trashList) Restorable() (ids []string) {
 	for _, e := range l.Items {
 		if e.Replica && e.State == client.TrashKept {

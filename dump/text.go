@@ -72,7 +72,7 @@ func Unpack(name string, from io.ReadCloser) (io.ReadCloser, error) {
 	return t, nil
 }
 
-// IsPacked reports whether a file with this name must be compressed.
+// IsPacked reports whether a file's name ends in .gz or .zst, so that its content is expected to be compressed.
 func IsPacked(name string) bool {
 	return strings.HasSuffix(name, endingGzip) || strings.HasSuffix(name, endingZstd)
 }

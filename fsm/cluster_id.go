@@ -53,7 +53,8 @@ func (m *Machine) setClusterID(id [16]byte, replace bool) error {
 	return nil
 }
 
-// Replaced reports whether this state's cluster has replaced the cluster with the given id.
+// Replaced reports whether this cluster was founded from the data of the cluster with the given id, as its
+// replacement.
 func (m *Machine) Replaced(id [16]byte) (bool, error) {
 	v, err := m.View()
 	if err != nil {

@@ -28,8 +28,8 @@ const (
 	// long texts, which load the log, the network and the store. Every textPerRecord bytes of the excess
 	// therefore count as one more record of work.
 	usualBytes, textPerRecord = 32, 16
-	// perScan is the number of records charged against an account's work limit for the seek that starts a scan, and
-	// perMessage the number charged for decoding a message.
+	// perScan is the number of records charged against an account's work limit for the seek that starts a scan.
+	// perMessage is the number charged for decoding each protobuf message in a command's payload.
 	perScan, perMessage = 3, 2
 	// smallPayload is the payload size up to which decoding a command is not charged as work.
 	smallPayload = 16 << 10
@@ -61,7 +61,8 @@ type cost struct {
 	exempt   bool
 }
 
-// chargeRead counts a record that was read. It returns the refusal if the command has exceeded a limit.
+// chargeRead adds a record that the running command has read to the command's cost. It returns an error that
+// refuses the command if its cost has exceeded a limit.
 func (c *cost) chargeRead(key, value []byte) error {
 	if c.finished || len(key) == 0 || key[0] < kv.TableDID {
 		return c.exceeded

@@ -15,7 +15,8 @@ const (
 	slowPause = 10 * time.Second
 )
 
-// slowLog warns of slow commands, at most once per slowPause. Only apply uses it.
+// slowLog logs a warning about commands that take long to apply, at most once per interval slowPause. Only the
+// goroutine that applies Raft log entries uses it.
 type slowLog struct {
 	log        *slog.Logger
 	last       time.Time

@@ -32,9 +32,9 @@ func searchDIDs(req *edge.Request) {
 		return
 	}
 	if recursive, _ := req.QueryBool("recursive"); recursive || search.Counts() {
-		// A recursive search removes duplicates, and a counting search counts its results. Both need all earlier
-		// results, so a later page cannot resume at a store key: it repeats the search and skips the lines already
-		// sent.
+		// A recursive search removes duplicates, and a search with a limit or offset counts its results. Both need
+		// all earlier results, so a later page cannot resume at a store key: it repeats the search and skips the
+		// lines already sent.
 		req.PageByItem()
 	}
 	req.ReadRows(func(v state.View, st *edge.Stream) error {

@@ -36,7 +36,7 @@ type Config struct {
 	Dataset client.DIDName
 	// Scope and RSE are the defaults for entries that name none. "" means no default.
 	Scope, RSE string
-	// PathNames makes the scopes that Create adds accept any path as a name.
+	// PathNames makes any scope that the import creates (see the option Create) accept file paths as DID names.
 	PathNames bool
 	// Meta names the columns, or keys of JSON objects, to store as metadata of the files. "*"
 	// selects all columns that the importer does not recognize, and refuses those that control the

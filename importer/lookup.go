@@ -39,8 +39,9 @@ func (r *importRun) lookUpDIDs(ctx context.Context, dids []client.DIDName) (map[
 	return found, nil
 }
 
-// lookUpBatch sends one request. If the server refuses it as invalid, it is split in halves, and a
-// malformed name counts as not found.
+// lookUpBatch looks up a batch of DIDs in the catalogue with one request, and adds those that exist to found. If
+// the server refuses the request as invalid, it looks up each half of the batch separately. A single malformed name
+// counts as not found.
 func (r *importRun) lookUpBatch(ctx context.Context, dids []client.DIDName, found map[client.DIDName]knownDID) error {
 	for meta, err := range r.nextClient().MetadataOfMany(ctx, dids, "DID_COLUMN") {
 		switch {

@@ -12,7 +12,8 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// request is an HTTP request that changes the target. path holds the segments of the URL path.
+// request is an HTTP request that changes the server that the migration copies to. path holds the segments of the
+// URL path.
 type request struct {
 	method string
 	path   []string
@@ -30,7 +31,8 @@ type reference struct {
 	add, update, remove request
 	// finish is a second request, sent after add, for an item that cannot be created completely in one request.
 	finish request
-	// owner is the account that must be active when the item is added or updated, "" for none.
+	// owner names an account that must be active, not suspended, at the migration's target while this item is added
+	// or updated there. It is "" if the item needs no such account.
 	owner string
 	// secret is set on an identity that cannot be copied, because its password or key cannot be read.
 	secret bool
@@ -157,8 +159,8 @@ func (r *referenceCopier) listTarget(ctx context.Context, kind referenceKind, ow
 	return here, err
 }
 
-// compareReference compares the source's item (want) with the target's, which is nil if it is missing. In a copy, it
-// also adds or updates the target's item.
+// compareReference compares an item, such as an account or RSE, at the migration's source (want) with that at its
+// target (is, or nil if missing). Unless the migration only compares, it also adds or updates the target's item.
 func (r *referenceCopier) compareReference(ctx context.Context, kind string, want, is *reference) error {
 	switch {
 	case want.leftOut != "":
@@ -211,7 +213,8 @@ func changedKeys(want, is string) (changed fields) {
 	return changed
 }
 
-// noteReference records the parts of an item that cannot be copied exactly, or have no effect at the target.
+// noteReference records in the migration report the parts of an account, scope, RSE or related item that cannot be
+// copied exactly, or that have no effect at the target.
 func (r *referenceCopier) noteReference(kind string, want, is *reference) {
 	if want.altered != "" {
 		r.noteInexact(kind, want.name, want.altered)

@@ -259,8 +259,8 @@ func listProtocols(ctx context.Context, r *run, api *client.Client, rse string) 
 	for _, p := range details.Protocols {
 		for _, priorities := range p.Domains {
 			for operation, priority := range priorities {
-				// Drop a null priority. Some servers omit such an operation, and equal protocols must compare
-				// equal.
+				// Drop an operation, such as read or write, whose priority is null. Some servers omit it instead,
+				// and the same protocol must compare equal at the migration's source and target.
 				if priority == nil {
 					delete(priorities, operation)
 				}

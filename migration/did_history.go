@@ -10,7 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// The metadata keys that make up the history of a DID. Not every target can store all of them.
+// The metadata keys with a DID's timestamps and access count, which this package calls its history. Not every
+// server that a migration copies to can store all of them.
 const (
 	keyCreated  = "created_at"
 	keyUpdated  = "updated_at"
@@ -27,8 +28,8 @@ func (r *run) historyOfNewDID(from fields) map[string]any {
 	return past
 }
 
-// compareHistory returns the history keys of a DID that the target must set to match the source. A later access
-// time or a higher access count at the target is kept.
+// compareHistory returns the timestamps and the access count of a DID, by metadata key, that the migration's target
+// (to) must set to match its source (from). A later access time or a higher access count at the target is kept.
 func (r *run) compareHistory(from, to fields) map[string]any {
 	past := map[string]any{}
 	for _, key := range [...]string{keyCreated, keyUpdated, keyClosed} {

@@ -34,7 +34,7 @@ type Note struct {
 	Items []string `json:"items,omitempty"`
 }
 
-// maxNamedItems is the maximum number of items that a note names.
+// maxNamedItems is the maximum number of item names that one entry of the migration report lists.
 const maxNamedItems = 1000
 
 // tableOfKind maps each kind of item to its table in Rucio's database.
@@ -47,7 +47,7 @@ var tableOfKind = map[string]string{
 	kindDeclaration: "bad_replicas", kindRule: "rules",
 }
 
-// Reasons for which items of any kind are left out.
+// Reasons that the migration report gives for an item that was not copied. They apply to all kinds of items.
 const (
 	whyMissing = "missing at the target"
 	whyRefused = "refused by the target"
@@ -114,14 +114,16 @@ func (t *tally) reportRefusedAdd(kind, item string, err error) {
 	t.leaveOut(kind, item, whyRefused)
 }
 
-// noteInexact records that an item differs at the target in a way that no run can correct.
+// noteInexact records in the migration report that an item differs between source and target in a way that
+// repeating the migration cannot correct.
 func (t *tally) noteInexact(kind, item, reason string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.report.Changed = addNote(t.report.Changed, kind, reason, 1, item)
 }
 
-// noteInexactOnce is like noteInexact, but ignores repeats of the same note. It keeps every note in memory.
+// noteInexactOnce records in the migration report that an item cannot be copied exactly, unless the same note was
+// already recorded. To detect repeats, it keeps every note in memory.
 func (t *tally) noteInexactOnce(kind, item, reason string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -143,7 +145,8 @@ func (t *tally) noteNoEffect(kind, item, reason string) {
 	t.report.WithoutEffect = addNote(t.report.WithoutEffect, kind, reason, 1, item)
 }
 
-// noteUnreadable records data that a server does not report, so that the run can neither copy nor count it.
+// noteUnreadable records in the migration report a kind of data that a server's API does not expose, so that the
+// migration can neither copy nor count it.
 func (t *tally) noteUnreadable(what string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -191,7 +194,7 @@ func (r *run) reconcileTable(c *tableCount) {
 		table.Records += c.Hidden[reason]
 	}
 	table.Estimated = c.Estimated
-	if unread := c.Records - table.Records; unread > 0 { // if it is negative, rows were deleted after they were read
+	if unread := c.Records - table.Records; unread > 0 { // if negative, the source's rows were deleted after the migration read them
 		reason := "not read by this run; if the source was written to meanwhile, the next run reads them"
 		if c.Table == tableOfKind[kindOwnMetadata] && r.cfg.FixedMetadata {
 			reason = "only fixed metadata of files were asked for"

@@ -29,7 +29,8 @@ const (
 	rankReference
 )
 
-// removal removes one item from the target.
+// removal is the pending removal of one item, such as a rule or a DID, from the server that the migration copies
+// to.
 type removal struct {
 	kind, item string
 	do         func(context.Context) error
@@ -62,9 +63,10 @@ func (r *run) queueRemoval(rank removalRank, one removal) {
 	r.addToRemovals(rank, one, true)
 }
 
-// queueWithRemovals queues an update of the target that is no removal itself, but may cause stored files to be
-// deleted. It runs together with the removals, and only if they run. It counts as one item against the limit
-// Config.MaxDelete, except at a Rucio target, where the files that the reaper would delete are counted instead.
+// queueWithRemovals queues an update of the migration's target that removes nothing itself, but may cause stored
+// files to be deleted. It runs together with the queued removals, and only if they run. It counts as one item
+// against the limit on removals (Config.MaxDelete). If the target is Rucio, the files that Rucio's deletion daemon
+// (the reaper) would delete are counted instead.
 func (r *run) queueWithRemovals(rank removalRank, one removal) {
 	r.addToRemovals(rank, one, r.guard == nil)
 }
@@ -86,7 +88,8 @@ func (r *run) addToRemovals(rank removalRank, one removal, counts bool) {
 	q.waiting[rank] = append(q.waiting[rank], one)
 }
 
-// removeAll runs the queued removals, or none of them if they exceed the limit.
+// removeAll removes the queued items from the migration's target, or none of them if there are more than the
+// migration may remove.
 func (r *run) removeAll(ctx context.Context) error {
 	q := &r.removals
 	if r.guard != nil {
@@ -145,7 +148,7 @@ func (r *run) removeOne(ctx context.Context, one removal) error {
 		err = cmp.Or(one.keep(ctx), err)
 	}
 	if errors.Is(err, client.ErrNotFound) {
-		return nil // another removal has removed it
+		return nil // the item is already gone from the target, as a result of another removal
 	}
 	if isRefusal(err) || errors.Is(err, errHeldBack) {
 		r.reportRefusal(one.kind, one.item, err)

@@ -6,8 +6,9 @@ import (
 	"slices"
 )
 
-// renameRSEs renames the target's RSEs that were renamed at the source. Otherwise the run would add one RSE and
-// empty another, although both hold the same stored files.
+// renameRSEs renames the RSEs at the migration's target that were renamed at its source. Otherwise the migration
+// would add an RSE with the new name and remove the replicas of the old one, although both hold the same stored
+// files.
 func (r *referenceCopier) renameRSEs(ctx context.Context) error {
 	var old []string
 	for rse, err := range r.target.ListRSEs(ctx, "") {

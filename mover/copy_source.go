@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 )
 
-// sourceReader reads the source of a copy, and sets waits during each read. If a copy stalls while waits is not
-// set, the destination is the cause.
+// sourceReader reads the source file of a copy, and sets the flag in its field waits while a read is in progress.
+// If the copy stalls while that flag is not set, the destination is the cause.
 type sourceReader struct {
 	io.Reader
 	waits *atomic.Bool

@@ -20,7 +20,8 @@ func (w *worker) isInPlace(ctx context.Context, rse string) (bool, error) {
 	return attributes["in_place"] == true, err
 }
 
-// checkDeclarable returns an error if a mover must not declare replicas bad at an RSE.
+// checkDeclarable returns an error if a mover must not declare replicas bad at an RSE, because the RSE is a
+// person's own folder, in which that person may have replaced a file on purpose.
 func (scr *scrubber) checkDeclarable(ctx context.Context, rse string) error {
 	if inPlace, err := scr.isInPlace(ctx, rse); err != nil || !inPlace {
 		return err

@@ -76,7 +76,8 @@ func (r rewindingMachine) Refound(ctx context.Context, id [16]byte, replace bool
 	return r.Machine.Refound(ctx, id, replace)
 }
 
-// withStoppedState opens the state of a node that does not run.
+// withStoppedState opens the stored catalogue in the data folder of a stopped node, calls work with its state
+// machine, and closes it.
 func withStoppedState(dataDir string, work func(*fsm.Machine) error) (err error) {
 	dir := filepath.Join(dataDir, "state")
 	if _, err := os.Stat(dir); err != nil {

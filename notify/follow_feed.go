@@ -30,7 +30,7 @@ type follower struct {
 	api     *client.Client
 	writer  writer
 	items   chan item
-	settled uint64 // the messages of all events up to this revision are queued
+	settled uint64 // the notification messages for all change feed events up to this revision have been queued
 	read    uint64 // the last revision that was read from the change feed
 	once    bool
 	logger  *slog.Logger

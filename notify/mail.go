@@ -28,7 +28,8 @@ type Mailer struct {
 	accepted *acceptedDomains
 }
 
-// NewMailer returns the target at an smtp, smtp+starttls or smtps URL. from is the sender's address.
+// NewMailer returns a Mailer that sends notifications through the server at an smtp, smtp+starttls or smtps URL.
+// from is the sender's address.
 func NewMailer(a Address, from string) (*Mailer, error) {
 	if err := a.checkURL("smtp", "smtp+starttls", "smtps"); err != nil {
 		return nil, err

@@ -113,7 +113,8 @@ func (r *webReplica) writeInPlace(ctx context.Context, c *Content) error {
 	if c.Displace != nil {
 		return c.claimName(ctx, func() error { return r.writeNew(ctx, c) })
 	}
-	// Behind a redirector, an upload would replace the file on only one data server, so first delete it on all.
+	// If the server redirects requests to several data servers, an upload would replace the existing file on only
+	// one of them. So first delete the file on all.
 	if holder, _ := r.findHolder(ctx); holder != "" && holder != r.url.Host {
 		if err := r.checkOwnName(ctx, c); err != nil {
 			return err
@@ -147,8 +148,9 @@ func (r *webReplica) writeNew(ctx context.Context, c *Content) error {
 	return err
 }
 
-// checkOwnName returns an error if the file at the upload's final name must not be moved away to make room: it is a
-// folder, another mover may have written it, or the upload's source cannot be read to its end.
+// checkOwnName is called before an upload moves or deletes an existing file at its final name. It returns an error
+// if that file must stay: it is a folder, another mover may have written it, or the upload's source cannot be read
+// to its end.
 func (r *webReplica) checkOwnName(ctx context.Context, c *Content) error {
 	if folder, _ := r.isFolder(ctx, r.url); folder {
 		return r.folderError()

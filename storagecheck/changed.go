@@ -14,8 +14,8 @@ import (
 // which says nothing about the storage. Only the change feed tells the two apart.
 type changedFiles struct {
 	seed maphash.Seed
-	// files holds hashes rather than names, because there may be millions. A collision only excludes a
-	// file from the check.
+	// files holds hashes of the changed files' names, because there may be millions of them. The storage check
+	// skips changed files, so a hash collision only makes it skip one more.
 	files map[uint64]struct{}
 	// all is set if the change feed does not reach back far enough, so that any file may have
 	// changed.

@@ -21,8 +21,8 @@ func measureOf(e *listing.Entry) measure {
 	return m
 }
 
-// knownMeasure builds a measure from the size and checksums in the catalogue or a replica dump,
-// where checksums may lack leading zeros.
+// knownMeasure returns a file's size and checksums, as the catalogue or a replica dump gives them, in a form that
+// can be compared with a storage listing. It restores the leading zeros that an Adler-32 checksum may lack.
 func knownMeasure(bytes uint64, checksums ...string) measure {
 	m := measure{bytes: strconv.FormatUint(bytes, 10)}
 	for _, sum := range checksums {
@@ -47,7 +47,8 @@ func parseMeasure(text string) (m measure) {
 	return m
 }
 
-// describeDifference says how a listed file differs from the known one, or returns "".
+// describeDifference says how a file's size or checksum in a storage listing (m) differs from that in the catalogue
+// (known), or returns "".
 func (m measure) describeDifference(known measure) string {
 	for _, part := range [...][3]string{{"size", m.bytes, known.bytes}, {"Adler-32", m.adler32, known.adler32}, {"MD5", m.md5, known.md5}} {
 		if part[1] != "" && part[2] != "" && part[1] != part[2] {

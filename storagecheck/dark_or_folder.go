@@ -13,8 +13,8 @@ func inTrash(path string) bool {
 	return strings.Contains(path, storage.TrashFolder) && slices.Contains(strings.Split(path, "/"), storage.TrashFolder)
 }
 
-// darkPath is a listed path that no replica has. Some listings name folders as if they were files, so
-// it is dark only if no other path is below it.
+// darkPath is a path in a storage listing that no replica in the catalogue has. Some listings name folders as if
+// they were files, so it is reported as an uncatalogued (dark) file only if no other listed path is below it.
 type darkPath struct {
 	path     string
 	stored   []string
@@ -24,7 +24,8 @@ type darkPath struct {
 // darkPaths holds back dark paths (listed, but unknown to the catalogue) until the comparison has passed all paths
 // that could be below them.
 type darkPaths struct {
-	// waiting holds the undecided dark paths in ascending order.
+	// waiting holds, in ascending order, the storage paths that the catalogue does not know and that have not been
+	// reported yet, because they may be folders.
 	waiting []*darkPath
 	// open holds the undecided paths that may still turn out to be folders, if the storage listing has a later
 	// path below them. Each is a prefix of the next.

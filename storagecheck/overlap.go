@@ -13,8 +13,8 @@ import (
 	"github.com/dapple-catalogue/dapple/dump"
 )
 
-// overlaps describes the other RSEs that keep files in the folder of the checked RSE. Their files
-// are not dark.
+// overlaps describes the other RSEs that keep files in the storage folder of the RSE being checked. The check must
+// not report their files as unknown to the catalogue.
 type overlaps struct {
 	// inner holds the folders of RSEs below the checked RSE's folder, relative to it and with a
 	// trailing slash.
@@ -111,7 +111,8 @@ func folderOf(p *client.Protocol) string {
 	return newFolders([]string{prefix})[0]
 }
 
-// isInner reports whether a path is the folder of another RSE, or below it.
+// isInner reports whether a storage path belongs to another RSE whose folder lies inside that of the RSE being
+// checked: the path is that inner folder, or below it.
 func (o *overlaps) isInner(path string) bool {
 	return slices.ContainsFunc(o.inner, func(folder string) bool { return strings.HasPrefix(path, folder) || path == folder[:len(folder)-1] })
 }

@@ -46,7 +46,8 @@ type DID struct {
 	Home []byte
 	// HasMetadata is set if the DID has metadata keys and values, which are stored in a separate record.
 	HasMetadata bool
-	// holdsEvents is set if the metadata value MetaEvents is stored in the field events, instead of in the metadata record.
+	// holdsEvents is set if a dataset's number of physics events is stored in this DID record, instead of in the
+	// separate record with the DID's other metadata.
 	holdsEvents bool
 	// Hidden is set for a collection that is being removed or restored. A hidden collection has no parent
 	// collections.
@@ -198,7 +199,7 @@ func appendHome(b []byte, d *DID) []byte {
 	return append(binary.AppendUvarint(b, uint64(len(d.Home))), d.Home...)
 }
 
-// TypeOf returns the type of the DID with a record, without decoding the rest.
+// TypeOf returns the DID type from an encoded DID record, without decoding the rest of the record.
 func TypeOf(record []byte) command.DIDType {
 	if len(record) < 2 {
 		return 0

@@ -12,9 +12,10 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 )
 
-// checkCustody checks that the fields of a replica agree which say who registered it, whether it is confirmed or
-// verified, and which tombstone it gets back when it is unlocked. It also adds the replica to a recount of the
-// bytes that unprivileged accounts have registered (rse.Claims).
+// checkCustody checks that several fields of a replica are consistent with each other: who registered it, whether
+// it is confirmed or verified, and which tombstone (deletion mark) it gets back when it is unlocked. It also adds
+// the replica to the sums of bytes that unprivileged accounts have registered, which are later compared with the
+// stored totals (rse.Claims).
 func (c *invariants) checkCustody(ref kv.Ref, d *did.DID, r *did.Replica) {
 	if r.Claimant == 0 && r.Registrant == 0 && r.Verified == 0 && !r.Adopted && !r.Offered && !r.Borrowed {
 		return
@@ -53,7 +54,8 @@ func (c *invariants) checkClaimed(key, value []byte) {
 	requireCanonical(value, nil)
 }
 
-// checkAccountClaims compares an account's totals of unlocked and unverified bytes at an RSE with the recount.
+// checkAccountClaims checks a stored record of the unlocked and unverified bytes that an account has registered at
+// an RSE. Its totals must equal those that the invariant check has summed up from the replicas.
 func (c *invariants) checkAccountClaims(key, value []byte) {
 	stored := mustGet(rse.ParseClaims(append([]byte{kv.TableClaims}, key...), value))
 	at := [2]uint32{stored.Account, stored.RSE}

@@ -62,7 +62,7 @@ func rotateRSEs(at kv.Stamp, selected []*rse.RSE) []*rse.RSE {
 	return slices.Concat(selected[first:], selected[:first])
 }
 
-// authorizeJobs refuses an issuer that is not the mover at the RSEs of all jobs.
+// authorizeJobs returns an error unless the command's issuer may act as the mover at the RSE of every given job.
 func authorizeJobs(v kv.View, at kv.Stamp, what string, jobs []*command.Job) error {
 	names := make([]string, len(jobs))
 	for i, job := range jobs {

@@ -13,8 +13,9 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
-// Since feature level 11, restoring a file from the trash counts as registering it, so the quota of the requesting account applies.
-// Accounts that may empty the trash are exempt. The entry's snapshot stores the account as the replica's Registrant.
+// Since feature level 11, restoring a file from the trash counts as registering it, so the quota of the requesting
+// account applies. Accounts that may empty the trash are exempt. The trash entry keeps a copy of the deleted
+// replica's record, and the requesting account is stored there as the one that registered the replica.
 
 // admitRestores refuses a request to restore trash entries if the issuer could not register these files, for example
 // for lack of quota. Otherwise it stores whose quota each restored replica will count against.
@@ -58,7 +59,8 @@ func admitRestores(tx changes.Tx, at kv.Stamp, entries []namedEntry) error {
 	return nil
 }
 
-// authorizeRestore refuses a restore by an account that has no quota at an RSE, unless it may register files there without one.
+// authorizeRestore refuses to restore files from an RSE's trash for an account that has no quota at that RSE,
+// unless the account may register files there without a quota.
 func authorizeRestore(v kv.View, name string, element *rse.RSE) error {
 	owner, err := account.GetActive(v, name)
 	if err != nil {

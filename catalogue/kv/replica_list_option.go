@@ -3,8 +3,8 @@ package kv
 import "bytes"
 
 // The options of Rucio's configuration that affect replica lists. They are cached in memory, like accounts and
-// RSEs, so a list need not read them from the store. Other options are not cached, because movers change their
-// options often.
+// RSEs, so listing replicas need not read them from the store. Other options are not cached, because movers write
+// some of those often.
 const (
 	// OptionSiteCache is the prefix of options that hold the address of a site's cache. The site's name
 	// follows it.

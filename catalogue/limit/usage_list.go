@@ -10,7 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 )
 
-// Holding combines an account's locked usage at an RSE with its local limit there.
+// Holding combines the files and bytes that an account's rules lock at an RSE with the account's quota at that RSE
+// (its local limit).
 type Holding struct {
 	Usage
 	// Limit is the local limit in bytes. Limited is false, and Limit 0, if the account has none.

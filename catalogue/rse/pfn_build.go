@@ -98,8 +98,9 @@ func EscapePFN(pfn string) string {
 	return scheme + "://" + address + (&url.URL{Path: "/" + path}).EscapedPath()
 }
 
-// AcceptsPFN reports whether a PFN equals the one that a deterministic RSE makes for a file by one of its
-// protocols for writing. Ports and web services of SRM, and signatures, are ignored.
+// AcceptsPFN reports whether pfn equals the PFN that a deterministic RSE derives from a file's scope and name, with
+// any of its write protocols. The comparison ignores the port and web service path of an SRM URL, and the signature
+// of a signed URL.
 func (r *RSE) AcceptsPFN(scope, name, pfn string) bool {
 	want, path := CleanPFN(pfn), r.Path(scope, name)
 	for _, p := range r.ProtocolsFor(OperationWrite, DomainAll) {

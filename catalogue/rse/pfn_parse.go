@@ -12,7 +12,7 @@ import (
 // PFN is the parsed name of a file at a storage element.
 type PFN struct {
 	Scheme, Host string
-	// Port is 0 if the name has none.
+	// Port is the port number in the PFN's URL, or 0 if the URL has none.
 	Port int
 	// Service is the path of the SRM web service with its query up to the path of the file, or "".
 	Service string

@@ -31,7 +31,8 @@ func (r *RSE) TrashDays() float64 {
 	return defaultTrashDays
 }
 
-// checkTrashDays refuses an invalid value of the attribute AttributeTrashDays, since feature level 10.
+// checkTrashDays refuses an invalid value for the RSE attribute trash_days, the number of days that deleted files
+// stay in the trash. Below feature level 10, it accepts any value.
 func checkTrashDays(v kv.View, key, value string) error {
 	if _, valid := parseTrashDays(value); key != AttributeTrashDays || valid {
 		return nil

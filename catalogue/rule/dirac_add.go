@@ -65,7 +65,8 @@ type collectionName struct {
 type pathPlan struct {
 	v    kv.View
 	seed []byte
-	// parents are the collections that the command describes. seen has the type of each collection that was looked up.
+	// parents holds the parent datasets and containers for which the command gives properties. seen caches the DID
+	// type of each collection that was looked up.
 	parents map[collectionName]*command.NewCollection
 	seen    map[string]command.DIDType
 

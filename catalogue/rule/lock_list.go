@@ -31,7 +31,8 @@ func LocksWithin(v kv.View, r *Rule, within func() bool) iter.Seq2[Lock, error] 
 	})
 }
 
-// visitFiles calls visit once for each file below a rule's DID, until visit or within returns false.
+// visitFiles calls visit once for each file below a rule's DID. It stops early if visit returns false, or if
+// within, the caller's check of whether to keep reading, does.
 func visitFiles(v kv.View, r *Rule, within func() bool, visit func(ref kv.Ref, d *did.DID) bool) error {
 	w := &lockWalk{v: v, rule: r, above: did.Ancestors{View: v}, file: &did.DID{}, within: within, visit: visit}
 	if r.Type != command.TypeFile {
@@ -185,8 +186,9 @@ func (n *Names) Lock(l *DatasetLock) (*ListedLock, error) {
 // use with one view.
 type StrangerLocks struct{ rights custody.Rights }
 
-// KeepAlone reports whether only strangers' rules keep a file: the file has at least one replica with data,
-// every such replica is locked, and none of the locking rules has the right to make the replica deletable.
+// KeepAlone reports whether a file is kept only by strangers' rules, which are rules that have no right to make its
+// replicas deletable, typically because their account does not own the file. That is so if the file has at least
+// one replica with data, every such replica is locked, and all the locking rules are strangers' rules.
 func (s *StrangerLocks) KeepAlone(v kv.View, ref kv.Ref, d *did.DID) (kept bool, err error) {
 	for i := range d.Replicas {
 		replica := &d.Replicas[i]

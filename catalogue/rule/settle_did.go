@@ -139,9 +139,10 @@ func (s *settler) settleQueued() error {
 	return nil
 }
 
-// settleBacklog updates the locks of the DIDs that any command has queued, until none is left or the command has
-// examined as many files as it may. Below feature level 9, it takes the DIDs in key order. Since feature level 9,
-// it serves the rules round-robin, and if the parameter "only" is n > 0, it serves just the nth next rule.
+// settleBacklog works through the queue of DIDs whose replica locks must be updated, whichever command queued them.
+// It stops when the queue is empty or the command has examined as many files as it may. Below feature level 9, it
+// takes the DIDs in key order. Since feature level 9, it serves the waiting replication rules round-robin; if the
+// parameter "only" is n > 0, it skips n-1 turns of the round robin and serves a single rule.
 func (s *settler) settleBacklog(only int) error {
 	if s.level9 {
 		return s.settleInTurns(only)
@@ -305,7 +306,8 @@ func (q *settleQueue) completeEntry(u *Unsettled) error {
 	return nil
 }
 
-// settleDataset makes the locks on a dataset itself agree with the rules.
+// settleDataset adds and removes the locks on a dataset itself, as opposed to those on its files' replicas, so that
+// they match the replication rules that apply to the dataset.
 func (s *settler) settleDataset(ref kv.Ref, d *did.DID, waiting []uint64) error {
 	rules, all, err := s.rulesToSettle(ref, d, waiting)
 	if err != nil {

@@ -36,7 +36,7 @@ type privilege struct {
 	v            kv.View
 	rules        []uint64 // numbers of the replication rules that request the copy
 	known, admin bool
-	// read is the number of rules read so far.
+	// read counts the replication rules that have been loaded so far to find one that an administrator owns.
 	read int
 }
 

@@ -38,11 +38,12 @@ func activityKey(table byte, rse uint32, activity activityID) []byte {
 	return kv.AppendNumber(kv.IDKey(table, rse), uint64(activity))
 }
 
-// Running counts the running copies of an activity at an RSE, in one direction, or on a link.
+// Running counts the file transfers in progress for one activity (a category of transfers): those from an RSE,
+// those to an RSE, or those between one pair of RSEs.
 type Running struct {
 	Copies uint64
-	// Bytes is the size of the copies handed to movers that the speed limit has not yet paid off, as of the log
-	// time Since. This backlog drains at the limit's speed, and is counted only if there is a speed limit.
+	// Bytes is the backlog that enforces a transfer speed limit, as of the log time Since. It grows by the size of
+	// each copy handed to a mover, and drains at the permitted speed. It is counted only if there is a speed limit.
 	Bytes uint64
 	Since int64
 }
@@ -149,7 +150,7 @@ func (r *Request) counterKeys() []counterKey {
 	return all
 }
 
-// RunningKeys returns the keys of the counts of running copies that a request is part of.
+// RunningKeys returns the store keys of the counters of running transfers that include this transfer request.
 func (r *Request) RunningKeys() (keys [][]byte) {
 	for _, p := range r.counterKeys() {
 		keys = append(keys, p.key())

@@ -45,7 +45,7 @@ type Core struct {
 	applying atomic.Int64 // start of the batch being applied, in Unix nanoseconds; 0 between batches
 	replayed uint64       // the last log index that was already applied when Raft started; entries up to it are skipped
 	appends  prometheus.Histogram
-	tuning   sync.Mutex // guards changes of the log's size limits
+	tuning   sync.Mutex // guards changes to the size limits of the Raft log
 
 	failedWrites prometheus.Counter
 	repeats      logging.Repeats // rate-limits the log messages about failed writes
@@ -56,7 +56,7 @@ type Core struct {
 	phase         string // the startup step that the node is waiting for; "" once it takes part in the cluster
 }
 
-// New returns a node that has opened nothing yet.
+// New returns the Core of a node that has not opened its files or its port yet.
 func New(cfg Config) *Core {
 	cfg.setDefaults()
 	c := &Core{

@@ -112,9 +112,9 @@ func (c *Core) extendElectionTimeout(d time.Duration) (restore func()) {
 	return func() { replace(d, before) }
 }
 
-// awaitSuccessor returns when a voter has all current entries of the log, or this node is no longer the
-// leader. Raft would wait for that too, but refuses writes meanwhile. If that wait fails twice, v1.7.3 may
-// refuse writes permanently (hashicorp/raft issue 696).
+// awaitSuccessor waits, before a leadership transfer, until the voter id has all current entries of the log, or
+// this node is no longer the leader. The Raft library would wait for that too, but refuses writes meanwhile. If the
+// library's wait fails twice, its version 1.7.3 may refuse writes permanently (hashicorp/raft issue 696).
 func (c *Core) awaitSuccessor(ctx context.Context, id raft.ServerID) error {
 	r := c.Raft()
 	end := replication.Mark{Term: r.CurrentTerm(), Index: r.LastIndex()}

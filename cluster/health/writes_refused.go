@@ -3,13 +3,13 @@ package health
 // The causes for which a cluster refuses writes. Each is a label of dapple_cluster_writes_refused.
 const (
 	NoLeader   = "no_leader"   // no leader is known or responds, although a majority may be reachable
-	NoMajority = "no_majority" // too few voters can write
+	NoMajority = "no_majority" // fewer than a majority of the Raft voters can store log entries
 	DiskLow    = "disk_low"    // disks are nearly full; only commands that free space are accepted
 	NotReady   = "not_ready"   // the leader is new, the cluster is forming, or the time is uncertain
-	NoMember   = "no_member"   // the node that was asked is no member
+	NoMember   = "no_member"   // the node that reports the status is not a member of the cluster
 )
 
-// Causes lists all causes, for the labels of the metric.
+// Causes lists every cause for which a cluster refuses writes. They label the metric dapple_cluster_writes_refused.
 var Causes = []string{NoLeader, NoMajority, DiskLow, NotReady, NoMember}
 
 // Writes says whether a cluster accepts writes. The zero value says that it does.

@@ -3,7 +3,7 @@ package logging
 // Args are the arguments of one of Raft's messages: names, each followed by its value.
 type Args []any
 
-// Get returns the value of a name, or nil if there is none.
+// Get returns the argument with the given name of a Raft log message, or nil if there is none.
 func (a Args) Get(name string) any {
 	for i := 0; i+1 < len(a); i += 2 {
 		if a[i] == name {
@@ -13,7 +13,7 @@ func (a Args) Get(name string) any {
 	return nil
 }
 
-// Index returns the value of a name that stands for an index of the log, or 0 if there is none.
+// Index returns the argument with the given name of a Raft log message as a Raft log index, or 0 if there is none.
 func (a Args) Index(name string) uint64 {
 	index, _ := a.Get(name).(uint64)
 	return index

@@ -40,7 +40,7 @@ type Remains struct {
 	Stored uint64
 	// Alone is set if the member is known to have been the only voter.
 	Alone bool
-	// Learner is set if the member had no vote.
+	// Learner is set if the node was a Raft learner: a cluster member without a vote.
 	Learner bool
 	// Others lists the other members of the cluster, according to the last membership that this member knew.
 	Others []Member
@@ -50,7 +50,7 @@ type Remains struct {
 // longer has.
 func (r *Remains) Lost() uint64 { return max(r.Committed.Index, r.Stored, r.Last.Index) - r.Last.Index }
 
-// Member is another member of the old cluster.
+// Member describes one of the other members of the cluster that is being recovered from one node's data folder.
 type Member struct {
 	Name, Address string
 	Voter         bool
@@ -115,9 +115,9 @@ func SurveyStopped(ctx context.Context, dir string, index, term uint64, members 
 	return r, nil
 }
 
-// Recover makes the member whose folder it is the only voter of a new cluster, which has everything
-// that the folder has. It returns the id of the new cluster. If it is interrupted, no node starts
-// from the folder until it has run again. With force, it proceeds even if other members respond.
+// Recover turns the stopped node with the data folder dir into the only voter of a new cluster, which keeps all
+// data in that folder. It returns the id of the new cluster. If it is interrupted, no node starts from the folder
+// until Recover has run again. With force, it proceeds even if other members of the old cluster respond.
 func Recover(ctx context.Context, dir string, m StateMachine, force bool) (cluster string, err error) {
 	r, err := Survey(ctx, dir, m)
 	if err != nil {
@@ -143,8 +143,8 @@ func Recover(ctx context.Context, dir string, m StateMachine, force bool) (clust
 	return foundCluster(ctx, dir, m, next, r.Last, true)
 }
 
-// readLog advances Last from the end of the state to the last intact entry of the log, and updates members to
-// the membership at that entry.
+// readLog reads the stopped node's Raft log beyond the last entry that was applied to its stored catalogue. It
+// advances r.Last to the last intact entry, and updates members to the cluster's membership at that entry.
 func (r *Remains) readLog(ctx context.Context, dir string, members *[]raft.Server) (err error) {
 	errNoLog := fmt.Errorf("%s is missing or empty", raftlog.FileName)
 	store, err := raftlog.OpenStoppedRemains(dir)
@@ -172,7 +172,8 @@ func (r *Remains) readLog(ctx context.Context, dir string, members *[]raft.Serve
 		case errors.Is(err, halt.ErrLogDamaged), errors.Is(err, raft.ErrLogNotFound):
 			r.Damage, r.Stored = fmt.Errorf("entry %d: %w", r.Last.Index+1, err), max(r.Stored, end)
 			return nil
-		// A falling term means that this entry is left over from a log that a snapshot has replaced.
+		// Terms never decrease within a Raft log. So an entry with a lower term than the previous one is left over
+		// from an older log that a snapshot has replaced, and the valid log ends here.
 		case err != nil || l.Term < r.Last.Term:
 			return err
 		case l.Type == raft.LogConfiguration:
@@ -183,7 +184,8 @@ func (r *Remains) readLog(ctx context.Context, dir string, members *[]raft.Serve
 	return err
 }
 
-// dialTime bounds the wait for a member that does not respond.
+// dialTime is the timeout for connecting to another cluster member, to check before a recovery whether it still
+// runs.
 const dialTime = 2 * time.Second
 
 // dialAll finds out which members accept connections.

@@ -88,7 +88,8 @@ func (q *requests) awaitSilence(ended <-chan struct{}) error {
 	return errSilent
 }
 
-// heardWriter records each write as a sign of life of the leader.
+// heardWriter passes on the bytes of a snapshot that the Raft leader is sending, and counts each write as a sign
+// that the leader is still alive.
 type heardWriter struct {
 	io.Writer
 	requests *requests

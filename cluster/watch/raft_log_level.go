@@ -83,9 +83,9 @@ func noLeaderYet(w *Watcher, _ logging.Args) bool {
 	return w.isStarting() || w.MajorityLeft() || w.leaderLeft(w.Leadership.Get().LastLeader)
 }
 
-// concernsLeavingMember reports whether this node is stopping, or the message is about a member that is
-// stopping, has not started yet or was removed. Raft calls a removed server for up to half a minute, even if
-// a later incarnation now has its address.
+// concernsLeavingMember reports whether this node is stopping, or a Raft log message is about a member that is
+// stopping, has not started yet or was removed. Raft keeps calling a removed member for up to half a minute, even
+// if a new member now has its address.
 func concernsLeavingMember(w *Watcher, a logging.Args) bool {
 	id := w.serverOf(a)
 	return w.Stopping.Load() || w.AddressOf(id) == "" || w.isLeaving(id) || w.notHereYet(id) ||

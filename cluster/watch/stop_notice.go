@@ -109,11 +109,13 @@ func (w *Watcher) someoneLeft() bool {
 	return false
 }
 
-// noticeMessage is the request of MethodNotice. The response is an empty object.
+// noticeMessage is the request by which a cluster member tells another that it is stopping or has started. The
+// response is an empty object.
 type noticeMessage struct {
 	ServerID string `json:"server_id"`
 	Stopping bool   `json:"stopping,omitempty"` // true if the member is stopping, false if it has started
-	// Alarm and Message are set if the member stops for a reason that needs an operator.
+	// Alarm and Message are set if the member stops for a reason that needs an operator. They are the name and the
+	// text of the alarm that the receiving member must raise.
 	Alarm   string `json:"alarm,omitempty"`
 	Message string `json:"message,omitempty"`
 }

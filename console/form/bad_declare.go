@@ -15,7 +15,8 @@ func badCommand(v url.Values) []string {
 	return append(append(words, nonEmptyLines(v.Get("replicas"))...), "--reason="+v.Get("reason"))
 }
 
-// maxRSEBytes bounds the total size of the RSE's name in a request, which repeats the name for each replica.
+// maxRSEBytes bounds the length of an RSE's name times the number of replicas in a request that declares replicas
+// bad. The request repeats the name for each replica, so a long name could make it huge.
 const maxRSEBytes = 512 << 10
 
 // badRequest builds the request that declares the form's replicas bad. The form has one replica per line.

@@ -14,7 +14,8 @@ const (
 	dayInterval = 5 * time.Minute
 )
 
-// History keeps the samples of the last hour and of the last day. The zero value is ready, and safe for concurrent use.
+// History keeps the load measurements of the last hour and of the last day, for the web console. The zero value is
+// ready, and safe for concurrent use.
 type History struct {
 	mu        sync.Mutex
 	hour, day []Sample

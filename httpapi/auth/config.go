@@ -13,7 +13,8 @@ const (
 	limitLoginQueue edge.Limit = "login_queue"  // logins that wait for their password check
 	limitHashQueue  edge.Limit = "new_password" // new passwords that wait to be hashed
 	limitIssuerKeys edge.Limit = "oidc_keys"    // rate of requests for an OIDC issuer's keys and configuration
-	// limitIssuerLogins is the limit on logins from one source that wait for an OIDC issuer.
+	// limitIssuerLogins names the limit on concurrent logins from one client network that wait for a response from
+	// an OIDC issuer.
 	limitIssuerLogins edge.Limit = "oidc_logins"
 )
 
@@ -37,8 +38,8 @@ func (c *Config) Check() error {
 	return errors.Join(issuersErr, clientsErr)
 }
 
-// LongestLogin returns the longest lifetime of any token. other is the lifetime of logins that do not use
-// OIDC.
+// LongestLogin returns the longest time for which any login stays valid, whether or not it uses OIDC. The parameter
+// other is the lifetime of logins that do not use OIDC.
 func (c *Config) LongestLogin(other time.Duration) time.Duration {
 	if c.OIDCClients == "" {
 		return other
@@ -46,7 +47,8 @@ func (c *Config) LongestLogin(other time.Duration) time.Duration {
 	return max(other, c.OIDCLifetime)
 }
 
-// Limits bounds tokens and logins. A zero field takes its default.
+// Limits holds the lifetimes of tokens and logins, and the limits on login attempts. A zero field takes its
+// default.
 type Limits struct {
 	TokenLifetime time.Duration `name:"token-lifetime" shared:"" default:"1h" help:"Lifetime of a token. Set the same value on all nodes."`
 	LoginLifetime time.Duration `name:"login-lifetime" shared:"" default:"168h" help:"How long clients can renew a password login. A value of at most --token-lifetime disables renewal. Set the same value on all nodes."`

@@ -11,7 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
-// lastDay sums up the work of movers in the last 24 hours.
+// lastDay counts the files and bytes that movers have transferred in the last 24 hours, and their failures.
 type lastDay struct {
 	Files    uint64            `json:"files"`
 	Bytes    uint64            `json:"bytes"`

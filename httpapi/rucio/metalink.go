@@ -27,7 +27,7 @@ func NewMetalinkEncoder(glfn string, brief bool, limit int) *MetalinkEncoder {
 	return &MetalinkEncoder{glfn: glfn, brief: brief, limit: limit}
 }
 
-// AppendFile appends the element of a file.
+// AppendFile appends the metalink <file> XML element that describes a file and its replicas.
 func (e *MetalinkEncoder) AppendFile(b []byte, f *query.ListedFile) []byte {
 	b = appendXML(append(b, ` <file name="`...), f.Name)
 	b = append(b, "\">\n"...)

@@ -109,7 +109,8 @@ func (s *Server) parseDemand(req *edge.Request) (d freshnessDemand, err error) {
 	return d, err
 }
 
-// minIndex returns the index that the session's cookie and X-Dapple-Min-Index ask for, 0 for none.
+// minIndex returns the Raft log index that this node must have applied before it serves a read: the higher of those
+// in the request's session cookie and its header X-Dapple-Min-Index, or 0 if it has neither.
 func (s *Server) minIndex(req *edge.Request) (uint64, error) {
 	index := req.SessionIndex()
 	text := req.Field(headerMinIndex)

@@ -68,7 +68,8 @@ func WitnessNamed(v kv.View, name string, element *rse.RSE) (Witness, error) {
 	return Witness{v: v, name: name, ID: a.ID}, nil
 }
 
-// WitnessNumbered is like NewWitness, but takes the account's number.
+// WitnessNumbered returns the Witness, which decides how far the catalogue believes an account about replicas at an
+// RSE, for the account with the numeric id.
 func WitnessNumbered(v kv.View, id uint32, element *rse.RSE) (Witness, error) {
 	name, err := kv.AccountName(v, id)
 	if err != nil {

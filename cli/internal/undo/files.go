@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// filesAtOnce is the number of files in one request.
+	// filesAtOnce is the maximum number of files that one API request names while a deletion is undone.
 	filesAtOnce = 1000
 	// deletionTimeout is how long RestoreFiles waits for movers that are deleting replicas.
 	deletionTimeout = 30 * time.Second
@@ -23,7 +23,8 @@ const (
 	pollInterval = time.Second / 2
 )
 
-// RestoreFiles cancels the deletion of the replicas that are still in place, and requests the restore of the others.
+// RestoreFiles undoes the deletion of files. It cancels the pending deletion of replicas that movers have not
+// deleted yet, and requests that the others are restored from the trash.
 func (d *Deletion) RestoreFiles(ctx context.Context, restore *localcopies.Restore) error {
 	for i := range d.MissingRules {
 		if err := d.keepReplicas(ctx, &d.MissingRules[i]); err != nil {
@@ -50,8 +51,9 @@ func (d *Deletion) RestoreFiles(ctx context.Context, restore *localcopies.Restor
 	return restore.Request(ctx, entries)
 }
 
-// keepReplicas removes the tombstones that the deletion of a rule has set. If a mover has begun to delete a
-// replica, that cannot be cancelled, so keepReplicas waits until the file is in the trash.
+// keepReplicas helps to undo the deletion of a rule: it removes the tombstones (marks that let movers delete a
+// replica) that the deletion has set. If a mover has begun to delete a replica, that cannot be cancelled, so
+// keepReplicas waits until the file is in the trash.
 func (d *Deletion) keepReplicas(ctx context.Context, r *client.Rule) error {
 	var end time.Time
 	for {
@@ -78,7 +80,7 @@ func (d *Deletion) keepReplicas(ctx context.Context, r *client.Rule) error {
 		case time.Now().After(end):
 			d.unfinished = fmt.Errorf("movers are still deleting %d replicas: run the command again with --wait when they have finished", len(doomed)+deleting)
 			return nil
-		case len(doomed) > 0 && err == nil: // a mover may have leased one of them before its tombstone was removed
+		case len(doomed) > 0 && err == nil: // recheck at once: a mover may have begun a deletion before its tombstone was removed
 		default:
 			if err := timing.Sleep(ctx, pollInterval); err != nil {
 				return err
@@ -129,9 +131,9 @@ func (d *Deletion) findTombstoned(ctx context.Context, r *client.Rule) (doomed [
 	return doomed, deleting, nil
 }
 
-// selectEntries returns the trash entries to restore: the replicas that the deleted rules had locked. For a
-// missing file without such an entry, it returns the entries of the rule that released the file last. Older
-// entries stay in the trash.
+// selectEntries returns the trash entries to restore when a deletion is undone: the replicas that the deleted rules
+// had locked. For a file that has no replica left and no such entry, it returns the entries from the last rule that
+// stopped locking the file. Older entries stay in the trash.
 func (d *Deletion) selectEntries(ctx context.Context) (selected []client.TrashEntry, err error) {
 	var ofAbsent []client.TrashEntry
 	lastRule := map[client.DIDName]string{}

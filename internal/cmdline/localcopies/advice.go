@@ -13,7 +13,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 )
 
-// describeMissing returns the beginning of a sentence that says how many copies do not exist yet.
+// describeMissing returns the beginning of a message about unsatisfied replication rules, such as "3 of 10 copies
+// are missing".
 func (w *waiter) describeMissing() string {
 	s := w.status.Load()
 	if s.all == s.done {
@@ -22,8 +23,8 @@ func (w *waiter) describeMissing() string {
 	return fmt.Sprintf("%d of %d copies are missing", s.all-s.done, s.all)
 }
 
-// formatWaitCommand returns the dapple rule wait command that continues this wait, with a --folder
-// flag for each of folders too.
+// formatWaitCommand returns the `dapple rule wait` command line with which the user can resume waiting for the same
+// rules. It has a --folder flag for each folder that the user has named, and for each of the given folders.
 func (w *waiter) formatWaitCommand(folders ...string) string {
 	r := &w.rules[0]
 	what := r.ID
@@ -60,8 +61,8 @@ func (w *waiter) explainHalt(ctx context.Context, r *client.Rule) error {
 	return &Unfinished{reason + ". Correct that, and then run:", w.formatWaitCommand()}
 }
 
-// fullestQuota returns the RSE of a rule at which the rule's account has the least quota left, or
-// "".
+// fullestQuota returns the name of the RSE, among those that a rule selects, at which the rule's account has the
+// least quota left. It returns "" if it finds no RSE with a limited quota.
 func (w *waiter) fullestQuota(ctx context.Context, r *client.Rule) (fullest string) {
 	selected := map[string]bool{}
 	for rse, err := range w.Client.ListRSEs(ctx, r.RSEExpression) {
@@ -76,7 +77,7 @@ func (w *waiter) fullestQuota(ctx context.Context, r *client.Rule) (fullest stri
 	return fullest
 }
 
-// findWaitingFiles returns one file for each RSE at which the open rules wait for copies.
+// findWaitingFiles returns, for each RSE to which the unsatisfied rules still need files copied, one such file.
 func (w *waiter) findWaitingFiles(ctx context.Context) (map[string]client.DIDName, error) {
 	files := map[string]client.DIDName{}
 	for _, r := range w.open {
@@ -95,8 +96,8 @@ func (w *waiter) findWaitingFiles(ctx context.Context) (map[string]client.DIDNam
 // searchedCopies is the maximum number of waiting copies that awaitsRetry examines to find a failed one. Each costs a request.
 const searchedCopies = 20
 
-// awaitsRetry reports whether one of a rule's own copies to an RSE has failed, and prints why, once per rule and RSE.
-// If it cannot examine all waiting copies, it returns true.
+// awaitsRetry reports whether a file transfer that a rule has requested to an RSE has failed and waits for a retry.
+// It prints why, once per rule and RSE. If it cannot examine all waiting transfers, it returns true.
 func (w *waiter) awaitsRetry(ctx context.Context, rule, rse string) bool {
 	left := searchedCopies
 	for lock, err := range w.Client.LocksOf(ctx, rule) {
@@ -128,8 +129,8 @@ func (w *waiter) explainLost(file client.DIDName) error {
 		w.describeMissing(), filetree.Printable(file.Scope+":"+file.Name)), w.formatWaitCommand()}
 }
 
-// explainWaiting returns an *Unfinished that says why no mover makes the missing copies, and which command would
-// make them.
+// explainWaiting returns an *Unfinished error for replication rules whose file copies are still missing. It says
+// why no mover (the process that copies files) makes them, and which dapple command would.
 func (w *waiter) explainWaiting(ctx context.Context) error {
 	files, err := w.findWaitingFiles(ctx)
 	if err != nil {

@@ -5,7 +5,7 @@ package severity
 // Severity is the urgency with which a state needs attention.
 type Severity string
 
-// The severities. They are also the names of the console's colours.
+// The levels of urgency of a state. Each value is also the name of the colour in which the web console shows it.
 const (
 	None    Severity = "plain" // the state is not recognized, so it gets no colour
 	Good    Severity = "good"

@@ -27,16 +27,18 @@ type Get struct {
 	Options     options  `embed:""`
 }
 
-// download is one run of get.
+// download holds the state of one run of the command `dapple get`.
 type download struct {
 	*Get
 	api      *client.Client
 	report   *report
 	storages *storages
 	target   *os.Root
-	// busy marks the start of a call on the target folder's disk, so that a watchdog notices if the call hangs.
+	// busy is called before each file operation in the download folder, and done after it, so that a watchdog
+	// notices if the disk hangs.
 	busy func() (done func())
-	// named can open files only in the folders that the user has named. anywhere can open any file of this host.
+	// named and anywhere both open replicas to download. named opens local files only in the folders that the user
+	// has named, while anywhere opens any file of this host.
 	named, anywhere *storage.Replicas
 	usable          pfnFilter
 	// lost is the error to return at the end if a requested dataset is incomplete because a file was lost.

@@ -15,10 +15,11 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// namesAtOnce is the number of files in one request.
+// namesAtOnce is the maximum number of files whose replicas are looked up in one API request.
 const namesAtOnce = 500
 
-// listFiles lists the files with the copies to read, and reports the other copies.
+// listFiles yields the files to verify, each with the replicas that are to be read. It adds the replicas that will
+// not be read to the verification's report.
 func (r *run) listFiles(ctx context.Context) iter.Seq2[client.Replicas, error] {
 	return func(yield func(client.Replicas, error) bool) {
 		seed, seen := maphash.MakeSeed(), map[uint64]bool{}
@@ -51,7 +52,8 @@ func (r *run) replicaQuery(dids ...client.DIDName) client.ReplicaQuery {
 	}
 }
 
-// reportUnlisted reports the files without any replica, which the replica list of a dataset leaves out.
+// reportUnlisted adds the files that have no replica at all to the verification's report. They need a separate
+// lookup, because the replica list of a dataset omits them.
 func (r *run) reportUnlisted(ctx context.Context, isNew func(scope, name string) bool) error {
 	if r.isFile || r.expression != "" {
 		return nil
@@ -98,7 +100,8 @@ func (r *run) separateClaims(did client.DIDName, file *client.Replicas) (states 
 	return states
 }
 
-// chooseCopies returns the PFNs of the copies of a file that should be readable, by RSE, and reports its other copies.
+// chooseCopies returns the PFNs, by RSE, of those replicas of a file that should be readable and so can be
+// verified. It adds the file's other replicas to the verification's report.
 func (r *run) chooseCopies(ctx context.Context, file *client.Replicas) map[string][]string {
 	did, pfns := client.DIDName{Scope: file.Scope, Name: file.Name}, map[string][]string{}
 	maps.DeleteFunc(file.States, func(_, state string) bool { return state == "BEING_DELETED" })

@@ -147,7 +147,7 @@ func (c *Client) ReportDeletions(ctx context.Context, reports []JobReport) error
 	return c.sendWrite(ctx, http.MethodPost, escapePath("deletions", "report"), map[string]any{"reports": reports})
 }
 
-// CopyRequest is a copy that rules wait for.
+// CopyRequest is a pending transfer of a file to an RSE at which a rule needs a replica.
 type CopyRequest struct {
 	RSE      string `json:"dest_rse"`
 	RuleID   string `json:"rule_id"`

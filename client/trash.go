@@ -18,8 +18,8 @@ type TrashEntry struct {
 	Scope string `json:"scope"`
 	Name  string `json:"name"`
 	RSE   string `json:"rse"`
-	// Bytes is the size of the file in the trash. The checksums are those of the catalogue, and
-	// are empty if the file may have other content.
+	// Bytes is the size of the file in the trash. Adler32 and MD5 are the checksums that the catalogue recorded for
+	// the file. They are empty if the trashed file's content may differ from what the catalogue recorded.
 	Bytes   uint64 `json:"bytes"`
 	Adler32 string `json:"adler32"`
 	MD5     string `json:"md5"`

@@ -51,8 +51,9 @@ func textLimit(field protoreflect.FieldDescriptor) (longest int, found bool) {
 	return 0, false
 }
 
-// Texts finds texts that are too long in the encoding of a message. It skips fields shorter than the
-// lowest limit, so bulk commands cost next to nothing. A Texts never changes and is safe for concurrent use.
+// Texts checks an encoded protobuf message for string fields that exceed their length limits. It skips fields
+// shorter than the message's lowest limit, so checking bulk commands is cheap. A Texts never changes and is safe
+// for concurrent use.
 type Texts struct {
 	lowest int // the lowest length limit of any field in the message
 	fields []textField

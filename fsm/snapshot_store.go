@@ -41,8 +41,8 @@ func (s *snapshotStore) Create(version raft.SnapshotVersion, index, term uint64,
 // that has been flushed to disk.
 type snapshotStore struct{ m *Machine }
 
-// List reports the flushed state, which is the state that would survive a crash now. It returns nothing
-// for an empty store.
+// List implements raft.SnapshotStore. It lists one snapshot: the part of the database that has been flushed to
+// disk, and so would survive a crash now. It returns nothing for an empty database.
 func (s *snapshotStore) List() ([]*raft.SnapshotMeta, error) {
 	if err := s.m.checkUsable(); err != nil {
 		return nil, err
@@ -138,7 +138,8 @@ func (s *snapshotStreams) removeStream(stream any) {
 	s.open = slices.DeleteFunc(s.open, func(other any) bool { return other == stream })
 }
 
-// offerReceived makes a received snapshot available to Open, and removes an earlier one that was never restored.
+// offerReceived keeps a snapshot received from another node, so that Raft can open and install it. It removes an
+// earlier one that was never installed.
 func (s *snapshotStreams) offerReceived(r *receivedSnapshot) error {
 	s.mu.Lock()
 	previous := s.latest

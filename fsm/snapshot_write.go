@@ -7,7 +7,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Snapshot implements raft.FSM. It only starts a flush; Persist waits for it.
+// Snapshot implements raft.FSM. The database on disk serves as the snapshot, so Snapshot only starts flushing it.
+// The returned snapshot's Persist method waits for that flush.
 func (m *Machine) Snapshot() (raft.FSMSnapshot, error) {
 	if err := m.checkUsable(); err != nil {
 		return nil, err
@@ -67,9 +68,9 @@ func (m *Machine) awaitFlush(done <-chan struct{}) error {
 	}
 }
 
-// persistPosition writes the position and membership of a local snapshot into the store, and waits
-// until they are on disk. The store may lack both: some entries never reach the state machine, and
-// RecoverCluster passes a membership that is in no entry.
+// persistPosition writes the log position and Raft membership of this node's own snapshot into the database, and
+// waits until they are on disk. The database may lack both: Raft does not pass every log entry to the state
+// machine, and raft.RecoverCluster sets a membership that is in no log entry.
 func (m *Machine) persistPosition(at position, members membership) error {
 	changed, err := m.commitPosition(at, members)
 	if err != nil {

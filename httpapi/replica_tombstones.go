@@ -31,7 +31,9 @@ func readTombstones(req *edge.Request, timed bool) *command.SetTombstones {
 		if timed {
 			replica.Require("tombstone")
 			at := replica.OptionalTime("tombstone")
-			if at == 0 && item.Has("tombstone") { // 0 means no tombstone, so the Unix epoch is stored as did.Obsolete
+			// The client sent the Unix epoch. Time 0 would mean "no tombstone", so use the earliest valid time
+			// instead.
+			if at == 0 && item.Has("tombstone") {
 				at = did.Obsolete
 			}
 			message.Times = append(message.Times, at)

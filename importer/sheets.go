@@ -28,9 +28,9 @@ func (sheetContent) Read([]byte) (int, error) {
 	return 0, errors.New("a sheet is no text: pass its Source to the import unchanged")
 }
 
-// OpenSheets returns a source, without a Version, for each sheet of an .xlsx workbook that is visible and has a table. Only
-// this package can read these sources. meta is Config.Meta, and warn is called for each other sheet. Close the workbook and
-// the file after the import.
+// OpenSheets returns an import source for each visible sheet of an .xlsx workbook that has a table, and calls warn
+// for each other sheet. Only this package can read these sources, and their Version field is empty. meta names the
+// columns to store as metadata (Config.Meta). Close the workbook and the file after the import.
 func OpenSheets(ctx context.Context, name string, file *io.SectionReader, meta []string, warn func(string)) ([]Source, io.Closer, error) {
 	book, err := workbook.Open(ctx, file, file.Size())
 	if err != nil {
@@ -70,7 +70,8 @@ func unreadableSheet(name string, err error) error {
 	return fmt.Errorf("%s: the sheet cannot be read: %w; save it again from a spreadsheet, or as CSV", name, err)
 }
 
-// findHeader returns the table of a sheet, or nil if it has none.
+// findHeader searches the first rows of a sheet for a header row with known column names. It returns the table that
+// this row describes, or nil if there is none.
 func (o parseOptions) findHeader(ctx context.Context, name string, sheet *workbook.Sheet) (found *table, err error) {
 	rows, length := 0, 0
 	err = sheet.Head(ctx, func(row workbook.Row) bool {
@@ -124,16 +125,19 @@ func checkCell(cell workbook.Cell, about string) error {
 	case about == columnChecksum && cell.Kind == workbook.Number && !isExactChecksum(cell.Text):
 		return fmt.Errorf("%s is a number, and a spreadsheet turns checksums such as 166201e2 into numbers: format the column as text, and fill it again", cell.Text)
 	case about == columnSize && cell.Scientific:
-		n, _ := strconv.ParseFloat(cell.Text, 64) // cannot fail: only numeric cells are Scientific
+		// ParseFloat cannot fail, because only a cell that holds a number is marked as being in scientific
+		// notation.
+		n, _ := strconv.ParseFloat(cell.Text, 64)
 		_, err := units.ParseFileSize(strconv.FormatFloat(n, 'E', -1, 64))
 		return err
 	}
 	return nil
 }
 
-// isExactChecksum reports whether a numeric cell identifies exactly one Adler-32. A spreadsheet
-// reads a checksum such as 166201e2 as a number with an exponent, and such a number has at most 6
-// significant digits. 1 is the checksum of an empty file.
+// isExactChecksum reports whether a checksum that a spreadsheet has stored as a number still identifies one
+// Adler-32. A spreadsheet reads a hexadecimal checksum such as 166201e2 as a number with an exponent, which has at
+// most 6 significant digits. So a number with more significant digits is unchanged. The number 1 is accepted too,
+// because 00000001 is the checksum of an empty file.
 func isExactChecksum(number string) bool {
 	return len(number) <= adler32Digits && len(strings.Trim(number, "0")) > adler32Digits-len("e0") || strings.TrimLeft(number, "0") == "1"
 }

@@ -31,8 +31,9 @@ type declarationCopier struct{ *run }
 // declarationKind identifies the declarations with one state, BAD or SUSPICIOUS, at one RSE.
 type declarationKind struct{ rse, state string }
 
-// compareDeclarations compares which replicas are declared bad or suspicious. It only adds declarations,
-// because a declaration ends when its replica's state changes.
+// compareDeclarations compares which replicas are declared bad or suspicious at the migration's source and target.
+// It only adds declarations to the target, and never removes one, because a declaration ends by itself when its
+// replica's state changes.
 func (r *declarationCopier) compareDeclarations(ctx context.Context) error {
 	type summary struct {
 		client.DeclarationSummary
@@ -114,8 +115,9 @@ func declarationsOf(ctx context.Context, api *client.Client, of declarationKind)
 // migration's target.
 type declarationBatch struct {
 	scope, reason string
-	// repeats is 0 for a replica's first missing declaration as bad or suspicious, 1 for its second, and so on.
-	// They go into separate requests, because a request declares each replica only once.
+	// repeats separates the declarations of a replica that was declared bad or suspicious several times more at the
+	// source than at the target: it is 0 for the first one to copy, 1 for the second, and so on. They need separate
+	// requests, because a request declares each replica only once.
 	repeats int
 }
 
@@ -125,7 +127,8 @@ func (r *declarationCopier) compareDeclared(ctx context.Context, of declarationK
 		return sourceError(err)
 	}
 	here, err := declarationsOf(ctx, r.target, of)
-	if err != nil && !isUnknown(err) { // the target may lack the RSE
+	// An RSE that does not exist at the migration's target is no error: it has no declarations there.
+	if err != nil && !isUnknown(err) {
 		return targetError(err)
 	}
 	r.countCompared(kindDeclaration, len(there))

@@ -33,7 +33,8 @@ func locksOf(ctx context.Context, api *client.Client, id string, names map[strin
 	return locks, nil
 }
 
-// lockingDIDs returns the DIDs of Rucio's rules that lock a replica now and will not be removed.
+// lockingDIDs finds the rules at the Rucio target that lock a replica now and that the migration will not remove.
+// It returns the DIDs to which those rules apply.
 func (g *reaperGuard) lockingDIDs(ctx context.Context, at replicaID) (didSet, error) {
 	rules, err := client.Collect(g.target.RulesOfFile(ctx, at.file))
 	if err != nil && !errors.Is(err, client.ErrNotFound) {
@@ -153,8 +154,9 @@ func (g *reaperGuard) notePending(ctx context.Context, did client.DIDName, pendi
 		return err
 	}
 	for _, at := range pending {
-		// A run that only compares requests no pin (protective rule) for an unattached file, because it already reports
-		// the missing attachment as a difference.
+		// The rule never locks a file that is not attached below its DID, so that replica needs a pin (a protective
+		// rule). A run that only compares the catalogues skips the pin, because it already reports the missing
+		// attachment.
 		if attached[at.file] || !g.copies {
 			g.pending.add(at)
 		} else {

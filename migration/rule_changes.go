@@ -42,7 +42,8 @@ func (p rulePair) cannotWait() bool {
 	return p.want.ChildID != nil && (p.child == nil || p.child.State == ruleOK && stringOrEmpty(p.is.ChildID) != p.child.ID)
 }
 
-// ruleChange is a request that changes a rule. names lists the differing properties, for the report.
+// ruleChange is a request that updates a rule at the migration's target. names lists the properties in which the
+// rule differs from the source's, for the migration report.
 type ruleChange struct {
 	names []string
 	set   ruleUpdate
@@ -269,7 +270,7 @@ func (r *ruleCopier) updateRule(ctx context.Context, p rulePair, changes []ruleC
 	return nil
 }
 
-// noteRule records the properties of a rule that cannot be copied.
+// noteRule adds to the migration report each way in which the target's rule cannot be made equal to the source's.
 func (r *ruleCopier) noteRule(p rulePair) {
 	want, is := p.want, p.is
 	for reason, applies := range map[string]bool{

@@ -22,7 +22,8 @@ const (
 	whySuspended = "deleted at the source, but it may own something: it is suspended"
 )
 
-// includeSuspended returns the query that makes a Dapple or a database source include suspended accounts. Rucio ignores it.
+// includeSuspended returns the URL query that adds suspended accounts to an account listing. It works if the
+// migration reads from Dapple or directly from Rucio's database. A Rucio server ignores it.
 func includeSuspended() url.Values { return url.Values{"account_status": {accountSuspended}} }
 
 // readAccounts returns the active and suspended accounts of a server. Not every server lists suspended

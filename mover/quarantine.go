@@ -163,8 +163,8 @@ func (del *deleter) trashDarkFile(ctx context.Context, dark *client.QuarantinedF
 	case err != nil:
 		return false, err
 	}
-	// Do not delete a file that was modified after it was quarantined. If only CreatedAt gives that time, the
-	// comparison adds one second, because CreatedAt is rounded down to whole seconds.
+	// Do not delete a file that was modified after it was quarantined. If the quarantine time is known only in
+	// whole seconds (CreatedAt), add one second, because it was rounded down.
 	since, err := time.Parse(time.RFC1123, dark.CreatedAt)
 	if err != nil {
 		return false, err

@@ -20,7 +20,8 @@ const (
 	responseTimeout = 15 * time.Second
 )
 
-// stalledFiles has the files that have stalled in a row, by RSE. It is safe for concurrent use.
+// stalledFiles lists, per RSE, the files of consecutive jobs that stopped making progress. It is safe for
+// concurrent use.
 type stalledFiles struct {
 	mu    sync.Mutex
 	names map[string][]string

@@ -9,8 +9,8 @@ import (
 )
 
 // configureSecurity fills in c with the authentication between nodes, and with the settings that all nodes must
-// share. The error for an unusable key or certificate file does not match ErrSettings, because the file may be
-// replaced before the next start.
+// share. It does not report an unusable key or certificate file as a permanent configuration error (ErrSettings),
+// because the file may be replaced before the next start.
 func (n *Node) configureSecurity(c *cluster.Config, cfg Config) error {
 	cfg.logStart() // the node's first log line, except for warnings about the data folder
 	c.Settings = settings.Shared(cfg)

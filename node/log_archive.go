@@ -147,7 +147,8 @@ func (a *logArchive) archiveAsLeader(ctx context.Context, now time.Time) {
 	}
 }
 
-// hasCaughtUp reports whether this node has applied everything that earlier leaders may have archived.
+// hasCaughtUp reports whether this node has applied all committed Raft log entries. Those include every entry that
+// an earlier leader may have written to the log archive.
 func (a *logArchive) hasCaughtUp(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, archiveRetry)
 	defer cancel()
@@ -236,7 +237,8 @@ func (a *logArchive) continueAfter(last, term, before uint64) {
 	a.source.HoldLog(last)
 }
 
-// termAt returns the term of the log entry at an index, and whether the archive can continue from that entry.
+// termAt returns the term of the Raft log entry at an index. It returns false if this node cannot read that entry,
+// in which case archiving cannot continue from it.
 func (a *logArchive) termAt(index uint64) (term uint64, found bool) {
 	err := a.source.ReadLog(index, func(l *raft.Log) bool {
 		if l.Index == index {

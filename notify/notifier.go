@@ -18,7 +18,8 @@ type Config struct {
 	Targets []Target
 	// State is the path of the file that stores each target's position in the feed.
 	State string
-	// Since, if set, overrides the stored positions with a revision. 0 starts at the oldest event that the feed still has.
+	// Since, if set, is the change feed revision at which delivery starts, instead of each target's saved position.
+	// 0 starts at the oldest event that the feed still has.
 	Since *uint64
 	// Once ends the run when everything that has happened so far is delivered.
 	Once bool

@@ -47,8 +47,8 @@ func Open(location string, s3 S3) (Place, error) {
 	return bucket, nil
 }
 
-// CheckFolder returns an error if a location is a folder that does not exist, as Put would. It does not ask
-// an object store.
+// CheckFolder returns an error if a backup location is a local folder that does not exist, so that storing a backup
+// there would fail. It accepts an s3:// location without checking it.
 func CheckFolder(location string) error {
 	if strings.HasPrefix(location, scheme) {
 		return nil

@@ -24,8 +24,8 @@ func IsFull(err error) bool {
 		errors.Is(err, badCopy{short: true})
 }
 
-// IsImmovable reports whether a rename has failed because the storage is full or has archived the file. The storage
-// can still delete the file.
+// IsImmovable reports whether a rename has failed because the storage is full, or because an object store has moved
+// the file to an archive storage class. The storage can still delete the file.
 func IsImmovable(err error) bool {
 	var object minio.ErrorResponse
 	return IsFull(err) || errors.As(err, &object) && object.Code == "InvalidObjectState"

@@ -214,7 +214,7 @@ func samePath(asked, from *url.URL) bool {
 	return strings.TrimSuffix(asked.Path, "/") == strings.TrimSuffix(from.Path, "/")
 }
 
-// checkPath returns an error if a response is not about the file that was asked for.
+// checkPath returns an error if redirects have led a request to another path, such as another file or a login page.
 func checkPath(asked *url.URL, response *http.Response) error {
 	if last := response.Request.URL; !samePath(asked, last) {
 		return fmt.Errorf("redirected to %s, which is another file or a login", formatURL(last))

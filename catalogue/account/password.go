@@ -50,9 +50,9 @@ var resetPassword = customPermission("an admin, and the user name is not one of 
 	return IsAdmin(q.v, q.account)
 })
 
-// checkGrantedPassword refuses to add an existing identity to an account if the request has a different
-// password, since feature level 8. It can compare hashes, because a node that has verified the password puts the
-// stored hash into the command.
+// checkGrantedPassword refuses to add an existing identity to an account if the request gives a password other than
+// the identity's. The check applies since feature level 8. Although hashes are salted, comparing them is enough: if
+// the password is right, the node that received the request puts the stored hash into the command.
 func checkGrantedPassword(v kv.View, i *Identity, hash string) error {
 	if hash == "" || hash == i.PasswordHash {
 		return nil

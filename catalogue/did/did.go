@@ -97,8 +97,9 @@ func Put(tx changes.Tx, ref kv.Ref, d *DID) {
 // into it.
 const initialRecordCapacity = 160
 
-// DeleteFile deletes a file that has no replicas left and is in no archive, with everything that belongs to
-// it. A constituent without another archive and without replicas is deleted too.
+// DeleteFile deletes a file with all its records. The file must have no replicas left, and must not be packed in an
+// archive file (such as a zip). If it is itself an archive, the files packed in it are deleted too, unless they
+// have replicas or are also in another archive.
 func DeleteFile(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID) error {
 	type file struct {
 		ref kv.Ref

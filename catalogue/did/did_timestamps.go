@@ -75,7 +75,8 @@ func CreatedIn(v kv.View, at kv.Stamp, meta map[string]string) (int64, error) {
 	return strconv.ParseInt(e.Value, 10, 64)
 }
 
-// takeOwnTimes copies the changes that set the DID's own timestamps into d, and returns the other changes.
+// takeOwnTimes applies to d the metadata changes that set timestamps stored in the DID's record, such as its
+// creation time. It returns the other changes.
 func (d *DID) takeOwnTimes(changes []MetadataEntry) []MetadataEntry {
 	if !slices.ContainsFunc(changes, func(e MetadataEntry) bool { return isOwnTime(e.Key) }) {
 		return changes

@@ -12,8 +12,8 @@ const deletionRetryDelay int64 = 10 * 60 * 1_000_000
 
 // failDeletion schedules the retry of a replica's failed deletion. If rules lock the file and it has no other good
 // copy any more, the replica instead becomes available again, so that the rules can copy from it. It stays marked
-// for deletion (obsolete), and is deleted once another copy is good. That applies only if the deletion named
-// another replica as the copy that must remain (Survivor), as deletions do since feature level 10.
+// for deletion (obsolete), and is deleted once another copy is good. This exception applies only if the deletion
+// relied on another replica to keep the data. Since feature level 10, Replica.Survivor records that other replica.
 func failDeletion(edits *catalogue.ReplicaEdits, copies *did.CopySearch, job *command.Job, r catalogue.EditedReplica) error {
 	if r.Replica.Survivor != 0 && !r.Replica.Unproven && r.Replica.Claimant == 0 && r.File().IsLocked() && copies.Looks > 0 {
 		scope, _, err := new(did.ScopeIDs).Find(copies.View, job.Scope)

@@ -35,8 +35,8 @@ const (
 type restore struct {
 	*trash.Entry
 	element *rse.RSE
-	// snapshot holds the file's saved records, or is nil if the trashed file was not a replica. file is the current
-	// record, or nil if the DID is gone.
+	// snapshot holds the catalogue records that were saved when the file was moved to the trash, or is nil if the
+	// file was not a replica. file is the file's current DID record, or nil if the DID no longer exists.
 	snapshot *trash.Snapshot
 	file     *did.DID
 	// seen is the log time at which the list of the file's former datasets was saved.

@@ -246,8 +246,8 @@ func measureSpace(v kv.View, rse uint32, now int64, forPurge bool) (s Space, err
 	if total > 0 && (level >= kv.Level11 || !forPurge) {
 		s.mergeFigures(saturatingSubtract(uint64(total), staying), uint64(total))
 	}
-	// Replicas that no mover has verified count against the RSE's size limit when files are registered. Subtract
-	// their size from the free space too, and record that amount separately, because their files may not exist.
+	// The RSE's size limit also counts registered replicas that no mover has verified. Reduce the free space to
+	// what the limit leaves with them included. Keep the reduction in s.claimed, because their files may not exist.
 	if total > 0 && level >= kv.Level11 && !forPurge {
 		s.claimed = saturatingSubtract(s.Free, saturatingSubtract(uint64(total), counters.remainingBytes()))
 		s.Free -= s.claimed

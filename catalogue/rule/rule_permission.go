@@ -16,9 +16,9 @@ func (s *settler) checkedModel(holder uint32, o *command.RuleOptions) (*Rule, *c
 	return s.uncheckedModel(holder, o)
 }
 
-// successorModel returns the template and the RSE chooser for a rule that replaces old. It checks that the
-// requesting account may add that rule only if the owner (holder) changes, or if the new rule is Locked and old is
-// not.
+// successorModel returns the template and the RSE chooser for a rule that replaces old. If the owner (holder)
+// changes, or if only the new rule has the Locked flag, it also checks that the requesting account may add such a
+// rule. Otherwise it skips that permission check.
 func (s *settler) successorModel(old *Rule, holder uint32, o *command.RuleOptions) (*Rule, *chooser, error) {
 	if holder == old.Account && (old.Locked || !o.Locked) {
 		return s.uncheckedModel(holder, o)
@@ -26,7 +26,8 @@ func (s *settler) successorModel(old *Rule, holder uint32, o *command.RuleOption
 	return s.checkedModel(holder, o)
 }
 
-// authorizeHolder refuses an issuer that may not add a rule for an account, since feature level 10.
+// authorizeHolder returns an error if the requesting account may not add a rule that the account holder will own.
+// Below feature level 10 it checks nothing.
 func authorizeHolder(v kv.View, at kv.Stamp, holder uint32, locked bool) error {
 	if checks, err := kv.Reached(v, kv.Level10); err != nil || !checks || at.Issuer == "" {
 		return err

@@ -24,8 +24,8 @@ func (s *rseSelector) checkCollectionQuota(ref kv.Ref, d *did.DID, r *Rule, c *c
 	if !s.level9 || !s.strict || c.allowance == nil || d.Type == command.TypeFile {
 		return nil
 	}
-	// Such a rule is split into one rule per dataset of the container, and those rules are exempt from quota, as in
-	// Rucio.
+	// A container rule with the option SplitContainer becomes one rule per dataset. Those rules are exempt from
+	// quota, as in Rucio.
 	if r.SplitContainer && d.Type == command.TypeContainer {
 		return nil
 	}

@@ -46,7 +46,7 @@ type listKeysCmd struct {
 	cli.Session `embed:""`
 }
 
-// Run lists the keys, the newest last.
+// Run lists the keys that sign tokens, the newest last.
 func (l *listKeysCmd) Run(ctx context.Context, s *cli.Streams) error {
 	s = l.Text(s)
 	return l.Do(s, func(c *client.Client) error {

@@ -13,7 +13,8 @@ func (c *Core) FirstVoters() int {
 	return max(m.Forming, m.JoinedForming)
 }
 
-// IsForming reports whether the cluster still waits for its first voters.
+// IsForming reports whether a new cluster has yet to reach the number of voters that it was configured to start
+// with.
 func (c *Core) IsForming() bool { return c.Voters() < c.FirstVoters() }
 
 // CheckFormed lets the leader of a new cluster accept writes once the cluster has all expected voters. An

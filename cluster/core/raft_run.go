@@ -47,7 +47,7 @@ type Hooks struct {
 	// Find returns the address at which to dial a server, given its id and the address that the Raft membership
 	// lists for it.
 	Find func(serverID, address string) string
-	// Level returns the level at which a message of Raft is logged.
+	// Level chooses the log level for a log message of the Raft library. own is the level that the library gave it.
 	Level func(own slog.Level, message string, args []any) slog.Level
 	// Lost is called when a connection to a server is lost. Appended is called with the outcome of each append
 	// to this node's log.
@@ -179,8 +179,8 @@ func (c *Raft) ApplyEntry(data []byte) raft.ApplyFuture {
 	return c.Apply(data, time.Second)
 }
 
-// addPending counts a future as pending, and the caller must call pending.Done. It returns false once the
-// node is stopping.
+// addPending counts one more Raft operation that the shutdown must wait for. The caller must call c.pending.Done
+// when it completes. Once the node is stopping, addPending counts nothing and returns false.
 func (c *Raft) addPending() bool {
 	c.stopMu.RLock()
 	defer c.stopMu.RUnlock()
@@ -250,7 +250,7 @@ func (c *Raft) stop(wait time.Duration) error {
 	return errors.Join(err, c.trans.Close())
 }
 
-// drainPending returns when Raft has completed every future, or after wait.
+// drainPending waits until Raft has completed all operations that were submitted to it, but at most for wait.
 func (c *Raft) drainPending(wait time.Duration) {
 	answered := make(chan struct{})
 	go func() {

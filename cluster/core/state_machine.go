@@ -86,9 +86,9 @@ func (m raftMachine) Restore(stream io.ReadCloser) error {
 		return err
 	}
 	if last < m.AppliedIndex() {
-		// The snapshot reaches beyond the end of this node's log, so the node has made progress and is not in a
-		// snapshot loop: reset the count of consecutive snapshots. A further snapshot would only mean that the leader
-		// truncated its log during this installation.
+		// The installed snapshot is newer than this node's whole log, so the node has made progress. Reset the
+		// count of consecutive snapshots, which detects a leader that resends them endlessly. If another one
+		// follows now, the leader has merely truncated its log during this installation.
 		inRow.Store(0)
 		return nil
 	}

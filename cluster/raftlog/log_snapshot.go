@@ -23,9 +23,10 @@ func (s *Store) DropReplaced(index, term uint64) error {
 	return s.deleteInBolt(0, index)
 }
 
-// DropForeign removes log entries that conflict with the state, whose last entry has the given index and term.
-// Terms never fall, so if the entry after index has an earlier term, it empties the log. Otherwise it removes only
-// the entries that a snapshot has replaced (DropReplaced). Call it only while Raft is not running.
+// DropForeign removes Raft log entries that conflict with the state machine, whose last applied entry has the given
+// index and term. Terms never decrease within a log, so if the entry after index has an earlier term, it empties
+// the log. Otherwise it removes only the entries that an installed snapshot has replaced. Call it only while Raft
+// is not running.
 func (s *Store) DropForeign(index, term uint64) error {
 	next, err := s.termAt(index + 1)
 	if err != nil {

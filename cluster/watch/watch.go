@@ -53,7 +53,7 @@ type Term struct {
 	polled   bool // set once the leader has polled every member's health in this term
 }
 
-// termNotes holds the state that a leader keeps from one check to the next.
+// termNotes holds the state that a leader keeps between its periodic checks of the other members.
 type termNotes struct {
 	members map[string]*memberNotes // by server id
 	// unknownPreferred holds the names in --preferred-leaders that were not voters at the last check, so that the

@@ -38,11 +38,13 @@ const (
 	// checkGracePeriod is the time that a check gets to finish after its time limit, or after the
 	// mover was stopped.
 	checkGracePeriod = 15 * time.Second
-	// listingStalls is the multiple of --stall for which a listing may yield no file. Large folders are slow to list.
+	// listingStalls multiplies the --stall timeout to give the time for which a storage check may wait for the next
+	// file of a listing. It needs longer than other requests, because large folders are slow to list.
 	listingStalls = 5
 )
 
-// checkTotals sums the storage checks of a mover.
+// checkTotals counts a mover's comparisons of storages with the catalogue, and the files that they found lost or
+// unregistered (dark).
 type checkTotals struct {
 	checked, failed, lost, dark, declared atomic.Int64
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/text/units"
 )
 
-// membershipField identifies the membership that the user saw, so that the API refuses the change if
-// another operator has changed the members meanwhile.
+// membershipField is a hidden form field that identifies the list of cluster members that the page showed. With it,
+// the API refuses the change if another operator has changed the members meanwhile.
 var membershipField = Field{Name: "membership", Label: "Membership", Kind: "hidden"}
 
 var forceField = Field{

@@ -33,9 +33,9 @@ func isAmbiguousAccount(err error) bool {
 	return errors.As(err, &choice)
 }
 
-// Answer names the accounts in a header and, if the request only reads, responds with 206 and the list. It
-// returns false for a request that writes: a success of any kind would tell the client that the write took
-// effect.
+// Answer tells a client whose identity has several accounts to choose one. It names the accounts in a header and,
+// if the request only reads, responds with 206 and the list. For a request that writes, it returns false without
+// responding, because any 2xx status would tell the client that the write took effect.
 func (e *ambiguousAccountError) Answer(req *edge.Request) bool {
 	req.Header(rucio.HeaderAccounts, strings.Join(e.accounts, ","))
 	req.Header("Cache-Control", "no-store")

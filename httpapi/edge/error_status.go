@@ -141,8 +141,9 @@ var errorRows = [...]errorRow{
 	{code: command.CodeInvalidValueForKey, status: 400, class: "InvalidValueForKey"},
 }
 
-// errorExceptions override errorRows for some routes. top is the first segment of the path, and an
-// empty top or method matches any. An empty class keeps the class of errorRows.
+// errorExceptions lists the routes that report an error code with another HTTP status or Rucio exception class than
+// the default in errorRows. top is the first segment of the URL path. An empty top or method matches any, and an
+// empty class keeps the default.
 var errorExceptions = [...]struct {
 	code   command.Code
 	top    string

@@ -17,9 +17,10 @@ const (
 	lineTime = 5 * time.Millisecond
 )
 
-// QueryView is the view of the catalogue that one query reads. It ends the query if the client disconnects, or if
-// the query runs for Limits.Query without producing enough lines. Time spent waiting for the client does not count.
-// On a Long route, a query that reads or sends much data must acquire one of Limits.LongReads slots.
+// QueryView is the view of the catalogue that one query reads. It ends the query if the client disconnects or the
+// time limit (Limits.Query) passes. Each line of the response extends that limit, and time spent waiting for the
+// client does not count. On routes marked as long-running, a query that reads or sends much data must acquire one
+// of a limited number of slots (Limits.LongReads).
 type QueryView struct {
 	state.View
 	ctx   context.Context

@@ -47,9 +47,8 @@ type pfnWithDistance struct {
 // unknownDistance sorts after every known distance.
 var unknownDistance = math.Inf(1)
 
-// NewSorter returns a Sorter for a client and an order. With keepLocal, PFNs in the local network of
-// the client stay first. p is nil if there is no database; PFNs are then not sorted by the location
-// of their hosts.
+// NewSorter returns a Sorter for a client and an order. With keepLocal, PFNs in the local network of the client
+// stay first. p is nil if there is no GeoIP database. PFNs are then not sorted by the location of their hosts.
 func (p *Places) NewSorter(ctx context.Context, v kv.View, order Order, client Client, keepLocal bool) (*Sorter, error) {
 	if order == ByPlace && p == nil {
 		return unsorted, nil

@@ -80,7 +80,8 @@ func writeCreated(req *edge.Request, value any) {
 	req.WriteText(http.StatusCreated, string(rucio.AppendSpaced(nil, text)))
 }
 
-// getRule serves GET /rules/<id>. Older clients send a body with estimate_ttc, which no server implements.
+// getRule serves GET /rules/<id>. Older Rucio clients send a JSON body with the option estimate_ttc (estimate the
+// time to completion). No server implements it, so the request is refused if the option is true.
 func getRule(req *edge.Request) {
 	if _, ok := req.Negotiate(edge.TypeJSON); !ok {
 		return

@@ -12,9 +12,9 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
-// stuckReason says why a copy is stuck, and what would help.
+// stuckReason says why a file cannot be copied to an RSE where a rule needs it, and what the user can do about it.
 type stuckReason struct {
-	// since is the log time of the replica's last change, in microseconds.
+	// since is the time at which the replica at the copy's destination last changed, in microseconds.
 	since        int64
 	reason, help string
 }
@@ -96,7 +96,8 @@ func (s *stuckReason) findSource(v state.View, name string, file *did.DID, r *ru
 		if len(problems) < shownSources {
 			problems = append(problems, problem)
 		}
-		if s.help == "" || replica.State == command.StateAvailable { // advice about an available copy is the most useful
+		// Show the advice for only one of the unusable source replicas, preferably one in state AVAILABLE.
+		if s.help == "" || replica.State == command.StateAvailable {
 			s.help = help
 		}
 	}

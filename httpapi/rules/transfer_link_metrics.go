@@ -65,13 +65,14 @@ type linkMetrics struct {
 	hour, sixHours []transfer.ActivityLoad
 }
 
-// linkReader finds the links that a request asks for.
+// linkReader finds the transfer links (pairs of a source and a destination RSE) whose metrics a request asks for.
 type linkReader struct {
 	v state.View
 	// source and destination are the ids of the RSEs at the two ends of the wanted links. 0 matches any RSE.
 	source, destination uint32
 	activity            string
-	// group is an RSE attribute, or "". If it is set, links are summed by the values that their RSEs have for it.
+	// group is the name of an RSE attribute, or "". If it is set, RSEs with the same value of that attribute form a
+	// group, and the transfer metrics are summed per pair of source group and destination group.
 	group string
 }
 
@@ -79,7 +80,7 @@ type linkReader struct {
 // group and a destination group. The transfer metrics of each pair are summed in memory.
 const maxLinkGroups = 100_000
 
-// eachLink calls yield for the links that a request asks for.
+// eachLink calls yield with the metrics of each transfer link (source and destination RSE) that a request selects.
 func eachLink(req *edge.Request, v state.View, yield func(l *linkMetrics) error) error {
 	r := linkReader{v: v, activity: req.Query("activity"), group: req.Query("group_by_rse_attribute")}
 	var err error
@@ -132,7 +133,8 @@ func (l *linkMetrics) add(other *linkMetrics) {
 	}
 }
 
-// eachLink calls yield for the links with recent copies, and then for the other links that have a distance.
+// eachLink calls yield for each selected pair of source and destination RSE: first for the pairs with recent
+// transfers, and then for the other pairs that have a configured distance.
 func (r *linkReader) eachLink(yield func(l *linkMetrics) error) error {
 	busy := map[transfer.Link]bool{}
 	for load, err := range transfer.LinkLoads(r.v) {

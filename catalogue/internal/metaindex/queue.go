@@ -16,8 +16,9 @@ import (
 const (
 	// minQueued is the number of new index entries from which a command queues them, instead of writing them to the index.
 	minQueued = 32
-	// chunkEntries is the number of entries per chunk of the queue, and maxChunks the maximum number of chunks. They
-	// limit the digests that a lookup searches to 24 MiB. If the queue is full, commands write directly to the index.
+	// chunkEntries is the number of pending index entries per chunk of the queue, and maxChunks the maximum number
+	// of chunks. Every metadata lookup scans the hashes of all queued entries, and these limits keep them within 24
+	// MiB. If the queue is full, commands write directly to the index.
 	chunkEntries, maxChunks = 1024, 4096
 
 	chunkDigests, chunkRefs byte = 0, 1

@@ -29,7 +29,7 @@ type Book struct {
 	otherCluster sighting
 }
 
-// member holds the information gathered about one member since its listed address last changed.
+// member holds what is known about how to reach one cluster member. listed is its address in the Raft membership.
 type member struct {
 	listed string
 	found  string // verified address to dial instead of the one in the Raft membership; empty for none
@@ -63,9 +63,9 @@ func (m *member) address() string {
 	return m.listed
 }
 
-// entryLocked returns the entry of a member, which it creates if necessary. If the member's listed address has
-// changed, it forgets the address that was found, because the leader's change is more reliable. The caller holds
-// b.mu.
+// entryLocked returns the entry of a member, which it creates if necessary. listed is the member's address in the
+// Raft membership. If the leader has changed that address, entryLocked forgets any alternative address that this
+// node has discovered, because the leader's is more reliable. The caller holds b.mu.
 func (b *Book) entryLocked(id, listed string) *member {
 	listed = Plain(listed)
 	m := b.members[id]
@@ -97,8 +97,9 @@ func (b *Book) Works(id, listed string) bool {
 	return b.entryLocked(id, listed).state == working
 }
 
-// Worked records that a member has responded at an address. If that is the listed address, the book returns to
-// it. Any other address is ignored unless the book already uses it; only Found switches to a new one.
+// Worked records that a member has responded at an address. If that is its address in the Raft membership (listed),
+// later calls use it again instead of any alternative. Any other address is ignored unless it is already in use,
+// because only Found, which requires proof of the member's identity, switches to a new one.
 func (b *Book) Worked(id, listed, address string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -32,10 +32,12 @@ func (f *RestoreFlags) Validate() error {
 	return nil
 }
 
-// Restore brings files back from the trash. Of its Config, it uses neither OnlyOwn nor Patience.
+// Restore brings files back from the trash. It ignores Config.OnlyOwn and Config.Patience, which control when a
+// wait for new copies ends.
 type Restore struct {
 	Config
-	// AtServers lets Wait itself restore the files on storage servers too.
+	// AtServers lets this process also move files out of the trash on storage servers, during Wait. Otherwise it
+	// does so only in local folders, and leaves the servers to a separate mover.
 	AtServers bool
 	// Accepted are the entries whose restore the catalogue has accepted.
 	Accepted []client.TrashEntry
@@ -52,9 +54,10 @@ func FileOf(e *client.TrashEntry) string {
 	return e.Scope + ":" + e.Name
 }
 
-// LatestEntries keeps one trash entry for each path at an RSE: the one that the user has chosen, or else the
-// latest one that was a replica. Other entries, such as content that a repair has replaced, rank last.
-// A name can have only one content, so LatestEntries also drops an RSE's entry for an earlier content of the file.
+// LatestEntries chooses the trash entries to restore, one for each path at an RSE: the one that the user has
+// chosen, or else the latest one that was a replica. Other entries, such as a damaged file that a repair has
+// replaced, rank last. All replicas of a file must be identical, so it also drops a replica's entry if the file's
+// latest entry has another MD5, unless the user has chosen it.
 func LatestEntries(found []client.TrashEntry, isChosen func(*client.TrashEntry) bool) []client.TrashEntry {
 	type rsePath struct{ rse, path string }
 	rank := func(e *client.TrashEntry) int {
@@ -133,7 +136,7 @@ func (r *Restore) requestBatch(ctx context.Context, entries []client.TrashEntry)
 	return nil
 }
 
-// stateRestored is the state of an accepted entry that has left the trash.
+// stateRestored is the state shown for a trash entry that has left the trash after its restore was requested.
 const stateRestored = "RESTORED"
 
 // Wait waits until each accepted restore has finished or failed, and updates the states in Accepted. It restores
@@ -203,8 +206,9 @@ func (r *Restore) updateStates(ctx context.Context) error {
 	return nil
 }
 
-// restoreOwn runs a mover to restore the files at those of the RSEs whose folders this command may use, and on
-// servers too if atServers is set. The trash entries record the causes of failures, so the mover needs no log.
+// restoreOwn runs a mover inside this process to restore files from the trash. Of rses, it serves those whose local
+// folders this command may use, and those on storage servers too if atServers is set. The mover needs no log,
+// because the trash entries record the causes of failures.
 func (w *waiter) restoreOwn(ctx context.Context, rses []string, atServers bool) error {
 	own := slices.DeleteFunc(slices.Clone(rses), func(rse string) bool {
 		return w.places[rse] == nil || !slices.Contains(w.usable, w.places[rse].Folder) && (!atServers || w.places[rse].Folder != "")

@@ -16,9 +16,9 @@ import (
 // searchedEntries is the maximum number of files and folders that a search below one folder looks at.
 const searchedEntries = 100_000
 
-// checkNoOverlap refuses a folder that, through a mount or a move, lies within the storage of an RSE or
-// contains it. It skips an RSE that is at its registered path, because the caller compares those
-// paths.
+// checkNoOverlap refuses a folder that lies within the storage of an RSE or contains it. It detects the overlaps
+// that path names do not show, because the storage was moved or is also mounted elsewhere. It skips storage that it
+// finds at the RSE's registered path, because the caller already compares folder with those paths.
 func checkNoOverlap(all []Place, owners map[string]client.MarkedStorage, folder string) error {
 	ownerOf := func(at string) string {
 		id, _ := marker.ReadFolder(at)

@@ -101,8 +101,8 @@ func LocalPath(pfn string) string {
 	return path.Clean("/" + name)
 }
 
-// Read returns the id of the marker on the storage, or "" if there is none. The error is ErrAway if the local folder
-// is missing or hangs.
+// Read returns the id in the marker, the file that identifies the storage, or "" if there is none. The error is
+// ErrAway if the storage is a local folder that is missing or does not respond.
 func (s *Storage) Read(ctx context.Context) (string, error) {
 	file, err := s.Files.Find([]string{s.Root + Path})
 	if err != nil {
@@ -111,7 +111,8 @@ func (s *Storage) Read(ctx context.Context) (string, error) {
 	return parseMarker(file.Open(ctx, true))
 }
 
-// ReadFolder returns the id of the marker in any local folder, or "" if there is none.
+// ReadFolder returns the id in a local folder's marker, the file that identifies an RSE's storage, or "" if there
+// is none.
 func ReadFolder(folder string) (string, error) { return parseMarker(os.Open(path.Join(folder, Path))) }
 
 // parseMarker takes the result of opening a marker, and returns the marker's id. It returns "" for

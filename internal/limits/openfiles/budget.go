@@ -32,7 +32,8 @@ type Node struct {
 	Short bool
 }
 
-// ForNode divides a limit for a node that is configured for a number of client connections.
+// ForNode divides the process's limit on open files between a node's own files and its client connections.
+// connections is the configured maximum number of client connections.
 func ForNode(limit, connections int) Node {
 	n := Node{StoreFiles: min(max(limit/8, minStoreFiles), maxStoreFiles)}
 	// Reserve descriptors for two Pebble stores: the old and the new one are both open while a Raft snapshot is
@@ -43,7 +44,8 @@ func ForNode(limit, connections int) Node {
 	return n
 }
 
-// toolFiles covers the files and idle connections of a command other than a node.
+// toolFiles is the number of descriptors that a command-line tool, as opposed to a server node, reserves for its
+// own files and idle connections.
 const toolFiles = 192
 
 // Tasks returns how many concurrent tasks fit into a limit on open files if each needs filesPerTask

@@ -22,7 +22,8 @@ type readFile struct {
 }
 
 const (
-	// A batch is sent when it has smallestBatch files and no more are ready, or when its first file has waited for batchTime.
+	// These limits bound the batches in which files are registered. A batch is sent when it has smallestBatch files
+	// and no more are ready, or when its first file has waited for batchTime.
 	smallestBatch, largestBatch = 1000, 2000
 	batchTime                   = time.Second
 )
@@ -51,7 +52,8 @@ func (r *run) registerAll(ctx context.Context, ready <-chan readFile) error {
 // reportDryRun reports the files that a real run would add.
 func (r *run) reportDryRun(batch []readFile) {
 	for _, f := range batch {
-		if f.InDataset { // a real run would only add the MD5 to the known file
+		// A file that is already in the dataset counts as unchanged: a real run would only add its MD5.
+		if f.InDataset {
 			r.unchanged.Add(1)
 			continue
 		}

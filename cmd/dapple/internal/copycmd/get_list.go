@@ -18,7 +18,8 @@ import (
 )
 
 // fileList stores the names of the files to download in a temporary file. Millions of names would not fit in
-// memory, and a node aborts a list that the client reads only as fast as it downloads.
+// memory. Nor can the listing be read as the download proceeds, because the server aborts a response that is read
+// so slowly.
 type fileList struct {
 	file *os.File
 	// collections are the datasets and containers that the user has named.
@@ -42,7 +43,9 @@ func (d *download) listFiles(ctx context.Context, dids []client.DIDName) (*fileL
 	if list.file, err = os.CreateTemp("", "dapple-get-"); err != nil {
 		return nil, fmt.Errorf("keep the list of files: %w", err)
 	}
-	_ = os.Remove(list.file.Name()) // so that a kill leaves nothing; on Windows, close removes it
+	// Unlink the temporary file while it is open, so that a killed process leaves nothing behind. That fails on
+	// Windows, where closing the list removes the file.
+	_ = os.Remove(list.file.Name())
 	if err := d.writeList(ctx, dids, list); err != nil {
 		list.close()
 		return nil, err
@@ -121,8 +124,8 @@ func targetPath(name string) (string, error) {
 	return clean, nil
 }
 
-// pathOwners gives each path to the first file that needs it, so that every run has the same result. It keeps
-// only hashes: 16 bytes for each file and folder.
+// pathOwners detects files of a download that would get the same local path. It gives each path to the first file
+// that needs it, so that every run has the same result. It keeps only hashes: 16 bytes per file and folder.
 type pathOwners struct {
 	seed maphash.Seed
 	// owners maps the hash of a local path to the hash of the DID that is downloaded to it, or to isFolder if the

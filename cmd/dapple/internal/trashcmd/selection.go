@@ -62,8 +62,9 @@ func (s *selection) isEverything() bool {
 	return s.RSE == "" && s.Since == 0 && s.By == "" && s.Rule == "" && len(s.Files) == 0
 }
 
-// buildQuery returns the query for the flags and for one argument, t, which must not be an entry id. The zero target
-// selects all files. If t has a name or a prefix, the query omits the time, because the name usually narrows it more.
+// buildQuery returns the trash query for the command's flags and one of its arguments, t, which must not be an
+// entry id. The zero target selects all files. If t has a name or a prefix, the query omits the --since filter,
+// because the name usually narrows the search more.
 func (s *selection) buildQuery(t target) client.TrashQuery {
 	q := client.TrashQuery{RSEExpression: s.RSE, DeletedBy: s.By, Scope: t.scope, Name: t.name}
 	if t.isPrefix {
@@ -82,7 +83,8 @@ func (s *selection) listCandidates(ctx context.Context, api *client.Client, targ
 		return api.ListTrash(ctx, s.buildQuery(target{})), nil
 	}
 	inOneScope := !slices.ContainsFunc(targets, func(t target) bool { return t.id != 0 || t.scope != targets[0].scope })
-	if q := s.buildQuery(targets[0]); inOneScope && len(targets) == 1 && q.Since.IsZero() { // the node sorts by name
+	// For a query with a scope and no time filter, the server already sorts the entries by name.
+	if q := s.buildQuery(targets[0]); inOneScope && len(targets) == 1 && q.Since.IsZero() {
 		return api.ListTrash(ctx, q), nil
 	}
 	found, ids := map[uint64]client.TrashEntry{}, []uint64(nil)

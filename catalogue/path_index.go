@@ -21,8 +21,8 @@ func PathsIndexed(v kv.View) (last []byte, done bool, err error) {
 	return kv.IndexProgress(v, systemPaths)
 }
 
-// indexPaths backfills the index of normalized paths (kv.TablePlainPath) from up to limit more replica paths. It
-// returns how many paths it has read.
+// indexPaths continues to build the index of normalized replica paths (kv.TablePlainPath): it reads up to limit
+// more of the existing paths, and indexes them. It returns how many paths it has read.
 func indexPaths(tx kv.Writer, limit uint32) (read uint32, err error) {
 	last, done, err := PathsIndexed(tx)
 	if err != nil || done {

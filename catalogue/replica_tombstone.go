@@ -80,7 +80,8 @@ func clearTombstone(v kv.View, r *did.Replica) (err error) {
 		stays, err = kv.Reached(v, kv.Level9)
 	case r.State == command.StateBeingDeleted && r.Unproven && r.Claimant == 0:
 		// It was never confirmed that this replica's file reached the storage. But the mover that was to delete the
-		// replica has read the stored file and refused to delete it. So keep the replica, since feature level 10.
+		// replica has read the stored file and refused to delete it. So from feature level 10 on, the replica is
+		// kept.
 		stays, err = kv.Reached(v, kv.Level10)
 	}
 	if stays {

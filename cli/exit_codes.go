@@ -75,9 +75,9 @@ var responseCodes = [...]struct {
 	{client.ErrBusy, ExitBusy},
 }
 
-// explainError adds an exit code to a request's error, based on the node's response. An unwrapped
-// client error is reduced to the node's message, because the user did not write the request. nodes
-// are the base URLs, used to name a node that does not respond.
+// explainError adds an exit code to a request's error, based on the node's response. If err is a *client.Error with
+// no added context, only the node's message is shown, because details of the HTTP request mean nothing to the user.
+// nodes are the base URLs, used to name a node that does not respond.
 func explainError(err error, nodes ...string) error {
 	var explained *exitError
 	var answered *client.Error

@@ -14,7 +14,8 @@ const (
 	// Servers that lack it respond with JSON.
 	typeReplicas   = "application/vnd.dapple.replicas+protobuf"
 	acceptReplicas = typeReplicas + ", application/x-json-stream;q=0.9"
-	// maxMessage is the maximum size of one file's message in bytes. Real messages are far smaller.
+	// maxMessage is the maximum size in bytes of the protobuf message that lists one file's replicas. Real messages
+	// are far smaller.
 	maxMessage = 64 << 20
 )
 

@@ -65,7 +65,7 @@ func (o overview) Leader() string {
 // values are stale, as they are right after an election.
 const knownLag = 5 // seconds
 
-// Behind returns how many entries a node has yet to apply, nil if that is not known.
+// Behind returns how many Raft log entries a node has yet to apply, nil if that is not known.
 func (o overview) Behind(m client.Member) *uint64 {
 	if m.LastContact == nil || *m.LastContact > knownLag {
 		return nil
@@ -146,12 +146,14 @@ func (o overview) StuckRules() string {
 	return strconv.Itoa(len(o.Stuck))
 }
 
-// countedDeclarations is the maximum number of declarations per state that the overview reads.
+// countedDeclarations is the maximum number of reports of bad replicas that the overview reads, and also of reports
+// of suspicious replicas.
 const countedDeclarations = 100
 
-// findDamage sets o.Lost, and counts the bad, suspect and changed replicas per RSE in o.Bad. It has a time limit,
-// because the node also reads past losses and suspicions. For bad replicas it takes the larger of two counts, the
-// replicas in the state BAD and the unresolved declarations, because a replica that awaits repair is COPYING.
+// findDamage looks for one lost file (o.Lost), and counts the bad, suspect and changed replicas per RSE (o.Bad). It
+// has a time limit, because the node must also scan old, resolved reports of lost and suspicious replicas. A
+// replica that was declared bad has the state COPYING while it awaits repair. So the count of bad replicas is the
+// larger of two numbers: replicas in the state BAD, and unresolved reports of bad replicas.
 func (o *overview) findDamage(p *page) (err error) {
 	var declared, reported []badReplica
 	var nextDeclared, nextReported string

@@ -52,7 +52,8 @@ func Split(from io.Reader, name string, rses []string) (err error) {
 			return fmt.Errorf("replica dump: %w", err)
 		}
 		rse, _, _ := bytes.Cut(line, []byte{'\t'})
-		// An RSE has no file yet if it was added after the caller listed the RSEs.
+		// Create the output file for an RSE that is missing from rses, because it was added after the caller listed
+		// them.
 		if files[string(rse)] == nil {
 			if err := create(string(rse)); err != nil {
 				return err

@@ -104,8 +104,9 @@ func (m *Machine) applyCommands(entry *raft.Log) ([]command.Result, error) {
 			return nil, err
 		}
 	}
-	// Detect that the log time is ahead of the leader's clock. A leader whose clock was set back stamps each entry
-	// one microsecond after the previous one, so an advance of 1 also counts as standing still.
+	// Record whether the timestamps of log entries have stopped advancing, as they do after the leader's clock was
+	// set back. Such a leader stamps each entry one microsecond after the previous one, so that also counts as
+	// stopped.
 	m.state.timeStands = decoded.Time <= m.state.time+1
 	m.state.time = max(decoded.Time, m.state.time+1)
 	results := make([]command.Result, len(decoded.Commands))

@@ -22,8 +22,8 @@ func (r *recordingReader) Read(to []byte) (int, error) {
 	return n, err
 }
 
-// takeUntil returns the text from the offset of the previous call up to offset. The result is valid
-// until the next Read.
+// takeUntil returns the raw input from the byte offset that was passed to the previous call up to offset. The
+// result is valid until the next Read.
 func (r *recordingReader) takeUntil(offset int64) []byte {
 	text := r.text.Next(int(offset - r.start))
 	r.start = offset

@@ -11,7 +11,8 @@ import (
 // keeps such a replica after its last rule ends, but Rucio would mark it for deletion.
 const whyBorrowed = "its rules only borrow it and expire, so a pin keeps it in Rucio"
 
-// noteBorrowed records the borrowed replicas of a file, which the source keeps after their rules have ended.
+// noteBorrowed records a file's borrowed replicas: those that the migration's source, a Dapple server, keeps even
+// after their rules have ended.
 func (g *reaperGuard) noteBorrowed(file client.DIDName, replicas map[string]replica) {
 	for rse, one := range replicas {
 		if (one.isStored() || one.last) && !one.outlives.IsZero() {
@@ -20,8 +21,8 @@ func (g *reaperGuard) noteBorrowed(file client.DIDName, replicas map[string]repl
 	}
 }
 
-// requestPinsForBorrowed requests a pin (a protective rule in Rucio) for each replica that the source keeps beyond
-// the end of all its rules.
+// requestPinsForBorrowed requests a pin (a protective rule in Rucio) for each replica that the migration's source,
+// a Dapple server, keeps beyond the end of all its rules.
 func (g *reaperGuard) requestPinsForBorrowed(ctx context.Context) error {
 	for at, outlives := range g.borrowed.snapshot() {
 		end, err := g.sourceEnds.lockEndOfReplica(ctx, at)

@@ -16,8 +16,9 @@ import (
 // rules are copied from the source server. Otherwise a subscription would add further rules to those collections.
 var subscriptionKinds = []referenceKind{{kind: "subscription", list: listSubscriptions}}
 
-// listSubscriptions lists a server's subscriptions. Ended ones of the source are left out. Ended ones of the
-// target are included, because their names stay taken: they can be updated, but not removed.
+// listSubscriptions lists a server's subscriptions. On the migration's source server, it omits those that have
+// ended. On the target server it includes them, because their names stay taken: a subscription can be updated, but
+// not removed.
 func listSubscriptions(ctx context.Context, r *run, api *client.Client, _ string) (list []reference, err error) {
 	for s, err := range api.ListSubscriptions(ctx) {
 		if err != nil {

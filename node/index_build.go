@@ -9,8 +9,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/indexes"
 )
 
-// indexDue returns the command that continues to build an index, if one is incomplete after an upgrade or after
-// a change of the indexed keys.
+// indexDue returns the command that continues to build an index, if one is incomplete after an upgrade or after a
+// change in which metadata keys are indexed.
 func indexDue(v kv.View, now int64, size *stepSize) (due, error) {
 	work, err := catalogue.LifetimesDue(v, now)
 	if err == nil && !work.Index {

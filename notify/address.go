@@ -10,14 +10,15 @@ import (
 	"time"
 )
 
-// Address holds the URL of a target and the credentials for it.
+// Address holds the URL of a server that receives notifications, such as a mail server or a message broker, and the
+// credentials for it.
 type Address struct {
 	URL *url.URL
 	// User and Password are the credentials, or "" for no login.
 	User, Password string
 	// Plain allows sending the password without TLS to hosts other than localhost.
 	Plain bool
-	// TLS is the configuration of encrypted connections, nil for the system's authorities.
+	// TLS is the configuration of encrypted connections, or nil to trust the system's certificate authorities.
 	TLS *tls.Config
 	// Timeout limits one attempt to send. The default is 30 s.
 	Timeout time.Duration

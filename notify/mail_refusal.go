@@ -11,9 +11,11 @@ import (
 )
 
 var (
-	// enhancedStatus finds a status of RFC 3463 behind the code of a reply. Some servers send one without announcing it.
+	// enhancedStatus finds an enhanced status code (RFC 3463), such as 5.1.1, after the three-digit code of an SMTP
+	// reply. Some servers send one without announcing that extension.
 	enhancedStatus = regexp.MustCompile(`\b[45]\d\d[ -]"?[45]\.(\d{1,3}\.\d{1,3})\b`)
-	// addresses matches mail addresses, which are removed before a reply is searched for words.
+	// addresses matches mail addresses, which are removed from an SMTP reply before it is searched for words that
+	// blame the sender or the recipient.
 	addresses = regexp.MustCompile(`\S+@\S+`)
 	// senderWords and recipientWords show whether a reply without an RFC 3463 status blames the sender or the recipient.
 	senderWords    = regexp.MustCompile(`(?i)sender|relay|authenticat|client host|helo|ehlo|\bspf\b|dmarc|blocklist|blacklist`)
@@ -57,7 +59,8 @@ func (m *Mailer) classifyError(err error, domain string) error {
 	case ofRecipient:
 		refusal.Final = true
 	case status != "":
-		// Keep the mail, unless the status blames its content (X.6.Y) or its size (X.3.4).
+		// Keep the mail queued for a retry, unless the server's RFC 3463 status code blames its content (X.6.Y) or
+		// its size (X.3.4).
 		refusal.Keep = !strings.HasPrefix(status, "6.") && status != "3.4"
 	default:
 		refusal.Keep = !recipientWords.MatchString(words) && time.Since(m.accepted.at[domain]) > provenFor
@@ -65,7 +68,8 @@ func (m *Mailer) classifyError(err error, domain string) error {
 	return refusal
 }
 
-// isOfRecipient reports whether the subject and detail of a status of RFC 3463 blame the recipient's address or mailbox.
+// isOfRecipient reports whether an SMTP status code (RFC 3463) blames the recipient's address or mailbox. status
+// lacks the code's first number: it is "1.1" for 5.1.1.
 func isOfRecipient(status string) bool {
 	return slices.Contains([]string{"1.1", "1.2", "1.3", "1.6", "1.10"}, status) || strings.HasPrefix(status, "2.")
 }

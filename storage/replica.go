@@ -76,8 +76,8 @@ type Content struct {
 	Original fs.FileInfo
 	// Open returns a reader for the data. It may be called several times.
 	Open func() (io.ReadCloser, error)
-	// Progress is called with the number of further bytes that a server-to-server copy has transferred. An error aborts
-	// the copy.
+	// Progress is called with the number of bytes that a server-to-server copy has transferred since the previous
+	// call. An error aborts the copy.
 	Progress func(bytes int64) error
 	// Compare reads a file to its end, and returns ErrDamaged if it differs from this content.
 	Compare func(io.Reader) error
@@ -101,8 +101,8 @@ type Content struct {
 	// server does not list that file. Two processes must never use the same value at the same time.
 	Writer string
 
-	// duplicate is set if the source keeps the content until the copy is verified. A broken upload may then be
-	// deleted directly, instead of being moved aside by the callback Displace.
+	// duplicate is set if the source file stays in place until its copy is verified. Deleting a broken copy then
+	// loses no data, so Write may delete it instead of having the callback Displace move it aside.
 	duplicate bool
 }
 

@@ -72,9 +72,9 @@ func (r *webReplica) folderError() error {
 // server has one (RFC 3230). It fails if the response is for another path.
 func (r *webReplica) sendHead(ctx context.Context) (*http.Response, error) {
 	response, err := r.sendToHolder(ctx, http.MethodHead, http.Header{"Want-Digest": {"adler32"}})
-	// Retry without asking for a checksum: XRootD refuses the request if it has no checksums, and other servers respond
-	// 202 while they compute one. A 404 is retried too: a redirector may prefer a server without the file for more than
-	// one round of retries.
+	// Retry without asking for a checksum: XRootD refuses the request if it has no checksums, and other servers
+	// respond 202 while they compute one. Retry after a 404 too, because a redirector may send several requests in
+	// a row to a data server that lacks the file, although another server has it.
 	if hasWebStatus(err) || err == nil && response.StatusCode != http.StatusOK {
 		response, err = r.sendToHolder(ctx, http.MethodHead, nil)
 	}

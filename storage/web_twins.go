@@ -11,7 +11,8 @@ import (
 // describes one twin, and Delete removes all.
 
 type (
-	// expectedKey is the context key for the Info that a file must match to be deleted. OnlyLike sets it.
+	// expectedKey is the context key for the expected size, time and checksum of a file to delete. A DELETE is not
+	// redirected to a data server whose file differs from them. OnlyLike sets it.
 	expectedKey struct{}
 	// pinnedKey is the context key that tells the HTTP client not to follow redirects for a request.
 	pinnedKey struct{}

@@ -78,7 +78,8 @@ func (p *prover) queryPath(ctx context.Context, path string) (bool, error) {
 	return there, err
 }
 
-// checkHealth runs the health check and stores a failure in p.broken.
+// checkHealth checks that the storage's responses can be trusted. It stores a failure in p.broken, which stops
+// further queries to the storage.
 func (p *prover) checkHealth(ctx context.Context) {
 	if p.broken != nil {
 		return
@@ -94,7 +95,8 @@ func (p *prover) checkHealth(ctx context.Context) {
 // the storage is unmounted or is a different one, so a missing file there is no proof of loss.
 type Witnesses []string
 
-// add samples the listed files: it keeps the first, the second, the fourth, the eighth and so on.
+// add keeps a sample of the paths in a storage's listing: the first, the second, the fourth, the eighth and so on.
+// number is the position of path in the listing.
 func (w *Witnesses) add(path string, number int64) {
 	if number&(number-1) == 0 {
 		*w = append(*w, path)

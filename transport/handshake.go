@@ -59,7 +59,8 @@ func (r *Refusal) Error() string {
 	return fmt.Sprintf("refused by the peer: %s (%s)", r.Message, r.Code)
 }
 
-// otherServerPrefix begins the refusal of a node that is not the wanted server, in every version.
+// otherServerPrefix begins the message with which a node refuses a connection that was meant for another server id.
+// All releases use the same prefix, so the dialling side can recognize this case.
 const otherServerPrefix = "this node is "
 
 // fromOtherServer reports whether a refusal shows that the wanted server is not at the address.

@@ -65,8 +65,8 @@ type Identity struct {
 	Email   string
 	// PasswordHash is in PHC string format, or "" if the type has no password.
 	PasswordHash string
-	// selfChosen is set, since feature level 10, if an unprivileged account added this user name to itself, and so knows its
-	// password.
+	// selfChosen is set if an unprivileged account created this user name as a login for itself, and so knows its
+	// password. It is recorded from feature level 10 on.
 	selfChosen bool
 }
 
@@ -241,7 +241,9 @@ func checkNewGrant(tx changes.Tx, at kv.Stamp, c *command.AddIdentity) (Identity
 	return t, nil
 }
 
-// addIdentity implements AddIdentity. If imported is set, CheckImportedLogins has already checked the user name.
+// addIdentity allows an identity to act as an account, and creates the identity if needed. imported is set during
+// an import, which has already checked that no other account chose the password of this user name
+// (CheckImportedLogins).
 func addIdentity(tx changes.Tx, at kv.Stamp, c *command.AddIdentity, imported bool) ([]byte, error) {
 	t, err := checkNewGrant(tx, at, c)
 	if err != nil {

@@ -23,7 +23,7 @@ func Import(tx changes.Tx, at kv.Stamp, c *command.Import) ([]byte, error) {
 			return nil, err
 		}
 	}
-	if mistakes.Any() { // stop here: every distance to a refused RSE would be reported as a further mistake
+	if mistakes.Any() { // stop before importing distances between RSEs: each one to a refused RSE would fail too
 		return nil, mistakes.Err()
 	}
 	for _, d := range c.Distances {

@@ -14,8 +14,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// arrivals collects the file copies that movers have reported as complete, grouped by destination RSE, since
-// feature level 10. The new replicas become available and count as verified.
+// arrivals collects the file copies that movers have reported as complete, grouped by destination RSE. The new
+// replicas become available and count as verified. It is used from feature level 10 on.
 type arrivals []arrivalsAt
 
 type arrivalsAt struct {
@@ -103,8 +103,9 @@ func readingOf(v kv.View, at kv.Stamp, report *command.JobReport, r catalogue.Ed
 	if level11, err := kv.Reached(v, kv.Level11); err != nil {
 		return nil, err
 	} else if !level11 && r.File().Adler32 == "" && r.File().MD5 == "" {
-		// Normally only the mover at the RSE of a file's oldest replica may supply the file's first checksum.
-		// Below feature level 11, the mover at the copy's destination may too. An empty reporter skips that check.
+		// The catalogue has no checksum for this file yet. Normally only the mover at the RSE of the file's oldest
+		// replica may supply one. Below feature level 11, the mover at the copy's destination may too, so clear the
+		// reporting account, which skips the check of who reports.
 		reporter = ""
 	}
 	if err := reading.NoteOrigin(v, reporter, source.ID, r.File()); err != nil {

@@ -81,7 +81,8 @@ type GuardedDeletion struct {
 	Deletion
 	Element *rse.RSE
 	Replica *did.Replica
-	// SharedWith names a replica of another file that has the same stored path, or is "". That replica is in Others too.
+	// SharedWith names a replica of another file that has the same stored path, or is "". That replica is also
+	// listed in Deletion.Others, so that the mover does not delete the shared file.
 	SharedWith string
 	// NeverArrived is set if the replica has never been available, as far as the catalogue knows.
 	NeverArrived bool
@@ -232,8 +233,9 @@ func (d *GuardedDeletion) decidePurge(v kv.View, ref kv.Ref, now int64) error {
 	return err
 }
 
-// addSharingReplicas adds the replicas that share the deletion's stored file to SharedWith and Others. A mover never
-// deletes a file whose PFN is in Others.
+// addSharingReplicas records the other replicas that point to the same stored file as the replica to delete. It
+// lists them in d.Others, whose PFNs a mover never deletes. If one belongs to another DID, it also names that one
+// in d.SharedWith.
 func (d *GuardedDeletion) addSharingReplicas(q *storedpath.Question, mover *transfer.Mover) {
 	// Never delete a replica whose path lies inside a trash folder: treat its file as shared with the trash. Such a
 	// path could be registered only below feature level 11.

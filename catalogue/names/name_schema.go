@@ -57,8 +57,9 @@ var (
 	flatDID = Syntax{`\A[A-Za-z0-9][A-Za-z0-9.\-_]*\z`, maxDIDName, startingWith(letters+digits, letters+digits+".-_")}
 )
 
-// nameSchemas are the values of SettingSchema, in ascending order of name. A schema must never change,
-// because apply depends on it: a changed syntax is a new schema and needs a new feature level.
+// nameSchemas are the values of SettingSchema, in ascending order of name. A schema must never change, because
+// every node must accept the same names when it applies the Raft log: a changed syntax is a new schema and needs a
+// new feature level.
 var nameSchemas = [...]*Schema{
 	schemaOf("atlas", flatDID),
 	belleIISchema(),
@@ -113,8 +114,9 @@ func escapeSchema() *Schema {
 	return s
 }
 
-// cmsSchema returns the only schema in which the syntax of a DID name depends on the type: a CMS dataset is
-// a container here, and a CMS block is a dataset.
+// cmsSchema returns the only schema in which the syntax of a DID name depends on the DID's type. It follows the CMS
+// experiment, whose "dataset" is a container here, and whose "block" (a group of files in such a dataset) is a
+// dataset here.
 func cmsSchema() *Schema {
 	const (
 		core  = `/[a-zA-Z0-9\-_]{1,99}/[a-zA-Z0-9.\-_]{1,199}/[A-Z0-9\-]{1,99}`
@@ -197,7 +199,8 @@ func readNameSchema(v kv.View) (*Schema, error) {
 	return &own, err
 }
 
-// KnowsPathScopes reports whether the cluster may have scopes whose names are paths, as it may since feature level 10.
+// KnowsPathScopes reports whether the cluster may have scopes whose DID names are file paths. It may from feature
+// level 10 on.
 func (s *Schema) KnowsPathScopes() bool { return s.pathScopes }
 
 // ForPathScope returns the variant of this naming schema for scopes whose DID names are relative file paths. The
@@ -210,7 +213,7 @@ func (s *Schema) PathNames() bool { return s.pathNames }
 // Name returns the name of the schema.
 func (s *Schema) Name() string { return s.name }
 
-// Enforced reports whether apply refuses commands with invalid names, as it does since feature level 8.
+// Enforced reports whether the state machine refuses commands with invalid names, as it does since feature level 8.
 func (s *Schema) Enforced() bool { return s.enforced }
 
 // HashInPath reports whether the character # in a PFN counts as part of its path. Below feature level 8 it starts

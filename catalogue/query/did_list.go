@@ -75,8 +75,8 @@ type foundDID struct {
 	*did.DID
 }
 
-// recordsIn returns the DIDs that a source finds in [low, high), except for hidden ones.
-// A record is valid until the next iteration.
+// recordsIn returns the DIDs that the scan function source finds in the key range [low, high), except for
+// collections that are being removed or restored. A record is valid until the next iteration.
 func recordsIn(v kv.View, source kv.Source, low, high []byte) iter.Seq2[foundDID, error] {
 	return kv.Rows(func(yield func(foundDID) bool) error {
 		d := &did.DID{}
@@ -93,7 +93,8 @@ func recordsIn(v kv.View, source kv.Source, low, high []byte) iter.Seq2[foundDID
 	})
 }
 
-// Under returns the children of a collection, or everything below it if recursive is set. They have level 1.
+// Under returns the children of a collection, or everything below it if recursive is set. The field Level of a
+// result is its depth: 1 for a direct child.
 func Under(v kv.View, scope, name string, recursive bool) iter.Seq2[ListedDID, error] {
 	return kv.Rows(func(yield func(ListedDID) bool) error {
 		ref, d, err := did.Find(v, scope, name)

@@ -16,7 +16,8 @@ type listedRSE struct {
 	shown, multirange bool
 	algorithm         string
 	protocols         []listedProtocol
-	// archives returns the protocols for files in archives. They include XRootD, which can read inside an archive.
+	// archives returns the protocols to list for a file that is stored inside a ZIP archive. They include XRootD,
+	// which can read such a file directly.
 	archives func() []listedProtocol
 }
 
@@ -130,7 +131,8 @@ func (l *ReplicaList) listedRSEOf(id uint32) (*listedRSE, error) {
 	return kv.Cached(cache, kv.CacheListedRSEs, key, produce)
 }
 
-// joinSchemes joins schemes into a cache key. ok is false if the result would be ambiguous.
+// joinSchemes joins URL schemes with commas, for use as a cache key. ok is false if the key would be ambiguous,
+// because a scheme is empty or contains a comma.
 func joinSchemes(schemes []string) (joined string, ok bool) {
 	for _, scheme := range schemes {
 		if scheme == "" || strings.Contains(scheme, ",") {

@@ -15,7 +15,8 @@ import (
 // (gt, lt, gte, lte, ne). Asterisks and percent signs in the value match any text.
 type Condition struct {
 	Key, Value string
-	// None asks for a missing value. As in Rucio, the Value "None" does too, except for names, scopes and accounts.
+	// None makes the condition test for the absence of a value under the metadata key. As in Rucio, the text "None"
+	// in the field Value means the same, except for names, scopes and accounts.
 	None bool
 }
 
@@ -42,7 +43,8 @@ type SearchOptions struct {
 	// Type is all, collection, dataset, container or file, in any letter case. "" means collection, or all if the
 	// search uses user-defined keys. A condition on the key type overrides it for its group.
 	Type string
-	// Recursive also finds DIDs below the found collections that satisfy all conditions but those on the name.
+	// Recursive also searches inside each collection that matches. A DID in it must satisfy all conditions except
+	// those on the name.
 	Recursive bool
 	// Limit is the maximum number of DIDs, or 0 for all. Offset is the number of DIDs to skip.
 	Limit, Offset int
@@ -155,7 +157,8 @@ func searchTypes(name string) ([]command.DIDType, error) {
 // the names of the matching DIDs.
 func (s *Search) ByOwnKeys() bool { return s.custom }
 
-// Counts reports whether the search has a limit or an offset. Such a search cannot resume in the middle.
+// Counts reports whether the search has a limit or an offset. Such a search counts its results from the first one,
+// so it cannot resume from a pagination cursor.
 func (s *Search) Counts() bool { return s.limit > 0 || s.offset > 0 }
 
 // DIDs returns the matching DIDs in ascending order of name. In a recursive search, the DIDs below a collection

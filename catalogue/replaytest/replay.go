@@ -157,8 +157,8 @@ func sortedText(text string) string {
 	return string(letters)
 }
 
-// Replay builds the model from the feed. It checks that revisions have no gaps within a command and
-// do not exceed the catalogue's.
+// Replay builds a State by replaying the catalogue's change feed. It checks that revisions have no gaps within a
+// command and do not exceed the catalogue's.
 func Replay(t require.TestingT, v kv.View) *State {
 	m := newState()
 	last := uint64(0)

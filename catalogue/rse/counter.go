@@ -14,7 +14,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/rseindex"
 )
 
-// CounterStates contains the letters of all replica states in the order in which their counters are stored.
+// CounterStates contains the one-letter codes of all replica states, such as A for available. An RSE stores its
+// file and byte counts per state in this order.
 const CounterStates = "ABCDTU"
 
 // Tally is a number of files and the sum of their bytes.
@@ -63,7 +64,7 @@ func AppendCounters(b []byte, c *Counters) []byte {
 	return b
 }
 
-// ParseCounters decodes the counters of the RSE with a number.
+// ParseCounters decodes b, the stored file and byte counts of the RSE whose numeric id is rse.
 func ParseCounters(rse uint32, b []byte) (*Counters, error) {
 	r := kv.NewRecordReader(b, counterFormat)
 	c := &Counters{Updated: r.Varint()}
@@ -141,13 +142,14 @@ func (c *CounterChanges) Add(rse uint32, s command.ReplicaState, files, bytes in
 	}
 }
 
-// AddReplica counts a new replica of a file, and adds it to the index by RSE.
+// AddReplica counts a new replica of a file, and adds the file to the index of the files at that RSE.
 func (c *CounterChanges) AddReplica(rse uint32, file kv.Ref, s command.ReplicaState, bytes uint64) {
 	c.Add(rse, s, 1, int64(bytes))
 	c.index.Add(rse, file)
 }
 
-// RemoveReplica is the reverse of AddReplica.
+// RemoveReplica subtracts a replica from the counts of its RSE, and removes the file from the index of the files at
+// that RSE.
 func (c *CounterChanges) RemoveReplica(rse uint32, file kv.Ref, s command.ReplicaState, bytes uint64) {
 	c.Add(rse, s, -1, -int64(bytes))
 	c.index.Remove(rse, file)

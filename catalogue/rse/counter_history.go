@@ -14,8 +14,8 @@ import (
 
 func counterHistoryKey(rse uint32) []byte { return kv.IDKey(kv.TableRSEHistory, rse) }
 
-// addToHistory records the counters of an RSE in its history, since feature level 9. Call it before the counters
-// change.
+// addToHistory appends an RSE's file and byte counts to its usage history, at most once per day. Call it before the
+// counts change. It does nothing below feature level 9.
 func (c *Counters) addToHistory(tx changes.Tx, at kv.Stamp, rse uint32) error {
 	if c.Updated != 0 && c.Updated/sampleInterval == at.Time/sampleInterval {
 		return nil
@@ -29,8 +29,9 @@ func (c *Counters) addToHistory(tx changes.Tx, at kv.Stamp, rse uint32) error {
 	return appendSample(tx, counterHistoryKey(rse), Sample{c.Updated, c.Total()})
 }
 
-// endHistory appends a final sample of zero files and bytes to the usage history of an RSE that is being deleted,
-// since feature level 9. The sample has the time of the counters' last change, when the RSE became empty.
+// endHistory appends a final sample of zero files and bytes to the usage history of an RSE that is being deleted.
+// The sample has the time of the counters' last change, when the RSE became empty. Below feature level 9,
+// endHistory does nothing.
 func (c *Counters) endHistory(tx changes.Tx, rse uint32) error {
 	if kept, err := kv.Reached(tx, kv.Level9); err != nil || !kept || c.Updated == 0 {
 		return err
@@ -52,7 +53,8 @@ func CounterHistory(v kv.View, rse uint32) ([]Sample, error) {
 	return samples, err
 }
 
-// CounterHistories returns the history of every RSE that has held files, deleted ones included, by number.
+// CounterHistories returns the history of the file and byte counts of every RSE that has held files, including
+// deleted RSEs, in the order of their numeric ids.
 func CounterHistories(v kv.View) iter.Seq2[[]Sample, error] {
 	return kv.Rows(func(yield func([]Sample) bool) error {
 		low := []byte{kv.TableRSE}

@@ -228,8 +228,8 @@ func (p *Protocol) validate() error {
 	return nil
 }
 
-// checkWebService refuses an SRM protocol without the path of its web service. Since feature level 8,
-// as in Rucio, only a new protocol must name it, and it may be empty.
+// checkWebService refuses an SRM protocol that lacks the extended attribute web_service_path. From feature level 8
+// on, as in Rucio, the attribute is required only when the protocol is added, and its value may be empty.
 func checkWebService(v kv.View, p *Protocol, added bool) error {
 	if p.Scheme != "srm" {
 		return nil

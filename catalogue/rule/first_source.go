@@ -110,8 +110,8 @@ func (f *lockedFile) startCopy(r *Rule, i int) error {
 	if err != nil || requested {
 		return err
 	}
-	// The replica is COPYING without a request. Either it was the file's only copy and was declared bad, or a client is
-	// uploading it.
+	// The replica is in the state COPYING, but has no transfer request. Either it was declared bad when the file
+	// had no other copy, or a client is uploading it. Request a transfer only in the first case.
 	bad, err := did.IsDeclaredBad(f.tx, replica.RSE, f.ref)
 	if err != nil || !bad {
 		return err

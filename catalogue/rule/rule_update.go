@@ -116,7 +116,8 @@ func updatedAccount(v kv.View, at kv.Stamp, r *Rule, c *command.UpdateRule) (uin
 	return holder.ID, nil
 }
 
-// updatedChild returns the child rule that the update sets, or nil if it sets none.
+// updatedChild returns the rule that the update names as the child of r, or nil if it names none. A child is a
+// successor rule, which must be satisfied before r may end.
 func updatedChild(v kv.View, r *Rule, c *command.UpdateRule) (*Rule, error) {
 	if len(c.Child) == 0 {
 		if c.Child != nil && r.Child == 0 {
@@ -148,9 +149,9 @@ func (b *ruleBook) changeAccount(r *Rule, holder uint32) {
 	r.Account = holder
 }
 
-// setChild makes the rule found the child of r: its successor, which must be satisfied before r may end. It does
-// nothing if found is already satisfied. If found is nil, r stops waiting for its current child rule, and its
-// expiry time is cleared.
+// setChild sets the child of the rule r to the parameter found. A child is a successor rule, which must be
+// satisfied before r may end. It does nothing if found is already satisfied. If found is nil, r stops waiting for
+// its current child rule, and its expiry time is cleared.
 func (b *ruleBook) setChild(r, found *Rule) error {
 	if found != nil && found.State == command.RuleOK {
 		return nil
@@ -207,7 +208,8 @@ func setIfGiven[T any](field, value *T) {
 	}
 }
 
-// updateStateAndTasks applies the state in an update, and starts the tasks that change the rule's transfer requests.
+// updateStateAndTasks gives the rule the state that the update asks for, if any. It also starts the tasks that
+// apply the update, such as a new priority, to the rule's transfer requests.
 func (s *settler) updateStateAndTasks(r *Rule, c *command.UpdateRule) error {
 	var tasks Tasks
 	if c.Activity != nil || c.Priority != nil {

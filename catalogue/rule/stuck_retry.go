@@ -13,7 +13,8 @@ import (
 // command that adds quota, space or RSEs requests a sweep. In the next commands, the leader scans the stuck
 // rules, and retries those that may now make progress.
 
-// sweep is the stored progress of a scan of the stuck rules, with the request for the next scan.
+// sweep is the stored progress of a scan of the stuck rules. It also records whether another scan has been
+// requested.
 type sweep struct {
 	// Running is the kind of change, such as more quota, that caused the current scan of the stuck rules. Asked is
 	// the kind of change that has happened since that scan began, and calls for another scan.
@@ -83,7 +84,7 @@ func (w *sweep) isDue(now int64) bool {
 	return max(w.Asked, w.Running) != noRetryCause && w.Next <= now
 }
 
-// retryCauseIn returns the way in which an event may help stuck rules.
+// retryCauseIn returns the kind of change, such as more quota, by which a catalogue event may unblock stuck rules.
 func retryCauseIn(e *changes.Followed) retryCause {
 	switch e.Kind {
 	case changes.RSEBack:

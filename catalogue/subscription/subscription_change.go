@@ -16,7 +16,8 @@ const (
 	maxName = 64
 	maxText = 4096
 	second  = 1_000_000 // microseconds
-	// maxLifetime is the longest lifetime in seconds, so that times cannot overflow.
+	// maxLifetime is the longest lifetime of a subscription in seconds. The limit keeps its expiry time from
+	// overflowing.
 	maxLifetime = 1000 * 366 * 24 * 3600
 )
 

@@ -10,8 +10,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// authorize refuses a subscription that acts for another account, since feature level 10. An issuer that does not administer
-// subscriptions (see account.IsEntrusted) may write only its own, and only with rules that it could add itself.
+// authorize checks that the requesting account may add or change this subscription. Unless the account administers
+// subscriptions (see account.IsEntrusted), it must own the subscription, and be allowed to add the rules that the
+// subscription creates. Below feature level 10, authorize checks nothing.
 func (s *Subscription) authorize(v kv.View, at kv.Stamp, action account.Action) error {
 	if checks, err := kv.Reached(v, kv.Level10); err != nil || !checks {
 		return err

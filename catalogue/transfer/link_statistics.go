@@ -25,7 +25,8 @@ const (
 	// keptPeriods is the number of ten-minute periods for which the transfer statistics of a pair of RSEs are kept:
 	// six hours plus the current period.
 	keptPeriods = 37
-	// hourPeriods is the number of periods before the current one that count as the last hour.
+	// hourPeriods is the number of ten-minute periods of transfer statistics, before the current one, that count as
+	// the last hour.
 	hourPeriods = 6
 	// maxActivities is the maximum number of activities that a link counts separately in one period. Further activities
 	// are counted together under the name "".

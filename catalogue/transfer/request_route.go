@@ -16,7 +16,8 @@ type Route struct {
 	from []origin // the possible sources of the copy, the nearest first
 
 	operations Operations
-	// Barred says why the copy may not be made although the file has a source, or is "".
+	// Barred says why access restrictions on the source or destination RSEs forbid the copy, or is "" if they do
+	// not.
 	Barred string
 	// Rules is the number of rules that were read to decide whether the copy may use restricted RSEs. Callers count
 	// it against their work limit.
@@ -95,8 +96,8 @@ type Neighbours struct {
 	owners map[uint32][]*Mover // caches, by RSE id, the movers that have the RSE in a local folder
 }
 
-// neighbourTime is the time, in microseconds, for which a mover that has asked for copies is expected to ask again. An
-// idle mover asks every few seconds.
+// neighbourTime is the time, in microseconds, for which a mover counts as active after it last asked for copy jobs.
+// An idle mover asks every few seconds.
 const neighbourTime = 2 * askedStep
 
 // NewNeighbours collects the movers that have RSEs in local folders and are active, that is, have asked for copy

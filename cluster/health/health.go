@@ -23,7 +23,7 @@ const (
 	Full                    // the member stores entries, but is low on disk space, so the write quorum must not depend on it
 	Leaving                 // the member counts towards the write quorum, but must not lead, because it is about to stop
 	WrongClock              // the member counts towards the write quorum, but must not lead: its timestamps would be wrong
-	Alarmed                 // the member has an alarm that no lower grade covers; it leads only if no healthy voter can
+	Alarmed                 // the member works, but has raised some other alarm; it leads only if no healthy voter can
 	Healthy
 )
 

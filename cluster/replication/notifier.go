@@ -20,14 +20,15 @@ type notifier struct {
 	rush int
 }
 
-// hurryPause is the time that a pipeline sleeps during a leadership transfer. Raft keeps asking whether the next
-// leader has all entries; without the pause, that loop uses a whole processor until the next leader has caught up.
+// hurryPause is the time that an idle replication stream to a follower sleeps between requests during a leadership
+// transfer. Raft keeps asking whether the next leader has all entries; without the pause, that loop uses a whole
+// processor until the next leader has caught up.
 const hurryPause = time.Millisecond
 
 // notify wakes all idle replication pipelines, so that they check for something to send to their peers.
 func (n *notifier) notify() { n.changeAndWake(func() {}) }
 
-// recordStored records the last entry of the log.
+// recordStored records the index of the last entry stored in the Raft log, and wakes idle replication streams.
 func (n *notifier) recordStored(last uint64) { n.changeAndWake(func() { n.last = last }) }
 
 // recordFailure records that a peer did not respond. The replication pipeline to that peer then sends its next
@@ -67,9 +68,10 @@ func (n *notifier) readCounts(id raft.ServerID) (told, failures uint64) {
 	return n.notified, n.failures[id]
 }
 
-// awaitNotification waits until the count of notifications differs from seen, but no longer than most. It
-// returns at once if the log has entries after the index sent, because Raft stores entries before it advances
-// its last index, and may still have to send them.
+// awaitNotification blocks an idle replication stream until there may be something to send: until the count of
+// notifications differs from seen, or the timeout most passes. sent is the last log index sent to the peer. If the
+// log has later entries, it returns at once, because Raft stores entries before it advances its last index, and may
+// still have to send them.
 func (n *notifier) awaitNotification(seen, sent uint64, most time.Duration) {
 	n.mu.Lock()
 	if n.notified != seen || n.last > sent {

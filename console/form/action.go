@@ -22,8 +22,8 @@ type Action struct {
 	Fields []Field
 	// Request builds the request to the API. Its error has a Problem for each invalid value.
 	Request func(values url.Values) (Request, error)
-	// Stored rewrites the form's values, after a successful request, to the form in which the catalogue has stored
-	// them, so that the confirmation message shows them correctly. It may be nil.
+	// Stored rewrites the form's values, after a successful request, to the spelling in which the catalogue has
+	// stored them, so that the confirmation message shows them correctly. It may be nil.
 	Stored func(values url.Values)
 	// Command returns the arguments of the equivalent dapple command.
 	Command func(values url.Values) []string
@@ -39,7 +39,8 @@ type Action struct {
 	Several *Several
 }
 
-// Several holds the texts of an action when it is applied to several rules. %d stands for the number of rules.
+// Several holds the title, explanation and confirmation that the console shows when a user applies one action to
+// several replication rules at once. %d stands for the number of rules.
 type Several struct{ Title, Explain, Said string }
 
 // Field is one input of an action's form. If the page's URL supplies the value, the page shows it as fixed text instead.
@@ -51,7 +52,8 @@ type Field struct {
 	Kind     string
 	Required bool
 	Default  string
-	// Example is the placeholder for the value in the shell command. If it is "", the name in capitals is used.
+	// Example stands for a missing required value in the equivalent shell command that the form shows. If it is "",
+	// the field's name in capitals is used.
 	Example string
 	// Suggest names the list from which the browser suggests values: rses, accounts or dids.
 	Suggest string
@@ -89,7 +91,8 @@ func (a *Action) Fill(text string, values url.Values) string {
 	return strings.NewReplacer(pairs...).Replace(text)
 }
 
-// Shown returns the path of the object that the action created from values, or "" if it has no page.
+// Shown returns the URL path of the console page for the object that the action has created, or "" if there is no
+// such page. values are the submitted form values.
 func (a *Action) Shown(values url.Values) string {
 	escaped := url.Values{}
 	for name := range values {
@@ -101,7 +104,8 @@ func (a *Action) Shown(values url.Values) string {
 	return a.Fill(a.Shows, escaped)
 }
 
-// Examples returns the values for the shell command. Required values that are still missing get a placeholder.
+// Examples returns the form values to put into the equivalent shell command that the action's page shows. Required
+// values that are still missing get a placeholder.
 func (a *Action) Examples(values url.Values) url.Values {
 	examples := url.Values{}
 	for _, f := range a.Fields {

@@ -64,7 +64,8 @@ func Read(families []*dto.MetricFamily, followerLag uint64) Samples {
 // isStream reports whether a route's responses are long-lived by design, so that their duration is not a latency.
 func isStream(route string) bool { return route == "/changes" || route == "/cluster/backup" }
 
-// addLatencies adds the requests of one route, and returns the bounds of their buckets, which all routes share.
+// addLatencies adds the latency histogram of one HTTP route to the sample. It returns the upper bounds of the
+// histogram's buckets, which are the same for all routes.
 func (s *Sample) addLatencies(h *dto.Histogram) (bounds []float64) {
 	if s.Latencies == nil {
 		s.Latencies = make([]uint64, len(h.GetBucket())+1)

@@ -40,8 +40,9 @@ func (p *bodyProgress) nextDeadline(have int) (until time.Time, err error) {
 	return until, nil
 }
 
-// explainTimeout converts a read timeout into a LimitError if Limits.BodyTime has passed. It returns
-// other errors unchanged, so a body that stalls earlier is reported as cut off.
+// explainTimeout converts a timeout while reading a request body into a "too slow" LimitError, if the total time
+// allowed for the body (Limits.BodyTime) has passed. It returns other errors unchanged, so the client is told that
+// a body which stalled before that limit was incomplete.
 func (p *bodyProgress) explainTimeout(err error) error {
 	if errors.Is(err, os.ErrDeadlineExceeded) && time.Since(p.begin) >= p.timeout {
 		return p.tooSlowError()

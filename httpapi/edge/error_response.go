@@ -160,7 +160,8 @@ func refusalError(result command.Result) error {
 	return e
 }
 
-// mismatchError lists the replicas whose versions differ from the versions that the request expected.
+// mismatchError is the error of a conditional write. It lists the replicas whose version (the revision of their
+// last change) differs from the one that the request expected.
 type mismatchError struct {
 	refusal *command.Error
 	other   command.VersionMismatch

@@ -9,7 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Proposer sends commands through the log. It is safe for concurrent use.
+// Proposer submits commands to the Raft log and waits for their results. It is safe for concurrent use.
 type Proposer interface {
 	// Propose returns the result of the state machine. A refusal is a result too, with a code other
 	// than CodeOK. An error means that there is no result. It has a command.Error in its chain, whose
@@ -66,7 +66,8 @@ type Freshness interface {
 	LeaderContact() (age time.Duration, known bool)
 }
 
-// Clock is the time of the cluster. A Freshness may implement it. Otherwise the node uses its own clock.
+// Clock provides the time that the cluster agrees on. It is optional: the API uses it if its implementation of the
+// interface Freshness also implements Clock, and otherwise uses the node's own clock.
 type Clock interface {
 	// CheckTime returns the time of the cluster, and an error with a command.Error in its chain if this node's own
 	// clock is wrong. The second result, held, has no meaning: a cluster node always returns 0. CheckTime does not

@@ -37,8 +37,8 @@ func Begin(ctx context.Context, api *client.Client, collections []client.DIDName
 	d := &Deletion{api: api, absent: map[client.DIDName]bool{}}
 	for _, c := range collections {
 		for child, err := range client.Lines[client.Child](ctx, api, []string{"dids", c.Scope, c.Name, "dids", "history"}, nil, nil) {
-			// Ignore ErrNotFound from an older node that lacks this route. The Resurrect call below returns a
-			// clearer error.
+			// Ignore ErrNotFound from an older node that cannot list a collection's former content. Restoring the
+			// collections, below, then fails with a clearer error.
 			if err != nil && !errors.Is(err, client.ErrNotFound) {
 				return nil, err
 			}
@@ -72,7 +72,8 @@ func (d *Deletion) readRules(ctx context.Context, c client.DIDName) error {
 		if err != nil {
 			return err
 		}
-		// An older node ignores the request for ended rules, and lists the current ones.
+		// Drop rules that still exist from the list of deleted ones. A node of an older release lists the current
+		// rules when it is asked for deleted ones.
 		ended = slices.DeleteFunc(ended, func(r client.Rule) bool {
 			return slices.ContainsFunc(current, func(other client.Rule) bool { return other.ID == r.ID })
 		})
@@ -97,7 +98,8 @@ func (d *Deletion) addRules(ended, current []client.Rule) {
 	}
 }
 
-// Shortfall returns an error if RestoreFiles could not undo all of the deletion.
+// Shortfall returns an error if the deletion of the collections was only partly undone, for example because some
+// files are not in the trash or could not be restored from it.
 func (d *Deletion) Shortfall(restore *localcopies.Restore) error {
 	switch {
 	case restore.Failed > 0:

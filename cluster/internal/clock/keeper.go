@@ -70,7 +70,8 @@ type state struct {
 	spread time.Duration
 }
 
-// New returns a Keeper without a trusted time.
+// New returns a Keeper that does not trust any clock yet. wall reads the wall clock, and saved is the clock state
+// from before the node's last restart.
 func New(wall func() time.Time, saved Saved) *Keeper {
 	k := &Keeper{wall: wall, started: time.Now(), saved: saved, jumped: make(chan struct{}, 1)}
 	k.state.Store(&state{})
@@ -84,7 +85,8 @@ type Reading struct {
 	Now time.Time
 	// Wall is the wall clock.
 	Wall time.Time
-	// Known is set once there is a trusted time.
+	// Known is set once the node has a time that it trusts, normally one that a majority of the voters has
+	// confirmed.
 	Known bool
 	// Held is set while the cluster's only voter ignores an implausible jump of its wall clock.
 	Held bool

@@ -24,7 +24,7 @@ var (
 )
 
 const (
-	// prefixes has the first letters of the units, in ascending order.
+	// prefixes has the first letters of the size units from kB to ZB, in ascending order.
 	prefixes = "kmgtpez"
 	// spreadsheetDigits is the number of digits of an integer that Excel always writes in full. It may round
 	// longer ones, as in 1.23457E+11.
@@ -37,7 +37,7 @@ const (
 type size struct {
 	text, number    string
 	whole, decimals string // only digits
-	e               string // the letter before the exponent
+	e               string // the "e" or "E" of scientific notation, as in 1.5e9, or ""
 	exponent        int
 	power           int // power of the unit: 0 for bytes, 1 for kB
 	binary          bool
@@ -100,8 +100,9 @@ func splitSize(text string, measured bool) (*size, error) {
 	return s, s.checkSeparator()
 }
 
-// readAsEnglish reports whether a number with one separator can be read in English notation. If so, it
-// adjusts s.whole and s.decimals.
+// readAsEnglish reports whether a number with a single point or comma can be read in English notation, where a
+// point starts the decimals and a comma separates thousands. If so, it adjusts the parsed integer part and decimals
+// to that reading.
 func (s *size) readAsEnglish() bool {
 	comma := strings.Contains(s.number, ",")
 	switch {

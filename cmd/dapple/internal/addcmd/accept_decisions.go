@@ -22,15 +22,18 @@ import (
 	"github.com/dapple-catalogue/dapple/mover"
 )
 
-// difference is a known file that the folder lacks, or has with other content.
+// difference is a file in the catalogue that is missing from the local folder given to `dapple add`, or has
+// different content there.
 type difference struct {
 	file
 	isMissing bool
-	// isEdited is set if the file was modified after its registration. Otherwise its other content is damage.
+	// isEdited is set if the file was modified after its registration. Otherwise, content that differs from the
+	// catalogue's checksum means that the file is damaged.
 	isEdited bool
 	// otherRSEs are the other RSEs that have an available replica, and rightAt those where it has the catalogue's content.
 	otherRSEs, rightAt []string
-	// wrongAt is an RSE whose copy has other content, which movers would refuse to move to the trash.
+	// wrongAt names another RSE whose copy of the file also differs from the catalogue, or is "". That prevents
+	// replacing the file, because movers would refuse to move such a copy to the trash.
 	wrongAt string
 }
 
@@ -48,7 +51,8 @@ func (d *differences) add(f *file, result string) {
 	}
 }
 
-// keepOnly drops the files that the user has not named, if any are named. below is the folder's path at the RSE.
+// keepOnly restricts the changed and missing files to those in paths, which the user has named. With no paths, it
+// keeps all. below is the folder's path at the RSE.
 func (d *differences) keepOnly(below string, paths []string) error {
 	named := map[string]bool{}
 	for _, one := range paths {
@@ -93,8 +97,8 @@ func (a *acceptance) judgeAll(ctx context.Context, all map[client.DIDName]*diffe
 	return nil
 }
 
-// readCopies reads the available copies of the files, and records in all which copies match the catalogue. It
-// returns an error if a copy cannot be read.
+// readCopies reads the available copies of the files, and records in each file's entry of the map all which copies
+// match the catalogue. It returns an error if a copy cannot be read.
 func (a *acceptance) readCopies(ctx context.Context, known *removal.Plan, all map[client.DIDName]*difference, stall time.Duration) error {
 	var (
 		mu     sync.Mutex
@@ -161,7 +165,9 @@ func (a *acceptance) judgeChanged(ctx context.Context, f *difference, known *rem
 	case f.wrongAt != "":
 		a.printMessage("leave %s: its copy at %s differs too; first give that up with dapple replica bad", f.Path, f.wrongAt)
 	case len(kept) == 0 && !a.named && !locations.IsWithdrawn(ctx, a.api, f.DID):
-		// A withdrawn file is exempt, because an earlier run has already moved its copies to the trash.
+		// Do not accept the edit: no copy of the file's previous content would be kept in a trash folder. This does
+		// not apply if an earlier run began to replace the file (IsWithdrawn), because that run has already moved
+		// its copies to the trash.
 		a.printMessage("leave %s: no trash would have its old content; %s", f.Path, lastCopy)
 	default:
 		content, err := filetree.Read(ctx, local, nil)
@@ -203,8 +209,8 @@ func (a *acceptance) judgeMissing(ctx context.Context, f *difference, held map[s
 	return nil
 }
 
-// adviseMove reports whether a rule requires the file to be in the folder. Once per such rule, it prints the
-// command that moves the rule to other RSEs.
+// adviseMove reports whether a rule requires a replica of the file in the local folder given to `dapple add`. Once
+// per such rule, it prints the command that moves the rule to other RSEs.
 func (a *acceptance) adviseMove(ctx context.Context, did client.DIDName) (wanted bool, _ error) {
 	for rule, err := range a.api.RulesKeeping(ctx, did) {
 		if err != nil {
@@ -221,7 +227,8 @@ func (a *acceptance) adviseMove(ctx context.Context, did client.DIDName) (wanted
 }
 
 func (a *acceptance) adviseRule(ctx context.Context, rule *client.Rule) (wantsHere bool, _ error) {
-	// The copies must not move to another catalogued folder, which belongs to other data.
+	// Build the suffix of an RSE expression that excludes this RSE and all in-place RSEs (users' own folders that
+	// were catalogued where they are). Those hold unrelated data, so the rule's copies must not move there.
 	elsewhere := `\` + a.place.Name + `\` + locations.InPlace
 	others := 0
 	for rse, err := range a.api.ListRSEs(ctx, rule.RSEExpression) {

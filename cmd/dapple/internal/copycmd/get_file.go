@@ -122,8 +122,8 @@ func (d *download) sourcesOf(f *client.Replicas) (all []source, err error) {
 	return nil, errors.New("it has no available replica at an RSE that is open for reading")
 }
 
-// openFolder opens a folder below the target, and makes it if it is missing. os.Root refuses symbolic links
-// that lead out of the target.
+// openFolder opens a folder below the download's target folder, and makes it if it is missing. os.Root refuses
+// symbolic links that lead out of the target.
 func (d *download) openFolder(name string) (*storage.Root, error) {
 	defer d.busy()()
 	folder, err := d.target.OpenRoot(name + "/.") // with the dot, a named pipe is refused instead of opened
@@ -213,8 +213,8 @@ func (d *download) isKnownAbsent(rse string, failures []error) bool {
 	return known
 }
 
-// findReplica returns the replica of a PFN. The catalogue could name any file of this host, so findReplica
-// allows a file outside the user's named folders only if the catalogue has a checksum to verify it with.
+// findReplica returns the replica of a PFN. The catalogue could name any file of this host, so findReplica allows a
+// file outside the local folders that the user has allowed only if the catalogue has a checksum to verify it with.
 func (d *download) findReplica(f *client.Replicas, pfn string) (storage.Replica, error) {
 	replica, err := d.named.Find([]string{pfn})
 	switch {
@@ -258,16 +258,16 @@ func (d *download) readFrom(ctx context.Context, f *client.Replicas, from source
 	}
 }
 
-// sumsToCheck returns the size and the checksums that a download must have. It also includes the MD5 whenever the
-// catalogue does not rate the replica as a good copy: an untrusted account may have registered that replica, and
-// forged its Adler-32.
+// sumsToCheck returns the size and the checksums that a download must have. The MD5 is included for small files,
+// for resumed downloads and on request. It is also included if the catalogue does not rate the replica as a good
+// copy, because an untrusted account may have registered that replica, and forged its Adler-32.
 func (d *download) sumsToCheck(f *client.Replicas, rse string, p *part) checksum.Sums {
 	want := sumsOf(f)
 	return want.ToCheck(want.Bytes <= md5UpTo || d.MD5 || p.resumed || f.Verdicts[rse] != client.VerdictGood)
 }
 
-// readReplica downloads a replica into the temporary file p, resuming after the first had bytes, and compares the whole
-// content with want.
+// readReplica downloads a replica into the temporary file p, and compares the whole content with want. had is the
+// number of bytes that p already holds; the download resumes after them.
 func (d *download) readReplica(ctx context.Context, w *watchdog.Watchdog, replica storage.Replica, p *part, had int64, want checksum.Sums, sum *checksum.Hasher) error {
 	if had > 0 {
 		if _, err := storage.Copy(sum, w.Reader(filetree.Guarded(ctx, d.target.Name(), io.NopCloser(io.NewSectionReader(p.file, 0, had))))); err != nil {
@@ -282,7 +282,8 @@ func (d *download) readReplica(ctx context.Context, w *watchdog.Watchdog, replic
 		return err
 	}
 	defer body.Close()
-	// If the open hung, the caller may have moved on to another source, which now writes the temporary file.
+	// Stop if opening the replica took so long that the watchdog gave up. The caller may already be downloading
+	// another replica into the same temporary file.
 	if err := w.Err(); err != nil {
 		return err
 	}

@@ -32,7 +32,8 @@ func (r Replica) Stays() bool {
 	return r.State != "" && r.Tombstone == "" && (!r.Locked || r.Borrowed && r.Returns == "")
 }
 
-// Replicas returns the replicas of files, by file and RSE. Nodes of older releases report no replicas.
+// Replicas returns the replicas of files, by file and RSE. If the node runs an older release that cannot report
+// these details, the files appear to have no replicas.
 func Replicas(ctx context.Context, api *client.Client, files []client.DIDName) (map[client.DIDName]map[string]Replica, error) {
 	type line struct {
 		Scope, Name string

@@ -130,7 +130,7 @@ func (s *summary) String() string {
 }
 
 // checkAllRight returns the command's error for the worst kind of finding, or nil if there is none. expression is
-// the value of --rses, and away names the RSEs that are away.
+// the value of --rses, and away names the RSEs whose disk is unmounted or whose server is down.
 func (s *summary) checkAllRight(expression, away string) error {
 	switch {
 	case s.Damaged+s.Changed+s.Missing > 0:

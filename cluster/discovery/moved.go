@@ -5,9 +5,9 @@ import (
 	"sync"
 )
 
-// Moved holds the members that were found at an address other than the one in the Raft membership. A node uses it
-// while it joins a cluster. Afterwards, it looks up the current address of such a member with Core.Locate. The zero
-// value is ready. It is safe for concurrent use.
+// Moved holds the members that were found at an address other than the one in the Raft membership. Nodes do not use
+// this type: they look up the current address of such a member with Core.Locate. The zero value is ready. It is
+// safe for concurrent use.
 type Moved struct {
 	mu sync.Mutex
 	by map[string]move // old and new address of each moved member, by server id

@@ -32,8 +32,8 @@ func onEmpty[T any](list iter.Seq2[T, error], then func()) iter.Seq2[T, error] {
 	}
 }
 
-// explainEmpty warns of each condition whose key no DID has, or whose value has another type than
-// the stored one. It ignores its own errors, because the search itself has succeeded.
+// explainEmpty says why a search found no DIDs. It warns of each metadata condition whose key no DID has, or whose
+// value has another type than the stored one. It ignores its own errors, because the search itself has succeeded.
 func explainEmpty(ctx context.Context, api *client.Client, search client.DIDSearch, conditions []string, warnings io.Writer) {
 	ctx, stop := context.WithTimeout(ctx, explainTimeout)
 	defer stop()

@@ -26,8 +26,9 @@ type DIDSearch struct {
 	// Any holds alternative sets of conditions. A DID must match all conditions of at least one
 	// set. A value is a string, a number, a boolean, or nil for a missing value.
 	Any []map[string]any
-	// Current requests the current sizes of datasets instead of those at their last close, and fills in
-	// FoundDID.AccessedAt and CreatedAt. Rucio does not support it, and a node of 0.1.0 ignores it.
+	// Current requests the current sizes of datasets instead of the sizes recorded when they were last closed, and
+	// fills in FoundDID.AccessedAt and CreatedAt. Rucio does not support it, and a Dapple node of release 0.1.0
+	// ignores it.
 	Current bool
 	// MixedKeys allows conditions on built-in keys, such as project, together with keys that clients
 	// have added. Rucio refuses such a search, and a node before 0.3.0 causes ErrNeedsUpgrade.

@@ -30,7 +30,7 @@ type copyLink struct {
 	Failures            map[string]int64
 }
 
-// copyAttempt is an attempt to copy a file that has ended.
+// copyAttempt is a finished attempt, successful or failed, to copy a file between RSEs.
 type copyAttempt struct {
 	Scope, Name, State string
 	From               *string `json:"source_rse"`

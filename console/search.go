@@ -38,8 +38,8 @@ func showSearch(p *page) error {
 	return p.listHits(text, conditions)
 }
 
-// listHits lists the DIDs that satisfy the conditions. Without conditions, it lists the objects whose
-// names contain the text.
+// listHits lists the DIDs that satisfy the metadata conditions of a search. Without conditions, it lists the
+// catalogue objects, such as RSEs and DIDs, whose names contain the search text.
 func (p *page) listHits(text string, conditions []where.Condition) error {
 	free, err := p.takeSearchTurn()
 	if err != nil {

@@ -27,9 +27,9 @@ type overlay struct {
 	cost             cost        // work and bytes that the running command has used
 	noted            changes.Log // change feed events that the running command has emitted
 	writes           int         // counts all writes, so that a running Scan can detect one
-	referenceChanged bool        // set if the current batch has changed reference data
-	// changedReference caches the reference data that includes the batch's changes. Each further change
-	// resets it to nil.
+	referenceChanged bool        // set if the batch has changed reference data, such as accounts, scopes or RSEs
+	// changedReference caches decoded accounts, scopes and RSEs once the uncommitted batch has changed any of them.
+	// Each further such change resets it to nil.
 	changedReference *kv.ReferenceCache
 }
 

@@ -64,7 +64,8 @@ func (s *session) keepResult(seq uint64, r command.Result) {
 	}
 }
 
-// dropResultsBelow records that the node has received all results below lowest, and drops them.
+// dropResultsBelow records that the session's node has received the results of all its commands with sequence
+// numbers below lowest. It drops those results, which were kept in case the node resent a command.
 func (s *session) dropResultsBelow(lowest uint64) {
 	if lowest <= s.lowest {
 		return

@@ -27,14 +27,14 @@ type Stopped struct {
 
 	folder *folder
 	cache  *pebble.Cache
-	store  *store    // nil if it cannot be opened
+	store  *store    // the node's Pebble database; nil if it cannot be opened
 	reader *dbReader // reads the store; nil until the store has passed verification
 	// members is the Raft membership. It is a pointer, because a slice field would make the exported type Stopped
 	// incomparable with ==, which would break its API.
 	members *[]raft.Server
 }
 
-// Members returns Raft's membership at the last entry of the state.
+// Members returns the Raft membership as of the last log entry that the stopped node applied.
 func (s *Stopped) Members() []raft.Server { return *s.members }
 
 // OpenStopped verifies every block of every table of a stopped node's state, and opens it. It changes
@@ -152,8 +152,9 @@ func (s *Stopped) verifyTables(ctx context.Context, known []error, progress func
 	return damage, nil
 }
 
-// tablePaths returns the paths of the store's tables. It lists the folder only if the store cannot be
-// opened, because a crash may leave a partial table that nothing refers to.
+// tablePaths returns the paths of the store's SSTable files, as Pebble reports them. It falls back to listing the
+// folder only if the store cannot be opened, because a crash may leave a partial file there that the store does not
+// use.
 func (s *Stopped) tablePaths() (paths []string, err error) {
 	if s.store == nil {
 		files, err := s.folder.fs.List(s.folder.path(s.folder.current))

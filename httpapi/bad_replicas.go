@@ -162,8 +162,8 @@ func decodeReplicaAt(raw json.RawMessage) (*command.ReplicaAt, error) {
 	return r, fields.Err
 }
 
-// writeNotDeclared responds with the items that could not be declared: grouped by RSE, or as a flat
-// list if list is set.
+// writeNotDeclared responds with the replicas that could not be declared bad or suspicious: grouped by RSE, or as a
+// flat list if list is set.
 func writeNotDeclared(req *edge.Request, payload []byte, list bool) {
 	answer := &command.NotDeclared{}
 	if err := proto.Unmarshal(payload, answer); err != nil {

@@ -134,8 +134,8 @@ func (r *importRun) attachFiles(ctx context.Context, pairs []membership) error {
 
 const adviceClosed = "to add files, open it with dapple did reopen, import again, and close it"
 
-// refuseUnattached handles a refusal by a closed dataset: it reports only those files as refused
-// that the dataset does not already contain.
+// refuseUnattached handles the server's refusal to attach files to a closed dataset. It reports only those files as
+// refused that the dataset does not already contain.
 func (r *importRun) refuseUnattached(ctx context.Context, pairs []membership, why error) error {
 	dataset := pairs[0].dataset
 	query := client.ReplicaQuery{AllStates: true, Parents: true, OnlyOwn: true}
@@ -144,8 +144,8 @@ func (r *importRun) refuseUnattached(ctx context.Context, pairs []membership, wh
 	}
 	there := map[client.DIDName]bool{}
 	for file, err := range r.nextClient().ListReplicas(ctx, query) {
-		// The server refuses the listing if none of the files exists any more. Treat them all as not in the
-		// dataset.
+		// The server refuses to list the replicas if none of the files exists any more. Treat all the files as not
+		// in the dataset.
 		if isRefusal(err) {
 			break
 		}

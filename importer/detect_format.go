@@ -54,8 +54,8 @@ const (
 	// is the same limit in lines.
 	headLength = 64 << 10
 	headLines  = 20
-	// maxEntry is the maximum length of an entry in bytes. It equals the limit for a line of a
-	// dump.
+	// maxEntry is the maximum length in bytes of the input that describes one file: a line, a table row or a JSON
+	// object. It equals the limit for a line of a replica dump.
 	maxEntry = 4 << 20
 )
 
@@ -80,7 +80,8 @@ func (o parseOptions) detectFormat(head []byte, complete bool) listReader {
 		return read
 	}
 	offset, titles := 0, 0
-	// lacking is a table whose header has a column for file names, but no other column that the importer knows.
+	// lacking is set if the first line looks like a table header that lacks required columns: it has a column for
+	// file names, but no other column that the importer knows.
 	var lacking *table
 	for number := 1; titles < headLines; number++ {
 		line, _, ended := bytes.Cut(head[offset:], []byte("\n"))

@@ -61,7 +61,7 @@ func (r *importRun) prepareItem(ctx context.Context, i *item) error {
 	return nil
 }
 
-// checkValues checks the creation time and the metadata.
+// checkValues validates the creation time and the metadata of a file to import.
 func (r *importRun) checkValues(i *item) error {
 	switch {
 	case len(i.replicas) == 0 && i.file.Meta != nil:

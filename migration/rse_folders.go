@@ -15,7 +15,8 @@ import (
 // storage is an RSE with the folders that its protocols reach.
 type storage struct {
 	client.RSE
-	// folders lists the writable protocols first, because Rucio accepts only their PFNs for new replicas.
+	// folders holds the RSE's root folder for each of its protocols. The writable protocols come first, because
+	// Rucio accepts only their PFNs for new replicas.
 	folders []folder
 }
 
@@ -50,7 +51,8 @@ func readStorages(ctx context.Context, api *client.Client) (storages, error) {
 
 func (s storages) names() []string { return slices.Sorted(maps.Keys(s)) }
 
-// cleanPath returns a path with one slash before each part, or "" for none.
+// cleanPath normalizes p to the form /a/b, with a leading slash and no repeated or trailing ones. An empty p stays
+// empty.
 func cleanPath(p string) string {
 	if p == "" {
 		return ""

@@ -23,7 +23,8 @@ type deletion struct {
 	doubt error
 }
 
-// mayDiffer reports whether the replica is bad or has never arrived, so that its file may have any content.
+// mayDiffer reports whether the replica is bad or its transfer never finished, so that its file may have any
+// content.
 func (d *deletion) mayDiffer() bool { return d.Unproven || d.Lost }
 
 // fate is what a deletion does with a stored file.
@@ -174,7 +175,8 @@ func (del *deleter) checkUnedited(ctx context.Context, d *deletion) error {
 	return nil
 }
 
-// checkLeftover returns nil if the file of a replica that has never arrived is a leftover of that transfer.
+// checkLeftover returns nil if the stored file is what an unfinished transfer of the replica left behind, and not
+// an unrelated file at the same path.
 func (del *deleter) checkLeftover(ctx context.Context, d *deletion) error {
 	written := d.info.Modified
 	if d.Survivor != nil && len(d.Survivor.PFNs) > 0 || hasChecksum(&d.DeletionJob) {
@@ -225,7 +227,8 @@ func isBrokenLink(pfn string, failure error) bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-// deleteLink deletes a broken link, unless another replica has the same path. No content is lost with it.
+// deleteLink deletes a dangling symbolic link at a replica's path, unless another replica has the same path. No
+// content is lost with it.
 func (del *deleter) deleteLink(ctx context.Context, d *deletion) error {
 	if shared, err := del.findSharer(ctx, d); shared != "" || err != nil {
 		return err

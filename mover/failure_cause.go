@@ -7,7 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// errNoSource is the error for a copy for which there is nothing to read.
+// errNoSource is the error for a copy job that has no readable source replica.
 var errNoSource = errors.New("no RSE that can be read has the file")
 
 // causeOf returns the client.Cause constant for a failed job. If several sources have failed, it prefers the cause

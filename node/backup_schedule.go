@@ -44,8 +44,8 @@ func (s *BackupSchedule) validate() error {
 	return nil
 }
 
-// The leader checks for a due backup backupChecks times per interval, and at least once per minute.
-// It retries a failed backup within an hour.
+// The leader checks whether a backup is due backupChecks times per configured interval between backups, and at
+// least once per minute. It retries a failed backup within an hour.
 const (
 	backupChecks       = 20
 	longestBackupCheck = time.Minute

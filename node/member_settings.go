@@ -11,7 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/voters"
 )
 
-// checkPreferredLeaders refuses a name that no node can have.
+// checkPreferredLeaders returns an error if the setting preferred-leaders lists a name that is not a valid node
+// name.
 func checkPreferredLeaders(names []string) error {
 	for _, name := range names {
 		if err := nodefile.ValidateName(name); err != nil {

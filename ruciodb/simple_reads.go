@@ -23,7 +23,8 @@ type simpleRead struct {
 
 func (r *simpleRead) buildStatement() string { return r.form.before + r.rows + r.form.after }
 
-// owner is a kind of entity that a read can be restricted to. If the entity does not exist, the response is an error.
+// owner is a kind of entity (account, rule or RSE) whose data an HTTP route lists. If the entity does not exist,
+// the response is an error.
 type owner struct{ key, class, sql string }
 
 var (
@@ -46,7 +47,8 @@ var (
 )
 
 const (
-	// attributeValue shows true and false as booleans. Rucio keeps all values as texts.
+	// attributeValue is the SQL expression that converts an attribute's value to JSON. Rucio stores all values as
+	// text, so it turns "true" and "false" into booleans.
 	attributeValue = `CASE lower(value) WHEN 'true' THEN to_json(true) WHEN 'false' THEN to_json(false) ELSE to_json(value) END`
 	// limitValue is the SQL expression that formats an account's quota in bytes as JSON. The API writes an
 	// unlimited one as 1e999.
@@ -103,7 +105,8 @@ var reads = [...]simpleRead{
 			FROM bad_replicas WHERE state IN ('B', 'S', 'R', 'D') GROUP BY 1, 2, 3) b JOIN rses r ON r.id = b.rse_id AND NOT r.deleted`},
 }
 
-// optionalReads use tables that the database role may lack the privilege for. The response is then an error.
+// optionalReads are the HTTP routes that query tables of Rucio's database which the PostgreSQL role may not be
+// allowed to read. If it is not, the route responds with an error.
 var optionalReads = [...]simpleRead{
 	{"GET /config", nil, object, `SELECT section AS key, json_object_agg(opt, value) AS value FROM configs GROUP BY section`},
 	{"GET /requests/transfer_limits", nil, lines, `

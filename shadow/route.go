@@ -12,10 +12,11 @@ var routeTable string
 // route is a path of Rucio's API.
 type route struct {
 	path string
-	// postReads is set if a POST changes nothing.
+	// postReads is set if a POST to this route only reads data.
 	postReads bool
 	segments  []string
-	// name is the index of {name} in segments, which stands for one segment or more; -1 if there is none.
+	// name is the index in segments of the placeholder {name}, or -1 if the route has none. That placeholder
+	// matches one or more segments of a URL path.
 	name     int
 	literals int
 }

@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 )
 
-// Shadow is the proxy and the comparison behind it. New makes one; Run must be running for requests to be
-// compared. It is safe for concurrent use.
+// Shadow is a proxy in front of Rucio that also replays requests at Dapple, and compares the two responses. New
+// makes one; Run must be running for requests to be compared. It is safe for concurrent use.
 type Shadow struct {
 	upstream *url.URL
 	cfg      Config

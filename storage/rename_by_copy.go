@@ -19,8 +19,8 @@ func readFingerprint(ctx context.Context, file Replica) (checksum.Sums, error) {
 	return checksum.Read(body, math.MaxInt64)
 }
 
-// renameByCopy is Rename for a storage that cannot rename. It deletes the file only after it has
-// read the copy back, and found the file unchanged.
+// renameByCopy moves a file by copying and deleting it, for a storage that cannot rename. It deletes the original
+// only after it has read the copy back, and found that the original has not changed meanwhile.
 func renameByCopy(ctx context.Context, from, to Stored) error {
 	before, err := from.Stat(ctx)
 	if err != nil {

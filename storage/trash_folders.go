@@ -29,7 +29,8 @@ func RemoveTrashFolders(ctx context.Context, file Replica) {
 
 // isEmptyAbove reports whether a WebDAV collection (folder) is empty after the trashed file r was removed from
 // below it. Only then is a DELETE safe, because it is recursive. If the server cannot list collections, the folder
-// counts as empty, because it was made for this file alone, unless the server may have misread the file's name.
+// counts as empty, because it was made for this file alone. The exception is a file whose path needs URL escaping:
+// some servers do not decode the target of a MOVE, so the file may still be there under another name.
 func (r *webReplica) isEmptyAbove(ctx context.Context, collection *url.URL) bool {
 	found, err := r.getProperties(ctx, collection, "1")
 	if hasWebStatus(err, http.StatusMethodNotAllowed, http.StatusNotImplemented) {

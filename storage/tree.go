@@ -22,7 +22,8 @@ type Tree struct {
 
 // File is a file in a listing.
 type File struct {
-	// Path is relative to the folder of the RSE, or begins with a slash.
+	// Path is the file's path relative to the RSE's folder or, if it begins with a slash, its absolute path on the
+	// storage.
 	Path string
 	// Modified is the time at which the file was written, or the zero time if it is unknown.
 	Modified time.Time
@@ -31,8 +32,8 @@ type File struct {
 	Alias bool
 }
 
-// Listing lists all files. It calls visit for one file at a time. If it cannot list all of them, it returns
-// an error, because the others would seem to be lost.
+// Listing lists all files in an RSE's folder on a storage. It calls visit for one file at a time. If it cannot list
+// all of them, it returns an error, because a comparison with the catalogue would report the omitted files as lost.
 type Listing func(ctx context.Context, visit func(File) error) error
 
 // Exists asks for a file by its path below the folder of the RSE, or for that folder by "". It returns false

@@ -48,8 +48,8 @@ func (r *dumpReader) recordOf(replica *dump.Replica) record {
 	return said
 }
 
-// addReplica calls add with the records of one replica: its size and checksum if needed, then its
-// state.
+// addReplica calls add with the records (strings sortable by path) that describe one replica to a storage check.
+// The first has its size and checksum, and is omitted unless the check compares those. The second has its state.
 func (r *dumpReader) addReplica(replica *dump.Replica, add func(record) error) error {
 	if r.measures {
 		if err := add(knownMeasure(replica.Bytes, replica.Checksum).toRecord(cleanPath(replica.Path), catalogued)); err != nil {

@@ -98,8 +98,8 @@ func CheckNames(patterns []string) error {
 	return nil
 }
 
-// isTruncatedPEM reports whether the last block of a PEM file has no end: a file that is only half written would
-// lose authorities.
+// isTruncatedPEM reports whether the last block of a PEM file has no END line. Loading a CA file that is only half
+// written would silently omit some certificate authorities.
 func isTruncatedPEM(text []byte) bool {
 	for block := (&pem.Block{}); block != nil; {
 		block, text = pem.Decode(text)

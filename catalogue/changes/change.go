@@ -86,7 +86,8 @@ func KindNames() []string {
 	return slices.Compact(names)
 }
 
-// Change is an event in the form in which a command emits it. Fields that do not apply to its kind are empty.
+// Change is an event of the change feed, in the form in which a command emits it. Fields that do not apply to its
+// kind are empty.
 type Change struct {
 	Kind Kind
 	RSE  string
@@ -121,7 +122,8 @@ type Change struct {
 	Locked bool
 }
 
-// Event is a Change as it is read back, with names instead of numbers.
+// Event is a Change as it is read from the change feed, with names, such as the account's, in place of internal
+// numeric ids.
 type Event struct {
 	// Revision is the event's position in the feed, Index the index of its log entry, and Time the log time in microseconds.
 	Revision, Index uint64

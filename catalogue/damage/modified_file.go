@@ -88,8 +88,8 @@ func isEdited(v kv.View, now int64, c *command.DeclareDamaged, element *rse.RSE,
 	return since != 0 && modifiedAfter(c, now, since), err
 }
 
-// modifiedAfter reports whether a file was modified after a log time. It corrects the modification time by the
-// error of the storage's clock.
+// modifiedAfter reports whether the stored file that c reports on was modified after the log time written. It
+// allows for the offset between the storage's clock and now, the current log time.
 func modifiedAfter(c *command.DeclareDamaged, now, written int64) bool {
 	behind := now - c.Clock
 	if behind < -mostAhead.Microseconds() || behind > 0 && behind <= reportDelay.Microseconds() {

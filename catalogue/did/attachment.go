@@ -11,7 +11,8 @@ import (
 
 // Attachment is the record of a DID's membership in a collection. Its key names the collection and the DID.
 type Attachment struct {
-	// Child is the type of the attached DID, so that a scan down a tree does not read the DIDs.
+	// Child is the type of the attached DID, so that a traversal of nested collections can tell files from
+	// collections without reading each child's record.
 	Child command.DIDType
 	// created is the time of the Raft log entry that attached the DID, in microseconds.
 	created int64

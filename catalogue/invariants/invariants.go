@@ -156,7 +156,7 @@ type invariants struct {
 	settled  bool                     // set if no work on locks is pending, so locks must match the rules
 	locks    map[uint64]*lockTally    // locks counted from the DID records, by rule number
 	used     map[[2]uint32]rse.Tally  // locked files and bytes recomputed from the DID records, by account and RSE
-	claims   map[[2]uint32]rse.Claims // unlocked and unverified bytes recomputed from the DID records, by account and RSE
+	claims   map[[2]uint32]rse.Claims // recounted bytes of replicas that no rule locks or no mover has verified, by account and RSE
 
 	transfers map[string]*transfer.Counts // counts recomputed from the transfer requests, by the key of their counter record
 	running   map[string]uint64           // transfers in progress, recounted from the transfer requests, by counter key

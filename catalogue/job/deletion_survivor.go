@@ -14,8 +14,8 @@ import (
 // the lease, no other deletion and no client may delete the survivor (did.DID.HeldUntil). So two deletions never rely
 // on each other's copy.
 
-// survivorOf returns the RSE of the best good copy that can remain when r is deleted, or 0 if there is none. If
-// nothing requires the file to keep a good copy (see isKept), a copy qualifies only if it is verified and is not
+// survivorOf returns the RSE of the best good copy that can remain when r is deleted, or 0 if there is none. If no
+// rule or other replica requires the file to keep a good copy, a copy qualifies only if it is verified and is not
 // marked for immediate deletion.
 func (l *deletionLease) survivorOf(file kv.Ref, r catalogue.EditedReplica) (survivor uint32, err error) {
 	needed, best := l.isKept(r), -1
@@ -64,9 +64,10 @@ func (l *deletionLease) isKept(r catalogue.EditedReplica) bool {
 	})
 }
 
-// needsSurvivor reports whether r may be deleted only if another good copy remains, since feature level 10. That
-// is so if the file has another replica that is to be kept, which may depend on r's data (needsCopy). It is also
-// so when the deletion of a locked file's replica is retried, because r may have become the rules' only source.
+// needsSurvivor reports whether the replica r may be deleted only if another good copy of its file remains. That is
+// so if the file has another replica that is to be kept, which may still have to be copied from r. It is also so
+// when r's deletion is retried and rules lock the file, because r may have become their only source. The check
+// applies since feature level 10.
 func needsSurvivor(r catalogue.EditedReplica) bool {
 	return needsCopy(r) || r.Replica.State == command.StateBeingDeleted && !r.Replica.Unproven && r.Replica.Claimant == 0 && r.File().IsLocked()
 }

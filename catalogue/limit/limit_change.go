@@ -51,7 +51,7 @@ func Delete(tx changes.Tx, at kv.Stamp, c *command.DeleteAccountLimit) ([]byte, 
 	return nil, nil
 }
 
-// limit identifies the limit that a command changes.
+// limit identifies the account quota that a command sets or deletes.
 type limit struct {
 	key     []byte
 	account *account.Account

@@ -20,8 +20,8 @@ type DatasetReplica struct {
 	// available at the RSE.
 	Length, Bytes                   uint64
 	AvailableLength, AvailableBytes uint64
-	// Created is the time at which the first of these replicas was registered. Updated is the time of the
-	// last change to any of them, and Accessed the time of the last read, or 0.
+	// Created is the time at which the first of the dataset's available file replicas at the RSE was registered.
+	// Updated is the time of the last change to any of them, and Accessed the time of the last read, or 0.
 	Created, Updated, Accessed int64
 }
 
@@ -38,9 +38,9 @@ func (r *DatasetReplica) add(bytes uint64, replica *did.Replica) {
 	r.Accessed = max(r.Accessed, replica.Accessed)
 }
 
-// DatasetReplicas returns one row for every RSE at which files of a dataset are available, and none if the DID
-// is not a dataset. If deep is set, rows follow for the RSEs that have archives with these files. Unless most
-// is 0, only the first most files are counted.
+// DatasetReplicas returns one row for every RSE at which files of a dataset are available, and none if the DID is
+// not a dataset. If deep is set, rows follow for the RSEs that have archive files, such as ZIP files, that contain
+// the dataset's files. Unless most is 0, only the first most files are counted.
 func DatasetReplicas(v kv.View, scope, name string, deep bool, most int) iter.Seq2[*DatasetReplica, error] {
 	return kv.Rows(func(yield func(*DatasetReplica) bool) error {
 		id, found, err := account.FindScopeID(v, scope)
@@ -73,7 +73,8 @@ func DatasetReplicas(v kv.View, scope, name string, deep bool, most int) iter.Se
 	})
 }
 
-// tallyDataset sums up the available files of a dataset and, if deep is set, those that are available in archives.
+// tallyDataset sums up the available files of a dataset and, if deep is set, those that are contained in available
+// archive files, such as ZIP files.
 func tallyDataset(v kv.View, dataset kv.Ref, deep bool, most int) ([]rseTally, error) {
 	own, archived := datasetTally{}, datasetTally{}
 	file, read := &did.DID{}, 0
@@ -123,7 +124,8 @@ func (t *datasetTally) add(bytes uint64, r *did.Replica) {
 	t.rses[i].replica.add(bytes, r)
 }
 
-// addArchives counts a file once at every RSE at which an archive with the file is available.
+// addArchives counts a file once at every RSE that has an available replica of an archive file, such as a ZIP file,
+// that contains it.
 func (t *datasetTally) addArchives(v kv.View, file kv.Ref, bytes uint64) error {
 	var counted []uint32
 	return did.ScanArchiveRefs(v, file, func(archive kv.Ref) (bool, error) {

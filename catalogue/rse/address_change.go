@@ -12,8 +12,8 @@ const relocationFormat = 1
 
 func relocationKey(rse uint32) []byte { return kv.SystemKey(fmt.Sprintf("relocation/%d", rse)) }
 
-// noteRelocation records the command's revision if the command removed or changed a protocol address of
-// the RSE, since feature level 11. before lists the previous protocols.
+// noteRelocation records the current catalogue revision if the running command has removed or changed the address
+// of one of the RSE's protocols. before lists the previous protocols. It does nothing below feature level 11.
 func (r *RSE) noteRelocation(tx kv.Writer, at kv.Stamp, before ...Protocol) error {
 	isGone := func(old Protocol) bool {
 		return !slices.ContainsFunc(r.Protocols, func(p Protocol) bool { return p.PFN("") == old.PFN("") })

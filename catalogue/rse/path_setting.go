@@ -137,7 +137,8 @@ func MayChangeDefaultPathAlgorithm(v kv.View, _, value string) error {
 	})
 }
 
-// holdsFiles reports whether an RSE has files at paths that its algorithm has made.
+// holdsFiles reports whether an RSE has replicas and is deterministic, so that its path algorithm has computed
+// their paths.
 func holdsFiles(v kv.View, r *RSE) (bool, error) {
 	if !r.Deterministic {
 		return false, nil
@@ -172,8 +173,8 @@ func refuseUsed(v kv.View, what string, uses func(*RSE) (bool, error)) error {
 	return command.Errorf(command.CodeUnsupportedOperation, "%s makes the paths of RSEs, which would change: %s", what, strings.Join(users, ", "))
 }
 
-// CheckTemplatePath returns CodeInvalidPath if the template of the RSE does not turn scope and name into a
-// valid file path.
+// CheckTemplatePath returns CodeInvalidPath if the template of the RSE's path algorithm does not turn scope and
+// name into a valid file path.
 func (r *RSE) CheckTemplatePath(scope, name string) error {
 	if r.template == nil {
 		return nil

@@ -140,7 +140,7 @@ func overrideOptions(options, others *command.RuleOptions, fields []string) erro
 	return nil
 }
 
-// addSuccessor creates a rule on the same DID as found, and returns both rules.
+// addSuccessor creates a rule to replace the existing rule found, on the same DID, and returns both rules.
 func (s *settler) addSuccessor(found *Rule, o *command.RuleOptions, id []byte) (old, successor *Rule, err error) {
 	holder, err := account.GetActive(s.tx, o.Account)
 	if err != nil {

@@ -70,7 +70,7 @@ func endUploads(tx changes.Tx, at kv.Stamp, due []catalogue.Upload) (unlocked []
 		}
 		if _, copied, err := transfer.Load(tx, u.File, u.RSE); err != nil {
 			return nil, err
-		} else if copied { // a rule's transfer has replaced the failed upload, so leave the replica COPYING
+		} else if copied { // a rule has requested a transfer to this RSE, so the replica stays COPYING despite the failed upload
 			continue
 		}
 		edits.SetState(r, command.StateUnavailable)

@@ -90,8 +90,9 @@ func waitingKey(ref kv.Ref) []byte { return kv.AppendRef([]byte{kv.TableUnmatche
 // scopes, round-robin.
 const systemMatched = "matched-scope"
 
-// nextWaiting returns the next batch of queued collections. Since feature level 10, the scopes take turns to be
-// first, so that one account's collections do not delay all others.
+// nextWaiting returns the next batch of new collections that wait to be compared with the subscriptions. Since
+// feature level 10, successive batches start at different scopes, round-robin, so that one account's collections do
+// not delay all others.
 func nextWaiting(tx changes.Tx) ([]kv.Ref, error) {
 	level10, err := kv.Reached(tx, kv.Level10)
 	if err != nil {
@@ -114,7 +115,8 @@ func nextWaiting(tx changes.Tx) ([]kv.Ref, error) {
 	return refs, err
 }
 
-// firstWaiting returns up to limit queued collections, starting at a scope.
+// firstWaiting returns up to limit new collections that wait to be compared with the subscriptions, starting at the
+// scope with the given number.
 func firstWaiting(v kv.View, scope uint32, limit int) (refs []kv.Ref, err error) {
 	err = v.Scan(kv.IDKey(kv.TableUnmatched, scope), kv.PrefixEnd([]byte{kv.TableUnmatched}), func(key, _ []byte) (bool, error) {
 		ref, err := kv.ParseRef(key[1:])

@@ -83,8 +83,8 @@ func NewLeases(tx changes.Tx, at kv.Stamp, until int64, mover *Mover) (*Leases, 
 	return l, err
 }
 
-// Give leases to the mover the waiting copy of a file that w.Next has returned. It returns false if every source
-// RSE of the copy has reached its transfer limit. job holds the file's name.
+// Give leases a copy job to the mover, for a file that w.Next has returned. It returns false if every source RSE of
+// the copy has reached its transfer limit. job holds the file's name.
 func (w *Waiting) Give(file kv.Ref, job *command.Job) (given bool, err error) {
 	l := w.leases
 	was, err := MustLoad(l.tx, file, w.element)
@@ -147,8 +147,8 @@ type chosenSource struct {
 	ends []endpoint // the source RSE and its link to the destination; the copy counts against the limits of both
 }
 
-// chooseSource returns the nearest source that the mover can read and that is below its limits. free is false
-// if all sources are at their limits.
+// chooseSource returns the nearest source RSE for a copy that the mover can read and that is below its transfer
+// limits. free is false if all sources are at their limits.
 func (w *Waiting) chooseSource(r *Request, file *did.DID, job *command.Job) (s chosenSource, free bool, err error) {
 	l := w.leases
 	if !l.limits.ofSources {
@@ -161,7 +161,7 @@ func (w *Waiting) chooseSource(r *Request, file *did.DID, job *command.Job) (s c
 	l.Compared += len(route.from) + route.Rules
 	origins := slices.DeleteFunc(route.from, func(o origin) bool { return !l.mover.canRead(route, o) })
 	for _, o := range origins {
-		if o.penalty > origins[0].penalty { // wait for a disk that is at its limit, rather than read from a tape
+		if o.penalty > origins[0].penalty { // skip costlier sources, such as tape: wait for a disk RSE at its transfer limit instead
 			break
 		}
 		if !l.sources[o.element.ID] {

@@ -15,7 +15,8 @@ import (
 // Endless is the value of Limit.Copies that means no limit.
 const Endless = -1
 
-// Limit bounds the concurrent copies, or their speed, at each RSE of an expression or on each link.
+// Limit bounds the number or the speed of concurrent file transfers, either at each RSE that an expression selects,
+// or on each link (pair of source and destination RSE).
 type Limit struct {
 	Direction Direction
 	// Activity is the activity that is limited, or AllActivities for their total. Expression selects the RSEs.
@@ -72,7 +73,7 @@ func ParseLimit(key, value []byte) (*Limit, error) {
 	return l, kv.RecordError(d.Done(), "limit of copies for", l.Expression)
 }
 
-// Limits returns all limits, by direction, activity and expression.
+// Limits returns all transfer limits, sorted by direction, activity and RSE expression.
 func Limits(v kv.View) iter.Seq2[*Limit, error] {
 	low := []byte{kv.TableCopyLimit}
 	return kv.Records(v, low, kv.PrefixEnd(low), ParseLimit)

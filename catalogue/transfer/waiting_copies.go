@@ -18,9 +18,10 @@ const (
 	queueBatchSize = 20
 )
 
-// Waiting iterates over the copies that wait at an RSE and may run, in the order in which movers get them.
-// Without activity shares, the order is by priority, and then by the time since which a copy is ready. With
-// shares, each waiting activity gets its proportion.
+// Waiting iterates over the copies that wait at an RSE and may run, in the order in which movers get them. By
+// default, the order is by priority, and then by the time since which a copy is ready. If cluster settings give
+// weights to activities (classes of transfers), each activity with waiting copies gets a share in proportion to its
+// weight.
 type Waiting struct {
 	leases  *Leases
 	element uint32
@@ -94,8 +95,8 @@ func (w *Waiting) addQueue(activity activityID, prefix, place []byte) error {
 	return q.readBatch(w.leases.tx, w.leases.at.Time)
 }
 
-// migrateOldQueue moves the requests that were queued below feature level 9 into the queues of their activities, the most
-// urgent first.
+// migrateOldQueue moves an RSE's transfer requests from the single queue that was used below feature level 9 into
+// one queue per activity (class of transfers), the most urgent first.
 func (l *Leases) migrateOldQueue(element uint32) error {
 	if _, found, err := l.tx.Get(kv.IDKey(kv.TableTransferCount, element)); err != nil || !found {
 		return err

@@ -20,8 +20,8 @@ type clusterStatusCmd struct {
 	cli.Format  `embed:""`
 }
 
-// Run prints the members and the problems that need an operator. If the cluster refuses writes, it
-// exits with ExitUnhealthy, except with --json or --output, whose output has that fact.
+// Run prints the members and the problems that need an operator. If the cluster refuses writes, it exits with
+// ExitUnhealthy, except with --json or --output: the caller then reads from the output whether writes are accepted.
 func (c *clusterStatusCmd) Run(ctx context.Context, s *cli.Streams) error {
 	return c.Do(s, func(api *client.Client) error {
 		status, err := statusAfterElection(ctx, api)
@@ -173,7 +173,7 @@ func formatFaultTolerance(status client.ClusterStatus) string {
 	switch {
 	case v.Tolerates < 0:
 		text += "writes have stopped"
-	case status.Leader == nil: // only a leader knows which voters can write
+	case status.Leader == nil: // without a leader, it is unknown how many more voters may fail
 		text += status.NodeID + " has no leader"
 	case v.Tolerates == 0:
 		text += "no further loss is tolerated"

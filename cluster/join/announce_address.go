@@ -34,8 +34,8 @@ func (j *Joiner) announceToLeaders() {
 	}
 }
 
-// hasPlaceholder reports whether the membership lists this node at a placeholder address, because the leader has
-// given its address to another node.
+// hasPlaceholder reports whether the membership lists this node at a placeholder: its address with zeros before the
+// port (host:07080). The leader assigns one when it gives the plain address to another node.
 func (j *Joiner) hasPlaceholder() bool {
 	listed := j.AddressOf(j.ServerID())
 	return listed != j.Config.ClusterAdvertise && listed != addressbook.Plain(listed)
@@ -80,8 +80,8 @@ func (j *Joiner) announceOnce() bool {
 	return false
 }
 
-// recordAnnouncement records the outcome of an announcement. If the leader refuses this member's address, the
-// node's phase says why, and the node serves no requests.
+// recordAnnouncement records the outcome of sending this member's address to the leader. If the leader refuses the
+// address, the node's status text (its phase) says why, and the node serves no requests.
 func (j *Joiner) recordAnnouncement(err error) {
 	phase, refused := "", command.CodeOf(err) == command.CodeAccessDenied
 	if refused {

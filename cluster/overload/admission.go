@@ -38,9 +38,9 @@ func (p *pending) load() Load { return Load{int(p.commands.Load()), int(p.bytes.
 // NewAdmission returns an Admission that never accepts more pending commands than most.
 func NewAdmission(most Load) *Admission { return &Admission{max: most} }
 
-// Refusal returns why a command of an account and of that size is not accepted now, or "" if it is.
-// bodies are requests that were admitted and are still being read. A forwarded command comes from
-// another node, which limits its own clients: only a full queue refuses it.
+// Refusal returns why a command of an account and of that size is not accepted now, or "" if it is. bodies are
+// requests that were admitted and are still being read. A forwarded command comes from another node, which limits
+// its own clients: it is refused only if this node's queue of pending commands is full.
 //
 // Under overload, an account that has less than its share of the limit pending is still accepted, so
 // that the flood of one does not starve the others.
@@ -88,7 +88,8 @@ func (a *Admission) Pending() Load { return a.all.load() }
 // PendingOwn returns the number and size of the pending commands of this node's own clients.
 func (a *Admission) PendingOwn() Load { return a.own.load() }
 
-// Answered reports a command's response time to the overload limiter. large says whether it was a large command.
+// Answered reports a command's response time to the overload limiter. large is set if the command went through the
+// queue for commands of many bytes. Those are slower, so their response times are measured separately.
 func (a *Admission) Answered(took time.Duration, large bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -43,8 +43,9 @@ type StoredEntry struct {
 	Undecodable error
 }
 
-// ReadEntry reads an entry from the data folder of a node that does not run. It returns ErrNoEntry,
-// ErrNoCommands, and halt.ErrLogDamaged if the entry does not match its checksum.
+// ReadEntry reads a Raft log entry from the data folder of a stopped node. It returns ErrNoEntry if the log lacks
+// the entry, ErrNoCommands if the entry is internal to Raft, and halt.ErrLogDamaged if the entry does not match its
+// checksum.
 func ReadEntry(dataDir string, index uint64) (e StoredEntry, err error) {
 	err = withLog(dataDir, func(s *Store) error {
 		e, _, err = s.readSkippable(index)

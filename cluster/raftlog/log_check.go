@@ -25,8 +25,9 @@ func (s *Store) CheckBeginning(held uint64) error {
 	return fmt.Errorf("%w: the log begins at index %d but the state ends at %d, and the entries in between are lost", halt.ErrFolderIncomplete, first, held)
 }
 
-// Check verifies the term and the vote, and that each entry matches its checksum and can be decoded. No entry
-// may be missing after held, the last entry in the state. progress receives the completed fraction.
+// Check verifies the checksums of Raft's stored term and vote, and that each log entry matches its checksum and can
+// be decoded. No entry may be missing after held, the index of the last entry that the state machine has applied.
+// progress receives the completed fraction.
 func (s *Store) Check(ctx context.Context, held uint64, progress func(part float64)) error {
 	if err := s.CheckNumbers(); err != nil {
 		return err

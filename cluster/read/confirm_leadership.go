@@ -11,8 +11,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// confirmPause is the time for which a voter is skipped after a call to it has failed, so that rounds which
-// can do without it do not dial it each time. A read whose round has failed waits as long before the next one.
+// confirmPause is the time for which the leader skips a voter after a failed call, when it asks the voters to
+// confirm its leadership. Rounds of such calls that reach a majority without that voter then do not dial it each
+// time. A read whose round has failed waits equally long before the next round.
 const confirmPause = 20 * time.Millisecond
 
 // confirmer asks the voters whether this node is still the leader, in rounds of one call per voter. Only the
@@ -165,8 +166,9 @@ func (r *Reader) callConfirm(ctx context.Context, s raft.Server) (term uint64, o
 	return term, true
 }
 
-// HandleConfirm responds with this server's current term and its id. Raft keeps the term on disk
-// before it can be seen here.
+// HandleConfirm responds with this server's current term and its id. The leader asks for them to confirm that no
+// later term has begun. Raft stores a term on disk before it reports it, so the term cannot go back after a
+// restart.
 func (r *Reader) HandleConfirm(context.Context, []byte) (command.Code, []byte) {
 	c := r.Raft()
 	if c == nil {

@@ -7,7 +7,8 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/watch"
 )
 
-// Reader finds the indexes that reads must wait for. It is safe for concurrent use.
+// Reader finds the Raft log index that this node must have applied before it serves a consistent read. It is safe
+// for concurrent use.
 type Reader struct {
 	*core.Core
 	watch    *watch.Watcher

@@ -13,7 +13,7 @@ import (
 // that only further responses would make, and replication to this peer stands still until the leader
 // changes. Closing the pipeline ends that wait.
 type pipeline struct {
-	raft.AppendPipeline // of raft.NetworkTransport
+	raft.AppendPipeline // the wrapped pipeline, which raft.NetworkTransport has created
 
 	responses chan raft.AppendFuture
 	answered  func(f raft.AppendFuture) // called with each response of the follower before Raft sees it

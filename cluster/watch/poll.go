@@ -133,14 +133,16 @@ func (w *Watcher) rejectedBy(peer transport.Peer) string {
 // pollQuestion is the body of the request with which the leader polls a member for its progress and health. Polls
 // from earlier versions, and from nodes that know no leader, have no body.
 type pollQuestion struct {
-	// Digest is the index at which the leader wants the digest of the member's state, or 0.
+	// Digest is the log index at which the member is to hash its replicated state, so that the leader can compare
+	// the members' hashes. It is 0 if the leader wants no hash.
 	Digest uint64 `json:"digest,omitempty"`
 	// Agreed is the digest (hash) of the replicated state at the log index Digest on which a majority of voters
 	// agrees. It is empty until that is known.
 	Agreed string `json:"agreed,omitempty"`
-	// Marks holds the progress that the leader knows each member to have acknowledged, by server id.
+	// Marks holds the position in the Raft log up to which each member has acknowledged entries to the leader, by
+	// server id.
 	Marks map[string]replication.Mark `json:"marks,omitempty"`
-	// Dial asks the member to call all voters before it responds.
+	// Dial asks the member to call all voters before it responds, and to report those that it cannot reach.
 	Dial bool `json:"dial,omitempty"`
 }
 
@@ -152,8 +154,8 @@ type PollMessage struct {
 	Run string `json:"run,omitempty"`
 	// Features is the newest feature level that the member supports. Earlier versions do not send it.
 	Features uint64 `json:"features,omitempty"`
-	// Digest is the digest of the member's state at the requested index, or empty until it is
-	// known.
+	// Digest is the hash of the member's replicated state at the log index that the poll asked for, or empty until
+	// it is known.
 	Digest string `json:"digest,omitempty"`
 	// Disk is the member's complete health report, not only the state of its disk. Members of
 	// earlier versions omit it.

@@ -8,9 +8,10 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// The body of a call that forwards commands is their count and the commands, encoded as in a log
-// entry. The response has a byte and a result for each command, in order. The byte tells whether the
-// state machine has returned the result. If it has not, the result has the code and message of the error.
+// The body of a call that forwards commands is their count and the commands, encoded as in a log entry. The
+// response has a byte and a result for each command, in order. The byte is wireApplied if the result comes from the
+// state machine. It is wireFailed if the command failed without such a result, and the result then holds the
+// error's code and message.
 const (
 	wireFailed  = 0
 	wireApplied = 1

@@ -14,7 +14,8 @@ import (
 // Stage names the step that a command is waiting for, as it appears in the spans of traced requests.
 type Stage string
 
-// The stages of a command. One that is sent again passes through some of them again.
+// The stages that a write command passes through, each traced as a span. A command that is resent repeats some of
+// them.
 const (
 	queued     Stage = "queue"   // waiting in the node's queue of proposed writes
 	forwarded  Stage = "forward" // waiting for the leader's response
@@ -40,7 +41,7 @@ func (p *Proposal) startTrace(ctx context.Context, tracer trace.Tracer) {
 	}
 }
 
-// anyTraced reports whether any of the proposals records its stages.
+// anyTraced reports whether any of the proposals records trace spans.
 func anyTraced(ps []*Proposal) bool {
 	return slices.ContainsFunc(ps, func(p *Proposal) bool { return p.stages != nil })
 }

@@ -109,7 +109,8 @@ func (r *checkResult) warnOfSummary(w io.Writer) {
 	}
 }
 
-// Run writes the lists of lost and dark files, and acts on them if it was asked to.
+// Run writes the lists of lost files (catalogued, but not on the storage) and dark files (on the storage, but not
+// catalogued). If the flags ask for it, Run declares the former bad and quarantines the latter.
 func (k *checkCmd) Run(ctx context.Context, s *cli.Streams) error {
 	if k.Undo != "" {
 		return k.undoLost(ctx, s)
@@ -357,7 +358,8 @@ func readDumpFile(name string, do func(from io.Reader) error) error {
 	return do(from)
 }
 
-// unconfirmedLosses collects the files that a listing lacks, but that the storage has not confirmed as lost.
+// unconfirmedLosses collects the catalogued files that are missing from a storage listing, but whose loss a direct
+// query of the storage has not confirmed.
 type unconfirmedLosses struct {
 	warn    func(format string, args ...any)
 	unknown int
@@ -389,7 +391,7 @@ func maskControls(text string) string {
 	}, text)
 }
 
-// warnOfFolders warns of each folder whose listing lacks files that exist.
+// warnOfFolders warns of each folder in which the storage's listing omitted files that a direct query then found.
 func (d *unconfirmedLosses) warnOfFolders() {
 	for i, folder := range slices.Sorted(maps.Keys(d.folders)) {
 		if i == shownRefusals {

@@ -142,7 +142,7 @@ var dailyActions = map[string]Action{
 	},
 }
 
-// withOption adds an option to a command if it has a value.
+// withOption appends a flag and its value to words, the arguments of a command line, unless the value is empty.
 func withOption(words []string, option, value string) []string {
 	if value == "" {
 		return words

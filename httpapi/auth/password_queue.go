@@ -9,9 +9,9 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/limits/slots"
 )
 
-// passwordQueue limits how many passwords are checked or hashed at the same time: each takes tens of
-// milliseconds of a core and 19 MiB. A few more requests may wait; one client can use at most half of the
-// slots.
+// passwordQueue limits how many passwords are checked or hashed at the same time: each takes tens of milliseconds
+// of a core and 19 MiB. A few more requests may wait; one client can use at most half of the slots for running and
+// waiting requests.
 type passwordQueue struct {
 	name       edge.Limit
 	turns      chan struct{}

@@ -16,7 +16,7 @@ const typeReplicas = "text/tab-separated-values"
 // see that the response is alive, even if the RSE has few of the files.
 const flushFiles = 100_000
 
-// Routes returns the routes of dumps.
+// Routes returns the HTTP routes that export all files or replicas of the catalogue.
 func Routes() []edge.Route {
 	return []edge.Route{
 		edge.Get("/dumps/files", dumpFiles).Long(),
@@ -46,8 +46,8 @@ func dumpReplicas(req *edge.Request) {
 // the whole catalogue.
 const dumpActionText = "dump the catalogue"
 
-// mayDumpReplicas refuses the request unless the account is an admin, or the mover of every RSE of the
-// expression: scrubs and storage checks read dumps.
+// mayDumpReplicas refuses the request unless the account is an admin, or a mover for every RSE that the expression
+// selects. Movers need the dump of replicas to verify stored files and to compare a storage with the catalogue.
 func mayDumpReplicas(req *edge.Request, expression string) bool {
 	refused := req.May(account.ActionOperate, dumpActionText)
 	if refused == nil {

@@ -4,8 +4,8 @@ import (
 	"context"
 )
 
-// WaitApplied waits until this node has applied index, for at most Limits.Wait. It fails at once if
-// the token is invalid or the client has too many requests waiting.
+// WaitApplied waits until this node has applied the Raft log up to index, for at most the timeout Limits.Wait. It
+// fails at once if the request's authentication token is invalid or the client has too many requests waiting.
 func (req *Request) WaitApplied(index uint64) error {
 	if index <= req.Node.reader.AppliedIndex() {
 		return nil

@@ -27,7 +27,8 @@ type partResponse[T any] struct {
 	Rows []T `json:"rows"`
 	// Read is the number of datasets that were read for this page of the report.
 	Read int `json:"datasets_read"`
-	// Next is the value of the parameter "from" for the next part, or nil after the last part.
+	// Next is the value of the query parameter "from" that requests the next page of the report, or nil on the last
+	// page.
 	Next *string `json:"next"`
 }
 

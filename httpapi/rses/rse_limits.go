@@ -28,7 +28,7 @@ func setRSELimit(req *edge.Request) {
 	body := req.Fields()
 	set := &command.SetRSELimit{Rse: req.Param("rse"), Name: body.RequiredString("name")}
 	body.RequireValue("value")
-	if number := json.Number(""); json.Unmarshal(body.Object["value"], &number) == nil && number != "" { // Rucio takes it in quotes too
+	if number := json.Number(""); json.Unmarshal(body.Object["value"], &number) == nil && number != "" { // like Rucio, also accept a number in a JSON string
 		body.Object["value"] = []byte(number)
 	}
 	set.Value = body.OptionalInt("value", 0)

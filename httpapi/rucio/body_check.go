@@ -12,8 +12,9 @@ import (
 // hundred bytes, even if it is not read. A bulk request of 10,000 files with 32 metadata keys each has 400,000 keys.
 const MaxKeys = 500_000
 
-// CheckBody returns an error if a JSON body has more than maxKeys keys, is not valid UTF-8 or escapes half
-// of a surrogate pair. Replacing such text would change the name of a file.
+// CheckBody returns an error if a JSON body has more than maxKeys keys, is not valid UTF-8 or escapes half of a
+// surrogate pair. The JSON decoder would silently replace such invalid text with U+FFFD, which could change the
+// name of a file.
 func CheckBody(body []byte, maxKeys int) error {
 	if hasManyKeys(body, maxKeys) {
 		return command.Errorf(command.CodeTooManyItems, "the objects of the body have more than %d keys: send it in parts", maxKeys)

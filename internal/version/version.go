@@ -10,11 +10,12 @@ import (
 // Number is the version of the source. Each release has a number of its own.
 const Number = "0.4.0"
 
-// stamped is the commit, with .dirty after it if files were changed. scripts/build sets it.
+// stamped is the hash of the Git commit that was built, followed by .dirty if there were uncommitted changes.
+// scripts/build sets it.
 var stamped string
 
-// archived has the commit in a source archive that git has made. In a checkout it has a
-// placeholder.
+// archived is the commit hash that "git archive" writes into commit.txt when it exports the source. In a Git
+// checkout, that file holds only a placeholder.
 //
 //go:embed commit.txt
 var archived string

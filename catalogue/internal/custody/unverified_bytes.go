@@ -24,9 +24,9 @@ func ClaimsOf(r *did.Replica, bytes uint64) (account uint32, c rse.Claims) {
 	return cmp.Or(r.Registrant, r.Claimant), c
 }
 
-// IsUnread reports whether a replica's file may not really exist, because an unprivileged account registered it
-// and no mover has read it. If the file's owner or a trusted account has confirmed the replica, IsUnread is
-// true only while no rule locks it.
+// IsUnread reports whether a replica's file may not really exist, because an unprivileged account registered it and
+// no mover has read it. Once the file's owner or a trusted account has confirmed that the replica exists, it counts
+// as unread only while no rule locks it and no mover has verified it.
 func IsUnread(r *did.Replica) bool {
 	return r.Claimant != 0 || r.Registrant != 0 && len(r.Locks) == 0 && r.Verified == 0
 }

@@ -109,8 +109,9 @@ func (w *work) putEntry(t Term, ref kv.Ref) {
 	w.left -= readsPerEntry
 }
 
-// resumeScan visits the keys with a prefix from the position stored under name, until the budget is used up. It stores
-// the progress, and reports whether this call has reached the last key.
+// resumeScan continues a scan of the store keys that have prefix, from the position saved under name, until this
+// round of index maintenance has used up its budget of record reads. It stores the progress, and reports whether
+// this call has reached the last key.
 func (w *work) resumeScan(name string, prefix []byte, visit func(key, value []byte) error) (ended bool, err error) {
 	last, done, err := kv.IndexProgress(w.tx, name)
 	if err != nil || done || w.left <= 0 {

@@ -13,8 +13,9 @@ func Placeholder(address string, taken func(string) bool) string {
 	return address
 }
 
-// Plain removes leading zeros from the port of an address: host:07080 becomes host:7080. Placeholder adds such
-// zeros, so that Raft treats the address as a different one.
+// Plain removes leading zeros from the port of an address: host:07080 becomes host:7080. It undoes the function
+// Placeholder, which adds such zeros because Raft compares addresses as text, and refuses two members with the same
+// address.
 func Plain(address string) string {
 	port := strings.LastIndexByte(address, ':') + 1
 	digits := strings.TrimLeft(address[port:], "0")

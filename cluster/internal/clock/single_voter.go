@@ -14,8 +14,8 @@ func (k *Keeper) WeighAlone(logTime time.Time) {
 	if next.origin.IsZero() {
 		next.origin = k.timeBeforeStart(own, logged)
 	}
-	// If the node's trusted time is behind the last log entry, accept a jump of the wall clock to about that
-	// entry's time: the clock was wrong before and has been corrected.
+	// If the node's estimate of the true time is earlier than the timestamp of the last log entry, accept a jump of
+	// the wall clock to about that entry's time: the clock was wrong before and has been corrected.
 	corrected := logged.Sub(next.origin) > JumpLimit && isWithinSlack(own, logged, DowntimeLimit)
 	switch {
 	case next.followsClock(own, elapsed) || corrected:

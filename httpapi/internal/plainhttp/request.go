@@ -30,13 +30,14 @@ type head struct {
 	request *http.Request
 }
 
-// maxKnown is the maximum size of a cached header, including its request line.
+// maxKnown is the maximum size in bytes of an HTTP request header, including its request line, that a connection
+// caches in parsed form.
 const maxKnown = 2 << 10
 
 // heads caches the last two distinct HTTP request headers of a connection in parsed form, so that a client that
 // repeats its header is served without parsing it again.
 type heads struct {
-	known [2]head // usually one for reads and one for writes
+	known [2]head // usually the header of the client's read requests and that of its write requests
 	next  int
 }
 

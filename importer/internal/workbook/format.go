@@ -30,8 +30,8 @@ const (
 	elapsed // a duration, whose hours may exceed 24
 )
 
-// builtInFormat returns a format that workbooks use without declaring it (ECMA-376, part 1, 18.8.30). The numbers from 27
-// to 36 and from 50 are those of East Asian and Thai spreadsheets.
+// builtInFormat returns the predefined number format with the given id, which workbooks use without declaring it
+// (ECMA-376, part 1, 18.8.30). The ids from 27 to 36 and from 50 are those of East Asian and Thai spreadsheets.
 func builtInFormat(id string) format {
 	switch id {
 	case "11", "48":
@@ -132,7 +132,8 @@ func (b *Book) numberCell(stored, style string) (Cell, error) {
 	return Cell{Text: text, Kind: Number, Scientific: f.kind == scientific}, nil
 }
 
-// timeCell returns a number of days as a date or as hours, to the millisecond, which is the precision of spreadsheets.
+// timeCell converts a number of days, in which spreadsheets store dates and times, to a cell with a date or a time
+// in hours. It rounds to the millisecond, which is the precision of spreadsheets.
 func (b *Book) timeCell(days float64, kind formatKind) Cell {
 	const millisPerDay = 24 * 60 * 60 * 1000
 	millis := int64(math.Round(days * millisPerDay))

@@ -47,7 +47,7 @@ func invalidCell(format string, args ...any) Cell {
 
 // Row is a row that is not empty.
 type Row struct {
-	Number int // from 1
+	Number int // the row's number in the sheet, counted from 1
 	Cells  []Cell
 	Bytes  int // the size of the row if it were written as a line of a text table
 }
@@ -102,7 +102,8 @@ func (s *Sheet) readRows(ctx context.Context, merges []merge, visit func(Row) er
 // merge is a range of merged cells: its first column, and its first and last row.
 type merge struct{ column, first, last int32 }
 
-// openMerge is the value of a merged cell, and the last row that has it.
+// openMerge holds the value of a cell that is merged over several rows, and the last row that the merged range
+// covers.
 type openMerge struct {
 	Cell
 	last int

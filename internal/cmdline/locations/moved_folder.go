@@ -9,16 +9,17 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/files/marker"
 )
 
-// Recognize checks a folder that is to become an RSE's location, and whose path no RSE has. If its
-// marker shows that an RSE's folder has moved here, Recognize returns that RSE. name is the RSE
-// that the user means, or "" for any. Recognize refuses a clone, and a folder that is the storage
-// of an RSE under another path, lies within one, or contains one.
+// Recognize checks a folder that is to become an RSE's location, and whose path no RSE has. If its marker file,
+// which identifies an RSE's storage, shows that an RSE's folder has moved here, Recognize returns that RSE. name is
+// the RSE that the user means, or "" for any. Recognize refuses a copy of an RSE's folder whose original still has
+// the same marker. It also refuses a folder that is the storage of an RSE under another path, lies within one, or
+// contains one.
 func Recognize(ctx context.Context, api *client.Client, all []Place, name, folder string) (moved *Place, err error) {
 	owners, err := markerOwners(ctx, api)
 	if err != nil {
 		return nil, err
 	}
-	id, _ := readMarker(folder) // a folder that cannot be read fails later, with its own error
+	id, _ := readMarker(folder) // ignore the error: an unreadable folder is reported later, when it is used
 	i := slices.IndexFunc(all, func(p Place) bool { return p.Name == owners[id].RSE && p.Folder != "" })
 	if i < 0 {
 		return nil, checkNoOverlap(all, owners, folder)
@@ -61,8 +62,8 @@ func (p *Place) Follow(ctx context.Context, api *client.Client, folder string, s
 	return api.ReportMarker(ctx, p.Name, id, false)
 }
 
-// moveTo changes the prefix of the RSE's file protocol to folder, and adds folder to the user's
-// named folders.
+// moveTo changes the prefix of the RSE's file protocol to folder, and adds folder to the saved list of local
+// folders below which the user's commands may write.
 func (p *Place) moveTo(ctx context.Context, api *client.Client, folder string) error {
 	if folder == p.RealFolder() {
 		return Name(api, folder)

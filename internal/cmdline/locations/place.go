@@ -17,7 +17,7 @@ import (
 type Place struct {
 	client.RSEDetails
 	Name string
-	// Folder is the prefix of its first file protocol, or "" if it has none.
+	// Folder is the RSE's local directory: the path prefix of its first file:// protocol, or "" if it has none.
 	Folder string
 	real   string
 	// diskTimeout holds the timeout error if the folder's disk did not respond while the path was resolved, and is nil
@@ -49,7 +49,7 @@ func Lookup(ctx context.Context, api *client.Client, names []string) ([]Place, e
 	for i := range all {
 		group.Go(func() (err error) {
 			all[i], err = getPlace(ctx, api, names[i])
-			if errors.Is(err, client.ErrNotFound) { // it has just been deleted
+			if errors.Is(err, client.ErrNotFound) { // the RSE has just been deleted, so its Place has only the name
 				return nil
 			}
 			return err
@@ -100,8 +100,8 @@ func (p *Place) HasFiles(ctx context.Context, api *client.Client) (has bool, err
 	return has, nil
 }
 
-// IsWithin reports whether the RSE's folder, with its symbolic links resolved, is within one of the
-// canonical folders.
+// IsWithin reports whether the RSE's folder, with its symbolic links resolved, is within one of the given folders.
+// Their paths must be absolute and have no symbolic links.
 func (p *Place) IsWithin(folders []string) bool {
 	if p.Folder == "" || len(folders) == 0 {
 		return false

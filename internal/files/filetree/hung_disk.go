@@ -31,8 +31,9 @@ func Ask[T any](path string, question func() (T, error)) (T, error) {
 	return answer, nil
 }
 
-// Guard returns the error of work. If a call that the work has marked with watchdog.Busy takes longer than a limit,
-// Guard returns ErrNoAnswer. The work may then still be running, and its context has ended.
+// Guard runs work with a timeout for hung disk operations, and returns its error. work announces each file system
+// call with watchdog.Busy. If such a call takes longer than limit, Guard returns ErrNoAnswer. The work may then
+// still be running, and its context has ended.
 func Guard(ctx context.Context, limit time.Duration, work func(context.Context) error) error {
 	return watchdog.Guard(ctx, limit, work, func(path string, limit time.Duration) error {
 		return fmt.Errorf("the disk of %s %w within %s: check its mount", Printable(path), ErrNoAnswer, limit)

@@ -29,7 +29,7 @@ var ErrChanging = errors.New("the file changed while it was read")
 func Read(ctx context.Context, path string, progress func(bytes int)) (File, error) {
 	done := watchdog.Busy(ctx, path)
 	defer func() { done() }()
-	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a named pipe would wait for a writer
+	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // without O_NONBLOCK, opening a named pipe would wait for a writer
 	if err != nil {
 		return File{}, err
 	}

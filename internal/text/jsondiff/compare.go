@@ -33,7 +33,8 @@ func (d Difference) String() string {
 type Rules struct {
 	// Superset allows objects in got to have keys that want lacks.
 	Superset bool
-	// SameText reports whether a text is equivalent to the wanted one. nil accepts only equal texts.
+	// SameText reports whether the JSON string got is equivalent to the expected string want. If SameText is nil,
+	// the strings must be equal.
 	SameText func(want, got string) bool
 }
 
@@ -94,7 +95,8 @@ func (r Rules) compareObjects(want, got map[string]any, at []string) (all []Diff
 	return all
 }
 
-// findKey returns the key of an object that is equivalent to the wanted one.
+// findKey looks for the key want in a JSON object. If it is absent, findKey returns a key that Rules.SameText
+// accepts as equivalent.
 func (r Rules) findKey(object map[string]any, want string) (string, bool) {
 	if _, ok := object[want]; ok || r.SameText == nil {
 		return want, ok
@@ -129,7 +131,8 @@ func (r Rules) compareLists(want, got []any, at []string) (all []Difference) {
 	return all
 }
 
-// withoutEquivalent drops the pairs of items that are equivalent under the rules.
+// withoutEquivalent compares two JSON arrays regardless of order, and returns the items of each that have no
+// equivalent item in the other.
 func (r Rules) withoutEquivalent(want, got []any) (restWant, restGot []any) {
 	got = slices.Clone(got)
 	for _, w := range want {

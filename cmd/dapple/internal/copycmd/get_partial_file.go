@@ -19,7 +19,8 @@ import (
 const (
 	// keptPart is the minimum size of an unfinished download that is kept, so that the next run can resume it.
 	keptPart = 1 << 20
-	// partMode is the mode of a download, before the umask and the mode of its source reduce it.
+	// partMode is the initial permission bits of a downloaded file. The umask and the permissions of a local source
+	// file may reduce them.
 	partMode = 0o644
 	// lockPause is the interval at which a download checks whether another process has finished the same file.
 	lockPause = 50 * time.Millisecond

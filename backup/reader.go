@@ -15,7 +15,8 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// windowBytes is the most memory that a backup may ask the decoder for. The encoder needs 4 MiB.
+// windowBytes is the largest zstd window, and so the most memory, that a backup may require for decompression.
+// Dapple writes backups with a window of 4 MiB.
 const windowBytes = 64 << 20
 
 // Reader reads the state from a backup, and verifies the whole file as it reads.
@@ -26,7 +27,7 @@ type Reader struct {
 
 	decoder *zstd.Decoder
 	source  *sealReader
-	left    int64 // bytes of the state that are still unread
+	left    int64 // bytes of the catalogue state in the backup that are still unread
 	err     error
 }
 
@@ -157,7 +158,7 @@ func (u contextReader) Read(p []byte) (int, error) {
 type sealReader struct {
 	r     io.Reader
 	sum   hash.Hash
-	tail  []byte // the latest bytes, up to sealBytes, which may be the seal
+	tail  []byte // the last bytes read, up to sealBytes; held back because they may be the final checksum frame
 	bytes int64  // number of bytes read from the file so far
 	err   error  // the error of the underlying reader, unless it is io.EOF
 }

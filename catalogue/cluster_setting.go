@@ -25,7 +25,8 @@ const MaxSettingValue = 4096
 // settingKind is one setting, or a group of settings with a common prefix, which ends with a slash.
 type settingKind struct {
 	name string
-	// check refuses an invalid value that is not "". rest is the part of the name after the prefix.
+	// check returns an error for an invalid value. It is not called for "". In a group of settings with a common
+	// prefix, rest is the part of the setting's name after that prefix.
 	check func(rest, value string) error
 	// change refuses a new value that conflicts with the stored state. nil allows every change.
 	change func(v kv.View, rest, value string) error

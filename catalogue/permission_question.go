@@ -43,8 +43,8 @@ func MayDo(v kv.View, who, action string, objects []string) (account.Decision, e
 }
 
 // objectOf converts the names in a permission query (account, RSE, scope or DID) to the value that the permission
-// check evaluates: the RSE, or a sample registration or state change at it. It returns nil if the action concerns
-// no RSE.
+// check evaluates. That is the RSE or, for an action that registers replicas or changes their states, a made-up
+// request of that kind at the RSE. It returns nil if the action concerns no RSE.
 func objectOf(v kv.View, about account.About, objects []string) (account.Object, error) {
 	if about&account.AboutRSE == 0 {
 		return nil, nil

@@ -27,8 +27,8 @@ type moverAccount struct {
 	RSEs     []string
 	Login    client.Identity
 	Password string
-	// Existing is set if the account exists already. Such an account gets Login only if it has no login yet, or if
-	// WantsLogin is set.
+	// Existing is set if the account exists already. The identity in Login is then added to it only if it has no
+	// identity yet, or if WantsLogin is set.
 	Existing, WantsLogin bool
 }
 

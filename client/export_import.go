@@ -25,7 +25,7 @@ type ExportQuery struct {
 func (c *Client) ExportData(ctx context.Context, q ExportQuery) (io.ReadCloser, error) {
 	query := url.Values{"distance": {strconv.FormatBool(!q.NoDistances)}}
 	if q.Accounts {
-		query.Set("accounts", "true") // Rucio does not support this parameter
+		query.Set("accounts", "true") // only Dapple supports this parameter, not Rucio
 	}
 	response, err := c.sendWithRetries(ctx, request{method: http.MethodGet, path: "/export", query: query})
 	if err != nil {

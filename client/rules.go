@@ -47,8 +47,8 @@ type Rule struct {
 	LocksOK          int64 `json:"locks_ok_cnt"`
 	LocksReplicating int64 `json:"locks_replicating_cnt"`
 	LocksStuck       int64 `json:"locks_stuck_cnt"`
-	// Bytes is the size of the DID, and is set only in lists. It is nil for a collection that was
-	// never closed.
+	// Bytes is the size of the rule's DID, and is set only in listings of rules. It is nil for a collection that
+	// was never closed.
 	Bytes *uint64 `json:"bytes"`
 }
 
@@ -178,7 +178,7 @@ type RuleUpdate struct {
 	Comment  *string
 	Account  *string
 	Activity *string
-	// Priority is the priority of the rule's copies.
+	// Priority is the priority of the transfers that the rule requests.
 	Priority *uint32
 	// SourceExpression selects the RSEs that copies may come from. An empty string allows all RSEs.
 	SourceExpression *string

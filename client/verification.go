@@ -16,7 +16,8 @@ type VerifiedReplica struct {
 	Bytes   int64  `json:"bytes"`
 	Adler32 string `json:"adler32,omitempty"`
 	MD5     string `json:"md5,omitempty"`
-	// IfVersion is the version that the replica had when it was read, or 0 for any version.
+	// IfVersion is the version number of the replica's catalogue record when the file was read. The report counts
+	// only if the record still has that version. 0 accepts any version.
 	IfVersion uint64 `json:"if_version,omitempty"`
 	// Compared is set if the mover has compared the content with a trusted replica of the file, and found it
 	// equal. A replica is trusted if a trusted account or a mover has confirmed it.
@@ -114,8 +115,8 @@ type Verification struct {
 	OldestVerifiedAt *string `json:"oldest_verified_at"`
 }
 
-// Verification returns the counts for each RSE, sorted by name. For a file, each result describes
-// one replica.
+// Verification returns the numbers of verified and unverified replicas at each RSE, sorted by RSE name. If the
+// query names a single file, each result describes one replica.
 func (c *Client) Verification(ctx context.Context, q VerificationQuery) iter.Seq2[Verification, error] {
 	return streamLines[Verification](ctx, c, request{method: http.MethodGet, path: "/verification", query: q.queryParams()})
 }

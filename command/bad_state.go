@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// BadState is the state of a declaration that a replica is bad. The letters are those of the API
-// and are stored.
+// BadState is the state of a declaration that a replica is bad. Each value is a single letter, which the API uses
+// and the catalogue stores.
 type BadState byte
 
 // The states of a declaration that a replica is bad or suspicious. Each declaration has its own record, which
@@ -21,7 +21,7 @@ const (
 	BadStateTemporarilyUnavailable BadState = 'T'
 )
 
-// BadStates contains the letters of all states in ascending order.
+// BadStates contains the one-letter codes of all BadState values, in ascending order.
 const BadStates = "BDLRST"
 
 // The prefixes of the reasons with which Dapple's own tools declare a replica bad. If an RSE is an existing folder
@@ -52,13 +52,15 @@ const (
 	ReasonNotFound = "a mover does not find the file"
 )
 
-// IsFindingReason reports whether a report with this reason comes from a tool that has tried to read the whole file.
+// IsFindingReason reports whether the reason in a report of a bad or suspicious replica shows that the report comes
+// from a tool that has tried to read the whole file.
 func IsFindingReason(reason string) bool {
 	return strings.HasPrefix(reason, ReasonVerify) || strings.HasPrefix(reason, ReasonReadOnce) ||
 		strings.HasPrefix(reason, ReasonReadTwice) || strings.HasPrefix(reason, ReasonNotFound)
 }
 
-// IsAutomaticReason reports whether a declaration with this reason comes from a tool instead of a person.
+// IsAutomaticReason reports whether the reason given for declaring a replica bad comes from one of Dapple's tools
+// instead of a person.
 func IsAutomaticReason(reason string) bool {
 	return strings.HasPrefix(reason, ReasonReadTwice) || strings.HasPrefix(reason, ReasonReported) || strings.HasPrefix(reason, ReasonMissing)
 }

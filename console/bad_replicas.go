@@ -13,7 +13,8 @@ type badReplica struct {
 	Scope, Name, RSE, State string
 	CreatedAt               string `json:"created_at"`
 	UpdatedAt               string `json:"updated_at"`
-	// Account made the declaration. ExpiresAt is its expiry time, or nil if it never expires.
+	// Account is the account that declared the replica bad or suspicious. ExpiresAt is the time at which that
+	// declaration expires, or nil if it never does.
 	Account   string
 	Reason    *string
 	ExpiresAt *string `json:"expires_at"`
@@ -21,7 +22,7 @@ type badReplica struct {
 	Unreadable bool `json:"-"`
 }
 
-// badList is the page of declarations about bad replicas, optionally filtered by state and RSE.
+// badList is the page that lists the replicas declared bad or suspicious, optionally filtered by state and RSE.
 type badList struct {
 	State, RSE string
 	list[badReplica]
@@ -32,7 +33,8 @@ func (badList) States() []string {
 	return []string{"BAD", "SUSPICIOUS", "TEMPORARY_UNAVAILABLE", "RECOVERED", "DELETED", "LOST"}
 }
 
-// badGroup holds the declarations about one RSE that have the same reason. Unreadable files form separate groups.
+// badGroup holds the replicas at one RSE that were declared bad or suspicious for the same reason. Replicas of
+// files that have no readable copy form separate groups.
 type badGroup struct {
 	RSE, Reason string
 	Unreadable  bool
@@ -83,7 +85,8 @@ func (l *badList) markUnreadable(p *page) error {
 	return err
 }
 
-// Groups returns the declarations grouped by RSE and reason, with those of unreadable files in groups of their own.
+// Groups returns the listed bad replicas, grouped by RSE and by the reason given for declaring them bad. Replicas
+// of files that have no readable copy form separate groups.
 func (l badList) Groups() (groups []badGroup) {
 	for _, r := range l.Items {
 		reason := formatAny(r.Reason)
@@ -103,7 +106,7 @@ func showBadReplicas(p *page) (err error) {
 	p.Command = dappleCommand("replica", "list-bad", "--state", cmp.Or(bad.State, "BAD"))
 	query := url.Values{"long": {"true"}}
 	if bad.State != "" {
-		query.Set("state", bad.State[:1]) // the API takes the letter
+		query.Set("state", bad.State[:1]) // the API takes the first letter of the state's name
 	}
 	if bad.RSE != "" {
 		query.Set("rse", bad.RSE)

@@ -16,13 +16,13 @@ type notice struct {
 	Partial bool
 }
 
-// noticeCookie holds a notice until the next page.
+// noticeCookie names the cookie that carries the result message of a user's action to the next page.
 const noticeCookie = "dapple-notice"
 
-// noticeTime is the maximum time that a notice waits for the next page.
+// noticeTime is the lifetime of the cookie that carries the result message of a user's action to the next page.
 const noticeTime = time.Minute
 
-// leaveNotice shows a notice on the next page.
+// leaveNotice stores the result message of a user's action in a cookie, so that the next page shows it.
 func (p *page) leaveNotice(n notice) {
 	text, err := json.Marshal(n)
 	if err != nil || len(text) > 2500 { // a cookie holds about 4,000 bytes, and base64 adds a third

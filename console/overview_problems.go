@@ -30,7 +30,8 @@ const shownConcerns = 5
 // over a day, so it means that a daily backup has failed.
 const lateBackup = 26 * time.Hour
 
-// limitConcerns returns the first shownConcerns items, and sets o.More if it drops any.
+// limitConcerns truncates a list of problems to the number that the overview page shows. If it drops any, it sets
+// o.More, so that the page says that there are more.
 func limitConcerns[T any](o *overview, all []T) []T {
 	o.More = o.More || len(all) > shownConcerns
 	return all[:min(len(all), shownConcerns)]

@@ -200,8 +200,8 @@ func (s *searchPage) searchedScopes() []string {
 
 func (h nameHits) isPartial() bool { return h.Full || h.Left > 0 }
 
-// searchScopes finds the DIDs of a kind in one scope at a time, until a deadline. The page lists its API requests
-// for the user (p.Calls), and searchScopes adds only the request for the first scope to that list.
+// searchScopes finds the DIDs of a kind in one scope at a time, until a deadline. Each console page shows the user
+// which API requests it has made. Of the requests made here, only the one for the first scope is shown.
 func (h *nameHits) searchScopes(p *page, scopes []string, wanted url.Values, kind string, until time.Time) error {
 	*h = nameHits{Left: len(scopes)}
 	// grace is extra time after the deadline, in which the API can return the hits that it has found.

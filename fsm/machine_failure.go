@@ -57,9 +57,9 @@ func (m *Machine) latchFailure(err error) {
 	}
 }
 
-// backgroundError stops the state machine after an error of a flush or compaction. It sleeps on later errors to
-// slow Pebble's retries. Once all writes are stopped, the file system wrapper that refuses them (disk.Fence) sleeps
-// instead, because it can do so without holding Pebble's lock.
+// backgroundError stops the state machine after a Pebble flush or compaction has failed. Pebble keeps retrying, so
+// backgroundError sleeps on each further error to slow it down. Once the file system wrapper (disk.Fence) refuses
+// all writes, that wrapper sleeps instead, because it can do so without holding Pebble's lock.
 func (m *Machine) backgroundError(err error) {
 	if errors.Is(err, disk.ErrAbandoned) {
 		return
@@ -67,7 +67,9 @@ func (m *Machine) backgroundError(err error) {
 	if m.Err() != nil && !m.disk.Raised() {
 		time.Sleep(disk.RetryPause) //nolint:forbidigo // slows Pebble down; nothing of the state comes from it
 	}
-	if pebble.IsCorruptionError(err) { // Pebble can find corruption while it collects table statistics
+	// Not only reads find corrupt files: Pebble also reports them from background work, such as collecting table
+	// statistics.
+	if pebble.IsCorruptionError(err) {
 		err = halt.Damaged(halt.ErrStoreDamaged, err)
 	}
 	m.latchFailure(halt.Classify(err))

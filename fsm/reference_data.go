@@ -76,7 +76,8 @@ type referenceData struct {
 	last uint64
 }
 
-// endGeneration must be called before a change to reference data becomes visible, and beginGeneration after it.
+// endGeneration discards the cache of accounts, identities, scopes and RSEs. Call it before a change to such a
+// record becomes visible, and call beginGeneration afterwards to start an empty cache.
 func (d *referenceData) endGeneration() { d.current.Store(nil) }
 
 func (d *referenceData) beginGeneration() {

@@ -33,7 +33,8 @@ type rehearsal struct {
 	// the file that owns each path, by RSE and path.
 	earlier *lru.Cache[client.DIDName, knownDID]
 	paths   *lru.Cache[[2]string, client.DIDName]
-	// added holds the scopes and RSEs that the import would have created. denied caches permission checks.
+	// added holds the scopes and RSEs that the import would have created. denied caches the result of each
+	// permission check: the error, or nil if the action is allowed.
 	added  map[string]bool
 	denied map[string]error
 }

@@ -101,7 +101,8 @@ func (o parseOptions) tableOf(titles []string, separator rune) (t *table, known 
 	return t, known
 }
 
-// dumpTitles are the columns of a replica dump, which has no header. A spreadsheet may have saved it.
+// dumpTitles are the column titles assumed for one of Rucio's replica dumps, which has no header line. They also
+// apply to a dump that was saved from a spreadsheet.
 var dumpTitles = []string{"RSE", "scope", "name", "checksum", "size", "created_at", "path", "", "state"}
 
 func isDumpRow(cells []string) bool {
@@ -181,7 +182,8 @@ func (t *table) eachRow(name string, from *bufio.Reader, visit func(entry) error
 		var wrong *csv.ParseError
 		if errors.As(err, &wrong) {
 			at.number, err = t.line+wrong.StartLine-1, nil
-			// An error that spans several lines has consumed the following rows too, so it stops the import.
+			// A CSV error that spans several lines comes from an unclosed quotation mark. The reader has then
+			// consumed the following rows too, so stop the import.
 			if wrong.Line > wrong.StartLine {
 				err = errors.New("the quotation mark that begins a text in this row is not closed")
 			}

@@ -61,9 +61,9 @@ func (g *reaperGuard) findUses(ctx context.Context, files []client.DIDName) (all
 	return all, nil
 }
 
-// findOwnUse sets s.use, which says whether the source catalogue needs the physical file of s. It considers only
-// replicas, the source's replicas of the file with the same name. same is true if that file has the same content
-// in both catalogues.
+// findOwnUse sets s.use, which says whether the migration's source catalogue needs the physical file of s. It
+// considers only the source's file with the same name as s, whose replicas are given by RSE. same is true if that
+// file has the same content in both catalogues.
 func (g *reaperGuard) findOwnUse(s *storedFile, replicas map[string]replica, same bool) {
 	at := g.rses[s.rse]
 	own, found := replicas[s.rse]
@@ -124,7 +124,7 @@ func (g *reaperGuard) findOtherUses(ctx context.Context, batch []*storedFile) er
 	return nil
 }
 
-// pfnsAt returns the PFNs that the stored file at a path has at another RSE.
+// pfnsAt returns the PFNs under which the RSE other reaches the file at path in s, if the two RSEs share storage.
 func (s storage) pfnsAt(other storage, path string) (pfns []string) {
 	s.anyPair(other, func(a, b folder) bool {
 		if rest, found := b.relativePath(a.fullPath(path)); found && path != "" && !slices.Contains(pfns, other.pfn(rest)) {

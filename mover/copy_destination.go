@@ -54,8 +54,9 @@ func (c *copier) readDestination(ctx context.Context, job *copyJob, to storage.R
 		return errors.New("no MD5 proves it")
 	}
 	if storage.InFolder(to) {
-		// Return only the error's text. Here, ErrShared means a file name that differs only in case, but the caller
-		// would take it to mean that the destination is the same file as a source.
+		// Do not wrap the error, which may be ErrShared. Here, that means that the file system has matched a file
+		// whose name differs only in case. The caller would take it to mean that the destination is the same file
+		// as a source.
 		if _, err := c.describeOwnFile(ctx, to); err != nil {
 			return errors.New(err.Error())
 		}
@@ -72,9 +73,10 @@ func (c *copier) readDestination(ctx context.Context, job *copyJob, to storage.R
 	return c.probeShared(ctx, to, c.findFiles(pfns))
 }
 
-// checkReplaceable decides whether a copy may overwrite the file at its destination, whose content differs from
-// the catalogue. It returns errChanged if a person has edited that file, and the copy was requested only because
-// clients reported it as wrong. The edit is then kept, and the catalogue makes the replica available again.
+// checkReplaceable decides whether a transfer may overwrite the file at its destination, whose content differs from
+// the catalogue. The difference may be a person's edit that clients have reported as damage. If only such reports
+// caused the transfer, checkReplaceable returns errChanged. The edited file is then kept, and the catalogue makes
+// the replica available again.
 func (c *copier) checkReplaceable(ctx context.Context, job *copyJob, to storage.Replica, info storage.Info, wrong error) error {
 	if info.Modified.UnixMicro() <= 0 || ctx.Err() != nil {
 		return ctx.Err()
@@ -116,8 +118,8 @@ func (c *copier) learnChecksums(ctx context.Context, job *copyJob) (source strin
 			return one.RSE, nil
 		case errors.Is(err, errDisputed):
 			c.cfg.Logger.Warn("a file is copied without a checksum", "file", job.Scope+":"+job.Name, "error", err)
-			// The sources have different content. Copy only from this one: it is the only source that was checked
-			// for edits made to the stored file after its registration.
+			// The source replicas differ from each other. Copy only from the current one, because it is the only
+			// source that was checked for edits made to the stored file after its registration.
 			job.Sources = []client.Source{one}
 			return "", nil
 		case errors.Is(err, errChanged):

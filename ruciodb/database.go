@@ -84,8 +84,8 @@ func (d *Database) ClientConfig() client.Config {
 	return client.Config{URLs: []string{"http://rucio"}, Transport: d, Token: "none", Attempts: 1}
 }
 
-// checkSchema runs EXPLAIN on every statement, which reveals missing tables, columns and privileges without
-// reading data. It also refuses a database with several VOs.
+// checkSchema runs EXPLAIN on every SQL statement of this package, which reveals missing tables, columns and
+// privileges without reading data. It also refuses a Rucio database with several virtual organisations (VOs).
 func (d *Database) checkSchema(ctx context.Context) error {
 	conn, err := d.pool.Acquire(ctx)
 	if err != nil {

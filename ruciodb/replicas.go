@@ -32,7 +32,7 @@ type replicaRow struct {
 	Tombstone        *string
 }
 
-// fileReplicas is a file with its replicas, as the API has it.
+// fileReplicas is a file with its replicas, in the JSON form of Rucio's replica listing.
 type fileReplicas struct {
 	Scope   string              `json:"scope"`
 	Name    string              `json:"name"`
@@ -43,8 +43,8 @@ type fileReplicas struct {
 	States  map[string]string   `json:"states"`
 }
 
-// listReplicas lists the replicas of files in all states, with the PFN of each by the first protocol for
-// reading.
+// listReplicas lists the replicas of the requested files, whatever their state. It builds each replica's PFN with
+// the preferred read protocol of its RSE.
 func (d *Database) listReplicas(r *http.Request, out io.Writer) error {
 	var body struct {
 		DIDs      dids

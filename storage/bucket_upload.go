@@ -86,8 +86,8 @@ func (r *bucketReplica) putParts(ctx context.Context, c *Content, parts *partRea
 	})
 }
 
-// inParts makes the object from the parts that send adds to an upload. After an error, the store
-// drops the parts.
+// inParts creates the object with an S3 multipart upload. The callback send uploads the parts. After an error,
+// inParts aborts the upload, so that the store drops the parts.
 func (r *bucketReplica) inParts(ctx context.Context, c *Content, options minio.PutObjectOptions, send func(upload string) ([]minio.CompletePart, error)) error {
 	upload, err := r.coreClient().NewMultipartUpload(ctx, r.name, r.key, options)
 	if err != nil {
@@ -103,7 +103,8 @@ func (r *bucketReplica) inParts(ctx context.Context, c *Content, options minio.P
 	if err != nil {
 		after, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 		defer cancel()
-		_ = r.coreClient().AbortMultipartUpload(after, r.name, r.key, upload) // report the upload's error instead
+		// Ignore a failure of the abort, so that the caller gets the error of the upload itself.
+		_ = r.coreClient().AbortMultipartUpload(after, r.name, r.key, upload)
 	}
 	return err
 }

@@ -13,7 +13,8 @@ import (
 	"time"
 )
 
-// Stat follows a symbolic link, as Open does. In a trash, a link that leads nowhere counts as empty, so that it can be purged.
+// Stat returns the file's size and modification time. It follows symbolic links. A broken link inside a trash
+// folder counts as an empty file, so that it can be purged.
 func (r *folderReplica) Stat(context.Context) (Info, error) {
 	info, err := r.statRegularFile()
 	if errors.Is(err, fs.ErrNotExist) && strings.Contains(r.path, "/"+TrashFolder+"/") {

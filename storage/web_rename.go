@@ -72,8 +72,8 @@ func mayLackFolder(err error) bool {
 	return hasWebStatus(err, http.StatusConflict, http.StatusNotFound, http.StatusForbidden, http.StatusInternalServerError)
 }
 
-// refusesMove reports whether a server has answered a MOVE as if it could not rename. Behind a proxy
-// that ends TLS, a server takes its own https:// for another server, and answers 502.
+// refusesMove reports whether the response to a WebDAV MOVE suggests that the server cannot rename files. That
+// includes 502: a server behind a TLS-terminating proxy mistakes the https:// destination for another server.
 func refusesMove(err error) bool {
 	return hasWebStatus(err, http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound,
 		http.StatusMethodNotAllowed, http.StatusConflict, http.StatusNotImplemented, http.StatusBadGateway)
@@ -111,10 +111,11 @@ func (r *webReplica) forEachTwin(ctx context.Context, free func() (server string
 	var done []string
 	for attempt := range maxTwins {
 		server, err := free()
-		// The previous attempt found the file with findHolder, but the redirector has sent the deletion or rename
-		// (free) to a server without it. A round-robin redirector may keep sending the two requests to different
-		// servers, so retry free alone. Do that only until free first succeeds: afterwards, the name may belong to a
-		// new file, which the findHolder check below detects.
+		// A redirector (a front server) has sent free, the deletion or rename, to a data server that lacks the
+		// file, although the previous iteration found the file on some server. If lookups and free alternate, a
+		// round-robin redirector may send free to the wrong server every time, so retry free without a lookup. Do
+		// that only until free first succeeds: afterwards, the name may belong to a new file, which the lookup
+		// below detects.
 		if attempt > 0 && len(done) == 0 && isMissingBehind(err) {
 			err = askAgainBehind(ctx, func() (err error) {
 				server, err = free()
@@ -215,7 +216,8 @@ func (r *webReplica) renameNew(ctx context.Context, to *webReplica, c *Content) 
 
 // renameOver gives an upload its final name, and replaces a file of that name.
 func (r *webReplica) renameOver(ctx context.Context, to *webReplica, c *Content) error {
-	// If this lookup fails, the response to the MOVE shows whether the name is in use.
+	// Look for an existing file with the final name. Ignore a failed lookup: the response to the WebDAV MOVE then
+	// shows whether the name is in use.
 	if holder, _ := to.findHolder(ctx); holder != "" {
 		err := to.checkReplaceable(ctx, r, c)
 		// Behind a redirector, the old file and the upload may be on different data servers, where the MOVE would not

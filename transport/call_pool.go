@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// nameLifetime is the time for which a connection to a DNS name is reused if it is meant for no
-// particular server. The name may point to another node by then. A shorter time costs more dials.
+// nameLifetime limits how long a connection is reused if it was dialled by DNS name, without a server id that the
+// peer must have. The name may later point to another node. A shorter time costs more dials.
 const nameLifetime = 5 * time.Second
 
 // isName reports whether the host of an address has to be looked up.
@@ -87,7 +87,7 @@ type pooledConn struct {
 	idleSince  time.Time
 }
 
-// reserveSlot waits for a free slot and takes it.
+// reserveSlot waits until the pool is below its limit of connections in use, and counts one more.
 func (p *pool) reserveSlot(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -124,7 +124,8 @@ func (p *pool) takeIdle(limit time.Duration) (pooledConn, bool) {
 	return pooledConn{}, false
 }
 
-// releaseConn frees the slot of a connection. It keeps the connection if fewer than maxIdle are idle.
+// releaseConn ends the use of a connection, so that it no longer counts against the pool's limit. It keeps the
+// connection for reuse if fewer than maxIdle are idle, and closes it otherwise.
 func (p *pool) releaseConn(c pooledConn, maxIdle int) {
 	p.mu.Lock()
 	keep := len(p.idle) < maxIdle

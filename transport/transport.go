@@ -49,8 +49,8 @@ type Transport struct {
 	closed   bool
 }
 
-// New listens but accepts nothing yet: the handlers may need a node that uses the transport. Call Start
-// next, and Close in any case.
+// New opens the listening port, but accepts no connections until Start. That lets the caller first create the node,
+// which needs the transport and which the handlers may need. Call Close even if Start is never called.
 func New(cfg Config) (*Transport, error) {
 	cfg.setDefaults()
 	if len(cfg.Name) > maxName {

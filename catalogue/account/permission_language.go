@@ -14,7 +14,8 @@ import (
 type permission struct {
 	text  string
 	anyOf []alternative
-	// since is the feature level from which the permission applies. Below that level, the permission in before applies.
+	// since is the feature level from which this permission applies. Below that level, the older permission in the
+	// field before applies instead.
 	since  uint64
 	before *permission
 	// source is the setting or policy that the permission comes from, or "" for a built-in default.
@@ -31,7 +32,7 @@ type condition struct {
 	*conditionKind
 	text string
 	key  string
-	// values are the accepted values. If it is nil, any value but "false" is accepted.
+	// values lists the attribute values that satisfy the condition. If it is nil, any value but "false" does.
 	values []string
 }
 
@@ -147,14 +148,14 @@ func mustParse(text string) *permission {
 	return p
 }
 
-// customPermission returns a permission that the function holds decides. Use it for a condition that the text
-// syntax of permissions cannot express.
+// customPermission returns a permission that is granted if the callback holds returns true. Use it for a condition
+// that the text syntax of permissions cannot express.
 func customPermission(text string, holds func(*accessRequest, condition) (bool, error)) *permission {
 	return &permission{text: text, anyOf: []alternative{{text, []condition{{conditionKind: &conditionKind{holds: holds}}}}}}
 }
 
-// permissionSince returns a permission that depends on the feature level. From level on, the permission parsed
-// from the text now applies. Below level, the permission before applies.
+// permissionSince returns a permission that depends on the feature level. At the given level and above, it is the
+// permission parsed from the parameter now. Below that level, it is the parameter before.
 func permissionSince(level uint64, now string, before *permission) *permission {
 	p := mustParse(now)
 	p.since, p.before = level, before
@@ -169,7 +170,8 @@ func (p *permission) atLevel(level uint64) *permission {
 	return p
 }
 
-// findAlternative returns the first alternative whose conditions all hold, or nil. Alternatives that need quota come last.
+// findAlternative returns the first of the permission's alternatives (its parts joined by "or") whose conditions
+// all hold, or nil. Alternatives that require free quota are tried last.
 func (p *permission) findAlternative(q *accessRequest) (*alternative, error) {
 	for i := range p.anyOf {
 		all := true

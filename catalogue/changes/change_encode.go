@@ -33,7 +33,7 @@ const (
 	changeMD5
 	changeMD5Text
 	changeMonotonic
-	changeChild // the child's scope number, then its name, prefix-compressed against the previous child
+	changeChild // the attached or detached DID: its scope number, then its name, prefix-compressed against the previous one
 	changeWhat
 	changeKeyed
 	changeValue

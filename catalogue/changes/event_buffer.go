@@ -31,7 +31,8 @@ func (l *Log) Count() uint64 { return l.count }
 // Size returns how many bytes the events of the command take in the feed.
 func (l *Log) Size() int { return len(l.events) }
 
-// Note adds an event of the command with the given stamp and returns its revision.
+// Note adds a change event of the running command, and returns the event's revision, its position in the change
+// feed. at holds the command's time and first revision.
 func (l *Log) Note(at kv.Stamp, c *Change) (revision uint64) {
 	l.collectFollowed(c)
 	// The event kinds from ReplicaVouched on are internal: rules and subscriptions react to them, but the change

@@ -40,8 +40,8 @@ func NewPFNFinder(v kv.View) (*PFNFinder, error) {
 type PFNMatch struct {
 	RSE  *rse.RSE
 	path string
-	// whole is the path including the part after "?", or "" if the PFN has none. That part may belong to
-	// the file's name.
+	// whole is the path together with the PFN's "?" and the text after it, or "" if the PFN has no such text. That
+	// text may be part of the file's name instead of a URL query.
 	whole       string
 	Scope, Name string
 	// Ref identifies the file, and is set if its scope exists. Exists is set if the file has a replica at the
@@ -130,7 +130,9 @@ func (f *PFNFinder) findCandidates(pfn string) ([]PFNMatch, error) {
 		if f.schema.KnowsPathScopes() && strings.Contains(pfn, "?") {
 			m.whole, _ = r.WholePathOfPFN(pfn)
 		}
-		if m.whole == m.path { // the "?" is part of an SRM web service path, so there is no query
+		// If both forms of the path are equal, the PFN has no URL query. A "?" may still occur before the path, as
+		// in SRM's "?SFN=".
+		if m.whole == m.path {
 			m.whole = ""
 		}
 		if m.path = cmp.Or(m.path, m.whole); m.path != "" {
@@ -169,8 +171,9 @@ func (f *PFNFinder) loadRSEs() error {
 	return nil
 }
 
-// resolveFile finds the file at the path of a match. A "?" in the PFN may begin a query, or be part of the file's name.
-// In a scope whose names are paths, only a URL signature counts as a query, so that run1?old is not mistaken for run1.
+// resolveFile finds the file at the path of a match. A "?" in the PFN may begin a URL query, or be part of the
+// file's name. In a scope whose file names are file system paths, it begins a query only if the signature of a
+// signed URL follows. So the file run1?old is not mistaken for run1.
 func (f *PFNFinder) resolveFile(m *PFNMatch) error {
 	if m.whole == "" {
 		return f.resolvePath(m)

@@ -28,7 +28,8 @@ func releaseLease(r *transfer.Request, at kv.Stamp, outcome command.JobOutcome, 
 	}
 }
 
-// recordFailure keeps a failed attempt in the history of requests, and counts it, from feature level 9 on.
+// recordFailure stores a failed copy attempt in the transfer history, and adds it to the failure count of its pair
+// of source and destination RSE. It does nothing below feature level 9.
 func (j *jobFinder) recordFailure(tx changes.Tx, at kv.Stamp, r *transfer.Request, report *command.JobReport, counter *copyCounter) error {
 	if reached, err := kv.Reached(tx, kv.Level9); err != nil || !reached {
 		return err

@@ -19,7 +19,7 @@ const (
 	CacheRSEs                               // RSEs by number
 	CacheListedRSEs                         // the details of RSEs that replica lists need
 	CacheNameSchema                         // a single entry: the cluster's name schema
-	CacheSelections                         // a single entry: the RSEs that expressions select (rse.selections)
+	CacheSelections                         // a single entry, which maps RSE expressions to the RSEs that they select
 	CachePermissions                        // the permission that applies to an action, by action
 	CacheInactiveAccounts                   // whether an account is suspended or deleted, by name
 	CacheCopyLimits                         // a single entry: all limits on the number of concurrent file transfers

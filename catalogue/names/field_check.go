@@ -45,8 +45,8 @@ func IsPlainText(text string) bool {
 	return true
 }
 
-// MissingRSE turns CodeRSENotFound into CodeInvalidObject if the name is not a valid RSE name, since feature level 8.
-// It returns other errors unchanged.
+// MissingRSE adjusts the error of a failed RSE lookup. At feature level 8 and above, it turns CodeRSENotFound into
+// CodeInvalidObject if name is not a valid RSE name. It returns other errors unchanged.
 func (s *Schema) MissingRSE(name string, err error) error {
 	if s.enforced && command.CodeOf(err) == command.CodeRSENotFound {
 		if invalid := s.CheckRSE(name); invalid != nil {
@@ -112,7 +112,8 @@ func (s *Schema) CheckMetadata(values map[string]string) error {
 	return command.Errorf(command.CodeInvalidMetadata, "metadata key %.40q is no text of 1 to %d bytes without control characters", slices.Min(bad), MaxMetadataKey)
 }
 
-// CheckQuarantined refuses a quarantined file with an invalid path, scope or name, since feature level 8.
+// CheckQuarantined refuses a quarantined file (one on a storage that is not a registered replica) with an invalid
+// path, scope or name. The check applies at feature level 8 and above.
 func (s *Schema) CheckQuarantined(f *command.Quarantine_File) error {
 	if !s.enforced {
 		return nil

@@ -45,7 +45,7 @@ func recordsAt(v kv.View, rses ...uint32) iter.Seq2[foundDID, error] {
 	})
 }
 
-// recordsFrom returns the DIDs of all scopes that the scan function source visits.
+// recordsFrom returns the DID records that the given scan function yields when it is run over all scopes.
 func recordsFrom(v kv.View, source kv.Source) iter.Seq2[foundDID, error] {
 	return recordsIn(v, source, []byte{kv.TableDID}, []byte{kv.TableDID + 1})
 }

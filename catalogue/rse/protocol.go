@@ -44,8 +44,9 @@ func (p *Protocol) Priority(operation, domain string) (int, bool) {
 	return best, offered
 }
 
-// hasPositivePriority reports whether any priority is 1 or more. In such a protocol 0 disables an operation. In any
-// other, 0 is the first choice and null means disabled, as in Rucio 41.
+// hasPositivePriority reports whether any of the protocol's operations has a priority of 1 or more. That determines
+// what the priority 0 means. If there is such a priority, 0 disables an operation. Otherwise 0 is the first choice
+// and null disables an operation, as in Rucio 41.
 func (p *Protocol) hasPositivePriority() bool {
 	for _, domain := range [...]*Priorities{&p.LAN, &p.WAN} {
 		for _, priority := range domain.priorityFields() {

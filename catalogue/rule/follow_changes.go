@@ -11,7 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// clientFileBudget is the maximum number of files whose locks a client's command updates itself. CarryOutRules does the rest.
+// clientFileBudget is the maximum number of files whose locks are updated as part of a client's command. The leader
+// updates the remaining files later, with CarryOutRules commands.
 const clientFileBudget = 1000
 
 // Follow updates rules and locks for the events of the running command. The state machine calls it after each
@@ -138,8 +139,9 @@ func (s *settler) followAttachment(e *changes.Followed) error {
 	return s.queue.enqueue(e.Child, waiting...)
 }
 
-// anyUnsettled reports whether any DID is queued for an update of its locks. Since feature level 10, it caches the result for
-// the command, so it must be called before the command removes an entry from the queue.
+// anyUnsettled reports whether any DID is queued for an update of its locks. Call it before the running command
+// removes an entry from that queue: at feature level 10 and above, it scans the queue only once per command, and
+// would miss the removal.
 func (q *settleQueue) anyUnsettled() (_ bool, err error) {
 	if !q.level10 || !q.scannedUnsettled {
 		q.foundUnsettled, err = AnyUnsettled(q.tx)

@@ -153,8 +153,8 @@ func (s *settler) uncheckedModel(holder uint32, o *command.RuleOptions) (*Rule, 
 	return r, c, err
 }
 
-// findRuleDID returns the DID on which a new rule is created. For a file that exists only inside archives, that
-// is its first archive.
+// findRuleDID returns the DID on which a new rule is created. If the named file has no replicas and exists only
+// inside archive files, such as zip files, it returns the first archive that contains the file.
 func (s *settler) findRuleDID(name *command.DIDName) (kv.Ref, *did.DID, error) {
 	ref, d, err := did.Find(s.tx, name.Scope, name.Name)
 	if err != nil || !d.Constituent || len(d.Replicas) > 0 {
@@ -275,7 +275,8 @@ func (s *rseSelector) writableRSEs(r *Rule) ([]*rse.RSE, error) {
 	return open, nil
 }
 
-// maxRules is the maximum number of rules per DID, below feature level 10. Each rule adds locks to every file below the DID.
+// maxRules is the maximum number of rules on one DID while the cluster's feature level is below 10. The number is
+// limited because each rule adds locks to every file that the DID contains.
 const maxRules = 1000
 
 // addRuleOn stores a new rule on a DID, and locks as many files as the command's work budget allows. c chooses the

@@ -72,8 +72,8 @@ type lockedFile struct {
 	ref     kv.Ref
 	d       *did.DID
 	changed bool
-	// firstSources caches, by source RSE expression, whether the running command has given the file its first source
-	// replica for that expression.
+	// firstSources caches, by RSE expression, whether the file had no replica to copy from at these RSEs until the
+	// running command provided one.
 	firstSources map[string]bool
 	lockers      map[uint32]int // number of rules that lock the file, by account; nil until first needed
 }
@@ -109,8 +109,9 @@ func (f *lockedFile) releaseUnwanted(rules []*Rule, all bool) error {
 
 // releaseLock removes a rule's lock from replica i. After its last lock, the replica gets a tombstone, the time
 // from which it may be deleted. That is "at once" if the rule purges replicas or the copy never arrived, and
-// otherwise the time of the last access or creation. If the replica was locked by a rule with no right to make it
-// deletable (Borrowed), it gets back the tombstone that was saved then. r may be nil.
+// otherwise the time of the last access or creation. Some rules, such as one on another account's file, must not
+// cause a deletion. A replica that such a rule has locked (Borrowed) gets back the tombstone that it had before. r
+// may be nil.
 func (f *lockedFile) releaseLock(i int, number uint64, r *Rule) error {
 	replica := &f.d.Replicas[i]
 	if err := f.giveUpBorrowed(r, replica); err != nil {
@@ -225,7 +226,8 @@ func (f *lockedFile) addMissingLocks(r *Rule, dataset kv.Ref) error {
 // obstacleAt returns why no rule can lock the file at an RSE, or "".
 func (f *lockedFile) obstacleAt(element *rse.RSE) (string, error) {
 	i, found := f.d.Replica(element.ID)
-	if found && f.d.Replicas[i].BlocksRules() { // the pending deletion would also delete a new copy
+	// A replica that is being deleted cannot be locked, because the deletion would also remove a new copy.
+	if found && f.d.Replicas[i].BlocksRules() {
 		return "the replica of a file at " + element.Name + " is being deleted", nil
 	}
 	if found {
@@ -235,7 +237,8 @@ func (f *lockedFile) obstacleAt(element *rse.RSE) (string, error) {
 	if err != nil || !taken {
 		return "", err
 	}
-	return "a file would get the path of another one at " + element.Name + ", " + other.String(), nil // the copy would overwrite that file
+	// A new copy at this RSE would overwrite another file that has the same path.
+	return "a file would get the path of another one at " + element.Name + ", " + other.String(), nil
 }
 
 // pathTaken returns the other file, if any, that uses the path which a new replica of this file would get at an RSE.
@@ -343,8 +346,8 @@ func (f *lockedFile) queueTransfer(r *Rule, element uint32, activity string, att
 	})
 }
 
-// isOnlyBad reports whether replica i was declared bad and the file has no good copy. As in Rucio, no transfer
-// is queued then. requestWaitingCopies queues it when a source appears.
+// isOnlyBad reports whether replica i was declared bad and the file has no good copy. As in Rucio, no transfer is
+// then queued to repair the replica, until a good copy appears.
 func (f *lockedFile) isOnlyBad(i int) (bool, error) {
 	replica := &f.d.Replicas[i]
 	if replica.State != command.StateBad || f.hasGoodCopy() {

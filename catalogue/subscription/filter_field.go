@@ -150,8 +150,9 @@ func (f *Filter) acceptsValue(key, text string) bool {
 	return anyMatches(f.meta[key], text)
 }
 
-// anyPossible reports whether any of a filter's values could match a field whose valid texts literal describes. A
-// value that is a regular expression is assumed to match. Plain text must match literal.
+// anyPossible reports whether any of the values in a subscription's filter could match a metadata field. The
+// pattern literal recognizes the plain texts that can match this field. A value that is itself a regular expression
+// is assumed to match.
 func anyPossible(values []string, literal *regexp.Regexp) bool {
 	return slices.ContainsFunc(values, func(value string) bool { return regexp.QuoteMeta(value) != value || literal.MatchString(value) })
 }

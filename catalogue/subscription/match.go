@@ -48,8 +48,8 @@ type matching struct {
 	// compared is the cost so far of evaluating the subscriptions' filters on the current collection, expressed as
 	// an equivalent number of record reads.
 	compared int
-	// queued is set if the collections were queued for a later comparison with the subscriptions. An earlier command
-	// may then have compared them with some of the subscriptions already.
+	// queued is set if the collections being compared come from the queue of postponed comparisons. An earlier
+	// command may then have compared them with some of the subscriptions already.
 	queued bool
 	// level9 and level10 are set if the cluster has reached these feature levels.
 	level9, level10 bool
@@ -250,8 +250,9 @@ func (m *matching) storeProblem(s *Subscription, ref kv.Ref, problem string) err
 	return nil
 }
 
-// maxSplit is the maximum number of rules that a subscription with split_rule may create for one collection,
-// since all other commands wait for them. The API limits replication_rules to the same number.
+// maxSplit is the maximum number of rules that a subscription may create for one collection if it has the option
+// split_rule, which creates one rule per copy. All other commands wait while these rules are created. The API
+// limits a subscription's list of rule templates (replication_rules) to the same number.
 const maxSplit = 100
 
 // addRule creates one of a subscription's rules on a collection. If the subscription's filter sets split_rule, it

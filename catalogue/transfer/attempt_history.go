@@ -11,8 +11,8 @@ import (
 
 // Try is a finished attempt to make a copy, successful or not.
 type Try struct {
-	// Request is the request that this attempt served. Only File, RSE, Activity, Created, Attempts and Error
-	// are kept: Source and Bytes are fields of the Try itself.
+	// Request is the copy request that this attempt served. Only its fields File, RSE, Activity, Created, Attempts
+	// and Error are stored. For the source and the size, use Try.Source and Try.Bytes.
 	Request
 	Done bool
 	// Cause is the cause of a failure.

@@ -42,9 +42,9 @@ func Reprioritize(tx changes.Tx, file kv.Ref, rse uint32, activity string, prior
 	return Edit(tx, file, rse, func(r *Request) { r.Activity, r.Priority = activity, priority })
 }
 
-// Restart clears the failures of the request for a copy of a file at an RSE, because the file now has a source. Movers
-// may lease the request at once, unless one already holds it. sourceExpression replaces the request's own, unless the
-// request allows any source. Restart returns false if there is no request.
+// Restart clears the failures of the request for a copy of a file at an RSE, because the file now has a source.
+// Movers may lease the request at once, unless one already holds it. If the request restricts its sources to an RSE
+// expression, sourceExpression replaces that expression. Restart returns false if there is no request.
 func Restart(tx changes.Tx, file kv.Ref, rse uint32, sourceExpression string) (found bool, err error) {
 	err = Edit(tx, file, rse, func(r *Request) {
 		found = true
@@ -69,9 +69,10 @@ func End(tx changes.Tx, file kv.Ref, rse uint32) error {
 	return replaceRequest(tx, r, nil)
 }
 
-// Cancel deletes the request for a copy of a file at an RSE, if there is one, because the copy is no longer
-// needed. Since feature level 9, a leased request stays as unwanted until the mover reports it or the lease expires.
-// Otherwise the file could be deleted before the mover writes it, and then stay at the RSE without a replica.
+// Cancel deletes the request for a copy of a file at an RSE, if there is one, because the copy is no longer needed.
+// Since feature level 9, a request that a mover has leased is only marked as unwanted, and stays until the mover
+// reports a result or the lease expires. Otherwise the replica could be deleted first, and the mover would then
+// write a file that the catalogue does not know.
 func Cancel(tx changes.Tx, at kv.Stamp, file kv.Ref, rse uint32) error {
 	r, found, err := Load(tx, file, rse)
 	if err != nil || !found {

@@ -86,8 +86,8 @@ func (j *Joiner) Remembered() map[string]replication.Mark {
 	return j.Memory.Peers()
 }
 
-// termAt returns the term of an entry that is in the log or was the last to be applied. A damaged
-// log fails the node.
+// termAt returns the Raft term of the entry at index. ok is false unless the entry is in the log or was the last to
+// be applied. If the log is damaged, termAt stops the node with a fatal error.
 func (j *Joiner) termAt(index uint64) (term uint64, ok bool) {
 	var l raft.Log
 	err := j.Store.GetLog(index, &l)

@@ -121,8 +121,8 @@ func continuesLog(logs []*raft.Log, last uint64) bool {
 func (s *Store) storeInBolt(logs []*raft.Log) error {
 	j, tail := s.journal, s.tailEntries()
 	if j != nil {
-		// Treat the journal as full until the transaction has succeeded. A failed transaction may still reach
-		// the disk, and would then invalidate any records written to the journal after it.
+		// Treat the journal as full until the bbolt transaction has succeeded, so that no record is written to it.
+		// A transaction that reports a failure may still reach the disk, and would then invalidate such records.
 		j.next = journalSectors
 	}
 	if logs = slices.Concat(tail, logs); len(logs) > 0 {
@@ -165,9 +165,9 @@ func (s *Store) syncJournal(f *os.File) error {
 	return s.sync(f)
 }
 
-// deleteInBolt removes the entries from low to high. If bbolt's last entry is among them, the journal's old
-// records would be replayed after a crash. So it first invalidates them with an empty record at the start of the
-// journal.
+// deleteInBolt removes the log entries from low to high. After a crash, journal records beyond bbolt's last entry
+// are replayed. Deleting that entry could bring obsolete records back, so in that case deleteInBolt first
+// invalidates them with an empty record at the start of the journal.
 func (s *Store) deleteInBolt(low, high uint64) error {
 	return s.withWriteLock(func() error {
 		last, err := s.lastInBolt()
@@ -187,7 +187,9 @@ func (s *Store) deleteInBolt(low, high uint64) error {
 			}
 		}
 		if err = s.runTransaction(func() error { return s.bolt.DeleteRange(low, high) }); err != nil && j != nil {
-			j.next = journalSectors // treat the journal as full, so that the next append goes to bbolt
+			// The failed deletion may still reach the disk. Treat the journal as full, so that the next append goes
+			// to bbolt.
+			j.next = journalSectors
 		}
 		return err
 	})
@@ -211,7 +213,8 @@ func (s *Store) beginJournal() error {
 		return nil
 	}
 	term, err := s.Term()
-	// Check the files first: if the folder was replaced, creating the journal would overwrite another store's.
+	// Check first that the store's files are still in place. If the data folder was replaced, creating the journal
+	// would overwrite the journal of another store.
 	if err = errors.Join(err, s.checkFiles()); err != nil {
 		return err
 	}
@@ -384,7 +387,9 @@ func (s *Store) takeJournal() error {
 func (s *Store) closeJournal() error {
 	s.writeLock <- struct{}{}
 	defer func() { <-s.writeLock }()
-	s.journalFailed = time.Now() // keeps an append after Close from creating a new journal
+	// Pretend that a journal write has just failed. That pauses the use of journals, so an append after Close does
+	// not create a new one.
+	s.journalFailed = time.Now()
 	j := s.journal
 	if j == nil || j.file == nil {
 		return nil

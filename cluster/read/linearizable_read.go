@@ -57,9 +57,9 @@ func (r *Reader) askLeader() (uint64, *command.Error) {
 	if v.Leading || v.LeaderAddr == "" {
 		return 0, command.Errorf(command.CodeNoLeader, "the leader has just changed")
 	}
-	// Allow time for the leader to confirm its leadership with the voters: it may have to finish one round of calls
-	// before it starts the one for this request. Its round trip to a voter is at most the sum of this node's round
-	// trips to the leader and to that voter.
+	// Before the leader responds, it confirms its leadership in a round of calls to the voters, and may first have
+	// to finish an earlier round. The timeout allows for both. The leader's round-trip time to a voter is unknown
+	// here, but is at most the sum of this node's round-trip times to the leader and to that voter.
 	ctx, cancel := context.WithTimeout(v.Epoch, r.TimeFor(v.LeaderID, core.ProbeTime)+r.roundTime())
 	defer cancel()
 	code, body, err := r.CallMember(ctx, v.LeaderID, core.MethodReadIndex, nil)

@@ -13,9 +13,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// A node whose disk is full stops. If all stop, clients cannot delete anything to free space. So
-// the leader refuses commands that need space while there is still enough for those that free space.
-// Before that, it hands over to a healthy voter, if there is one.
+// A node whose disk is full stops. If all nodes stop, clients cannot delete anything to free space. So when disks
+// run low, the leader refuses commands that need space, and keeps the remaining space for commands that free some.
+// Before it refuses any, it transfers leadership to a voter with enough space, if there is one.
 
 const (
 	// diskInterval is the interval at which a node checks its free space. It bounds how much is written before the

@@ -129,8 +129,8 @@ func (d *dispatcher) acquireSlot(v core.View, slots chan<- struct{}) bool {
 	return false
 }
 
-// awaitMoreCommands waits until the group in flight has finished, or enough commands are queued to justify a
-// second log entry. Each entry costs every node a disk sync.
+// awaitMoreCommands waits until the group of commands that is being appended to the Raft log has finished, or
+// enough commands are queued to justify a second log entry. Each entry costs every node a disk sync.
 func (d *dispatcher) awaitMoreCommands(v core.View) {
 	select {
 	case <-d.groupDone:
@@ -184,8 +184,8 @@ func (d *dispatcher) appendGroup(ps []*Proposal, commands []command.Command) {
 // concurrent calls is reserved for small commands, so that they do not wait behind large ones.
 func (d *dispatcher) mayForwardLarge() bool { return int(d.large.Load()) < max(1, cap(d.remote)-1) }
 
-// forwardGroup sends a group to the leader. It abandons the call when it sees another leader, because an
-// old one may never respond.
+// forwardGroup sends a group of proposed commands to the leader. It abandons the call if the leader changes,
+// because the old leader may never respond.
 func (d *dispatcher) forwardGroup(v core.View, ps []*Proposal, commands []command.Command) {
 	w := d.w
 	w.Metrics.forwardedOut.Add(float64(len(commands)))

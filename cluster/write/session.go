@@ -7,9 +7,9 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// maxOpen is the maximum distance by which sequence numbers may run ahead of the oldest pending
-// command. The state machine keeps fewer results (maxKept in package fsm). If a command is sent again
-// after its result was dropped, the client learns that the outcome is unknown.
+// maxOpen limits how far the sequence number of a new command may be ahead of that of this node's oldest pending
+// command. The state machine keeps the results of fewer commands than this to answer retries (maxKept in package
+// fsm). If a command is retried after its result was dropped, the client learns that the outcome is unknown.
 const maxOpen = 1 << 16
 
 // Session numbers the commands of this node and knows which are pending. It is safe for
@@ -22,7 +22,7 @@ type Session struct {
 	mu     sync.Mutex
 	next   uint64          // the number of the next command
 	lowest uint64          // lowest sequence number of a pending command; equals next if none is pending
-	ended  map[uint64]bool // sequence numbers above lowest whose commands have finished
+	ended  map[uint64]bool // sequence numbers of commands that have finished while an older one is pending
 }
 
 // newSession returns a session, which numbers this node's commands, with a random id. The session is not yet

@@ -18,8 +18,8 @@ const variablePrefix = "DAPPLE_"
 // every user of the host can see the flags of a process.
 const rootPasswordVariable = "DAPPLE_ROOT_PASSWORD"
 
-// joinTokenVariable holds the token with which the node joins a cluster. Like the password, the
-// token has no flag.
+// joinTokenVariable names the environment variable with the token that lets the node join a cluster. There is no
+// flag for the token, because every user of the host can see the flags of a process.
 const joinTokenVariable = "DAPPLE_JOIN_TOKEN"
 
 // These patterns match the variables that Kubernetes sets in every container for each service of its namespace. A
@@ -31,8 +31,9 @@ var (
 	servicePort     = regexp.MustCompile(`^DAPPLE(_[A-Z0-9_]+)?_PORT=(tcp|udp|sctp)://`)
 )
 
-// variableWarnings returns a warning for each unknown DAPPLE_ variable of this process. The parser
-// may know only one command, so a variable that it does not know is checked against all commands.
+// variableWarnings returns a warning for each unknown DAPPLE_ environment variable of this process. The given
+// parser may have been built for only one subcommand, so variables that it does not know are checked again with a
+// parser for all subcommands.
 func variableWarnings(parser *kong.Kong) []string {
 	lines := unknownVariables(parser.Model.Node, os.Environ())
 	if len(lines) == 0 {

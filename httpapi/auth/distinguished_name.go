@@ -59,8 +59,9 @@ func nameParts(name pkix.RDNSequence, shortNames int) []namePart {
 	return all
 }
 
-// ambiguousText matches text inside the value of a name part that could be mistaken for the start of another
-// part, or for an escape sequence. It does not match DOMAIN\adam.
+// ambiguousText matches text inside a value of a distinguished name that could be mistaken for the start of another
+// part, such as /CN=, or for an escape sequence. A backslash that starts no escape, as in the Windows account name
+// DOMAIN\adam, does not match.
 var ambiguousText = regexp.MustCompile(`[/,+;][ ]*[A-Za-z0-9.]+=|\\x?[C-F][0-9A-F]\\x?[89AB][0-9A-F]|\\[,+"<>;]`)
 
 // isUnambiguous reports whether the string form of a distinguished name is unambiguous. One with the CN

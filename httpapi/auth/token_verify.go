@@ -103,8 +103,8 @@ func (t *tokens) parseToken(text string) (*claims, error) {
 	case !slices.Contains(held.Audience, t.clusterID()):
 		// A restored or recovered cluster has its predecessor's keys, so a valid signature is not enough.
 		return nil, errCannotAuthenticate("the token is not one of this cluster")
-	// Refuse a token whose issue time is in the future. It must also be later than the last log entry, because this
-	// node's clock may be the one that is wrong.
+	// Refuse a token whose issue time is in the future by both this node's clock and the time of the last log
+	// entry. The clock alone is not enough, because it may be behind.
 	case held.isFromTheFuture(t.now()) && held.isFromTheFuture(logTime(v)):
 		return nil, errCannotAuthenticate("the token was issued by a node whose clock was ahead: log in again")
 	}

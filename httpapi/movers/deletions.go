@@ -26,7 +26,8 @@ type deletionResponse struct {
 	// deleting it.
 	Lost bool `json:"lost"`
 	// Others are the file's replicas that are not being deleted. Unproven is set if the replica to delete was
-	// UNAVAILABLE. The stored file at its path may then belong to another replica.
+	// UNAVAILABLE or BAD, so its data may never have been written. A stored file at its path may then belong to
+	// another replica.
 	Others   []rsePFNs `json:"others"`
 	Unproven bool      `json:"unproven"`
 	// Trash says whether the RSE has a trash: "on", "off", or "unsupported" below feature level 10.
@@ -44,8 +45,8 @@ type deletionResponse struct {
 	Survivor          *survivorResponse `json:"survivor,omitempty"`
 }
 
-// survivorResponse describes another replica of the file, on which a deletion relies. The catalogue protects that
-// replica until the mover has reported the deletion.
+// survivorResponse describes a replica that must remain so that deleting another replica of the same file is safe.
+// The catalogue protects it until the mover has reported that deletion.
 type survivorResponse struct {
 	rsePFNs
 	Proven         bool  `json:"proven"`

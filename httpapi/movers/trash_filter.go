@@ -29,7 +29,7 @@ type trashFilter struct {
 	ids                             []uint64
 	deleter                         *account.Account
 	since                           int64
-	// scopeID is the number of scope, or 0. listCandidates sets it.
+	// scopeID is the numeric id of the scope that the request filters by, or 0. listCandidates sets it.
 	scopeID uint32
 }
 
@@ -89,7 +89,7 @@ func (f *trashFilter) readParameters(v kv.View, req *edge.Request) (err error) {
 	if name := req.Query("deleted_by"); name != "" {
 		var found bool
 		if f.deleter, found, err = account.Find(v, name); !found {
-			f.ids = []uint64{} // as in the list of rules, an unknown account matches nothing
+			f.ids = []uint64{} // an unknown account is not an error: it matches no trash entry
 		}
 	}
 	return err

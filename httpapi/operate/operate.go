@@ -37,7 +37,8 @@ type Cluster interface {
 	// ChangeMember changes the cluster's membership, and waits until the change is committed or the context ends.
 	// Every error wraps a command.Error.
 	ChangeMember(ctx context.Context, c cluster.MemberChange) error
-	// JoinFlags returns the flags with which a new node is started.
+	// JoinFlags returns the command-line flags that a new node needs to connect to this cluster and to have the
+	// same settings.
 	JoinFlags() []string
 }
 

@@ -192,7 +192,7 @@ type movedLine struct {
 	Bytes           uint64  `json:"bytes"`
 }
 
-// reportMoved lists the files and bytes that movers copied on each link in each week.
+// reportMoved lists the files and bytes that movers copied in each week, per pair of source and destination RSE.
 func reportMoved(req *edge.Request) {
 	n, err := readWeeks(req)
 	if err != nil {

@@ -22,8 +22,8 @@ func ObjectsOfBody(raw []byte, kind, what string, limit int) ([]Object, error) {
 	return DecodeItems[Object](raw, what, limit)
 }
 
-// objectsOf splits a list of objects in one pass without reflection. It leaves any other input to
-// DecodeItems, which produces the error messages.
+// objectsOf splits a JSON array of at most limit objects into its items. Valid input takes one pass without
+// reflection. Any other input goes to the slower general decoder, DecodeItems, which produces the error message.
 func objectsOf(raw json.RawMessage, what string, limit int) ([]Object, error) {
 	if items, ok := scanObjects(raw, limit); ok {
 		return items, nil
@@ -75,8 +75,8 @@ func RequiredItems[T any](o Object, key string, limit int) ([]T, error) {
 }
 
 // LongListError reports that a list in a request has more items than the server setting --max-items allows. All
-// lists of a request share that limit, and the message names only the part that was left for this list. The HTTP
-// response adds the setting's name and value.
+// lists of a request count against that limit together, so the message gives the number of items that were still
+// allowed for this list. The HTTP response adds the setting's name and value.
 type LongListError struct{ refusal error }
 
 // Error implements error.

@@ -185,7 +185,8 @@ func stateOfTry(done bool) string {
 	return "FAILED"
 }
 
-// newAttemptResponse returns a transfer attempt as the API shows it. As in Rucio, the history has no priority.
+// newAttemptResponse returns a finished transfer attempt in the API's JSON form. Its priority is null, as in
+// Rucio's history of transfers.
 func newAttemptResponse(v state.View, names *rule.Names, t *transfer.Try) (map[string]any, error) {
 	answer, err := describeRequest(v, names, &t.Request)
 	if err != nil {

@@ -18,7 +18,8 @@ type Check struct {
 	queued         map[queuedEntry]bool
 }
 
-// NewCheck returns a Check for a view. It loads all entries that are queued for the index into memory.
+// NewCheck returns a consistency check of the metadata index in v. It loads into memory all entries that are queued
+// to be added to that index.
 func NewCheck(v kv.View, termsOf TermsOf) (c *Check, err error) {
 	c = &Check{v: v, termsOf: termsOf, queued: map[queuedEntry]bool{}}
 	if c.keys, err = Keys(v); err != nil {

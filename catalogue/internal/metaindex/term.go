@@ -35,7 +35,8 @@ func Keys(v kv.View) ([]string, error) {
 	return append([]string{GUID}, SplitKeys(setting)...), err
 }
 
-// termSize is the length in bytes of a value's digest. Among a billion entries, one lookup in 280,000 hits a hash collision.
+// termSize is the length in bytes of the hash that stands for a metadata value in the search index. Among a billion
+// entries, one lookup in 280,000 hits a hash collision.
 const termSize = 6
 
 // Term is a lookup key in the index: a metadata key and the digest of one value. Files and collections have different terms for

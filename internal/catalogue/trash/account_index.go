@@ -8,8 +8,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/idset"
 )
 
-// These functions return the key prefixes of kv.TableTrashAccount, the index of trash entries by account. The letters
-// in the prefixes are stored, and must not change.
+// These functions return the key prefixes of kv.TableTrashAccount, the index of trash entries by account. The bytes
+// 'o' (the file's owner) and 'd' (the account that deleted it) are part of stored keys, and must not change.
 
 func ownerPrefix(id uint32) []byte { return kv.AppendID([]byte{kv.TableTrashAccount, 'o'}, id) }
 

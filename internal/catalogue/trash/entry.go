@@ -14,7 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Folder is the name of the trash on a storage.
+// Folder is the name of the folder on a storage into which deleted files are moved.
 const Folder = names.TrashFolder
 
 // Task is the job that a mover has yet to do for a file in the trash. Its values are letters that are stored in
@@ -26,13 +26,14 @@ const (
 	TaskNone    Task = 0
 	TaskConfirm Task = 'C' // no mover has confirmed that the file is in the trash
 	TaskRestore Task = 'R'
-	TaskPurge   Task = 'P' // delete permanently; since feature level 11, only for deletions that an account has requested
+	TaskPurge   Task = 'P' // delete permanently; since feature level 11, used only if an account has asked for the purge
 	TaskExpire  Task = 'E' // delete because the entry is old or space is short; rechecked whenever a mover leases the job
 )
 
 // Entry is a file in the trash.
 type Entry struct {
-	// ID is the revision of the command that added the entry. It is stored in the key.
+	// ID identifies the trash entry: it is the catalogue's revision number at the command that added the entry. It
+	// is stored in the record's key.
 	ID  uint64
 	RSE uint32
 	// File identifies the DID. It is zero for a quarantined file, which is on the storage but has no DID. Owner is
@@ -64,7 +65,7 @@ type Entry struct {
 
 const entryFormat = 1
 
-// AppendEntry appends the record of an entry, which ParseEntry reads.
+// AppendEntry appends the stored encoding of a trash entry to b. ParseEntry decodes it.
 func AppendEntry(b []byte, e *Entry) []byte {
 	b = append(b, entryFormat, byte(e.Task))
 	for _, n := range [...]uint64{uint64(e.RSE), uint64(e.File.Scope), uint64(e.Owner), e.Bytes, e.Lease} {
@@ -79,7 +80,7 @@ func AppendEntry(b []byte, e *Entry) []byte {
 	return did.AppendRelease(kv.AppendBool(b, e.Permanent), e.Release)
 }
 
-// ParseEntry decodes the record of an entry.
+// ParseEntry decodes the stored encoding of the trash entry with the given id.
 func ParseEntry(id uint64, b []byte) (*Entry, error) {
 	r := kv.NewRecordReader(b, entryFormat)
 	e := &Entry{ID: id, Task: Task(r.Byte())}
@@ -93,7 +94,8 @@ func ParseEntry(id uint64, b []byte) (*Entry, error) {
 	return e, nil
 }
 
-// IsReplica reports whether the file was a replica, and becomes one again if it is restored.
+// IsReplica reports whether the trashed file was a registered replica, and becomes one again if it is restored. It
+// returns false for a quarantined file, and for a damaged file that a repair has replaced.
 func (e *Entry) IsReplica() bool {
 	return e.Release.Cause != command.DeletedByRepair && e.Release.Cause != command.DeletedAsDark
 }
@@ -145,7 +147,7 @@ func (e *Entry) Count(size *rse.TrashSize, n int64) {
 	}
 }
 
-// Load returns an entry, or nil if there is none.
+// Load returns the trash entry with an id, or nil if there is none.
 func Load(v kv.View, id uint64) (*Entry, error) {
 	b, found, err := v.Get(Key(id))
 	if err != nil || !found {
@@ -154,7 +156,7 @@ func Load(v kv.View, id uint64) (*Entry, error) {
 	return ParseEntry(id, b)
 }
 
-// Put stores a new or changed entry.
+// Put stores a new or changed trash entry, and updates the size of its RSE's trash.
 func Put(tx kv.Writer, e *Entry) error {
 	was, err := Load(tx, e.ID)
 	if err != nil {

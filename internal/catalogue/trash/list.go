@@ -70,13 +70,14 @@ func DeletedSince(since int64) idset.Set {
 	}
 }
 
-// WithPrefix returns the entries of a scope whose names begin with a text, in the order of their names.
+// WithPrefix returns the trash entries of the files in the scope start.Scope whose names begin with start.Name,
+// ordered by file name.
 func WithPrefix(v kv.View, start kv.Ref) iter.Seq2[*Entry, error] {
 	prefix := kv.AppendRef([]byte{kv.TableTrashName}, start)
 	return entriesInRange(v, prefix, kv.PrefixEnd(prefix))
 }
 
-// Named returns the entries of a file whose ID is at least from, the oldest first.
+// Named returns the trash entries of a file, the oldest first. It skips entries with an ID below from.
 func Named(v kv.View, file kv.Ref, from uint64) iter.Seq2[*Entry, error] {
 	return entriesInRange(v, kv.AppendNumber(namePrefix(file), from), kv.PrefixEnd(namePrefix(file)))
 }
@@ -127,7 +128,7 @@ func (e *Entry) State() string {
 	return "KEPT"
 }
 
-// RuleID returns the id of the last rule that locked the replica, or "".
+// RuleID returns the id of the last rule that locked the replica before it was moved to the trash, or "".
 func (e *Entry) RuleID() string {
 	if e.Release.Rule == [len(e.Release.Rule)]byte{} {
 		return ""

@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	setupBatch   = 1000             // files per request of setup
-	setupClients = 4                // concurrent requests of setup
+	setupBatch   = 1000             // files per request while creating the benchmark's initial data
+	setupClients = 4                // concurrent requests while creating the benchmark's initial data
 	settleTime   = 30 * time.Second // timeout for all benchmarked nodes to have the data that setup has created
 )
 
@@ -136,7 +136,8 @@ func (p *plan) addDataset(ctx context.Context, c *client.Client, n, size int) er
 	return nil
 }
 
-// markerDID returns the last DID that setup adds. A target that has it has all of setup's data.
+// markerDID returns the DID that the benchmark adds last when it creates its initial data. A node that has this DID
+// has all of that data.
 func (p *plan) markerDID() client.DIDName {
 	return client.DIDName{Scope: scope, Name: p.run + ".ready"}
 }

@@ -25,9 +25,9 @@ type scopeEffect struct {
 	effect didEffect
 }
 
-// authorizeChanges refuses the command if the issuer lacks the permission for one of its changes to DIDs, since
-// feature level 10. It checks every changed DID, whether the command names it, or reaches it as a child or through
-// a path or an archive.
+// authorizeChanges refuses the command if the issuer lacks the permission for one of its changes to DIDs. Below
+// feature level 10, it checks nothing. Otherwise it checks every changed DID, whether the command names it, or
+// reaches it as a child or through a path or an archive.
 //
 // Derived changes need no permission: a dataset's total of physics events, its flag for containing archive files,
 // and a DID's list of parents.
@@ -131,9 +131,10 @@ func (c *didChanges) actionsFor(effect didEffect) []account.Action {
 	}
 }
 
-// authorizeOwner refuses a new collection whose owner is an account other than the issuer, since feature level 10.
-// Subscriptions select collections by owner, so a false owner could trigger rules meant for that account's data. An
-// issuer that may create collections in every scope may name any owner.
+// authorizeOwner refuses a new collection whose owner is an account other than the one that issued the command.
+// Below feature level 10, it checks nothing. Subscriptions select collections by owner, so a false owner could
+// trigger rules meant for that account's data. An issuer that may create collections in every scope may name any
+// owner.
 func (c *didChanges) authorizeOwner(n *command.NewCollection) error {
 	if n.Account == c.at.Issuer {
 		return nil

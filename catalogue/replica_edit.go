@@ -19,7 +19,7 @@ type ReplicaEdits struct {
 	at       kv.Stamp
 	scopes   did.ScopeIDs
 	files    map[kv.Ref]*editedFile
-	changed  []kv.Ref            // files to write
+	changed  []kv.Ref            // files whose records have changed and must be written to the store
 	rses     map[uint32]*rse.RSE // the RSEs of the changed replicas
 	counters rse.CounterChanges
 	paths    []movedPath
@@ -253,7 +253,7 @@ func (e *ReplicaEdits) emitChanges(tx changes.Tx, ref kv.Ref, f *editedFile) err
 	return nil
 }
 
-// rseCache finds the RSEs that a command names, each once.
+// rseCache caches the RSEs that a command refers to, so that each is read from the store only once.
 type rseCache struct {
 	v     kv.View
 	known map[string]*rse.RSE

@@ -13,10 +13,12 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// maxRefusalText is the maximum length of the message about one item in bytes.
+// maxRefusalText is the maximum length in bytes of the message that explains why one file of a bulk replica
+// registration was refused.
 const maxRefusalText = 120
 
-// refusals collects refusals of single items. If it is nil, the first refusal fails the whole command.
+// refusals collects the errors for individual files of a bulk replica registration, so that the other files can
+// still be registered. With a nil *refusals, the first such error fails the whole command.
 type refusals struct {
 	list []*command.AddReport_Refusal
 	// pathKept holds the positions in the request of replicas that were already registered with another path. They

@@ -98,8 +98,8 @@ func (c *Client) GetDID(ctx context.Context, did DIDName) (DID, error) {
 	return d, c.callJSON(ctx, request{method: http.MethodGet, path: escapePath("dids", did.Scope, did.Name)}, &d)
 }
 
-// CountDID is like GetDID, but returns the current files and bytes of a collection instead of those
-// at its last close. The server counts them, which is slow for a large collection.
+// CountDID returns a DID. For a collection, it reports the current number of files and bytes, whereas GetDID
+// reports those at its last close. The server counts them, which is slow for a large collection.
 func (c *Client) CountDID(ctx context.Context, did DIDName) (DID, error) {
 	var d DID
 	query := url.Values{"dynamic_depth": {"FILE"}}

@@ -27,9 +27,9 @@ func Items(c proto.Message) int {
 
 // itemCounts counts the items of a command by kind, for the limit on items per request.
 type itemCounts struct {
-	named       int // files, replicas, children, DIDs, PFNs and jobs, and every item of an import
+	named       int // number of files, replicas, child DIDs, other DIDs, PFNs, jobs and imported items in the command
 	collections int // collections that the command creates or attaches DIDs to
-	rules       int // DIDs that get a rule
+	rules       int // number of DIDs to which the command adds a replication rule
 	keys        int // metadata keys
 }
 

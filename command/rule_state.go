@@ -1,7 +1,7 @@
 package command
 
-// RuleState is the state of a replication rule. The letters are those of Rucio's database, and the
-// catalogue stores them.
+// RuleState is the state of a replication rule. Each value is the one-letter code that Rucio's database uses, and
+// the catalogue stores that code.
 type RuleState byte
 
 // The states of a rule. A suspended rule keeps its locks, but does not lock files that are added to its DID. A rule
@@ -15,8 +15,8 @@ const (
 	RuleInject          RuleState = 'I'
 )
 
-// RuleGrouping says which files of a collection must be at the same RSEs. The letters are those of
-// Rucio's database, and the catalogue stores them.
+// RuleGrouping says which files of a collection must be at the same RSEs. Each value is the one-letter code that
+// Rucio's database uses, and the catalogue stores that code.
 type RuleGrouping byte
 
 // The groupings of a rule: all files together, those of each dataset together, or each on its own.
@@ -62,14 +62,15 @@ func (g RuleGrouping) String() string { return nameOfLetter(ruleGroupings, byte(
 // String returns the API's name of the state.
 func (s LockState) String() string { return nameOfLetter(ruleStates, byte(s)) }
 
-// ParseRuleState reads the letter or the API's name of a state. It returns false for any other text.
+// ParseRuleState parses a rule state from its one-letter code or its name in the API. It returns false for any
+// other text.
 func ParseRuleState(text string) (RuleState, bool) {
 	letter, found := letterOfName(ruleStates, text)
 	return RuleState(letter), found
 }
 
-// ParseRuleGrouping reads the letter or the API's name of a grouping. It returns false for any other
-// text.
+// ParseRuleGrouping parses a rule's grouping of files from its one-letter code or its name in the API. It returns
+// false for any other text.
 func ParseRuleGrouping(text string) (RuleGrouping, bool) {
 	letter, found := letterOfName(ruleGroupings, text)
 	return RuleGrouping(letter), found

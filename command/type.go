@@ -136,7 +136,7 @@ const (
 	// TypeNoteAccess records that clients have read data. The nodes propose it themselves.
 	TypeNoteAccess Type = 150
 
-	// TypeImport creates or updates the RSEs, distances and accounts of a document.
+	// TypeImport creates or updates the RSEs, distances between RSEs, and accounts that an import document lists.
 	TypeImport Type = 160
 
 	// TypeAddTrash and the four commands after it keep deleted files in the trash, restore them and purge them.

@@ -56,7 +56,8 @@ func readDeclareBadResult(p *page, got *apiResponse) (notice, error) {
 	return notice{Text: "Declared bad.", More: p.r.Form.Get("did") + " at " + p.r.Form.Get("rse")}, err
 }
 
-// readAddRuleResult returns a notice with the progress of the new rule.
+// readAddRuleResult reads the API's response to the form that adds a rule. It returns the message for the user,
+// which says how many of the rule's files are already in place.
 func readAddRuleResult(p *page, got *apiResponse) (notice, error) {
 	said := notice{Text: "Rule created."}
 	ids, err := decodeLines[string](got)
@@ -73,7 +74,8 @@ func readAddRuleResult(p *page, got *apiResponse) (notice, error) {
 	return said, nil
 }
 
-// shownRefusals is the maximum number of replicas that a notice lists as not declared bad.
+// shownRefusals is the maximum number of replicas that the console names when the API has refused to declare some
+// replicas bad.
 const shownRefusals = 5
 
 // readDeclareSeveralResult returns an error that lists the replicas that were not declared bad, if any.

@@ -45,7 +45,7 @@ func stateWord(text string) string {
 // stateTone returns the colour of a state. Normal states are plain text.
 func stateTone(state string) string {
 	if state == stateNotCopied {
-		return toneSoon // a copy that was never made is not damage, so it is amber, not red
+		return toneSoon // a replica that has yet to be copied is not damaged, so show it in amber, not red
 	}
 	switch severity.Of(state) {
 	case severity.Bad:

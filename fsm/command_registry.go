@@ -28,7 +28,7 @@ type commandHandler struct {
 	shape *shape         // describes the valid encodings of the payload
 	texts *command.Texts // length limits of the message's text fields
 	since uint64         // the first feature level at which every member knows the command
-	later []laterField   // fields that were added after the command's release
+	later []laterField   // payload fields that were added in a later release than the command itself
 }
 
 // laterField is a protobuf field that was added to a command in a later release. Below the feature level since,

@@ -64,7 +64,8 @@ func isFinal(code command.Code) bool {
 func (m *Machine) executeWrapped(index uint64, c *command.Command, carried *command.Once) (command.Result, error) {
 	inner := *c
 	if carried.Type < uint32(firstCatalogue) || carried.Type > math.MaxUint16 {
-		// Refuse the command instead of returning an error, because nothing that a client can send may stop the nodes.
+		// Return the refusal as a result. A Go error from applying a command stops every node, and a client must
+		// not be able to cause that.
 		return command.Result{Code: command.CodeUnknownMethod, Index: index, Message: errCarried.Error()}, nil
 	}
 	inner.Type, inner.Payload = command.Type(carried.Type), carried.Payload

@@ -27,7 +27,7 @@ type sequentialReader struct {
 	count   int    // number of keys read so far in the current sequence of ascending keys
 	foreign int    // reads of keys in other tables since the last key of the ascending sequence
 	iter    *pebble.Iterator
-	credit  int // seeks left before the iterator is dropped; each key reached by stepping adds one
+	credit  int // seeks left before point lookups replace the iterator; each key reached without a seek adds one
 	paused  int // point lookups left before the iterator is tried again
 }
 

@@ -35,7 +35,7 @@ type state struct {
 	debts share.Debts
 	lone  share.Lone
 
-	membersChanged, feedChanged, termsChanged bool // set if changed since the last commit
+	membersChanged, feedChanged, termsChanged bool // whether the membership, change feed or Raft term history has uncommitted changes
 }
 
 type position struct{ index, term uint64 }
@@ -54,7 +54,8 @@ func (a membership) raftConfiguration() raft.Configuration {
 	return raft.Configuration{Servers: slices.Clone(a.servers)}
 }
 
-// The names of the node-local keys, and their record format. They are stored, so they must not change.
+// The names of the store's keys that each node keeps for itself (its applied log position and the membership), and
+// the format number of their records. They are written to disk, so they must not change.
 const (
 	localApplied = "applied"
 	localMembers = "members"
@@ -107,7 +108,8 @@ func (s *state) advanceTo(p position) {
 // two releases.
 var errUnknownVersion = errors.New("the catalogue has a version that this program does not know")
 
-// checkVersions returns errUnknownVersion unless a release up to this one has written the store.
+// checkVersions returns errUnknownVersion if the store's schema version or feature level is not one that this
+// release or an earlier one writes.
 func checkVersions(v kv.View) error {
 	schema, err := kv.Schema(v)
 	if err != nil {

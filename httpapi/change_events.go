@@ -33,7 +33,7 @@ type feedReader struct {
 	fromNow   bool   // skip past events, and send only those that occur after the request began
 	oldest    bool   // the reader starts with the oldest event that is kept
 	follow    bool
-	events    bool // Server-Sent Events instead of lines
+	events    bool // the response uses Server-Sent Events instead of one JSON object per line
 	heartbeat time.Duration
 	filter    changeFilter
 
@@ -157,7 +157,8 @@ func (e *goneError) AppendFields(b []byte) []byte {
 	return strconv.AppendUint(append(b, `, "index": `...), e.index, 10)
 }
 
-// feedTimeLayout has microseconds and a fixed width, so that times sort as text.
+// feedTimeLayout is the format of timestamps in the change feed. It has microseconds and a fixed width, so that
+// times sort as text.
 const feedTimeLayout = "2006-01-02T15:04:05.000000Z"
 
 func appendFeedTime(b []byte, t time.Time) []byte {

@@ -99,7 +99,8 @@ func showCompleteness(req *edge.Request) {
 	})
 }
 
-// listReplicasOfDatasets is listDatasetReplicas for many datasets. A dataset that is named twice is listed once.
+// listReplicasOfDatasets lists, for each dataset in the request body, how much of it is available at each RSE. A
+// dataset that is named twice is listed once.
 func listReplicasOfDatasets(req *edge.Request) {
 	body := req.Fields()
 	body.Require("dids")

@@ -25,9 +25,9 @@ type Reaping struct {
 	CachedBytes uint64 `json:"cached_bytes"`
 	// Items names the first 1000 replicas that Rucio will delete, either at once or when their RSE needs space.
 	Items []string `json:"items,omitempty"`
-	// Unruled and Unlocked count replicas that the source keeps, that get no protective rule in Rucio, and that may have
-	// an old tombstone there. Unruled replicas have no rule. Unlocked replicas have a rule in Rucio that has yet to lock
-	// them.
+	// Unruled and Unlocked count replicas that the migration's source catalogue keeps, that get no protective rule
+	// in Rucio, and that may have an old tombstone there. Unruled replicas have no rule. Unlocked replicas have a
+	// rule in Rucio that has yet to lock them.
 	Unruled  int64 `json:"kept_without_rule"`
 	Unlocked int64 `json:"not_locked_yet"`
 	// Unprotected is set if the source catalogue runs a release too old to report which replicas it keeps. The
@@ -35,7 +35,8 @@ type Reaping struct {
 	Unprotected bool `json:"last_copies_unprotected,omitempty"`
 }
 
-// Warning returns a line for people about each kind of replica that the run cannot protect, or "" if there are none.
+// Warning returns one line of text for each kind of replica that a migration into Rucio cannot protect from Rucio's
+// deletion daemon, or "" if there are none.
 func (r Reaping) Warning() string {
 	var lines []string
 	if r.Unprotected {
@@ -49,7 +50,7 @@ func (r Reaping) Warning() string {
 	return strings.Join(lines, "\n")
 }
 
-// String returns the numbers as a line for people.
+// String returns a line of text that says how many files Rucio will delete because of the migration.
 func (r Reaping) String() string {
 	return fmt.Sprintf("Rucio's reaper will delete %d files (%d bytes), and %d more (%d bytes) when it needs space", r.Files, r.Bytes, r.CachedFiles, r.CachedBytes)
 }
@@ -66,8 +67,9 @@ const whyHeld = "gone at the source, but kept in Rucio to protect stored files"
 // attachment of the collection named in child.
 type attachmentLink struct{ child, parent client.DIDName }
 
-// reaperGuard keeps removals in a Rucio from deleting stored files that the source uses. Removals name only catalogue
-// items, but Rucio's daemons turn most of them into tombstones, and its reaper then deletes files by PFN.
+// reaperGuard protects stored files during a migration into Rucio. It keeps the migration's removals in Rucio from
+// deleting files that the source catalogue still uses. Removals name only catalogue items, but Rucio's daemons turn
+// most of them into tombstones, and its reaper then deletes files by PFN.
 type reaperGuard struct {
 	*run
 	// rses are the RSEs of the target Rucio. overlapping maps each of them to the RSEs of the source catalogue
@@ -75,7 +77,7 @@ type reaperGuard struct {
 	rses        storages
 	overlapping map[string][]string
 	names       map[string]string // RSE names by id, because lock listings keep an RSE's old name for a while
-	// temporary are the RSEs at which Rucio gives each new replica a tombstone.
+	// temporary are the RSEs at which Rucio gives each new replica a tombstone, which marks it for deletion.
 	temporary map[string]bool
 	// ending has the ids of the rules that will be removed from Rucio, and held those of the rules that stay there
 	// to protect stored files. leaving has the parent-child attachments that will be removed.

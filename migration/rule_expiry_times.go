@@ -27,19 +27,22 @@ func laterTime(a, b time.Time) time.Time {
 	return slices.MaxFunc([]time.Time{a, b}, time.Time.Compare)
 }
 
-// ruleEnds finds out when the rules of one server release files, unless users change them. It caches the server's responses, and is
-// not safe for concurrent use.
+// ruleEnds finds out when the replication rules of one server will stop protecting files from deletion, assuming
+// that no user changes those rules. It caches the server's responses, and is not safe for concurrent use.
 type ruleEnds struct {
 	api *client.Client
-	// names has the names of RSEs by id, or is nil.
+	// names has the current names of RSEs by id, because Rucio's lock listings may show a renamed RSE's old name.
+	// It is nil for the migration's source.
 	names   map[string]string
 	locks   map[string]map[client.DIDName][]string
 	parents map[client.DIDName][]client.DIDName
 	ends    map[client.DIDName]time.Time
-	// paths caches the results of connectedUntil for collections, by the collection and the DID above it.
+	// paths caches, for a collection and one of its ancestors, the time until which the collection stays below that
+	// ancestor, given the lifetimes of the collections between them.
 	paths map[attachmentLink]time.Time
-	// endless are the replicas that a rule is known to lock forever. listed are the pairs of dataset and rule already
-	// searched for such replicas. Both are nil for the target, where few replicas are looked up.
+	// endless are the replicas that a rule is known to lock forever. listed are the pairs of dataset and rule
+	// already searched for such replicas. Both are nil for the server that the migration writes to, where few
+	// replicas are looked up.
 	endless map[replicaID]bool
 	listed  map[ruledSet]bool
 }
@@ -186,8 +189,8 @@ func (e *ruleEnds) lockedAt(ctx context.Context, id string, file client.DIDName)
 	return e.locks[id][file], nil
 }
 
-// releaseTime returns the time when a rule releases a file. It ignores the file's own lifetime, which ends all
-// its rules alike.
+// releaseTime returns the time when a rule stops protecting a file from deletion. It ignores the file's own
+// lifetime, which ends all its rules alike.
 func (e *ruleEnds) releaseTime(ctx context.Context, one *client.Rule, file client.DIDName) (time.Time, error) {
 	top := keyOf(one).did
 	end, err := e.connectedUntil(ctx, file, top)

@@ -17,7 +17,8 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// copier makes the copies that rules need. It is safe for concurrent use.
+// copier copies files between RSEs to create the replicas that replication rules require. It is safe for concurrent
+// use.
 type copier struct {
 	*worker
 	// deleter removes a file that occupies the destination of a copy. scrubber examines the sources that fail.
@@ -48,12 +49,13 @@ func (c *copier) copyAll(ctx context.Context) error {
 	return q.run(ctx)
 }
 
-// copyJob is a copy to make.
+// copyJob is a job, leased from the catalogue, to copy one file to an RSE.
 type copyJob struct {
 	client.CopyJob
 	leased time.Time
-	// learned are the checksums that inspectDestination has computed, from a source or from a file at the
-	// destination.
+	// learned are the checksums that the mover has computed itself for the file to copy, by reading a source
+	// replica or a file that is already at the destination. They are reported to the catalogue with the finished
+	// copy.
 	learned checksum.Sums
 	// md5OfSource is set if MD5 was computed from a source, and not taken from the catalogue. The source may be
 	// forged, so a mismatch with this MD5 does not prove that another file is damaged.
@@ -105,7 +107,7 @@ func (c *copier) leaseCopies(ctx context.Context, limit int, except []string) (t
 	return tasks, leased.More, err
 }
 
-// makeCopy makes a copy from the nearest source that works, and returns its RSE.
+// makeCopy copies the job's file from the nearest source replica that works, and returns the RSE of that source.
 func (c *copier) makeCopy(ctx context.Context, job *copyJob) (source string, err error) {
 	to, err := c.replicas.Find(job.PFNs)
 	if err != nil {
@@ -207,7 +209,8 @@ func (c *copier) transferFile(ctx context.Context, from, to storage.Replica, job
 	return err
 }
 
-// holdsLease reports whether this mover surely has the lease of a copy. It renews the lease.
+// holdsLease reports whether this mover still holds the lease on a copy job, by renewing that lease at the
+// catalogue. It returns false if the request fails.
 func (c *copier) holdsLease(ctx context.Context, job *copyJob) bool {
 	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()

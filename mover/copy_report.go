@@ -7,8 +7,9 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// reportCopies syncs the folders of new copies, and then reports the jobs, so that the copies of one report share
-// a sync. If a disk hangs, it returns their jobs to the catalogue instead of reporting them as done.
+// reportCopies sends the results of copy jobs to the catalogue. It first syncs the folders of the newly copied
+// files to disk, so that all files of one report share a sync. If a disk hangs, it returns those files' jobs to the
+// catalogue instead of reporting them as done.
 func (c *copier) reportCopies(ctx context.Context, reports []client.JobReport) error {
 	var (
 		files []storage.Replica

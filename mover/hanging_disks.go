@@ -52,7 +52,8 @@ func (w *worker) awaitWork(ctx context.Context, work func() error, files ...stor
 }
 
 // mayStillEnd reports whether a canceled job on these files can still be expected to return, so that it is worth
-// waiting for. It returns false if the disk of a file hangs, or if the mover's time for stopping is over.
+// waiting for. It returns false if the disk of a file hangs, or if the mover is shutting down and its grace period
+// for running jobs has passed.
 func (w *worker) mayStillEnd(ctx context.Context, files []storage.Replica) bool {
 	select {
 	case <-w.overdue:

@@ -13,7 +13,7 @@ import (
 // if the mover can use S3 there: such a store refuses HTTP requests without a signature. The function
 // asks the catalogue once for each RSE that has both kinds of PFNs, and is safe for concurrent use.
 func (c *Config) withoutUnsigned(ctx context.Context) func(rse string, pfns []string) []string {
-	var signs sync.Map // bool by RSE
+	var signs sync.Map // caches, by RSE name, whether the RSE requires signed URLs (attribute sign_url)
 	isS3 := func(pfn string) bool { return strings.HasPrefix(pfn, "s3://") || strings.HasPrefix(pfn, "s3s://") }
 	isWeb := func(pfn string) bool { return strings.HasPrefix(pfn, "http") || strings.HasPrefix(pfn, "dav") }
 	return func(rse string, pfns []string) []string {

@@ -186,7 +186,8 @@ func (sv *surveyor) reachableRoots(pfns []string) []string {
 // host.
 func (sv *surveyor) surveyStorage(ctx context.Context, s *knownStorage, own bool) error {
 	seen, err := sv.checkMarker(ctx, s, "")
-	if errors.Is(err, errStalled) { // a host that is switched off may not even refuse the connection
+	// Treat a timeout like an unmounted storage: a host that is switched off does not respond at all.
+	if errors.Is(err, errStalled) {
 		err = fmt.Errorf("%w: %s does not respond: %w", marker.ErrAway, s.RSE, err)
 	}
 	away := errors.Is(err, marker.ErrAway)
@@ -194,7 +195,8 @@ func (sv *surveyor) surveyStorage(ctx context.Context, s *knownStorage, own bool
 		sv.cfg.Logger.Debug("the marker cannot be read", "rse", s.RSE, "error", err)
 		return err
 	}
-	if sv.noteAway(s.RSE, err) && away && !sv.cfg.Once { // with Once, Run returns the error
+	// A one-shot mover (Once) returns this error when it exits, so it logs no warning.
+	if sv.noteAway(s.RSE, err) && away && !sv.cfg.Once {
 		sv.cfg.Logger.Warn("the mover takes no jobs at an RSE", "rse", s.RSE, "error", err)
 	}
 	if s.MayReport && (away != s.Away || !away && s.Due) {
@@ -205,7 +207,8 @@ func (sv *surveyor) surveyStorage(ctx context.Context, s *knownStorage, own bool
 	return err
 }
 
-// useMarker calls a function that reads or writes the marker of a storage, and gives up if the storage hangs.
+// useMarker calls a function that reads or writes the marker file that identifies a storage, and gives up if the
+// storage hangs.
 func (sv *surveyor) useMarker(ctx context.Context, s *knownStorage, use func(context.Context, *marker.Storage) error) error {
 	// Ignore a failure to resolve the marker file's URL: the callback use then fails at once with the same error.
 	file, _ := sv.replicas.Find([]string{s.PFNs[0] + marker.Path})

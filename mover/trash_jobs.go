@@ -17,13 +17,14 @@ import (
 
 const (
 	// trashReports is the maximum number of results of trash jobs that the mover sends in one request. The
-	// catalogue accepts no more if all of the jobs restore files.
+	// catalogue's limit per request is this low when all of the jobs restore files.
 	trashReports = 50
 	// alarmInterval is the interval at which the mover logs that an RSE lacks space.
 	alarmInterval = time.Hour
 )
 
-// trashJob is a leased entry of the trash. The entry's state says whether to confirm, restore or purge its file.
+// trashJob is a job, leased from the catalogue, on one deleted file in an RSE's trash. The entry's state says
+// whether to confirm that the file has arrived in the trash, to restore it, or to delete it permanently.
 type trashJob struct {
 	client.TrashEntry
 	Lease uint64 `json:"lease"`

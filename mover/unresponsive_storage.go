@@ -28,8 +28,8 @@ type silences struct {
 	stalled stalledFiles
 }
 
-// isSilent reports whether the mover still avoids an RSE. When that time is over, it returns false to one caller,
-// who tries the storage again.
+// isSilent reports whether the mover avoids an RSE because its storage recently failed to respond. When the period
+// of avoidance is over, it returns false to one caller, who tries the storage again.
 func (s *silences) isSilent(rse string) bool {
 	until, silent := s.Load(rse)
 	return silent && (time.Now().Before(until.(time.Time)) || !s.CompareAndSwap(rse, until, time.Now().Add(silentFor)))
@@ -43,8 +43,9 @@ func (s *silences) avoidRSE(rse string) { s.Store(rse, time.Now().Add(silentFor)
 func (s *silences) noteResult(ctx context.Context, rse string, err error) {
 	var failed net.Error
 	switch {
-	// These results say nothing about the storage: the mover has stopped, the lease has expired, or the
-	// catalogue did not respond.
+	// These results say nothing about the storage: the mover has stopped, the job's lease has expired, or a
+	// deletion was called off because the file is an intact last copy. A timeout joined to that last error
+	// (errIntact) comes from the catalogue.
 	case ctx.Err() != nil || errors.Is(err, errIntact):
 	case errors.Is(err, errStalled) || errors.As(err, &failed) && failed.Timeout():
 		s.avoidRSE(rse)

@@ -33,7 +33,8 @@ func (w *worker) describeAbilities(ctx context.Context) *client.MoverAbilities {
 	return &client.MoverAbilities{Schemes: schemes, Hosts: w.cfg.Hosts, Folders: folders, FolderRSEs: w.cfg.FolderRSEs}
 }
 
-// missingFolders remembers which folders are missing, so that the mover logs each one once.
+// missingFolders remembers which of the mover's local storage folders are missing, so that the mover logs each one
+// once.
 type missingFolders struct {
 	mu  sync.Mutex
 	all map[string]error
@@ -56,7 +57,8 @@ func (w *worker) refreshFolders(ctx context.Context) []string {
 		return there
 	}
 	for folder, err := range missing {
-		if w.missing.all[folder] == nil && !w.cfg.Once { // with Once, Run returns the error
+		// A one-shot mover (Once) returns this error when it exits, so it logs no warning.
+		if w.missing.all[folder] == nil && !w.cfg.Once {
 			w.cfg.Logger.Warn("folder is missing; the mover does the rest of its work, and tries it again later", "folder", folder, "error", err)
 		}
 	}

@@ -15,7 +15,8 @@ import (
 // fields.
 const cacheSize = 10_000
 
-// clusterAccount is the account that messages name for the cluster's own changes. Rucio's daemons act as root.
+// clusterAccount is the account that notifications name for a change that the cluster made itself, without a user's
+// request. It is root, as for Rucio's daemons.
 const clusterAccount = "root"
 
 // catalogueWriter turns events of the catalogue's change feed into notifications for message brokers and webhooks.
@@ -63,8 +64,8 @@ func (w *catalogueWriter) writeMessages(ctx context.Context, e *client.Change, e
 	return true, err
 }
 
-// clientAfterEvent returns a client whose reads include the event. Otherwise a lagging node could report that a new
-// item does not exist.
+// clientAfterEvent returns a client whose reads wait until the node has applied the change e. Otherwise a lagging
+// node could report that a new item does not exist.
 func clientAfterEvent(api *client.Client, e *client.Change) *client.Client {
 	return api.Reading(client.Reads{MinIndex: e.Index})
 }

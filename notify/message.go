@@ -9,21 +9,23 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// Message is a notification for a target, in the format of Hermes, Rucio's daemon for delivering messages.
+// Message is a notification for a target, such as a message broker or a webhook, in the format of Hermes, Rucio's
+// daemon for delivering messages.
 type Message struct {
 	// Type is the kind of message, such as rule_ok.
 	Type string `json:"event_type"`
 	// Payload has the fields of the message's type. For an email, it is a Mail.
 	Payload any `json:"payload"`
-	// Created is the time of the event.
+	// Created is the time of the catalogue change that the message reports.
 	Created string `json:"created_at"`
 
-	// resume is the revision after which to read the feed again if the message is not delivered.
+	// resume is the position (revision) in the change feed from which reading must resume to produce this message
+	// again, if it is not delivered.
 	resume uint64
 	at     time.Time
 }
 
-// UnmarshalJSON reads a message from the state file.
+// UnmarshalJSON decodes an undelivered message that the notifier has saved in its state file for a later retry.
 func (m *Message) UnmarshalJSON(text []byte) (err error) {
 	type fields Message
 	if err = json.Unmarshal(text, (*fields)(m)); err == nil {
@@ -54,8 +56,8 @@ type emit func(kind string, payload any) error
 type writer interface {
 	// eventKinds returns the kinds of events that the writer needs, for client.ChangeQuery.Kinds.
 	eventKinds() string
-	// writeMessages emits the messages of an event. It may collect several events for one message, and returns settled
-	// false until that message is emitted. If it fails, it is called again for the same event.
+	// writeMessages emits the messages of an event. It may collect several events for one message, and returns
+	// settled == false until that message is emitted. If it fails, it is called again for the same event.
 	writeMessages(ctx context.Context, e *client.Change, emit emit) (settled bool, err error)
 }
 

@@ -12,10 +12,10 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// retryTimeout is how long a statement is retried while the database is unreachable or cancels it.
+// retryTimeout is how long an SQL query is retried while the database is unreachable or cancels it.
 const retryTimeout = 4 * time.Minute
 
-// queryRows runs a statement and returns its rows. It retries after transient errors.
+// queryRows runs an SQL query on Rucio's database and returns its rows. It retries after transient errors.
 func queryRows[T any](ctx context.Context, d *Database, row pgx.RowToFunc[T], sql string, args ...any) ([]T, error) {
 	return backoff.Retry(ctx, func() ([]T, error) {
 		rows, err := d.pool.Query(ctx, sql, args...)

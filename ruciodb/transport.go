@@ -94,7 +94,7 @@ func (d *Database) registerRead(pattern string, read readHandler) {
 			err = out.Flush()
 		}
 		if err != nil {
-			w.(*pipeResponse).sendError(err) // RoundTrip passes no other type
+			w.(*pipeResponse).sendError(err) // the assertion is safe: Database.RoundTrip always passes a *pipeResponse
 		}
 	})
 }
@@ -105,7 +105,7 @@ const writeSize = 64 << 10
 func (a *pipeResponse) sendError(err error) {
 	select {
 	case <-a.began:
-		_ = a.pipe.CloseWithError(err) // does not fail
+		_ = a.pipe.CloseWithError(err) // closing an io.Pipe never fails
 		return
 	default:
 	}

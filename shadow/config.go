@@ -32,15 +32,16 @@ type Config struct {
 	Upstream string
 	// Targets are the base URLs of Dapple's nodes.
 	Targets []string
-	// User and Password log in to Dapple for requests whose login did not pass through the proxy. Without a user,
-	// such requests are not replayed.
+	// User and Password are the Dapple login with which the proxy replays a client's request if it has not seen
+	// that client log in to Rucio. Without a user, such requests are not replayed.
 	User, Password string
-	// ReadsOnly leaves out requests that change something.
+	// ReadsOnly makes the proxy replay only read requests to Dapple, and no writes.
 	ReadsOnly bool
 	// RecheckAfter is the delay after which a read that differed is sent to both servers again. The difference
 	// counts only if it is still there. With zero, it counts at once.
 	RecheckAfter time.Duration
-	// Differences, if set, gets a line of JSON with both responses for each unexpected difference.
+	// Differences, if set, gets a line of JSON with Rucio's and Dapple's responses to a request whenever they
+	// differ in an unexpected way.
 	Differences io.Writer
 	Logger      *slog.Logger
 }

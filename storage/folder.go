@@ -66,7 +66,8 @@ func (f *folder) noAnswer() error {
 	return errNoAnswer
 }
 
-// setLooking records whether a check of the folder is running, and reports whether that is a change.
+// setLooking records whether a goroutine is checking that the folder exists. It reports whether the recorded value
+// has changed.
 func (f *folder) setLooking(now bool) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -101,8 +102,8 @@ func (f *folder) currentRoot() *Root {
 	return f.root
 }
 
-// replaceRoot sets the open folder. It does not close the old one: files in it may be in use, and the runtime
-// closes it after them.
+// replaceRoot sets the handle through which the folder's files are accessed. It does not close the old handle:
+// files in it may be in use, and the runtime closes it after them.
 func (f *folder) replaceRoot(root *Root) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -136,8 +137,8 @@ func InFolder(files ...Replica) bool {
 	})
 }
 
-// Folders returns the folders that file:// can use now, and why each other one is missing. Only one goroutine may call
-// it at a time.
+// Folders returns the configured local folders that are accessible now for file:// URLs, and an error for each of
+// the others. Only one goroutine may call it at a time.
 func (r *Replicas) Folders(ctx context.Context) (there []string, missing map[string]error) {
 	ctx, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()

@@ -13,7 +13,7 @@ import (
 
 // Aliases that keep the exported names of 0.1.0 working. The code is now in package storage.
 
-// File is a file in a listing.
+// File describes one file found when listing the contents of a storage.
 type File = storage.File
 
 // Listing lists all files of a storage.

@@ -14,7 +14,8 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// actBatch is the maximum number of files that one request declares or quarantines.
+// actBatch is the maximum number of files that one request to the catalogue declares bad (files missing from the
+// storage) or quarantines (files that the catalogue does not know).
 const actBatch = 1000
 
 // Limit is the maximum number of lost or dark (uncatalogued) files for which a check still takes action. It guards
@@ -52,10 +53,10 @@ func (l Limit) Check(files, replicas int64) error {
 	return fmt.Errorf("%w: %d, where the catalogue has %d replicas and the limit allows %d", ErrTooMany, files, replicas, allowed)
 }
 
-// DeclareLost declares bad the replicas in a list of lost files that Run wrote. The list may be hours old, so it
-// first confirms with the storage that each file is still missing. known are sample paths from that run's listing:
-// if none of them exists, the storage is unmounted or replaced. refused is called with the reason for each replica
-// that is not declared: it may have reappeared, or been deleted or declared since.
+// DeclareLost declares bad the replicas in a list of lost files that a storage check (Run) wrote. The list may be
+// hours old, so it first confirms with the storage that each file is still missing. known are sample paths from
+// that run's listing: if none of them exists, the storage is unmounted or replaced. refused is called with the
+// reason for each replica that is not declared: it may have reappeared, or been deleted or declared since.
 func DeclareLost(
 	ctx context.Context, c *client.Client, rse, reason string, lost io.Reader, exists storage.Exists, known Witnesses, refused func(string),
 ) (declared int64, err error) {
@@ -98,9 +99,10 @@ func DeclareLost(
 	return declared, err
 }
 
-// QuarantineDark quarantines the files in a list of dark files that Run wrote, if the storage
-// confirms that they exist under these names. refused is called with the reason for each other
-// file. A failure of one file does not affect the others.
+// QuarantineDark quarantines dark files: files on the storage that the catalogue has no replica for. dark is the
+// list of them that a storage check (Run) wrote. A file is quarantined only if the storage confirms that it exists
+// under the listed name. refused is called with the reason for each other file. A failure of one file does not
+// affect the others.
 func QuarantineDark(ctx context.Context, c *client.Client, rse string, dark io.Reader, exists storage.Exists, refused func(path string, why error)) (quarantined int64, err error) {
 	asked := prover{exists: exists, healthCheck: func(ctx context.Context) error { return checkMissing(ctx, exists) }}
 	err = inBatches(dark, func(lines []string) error {

@@ -33,7 +33,8 @@ func UndoLost(ctx context.Context, c *client.Client, rse string, lost io.Reader,
 	return back, err
 }
 
-// undoAttempts is the maximum number of attempts for a batch while movers change its replicas.
+// undoAttempts is the maximum number of attempts to make a batch of replicas that were wrongly declared lost
+// available again. An attempt fails if a mover changes one of them concurrently.
 const undoAttempts = 20
 
 // undoBatch makes a batch of replicas available again. It reads their versions and updates them
@@ -92,9 +93,9 @@ func replicasAt(ctx context.Context, c *client.Client, rse string, names []clien
 	return found, nil
 }
 
-// AttachAgain attaches files to their datasets, including closed ones, as recorded in the file dump
-// from. refused is called with the reason for each file that cannot be attached, for example
-// because the dataset is deleted.
+// AttachAgain attaches files to the datasets that they used to be in, including closed ones. It reads those
+// datasets from an earlier dump of the catalogue's files, the parameter from. refused is called with the reason for
+// each file that cannot be attached, for example because the dataset is deleted.
 func AttachAgain(ctx context.Context, c *client.Client, files Files, from io.Reader, refused func(string)) (attached int64, err error) {
 	var batch []client.Attachment
 	flush := func() error {

@@ -50,7 +50,7 @@ type Config struct {
 	Listener net.Listener
 	// Name identifies this node in handshakes. It has at most 255 bytes.
 	Name string
-	// Methods is the table of internal calls, by number.
+	// Methods has the handlers of the remote calls that other nodes may make to this one, by method number.
 	Methods map[byte]Method
 	// TLS, if set, makes every connection use mutual TLS. Key, if set, makes both sides prove that they know the
 	// cluster's shared secret.
@@ -80,11 +80,11 @@ type Config struct {
 
 	MaxConns         int           // maximum number of connections accepted from members; default 512
 	MaxFrame         int           // maximum size of a request or response in bytes; default 16 MiB
-	MaxPerPeer       int           // maximum number of concurrent call connections to one peer; default 32
-	MaxIdle          int           // maximum number of idle call connections kept per peer; default 8
+	MaxPerPeer       int           // maximum number of concurrent connections for remote calls to one peer; default 32
+	MaxIdle          int           // maximum number of idle connections for remote calls kept per peer; default 8
 	DialTimeout      time.Duration // limit of a dial, which takes up to four round trips and a DNS lookup; default 4 s
 	HandshakeTimeout time.Duration // limit of a connection's handshake; default 4 s
-	IdleTimeout      time.Duration // time after which an idle call connection is closed; default 60 s
+	IdleTimeout      time.Duration // time after which an idle connection for remote calls is closed; default 60 s
 	CallTimeout      time.Duration // maximum duration of a call, even if its context has no deadline; default 60 s
 
 	Hook   Hook

@@ -14,7 +14,8 @@ import (
 // Root is the account that may do everything. It cannot be deleted or suspended.
 const Root = "root"
 
-// Type is the type of an account: a person, a group or a service. The numbers are stored.
+// Type is the type of an account: a person, a group or a service. Account records store the numeric values, so they
+// must not change.
 type Type byte
 
 // The types of accounts.
@@ -24,7 +25,8 @@ const (
 	TypeService Type = 3
 )
 
-// Status says whether an account may act. The numbers are stored.
+// Status says whether an account is active, suspended or deleted. Account records store the numeric values, so they
+// must not change.
 type Status byte
 
 // The statuses of an account. A deleted account keeps its name and number forever.
@@ -172,7 +174,8 @@ func accountAttributeKey(account, key string) []byte {
 	return append(kv.TextKey0(kv.TableAccountAttr, account), key...)
 }
 
-// ParseType reads the API's name of a type in any case. Any other text is CodeInvalidAccountType.
+// ParseType parses an account type (USER, GROUP or SERVICE) in upper or lower case. For any other text, it returns
+// CodeInvalidAccountType.
 func ParseType(text string) (Type, error) {
 	if i := indexOf(accountTypes[:], asciiUpper(text)); i != 0 {
 		return Type(i), nil
@@ -180,7 +183,8 @@ func ParseType(text string) (Type, error) {
 	return 0, command.Errorf(command.CodeInvalidAccountType, "%s is an invalid account type. Choose from ['USER', 'GROUP', 'SERVICE']", text)
 }
 
-// ParseStatus reads the API's name of a status. Any other text is CodeInvalidValue.
+// ParseStatus parses the API's name of an account status, such as ACTIVE. For any other text, it returns
+// CodeInvalidValue.
 func ParseStatus(text string) (Status, error) {
 	if i := indexOf(accountStatuses[:], text); i != 0 {
 		return Status(i), nil

@@ -5,10 +5,11 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// authorizeGrant refuses to let an identity act as an account if that could change how another user logs in, since
-// feature level 10. An issuer that does not administer identities (see IsEntrusted) may add an identity only to its own
-// account. It must show the identity's password or certificate if the identity exists, or if the account becomes its
-// default. present is the stored identity, or nil for a new one.
+// authorizeGrant refuses to add a login identity to an account if that could change how another user logs in. Below
+// feature level 10, it checks nothing. An issuer (the requesting account) that does not administer identities may
+// add an identity only to its own account. It must show the identity's password or certificate if the identity
+// exists, or if the account becomes the identity's default account. present is the stored identity, or nil for a
+// new one.
 func authorizeGrant(v kv.View, issuer string, t IdentityType, present *Identity, c *command.AddIdentity) error {
 	proved := c.Proved
 	if t == IdentityUserpass {
@@ -91,8 +92,8 @@ func errSelfChosen(name string) error {
 }
 
 // mayBeSelfChosen reports whether the account named holder may have created one of its user names itself, password
-// included. Names from below feature level 10 do not record their creator, so it also returns true if that account is
-// unprivileged and may add identities to itself.
+// included. User names created below feature level 10 do not record their creator, so it also returns true if that
+// account is unprivileged and may add identities to itself.
 func mayBeSelfChosen(v kv.View, name, holder string) (bool, error) {
 	if i, found, err := findIdentity(v, IdentityUserpass, name); err != nil || found && i.selfChosen {
 		return err == nil, err

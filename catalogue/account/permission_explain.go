@@ -14,7 +14,8 @@ type Decision struct {
 	Permission, Source string
 }
 
-// FindAction returns the action with a name, as settings spell it, and the kinds of object that it applies to.
+// FindAction looks up an action that needs a permission, by the name that the permission settings use for it. It
+// also returns the kinds of object that it applies to.
 func FindAction(name string) (Action, About, error) {
 	action := actions[name]
 	if action == nil {

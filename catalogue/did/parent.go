@@ -116,8 +116,9 @@ type Ancestors struct {
 	several     map[kv.Ref]bool
 }
 
-// LookAhead finds out with one scan which of the files are in several datasets, and caches the result for LivesAlone.
-// The files must be in ascending order, and must not be attached to further datasets before the next call.
+// LookAhead finds out with one scan which of the files are in several datasets, and caches the result, so that
+// LivesAlone can tell without a further read that a file has no second parent. The files must be in ascending
+// order, and must not be attached to further datasets before the next call.
 func (l *Ancestors) LookAhead(files []ChildRef) error {
 	l.first, l.last, l.several = kv.Ref{}, kv.Ref{}, nil
 	if len(files) == 0 {

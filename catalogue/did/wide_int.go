@@ -25,16 +25,16 @@ func (w *WideInt) Subtract(n int64) {
 	w.high -= n>>63 + int64(borrow)
 }
 
-// IsZero reports whether the sum is 0.
+// IsZero reports whether w is 0.
 func (w WideInt) IsZero() bool { return w == WideInt{} }
 
-// Fits reports whether the sum fits into a signed number of 64 bits.
+// Fits reports whether w fits into an int64.
 func (w WideInt) Fits() bool { return w.high == w.Low()>>63 }
 
 // Low returns the low 64 bits of w. They equal its value if that fits into an int64.
 func (w WideInt) Low() int64 { return int64(w.rest) }
 
-// clampToInt64 returns the 64-bit number that is nearest to the sum.
+// clampToInt64 returns w as an int64, or the largest or smallest int64 if w is out of range.
 func (w WideInt) clampToInt64() int64 {
 	switch {
 	case w.Fits():

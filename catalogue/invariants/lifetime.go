@@ -9,7 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// checkHidden checks that a hidden DID is a collection that is being removed or restored and is in no
+// checkHidden checks that a DID with the flag Hidden is a collection that is being removed or restored and is in no
 // other collection.
 func (c *invariants) checkHidden(ref kv.Ref, d *did.DID) {
 	if !d.Hidden {
@@ -34,7 +34,8 @@ func (c *invariants) checkLifetime(key []byte, ref kv.Ref, d *did.DID, meta []di
 	}
 }
 
-// checkExpiryIndex checks that the index of expiry times refers to a DID that expires at that time.
+// checkExpiryIndex checks an entry in the index of DIDs by expiry time: the DID must expire at the time in the
+// entry's key.
 func (c *invariants) checkExpiryIndex(key, value []byte) {
 	at, ref := parseTimeKey(key)
 	d := mustGet(did.MustLoad(c.v, ref))
@@ -60,7 +61,8 @@ func (c *invariants) checkEndedRecord(key, value []byte) {
 	c.requireValue(did.EndedAtKey(e.At, ref), nil, "the index of expired collections")
 }
 
-// checkEndedAt checks that the index of expired collections refers to one that was removed at that time.
+// checkEndedAt checks an entry in the index of expired collections by removal time: the collection must have been
+// removed at the time in the entry's key.
 func (c *invariants) checkEndedAt(key, value []byte) {
 	at, ref := parseTimeKey(key)
 	e, found := mustGet2(did.LoadEnded(c.v, ref))
@@ -84,7 +86,8 @@ func (c *invariants) checkFileStep(key, value []byte) {
 	require(d.Type == command.TypeFile, "a %s cannot be removed in steps like a file", d.Type)
 }
 
-// checkEndedChild checks the record that saves a former child of an expired collection for a restore.
+// checkEndedChild checks a record that remembers a DID that an expired collection contained. The record is kept so
+// that restoring the collection can attach that DID again.
 func (c *invariants) checkEndedChild(key, value []byte) {
 	ended, a := c.checkKeptAttachment(key, value)
 	require(a.Child != command.TypeFile || ended != command.TypeContainer, "a file in a container")

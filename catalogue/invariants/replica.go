@@ -73,7 +73,8 @@ func (c *invariants) checkExpiry(key, _ []byte) {
 	require(ends, "no declaration about %q at RSE %d ends at that time", e.Ref.Name, e.Rse)
 }
 
-// checkUpload checks an entry in the table of pending uploads. Its replica need not exist any more.
+// checkUpload checks that an entry in the index of unfinished uploads refers to an existing RSE and account. The
+// replica that was being uploaded need not exist any more.
 func (c *invariants) checkUpload(key, value []byte) {
 	e := mustGet(catalogue.ParseExpiryKey(append([]byte{kv.TableUpload}, key...)))
 	mustGet(rse.ByID(c.v, e.Rse))

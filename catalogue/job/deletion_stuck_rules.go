@@ -26,7 +26,7 @@ type unmetRules struct {
 	above  did.Ancestors
 	rights custody.Rights
 	known  map[kv.Ref][]*rule.Rule // cache of the stuck rules on each DID
-	// looked is the number of collections and rules read so far.
+	// looked is the number of collections and rules that the search for stuck rules has read so far.
 	looked int
 }
 

@@ -6,9 +6,9 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// scanCursor is the position up to which commands have scanned the replicas or copies of an RSE. The next
-// command resumes after it, so that it does not rescan entries that must wait. The cursor resets to the
-// start after cursorLifetime without use.
+// scanCursor is the position up to which commands have scanned an RSE's deletable replicas or queued transfers,
+// looking for jobs to give to movers. The next command resumes after it, so that it does not rescan entries that
+// cannot become jobs yet. The cursor resets to the start after cursorLifetime without use.
 type scanCursor struct {
 	key   []byte
 	after []byte // the position after which to resume, or nil to start at the beginning

@@ -35,8 +35,9 @@ type RecordReader struct {
 	format error
 }
 
-// NewRecordReader reads the format number, which must be between 1 and newest. It is small enough to be
-// inlined, which keeps the reader on the caller's stack.
+// NewRecordReader returns a reader for the stored record b. It consumes the first byte, the version of the record's
+// encoding, which must be between 1 and newest. The function is small enough to be inlined, which keeps the reader
+// on the caller's stack.
 func NewRecordReader(b []byte, newest byte) *RecordReader {
 	r := &RecordReader{FieldReader: command.FieldReader{Rest: b}}
 	r.readFormat(newest)

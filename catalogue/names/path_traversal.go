@@ -20,9 +20,9 @@ func CheckPathTraversal(_, value string) error {
 	return nil
 }
 
-// CheckSegments returns CodeInvalidPath for a text with the segment "." or "..", which could escape its
-// directory on the storage. It checks since feature level 8, unless SettingPathTraversal allows such segments. what
-// is the field's name in the error message.
+// CheckSegments returns CodeInvalidPath for a text with the segment "." or "..", which could escape its directory
+// on the storage. It checks nothing below feature level 8, or if the cluster setting allow-path-traversal allows
+// such segments. what is the field's name in the error message.
 func (s *Schema) CheckSegments(what, text string) error {
 	if !s.strictPaths || !leavesDirectory(text) {
 		return nil

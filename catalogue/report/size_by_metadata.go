@@ -18,9 +18,11 @@ const (
 	maxValue = 255
 )
 
-// Group holds the totals of the datasets that have the same value for a key.
+// Group holds the totals of the datasets that have the same value for the key by which a size report is grouped: a
+// metadata key, the scope or the account.
 type Group struct {
-	// Value is nil for the datasets that lack the key.
+	// Value is the metadata value, scope or account that the group's datasets share. It is nil for the group of
+	// datasets that lack the metadata key.
 	Value        *string
 	Datasets     uint64
 	Files, Bytes uint64
@@ -70,7 +72,8 @@ func (g *Group) sortText() string {
 	return *g.Value
 }
 
-// valueReader reads the value that each dataset has for a key.
+// valueReader reads the value by which a size report groups each dataset: its scope, its account, or the value of
+// one metadata key.
 type valueReader struct {
 	v     kv.View
 	key   string

@@ -52,9 +52,9 @@ func (s *settler) splitOntoDataset(u *Unsettled, d *did.DID) (*did.DID, error) {
 	return did.MustLoad(s.tx, u.DID)
 }
 
-// postponeSplit schedules a retry for a container rule after the creation of a dataset's own rule was refused. The
-// container rule must stay, because no other rule protects the dataset yet. If a client's command is creating the rule,
-// it returns the refusal instead.
+// postponeSplit schedules a retry for a container rule that is being split into one rule per dataset, after the
+// creation of one dataset's rule was refused. The container rule must stay, because no other rule protects the
+// dataset yet. If a client's command is creating the rule, it returns the refusal instead.
 func (s *settler) postponeSplit(r *Rule, refusal error) error {
 	if command.CodeOf(refusal) == command.CodeInternal || s.strict && s.isNew(r) {
 		return refusal

@@ -58,7 +58,9 @@ func (b *ruleBook) deleteRule(r *Rule) error {
 		}
 		if parent != nil && parent.Child == r.Number {
 			parent.Child, parent.Expires = 0, 0
-			if !parent.Ending || !b.level11 { // EndedWithDID needs the time at which the parent ended
+			// Since feature level 11, a parent rule that is being removed keeps Updated as the time at which it
+			// ended. That time identifies the rules that ended together with a deleted collection.
+			if !parent.Ending || !b.level11 {
 				parent.Updated = b.at.Time
 			}
 		}

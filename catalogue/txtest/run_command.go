@@ -36,5 +36,5 @@ func Done[C any](t *testing.T, tx *Tx, at kv.Stamp, run func(changes.Tx, kv.Stam
 // As returns the stamp (revision, time and issuer) for a test command that an account issues.
 func As(account string) kv.Stamp { return kv.Stamp{Revision: 7, Time: 1000, Issuer: account} }
 
-// UUID returns an id of an RSE that differs for every n.
+// UUID returns a 16-byte RSE id for tests. Each n gives a different id.
 func UUID(n byte) []byte { return append(make([]byte, 15), n) }

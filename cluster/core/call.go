@@ -71,15 +71,15 @@ const (
 	MethodPropose   = 4  // appends commands to the log
 	MethodPoll      = 5  // returns a member's progress and health
 	MethodCommit    = 6  // returns the leader's commit index
-	MethodStatus    = 7  // returns the leader's status
+	MethodStatus    = 7  // returns the cluster's status as the leader sees it
 	MethodConfirm   = 8  // returns a voter's Raft term, so that a leader can confirm that it still leads
 	MethodReadIndex = 9  // returns the commit index of a confirmed leader
-	MethodNotice    = 10 // announces that the caller stops or has started
+	MethodNotice    = 10 // tells a member that the calling node is shutting down or has started
 	MethodRecall    = 11 // returns the log position that the caller had acknowledged before it restarted
 	MethodChange    = 12 // changes the membership
 	MethodLearner   = 13 // tells a member whether it must stay a learner
 	MethodTraced    = 14 // appends commands to the Raft log, and carries their W3C trace contexts
-	MethodTime      = 15 // returns a node's clocks, even before it is a member
+	MethodTime      = 15 // returns a node's wall clock and its estimate of the correct time; works before it joins
 	MethodLocate    = 16 // exchanges the addresses of members
 )
 

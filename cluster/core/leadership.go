@@ -196,7 +196,7 @@ func (c *Core) LastHeard(v View) time.Time {
 type Confirmation struct {
 	Term  uint64
 	At    time.Time // taken just before this node asked the voters to confirm it as the leader
-	Index uint64    // the commit index at the time At
+	Index uint64    // Raft's commit index just before this node asked the voters to confirm it
 }
 
 // LacksLeader waits for d, and returns true if no leader was known during that time. It returns false as soon

@@ -58,8 +58,8 @@ func (j *Joiner) keepLaterMembership(responses []RecallAnswer) {
 	}
 }
 
-// isVouchedFor reports whether a peer is in the membership that was received from a member whose log is still
-// ahead of this node's.
+// isVouchedFor reports whether another member has listed a peer as a member of the cluster. That list counts only
+// while the sender's Raft log, as of sending, is ahead of this node's.
 func (j *Joiner) isVouchedFor(p transport.Peer) bool {
 	later := j.later.Load()
 	return later != nil && isAmong(p, later.Servers) && j.logEnd().isBefore(later.Last)

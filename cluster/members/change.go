@@ -63,7 +63,7 @@ func (m *Members) ChangeMember(ctx context.Context, c Change) error {
 	}
 }
 
-// callChange passes a change on to the leader.
+// callChange forwards a request to change the cluster membership to the leader.
 func (m *Members) callChange(ctx context.Context, v core.View, c Change) *command.Error {
 	body, err := json.Marshal(c)
 	if err != nil {
@@ -88,7 +88,8 @@ func (m *Members) callChange(ctx context.Context, v core.View, c Change) *comman
 	return nil
 }
 
-// HandleChange makes a change for another node, if this one leads.
+// HandleChange serves a request to change the cluster membership that another node has forwarded. It makes the
+// change only if this node is the leader.
 func (m *Members) HandleChange(ctx context.Context, body []byte) (command.Code, []byte) {
 	var c Change
 	if err := json.Unmarshal(body, &c); err != nil {

@@ -8,10 +8,10 @@ import (
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
-// CheckParts returns halt.ErrFolderIncomplete if the log and the state in the data folder do not belong to this
-// identity. cluster is the cluster id in the state, and has says whether the state has one. A node that lost a
-// part of its folder must come back under a new server id, not under one that has voted and acknowledged
-// entries.
+// CheckParts returns halt.ErrFolderIncomplete if the Raft log and the state machine's store in the data folder do
+// not belong to this node identity. cluster is the cluster id in the store, and has says whether the store has one.
+// A node that lost a part of its folder must come back under a new server id, not under one that has voted and
+// acknowledged entries.
 func (i Identity) CheckParts(log *raftlog.Store, cluster transport.ClusterID, has bool) error {
 	if err := log.CheckNumbers(); err != nil {
 		return err

@@ -25,8 +25,8 @@ func (r *Reach) ReadClock(id string, showed int64, own time.Time) {
 	p.clock, p.ahead = true, time.UnixMicro(showed).Sub(own)
 }
 
-// wrongClocks returns a message for each member, including this node, whose clock disagrees with a majority
-// of the responding members. If no majority agrees, that is all responding members.
+// wrongClocks returns a message for each member, including this node, whose clock disagrees with a majority of the
+// responding members. If no majority agrees on the time, every responding member gets a message.
 func (r *Reach) wrongClocks(own string, members []string) map[string]string {
 	r.mu.Lock()
 	ahead := map[string]time.Duration{}

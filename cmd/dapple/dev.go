@@ -117,7 +117,7 @@ func (d *devCmd) superviseNodes(ctx context.Context, s *cli.Streams, nodes []*no
 	group.Go(func() error {
 		for i := range nodes {
 			if !d.waitLogin(ctx, d.nodeURL(i)) {
-				return nil // interrupted
+				return nil // ctx ended before the node was ready, for example by Ctrl-C
 			}
 		}
 		var example *demo

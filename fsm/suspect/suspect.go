@@ -45,8 +45,8 @@ type Watch struct {
 	timer *time.Timer
 
 	mu      sync.Mutex
-	died    Entry // the entry at which an earlier run died; zero once it is applied
-	now     Entry // the entry being applied; zero between batches
+	died    Entry // the log entry being applied when the process last died; zero once it is applied
+	now     Entry // the Raft log entry being applied; zero between batches of entries
 	late    bool  // the current batch has been applying for longer than markDelay, so its entries go to the marker file
 	written bool  // this process has written the marker file, which names the entry being applied
 }
@@ -64,7 +64,8 @@ func New(fs vfs.FS, dir string) (*Watch, error) {
 	return w, nil
 }
 
-// Read returns the entry at which the last run died, or a zero Entry.
+// Read returns the Raft log entry that the node was applying when its process last died, as recorded in the marker
+// file in dir. It returns a zero Entry if none is recorded.
 func Read(fs vfs.FS, dir string) (e Entry, err error) {
 	text, err := disk.ReadFile(fs, fs.PathJoin(dir, FileName), 100)
 	if errors.Is(err, os.ErrNotExist) {
@@ -80,8 +81,9 @@ func Read(fs vfs.FS, dir string) (e Entry, err error) {
 // recorded in the marker file.
 func (w *Watch) Begin() { w.timer.Reset(markDelay) }
 
-// Next is called before each entry of the batch. It returns the number of runs that have died at the
-// entry. The caller must not apply the entry if that number is at least Proof.
+// Next must be called before each Raft log entry is applied. It returns how often this node's process has died
+// while applying that entry. The caller must not apply the entry if that number is at least Proof, because the
+// entry is then taken to be the cause.
 func (w *Watch) Next(index, term uint64) (deaths int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

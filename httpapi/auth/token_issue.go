@@ -20,7 +20,8 @@ import (
 // tokenIssuer is the value of the issuer claim (iss) in the JWTs that the cluster signs.
 const tokenIssuer = "dapple"
 
-// claims holds the content of a token, which is a JWT signed by Ed25519 with a key of the cluster, named by kid.
+// claims holds the content of a token, which is a JWT signed by Ed25519 with one of the cluster's keys. The JWT's
+// header field "kid" names that key.
 type claims struct {
 	jwt.RegisteredClaims        // iss, sub (the account), aud (the cluster's id), iat, exp, jti
 	Identity             string `json:"identity"`
@@ -108,7 +109,8 @@ func errNoSigningKey() error {
 	return command.Errorf(command.CodeNotReady, "the cluster has no signing key yet")
 }
 
-// tokenCacheSize bounds the tokens whose signature is remembered; each takes about a kilobyte.
+// tokenCacheSize is the maximum number of tokens that are cached after their signature was verified. Each takes
+// about a kilobyte.
 const tokenCacheSize = 8192
 
 // clusterID returns the id of this node's cluster in the form that tokens contain.

@@ -13,8 +13,9 @@ import (
 // again with encoding/json.
 var errNeedsSlowPath = errors.New("no plain item")
 
-// fastItemScanner is the fast path for lists that DecodeItems can also read. It accepts only input that both
-// parse alike, and produces no error messages. If it fails, the caller parses the list again with DecodeItems.
+// fastItemScanner quickly parses a JSON list of DIDs in a request body. It accepts only input that the slower,
+// general parser (DecodeItems) would read in the same way, and produces no error messages. If it fails, the caller
+// parses the list again with DecodeItems.
 type fastItemScanner struct {
 	itemScanner
 	// seen are the fields of the current item that were read. A duplicate key is left to the slow path.

@@ -119,7 +119,8 @@ func scopeOfPath(name string) string {
 	return scope
 }
 
-// addParents adds the collections above a file, the nearest first.
+// addParents adds the directories of a file's path to the command, as collections to create: the innermost as a
+// dataset, and then those above it as containers.
 func (r *pathReader) addParents(name string) error {
 	for kind := command.TypeDataset; ; kind = command.TypeContainer {
 		name = name[:strings.LastIndexByte(name, '/')]

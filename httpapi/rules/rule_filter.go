@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
 
-// ruleFilter decides whether a rule is in a list.
+// ruleFilter reports whether a replication rule matches one query parameter of a request that lists rules.
 type ruleFilter func(r *rule.Listed) bool
 
 // readFilters turns query parameters into filters on rules. The result where holds the conditions that rule.Select

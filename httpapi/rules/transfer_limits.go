@@ -20,10 +20,12 @@ func transferLimitRoutes() []edge.Route {
 	}
 }
 
-// directions are the names of the directions in Rucio's responses. Its requests use their first letters.
+// directions has the names for whether a transfer limit applies to copies from an RSE or to it. Rucio's responses
+// use these names, and its requests use their first letters.
 var directions = map[transfer.Direction]string{transfer.FromRSE: "SOURCE", transfer.ToRSE: "DESTINATION"}
 
-// readDirection returns the direction that a body names by its letter or its name.
+// readDirection reads from a request body whether a transfer limit applies to copies from an RSE (SOURCE or S) or
+// to it (DESTINATION or D, the default).
 func readDirection(body *rucio.Fields) uint32 {
 	text := body.OptionalString("direction")
 	if text == "" {
@@ -38,7 +40,8 @@ func readDirection(body *rucio.Fields) uint32 {
 	return 0
 }
 
-// readActivity returns the activity that a body names, "" for all.
+// readActivity reads from a request body the activity (a label that classifies transfers) to which a transfer limit
+// applies. It returns "" for a limit on all activities.
 func readActivity(body *rucio.Fields) string {
 	activity := body.OptionalString("activity")
 	if activity == transfer.AllActivities {

@@ -80,7 +80,8 @@ const (
 
 // dispatchRequest prepares a request and calls its route's handler, or responds with the error.
 func (s *Server) dispatchRequest(req *edge.Request) {
-	// For a path that it does not know, gin has set 404.
+	// Reset the status: the gin router presets 404 for a path that it cannot match, but this package's own router
+	// may still find a route.
 	req.Status(http.StatusOK)
 	s.setSecurityHeaders(req.Writer.Header())
 	err := s.prepareRequest(req)
@@ -171,7 +172,8 @@ func (s *Server) admitRequest(req *edge.Request) (err error) {
 	return err
 }
 
-// awaitSession waits until this node has applied the index in the client's session cookie.
+// awaitSession waits until this node has applied the Raft log index in the client's session cookie, so that the
+// client sees its own earlier writes.
 func (s *Server) awaitSession(req *edge.Request) error {
 	if index := req.SessionIndex(); index > 0 {
 		return req.WaitApplied(index)

@@ -42,8 +42,8 @@ type Server struct {
 	spans requestSpans
 }
 
-// New makes a server without routes; Mount adds them. It fails if a required part is missing, a
-// file cannot be used, or the registry already has the metrics of a server.
+// New makes a server without routes; Mount adds them. It fails if a required field of cfg is missing, a file that
+// cfg names cannot be used, or the Prometheus registry already has the metrics of a server.
 func New(cfg edge.Config) (*Server, error) {
 	node, err := edge.NewNode(cfg)
 	if err != nil {
@@ -105,7 +105,7 @@ func httpVersions(http2 bool) *http.Protocols {
 
 // newEngine makes the gin engine without routes. Paths that gin cannot match go to this package's own router.
 func (s *Server) newEngine() *gin.Engine {
-	// The mode is global to the process. Release mode keeps gin from printing.
+	// Release mode keeps the gin router from printing debug messages. The mode is global to the process.
 	gin.SetMode(gin.ReleaseMode)
 	engine := gin.New()
 	engine.RedirectTrailingSlash = false

@@ -20,8 +20,9 @@ type samples struct {
 	at     time.Time
 }
 
-// shortestSample returns the shortest of the samples, or 0 if there are none. Stalls only add time, and an
-// overestimated distance would delay the detection of a dead member.
+// shortestSample returns the shortest of the recent round-trip times to a peer, or 0 if there are none. The minimum
+// is the best estimate because stalls only add time, and an overestimate would lengthen timeouts and so delay the
+// detection of a dead member.
 func (s *samples) shortestSample() time.Duration {
 	if s == nil {
 		return 0

@@ -1,4 +1,5 @@
-// Package rewind corrects the records of a catalogue whose log time is set back.
+// Package rewind corrects the records of a catalogue whose log time (the cluster's clock, which timestamps Raft log
+// entries) is set back after it has run ahead.
 //
 // It moves two kinds of times back: those that say when something happened, and those before which the cluster
 // does not retry its own work. It leaves every time at which something is deleted, such as the end of a lifetime

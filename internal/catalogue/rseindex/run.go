@@ -14,8 +14,8 @@ const (
 	runBytes = 512
 )
 
-// run is a record of kv.TableRSERun, which packs adjacent index entries. end is its key without the table byte.
-// The zero value has no entries.
+// run is a stored record (in kv.TableRSERun) that packs several adjacent entries of the index of files by RSE. end
+// is its key without the table byte. The zero value has no entries.
 type run struct {
 	end    string
 	record []byte

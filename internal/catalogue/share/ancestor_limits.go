@@ -45,19 +45,20 @@ type Census struct {
 	round         int
 	read, steps   int
 	foreign       int                     // number of other accounts' rules and collections read so far; bounded by maxForeign
-	below         map[command.DIDType]int // how many more children of datasets, and of containers, may be checked
+	below         map[command.DIDType]int // by parent type: how many more child DIDs may be checked against the account's limits
 }
 
 // RuleCounter returns how many rules an account has directly on a DID, and how many rules of other accounts it has
 // read. It stops after mostOthers rules of other accounts.
 type RuleCounter func(ref kv.Ref, account uint32, mostOthers int) (own, others int, err error)
 
-// node is a DID with its parents.
+// node is a DID, with links to its parent collections, in the in-memory graph that a Census walks to count an
+// account's rules and collections above DIDs.
 type node struct {
 	ref     kv.Ref
 	loaded  bool
 	visited bool            // the walk down the DID graph (checkDescendants) has visited this DID
-	kind    command.DIDType // 0 if the DID is gone
+	kind    command.DIDType // file, dataset or container; 0 if the DID no longer exists
 	own     bool
 	rules   int
 	parents []*node

@@ -12,7 +12,8 @@ import (
 
 const maxPort = 65535
 
-// defaultImpl is the class with which Rucio's clients use a protocol.
+// defaultImpl is the default for a storage protocol's "impl" field: the Python class with which Rucio's clients
+// access the storage.
 const defaultImpl = "rucio.rse.protocols.gfal.Default"
 
 // ParseAddress parses SCHEME://HOST:PORT/PREFIX into a protocol that allows reads, writes and

@@ -71,7 +71,7 @@ type Hasher struct {
 	md5     hash.Hash  // nil if no MD5 is wanted
 }
 
-// NewHasher returns a Hasher of both checksums.
+// NewHasher returns a Hasher that computes both Adler-32 and MD5.
 func NewHasher() *Hasher { return &Hasher{adler32: adler.New(), md5: md5.New()} }
 
 // NewHasherFor returns a Hasher of only the checksums that want has.
@@ -98,7 +98,7 @@ func (h *Hasher) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Sums returns the sums of the content so far.
+// Sums returns the size and the checksums of the bytes written to h so far.
 func (h *Hasher) Sums() Sums {
 	sums := Sums{Bytes: h.bytes}
 	if h.adler32 != nil {
@@ -115,7 +115,7 @@ type readBuffer [128 << 10]byte
 
 var readBuffers = sync.Pool{New: func() any { return new(readBuffer) }}
 
-// Read returns the size and both checksums of up to limit bytes.
+// Read reads up to limit bytes from r, and returns their size, Adler-32 and MD5.
 func Read(r io.Reader, limit uint64) (Sums, error) {
 	buffer, h := readBuffers.Get().(*readBuffer), NewHasher()
 	defer readBuffers.Put(buffer)

@@ -36,12 +36,12 @@ var (
 type Config struct {
 	// Out receives the lines, from one goroutine at a time.
 	Out io.Writer
-	// Bytes bounds the queued lines. A single larger write is accepted.
+	// Bytes is the maximum total size of the queued log lines. A single write that is larger is still accepted.
 	Bytes int
 	// Dropped is called for lines that overflow or fail to be written. It must not block.
 	Dropped func(lines int, cause error)
-	// Resumed is called when Out works again, with the number of lines dropped since the last
-	// call. It runs in the queue's goroutine, so it may write to Out.
+	// Resumed is called when writes to the log's destination (Out) succeed again, with the number of lines dropped
+	// since the last call. It runs in the queue's goroutine, so it may write to Out.
 	Resumed func(dropped int)
 }
 
@@ -57,7 +57,7 @@ type Queue struct {
 	dropped    uint64
 	unreported int
 
-	// Only the queue's goroutine uses these.
+	// Only the goroutine that writes the queued lines uses the following fields, so they need no lock.
 	failing  bool // the last write failed
 	reported time.Time
 }
@@ -67,7 +67,7 @@ type entry struct {
 	text        []byte
 	run         func() error
 	size, lines int
-	done        chan error // nil if no caller waits
+	done        chan error // receives the result of writing or running the entry; nil if no caller waits for it
 }
 
 // New returns an empty queue.

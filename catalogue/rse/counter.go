@@ -92,7 +92,7 @@ type NumberedCounters struct {
 	*Counters
 }
 
-// AllCounters returns the file and byte counters of every RSE that has ever held a file, including deleted RSEs, in
+// AllCounters returns the file and byte counters of every existing RSE that has ever held a file, in
 // the order of their numeric ids.
 func AllCounters(v kv.View) iter.Seq2[NumberedCounters, error] {
 	low := []byte{kv.TableRSECounter}

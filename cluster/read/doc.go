@@ -1,6 +1,6 @@
 // Package read finds the log index that a read must wait for, so that it misses no write that any client has
 // seen.
 //
-// Start with linearizable_read.go. The leader has its leadership confirmed by the voters
+// Start with linearizable_read_index.go. The leader has its leadership confirmed by the voters
 // (confirm_leadership.go); the others ask the leader. Callers share the calls (rounds.go).
 package read

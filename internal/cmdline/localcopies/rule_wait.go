@@ -1,7 +1,7 @@
 // Package localcopies waits for rules. It makes their copies in the local folders that the user has named, and says
 // what is missing if the other copies do not come.
 //
-// Start with wait.go. make_copies.go runs a mover for the local folders, advice.go explains why other copies wait,
+// Start with rule_wait.go. make_copies.go runs a mover for the local folders, advice.go explains why other copies wait,
 // and check_copies.go checks the result. restore.go waits for files that come back from the trash.
 package localcopies
 

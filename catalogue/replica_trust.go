@@ -11,8 +11,10 @@ import (
 )
 
 // Verify records that a mover has read or written a whole replica and found it intact. It is used from feature
-// level 10 on. The replica's version (the revision of its last change) advances only if the replica was not
-// available, or if an untrusted account had registered it and it was still unconfirmed.
+// level 10 on.
+//
+// The replica's version (the revision of its last change) usually stays the same. It advances in two cases: the
+// replica was not available, or it was an untrusted account's registration that had not been confirmed yet.
 func (e *ReplicaEdits) Verify(r EditedReplica, reading *custody.Reading) {
 	if r.Replica.State != command.StateAvailable || r.Replica.Claimant != 0 {
 		e.SetState(r, command.StateAvailable)
@@ -22,16 +24,18 @@ func (e *ReplicaEdits) Verify(r EditedReplica, reading *custody.Reading) {
 	e.markForWrite(r)
 }
 
-// noteVouched emits a ReplicaVouched event if an untrusted account's replica of a locked file has just been confirmed,
-// so that rules can now copy from it.
+// noteVouched tells a file's rules that they have a new replica to copy from. A replica that an untrusted account
+// has registered is not a source until it is confirmed. If that has just happened and rules lock the file, it emits
+// a ReplicaVouched event.
 func noteVouched(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID, before, after *did.Replica) {
 	if before.Claimant != 0 && after.IsSource() && d.IsLocked() {
 		tx.Note(at, changes.Change{Kind: changes.ReplicaVouched, Ref: ref})
 	}
 }
 
-// planTrustedReplica plans the registration of a known file by a trusted account or the file's owner. If an untrusted account has
-// registered a replica at the RSE, the new replica replaces it, unless it was declared bad or a mover is deleting it.
+// planTrustedReplica keeps an untrusted account from blocking a real upload by registering the replica first. It
+// plans the registration of a known file by a trusted account or the file's owner. The new replica replaces the
+// untrusted one at that RSE, unless that was declared bad or a mover is deleting it.
 func (c *planCheck) planTrustedReplica(p *plannedFile, f *command.NewFile) error {
 	i, there := p.d.Replica(c.plan.rse.ID)
 	if !there {
@@ -72,10 +76,11 @@ func (c *planCheck) fillChecksums(p *plannedFile, f *command.NewFile) error {
 	return nil
 }
 
-// writeKept updates an existing replica that has been registered again. If p.adopts is set, it marks the replica as
-// confirmed by a trusted account. If p.lends is set, it marks the replica as Borrowed, so that deleting the rules
-// of the account that first registered it no longer makes it deletable. It also stores any checksums that the new
-// registration has added to the file.
+// writeKept stores the effects of registering a replica that already exists. There are up to three:
+//   - p.adopts: the replica is now confirmed by a trusted account.
+//   - p.lends: it becomes Borrowed. Deleting the rules of the account that first registered it then no longer
+//     makes it deletable.
+//   - p.filled: the file gains checksums that it lacked.
 func (p *plannedFile) writeKept(tx changes.Tx, element uint32) {
 	i, _ := p.d.Replica(element)
 	r := &p.d.Replicas[i]
@@ -90,9 +95,9 @@ func (p *plannedFile) writeKept(tx changes.Tx, element uint32) {
 	}
 }
 
-// replaceClaim removes an untrusted account's replica from the counters and the path index, and moves its locks
-// to the new replica r. The rules that hold these locks did not create r, so r is marked Borrowed: deleting the
-// rules will not make r deletable.
+// replaceClaim lets a trusted replica r take the place of one that an untrusted account registered (p.claim). It
+// removes the old replica from the counters and the path index, and moves its locks to r. The rules that hold these
+// locks did not create r, so deleting them must not make r deletable. To that end, r is marked Borrowed.
 func (p *plannedFile) replaceClaim(tx changes.Tx, at kv.Stamp, r *did.Replica, counters *rse.CounterChanges) error {
 	if r.Locks = p.claim.Locks; len(r.Locks) > 0 {
 		r.Borrowed, r.Returns, r.Tombstone = true, r.Tombstone, 0

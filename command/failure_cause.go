@@ -2,7 +2,8 @@ package command
 
 import "slices"
 
-// FailureCause groups the failures of movers, so that they can be counted.
+// FailureCause is the kind of problem that made a mover (a process that copies and deletes files) fail at a job.
+// Unlike error messages, these few values can be counted in metrics.
 type FailureCause uint32
 
 // The causes of failures.
@@ -28,7 +29,7 @@ var failureCauses = [FailureCauses]string{"other", "no_source", "refused", "dama
 // String returns the name by which the REST API identifies the cause.
 func (c FailureCause) String() string { return failureCauses[c.Known()] }
 
-// Known returns the cause, or CauseOther for one that only later versions know.
+// Known returns c, or CauseOther if this version of Dapple does not define c. A later version may add causes.
 func (c FailureCause) Known() FailureCause {
 	if c >= FailureCauses {
 		return CauseOther

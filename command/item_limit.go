@@ -3,22 +3,27 @@ package command
 import "google.golang.org/protobuf/proto"
 
 const (
-	// ruleItems is the number of items that one DID with a new rule counts as in the limit on items per request. It
-	// is more than 1 because a rule may lock many files.
+	// These weights let one limit on items per request cover work of different cost. A plain file is one item.
+	//
+	// ruleItems is the weight of one DID that gets a new rule. It is more than 1 because a rule may lock many
+	// files.
 	ruleItems = 10
 	// keysPerItem is the number of metadata keys that count as one item in the limit on items per request.
 	keysPerItem = 32
 	// rseItems is the number of items that one imported RSE counts as in the limit on items per request. It is more
 	// than 1 because each RSE is validated separately.
 	rseItems = 4
-	// keysPerAttribute weights an imported RSE attribute in the limit on items per request: it counts as this many
-	// metadata keys, because each attribute adds an event to the change feed.
+	// keysPerAttribute is the weight of one imported RSE attribute, in metadata keys. An attribute costs more than
+	// a key because it adds an event to the change feed.
 	keysPerAttribute = 4
 )
 
-// Items returns the size of a bulk command for the limit on items per request: the largest weighted count
-// of any one kind of item, or 0 for other commands. Only the node that receives a request enforces that
-// limit. Apply accepts any command in the log, and has its own work limits.
+// Items measures a bulk command, so that a node can refuse a request that is too large. It counts each kind of
+// item, applies the kind's weight, and returns the largest result, not the sum. For example, 50 files and 8 new
+// rules (10 items each) give 80. It returns 0 for a command that is not a bulk command.
+//
+// Only the node that receives a request enforces the limit on items. Apply accepts any command in the log, and has
+// its own work limits.
 func Items(c proto.Message) int {
 	var n itemCounts
 	n.add(c)

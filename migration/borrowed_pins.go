@@ -6,9 +6,9 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// whyBorrowed is the text with which the migration report explains a pin: an extra rule that keeps Rucio from
-// deleting a replica. It applies to a borrowed replica, whose rules have no right to make it deletable. Dapple
-// keeps such a replica after its last rule ends, but Rucio would mark it for deletion.
+// whyBorrowed explains in the migration report why a borrowed replica got a pin (an extra rule that keeps Rucio
+// from deleting it). A replica is borrowed if its rules lock it but have no right to make it deletable. When its
+// last rule ends, Dapple keeps it, but Rucio would mark it for deletion.
 const whyBorrowed = "its rules only borrow it and expire, so a pin keeps it in Rucio"
 
 // noteBorrowed records a file's borrowed replicas: those that the migration's source, a Dapple server, keeps even

@@ -7,10 +7,14 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// requestPinsForChanged requests pins (rules that protect replicas from deletion) in Rucio, the migration's
-// target. It pins each replica that both catalogues have, that the source keeps without a rule, and that changed
-// later at the source than in Rucio. Such a replica may have been uploaded again or lost its tombstone (its mark
-// for deletion), while Rucio still has the tombstone.
+// requestPinsForChanged keeps Rucio, the migration's target, from deleting replicas that the source wants again.
+// For example, a file was uploaded again at the source, while Rucio still has its old tombstone (mark for
+// deletion). The remedy is a pin: an extra rule in Rucio that locks the replica.
+//
+// It requests a pin for each replica that meets all of these conditions:
+//   - Both catalogues have it.
+//   - The source keeps it without a rule.
+//   - It changed later at the source than in Rucio.
 func (r *fileCopier) requestPinsForChanged(ctx context.Context, files []client.DIDName, there, here *fileData) error {
 	kept := map[replicaID]bool{}
 	for _, file := range files {
@@ -39,9 +43,8 @@ func (r *fileCopier) requestPinsForChanged(ctx context.Context, files []client.D
 			r.guard.unruled.Add(1)
 		}
 	}
-	// Users do not write to Rucio while the source is in use. So if a replica changed later in Rucio than at the
-	// source, an earlier migration run made that change, and the replica needs no new pin (a rule that protects it
-	// from deletion).
+	// Skip the replicas that an earlier migration run has already handled. They are those that changed later in
+	// Rucio than at the source: users do not write to Rucio while the source is in use, so a run made that change.
 	newer, err := listTimes(ctx, r.target, changed, latest)
 	if err != nil {
 		return targetError(err)
@@ -54,8 +57,8 @@ func (r *fileCopier) requestPinsForChanged(ctx context.Context, files []client.D
 	return nil
 }
 
-// listTimes returns those of the replicas that have changed since a time. With the zero time, it returns all of
-// them with their update times, which only Dapple reports.
+// listTimes asks a server which of the replicas have changed after the time since, and returns those as keys. If
+// since is zero, it returns all of them with their update times, which only Dapple reports.
 func listTimes(ctx context.Context, api *client.Client, replicas map[replicaID]bool, since time.Time) (map[replicaID]time.Time, error) {
 	times, files := map[replicaID]time.Time{}, didSet{}
 	for at := range replicas {

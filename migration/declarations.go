@@ -90,8 +90,9 @@ func (r *declarationCopier) skipPastDeclarations(ctx context.Context) error {
 	return nil
 }
 
-// reasonsByDay maps a day to the reason that all bad-replica declarations of that day share, or to "" if their
-// reasons differ. The API reports reasons only per day.
+// reasonsByDay recovers the reason given when a replica was declared bad or suspicious. The API reports reasons
+// only per day, not per declaration. So it maps each day to the reason that all its declarations share, or to "" if
+// their reasons differ.
 type reasonsByDay map[time.Time]string
 
 func (d reasonsByDay) add(day time.Time, reason string) {
@@ -115,9 +116,8 @@ func declarationsOf(ctx context.Context, api *client.Client, of declarationKind)
 // migration's target.
 type declarationBatch struct {
 	scope, reason string
-	// repeats separates the declarations of a replica that was declared bad or suspicious several times more at the
-	// source than at the target: it is 0 for the first one to copy, 1 for the second, and so on. They need separate
-	// requests, because a request declares each replica only once.
+	// A replica can be declared suspicious several times, but one request declares it only once. repeats puts its
+	// declarations into separate requests. If the target lacks three of them, they get repeats 0, 1 and 2.
 	repeats int
 }
 
@@ -145,8 +145,9 @@ func (r *declarationCopier) compareDeclared(ctx context.Context, of declarationK
 	return nil
 }
 
-// missingDeclarations returns the names of the files whose replica was declared bad or suspicious more often at the
-// migration's source (there) than at its target (here). They are grouped by the request that declares them.
+// missingDeclarations finds the declarations of bad or suspicious replicas that the migration must copy from its
+// source (there) to its target (here). A replica declared suspicious three times there and once here needs two
+// more. It returns the names of the files, grouped by the request that will declare them.
 func (r *declarationCopier) missingDeclarations(there, here []client.Declaration, reasons reasonsByDay) map[declarationBatch][]string {
 	missing := map[declarationBatch][]string{}
 	known, seen := map[client.DIDName]int{}, map[client.DIDName]int{}

@@ -10,9 +10,9 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// When Rucio is the target of a migration, a pin is an extra rule that the migration adds there to prevent a
-// deletion. It locks one replica that the source catalogue uses and that may have a tombstone (a mark for deletion)
-// in Rucio, now or when its rules expire. Rucio's API does not show tombstones, and only a lock removes one.
+// A migration to Rucio must not let Rucio delete a replica that the source catalogue still uses. The replica may
+// have a tombstone (a mark for deletion) in Rucio, or get one when its rules expire. Rucio's API does not show
+// tombstones, and only a lock removes one. So the migration adds a pin: an extra rule that locks that one replica.
 const (
 	pinComment = "dapple migrate: keeps a stored file that may have had a tombstone"
 	whyPin     = "added in Rucio to keep a stored file that may have or get a tombstone there"
@@ -28,9 +28,9 @@ const (
 // rule would find an unavailable replica and request a transfer.
 type pinRequest struct{ was, then string }
 
-// pinKey returns the key of the rule that pins (protects) a replica in Rucio. The RSE expression has
-// parentheses, so that the key differs from that of an ordinary rule for the same RSE. A lost file may still
-// have such an ordinary rule, which locks no replica.
+// pinKey returns the key of a pin, the extra rule that keeps Rucio from deleting a replica. Its RSE expression is
+// "(SITE)" instead of "SITE", so that it does not collide with an ordinary rule for the same RSE. A lost file may
+// still have such an ordinary rule, which locks no replica.
 func (r *run) pinKey(at replicaID) ruleKey { return ruleKey{at.file, r.self, "(" + at.rse + ")", 1} }
 
 // requestPinsForFile requests a pin (a protective rule in Rucio) for each replica of a file that the source keeps.
@@ -42,9 +42,9 @@ func (r *fileCopier) requestPinsForFile(file client.DIDName, replicas map[string
 	}
 }
 
-// requestPinForNew requests a pin (a rule that keeps Rucio from deleting a replica) for a replica that the
-// migration adds at an RSE where Rucio marks every new replica for deletion. It does so only if the source
-// catalogue keeps the replica, with neither a rule nor a tombstone.
+// requestPinForNew protects a replica that the migration adds to Rucio. At some RSEs, Rucio marks every new replica
+// for deletion. If the source keeps such a replica with neither a rule nor a tombstone, it needs a pin: an extra
+// rule that keeps Rucio from deleting it.
 func (g *reaperGuard) requestPinForNew(at replicaID, want replica) {
 	if g != nil && g.temporary[at.rse] && useOf(want) == useKept && want.tombstone == "" {
 		g.pinRequests.add(at)
@@ -64,10 +64,10 @@ func (r *fileCopier) requestPinsIfRevived(file client.DIDName, from, to fields, 
 	}
 }
 
-// protectRewrittenFile handles a file that the migration's source has recreated with other content. It keeps the
-// target, Rucio, from deleting or overwriting the new stored files: it marks the replicas available there, so that
-// no rule copies the old content over them, and requests protective rules (pins) for them. It returns the replicas
-// that Rucio will then have.
+// protectRewrittenFile keeps the target, Rucio, from destroying a file that the source has recreated with other
+// content. A rule in Rucio could copy the old content over the new replicas, so it marks them available there.
+// Rucio could also delete them, so it requests protective rules (pins). It returns the replicas that Rucio will
+// then have.
 func (r *fileCopier) protectRewrittenFile(b *fileBatch, file client.DIDName, from fields, replicas, present map[string]replica) map[string]replica {
 	all := map[string]replica{}
 	maps.Copy(all, present)
@@ -93,9 +93,8 @@ func (r *fileCopier) protectRewrittenFile(b *fileBatch, file client.DIDName, fro
 // addRequestedPins adds each requested pin (a protective rule in Rucio), unless another rule locks the replica for
 // long enough. It runs after all other rule changes.
 func (g *reaperGuard) addRequestedPins(ctx context.Context) error {
-	// A migration that only compares the catalogues has already reported the rules and attachments to remove from
-	// the target, Rucio. It cannot know which of them a real migration would keep to protect stored files. So it
-	// assumes that all stay when it decides which replicas need a protective rule (a pin).
+	// A run that only compares assumes here that no rule or attachment is removed from Rucio. It has already
+	// reported those removals, and cannot know which of them a real run would hold back to protect stored files.
 	if !g.copies {
 		clear(g.ending)
 		clear(g.leaving)
@@ -147,9 +146,10 @@ func (g *reaperGuard) pinReplica(ctx context.Context, at replicaID, d pinRequest
 	return err
 }
 
-// keepsStuckLock reports whether a locked replica in Rucio stays locked when it becomes unavailable. It does not if
-// its rule may use another RSE: Rucio's rule repairer moves the lock there, and Rucio's reaper then deletes the
-// replica.
+// keepsStuckLock reports whether a locked replica in Rucio is still safe from deletion once it becomes unavailable.
+// Its lock is then stuck. If the rule allows another RSE, Rucio's rule repairer moves the lock there, and Rucio's
+// reaper deletes the unlocked replica. So it is safe only if it has a pin (the migration's protective rule), or if
+// each rule of the file names a single RSE.
 func (g *reaperGuard) keepsStuckLock(ctx context.Context, at replicaID) (bool, error) {
 	rules, err := client.Collect(g.target.RulesOfFile(ctx, at.file))
 	if err != nil {

@@ -51,9 +51,9 @@ type removalQueue struct {
 	most int
 	mu   sync.Mutex
 	n    int
-	// waiting holds the queued removals by rank, which is their order of execution. It becomes nil once their
-	// number exceeds Config.MaxDelete, because none will run. For a Rucio target it is kept, to count the stored
-	// files that Rucio's reaper would delete.
+	// waiting holds the queued removals by rank, which is their order of execution. If there are more than
+	// Config.MaxDelete, none will run, so waiting is set to nil. The exception is a Rucio target: there the list is
+	// still needed to count the stored files that Rucio's reaper would delete.
 	waiting map[removalRank][]removal
 }
 
@@ -63,10 +63,12 @@ func (r *run) queueRemoval(rank removalRank, one removal) {
 	r.addToRemovals(rank, one, true)
 }
 
-// queueWithRemovals queues an update of the migration's target that removes nothing itself, but may cause stored
-// files to be deleted. It runs together with the queued removals, and only if they run. It counts as one item
-// against the limit on removals (Config.MaxDelete). If the target is Rucio, the files that Rucio's deletion daemon
-// (the reaper) would delete are counted instead.
+// queueWithRemovals puts a risky update of the migration's target under the same safety limit as removals
+// (Config.MaxDelete). Such an update removes nothing itself, but may cause stored files to be deleted. It runs
+// together with the queued removals, and only if they run.
+//
+// It counts as one item against the limit. If the target is Rucio, the files that Rucio's deletion daemon (the
+// reaper) would delete are counted instead.
 func (r *run) queueWithRemovals(rank removalRank, one removal) {
 	r.addToRemovals(rank, one, r.guard == nil)
 }

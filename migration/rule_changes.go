@@ -36,8 +36,9 @@ func pairOf(want *rule, there, here ruleSet) rulePair {
 	return p
 }
 
-// cannotWait reports whether the source's rule waits for a child rule (its replacement after a move), but the
-// target's copy cannot be linked to that child, because the child is missing or already satisfied there.
+// cannotWait reports whether the link from a moved rule to its replacement cannot be copied to the migration's
+// target. A moved rule does not expire until its replacement, the child rule, is satisfied. The target cannot
+// create that link if the child is missing or already satisfied there.
 func (p rulePair) cannotWait() bool {
 	return p.want.ChildID != nil && (p.child == nil || p.child.State == ruleOK && stringOrEmpty(p.is.ChildID) != p.child.ID)
 }
@@ -51,9 +52,10 @@ type ruleChange struct {
 	needed bool
 }
 
-// compareRule reports how a rule at the target differs from the source's. If no update can correct that, it ends
-// the target's rule and returns true, and the caller recreates it. It never does so if the target is a Rucio
-// server, which refuses an identical rule until a daemon has removed the ended one.
+// compareRule reports how a rule at the target differs from the source's. Some properties, such as the grouping,
+// cannot be updated. If one of them differs, it ends the target's rule and returns true, and the caller recreates
+// the rule. It never does so at a Rucio target, which refuses an identical rule until a daemon has removed the
+// ended one.
 func (r *ruleCopier) compareRule(ctx context.Context, p rulePair) (again bool, err error) {
 	otherState, err := r.hasOtherState(ctx, p)
 	if err != nil {
@@ -118,9 +120,10 @@ func (r *ruleCopier) unchangeableDifferences(p rulePair) (names []string) {
 	return names
 }
 
-// waitsOnlyForRepairs reports whether a rule of the target is unsatisfied only because of files with a bad or
-// unavailable replica. That explains a difference in state: the source's rule stays satisfied until a daemon of the
-// source has processed that replica.
+// waitsOnlyForRepairs recognizes a harmless reason why a rule is satisfied at the source but not at the target.
+// When a replica becomes bad or unavailable, the source's rule stays satisfied until a daemon has processed it. The
+// target may already be replacing it. The result is true if all unsatisfied locks of the target's rule are on files
+// with such a replica.
 func (r *ruleCopier) waitsOnlyForRepairs(ctx context.Context, is *rule) (repairs bool, err error) {
 	if !r.anyDamaged.Load() {
 		return false, nil
@@ -191,9 +194,10 @@ func (r *rule) metaJSON() json.RawMessage {
 	return text
 }
 
-// expiryChanges returns the requests that change a rule's child rule, lifetime and "locked" flag. A rule whose
-// expiry time has passed is deleted unless it is locked or waits for a child rule, so the requests are ordered to
-// never leave it with a past expiry time and neither protection.
+// expiryChanges returns the requests that give the target's rule the child rule, lifetime and "locked" flag of the
+// source's. Their order keeps the rule from being deleted halfway. A rule past its expiry time survives only while
+// it is locked or waits for a child rule (its replacement after a move). So the child is linked first, and the
+// lifetime and the flag change together in one request.
 func (p rulePair) expiryChanges() (changes []ruleChange) {
 	end, isEnd := stringOrEmpty(p.want.ExpiresAt), stringOrEmpty(p.is.ExpiresAt)
 	child := func(id any) {
@@ -232,9 +236,8 @@ func (r *ruleCopier) updateRules(ctx context.Context, wanted []*rule, there, her
 	g.SetLimit(r.cfg.Clients)
 	for _, want := range wanted {
 		p := pairOf(want, there, here)
-		// Record the replicas that the rule locks at the source but not at the target, where Rucio might delete
-		// them. Skip a missing rule if the run only compares, because the rule itself is already reported as
-		// missing.
+		// Rucio might delete the replicas that this rule locks at the source but not at the target, so record them.
+		// A run that only compares skips this for a rule that the target lacks: it has already reported that rule.
 		if r.guard != nil && !r.origin.database && (p.is != nil || r.copies) {
 			g.Go(func() error { return r.guard.noteUnlocked(updating, p) })
 		}

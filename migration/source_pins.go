@@ -9,16 +9,18 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// whySource is the report's reason for a pin (a protective rule in Rucio) on a replica that a pending transfer needs.
-// Movers keep the last good copy of a file while a rule waits for another copy, but Rucio's reaper keeps it only
-// while a transfer is queued. So that copy needs a pin, unless its own rules last as long as every rule of the file.
+// whySource explains in the migration report why a replica that a pending transfer needs got a pin (a protective
+// rule in Rucio). For example, a file's only good copy is at A under a rule that expires tomorrow, and another rule
+// still waits for a copy at B. Dapple's movers keep A while that rule waits. Rucio's reaper keeps it only while a
+// transfer is queued. So A needs a pin, unless its own rules last as long as every rule of the file.
 const whySource = "another rule needs it as a source, and its own rules expire first, so a pin keeps it in Rucio"
 
 const whyLastGood = "the copy that stays without a rule is not good, so a pin keeps this one in Rucio when its rules expire"
 
-// checkSourceHasDetails checks, in a migration back to Rucio, whether the source cluster can report which replicas
-// it keeps. If it is too old for that, the last copies of files get no protective rule in Rucio, and
-// Reaping.Unprotected is set. It tries one file of the scope.
+// checkSourceHasDetails finds out whether a migration back to Rucio can protect the last copies of files from
+// deletion. For that, the source cluster must report which replicas it keeps, so it asks about one file of the
+// scope. If the cluster is too old to answer, it sets Reaping.Unprotected, and last copies get no protective rule
+// in Rucio.
 func (r *run) checkSourceHasDetails(ctx context.Context, scope string) error {
 	if !r.isMigratingBack() || r.guard.reaping.Unprotected {
 		return nil
@@ -34,8 +36,10 @@ func (r *run) checkSourceHasDetails(ctx context.Context, scope string) error {
 	return nil
 }
 
-// findUnmetRules records the files on which a stuck or suspended rule at the migration's source lacks a lock, for
-// example for lack of quota. Without a lock, the file's replicas do not show that a rule still needs a copy.
+// findUnmetRules records the files that still need another copy at the migration's source, so that Rucio does not
+// delete the replica to copy from. Usually a lock on the missing replica shows that need. But a stuck or suspended
+// rule may have created no lock, for example for lack of quota. So it compares each such rule's locks per file with
+// the number of copies that the rule asks for.
 func (r *run) findUnmetRules(ctx context.Context, scope string) error {
 	if !r.isMigratingBack() || r.guard.reaping.Unprotected {
 		return nil
@@ -89,15 +93,18 @@ func filesBelow(ctx context.Context, api *client.Client, did client.DIDName) (di
 type sourceReplicas struct {
 	rses []string
 	good bool
-	// until is the time up to which the cluster being migrated from keeps an unreliable replica of the file that no
-	// rule locks, or the zero time. Until then, its movers also keep a second replica from which to repair the
-	// unreliable one, even after all rules have ended.
+	// The cluster being migrated from may keep an unreliable replica of the file that no rule locks. While it does,
+	// its movers also keep a second replica to repair it from, even after all rules have ended. until is the time
+	// at which that ends, or zero if there is no such replica.
 	until time.Time
 }
 
-// noteSources records the replicas that may still be needed as the source of a transfer of the file: for a rule
-// that waits for a copy, or to repair an unreliable replica that the cluster being migrated from keeps. It skips a
-// file that has a good replica which is kept forever even without a rule.
+// noteSources records the locked replicas that a later transfer of the file may need to copy from, so that they can
+// be protected in Rucio. There are two such cases:
+//   - A rule still waits for a copy.
+//   - The cluster being migrated from keeps an unreliable replica, which may need repair.
+//
+// It skips a file with a good replica that is kept forever without a rule, because transfers can copy from that.
 func (g *reaperGuard) noteSources(file client.DIDName, replicas map[string]replica) {
 	var good, doubtful []string
 	locked, until := 0, time.Time{}

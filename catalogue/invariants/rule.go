@@ -89,8 +89,9 @@ func (c *invariants) checkRuleID(key, value []byte) {
 	require(string(key) == string(r.ID[:]), "rule %d has the id %x", number, r.ID)
 }
 
-// checkDIDRule checks that an entry in the index of rules by DID refers to a rule of that DID, and that the DID's
-// flags Ruled (it has rules) and Kept (a locked rule keeps it beyond its lifetime) agree with the rule.
+// checkDIDRule checks one entry of the index that finds a DID's replication rules. The entry must refer to a rule
+// on that DID. The DID must have the flag Ruled, which says that it has rules. If the rule is locked, the DID must
+// also have the flag Kept, which keeps it beyond its lifetime.
 func (c *invariants) checkDIDRule(key, value []byte) {
 	ref, rest := mustGet2(kv.ParseRef0(key))
 	number, _ := mustGet2(kv.ParseNumber(rest))
@@ -98,8 +99,8 @@ func (c *invariants) checkDIDRule(key, value []byte) {
 	require(r.DID == ref, "rule %d is about %d:%s", number, r.DID.Scope, r.DID.Name)
 	requireCanonical(value, nil)
 	if r.Ending {
-		// The rule is being deleted, so do not check it against its DID's record: the DID may be gone, or replaced
-		// by a new one with the same name.
+		// A rule that is being deleted can outlive its DID. The DID may be gone, or replaced by a new one with the
+		// same name, so the checks of its record below do not apply.
 		return
 	}
 	d, found := mustGet2(did.Load(c.v, ref))

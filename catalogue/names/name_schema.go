@@ -114,9 +114,11 @@ func escapeSchema() *Schema {
 	return s
 }
 
-// cmsSchema returns the only schema in which the syntax of a DID name depends on the DID's type. It follows the CMS
-// experiment, whose "dataset" is a container here, and whose "block" (a group of files in such a dataset) is a
-// dataset here.
+// cmsSchema returns the naming rules of the CMS experiment. It is the only schema in which the syntax of a DID name
+// depends on the DID's type:
+//   - A file is /store/path.
+//   - A container is /a/b/TIER. CMS calls this a "dataset".
+//   - A dataset is /a/b/TIER#id. CMS calls this a "block".
 func cmsSchema() *Schema {
 	const (
 		core  = `/[a-zA-Z0-9\-_]{1,99}/[a-zA-Z0-9.\-_]{1,199}/[A-Z0-9\-]{1,99}`

@@ -11,12 +11,12 @@ import (
 // limit, a template with many unconstrained fields could take practically forever.
 const matchSteps = 1 << 14
 
-// MaxMatchSteps is the maximum number of steps to split all PFNs of one command into scopes and names
-// since feature level 8.
+// MaxMatchSteps bounds the work of a command that names files by PFN. Finding the scope and name behind a PFN is a
+// search that can take many steps. Since feature level 8, all PFNs of one command share this many steps.
 const MaxMatchSteps = 1 << 20
 
-// LookSteps is the cost of checking whether a file exists. It counts against the limit on search steps for
-// splitting paths into scopes and names.
+// LookSteps is the cost of one lookup in the catalogue, counted against MaxMatchSteps. A path may fit several
+// scopes and names, and a lookup tells whether such a file exists.
 const LookSteps = 64
 
 // digestSteps is the cost of hashing a candidate scope and name. It counts against the limit on search steps for
@@ -58,8 +58,9 @@ func (t *pathTemplate) filesWithin(steps int, path string, visit func(scope, nam
 	return steps - m.steps
 }
 
-// pathMatch recovers a file's scope and name from its path, given the path template that produced the path. It
-// tries every possible end of the scope and of the name, and verifies a result by building the path again.
+// pathMatch runs a path template backwards: it recovers a file's scope and name from its path. There may be several
+// answers. If the template joins scope and name with "_", then "a_b_c" is a:b_c or a_b:c. So it tries every
+// possible end of the scope and of the name, and verifies each result by building the path again.
 type pathMatch struct {
 	template    *pathTemplate
 	path        string
@@ -73,8 +74,10 @@ type pathMatch struct {
 	loose bool
 }
 
-// matchPieces matches the template's pieces from index i on against the path from offset p on. empty is set if
-// the previous piece matched an empty text. It returns false if the whole search must stop.
+// matchPieces is one step of the backtracking search for the scope and name in a path. A template is a list of
+// pieces, each a literal text or a field such as the scope. It matches the pieces from index i on against the path
+// from offset p on. empty is set if the previous piece matched an empty text. It returns false if the whole search
+// must stop; a mere mismatch returns true.
 func (m *pathMatch) matchPieces(i, p int, empty bool) bool {
 	if m.steps--; m.steps < 0 {
 		return false
@@ -144,8 +147,9 @@ func (p *pathPiece) startsWithDigest(text string) bool {
 	return len(text) >= size && names.IsHex(text[:size], size)
 }
 
-// matchLiteral matches template piece i, a literal text, at path offset p. The path may lack the literal's
-// leading slash if the previous piece was empty, and its trailing slash at the end of the path.
+// matchLiteral matches piece i of a path template, a literal text, at path offset p. It allows for slashes that
+// were dropped when the path was built. If the previous piece was empty, the literal's leading slash may be
+// missing, as in "a/b" for "a//b". At the end of the path, its trailing slash may be missing.
 func (m *pathMatch) matchLiteral(i, p int, empty bool, literal string) bool {
 	rest := m.path[p:]
 	if strings.HasPrefix(rest, literal) && !m.matchPieces(i+1, p+len(literal), false) {
@@ -173,8 +177,10 @@ func (m *pathMatch) isComputable(p *pathPiece) bool {
 	}
 }
 
-// captureField tries each prefix of the path from offset p as the value of field (the scope or the name), and
-// matches the pieces after i against the rest. It returns false if the whole search must stop.
+// captureField guesses where a file's scope or name ends in a path. The field starts at offset p. For each possible
+// end, it stores the guess in field and matches the template's pieces after i against the rest. unjoin converts the
+// path's text back to the field's value, for example "user/jo" to "user.jo". It returns false if the whole search
+// must stop.
 func (m *pathMatch) captureField(i, p int, field *string, unjoin func(string) string) bool {
 	defer func() { *field = "" }()
 	longest := templateName
@@ -200,9 +206,10 @@ func (m *pathMatch) captureField(i, p int, field *string, unjoin func(string) st
 	return true
 }
 
-// fieldEnd returns the next path offset, from end on, at which a scope or name can end. piece is the index of the
-// template piece that follows it, whose literal text must begin at that offset. If no piece follows, or the text
-// does not occur, fieldEnd returns the length of the path.
+// fieldEnd skips the offsets in a path at which a scope or name cannot end. If the template has "/" after the
+// field, for example, the field can end only at a slash. piece is the index of the template piece after the field.
+// The result is the first offset, from end on, at which that piece's literal text occurs. It is the length of the
+// path if there is none, or if no piece follows.
 func (m *pathMatch) fieldEnd(piece, end int) int {
 	if piece == len(m.template.pieces) {
 		return len(m.path)

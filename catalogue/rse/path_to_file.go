@@ -7,11 +7,12 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// FilesAt calls visit with the scopes and names that this deterministic RSE may map to a path, the most likely
-// first, until visit returns false. It returns the number of search steps, which the caller counts against
-// MaxMatchSteps. It returns CodeInvalidPath if the RSE's paths do not reveal scope and name. With the path
-// algorithm "identity" (scope/name), a path may divide into scope and name in several ways. FilesAt tries more than
-// one only if splitsIdentity is set, as it is since feature level 8.
+// FilesAt finds which file a path at this deterministic RSE may belong to. It calls visit with each possible scope
+// and name, the most likely first, until visit returns false. It returns the number of search steps, which the
+// caller counts against MaxMatchSteps. It returns CodeInvalidPath if the RSE's paths do not reveal scope and name.
+//
+// The path algorithm "identity" (scope/name) is ambiguous: "user/jo/f" is user:jo/f or user.jo:f. FilesAt tries
+// more than the first only if splitsIdentity is set, as it is since feature level 8.
 func (r *RSE) FilesAt(path string, splitsIdentity bool, visit func(scope, name string) bool) (steps int, err error) {
 	switch {
 	case r.template != nil && !r.template.isReversible():
@@ -59,8 +60,8 @@ func (r *RSE) FilesSharing(path string, visit func(scope, name string) bool) {
 }
 
 // identityFilesAt calls visit with each scope and name that the path algorithm "identity" (scope/name) maps to a
-// path. There may be several: in a scope that begins with "user" or "group", dots become slashes, so any number of
-// leading directories may form the scope.
+// path. There may be several, because dots become slashes in a scope that begins with "user" or "group". For
+// example, "user/jo/f" is user:jo/f or user.jo:f.
 func identityFilesAt(path string, visit func(scope, name string) bool) {
 	parts := strings.Split(strings.TrimLeft(path, "/"), "/")
 	for i := 1; i < len(parts) && i <= templateScope; i++ {
@@ -74,10 +75,12 @@ func identityFilesAt(path string, visit func(scope, name string) bool) {
 	}
 }
 
-// scopeNameFromPath returns the scope and name of the file at a path of this deterministic RSE. With the path
-// algorithm "hash", a path is scope/xx/yy/name, where xx and yy come from a digest of scope and name. Both may span
-// several directories, so it tries each division of the path until the digest matches. If none does, the first
-// directory is the scope and the last segment is the name.
+// scopeNameFromPath returns the scope and name of the file at a path of this deterministic RSE.
+//
+// With the path algorithm "hash", a path is scope/xx/yy/name, where xx and yy come from a digest of scope and name.
+// The scope and the name may each span several directories, as in user/jo/xx/yy/run1/f. So it tries each position
+// of xx/yy until the digest matches. If none does, the first directory is the scope and the last segment is the
+// name.
 func (r *RSE) scopeNameFromPath(path string) (scope, name string, ok bool) {
 	parts := strings.Split(strings.TrimLeft(path, "/"), "/")
 	if len(parts) < 2 || parts[0] == "" || len(parts) == 2 && parts[1] == "" {

@@ -21,8 +21,9 @@ func statePrefix(state command.RuleState) []byte { return []byte{kv.TableRuleInd
 
 func subscriptionPrefix(id string) []byte { return kv.AppendString([]byte{kv.TableRuleIndex, 'u'}, id) }
 
-// IndexKeys returns the rule's keys in kv.TableRuleIndex in ascending order, or none for a nil rule. The RSEs of the
-// rule's dataset locks have their own index.
+// IndexKeys returns the keys in kv.TableRuleIndex that let a search find this rule by account, state, subscription
+// or RSE. They are in ascending order, and a nil rule has none. The RSEs of the rule's dataset locks have their own
+// index.
 func (r *Rule) IndexKeys() [][]byte {
 	if r == nil {
 		return nil
@@ -68,9 +69,11 @@ func replaceIndexKeys(tx kv.Writer, old, keys [][]byte) {
 	}
 }
 
-// indexedSets returns one set of matching rule numbers for each condition of the filter w that the rule index
-// covers. It returns nil while that index is still being built. element is the number of the RSE that w names, or
-// 0.
+// indexedSets lets a search for rules use the index instead of reading every rule. It returns one set of rule
+// numbers for each indexed condition of the filter w. For example, "stuck rules of alice" gives two sets: all stuck
+// rules, and all of alice's rules. A matching rule is in every set.
+//
+// element is the number of the RSE that w names, or 0. The result is nil while the index is still being built.
 func (w Where) indexedSets(v kv.View, element uint32) (sets []idset.Set, err error) {
 	if complete, err := kv.Indexed(v); err != nil || !complete {
 		return nil, err

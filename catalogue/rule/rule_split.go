@@ -8,9 +8,12 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// splitOntoDataset creates rules on a dataset: one for each rule on a container above it that is being split into
-// one rule per dataset. u is the dataset's entry in the queue of pending lock updates, and processing that entry
-// later creates the new rules' locks. It returns the dataset's updated record.
+// splitOntoDataset does one dataset's part of splitting container rules. A split replaces a rule on a container
+// with one rule on each dataset in it. So for each rule above this dataset that is being split, it creates a rule
+// on the dataset. It returns the dataset's updated record.
+//
+// The new rules have no locks yet. They get them when u, the dataset's entry in the queue of pending lock updates,
+// is processed.
 func (s *settler) splitOntoDataset(u *Unsettled, d *did.DID) (*did.DID, error) {
 	rules, _, err := s.rulesToSettle(u.DID, d, u.Rules)
 	if err != nil {
@@ -52,9 +55,9 @@ func (s *settler) splitOntoDataset(u *Unsettled, d *did.DID) (*did.DID, error) {
 	return did.MustLoad(s.tx, u.DID)
 }
 
-// postponeSplit schedules a retry for a container rule that is being split into one rule per dataset, after the
-// creation of one dataset's rule was refused. The container rule must stay, because no other rule protects the
-// dataset yet. If a client's command is creating the rule, it returns the refusal instead.
+// postponeSplit handles a refusal while a container rule r is being replaced with one rule per dataset. One dataset
+// could not get its rule, so r must stay to protect that dataset, and is scheduled for a retry. If a client's
+// command is creating r, or the error is internal, it returns the refusal instead.
 func (s *settler) postponeSplit(r *Rule, refusal error) error {
 	if command.CodeOf(refusal) == command.CodeInternal || s.strict && s.isNew(r) {
 		return refusal
@@ -69,8 +72,10 @@ func (s *settler) postponeSplit(r *Rule, refusal error) error {
 }
 
 // datasetRule returns the rule for one dataset when the container rule r is split into one rule per dataset. As in
-// Rucio, the new rule needs no quota and may copy from any RSE. Its id is also derived from the catalogue's
-// revision, because an earlier rule that r created on this dataset may still be being removed.
+// Rucio, the new rule needs no quota and may copy from any RSE.
+//
+// Its id is derived from r's id, the dataset and the catalogue's revision. Without the revision, it could collide
+// with an earlier rule that r created on this dataset and that is still being removed.
 func (r *Rule) datasetRule(dataset kv.Ref, at kv.Stamp) *Rule {
 	return &Rule{
 		ID: derivedID(r, kv.AppendNumber(kv.AppendRef0(nil, dataset), at.Revision)), DID: dataset, Type: command.TypeDataset, Account: r.Account, State: command.RuleReplicating,

@@ -270,8 +270,10 @@ func (s *Store) ResetTerm(term uint64) error {
 	return s.removeJournal()
 }
 
-// removeJournal closes and removes the journal. bbolt must no longer record that a journal is in use. If bbolt's
-// file has been replaced, the journal beside it belongs to another store, and stays.
+// removeJournal closes and deletes the journal, the file that holds the latest Raft log entries until they move to
+// the bbolt database. Call it only after the database has stopped recording that a journal is in use. If the
+// database file has been replaced in the meantime, the journal beside it belongs to the new one, and is not
+// deleted.
 func (s *Store) removeJournal() error {
 	if s.journal.file != nil {
 		_ = s.journal.file.Close() // a close error does no harm, because the journal's content is obsolete
@@ -285,9 +287,11 @@ func (s *Store) removeJournal() error {
 	return nil
 }
 
-// isMarked reports whether bbolt records that a journal is in use, by holding journalMark in place of Raft's term.
-// A log with entries always has either a term or that mark. If it has neither and a journal file exists, damage has
-// destroyed the mark, and isMarked returns true too.
+// isMarked reports whether the latest Raft log entries must be looked for in the journal file, outside the bbolt
+// database. The database says so by holding journalMark in place of Raft's term.
+//
+// Damage can destroy that mark. A log with entries always has either a term or the mark. So if it has neither and a
+// journal file exists, isMarked returns true too.
 func (s *Store) isMarked() (bool, error) {
 	value, err := s.Get([]byte(keyTerm))
 	if err != nil && !isBenign(err) {

@@ -114,8 +114,9 @@ func (w *Watcher) someoneLeft() bool {
 type noticeMessage struct {
 	ServerID string `json:"server_id"`
 	Stopping bool   `json:"stopping,omitempty"` // true if the member is stopping, false if it has started
-	// Alarm and Message are set if the member stops for a reason that needs an operator. They are the name and the
-	// text of the alarm that the receiving member must raise.
+	// A member that stops because of a fault cannot keep reporting it, so it asks the receiver to alert the
+	// operator. Alarm and Message are the name and the text of the alarm to raise. They are empty if no operator is
+	// needed.
 	Alarm   string `json:"alarm,omitempty"`
 	Message string `json:"message,omitempty"`
 }

@@ -25,8 +25,8 @@ const (
 	// FileName is the name of the marker file in the state folder. It names the log entry that is being applied, so
 	// that the next start can tell at which entry the process died.
 	FileName = "applying"
-	// markDelay is how long a batch of log entries must have been applying before the current entry is recorded in
-	// a marker file, in case the process dies. Nearly all batches finish sooner, and so cost no file write.
+	// markDelay saves the cost of the marker file, which names the log entry being applied in case the process
+	// dies. The file is written only once a batch of entries has taken this long. Nearly all batches finish sooner.
 	markDelay = 100 * time.Millisecond
 	// Proof is the number of crashes at one entry that prove that the entry is the cause.
 	Proof = 2
@@ -81,9 +81,9 @@ func Read(fs vfs.FS, dir string) (e Entry, err error) {
 // recorded in the marker file.
 func (w *Watch) Begin() { w.timer.Reset(markDelay) }
 
-// Next must be called before each Raft log entry is applied. It returns how often this node's process has died
-// while applying that entry. The caller must not apply the entry if that number is at least Proof, because the
-// entry is then taken to be the cause.
+// Next keeps a log entry from crashing the node at every start. Call it before each Raft log entry is applied. It
+// returns how often the process has died while applying that entry. If that is at least Proof, the entry is taken
+// to be the cause, and the caller must not apply it.
 func (w *Watch) Next(index, term uint64) (deaths int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

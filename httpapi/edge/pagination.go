@@ -59,9 +59,13 @@ var ErrPageFull = errors.New("the page is full")
 // errPositionGone refuses a cursor whose position is no longer in the list.
 var errPositionGone = command.Errorf(command.CodeInvalidValue, "what '%s' stands after is no longer in the list: begin again", queryAfter)
 
-// listPosition identifies a line of a list, so that the next page can resume after it. keys holds the current key
-// of each nested scan of the store, the outermost first. If the keys of a scan do not identify the line, the field
-// line holds a hash that does, and count is the number of lines so far with that hash.
+// listPosition identifies a line of a list, so that the next page can resume after it. It has one of two forms.
+//
+// Usually it is the store keys that produced the line. keys holds one for each nested scan, the outermost first:
+// for example, a dataset's key and then the key of a file in it.
+//
+// If keys do not identify the line, the field line holds a hash of it. count tells equal lines apart: it is 2 for
+// the second line with that hash.
 type listPosition struct {
 	keys  [][]byte
 	line  []byte
@@ -176,8 +180,9 @@ func (p *page) decodeCursor(text string) error {
 	return nil
 }
 
-// pagedView tracks the positions of a query's scans. When the query resumes from a cursor, the scans
-// start at their last positions, so earlier rows are not returned again.
+// pagedView lets a query be read in pages without knowing about them. It wraps the query's view of the store and
+// records the current key of each scan, for the next page's cursor. When a request has a cursor, it starts each
+// scan at the recorded key, so that earlier rows are not returned again.
 type pagedView struct {
 	state.View
 	page  *page
@@ -234,9 +239,12 @@ func (v *pagedView) ScanFrom(source kv.Source, low, high []byte, visit func(key,
 	return err
 }
 
-// resumeKey returns the key to which a scan of the store must skip so that the list continues where the previous
-// page ended, or nil if it skips nothing. depth is the scan's nesting level. If last is true, this is the
-// innermost scan that the page cursor records, and the list continues after that key instead of at it.
+// resumeKey returns the key at which a scan of the store continues a paged list, or nil if it skips nothing. depth
+// is the scan's nesting level.
+//
+// Suppose that the previous page ended at file F of dataset D. The outer scan continues at D, which may have more
+// files. The inner scan continues after F, which was already sent. last is true in that second case: for the
+// innermost scan that the cursor records.
 func (v *pagedView) resumeKey(depth int, low, high []byte) (goal []byte, last bool) {
 	keys := v.page.after.keys
 	if v.resumed || v.byItem || depth >= len(keys) {
@@ -254,10 +262,12 @@ func (v *pagedView) resumeKey(depth int, low, high []byte) (goal []byte, last bo
 	return goal, depth == len(keys)-1
 }
 
-// inTableOf translates key, a store key from a page cursor, to the table that is being scanned. read is any key of
-// that table. A DID search scans the DID table until the index of collections is complete, and then scans that
-// index. The switch may happen between two pages, and at different times on different nodes. The keys of both
-// tables differ only in their first byte. Keys of other tables are returned unchanged.
+// inTableOf keeps a page cursor valid when a DID search switches tables. The search scans the DID table until the
+// index of collections is complete, and then scans that index. The switch may happen between two pages, and at
+// different times on different nodes.
+//
+// key comes from the cursor, and read is any key of the table now being scanned. The two tables' keys differ only
+// in their first byte, so it returns key with the first byte of read. Keys of other tables are returned unchanged.
 func inTableOf(read, key []byte) []byte {
 	isDID := func(k []byte) bool { return len(k) > 0 && (k[0] == kv.TableDID || k[0] == kv.TableCollection) }
 	if !isDID(read) || !isDID(key) || read[0] == key[0] {
@@ -266,9 +276,9 @@ func inTableOf(read, key []byte) []byte {
 	return append([]byte{read[0]}, key[1:]...)
 }
 
-// locateLine reports whether the current line of a paged list comes after the end of the previous page (the
-// request's cursor), and returns the line's position in the list. id distinguishes the line from the others of its
-// list.
+// locateLine reports whether the current line of a paged list is new to the client, that is, comes after the
+// request's cursor. It also returns the line's position, which becomes the next cursor if the page ends here. id is
+// hashed to identify the line when store keys cannot.
 func (v *pagedView) locateLine(id []byte) (bool, listPosition) {
 	if len(v.stack) > 0 && !v.byItem {
 		keys := make([][]byte, len(v.stack))

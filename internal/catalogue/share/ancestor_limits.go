@@ -16,9 +16,9 @@ const (
 	// maxRead is the maximum number of collections and rules of other accounts that it reads. maxSteps limits its
 	// visits to collections that it has already read. A Census that reaches either bound is incomplete.
 	maxRead, maxSteps = 100_000, 2_000_000
-	// maxFiles is the maximum number of files, below the DIDs that a command changes, that are checked against the
-	// account's limits on the rules and collections above a DID. The corresponding maximum for collections below
-	// those DIDs is half of the limit CollectionsAbove.
+	// Attaching a collection, or adding a rule to it, also affects every DID below it, so those DIDs are checked
+	// against the account's limits too. maxFiles is the most files that one command checks in this way. The most
+	// collections that it checks is half of the limit CollectionsAbove.
 	maxFiles = 2000
 	day      = 24 * 3600 * second
 	// stepsPerRecord is the number of in-memory steps through the DID graph that take as long as reading one
@@ -26,16 +26,20 @@ const (
 	stepsPerRecord = 16
 )
 
-// Census checks that one account stays within the limits RulesAbove and CollectionsAbove. It counts only the rules
-// and collections of that account, so other accounts cannot use up its allowance. Use one Census per command,
-// after all of the command's changes.
+// Census stops one account from piling up rules and collections above a DID, which would slow down commands on that
+// DID. "Above" means among its ancestors: a file in a dataset in a container has two collections above it. The
+// limits are RulesAbove and CollectionsAbove.
+//
+// A Census counts only the rules and collections of that account, so other accounts cannot use up its allowance.
+// Use one Census per command, after all of the command's changes.
 type Census struct {
 	tx                         changes.Tx
 	holder                     *account.Account
 	rulesOn                    RuleCounter
 	mostRules, mostCollections int
-	// usedScopes are the scopes of the collections to which the command attaches DIDs. ownedScopes caches whether
-	// the account owns a scope. workScopes are the scopes in which a collection of the account has been found.
+	// These sets of scopes help to decide which collections count towards the account's limits, and which can be
+	// skipped. usedScopes has the scopes of the collections to which the command attaches DIDs. ownedScopes caches
+	// whether the account owns a scope. workScopes has the scopes in which one of its collections was found.
 	usedScopes, ownedScopes, workScopes map[uint32]bool
 
 	ahead         did.Ancestors // caches which of the checked DIDs have only one parent, as found by one scan
@@ -103,8 +107,8 @@ func (c *Census) Check(refs []kv.Ref, now int64) error {
 	if err != nil {
 		return err
 	}
-	// all counts the account's rules and collections above all of refs together. Add the account's collections in
-	// refs, because one may be an ancestor of another. The result is an upper bound for each single DID in refs.
+	// To avoid a separate count for each DID in refs, compute one upper bound for all of them. Start with
+	// everything above any of them. Then add the account's collections in refs, because one may contain another.
 	most := all
 	for _, n := range named {
 		if n.own && n.kind != command.TypeFile {
@@ -140,10 +144,11 @@ func (c *Census) lookAhead(refs []kv.Ref) error {
 	return c.ahead.LookAhead(children)
 }
 
-// checkDescendants checks that no descendant of refs has too many of the account's rules or collections above it.
-// It checks refs too, unless pass is set, which means that they are known to be within the limits. It reports
-// whether it has reached every collection. It need not reach every file, because a separate limit applies when a
-// rule locks a file.
+// checkDescendants checks the account's limits for the DIDs below refs, because a rule or collection above a DID is
+// also above all its contents. It checks refs too, unless pass says that they are known to be within the limits.
+//
+// The walk is bounded, and complete reports whether it reached every collection. It may miss files, because a
+// separate limit applies when a rule locks a file.
 func (c *Census) checkDescendants(refs []kv.Ref, pass bool) (complete bool, err error) {
 	complete = true
 	for i, named := 0, len(refs); i < len(refs); i++ {
@@ -181,10 +186,12 @@ func (c *Census) checkDescendants(refs []kv.Ref, pass bool) (complete bool, err 
 	return complete, nil
 }
 
-// allowUnchecked handles a command that affects too many DIDs to check them all against the per-account limit l. It
-// charges n, the number of rules or collections that were not checked, to the account's daily allowance, whose size
-// is most. It returns an error if the allowance is used up. The allowance refills continuously: the stored value is
-// the log time at which it is full again.
+// allowUnchecked rations the commands on containers that are too large to check fully against the per-account limit
+// l. The account may put up to most rules or collections per day above such containers, and this command uses n of
+// them. It returns an error if that allowance is used up.
+//
+// The allowance refills continuously: with most = 1000, a command with n = 250 is paid off after 6 hours. The
+// stored value is the log time at which the allowance is full again.
 func (c *Census) allowUnchecked(l Limit, most, n int, now int64) error {
 	if n == 0 {
 		return nil
@@ -257,9 +264,11 @@ func (c *Census) countAbove(from ...*node) (t tally, err error) {
 	return t, kv.Spend(c.tx, (c.steps-before)/stepsPerRecord)
 }
 
-// ownAttachments counts the child-to-parent links that the last walk up the DID graph (countAbove) has seen and
-// whose parent counts towards the account's limit on collections. Every command that walks up from a DID must read
-// all these links, so that limit also charges for them: two links count as one collection.
+// ownAttachments counts attachments (child-to-parent links), so that an account cannot slow down commands by
+// linking a few collections densely. Every command that walks up from a DID must read all these links. So two links
+// count as one collection in the limit CollectionsAbove.
+//
+// It counts only the links that the last countAbove saw, and whose parent counts as the account's collection.
 func (c *Census) ownAttachments() (n int) {
 	for _, child := range c.reached {
 		for _, parent := range child.parents {
@@ -310,9 +319,10 @@ func (c *Census) loadNode(n *node) error {
 }
 
 // countsForAccount reports whether a DID counts towards the account's limit on the collections above a DID. The
-// account's own DIDs always count. Other accounts' DIDs in a scope that it owns count too, because it can attach to
-// them, but only if the command attaches to a collection in that scope: an account can be given a scope without its
-// consent.
+// account's own DIDs always count.
+//
+// An account can also attach to other accounts' collections in a scope that it owns, so those count too. But it can
+// be given a scope without its consent. So they count only if this command attaches to a collection in that scope.
 func (c *Census) countsForAccount(ref kv.Ref, d *did.DID) (bool, error) {
 	if d.Account == c.holder.ID {
 		return true, nil

@@ -6,19 +6,22 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// A census counts one account's rules and collections among the ancestors of a DID, to enforce the limits on them.
-// Any other account can add ancestors and rules too. The census skips most of these foreign records, which would
-// otherwise slow down the owner's writes and leave the count incomplete. As a result, it misses the account's own
-// rules and collections above a skipped collection. Those are still limited separately for each such collection.
+// A Census counts one account's rules and collections among the ancestors of a DID, to enforce the limits on them.
+// Other accounts can add any number of ancestors and rules too. Reading them all would slow down this account's
+// writes and leave the count incomplete. So the Census skips most of them.
+//
+// The price is that it misses whatever is above a skipped collection. If Alice's file is in Bob's dataset, which is
+// in Alice's container, her container may not be counted for the file. What she puts above Bob's dataset is still
+// limited separately.
 const (
-	// maxForeign is how many rules of other accounts, and collections in their scopes, a Census reads while it
-	// counts one account's rules and collections above DIDs. Beyond that, it skips most such records.
+	// maxForeign keeps other accounts from making one account's limit check slow. After the check has read this
+	// many of their rules and of the collections in their scopes, it skips most others.
 	maxForeign = 1000
-	// leastForeignRules is the number of other accounts' rules that are still read per DID, while looking for the
-	// counted account's rules, after maxForeign records of other accounts have been read.
+	// To find one account's rules on a DID, a Census must read past those of other accounts. leastForeignRules is
+	// how many of those it still reads per DID once the budget maxForeign is used up.
 	leastForeignRules = 4
-	// seekCost is the number of a DID's parent records that can be read in the time of one seek, which skips all
-	// its remaining parents in a scope.
+	// seekCost is the cost of one seek in the store, measured in records read. It decides when seeking past a DID's
+	// unwanted parents is cheaper than reading them.
 	seekCost = 4
 )
 
@@ -29,9 +32,9 @@ func (c *Census) loadRules(n *node) error {
 	return err
 }
 
-// loadParents finds the parent collections of a DID. They are stored in the order of their scopes, so one seek can
-// skip all parents in another account's scope that the count ignores. Most DIDs have few parents per scope, so it
-// seeks only after it has read seekCost ignored parents in one scope.
+// loadParents finds the parent collections of a DID, except the ignored ones of other accounts. There may be many
+// of those. Parents are stored in the order of their scopes, so one seek can skip the rest of a scope. Most DIDs
+// have few parents per scope, so it seeks only after reading seekCost ignored parents in one scope.
 func (c *Census) loadParents(n *node, d *did.DID) error {
 	if len(d.Home) > 0 {
 		home, err := kv.ParseRef(d.Home)
@@ -86,17 +89,19 @@ func (c *Census) addParent(n *node, parent kv.Ref) (added bool, err error) {
 		return false, err
 	}
 	above := c.nodeOf(parent)
-	// Only other accounts' collections count towards the limit on records read, at which counting stops. Otherwise
-	// an account could create many collections to stop the count of its own ones early.
+	// The count gives up after maxRead records. The account's own collections are not charged to that budget, or it
+	// could evade its limits by creating enough of them to stop the count early.
 	if n.parents = append(n.parents, above); !above.own {
 		c.read++
 	}
 	return true, nil
 }
 
-// skipsParent reports whether to ignore a parent collection when counting an account's rules and collections above
-// a DID. It does so once maxForeign records of other accounts have been read, if the account does not own the
-// parent, and neither owns its scope nor is known to use it.
+// skipsParent keeps other accounts' collections from slowing down the count of one account's rules and collections
+// above a DID. It reports whether to ignore a parent collection. That requires all of these:
+//   - maxForeign records of other accounts have already been read.
+//   - The account owns neither the parent nor its scope.
+//   - The account is not known to use that scope.
 func (c *Census) skipsParent(parent kv.Ref) (bool, error) {
 	if c.nodes[parent] != nil || c.usedScopes[parent.Scope] || c.workScopes[parent.Scope] {
 		return false, nil

@@ -2,9 +2,12 @@ package share
 
 import "github.com/dapple-catalogue/dapple/catalogue/kv"
 
-// Lone names the account that has exceeded its limit on records read and written per second, while no other account
-// has issued a command since. It is empty if there is none, and below feature level 11. Such an account has delayed
-// no other account, so it is not throttled. Lone is an in-memory copy of a stored record.
+// Lone names the account that is exempt from throttling because it is the only writer, and so delays no other
+// account. An account becomes exempt when it exceeds its limit on records read and written per second. It stays
+// exempt until another account issues a command.
+//
+// Lone is empty if there is no such account, and below feature level 11. It is an in-memory copy of a stored
+// record.
 type Lone string
 
 var loneKey = kv.SystemKey("lone-writer")

@@ -6,8 +6,9 @@ import (
 )
 
 const (
-	// A command is slow if applying it takes at least slowApply. It pauses its account only if it also reads or
-	// writes at least heavyWork records, because on a busy machine a small command can take as long.
+	// After a slow command, its account's writes are paused so that other accounts get a turn. The command must
+	// take at least slowApply to apply, and also read or write at least heavyWork records. Time alone is not
+	// enough, because on a busy machine a small command can take as long.
 	slowApply, heavyWork = 50 * time.Millisecond, 10_000
 	maxPause             = time.Second
 	// recheck is the retry delay for an account's write that must wait because the node is still applying a slow
@@ -56,8 +57,9 @@ func (p *Pace) IsAlone(account string) bool {
 	return p.alone == account && p.running == ""
 }
 
-// End records the end of the command that Begin started. After a slow command with much work, the account
-// is paused for twice its duration, up to maxPause.
+// End records that the node has applied the command announced by Begin. work is the number of records that it read
+// or wrote. If the command was slow and its work heavy, its account's writes are paused for twice the time it took,
+// up to maxPause. For example, a command of 200 ms causes a pause of 400 ms.
 func (p *Pace) End(took time.Duration, work int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

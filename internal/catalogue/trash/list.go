@@ -89,8 +89,9 @@ func From(v kv.View, element uint32, path string) iter.Seq2[*Entry, error] {
 	return entriesInRange(v, prefix, kv.PrefixEnd(prefix))
 }
 
-// Due returns the trash entries at an RSE that a mover may lease at the log time now. If purge is set, it returns
-// those to delete permanently, and otherwise those to restore or to confirm as moved to the trash.
+// Due returns the trash entries (records of deleted replicas) at an RSE that are ready for a mover to work on at
+// the log time now. purge selects the kind of work. If it is set, the files are to be deleted permanently.
+// Otherwise they are to be restored, or their move to the trash is to be confirmed.
 func Due(v kv.View, element uint32, purge bool, now int64) iter.Seq2[*Entry, error] {
 	return entriesInRange(v, duePrefix(element, purge), kv.AppendNumber(duePrefix(element, purge), uint64(now+1)))
 }

@@ -3,8 +3,8 @@ package adler
 
 import "encoding/binary"
 
-// Sum computes the same checksum as hash/adler32, several times as fast. Instead of one byte at a
-// time, it adds eight bytes at once, in the four 16-bit lanes of a word.
+// Sum computes the same checksum as hash/adler32, several times as fast. It treats a 64-bit word as four
+// independent 16-bit counters, called lanes. One addition of words then updates four sums at once.
 type Sum struct {
 	sum  uint64 // Adler-32's A: one plus the sum of all bytes
 	sums uint64 // Adler-32's B: the sum of the values of A after each byte
@@ -15,16 +15,17 @@ func New() *Sum { return &Sum{sum: 1} }
 
 const (
 	adlerModulus = 65521
-	// adlerBlock is the number of bytes that are summed in the four 16-bit parts (lanes) of 64-bit words before
-	// those sums are added to the checksum: 16 rows of two words. With one more row, a lane could overflow.
+	// For speed, bytes are first summed in 16-bit counters (lanes), four to a 64-bit word. adlerBlock is how many
+	// bytes are summed before the lanes are emptied into the checksum: 16 rows of 16 bytes. With one more row, a
+	// lane could overflow.
 	adlerBlock = 16 * 16
 	// adlerStretch is the number of bytes added before the modulus is taken. It is a multiple of adlerBlock.
 	adlerStretch = 1 << 20
 	// evenBytes and evenLanes are masks for every other byte and every other 16-bit part (lane) of a 64-bit word.
 	evenBytes = 0x00ff00ff00ff00ff
 	evenLanes = 0x0000ffff0000ffff
-	// Multiplying a 64-bit word by laneSum puts the sum of its four 16-bit parts (lanes) into the highest lane.
-	// laneWeights does the same, with the lanes weighted 3, 2, 1 and 0.
+	// These factors add up the four 16-bit parts (lanes) of a word with one multiplication. If the lanes of w are
+	// a, b, c and d, lowest first, then w*laneSum>>48 is a+b+c+d, and w*laneWeights>>48 is 3a+2b+c.
 	laneSum     = 0x0001000100010001
 	laneWeights = 0x0003000200010000
 )
@@ -47,11 +48,15 @@ func (a *Sum) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// addBlock adds a block to the checksum, in rows of 16 bytes. Byte i counts adlerBlock-i times in Adler-32's
-// second sum (a.sums): 16 times for each row that follows, plus once for each byte from it to the end of its row.
+// addBlock adds a block to the checksum without a step for each byte. Adler-32's second sum (a.sums) is a weighted
+// sum: of 256 bytes, the first counts 256 times and the last once.
+//
+// The block is read in rows of 16 bytes, which splits each weight in two. A byte counts 16 times for each row after
+// its own. It also counts 16 times if it is first in its row, 15 times if second, and so on.
 func (a *Sum) addBlock(block *[adlerBlock]byte) {
-	// Each lane of left and right sums two adjacent bytes over all rows, and each lane of odd sums only the second
-	// byte of such pairs. leftBefore and rightBefore add up the values that left and right had before each row.
+	// Each variable holds four 16-bit sums (lanes), one for each pair of adjacent columns. left sums bytes 0 to 7
+	// of all rows, and right bytes 8 to 15. odd sums only the second byte of each pair, whose weight is one less.
+	// leftBefore and rightBefore add up left and right before each row, and so count a byte once per later row.
 	var left, right, odd, leftBefore, rightBefore uint64
 	for i := 0; i < adlerBlock; i += 16 {
 		one, two := binary.LittleEndian.Uint64(block[i:]), binary.LittleEndian.Uint64(block[i+8:])

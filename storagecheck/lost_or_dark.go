@@ -16,7 +16,7 @@ const (
 	before source = 'b' // the catalogue before the storage was listed
 	stored source = 's' // a record from the storage's listing
 	after  source = 'a' // the catalogue after the storage was listed
-	// both marks a record from a check that reads the catalogue only once, instead of before and after it lists the
+	// both marks a record from a check that reads the catalogue only once, and not both before and after it lists the
 	// storage. The record counts for both times.
 	both source = 'c'
 

@@ -213,7 +213,7 @@ func (l *ReplicaList) Files() iter.Seq2[*ListedFile, error] {
 	})
 }
 
-// Again returns the listed files a second time, in the given order. The references come from ListedFile.Ref during
+// Again returns the listed files once more, in the given order. The references come from ListedFile.Ref during
 // an earlier iteration over Files.
 func (l *ReplicaList) Again(files []ListedRef) iter.Seq2[*ListedFile, error] {
 	return kv.Rows(func(yield func(*ListedFile) bool) error {

@@ -11,8 +11,8 @@ import (
 // limit, a template with many unconstrained fields could take practically forever.
 const matchSteps = 1 << 14
 
-// MaxMatchSteps bounds the work of a command that names files by PFN. Finding the scope and name behind a PFN is a
-// search that can take many steps. Since feature level 8, all PFNs of one command share this many steps.
+// MaxMatchSteps is the maximum number of search steps to find the scopes and names behind all PFNs of one command,
+// since feature level 8.
 const MaxMatchSteps = 1 << 20
 
 // LookSteps is the cost of one lookup in the catalogue, counted against MaxMatchSteps. A path may fit several

@@ -282,7 +282,7 @@ func (d *download) readReplica(ctx context.Context, w *watchdog.Watchdog, replic
 		return err
 	}
 	defer body.Close()
-	// Stop if opening the replica took so long that the watchdog gave up. The caller may already be downloading
+	// Stop if the watchdog gave up while the replica was being opened. The caller may already be downloading
 	// another replica into the same temporary file.
 	if err := w.Err(); err != nil {
 		return err

@@ -84,7 +84,7 @@ func (x *AddAccount) GetEmail() string {
 	return ""
 }
 
-// UpdateAccount changes what is given of an account.
+// UpdateAccount changes the properties of an account. Unset fields keep their values.
 type UpdateAccount struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -153,7 +153,7 @@ func (x *UpdateAccount) GetEmail() string {
 	return ""
 }
 
-// DeleteAccount takes an account out of use; its name stays taken.
+// DeleteAccount marks an account as deleted. Its name cannot be reused.
 type DeleteAccount struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -259,7 +259,7 @@ func (x *SetAccountAttribute) GetValue() string {
 	return ""
 }
 
-// DeleteAccountAttribute takes an attribute away.
+// DeleteAccountAttribute removes an attribute from an account.
 type DeleteAccountAttribute struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Account       string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
@@ -312,8 +312,8 @@ func (x *DeleteAccountAttribute) GetKey() string {
 	return ""
 }
 
-// AddIdentity lets an identity act as an account. The identity is made where it does not exist; otherwise e-mail and password
-// are left as they are.
+// AddIdentity lets an identity act as an account. It creates the identity if necessary. An existing identity keeps
+// its e-mail address and password.
 type AddIdentity struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Account       string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
@@ -322,7 +322,7 @@ type AddIdentity struct {
 	Email         string                 `protobuf:"bytes,4,opt,name=email,proto3" json:"email,omitempty"`
 	PasswordHash  string                 `protobuf:"bytes,5,opt,name=password_hash,json=passwordHash,proto3" json:"password_hash,omitempty"` // PHC string format; needed for a new USERPASS identity
 	Default       bool                   `protobuf:"varint,6,opt,name=default,proto3" json:"default,omitempty"`
-	Proved        bool                   `protobuf:"varint,7,opt,name=proved,proto3" json:"proved,omitempty"` // the client has shown this certificate; since feature level 10
+	Proved        bool                   `protobuf:"varint,7,opt,name=proved,proto3" json:"proved,omitempty"` // the client has presented the identity's certificate; checked since feature level 10
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -406,7 +406,7 @@ func (x *AddIdentity) GetProved() bool {
 	return false
 }
 
-// DeleteIdentity takes an account away from an identity. An identity without accounts ceases to exist.
+// DeleteIdentity unlinks an identity from an account. An identity without accounts is deleted.
 type DeleteIdentity struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Account       string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
@@ -472,7 +472,7 @@ type AddScope struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Name    string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Account string                 `protobuf:"bytes,2,opt,name=account,proto3" json:"account,omitempty"`
-	// The names of its DIDs are paths, whatever the name schema is.
+	// The names of the scope's DIDs are paths, regardless of the name schema.
 	PathNames     bool `protobuf:"varint,3,opt,name=path_names,json=pathNames,proto3" json:"path_names,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -582,7 +582,7 @@ func (x *SetScopeOwner) GetAccount() string {
 	return ""
 }
 
-// RevokeToken makes one token void.
+// RevokeToken revokes one authentication token.
 type RevokeToken struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	TokenId       string                 `protobuf:"bytes,1,opt,name=token_id,json=tokenId,proto3" json:"token_id,omitempty"`
@@ -643,11 +643,11 @@ func (x *RevokeToken) GetExpires() int64 {
 	return 0
 }
 
-// RevokeAccountTokens makes void all tokens of an account that were issued before a time.
+// RevokeAccountTokens revokes all tokens of an account that were issued before a time.
 type RevokeAccountTokens struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Account       string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
-	Before        int64                  `protobuf:"varint,2,opt,name=before,proto3" json:"before,omitempty"` // microseconds; never lowers what was set before
+	Before        int64                  `protobuf:"varint,2,opt,name=before,proto3" json:"before,omitempty"` // cutoff time in microseconds; it never lowers the account's existing cutoff
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -696,12 +696,12 @@ func (x *RevokeAccountTokens) GetBefore() int64 {
 	return 0
 }
 
-// SetPassword gives a user name another password.
+// SetPassword changes the password of a USERPASS identity.
 type SetPassword struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Identity      string                 `protobuf:"bytes,1,opt,name=identity,proto3" json:"identity,omitempty"`
 	PasswordHash  string                 `protobuf:"bytes,2,opt,name=password_hash,json=passwordHash,proto3" json:"password_hash,omitempty"` // PHC string format
-	PreviousHash  string                 `protobuf:"bytes,3,opt,name=previous_hash,json=previousHash,proto3" json:"previous_hash,omitempty"` // of a change by the owner: the hash that the present password fits; empty for a reset
+	PreviousHash  string                 `protobuf:"bytes,3,opt,name=previous_hash,json=previousHash,proto3" json:"previous_hash,omitempty"` // if the owner changes the password, the hash of the current one; empty for a reset
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -757,7 +757,7 @@ func (x *SetPassword) GetPreviousHash() string {
 	return ""
 }
 
-// RotateSigningKey adds a key that signs tokens from now on, as root asks for it.
+// RotateSigningKey adds a key that signs tokens from now on, at the request of the root account.
 type RotateSigningKey struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -810,7 +810,7 @@ func (x *RotateSigningKey) GetSeed() []byte {
 	return nil
 }
 
-// DeleteSigningKey deletes a key; the tokens that it has signed are void.
+// DeleteSigningKey deletes a signing key, which invalidates the tokens that it has signed.
 type DeleteSigningKey struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -855,7 +855,7 @@ func (x *DeleteSigningKey) GetId() string {
 	return ""
 }
 
-// AddSigningKey adds a key that signs tokens from now on; the older ones still verify.
+// AddSigningKey adds a key that signs tokens from now on. Tokens signed by older keys stay valid.
 type AddSigningKey struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`

@@ -31,8 +31,8 @@ type ReadFile struct {
 	Bytes         uint64                 `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	Adler32       string                 `protobuf:"bytes,4,opt,name=adler32,proto3" json:"adler32,omitempty"`
 	Md5           string                 `protobuf:"bytes,5,opt,name=md5,proto3" json:"md5,omitempty"`
-	Version       uint64                 `protobuf:"varint,6,opt,name=version,proto3" json:"version,omitempty"`   // of the replica when it was read; 0 for any
-	Compared      bool                   `protobuf:"varint,7,opt,name=compared,proto3" json:"compared,omitempty"` // it has the content of a replica that is vouched for
+	Version       uint64                 `protobuf:"varint,6,opt,name=version,proto3" json:"version,omitempty"`   // the replica's version when it was read; 0 matches any version
+	Compared      bool                   `protobuf:"varint,7,opt,name=compared,proto3" json:"compared,omitempty"` // the mover found the same content as in a trusted replica
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -169,7 +169,7 @@ func (x *VerifyReplicas) GetFiles() []*ReadFile {
 	return nil
 }
 
-// NotVerified has the files whose readings do not count.
+// NotVerified lists the files of a VerifyReplicas command whose replicas were not marked as verified.
 type NotVerified struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Items         []*NotVerified_Item    `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`
@@ -216,7 +216,7 @@ func (x *NotVerified) GetItems() []*NotVerified_Item {
 
 type NotVerified_Item struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Item          uint32                 `protobuf:"varint,1,opt,name=item,proto3" json:"item,omitempty"` // place in VerifyReplicas.files
+	Item          uint32                 `protobuf:"varint,1,opt,name=item,proto3" json:"item,omitempty"` // index in VerifyReplicas.files
 	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

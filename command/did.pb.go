@@ -4,7 +4,7 @@
 // 	protoc        v3.21.12
 // source: did.proto
 
-// The commands that change DIDs, what they hold and what is said about them.
+// The commands that change DIDs, their contents and their metadata.
 
 package command
 
@@ -26,10 +26,10 @@ const (
 // Child is a DID to be attached to another.
 type Child struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What the client says about the DID. At an RSE, and in an archive, an unknown file is registered with it; of a known
-	// file, sizes and checksums must agree where they are given.
+	// The client's description of the DID. If the attachment names an RSE or the parent is an archive, an unknown
+	// file is registered with these values. For a known file, any size and checksums given must match the catalogue.
 	File          *NewFile `protobuf:"bytes,1,opt,name=file,proto3" json:"file,omitempty"`
-	HasBytes      bool     `protobuf:"varint,2,opt,name=has_bytes,json=hasBytes,proto3" json:"has_bytes,omitempty"` // the size was given
+	HasBytes      bool     `protobuf:"varint,2,opt,name=has_bytes,json=hasBytes,proto3" json:"has_bytes,omitempty"` // the client gave the file's size
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -83,11 +83,11 @@ type NewCollection struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Scope         string                 `protobuf:"bytes,1,opt,name=scope,proto3" json:"scope,omitempty"`
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Type          uint32                 `protobuf:"varint,3,opt,name=type,proto3" json:"type,omitempty"`      // the number of the type
+	Type          uint32                 `protobuf:"varint,3,opt,name=type,proto3" json:"type,omitempty"`      // the numeric DID type: dataset or container
 	Account       string                 `protobuf:"bytes,4,opt,name=account,proto3" json:"account,omitempty"` // the owner, empty for the issuer
 	Monotonic     bool                   `protobuf:"varint,5,opt,name=monotonic,proto3" json:"monotonic,omitempty"`
 	Meta          map[string]string      `protobuf:"bytes,6,rep,name=meta,proto3" json:"meta,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // key to JSON
-	Rse           string                 `protobuf:"bytes,7,opt,name=rse,proto3" json:"rse,omitempty"`                                                                             // where unknown files of children are registered, empty for nowhere
+	Rse           string                 `protobuf:"bytes,7,opt,name=rse,proto3" json:"rse,omitempty"`                                                                             // the RSE at which unknown files among the children are registered; empty for none
 	Children      []*Child               `protobuf:"bytes,8,rep,name=children,proto3" json:"children,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -183,7 +183,7 @@ func (x *NewCollection) GetChildren() []*Child {
 type AddDIDs struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Dids          []*NewCollection       `protobuf:"bytes,1,rep,name=dids,proto3" json:"dids,omitempty"`
-	Bulk          bool                   `protobuf:"varint,2,opt,name=bulk,proto3" json:"bulk,omitempty"` // asked for as a list: its own permission and texts
+	Bulk          bool                   `protobuf:"varint,2,opt,name=bulk,proto3" json:"bulk,omitempty"` // a bulk request, which has its own permission and error messages
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -232,12 +232,12 @@ func (x *AddDIDs) GetBulk() bool {
 	return false
 }
 
-// Attachment names what is to be attached to one DID.
+// Attachment names a parent DID and the children to attach to it.
 type Attachment struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Scope         string                 `protobuf:"bytes,1,opt,name=scope,proto3" json:"scope,omitempty"`
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Rse           string                 `protobuf:"bytes,3,opt,name=rse,proto3" json:"rse,omitempty"` // where unknown files of children are registered, empty for nowhere
+	Rse           string                 `protobuf:"bytes,3,opt,name=rse,proto3" json:"rse,omitempty"` // the RSE at which unknown files among the children are registered; empty for none
 	Children      []*Child               `protobuf:"bytes,4,rep,name=children,proto3" json:"children,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -305,9 +305,9 @@ func (x *Attachment) GetChildren() []*Child {
 type AttachDIDs struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	Attachments     []*Attachment          `protobuf:"bytes,1,rep,name=attachments,proto3" json:"attachments,omitempty"`
-	IgnoreDuplicate bool                   `protobuf:"varint,2,opt,name=ignore_duplicate,json=ignoreDuplicate,proto3" json:"ignore_duplicate,omitempty"` // skip what is attached already
-	Bulk            bool                   `protobuf:"varint,3,opt,name=bulk,proto3" json:"bulk,omitempty"`                                              // asked for as a list: its own permission and texts
-	IntoClosed      bool                   `protobuf:"varint,4,opt,name=into_closed,json=intoClosed,proto3" json:"into_closed,omitempty"`                // also attach to closed collections, for who may reopen them
+	IgnoreDuplicate bool                   `protobuf:"varint,2,opt,name=ignore_duplicate,json=ignoreDuplicate,proto3" json:"ignore_duplicate,omitempty"` // skip children that are already attached
+	Bulk            bool                   `protobuf:"varint,3,opt,name=bulk,proto3" json:"bulk,omitempty"`                                              // a bulk request, which has its own permission and error messages
+	IntoClosed      bool                   `protobuf:"varint,4,opt,name=into_closed,json=intoClosed,proto3" json:"into_closed,omitempty"`                // also attach to closed collections, if the issuer may reopen them
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -545,13 +545,13 @@ func (x *SetDIDStatus) GetOpen() bool {
 	return false
 }
 
-// DIDMetadata is what is to be set, or taken away, at one DID.
+// DIDMetadata lists the metadata to set on one DID or to remove from it.
 type DIDMetadata struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Scope         string                 `protobuf:"bytes,1,opt,name=scope,proto3" json:"scope,omitempty"`
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	Set           map[string]string      `protobuf:"bytes,3,rep,name=set,proto3" json:"set,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // key to JSON
-	Delete        []string               `protobuf:"bytes,4,rep,name=delete,proto3" json:"delete,omitempty"`                                                                     // keys
+	Delete        []string               `protobuf:"bytes,4,rep,name=delete,proto3" json:"delete,omitempty"`                                                                     // the metadata keys to remove
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -618,7 +618,7 @@ func (x *DIDMetadata) GetDelete() []string {
 type SetMetadata struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Dids          []*DIDMetadata         `protobuf:"bytes,1,rep,name=dids,proto3" json:"dids,omitempty"`
-	Recursive     bool                   `protobuf:"varint,2,opt,name=recursive,proto3" json:"recursive,omitempty"` // also at what is directly attached to them
+	Recursive     bool                   `protobuf:"varint,2,opt,name=recursive,proto3" json:"recursive,omitempty"` // also set the metadata on the DIDs' direct children
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -667,12 +667,12 @@ func (x *SetMetadata) GetRecursive() bool {
 	return false
 }
 
-// ExpireDIDs ends DIDs whose lifetime is over by the log time, and goes on with what is being removed or brought back. The answer is an
-// ExpiredDIDs.
+// ExpireDIDs removes DIDs whose lifetime has ended as of the log time, and continues unfinished removals and
+// restores of DIDs. Its answer is an ExpiredDIDs.
 type ExpireDIDs struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Limit         uint32                 `protobuf:"varint,1,opt,name=limit,proto3" json:"limit,omitempty"` // of attachments and DIDs that one command changes
-	Dids          []*DIDName             `protobuf:"bytes,2,rep,name=dids,proto3" json:"dids,omitempty"`    // these first
+	Limit         uint32                 `protobuf:"varint,1,opt,name=limit,proto3" json:"limit,omitempty"` // maximum number of attachments and DIDs to change
+	Dids          []*DIDName             `protobuf:"bytes,2,rep,name=dids,proto3" json:"dids,omitempty"`    // the DIDs to process first
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -724,8 +724,8 @@ func (x *ExpireDIDs) GetDids() []*DIDName {
 // ExpiredDIDs is the answer of ExpireDIDs and of ResurrectDIDs.
 type ExpiredDIDs struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Ended         uint32                 `protobuf:"varint,1,opt,name=ended,proto3" json:"ended,omitempty"` // DIDs that are gone since this command
-	Left          uint32                 `protobuf:"varint,2,opt,name=left,proto3" json:"left,omitempty"`   // of the DIDs that were named: those that another command has to go on with before it is seen by anybody
+	Ended         uint32                 `protobuf:"varint,1,opt,name=ended,proto3" json:"ended,omitempty"` // number of DIDs that this command removed
+	Left          uint32                 `protobuf:"varint,2,opt,name=left,proto3" json:"left,omitempty"`   // number of named DIDs that need another command before clients see the change
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -774,11 +774,11 @@ func (x *ExpiredDIDs) GetLeft() uint32 {
 	return 0
 }
 
-// ResurrectDIDs brings DIDs back that have ended. The answer is an ExpiredDIDs.
+// ResurrectDIDs restores expired DIDs. Its answer is an ExpiredDIDs.
 type ResurrectDIDs struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Dids          []*DIDName             `protobuf:"bytes,1,rep,name=dids,proto3" json:"dids,omitempty"`
-	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"` // of attachments and DIDs that one command changes
+	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"` // maximum number of attachments and DIDs to change
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -827,10 +827,10 @@ func (x *ResurrectDIDs) GetLimit() uint32 {
 	return 0
 }
 
-// ForgetExpired forgets DIDs that have ended too long ago to be brought back.
+// ForgetExpired deletes the saved data of DIDs that expired too long ago to be restored.
 type ForgetExpired struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Limit         uint32                 `protobuf:"varint,1,opt,name=limit,proto3" json:"limit,omitempty"` // of records that one command deletes
+	Limit         uint32                 `protobuf:"varint,1,opt,name=limit,proto3" json:"limit,omitempty"` // maximum number of records to delete
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -872,10 +872,10 @@ func (x *ForgetExpired) GetLimit() uint32 {
 	return 0
 }
 
-// IndexLifetimes goes on with finding the lifetimes that were set before there was an index of them.
+// IndexLifetimes continues indexing the DID lifetimes that were set before the expiry index existed.
 type IndexLifetimes struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Limit         uint32                 `protobuf:"varint,1,opt,name=limit,proto3" json:"limit,omitempty"` // of records that one command reads
+	Limit         uint32                 `protobuf:"varint,1,opt,name=limit,proto3" json:"limit,omitempty"` // maximum number of records to read
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -4,7 +4,7 @@
 // 	protoc        v3.21.12
 // source: import.proto
 
-// The command that brings in a document with RSEs, distances and accounts.
+// The command that imports a document with RSEs, distances and accounts.
 
 package command
 
@@ -23,13 +23,14 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// Import adds and changes what a document names, all of it or nothing. What it does not name stays as it is.
+// Import atomically adds or updates the RSEs, distances, accounts and identities of a document. Those that the
+// document omits are unchanged.
 type Import struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Rses          []*ImportedRSE         `protobuf:"bytes,1,rep,name=rses,proto3" json:"rses,omitempty"`
-	Distances     []*SetDistance         `protobuf:"bytes,2,rep,name=distances,proto3" json:"distances,omitempty"`   // set whether they are known or not, one way each
+	Distances     []*SetDistance         `protobuf:"bytes,2,rep,name=distances,proto3" json:"distances,omitempty"`   // added or overwritten, each in one direction
 	Accounts      []*UpdateAccount       `protobuf:"bytes,3,rep,name=accounts,proto3" json:"accounts,omitempty"`     // added where they do not exist
-	Identities    []*AddIdentity         `protobuf:"bytes,4,rep,name=identities,proto3" json:"identities,omitempty"` // left alone where they have the account already
+	Identities    []*AddIdentity         `protobuf:"bytes,4,rep,name=identities,proto3" json:"identities,omitempty"` // skipped if the identity is already linked to the account
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -92,13 +93,13 @@ func (x *Import) GetIdentities() []*AddIdentity {
 	return nil
 }
 
-// ImportedRSE is an RSE with what to set of it. It is added where it does not exist.
+// ImportedRSE is an RSE and the properties to set on it. The RSE is created if it does not exist.
 type ImportedRSE struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Uuid          []byte                 `protobuf:"bytes,2,opt,name=uuid,proto3" json:"uuid,omitempty"` // 16 random bytes, for a new RSE
 	Settings      *RSESettings           `protobuf:"bytes,3,opt,name=settings,proto3" json:"settings,omitempty"`
-	Protocols     []*ProtocolSettings    `protobuf:"bytes,4,rep,name=protocols,proto3" json:"protocols,omitempty"` // changed where one has the scheme, host name and port, else added
+	Protocols     []*ProtocolSettings    `protobuf:"bytes,4,rep,name=protocols,proto3" json:"protocols,omitempty"` // each updates the protocol with the same scheme, host name and port, or is added
 	Attributes    map[string]string      `protobuf:"bytes,5,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	Limits        []*RSELimit            `protobuf:"bytes,6,rep,name=limits,proto3" json:"limits,omitempty"`
 	unknownFields protoimpl.UnknownFields

@@ -74,7 +74,8 @@ func (x *AddJoinToken) GetLifetime() uint32 {
 	return 0
 }
 
-// UseJoinToken is the leader's: a server joins by a token, which lets in no other from then on.
+// UseJoinToken records that a server joins with a token, which then admits no other server. The leader proposes
+// it.
 type UseJoinToken struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Digest        []byte                 `protobuf:"bytes,1,opt,name=digest,proto3" json:"digest,omitempty"`                     // SHA-256 of the token

@@ -4,7 +4,7 @@
 // 	protoc        v3.21.12
 // source: limit.proto
 
-// The commands that limit how much accounts may keep.
+// The commands that change account quotas and transfer limits.
 
 package command
 
@@ -92,7 +92,7 @@ func (x *SetAccountLimit) GetBytes() int64 {
 	return 0
 }
 
-// DeleteAccountLimit takes a limit away; without one there is no room.
+// DeleteAccountLimit removes a storage limit of an account. An account without a limit has no quota to use.
 type DeleteAccountLimit struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Account       string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
@@ -153,7 +153,8 @@ func (x *DeleteAccountLimit) GetRseExpression() string {
 	return ""
 }
 
-// SetTransferLimit bounds how many copies run at a time at each RSE of an expression, or on each link. What it does not name stays as it is.
+// SetTransferLimit limits the number and speed of concurrent copies at each RSE of an expression, or on each link
+// between two RSEs. Unset fields keep their values.
 type SetTransferLimit struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	RseExpression    string                 `protobuf:"bytes,1,opt,name=rse_expression,json=rseExpression,proto3" json:"rse_expression,omitempty"`
@@ -161,7 +162,7 @@ type SetTransferLimit struct {
 	Direction        uint32                 `protobuf:"varint,3,opt,name=direction,proto3" json:"direction,omitempty"`                                         // the letter of a transfer.Direction: from the RSEs or to them
 	MaxTransfers     *int64                 `protobuf:"varint,4,opt,name=max_transfers,json=maxTransfers,proto3,oneof" json:"max_transfers,omitempty"`         // -1 for any number
 	BytesPerSecond   *uint64                `protobuf:"varint,5,opt,name=bytes_per_second,json=bytesPerSecond,proto3,oneof" json:"bytes_per_second,omitempty"` // 0 for any speed
-	SourceExpression string                 `protobuf:"bytes,6,opt,name=source_expression,json=sourceExpression,proto3" json:"source_expression,omitempty"`    // where the links come from; empty for a limit of RSEs
+	SourceExpression string                 `protobuf:"bytes,6,opt,name=source_expression,json=sourceExpression,proto3" json:"source_expression,omitempty"`    // the source RSEs of the links; empty for a limit per RSE
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -238,7 +239,7 @@ func (x *SetTransferLimit) GetSourceExpression() string {
 	return ""
 }
 
-// DeleteTransferLimit takes such a limit away.
+// DeleteTransferLimit removes a limit that SetTransferLimit has set.
 type DeleteTransferLimit struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	RseExpression    string                 `protobuf:"bytes,1,opt,name=rse_expression,json=rseExpression,proto3" json:"rse_expression,omitempty"`

@@ -193,7 +193,7 @@ func (x *AddReplicas) GetIgnoreAvailability() bool {
 	return false
 }
 
-// AddReplicasReporting registers what it can of the files, and answers with an AddReport of those that it refused.
+// AddReplicasReporting registers the acceptable files at an RSE. Its answer is an AddReport of the refused files.
 type AddReplicasReporting struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
 	Rse                string                 `protobuf:"bytes,1,opt,name=rse,proto3" json:"rse,omitempty"`
@@ -258,7 +258,7 @@ func (x *AddReplicasReporting) GetIgnoreAvailability() bool {
 type AddReport struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Refused       []*AddReport_Refusal   `protobuf:"bytes,1,rep,name=refused,proto3" json:"refused,omitempty"`                           // in the order of the items
-	PathKept      []uint32               `protobuf:"varint,2,rep,packed,name=path_kept,json=pathKept,proto3" json:"path_kept,omitempty"` // places of files whose replica exists and keeps another path than the one named, ascending
+	PathKept      []uint32               `protobuf:"varint,2,rep,packed,name=path_kept,json=pathKept,proto3" json:"path_kept,omitempty"` // ascending indexes of files whose existing replica keeps a path other than the requested one
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -312,9 +312,9 @@ type ReplicaChange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Scope string                 `protobuf:"bytes,1,opt,name=scope,proto3" json:"scope,omitempty"`
 	Name  string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	State uint32                 `protobuf:"varint,3,opt,name=state,proto3" json:"state,omitempty"` // the letter of the state
+	State uint32                 `protobuf:"varint,3,opt,name=state,proto3" json:"state,omitempty"` // the letter of the replica's new state
 	Path  string                 `protobuf:"bytes,4,opt,name=path,proto3" json:"path,omitempty"`    // new path at a non-deterministic RSE, empty to keep the old one
-	// those of the uploaded file, in hexadecimal digits
+	// The checksums of the uploaded file, in hexadecimal digits.
 	Adler32       string `protobuf:"bytes,5,opt,name=adler32,proto3" json:"adler32,omitempty"`
 	Md5           string `protobuf:"bytes,6,opt,name=md5,proto3" json:"md5,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -446,7 +446,7 @@ func (x *UpdateReplicaStates) GetFiles() []*ReplicaChange {
 	return nil
 }
 
-// ReplicaName names a replica at an RSE that is named once for many.
+// ReplicaName names a replica by its file. The enclosing command names the RSE.
 type ReplicaName struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Scope         string                 `protobuf:"bytes,1,opt,name=scope,proto3" json:"scope,omitempty"`
@@ -560,7 +560,7 @@ func (x *DeleteReplicas) GetIgnoreAvailability() bool {
 	return false
 }
 
-// UpdateReplicaStatesIf is UpdateReplicaStates where every replica has the version that is named for it.
+// UpdateReplicaStatesIf runs UpdateReplicaStates only if every replica has its expected version.
 type UpdateReplicaStatesIf struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Update        *UpdateReplicaStates   `protobuf:"bytes,1,opt,name=update,proto3" json:"update,omitempty"`
@@ -613,7 +613,7 @@ func (x *UpdateReplicaStatesIf) GetVersions() []uint64 {
 	return nil
 }
 
-// DeleteReplicasIf is DeleteReplicas where every replica has the version that is named for it.
+// DeleteReplicasIf runs DeleteReplicas only if every replica has its expected version.
 type DeleteReplicasIf struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Deletion      *DeleteReplicas        `protobuf:"bytes,1,opt,name=deletion,proto3" json:"deletion,omitempty"`
@@ -666,11 +666,11 @@ func (x *DeleteReplicasIf) GetVersions() []uint64 {
 	return nil
 }
 
-// VersionMismatch is the answer of a command that was refused because replicas have other versions.
+// VersionMismatch is the answer of a command that was refused because replicas do not have the expected versions.
 type VersionMismatch struct {
 	state         protoimpl.MessageState  `protogen:"open.v1"`
-	Items         []*VersionMismatch_Item `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`  // the first of them, in the order of the command
-	Count         uint32                  `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"` // how many there are in all
+	Items         []*VersionMismatch_Item `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`  // the first mismatches, in the order of the command
+	Count         uint32                  `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"` // total number of mismatches
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -794,8 +794,8 @@ type DeclareBad struct {
 	Pfns          []string               `protobuf:"bytes,1,rep,name=pfns,proto3" json:"pfns,omitempty"`
 	Replicas      []*ReplicaAt           `protobuf:"bytes,2,rep,name=replicas,proto3" json:"replicas,omitempty"`
 	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
-	Force         bool                   `protobuf:"varint,4,opt,name=force,proto3" json:"force,omitempty"`                 // also those that are declared already
-	ByDids        bool                   `protobuf:"varint,5,opt,name=by_dids,json=byDids,proto3" json:"by_dids,omitempty"` // asked for as DIDs at one RSE: its own permission and texts
+	Force         bool                   `protobuf:"varint,4,opt,name=force,proto3" json:"force,omitempty"`                 // also declare replicas that are already declared bad
+	ByDids        bool                   `protobuf:"varint,5,opt,name=by_dids,json=byDids,proto3" json:"by_dids,omitempty"` // the request named DIDs at one RSE, which has its own permission and messages
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -926,7 +926,8 @@ func (x *DeclareSuspicious) GetReason() string {
 	return ""
 }
 
-// NotDeclared is the answer of DeclareBad and DeclareSuspicious: what could not be declared and why, by RSE name.
+// NotDeclared is the answer of DeclareBad and DeclareSuspicious. It lists the replicas that could not be declared,
+// with the reasons, by RSE name.
 type NotDeclared struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Rses          []*NotDeclared_RSE     `protobuf:"bytes,1,rep,name=rses,proto3" json:"rses,omitempty"`
@@ -971,7 +972,7 @@ func (x *NotDeclared) GetRses() []*NotDeclared_RSE {
 	return nil
 }
 
-// DeclareBadPFNs declares what lies at PFNs bad, suspicious or temporarily unavailable.
+// DeclareBadPFNs declares the replicas at the given PFNs bad, suspicious or temporarily unavailable.
 type DeclareBadPFNs struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Pfns          []string               `protobuf:"bytes,1,rep,name=pfns,proto3" json:"pfns,omitempty"`
@@ -1095,7 +1096,7 @@ func (x *SetTombstones) GetTimes() []int64 {
 	return nil
 }
 
-// Quarantine notes files that lie at an RSE and are no replicas.
+// Quarantine records files that are stored at an RSE but are not registered as replicas.
 type Quarantine struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Rse           string                 `protobuf:"bytes,1,opt,name=rse,proto3" json:"rse,omitempty"`
@@ -1209,10 +1210,11 @@ func (x *ReleaseQuarantined) GetPaths() []string {
 	return nil
 }
 
-// ExpireUnavailable ends what was declared temporarily unavailable up to the log time of the entry. The leader proposes it.
+// ExpireUnavailable ends the declarations of temporarily unavailable replicas that have expired as of the entry's
+// log time. The leader proposes it.
 type ExpireUnavailable struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Limit         uint32                 `protobuf:"varint,1,opt,name=limit,proto3" json:"limit,omitempty"` // how many declarations end at most
+	Limit         uint32                 `protobuf:"varint,1,opt,name=limit,proto3" json:"limit,omitempty"` // maximum number of declarations to end
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1257,7 +1259,7 @@ func (x *ExpireUnavailable) GetLimit() uint32 {
 // Expired is the answer to ExpireUnavailable.
 type Expired struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Count         uint32                 `protobuf:"varint,1,opt,name=count,proto3" json:"count,omitempty"` // how many declarations have ended
+	Count         uint32                 `protobuf:"varint,1,opt,name=count,proto3" json:"count,omitempty"` // number of declarations of temporary unavailability that ended
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1299,11 +1301,11 @@ func (x *Expired) GetCount() uint32 {
 	return 0
 }
 
-// LoseFiles gives up files that have been without a good copy for longer than the grace time, and goes on with what that leads to. The
-// leader proposes it.
+// LoseFiles marks files as lost that have had no good copy for longer than the grace time, and continues removing
+// lost files from their datasets. The leader proposes it.
 type LoseFiles struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Limit         uint32                 `protobuf:"varint,1,opt,name=limit,proto3" json:"limit,omitempty"` // how many files, and places of files in datasets, change at most
+	Limit         uint32                 `protobuf:"varint,1,opt,name=limit,proto3" json:"limit,omitempty"` // maximum number of files and dataset attachments to change
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1345,17 +1347,18 @@ func (x *LoseFiles) GetLimit() uint32 {
 	return 0
 }
 
-// DeclareDamaged declares a replica bad whose stored file is not what the catalogue says. If no other copy can be read, it is declared
-// suspicious instead.
+// DeclareDamaged declares a replica bad because its stored file does not match the catalogue. If no other copy can
+// be read, the replica is declared suspicious instead.
 type DeclareDamaged struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Rse     string                 `protobuf:"bytes,1,opt,name=rse,proto3" json:"rse,omitempty"`
 	Scope   string                 `protobuf:"bytes,2,opt,name=scope,proto3" json:"scope,omitempty"`
 	Name    string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
-	Version uint64                 `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"` // that the replica had when it was read; 0 where it does not matter
+	Version uint64                 `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"` // the replica's version when it was read; 0 matches any version
 	Reason  string                 `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
-	// With modified, the replica is only marked as changed, and only if its file was modified after it arrived. modified
-	// is that time, and clock the time of the report, in microseconds and by the clock of the storage.
+	// If modified is set, the replica is only marked as changed, and only if its file was modified after it arrived.
+	// modified is the file's modification time and clock is the time of the report, both in microseconds by the
+	// storage's clock.
 	Modified      int64 `protobuf:"varint,6,opt,name=modified,proto3" json:"modified,omitempty"`
 	Clock         int64 `protobuf:"varint,7,opt,name=clock,proto3" json:"clock,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1488,7 +1491,7 @@ func (x *DeclaredDamaged) GetState() uint32 {
 
 type AddReport_Refusal struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Item          uint32                 `protobuf:"varint,1,opt,name=item,proto3" json:"item,omitempty"` // place in AddReplicasReporting.files
+	Item          uint32                 `protobuf:"varint,1,opt,name=item,proto3" json:"item,omitempty"` // index in AddReplicasReporting.files
 	Code          uint32                 `protobuf:"varint,2,opt,name=code,proto3" json:"code,omitempty"`
 	Message       string                 `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
 	unknownFields protoimpl.UnknownFields

@@ -23,7 +23,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// RSESettings are the properties of an RSE; only those given are set. An empty text takes the property away.
+// RSESettings are the properties of an RSE. Unset fields keep their values, and an empty string clears a property.
 type RSESettings struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
 	Deterministic      *bool                  `protobuf:"varint,1,opt,name=deterministic,proto3,oneof" json:"deterministic,omitempty"`
@@ -45,7 +45,7 @@ type RSESettings struct {
 	Latitude           *float64               `protobuf:"fixed64,17,opt,name=latitude,proto3,oneof" json:"latitude,omitempty"`
 	ClearLongitude     bool                   `protobuf:"varint,18,opt,name=clear_longitude,json=clearLongitude,proto3" json:"clear_longitude,omitempty"`
 	ClearLatitude      bool                   `protobuf:"varint,19,opt,name=clear_latitude,json=clearLatitude,proto3" json:"clear_latitude,omitempty"`
-	// Of AddRSE alone, and from feature level 1 on: the path algorithm.
+	// The algorithm that derives paths from file names. Only AddRSE uses it, since feature level 1.
 	Lfn2PfnAlgorithm *string `protobuf:"bytes,20,opt,name=lfn2pfn_algorithm,json=lfn2pfnAlgorithm,proto3,oneof" json:"lfn2pfn_algorithm,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
@@ -343,7 +343,7 @@ func (x *UpdateRSE) GetSettings() *RSESettings {
 	return nil
 }
 
-// DeleteRSE takes an empty RSE out of use; its name is free again.
+// DeleteRSE deletes an empty RSE. Its name can be reused.
 type DeleteRSE struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -388,7 +388,7 @@ func (x *DeleteRSE) GetName() string {
 	return ""
 }
 
-// SetRSEAttribute sets an attribute of an RSE, also where it is set already.
+// SetRSEAttribute sets an attribute of an RSE, replacing any existing value.
 type SetRSEAttribute struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Rse           string                 `protobuf:"bytes,1,opt,name=rse,proto3" json:"rse,omitempty"`
@@ -449,7 +449,7 @@ func (x *SetRSEAttribute) GetValue() string {
 	return ""
 }
 
-// DeleteRSEAttribute takes an attribute away.
+// DeleteRSEAttribute removes an attribute from an RSE.
 type DeleteRSEAttribute struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Rse           string                 `protobuf:"bytes,1,opt,name=rse,proto3" json:"rse,omitempty"`
@@ -502,7 +502,8 @@ func (x *DeleteRSEAttribute) GetKey() string {
 	return ""
 }
 
-// ProtocolPriorities are the priorities of the operations in one domain; only those given are set. -1 stands for none.
+// ProtocolPriorities are a protocol's priorities per operation in one network domain, LAN or WAN. Unset fields
+// keep their values. -1 means no priority.
 type ProtocolPriorities struct {
 	state               protoimpl.MessageState `protogen:"open.v1"`
 	Read                *int32                 `protobuf:"varint,1,opt,name=read,proto3,oneof" json:"read,omitempty"`
@@ -680,14 +681,15 @@ func (x *ProtocolSettings) GetWan() *ProtocolPriorities {
 	return nil
 }
 
-// SetDistance says how far a destination is from a source. Without update the pair must be new.
+// SetDistance sets the distance from a source RSE to a destination RSE. Unless update is set, the pair must not
+// have a distance yet.
 type SetDistance struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Source        string                 `protobuf:"bytes,1,opt,name=source,proto3" json:"source,omitempty"`
 	Destination   string                 `protobuf:"bytes,2,opt,name=destination,proto3" json:"destination,omitempty"`
 	Distance      uint32                 `protobuf:"varint,3,opt,name=distance,proto3" json:"distance,omitempty"`
-	Bidirectional bool                   `protobuf:"varint,4,opt,name=bidirectional,proto3" json:"bidirectional,omitempty"` // sets the way back too
-	Update        bool                   `protobuf:"varint,5,opt,name=update,proto3" json:"update,omitempty"`               // changes a pair that is known; others are left alone
+	Bidirectional bool                   `protobuf:"varint,4,opt,name=bidirectional,proto3" json:"bidirectional,omitempty"` // also set the distance in the reverse direction
+	Update        bool                   `protobuf:"varint,5,opt,name=update,proto3" json:"update,omitempty"`               // change an existing distance; a pair without one is skipped
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -757,12 +759,12 @@ func (x *SetDistance) GetUpdate() bool {
 	return false
 }
 
-// DeleteDistance forgets a distance; one that is not known counts as forgotten.
+// DeleteDistance deletes the distance between two RSEs. It succeeds if there is none.
 type DeleteDistance struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Source        string                 `protobuf:"bytes,1,opt,name=source,proto3" json:"source,omitempty"`
 	Destination   string                 `protobuf:"bytes,2,opt,name=destination,proto3" json:"destination,omitempty"`
-	Bidirectional bool                   `protobuf:"varint,3,opt,name=bidirectional,proto3" json:"bidirectional,omitempty"` // forgets the way back too
+	Bidirectional bool                   `protobuf:"varint,3,opt,name=bidirectional,proto3" json:"bidirectional,omitempty"` // also delete the distance in the reverse direction
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -818,7 +820,7 @@ func (x *DeleteDistance) GetBidirectional() bool {
 	return false
 }
 
-// SetRSEUsage records what a source, storage itself for example, says about the space of an RSE, in bytes.
+// SetRSEUsage records the used and free bytes of an RSE as reported by one source, such as the storage itself.
 type SetRSEUsage struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Rse    string                 `protobuf:"bytes,1,opt,name=rse,proto3" json:"rse,omitempty"`
@@ -826,7 +828,7 @@ type SetRSEUsage struct {
 	Used   *uint64                `protobuf:"varint,3,opt,name=used,proto3,oneof" json:"used,omitempty"`
 	Free   *uint64                `protobuf:"varint,4,opt,name=free,proto3,oneof" json:"free,omitempty"`
 	Files  *uint64                `protobuf:"varint,5,opt,name=files,proto3,oneof" json:"files,omitempty"`
-	// stored is how many bytes the catalogue knew to be there before the storage was asked.
+	// stored is the number of bytes that the catalogue counted at the RSE before the storage was queried.
 	Stored        *uint64 `protobuf:"varint,6,opt,name=stored,proto3,oneof" json:"stored,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -965,7 +967,7 @@ func (x *SetRSELimit) GetValue() int64 {
 	return 0
 }
 
-// DeleteRSELimit takes a limit away; one that is not set counts as taken away.
+// DeleteRSELimit removes a limit of an RSE. It succeeds if the limit is not set.
 type DeleteRSELimit struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Rse           string                 `protobuf:"bytes,1,opt,name=rse,proto3" json:"rse,omitempty"`
@@ -1071,7 +1073,8 @@ func (x *AddProtocol) GetProtocol() *ProtocolSettings {
 	return nil
 }
 
-// UpdateProtocols changes the protocol of a scheme, host name and port. Without the last two it finds none.
+// UpdateProtocols changes the protocol with the given scheme, host name and port. Without host name and port, no
+// protocol matches.
 type UpdateProtocols struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Rse           string                 `protobuf:"bytes,1,opt,name=rse,proto3" json:"rse,omitempty"`
@@ -1148,7 +1151,8 @@ func (x *UpdateProtocols) GetChanges() *ProtocolSettings {
 	return nil
 }
 
-// DeleteProtocols removes the protocols of a scheme, all or those of a host name, or of a host name and port.
+// DeleteProtocols removes an RSE's protocols with the given scheme. A host name, or a host name and port, narrows
+// the selection.
 type DeleteProtocols struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Rse           string                 `protobuf:"bytes,1,opt,name=rse,proto3" json:"rse,omitempty"`

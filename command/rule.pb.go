@@ -23,7 +23,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// RuleOptions is what a new rule wants, apart from its DID.
+// RuleOptions holds the parameters of a new replication rule, apart from its DID.
 type RuleOptions struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
 	Account            string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"` // whose rule it is, empty for the issuer
@@ -33,10 +33,10 @@ type RuleOptions struct {
 	Weight             string                 `protobuf:"bytes,5,opt,name=weight,proto3" json:"weight,omitempty"`            // an attribute of RSEs, empty for none
 	Lifetime           *int64                 `protobuf:"varint,6,opt,name=lifetime,proto3,oneof" json:"lifetime,omitempty"` // seconds
 	Locked             bool                   `protobuf:"varint,7,opt,name=locked,proto3" json:"locked,omitempty"`
-	Subscription       string                 `protobuf:"bytes,8,opt,name=subscription,proto3" json:"subscription,omitempty"`                                 // its id, empty for none
+	Subscription       string                 `protobuf:"bytes,8,opt,name=subscription,proto3" json:"subscription,omitempty"`                                 // the id of the subscription that creates the rule, empty for none
 	SourceExpression   string                 `protobuf:"bytes,9,opt,name=source_expression,json=sourceExpression,proto3" json:"source_expression,omitempty"` // where copies may come from, empty for anywhere
 	Activity           string                 `protobuf:"bytes,10,opt,name=activity,proto3" json:"activity,omitempty"`
-	Notification       uint32                 `protobuf:"varint,11,opt,name=notification,proto3" json:"notification,omitempty"` // the letter: Y, N, C or P; 0 for N
+	Notification       uint32                 `protobuf:"varint,11,opt,name=notification,proto3" json:"notification,omitempty"` // the letter of the notification mode: Y, N, C or P; 0 for N
 	PurgeReplicas      bool                   `protobuf:"varint,12,opt,name=purge_replicas,json=purgeReplicas,proto3" json:"purge_replicas,omitempty"`
 	IgnoreAvailability bool                   `protobuf:"varint,13,opt,name=ignore_availability,json=ignoreAvailability,proto3" json:"ignore_availability,omitempty"`
 	IgnoreAccountLimit bool                   `protobuf:"varint,14,opt,name=ignore_account_limit,json=ignoreAccountLimit,proto3" json:"ignore_account_limit,omitempty"`
@@ -290,21 +290,21 @@ func (x *AddRules) GetImported() bool {
 	return false
 }
 
-// UpdateRule changes options of a rule. What is missing stays as it is.
+// UpdateRule changes the options of a rule. Unset fields keep their values.
 type UpdateRule struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
 	Id                 []byte                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	Lifetime           *int64                 `protobuf:"varint,2,opt,name=lifetime,proto3,oneof" json:"lifetime,omitempty"` // seconds from now
-	Endless            bool                   `protobuf:"varint,3,opt,name=endless,proto3" json:"endless,omitempty"`         // takes the end away
+	Endless            bool                   `protobuf:"varint,3,opt,name=endless,proto3" json:"endless,omitempty"`         // removes the expiry time
 	Locked             *bool                  `protobuf:"varint,4,opt,name=locked,proto3,oneof" json:"locked,omitempty"`
 	Comment            *string                `protobuf:"bytes,5,opt,name=comment,proto3,oneof" json:"comment,omitempty"`
 	Account            *string                `protobuf:"bytes,6,opt,name=account,proto3,oneof" json:"account,omitempty"`
-	State              *uint32                `protobuf:"varint,7,opt,name=state,proto3,oneof" json:"state,omitempty"` // the letter
+	State              *uint32                `protobuf:"varint,7,opt,name=state,proto3,oneof" json:"state,omitempty"` // the letter of the rule's new state
 	CancelRequests     bool                   `protobuf:"varint,8,opt,name=cancel_requests,json=cancelRequests,proto3" json:"cancel_requests,omitempty"`
 	Activity           *string                `protobuf:"bytes,9,opt,name=activity,proto3,oneof" json:"activity,omitempty"`
 	SourceExpression   *string                `protobuf:"bytes,10,opt,name=source_expression,json=sourceExpression,proto3,oneof" json:"source_expression,omitempty"` // empty for anywhere
 	Priority           *uint32                `protobuf:"varint,11,opt,name=priority,proto3,oneof" json:"priority,omitempty"`
-	Child              []byte                 `protobuf:"bytes,12,opt,name=child,proto3,oneof" json:"child,omitempty"` // id of the rule to wait for; empty for none
+	Child              []byte                 `protobuf:"bytes,12,opt,name=child,proto3,oneof" json:"child,omitempty"` // id of the rule that must be satisfied before this one is deleted; empty for none
 	Meta               *string                `protobuf:"bytes,13,opt,name=meta,proto3,oneof" json:"meta,omitempty"`
 	PurgeReplicas      *bool                  `protobuf:"varint,14,opt,name=purge_replicas,json=purgeReplicas,proto3,oneof" json:"purge_replicas,omitempty"`
 	Boost              bool                   `protobuf:"varint,15,opt,name=boost,proto3" json:"boost,omitempty"`
@@ -312,7 +312,8 @@ type UpdateRule struct {
 	IgnoreAvailability *bool                  `protobuf:"varint,17,opt,name=ignore_availability,json=ignoreAvailability,proto3,oneof" json:"ignore_availability,omitempty"`
 	// Since feature level 9, from an admin: when the rule was made at the system that it comes from, in microseconds since 1970.
 	CreatedAt *int64 `protobuf:"varint,18,opt,name=created_at,json=createdAt,proto3,oneof" json:"created_at,omitempty"`
-	// Since feature level 11, from an admin: locks that replace those of the rule on the named DIDs. It needs a state.
+	// Since feature level 11, from an admin: locks that replace the rule's locks on the named DIDs. The state field
+	// must also be set.
 	Locks         *RuleLocks `protobuf:"bytes,19,opt,name=locks,proto3" json:"locks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -532,7 +533,7 @@ type ChosenRSEs struct {
 	Scope         string                 `protobuf:"bytes,1,opt,name=scope,proto3" json:"scope,omitempty"`
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	Rses          []string               `protobuf:"bytes,3,rep,name=rses,proto3" json:"rses,omitempty"`
-	Stuck         []string               `protobuf:"bytes,4,rep,name=stuck,proto3" json:"stuck,omitempty"` // those of rses at which no copy is under way
+	Stuck         []string               `protobuf:"bytes,4,rep,name=stuck,proto3" json:"stuck,omitempty"` // the subset of rses whose locks are stuck, with no copy in progress
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -595,7 +596,7 @@ func (x *ChosenRSEs) GetStuck() []string {
 	return nil
 }
 
-// DeleteRule lets a rule end within the hour.
+// DeleteRule makes a rule expire within an hour.
 type DeleteRule struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            []byte                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -723,7 +724,7 @@ type MoveRule struct {
 	Id            []byte                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	RseExpression string                 `protobuf:"bytes,2,opt,name=rse_expression,json=rseExpression,proto3" json:"rse_expression,omitempty"` // empty for the same
 	NewId         []byte                 `protobuf:"bytes,3,opt,name=new_id,json=newId,proto3" json:"new_id,omitempty"`                         // 16 random bytes
-	Override      *RuleOptions           `protobuf:"bytes,4,opt,name=override,proto3" json:"override,omitempty"`                                // of which the fields named in overridden count
+	Override      *RuleOptions           `protobuf:"bytes,4,opt,name=override,proto3" json:"override,omitempty"`                                // new option values; only the fields named in overridden apply
 	Overridden    []string               `protobuf:"bytes,5,rep,name=overridden,proto3" json:"overridden,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -855,13 +856,14 @@ func (x *JudgeRule) GetReason() string {
 	return ""
 }
 
-// CarryOutRules goes on with what rules ask for: it ends, injects and repairs rules whose time has come, and makes locks agree
-// with the rules where an earlier command left that over. Only the leader makes it.
+// CarryOutRules does the pending work of replication rules. It deletes, activates and repairs rules that are due,
+// and finishes the lock updates that earlier commands left. Only the leader proposes it.
 type CarryOutRules struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Limit uint32                 `protobuf:"varint,1,opt,name=limit,proto3" json:"limit,omitempty"` // files to look at
-	// Since feature level 9: which of the next turns to take, and no other. 0 takes as many as the limit allows. After a refusal,
-	// the leader tries one turn after the other, because a single one may cost too much.
+	Limit uint32                 `protobuf:"varint,1,opt,name=limit,proto3" json:"limit,omitempty"` // maximum number of files to examine
+	// Since feature level 9, waiting rules are served round-robin. If turn is n > 0, the command serves only the nth
+	// of the next turns. With 0, it serves as many as the limit allows. After a refused command, the leader tries
+	// the turns one by one, because a single rule may be too expensive.
 	Turn          uint32 `protobuf:"varint,2,opt,name=turn,proto3" json:"turn,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -969,7 +971,7 @@ func (x *AddDIDsWithRules) GetRules() []*AddRules {
 type AddFilesWithParents struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Replicas      []*AddReplicas         `protobuf:"bytes,1,rep,name=replicas,proto3" json:"replicas,omitempty"` // each file once
-	Parents       []*NewCollection       `protobuf:"bytes,2,rep,name=parents,proto3" json:"parents,omitempty"`   // all that are above the files; those that are needed and missing are made
+	Parents       []*NewCollection       `protobuf:"bytes,2,rep,name=parents,proto3" json:"parents,omitempty"`   // all ancestors of the files; those that are needed and missing are created
 	Seed          []byte                 `protobuf:"bytes,3,opt,name=seed,proto3" json:"seed,omitempty"`         // 16 random bytes, from which the ids of the rules are made
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

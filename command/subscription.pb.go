@@ -23,15 +23,16 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// SubscriptionOptions is what a subscription matches and wants. What is missing stays as it is.
+// SubscriptionOptions holds a subscription's filter, the rules that it creates, and its other options. Unset
+// fields keep their values.
 type SubscriptionOptions struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Filter        *string                `protobuf:"bytes,1,opt,name=filter,proto3,oneof" json:"filter,omitempty"` // JSON, as clients see it
 	Rules         *string                `protobuf:"bytes,2,opt,name=rules,proto3,oneof" json:"rules,omitempty"`   // JSON, as clients see it
-	Wanted        [][]byte               `protobuf:"bytes,3,rep,name=wanted,proto3" json:"wanted,omitempty"`       // what rules means: a RuleOptions each, in which 0 copies are one at each RSE
+	Wanted        [][]byte               `protobuf:"bytes,3,rep,name=wanted,proto3" json:"wanted,omitempty"`       // the rules field as encoded RuleOptions; 0 copies means one copy at each RSE
 	Comment       *string                `protobuf:"bytes,4,opt,name=comment,proto3,oneof" json:"comment,omitempty"`
 	Lifetime      *int64                 `protobuf:"varint,5,opt,name=lifetime,proto3,oneof" json:"lifetime,omitempty"` // seconds from now; 0 deactivates the subscription
-	Endless       bool                   `protobuf:"varint,6,opt,name=endless,proto3" json:"endless,omitempty"`         // takes the end away
+	Endless       bool                   `protobuf:"varint,6,opt,name=endless,proto3" json:"endless,omitempty"`         // removes the expiry time
 	Retroactive   *bool                  `protobuf:"varint,7,opt,name=retroactive,proto3,oneof" json:"retroactive,omitempty"`
 	Priority      *uint32                `protobuf:"varint,8,opt,name=priority,proto3,oneof" json:"priority,omitempty"`
 	unknownFields protoimpl.UnknownFields

@@ -69,7 +69,7 @@ func (x *TermStart) GetLeader() string {
 	return ""
 }
 
-// RegisterSession opens the session of a node incarnation; sessions of the same node name that were opened before are closed.
+// RegisterSession opens the session of a node incarnation, and closes earlier sessions with the same node name.
 type RegisterSession struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Session       []byte                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`                            // 16 random bytes
@@ -157,7 +157,7 @@ type Genesis struct {
 	KeySeed       []byte                 `protobuf:"bytes,6,opt,name=key_seed,json=keySeed,proto3" json:"key_seed,omitempty"` // Ed25519 seed of the first signing key, 32 bytes
 	Schema        uint32                 `protobuf:"varint,7,opt,name=schema,proto3" json:"schema,omitempty"`                 // schema version of the new catalogue; 0 means 1
 	Features      uint32                 `protobuf:"varint,8,opt,name=features,proto3" json:"features,omitempty"`             // feature level of the new catalogue
-	Settings      []*Setting             `protobuf:"bytes,9,rep,name=settings,proto3" json:"settings,omitempty"`              // of the cluster, from its first command on
+	Settings      []*Setting             `protobuf:"bytes,9,rep,name=settings,proto3" json:"settings,omitempty"`              // the initial cluster settings
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -308,7 +308,8 @@ func (x *Setting) GetValue() string {
 	return ""
 }
 
-// RaiseFeatures makes the rules of a feature level hold from this entry on. The leader proposes it once all members know the level.
+// RaiseFeatures enables the behaviour of a feature level from this log entry on. The leader proposes it once all
+// members support the level.
 type RaiseFeatures struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Level         uint32                 `protobuf:"varint,1,opt,name=level,proto3" json:"level,omitempty"`
@@ -357,7 +358,7 @@ func (x *RaiseFeatures) GetLevel() uint32 {
 type SetSetting struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Setting       *Setting               `protobuf:"bytes,1,opt,name=setting,proto3" json:"setting,omitempty"`
-	Options       []*Setting             `protobuf:"bytes,2,rep,name=options,proto3" json:"options,omitempty"` // of Rucio's configuration instead: section/option, with its value as JSON, or empty to remove it
+	Options       []*Setting             `protobuf:"bytes,2,rep,name=options,proto3" json:"options,omitempty"` // Rucio configuration options to set instead: section/option with a JSON value, or an empty value to remove it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -406,7 +407,7 @@ func (x *SetSetting) GetOptions() []*Setting {
 	return nil
 }
 
-// Digest asks every node to digest its state as of this entry.
+// Digest asks every node to compute a hash of its state as of this log entry.
 type Digest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -443,14 +444,14 @@ func (*Digest) Descriptor() ([]byte, []int) {
 	return file_system_proto_rawDescGZIP(), []int{6}
 }
 
-// Once carries a command of the catalogue that is executed only where no command of the same issuer with the same key was, within
-// its window. Otherwise the answer is that command's.
+// Once wraps a catalogue command to make it idempotent. If the same issuer has run a command with the same key
+// within that command's window, Once returns the earlier answer and does not execute the wrapped command.
 type Once struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Key           []byte                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
-	Fingerprint   []byte                 `protobuf:"bytes,2,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"` // of the request: with another one the key has been used for something else
-	Type          uint32                 `protobuf:"varint,3,opt,name=type,proto3" json:"type,omitempty"`              // of the command carried
-	Payload       []byte                 `protobuf:"bytes,4,opt,name=payload,proto3" json:"payload,omitempty"`         // of the command carried
+	Fingerprint   []byte                 `protobuf:"bytes,2,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"` // identifies the request, to detect reuse of the key for a different request
+	Type          uint32                 `protobuf:"varint,3,opt,name=type,proto3" json:"type,omitempty"`              // of the wrapped command
+	Payload       []byte                 `protobuf:"bytes,4,opt,name=payload,proto3" json:"payload,omitempty"`         // of the wrapped command
 	Window        int64                  `protobuf:"varint,5,opt,name=window,proto3" json:"window,omitempty"`          // microseconds for which the answer is kept
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

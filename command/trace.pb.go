@@ -4,7 +4,7 @@
 // 	protoc        v3.21.12
 // source: trace.proto
 
-// The command that keeps when data was last read.
+// The command that records the time at which data was last read.
 
 package command
 
@@ -23,7 +23,8 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// NoteAccess says what has been read lately. The time is that of its entry. Nodes make it from the traces of clients.
+// NoteAccess records recent reads of replicas and datasets, at the time of its log entry. Nodes build it from the
+// traces that clients send.
 type NoteAccess struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Accesses      []*Access              `protobuf:"bytes,1,rep,name=accesses,proto3" json:"accesses,omitempty"`

@@ -28,8 +28,8 @@ type Job struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Scope         string                 `protobuf:"bytes,1,opt,name=scope,proto3" json:"scope,omitempty"`
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Rse           string                 `protobuf:"bytes,3,opt,name=rse,proto3" json:"rse,omitempty"`      // where the copy is to be, or is
-	Lease         uint64                 `protobuf:"varint,4,opt,name=lease,proto3" json:"lease,omitempty"` // tells the lease from all others of the same job
+	Rse           string                 `protobuf:"bytes,3,opt,name=rse,proto3" json:"rse,omitempty"`      // the destination of the copy, or the RSE of the replica to delete
+	Lease         uint64                 `protobuf:"varint,4,opt,name=lease,proto3" json:"lease,omitempty"` // distinguishes this lease from other leases of the same job
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -92,15 +92,15 @@ func (x *Job) GetLease() uint64 {
 	return 0
 }
 
-// JobReport says what became of a job.
+// JobReport is a mover's report of the outcome of a copy or deletion.
 type JobReport struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Job     *Job                   `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
 	Outcome uint32                 `protobuf:"varint,2,opt,name=outcome,proto3" json:"outcome,omitempty"` // the letter of a JobOutcome
-	Reason  string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`    // of a failure
+	Reason  string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`    // the reason for a failure
 	Source  string                 `protobuf:"bytes,4,opt,name=source,proto3" json:"source,omitempty"`    // the RSE that a copy came from, if the mover names it
 	Cause   uint32                 `protobuf:"varint,5,opt,name=cause,proto3" json:"cause,omitempty"`     // the FailureCause of a failure
-	// those of the file that a done copy has written or found, in hexadecimal digits
+	// The checksums of the file that a completed copy wrote or found at the destination, in hexadecimal digits.
 	Adler32       string `protobuf:"bytes,6,opt,name=adler32,proto3" json:"adler32,omitempty"`
 	Md5           string `protobuf:"bytes,7,opt,name=md5,proto3" json:"md5,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -186,13 +186,13 @@ func (x *JobReport) GetMd5() string {
 	return ""
 }
 
-// Mover is what a mover can do.
+// Mover lists the protocols, servers and local folders that a mover can access.
 type Mover struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
-	Schemes          []string               `protobuf:"bytes,1,rep,name=schemes,proto3" json:"schemes,omitempty"`                                           // of the protocols that it speaks, besides file
+	Schemes          []string               `protobuf:"bytes,1,rep,name=schemes,proto3" json:"schemes,omitempty"`                                           // the URL schemes that the mover supports, besides file
 	Hosts            []string               `protobuf:"bytes,2,rep,name=hosts,proto3" json:"hosts,omitempty"`                                               // the servers that it may use, or domains such as .example.org; empty for all
-	Folders          []string               `protobuf:"bytes,3,rep,name=folders,proto3" json:"folders,omitempty"`                                           // those of its host that file:// may use
-	FolderExpression string                 `protobuf:"bytes,4,opt,name=folder_expression,json=folderExpression,proto3" json:"folder_expression,omitempty"` // the RSEs whose files by file:// are in these folders; empty for all
+	Folders          []string               `protobuf:"bytes,3,rep,name=folders,proto3" json:"folders,omitempty"`                                           // the folders on the mover's host that file:// URLs may use
+	FolderExpression string                 `protobuf:"bytes,4,opt,name=folder_expression,json=folderExpression,proto3" json:"folder_expression,omitempty"` // the RSEs whose file:// URLs refer to these folders; empty for all
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -258,10 +258,10 @@ func (x *Mover) GetFolderExpression() string {
 // LeaseTransfers leases copies to make. Its answer is a Leased.
 type LeaseTransfers struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	RseExpression string                 `protobuf:"bytes,1,opt,name=rse_expression,json=rseExpression,proto3" json:"rse_expression,omitempty"` // where to; empty for anywhere
+	RseExpression string                 `protobuf:"bytes,1,opt,name=rse_expression,json=rseExpression,proto3" json:"rse_expression,omitempty"` // the destination RSEs; empty for all
 	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
 	Seconds       uint32                 `protobuf:"varint,3,opt,name=seconds,proto3" json:"seconds,omitempty"`
-	Mover         *Mover                 `protobuf:"bytes,4,opt,name=mover,proto3" json:"mover,omitempty"` // who asks; a mover that does not say it can do everything
+	Mover         *Mover                 `protobuf:"bytes,4,opt,name=mover,proto3" json:"mover,omitempty"` // the storage that the requesting mover can access; unset means any storage
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -324,7 +324,8 @@ func (x *LeaseTransfers) GetMover() *Mover {
 	return nil
 }
 
-// ReportTransfers says what became of copies. What has ended already, or is leased to somebody else since, counts for nothing.
+// ReportTransfers reports the outcomes of copies. A report is ignored if its job has already ended or has since
+// been leased to another mover.
 type ReportTransfers struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Reports       []*JobReport           `protobuf:"bytes,1,rep,name=reports,proto3" json:"reports,omitempty"`
@@ -375,8 +376,8 @@ type LeaseDeletions struct {
 	RseExpression string                 `protobuf:"bytes,1,opt,name=rse_expression,json=rseExpression,proto3" json:"rse_expression,omitempty"` // empty for all
 	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
 	Seconds       uint32                 `protobuf:"varint,3,opt,name=seconds,proto3" json:"seconds,omitempty"`
-	Greedy        bool                   `protobuf:"varint,4,opt,name=greedy,proto3" json:"greedy,omitempty"` // also those that may stay while there is space
-	Mover         *Mover                 `protobuf:"bytes,5,opt,name=mover,proto3" json:"mover,omitempty"`    // as in LeaseTransfers
+	Greedy        bool                   `protobuf:"varint,4,opt,name=greedy,proto3" json:"greedy,omitempty"` // also lease replicas that could stay while the RSE has free space
+	Mover         *Mover                 `protobuf:"bytes,5,opt,name=mover,proto3" json:"mover,omitempty"`    // the storage that the requesting mover can access; unset means any storage
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -446,7 +447,8 @@ func (x *LeaseDeletions) GetMover() *Mover {
 	return nil
 }
 
-// ReportDeletions says what became of replicas to delete, like ReportTransfers.
+// ReportDeletions reports the outcomes of replica deletions. A report is ignored if its job has already ended or
+// has since been leased to another mover.
 type ReportDeletions struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Reports       []*JobReport           `protobuf:"bytes,1,rep,name=reports,proto3" json:"reports,omitempty"`
@@ -491,7 +493,7 @@ func (x *ReportDeletions) GetReports() []*JobReport {
 	return nil
 }
 
-// RenewLeases makes leases of copies last longer. Its answer is a Leased with those that the mover still has.
+// RenewLeases extends the leases of copy jobs. Its answer is a Leased with the jobs that the mover still holds.
 type RenewLeases struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Jobs          []*Job                 `protobuf:"bytes,1,rep,name=jobs,proto3" json:"jobs,omitempty"`
@@ -544,12 +546,12 @@ func (x *RenewLeases) GetSeconds() uint32 {
 	return 0
 }
 
-// Leased is what a mover may do, and until when.
+// Leased lists the jobs that a mover has leased, and the time at which the leases expire.
 type Leased struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Jobs          []*Job                 `protobuf:"bytes,1,rep,name=jobs,proto3" json:"jobs,omitempty"`
 	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"` // log time in microseconds
-	More          bool                   `protobuf:"varint,3,opt,name=more,proto3" json:"more,omitempty"`   // there may be more that the mover can do: the command did not look at everything
+	More          bool                   `protobuf:"varint,3,opt,name=more,proto3" json:"more,omitempty"`   // more jobs may be available: the command stopped before it had examined all candidates
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

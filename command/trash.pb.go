@@ -27,10 +27,10 @@ const (
 // move the file, or without a job if the mover may purge the file at once.
 type AddTrash struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Job           *Job                   `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`                               // the deletion or the copy; only the RSE for a quarantined file
+	Job           *Job                   `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`                               // the deletion or copy job; for a quarantined file, only its RSE is set
 	Repair        bool                   `protobuf:"varint,2,opt,name=repair,proto3" json:"repair,omitempty"`                        // the job is a copy that replaces the file
-	Path          string                 `protobuf:"bytes,3,opt,name=path,proto3" json:"path,omitempty"`                             // of a quarantined file
-	Bytes         uint64                 `protobuf:"varint,4,opt,name=bytes,proto3" json:"bytes,omitempty"`                          // as the storage says
+	Path          string                 `protobuf:"bytes,3,opt,name=path,proto3" json:"path,omitempty"`                             // the file's path, if the file is quarantined
+	Bytes         uint64                 `protobuf:"varint,4,opt,name=bytes,proto3" json:"bytes,omitempty"`                          // the file's size as reported by the storage
 	MoverTime     int64                  `protobuf:"varint,5,opt,name=mover_time,json=moverTime,proto3" json:"mover_time,omitempty"` // the mover's clock, in microseconds
 	Seconds       uint32                 `protobuf:"varint,6,opt,name=seconds,proto3" json:"seconds,omitempty"`
 	Mover         *Mover                 `protobuf:"bytes,7,opt,name=mover,proto3" json:"mover,omitempty"`
@@ -117,7 +117,7 @@ func (x *AddTrash) GetMover() *Mover {
 	return nil
 }
 
-// LeaseTrash leases files to restore, to look for and to purge. Its answer is a TrashJobs.
+// LeaseTrash leases trash entries whose files a mover must restore, locate or purge. Its answer is a TrashJobs.
 type LeaseTrash struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RseExpression string                 `protobuf:"bytes,1,opt,name=rse_expression,json=rseExpression,proto3" json:"rse_expression,omitempty"` // empty for all
@@ -202,7 +202,7 @@ func (x *LeaseTrash) GetMover() *Mover {
 	return nil
 }
 
-// TrashJobs names the entries that a mover has leased.
+// TrashJobs lists the trash entries that a mover has leased.
 type TrashJobs struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ids           []uint64               `protobuf:"varint,1,rep,packed,name=ids,proto3" json:"ids,omitempty"`
@@ -263,13 +263,13 @@ func (x *TrashJobs) GetUntil() int64 {
 	return 0
 }
 
-// TrashReport says what became of the job of an entry.
+// TrashReport is a mover's report of the outcome of its job on a trash entry.
 type TrashReport struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Entry         uint64                 `protobuf:"varint,1,opt,name=entry,proto3" json:"entry,omitempty"`
 	Lease         uint64                 `protobuf:"varint,2,opt,name=lease,proto3" json:"lease,omitempty"`
 	Outcome       uint32                 `protobuf:"varint,3,opt,name=outcome,proto3" json:"outcome,omitempty"` // the letter of a JobOutcome
-	Reason        string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`    // of a failure
+	Reason        string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`    // the reason for a failure
 	Missing       bool                   `protobuf:"varint,5,opt,name=missing,proto3" json:"missing,omitempty"` // the job is done, and has shown that the file never reached the trash
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -401,8 +401,8 @@ func (x *MarkerReport) GetMissing() bool {
 	return false
 }
 
-// ReportTrash ends leases of entries. A report with another lease counts for nothing.
-// It also records which markers a mover has found in the trash folders.
+// ReportTrash ends the leases of trash entries. A report that does not name the entry's current lease is ignored.
+// The command also records which marker files a mover has found in the trash folders.
 type ReportTrash struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Reports       []*TrashReport         `protobuf:"bytes,1,rep,name=reports,proto3" json:"reports,omitempty"`
@@ -463,7 +463,7 @@ func (x *ReportTrash) GetUnmoved() []uint64 {
 	return nil
 }
 
-// RestoreTrash asks movers to restore entries, all or none.
+// RestoreTrash asks movers to restore trash entries, all or none.
 type RestoreTrash struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ids           []uint64               `protobuf:"varint,1,rep,packed,name=ids,proto3" json:"ids,omitempty"`
@@ -508,7 +508,7 @@ func (x *RestoreTrash) GetIds() []uint64 {
 	return nil
 }
 
-// EmptyTrash asks movers to purge entries before they expire, all or none.
+// EmptyTrash asks movers to purge trash entries before they expire, all or none.
 type EmptyTrash struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ids           []uint64               `protobuf:"varint,1,rep,packed,name=ids,proto3" json:"ids,omitempty"`

@@ -53,7 +53,8 @@ type Header struct {
 	// support them cannot open it.
 	Schema   uint64 `json:"schema"`
 	Features uint64 `json:"features"`
-	// Time is when the backup started. Written is the time at which a leader appended the last log entry.
+	// Time is the time at which the backup started. Written is the time at which a leader appended the last log
+	// entry.
 	Time    time.Time `json:"time"`
 	Written time.Time `json:"written"`
 	// Node is the name of the node that made the backup, and Version the version of its program.

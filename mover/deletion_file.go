@@ -27,7 +27,7 @@ type deletion struct {
 // content.
 func (d *deletion) mayDiffer() bool { return d.Unproven || d.Lost }
 
-// fate is what a deletion does with a stored file.
+// fate is the action that a deletion takes on a stored file.
 type fate int
 
 const (
@@ -175,8 +175,8 @@ func (del *deleter) checkUnedited(ctx context.Context, d *deletion) error {
 	return nil
 }
 
-// checkLeftover returns nil if the stored file is what an unfinished transfer of the replica left behind, and not
-// an unrelated file at the same path.
+// checkLeftover returns nil if the stored file was left behind by an unfinished transfer of the replica, and is
+// not an unrelated file at the same path.
 func (del *deleter) checkLeftover(ctx context.Context, d *deletion) error {
 	written := d.info.Modified
 	if d.Survivor != nil && len(d.Survivor.PFNs) > 0 || hasChecksum(&d.DeletionJob) {

@@ -15,10 +15,10 @@ const (
 	// longestReading is the time limit for reading a file's last replica to check it before it is deleted. The
 	// read continues even after the mover's lease on the deletion job has expired.
 	longestReading = 24 * time.Hour
-	// intactFor is how long a mover remembers that a file's last replica was found intact although it was declared
-	// bad. During that time it does not read the replica again.
+	// intactFor is the time for which a mover remembers that a file's last replica was found intact although it
+	// was declared bad. During that time it does not read the replica again.
 	intactFor = 24 * time.Hour
-	// damagedFor is how long after a file's last replica was read and found damaged it may be deleted without
+	// damagedFor is the time for which a file's last replica, once read and found damaged, may be deleted without
 	// reading it again. It exceeds the 10 minutes after which the catalogue offers the deletion job to a mover
 	// again.
 	damagedFor = 30 * time.Minute

@@ -92,8 +92,9 @@ func (q *queue) run(ctx context.Context) error {
 }
 
 const (
-	// searchPause is how long an idle mover waits before it asks for jobs again, if the catalogue returned none but
-	// has not finished searching for them. The pause grows with each empty response, up to Config.Idle.
+	// searchPause is the time for which an idle mover waits before it asks for jobs again, if the catalogue
+	// returned none but has not finished searching for them. The pause grows with each empty response, up to
+	// Config.Idle.
 	searchPause = time.Second
 	// vainSearches is the number of lease responses without jobs after which a mover with Config.Once exits, even
 	// if the catalogue has not finished searching for jobs. lastPause is the pause between those lease requests.

@@ -160,7 +160,7 @@ func (r *claimReader) readPage(ctx context.Context, rse string) error {
 		case errors.Is(err, errStalled), ctx.Err() != nil:
 			return errors.Join(err, r.sendReports(ctx, &reports, due))
 		case errors.Is(err, errElsewhere):
-		// Log only a replica's first failure, which is when its backoff is still at the minimum.
+		// Log only a replica's first failure, at which its backoff is still at the minimum.
 		case err != nil && r.paused[c].length <= r.cfg.Idle:
 			r.cfg.Logger.Info("a replica stays unvouched", "file", c.Scope+":"+c.Name, "rse", rse, "claimant", c.Claimant, "error", err)
 		}

@@ -22,9 +22,9 @@ var (
 	recipientWords = regexp.MustCompile(`(?i)(unknown|no such|invalid) (user|recipient|mailbox)|user unknown|unrouteable address`)
 )
 
-// provenFor is how long, after the SMTP server has accepted a mail, the mailer assumes that the server accepts the
-// sender and relays to that recipient's domain. This helps to decide whether a refusal is the fault of the sender
-// or of the recipient.
+// provenFor is the time for which, after the SMTP server has accepted a mail, the mailer assumes that the server
+// accepts the sender and relays to that recipient's domain. This helps to decide whether a refusal is the fault of
+// the sender or of the recipient.
 const provenFor = time.Minute
 
 // acceptedDomains says for each domain of recipients when the server last accepted a mail.

@@ -34,8 +34,8 @@ const (
 	// lateTime is the maximum age of a message that the target has deferred (asked to have sent again later), and
 	// maxLate the maximum number of them. A message beyond either limit counts as refused.
 	lateTime, maxLate = 24 * time.Hour, 1000
-	// shutdownTimeout is how long a delivery may continue after the process is asked to stop. If it is interrupted,
-	// its messages may be sent twice.
+	// shutdownTimeout is the time for which a delivery may continue after the process is asked to stop. If it is
+	// interrupted, its messages may be sent twice.
 	shutdownTimeout = 5 * time.Second
 	// onceAttempts is the number of attempts that a one-off run makes to reach a target that is down.
 	onceAttempts = 5

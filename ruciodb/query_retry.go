@@ -12,7 +12,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// retryTimeout is how long an SQL query is retried while the database is unreachable or cancels it.
+// retryTimeout is the time for which an SQL query is retried while the database is unreachable or cancels it.
 const retryTimeout = 4 * time.Minute
 
 // queryRows runs an SQL query on Rucio's database and returns its rows. It retries after transient errors.

@@ -141,7 +141,7 @@ type storageCache struct {
 	all  map[string]*storage // by name
 }
 
-// storageCacheTime is how long the RSEs are cached.
+// storageCacheTime is the time for which the RSEs are cached.
 const storageCacheTime = time.Minute
 
 // loadStorages returns all RSEs by name. The caller must not change them.

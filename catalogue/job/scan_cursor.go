@@ -14,8 +14,8 @@ type scanCursor struct {
 	after []byte // the position after which to resume, or nil to start at the beginning
 }
 
-// cursorLifetime is how long the saved position of a scan of an RSE's replicas or copies stays valid without use,
-// in microseconds. After that, the scan starts from the beginning.
+// cursorLifetime is the time for which the saved position of a scan of an RSE's replicas or copies stays valid
+// without use, in microseconds. After that, the scan starts from the beginning.
 const cursorLifetime = 10 * 60 * 1_000_000
 
 func (p *scanCursor) load(v kv.View, now int64) error {
@@ -39,8 +39,8 @@ func (p *scanCursor) toStored(now int64) storedCursor {
 }
 
 // storedCursor is the saved position of a scan for deletable replicas: last is the last index entry examined, and
-// key is where the position is stored. The next command resumes after that entry, so that replicas that cannot be
-// deleted yet do not block the deletion of others.
+// key is the database key under which the position is stored. The next command resumes after that entry, so that
+// replicas that cannot be deleted yet do not block the deletion of others.
 type storedCursor struct{ key, last []byte }
 
 func (p storedCursor) store(tx kv.Writer) {

@@ -113,8 +113,8 @@ func (p Part) visitDatasetsUnindexed(v kv.View, visit func(ref kv.Ref, d *did.DI
 	return read, nil
 }
 
-// keyRange returns the keys to scan in a table that is ordered by collection. low is where this request starts,
-// and end is where the whole report ends.
+// keyRange returns the keys to scan in a table that is ordered by collection. low is the key at which this request
+// starts, and end is the key at which the entire report ends.
 func (p Part) keyRange(v kv.View, table byte) (low, end []byte, err error) {
 	low = []byte{table}
 	if p.Scope != "" {

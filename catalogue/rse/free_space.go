@@ -22,7 +22,7 @@ const (
 const (
 	// reportAge is the time for which a storage's report is trusted, in microseconds.
 	reportAge = 10 * 60 * 1_000_000
-	// measureInterval is how often movers should report a storage's free space, in microseconds.
+	// measureInterval is the interval at which movers should report a storage's free space, in microseconds.
 	measureInterval = 50 * 1_000_000
 	// owedTime is the time, in microseconds, for which deleted bytes count as free although the storage does not
 	// report them as free.

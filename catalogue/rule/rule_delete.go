@@ -8,8 +8,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// deletionGrace is how long a rule remains after its deletion, in microseconds. As in Rucio, it lets the user
-// undo the deletion.
+// deletionGrace is the time for which a rule remains after its deletion, in microseconds. As in Rucio, it lets the
+// user undo the deletion.
 const deletionGrace = 3600 * second
 
 // Delete executes command.DeleteRule: it makes the rule expire within an hour. It returns

@@ -64,7 +64,7 @@ type Rule struct {
 	Child   uint64
 	Parents []uint64
 
-	// OK, Replicating and Stuck are how many locks of replicas the rule has in each state.
+	// OK, Replicating and Stuck are the numbers of replica locks that the rule has in each state.
 	OK, Replicating, Stuck uint64
 	// DatasetLocks is the number of datasets that the rule locks.
 	DatasetLocks uint64

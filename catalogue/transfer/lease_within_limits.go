@@ -14,7 +14,8 @@ import (
 
 const (
 	second = 1_000_000
-	// leaseAheadSeconds is how many seconds' worth of bytes movers may lease in advance under a speed limit.
+	// leaseAheadSeconds is the number of seconds of transfer time that movers may lease in advance under a speed
+	// limit.
 	leaseAheadSeconds = 60
 	// maxBacklogSeconds caps how long the bytes of leased copies count against a limit on transfer speed, and so how
 	// long they can delay further copies.

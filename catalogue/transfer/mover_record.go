@@ -18,8 +18,8 @@ const (
 	maxMovers = 100
 	// askedStep is the minimum interval, in microseconds, between updates of the time at which a mover last asked for copies.
 	askedStep int64 = 60 * 1_000_000
-	// activeWindow is how long a mover counts as active after it has asked for copies, in microseconds. A mover
-	// does not ask while all its workers are busy.
+	// activeWindow is the time for which a mover counts as active after it has asked for copies, in microseconds.
+	// A mover does not ask while all its workers are busy.
 	activeWindow int64 = 10 * 60 * 1_000_000
 )
 

@@ -73,7 +73,7 @@ func sortedStatus(ctx context.Context, api *client.Client) (client.ClusterStatus
 	return status, err
 }
 
-// electionGracePeriod is how long a healthy cluster may be without a ready leader.
+// electionGracePeriod is the time for which a healthy cluster may be without a ready leader.
 const electionGracePeriod = 3 * time.Second
 
 // statusAfterElection is sortedStatus, but waits for an election to end.

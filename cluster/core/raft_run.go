@@ -37,9 +37,9 @@ type Raft struct {
 // fail. On a leader that has lost its followers, they fail sooner, when its leader lease ends.
 const pendingTimeout = 2 * time.Second
 
-// lonelyTimeout is how long a stopping node waits for its pending Raft entries if a majority has already stopped.
-// Nothing can commit then, so it is much shorter than pendingTimeout. It only lets Raft take the entries from its
-// queue, because futures that are still queued at shutdown never complete.
+// lonelyTimeout is the time for which a stopping node waits for its pending Raft entries if a majority has already
+// stopped. Nothing can commit then, so it is much shorter than pendingTimeout. It only lets Raft take the entries
+// from its queue, because futures that are still queued at shutdown never complete.
 const lonelyTimeout = 50 * time.Millisecond
 
 // Hooks holds the callbacks through which Raft gets and reports information about the other members.

@@ -23,8 +23,8 @@ const JournalName = "raft.journal"
 // data folder. If the text is there but the journal file is not, the journal has been lost.
 const journalMark, keyJournalTerm = "journal", "JournalTerm"
 
-// journalPause is how long log appends bypass the write-ahead journal and go straight to the bbolt database, after
-// a write to the journal has failed because the disk is full.
+// journalPause is the time for which log appends bypass the write-ahead journal and go straight to the bbolt
+// database, after a write to the journal has failed because the disk is full.
 const journalPause = time.Minute
 
 // journal is a small write-ahead file in front of bbolt. It stores a small append with one sync, where bbolt

@@ -21,8 +21,8 @@ const (
 	// diskInterval is the interval at which a node checks its free space. It bounds how much is written before the
 	// node notices a nearly full disk.
 	diskInterval = 500 * time.Millisecond
-	// yieldTime is how long a leader that is low on disk space keeps accepting writes while it tries to transfer
-	// leadership. The value is for a LAN. A lower one refuses writes that the next leader could accept.
+	// yieldTime is the time for which a leader that is low on disk space keeps accepting writes while it tries to
+	// transfer leadership. The value is for a LAN. A lower one refuses writes that the next leader could accept.
 	yieldTime = 2 * time.Second
 )
 

@@ -65,7 +65,8 @@ type heldBody struct {
 
 	turns    int    // units held of the semaphore that limits the account's concurrent writes
 	freeTurn func() // releases this request's share of the account's limit on concurrent writes
-	// deadline is when a write that waits for its account's rate limit is refused. It is zero until the first wait.
+	// deadline is the time at which a write that waits for its account's rate limit is refused. It is zero until
+	// the first wait.
 	deadline time.Time
 }
 

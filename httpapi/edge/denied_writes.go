@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	// refusedBurst is how many consecutive writes of an account may be denied for lack of permission before the
-	// account is rate-limited. A higher value tolerates a client that works through a long list of forbidden
-	// names, but lets a hostile client add more useless entries to the Raft log.
+	// refusedBurst is the number of consecutive writes of an account that may be denied for lack of permission
+	// before the account is rate-limited. A higher value tolerates a client that works through a long list of
+	// forbidden names, but lets a hostile client add more useless entries to the Raft log.
 	refusedBurst = 100
 	// refusedInterval is the minimum time between two writes of an account once refusedBurst of its writes have been denied.
 	refusedInterval = time.Second

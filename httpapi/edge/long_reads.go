@@ -21,8 +21,8 @@ const (
 	// maxRetryAfter caps the Retry-After header of a read that is refused because too many long reads are running.
 	// The header is their average duration, but one of them may end sooner.
 	maxRetryAfter = 30 * time.Second
-	// pausedTurn is how long a long read sleeps before each CPU time slice if its account is being throttled for
-	// writes that were slow to apply. The sleep leaves CPU time to the state machine.
+	// pausedTurn is the time for which a long read sleeps before each CPU time slice if its account is being
+	// throttled for writes that were slow to apply. The sleep leaves CPU time to the state machine.
 	pausedTurn = 2 * time.Millisecond
 )
 

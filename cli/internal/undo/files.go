@@ -17,7 +17,7 @@ import (
 const (
 	// filesAtOnce is the maximum number of files that one API request names while a deletion is undone.
 	filesAtOnce = 1000
-	// deletionTimeout is how long RestoreFiles waits for movers that are deleting replicas.
+	// deletionTimeout is the time for which RestoreFiles waits for movers that are deleting replicas.
 	deletionTimeout = 30 * time.Second
 	// pollInterval is the pause before the catalogue is asked again.
 	pollInterval = time.Second / 2

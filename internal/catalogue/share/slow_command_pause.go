@@ -37,7 +37,7 @@ func (p *Pace) Begin(account string, now time.Time) {
 }
 
 // NoteWrite records that an account has submitted a write. An account is paused after a slow command only if other
-// accounts also want to write, and this call is how Pace learns of them. It does nothing for a nil Pace.
+// accounts also want to write, and this call reports them to Pace. It does nothing for a nil Pace.
 func (p *Pace) NoteWrite(account string) {
 	if p == nil || account == "" {
 		return

@@ -15,9 +15,9 @@ func New() *Sum { return &Sum{sum: 1} }
 
 const (
 	adlerModulus = 65521
-	// For speed, bytes are first summed in 16-bit counters (lanes), four to a 64-bit word. adlerBlock is how many
-	// bytes are summed before the lanes are emptied into the checksum: 16 rows of 16 bytes. With one more row, a
-	// lane could overflow.
+	// For speed, bytes are first summed in 16-bit counters (lanes), four to a 64-bit word. adlerBlock is the
+	// number of bytes that are summed before the lanes are emptied into the checksum: 16 rows of 16 bytes. With
+	// one more row, a lane could overflow.
 	adlerBlock = 16 * 16
 	// adlerStretch is the number of bytes added before the modulus is taken. It is a multiple of adlerBlock.
 	adlerStretch = 1 << 20

@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// EndingTime is how long a disk operation may still run after its context is cancelled, before it counts as hung.
+// EndingTime is the time for which a disk operation may still run after its context is cancelled, before it counts
+// as hung.
 const EndingTime = 2 * time.Second
 
 // Await runs work and returns its error. Once ctx is done, Await calls the function hangs after each interval,

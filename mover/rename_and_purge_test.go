@@ -65,6 +65,10 @@ func TestOnlyThePurgeDestroysFiles(t *testing.T) {
 		"cmd/dapple/internal/copycmd.writeFile: Write", "cmd/dapple/internal/copycmd.writeFile: Content that replaces nothing",
 		// put deletes only the rest of its own broken upload, after it has found the same bytes at the start of the local file.
 		"cmd/dapple/internal/copycmd.compareStored: Delete",
+		// trash restore --replace renames an edited original into the trash folder, where nothing purges it. Movers may
+		// not do that in a catalogued folder. TestUndoKeepsEditsThatHaveNoOtherCopy looks for the edit on the disk.
+		"internal/cmdline/removal.writeOriginal: Write", "internal/cmdline/removal.writeOriginal: Content that overwrites",
+		"internal/cmdline/removal.writeOriginal: Rename",
 	}, found)
 }
 

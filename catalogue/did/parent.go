@@ -33,8 +33,8 @@ func DeleteParent(tx changes.Tx, child kv.Ref, d *DID, parent kv.Ref) (changed b
 	return false
 }
 
-// LivesIn reports whether parent is the collection stored in the DID's own record (DID.Home). That record has room
-// for one parent; the links to further parents are stored separately.
+// LivesIn reports whether parent is the collection stored in the DID's own record (DID.Home). That record holds
+// only one parent; the links to further parents are stored separately.
 func (d *DID) LivesIn(parent kv.Ref) bool {
 	return len(d.Home) > 0 && bytes.Equal(d.Home, kv.AppendRef(nil, parent))
 }

@@ -43,7 +43,7 @@ func (p *Plan) restoreOriginals(ctx context.Context) (failures error) {
 		}
 		for _, f := range now.Files {
 			for _, pfn := range before[NameOf(&f)][rse] {
-				// Overwrite the local file only if it is no longer registered at this RSE. If it still is,
+				// Replace the local file only if it is no longer registered at this RSE. If it still is,
 				// restoring the file's earlier content has failed.
 				if strings.HasPrefix(pfn, "file://") && f.States[rse] == "" && ctx.Err() == nil {
 					if err := p.writeOriginal(ctx, stored, &f, rse, pfn, insertSubfolder(pfn, folder, aside)); err != nil {

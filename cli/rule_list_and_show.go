@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -59,7 +60,7 @@ func (l *ruleListCmd) Run(ctx context.Context, s *Streams) error {
 				return nil
 			}
 		}
-		rules := api.ListRules(ctx, filters)
+		rules := listRulesFor(ctx, api, filters, l.RSE)
 		if l.Keeps != nil {
 			rules = filterItems(api.RulesKeeping(ctx, client.DIDName(*l.Keeps)), func(r *client.Rule) bool {
 				return (l.Owner == "" || r.Account == l.Owner) && (l.State == "" || r.State == string(l.State))
@@ -113,6 +114,27 @@ func stuckReasons(ctx context.Context, api *client.Client) func(*client.Rule) st
 			return why[0].Reason
 		}
 		return textOrEmpty(r.Error)
+	}
+}
+
+// listRulesFor lists the rules that match filters. If expression is not empty, it asks only for the rules that may use
+// one of its RSEs. A node before 0.4.0 refuses that filter, and is asked without it, so the caller must filter too.
+func listRulesFor(ctx context.Context, api *client.Client, filters map[string]string, expression string) iter.Seq2[client.Rule, error] {
+	if expression == "" {
+		return api.ListRules(ctx, filters)
+	}
+	return func(yield func(client.Rule, error) bool) {
+		narrow, isFirst := maps.Clone(filters), true
+		narrow["may_use"] = expression
+		for r, err := range api.ListRules(ctx, narrow) {
+			if isFirst && errors.Is(err, client.ErrInvalid) {
+				api.ListRules(ctx, filters)(yield)
+				return
+			}
+			if isFirst = false; !yield(r, err) {
+				return
+			}
+		}
 	}
 }
 

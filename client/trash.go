@@ -65,11 +65,15 @@ type TrashQuery struct {
 	Prefix, DeletedBy string
 	// Since selects the files that were deleted at or after that time. Nodes before 0.4.0 ignore it.
 	Since time.Time
+	// RuleID selects the entries whose RuleID begins with it. Nodes before 0.4.0 ignore it.
+	RuleID string
 }
 
 func (q TrashQuery) queryParams() url.Values {
 	query := url.Values{}
-	for key, value := range map[string]string{"rse_expression": q.RSEExpression, "scope": q.Scope, "name": q.Name, "prefix": q.Prefix, "deleted_by": q.DeletedBy} {
+	for key, value := range map[string]string{
+		"rse_expression": q.RSEExpression, "scope": q.Scope, "name": q.Name, "prefix": q.Prefix, "deleted_by": q.DeletedBy, "rule_id": q.RuleID,
+	} {
 		if value != "" {
 			query.Set(key, value)
 		}

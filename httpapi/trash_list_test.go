@@ -56,6 +56,7 @@ func (s *trashStory) change() {
 		Deleted: int64(s.lastID/3) * 1_000_000, // several entries have the same time, as after a rewind of the log time
 		Release: did.Release{Cause: command.DeletedByRepair, Account: idOf(one.deleter)},
 	}
+	one.entry.Release.Rule = [][16]byte{{}, {0xab, 0x10}, {0xab, 0x1f}, {0xac, 15: 1}}[s.random.IntN(4)]
 	require.NoError(s.T, trash.Put(tx, one.entry))
 	s.entries = append(s.entries, one)
 }
@@ -86,6 +87,14 @@ func (s *trashStory) compareLists() {
 		"id=9,3,9,999":                      func(e trashed) bool { return e.entry.ID == 3 || e.entry.ID == 9 },
 		"scope=s&prefix=f1":                 func(e trashed) bool { return e.scope == "s" && strings.HasPrefix(e.entry.File.Name, "f1") },
 		"scope=j&deleted_by=root":           func(e trashed) bool { return e.scope == "j" && e.deleter == "root" },
+
+		"rule_id=a":                              func(e trashed) bool { return e.entry.Release.Rule[0] != 0 },
+		"rule_id=ab1f":                           func(e trashed) bool { return e.entry.Release.Rule[1] == 0x1f },
+		"rule_id=ab10" + strings.Repeat("0", 28): func(e trashed) bool { return e.entry.Release.Rule[1] == 0x10 },
+		"rule_id=ab10" + strings.Repeat("0", 30): func(trashed) bool { return false },
+		"rule_id=00":                             func(trashed) bool { return false },
+		"rule_id=abxy":                           func(trashed) bool { return false },
+		"rule_id=ab1&scope=j&since=1969-01-01":   func(e trashed) bool { return e.entry.Release.Rule[0] == 0xab && e.scope == "j" },
 
 		"since=1969-01-01":                             func(trashed) bool { return true },
 		"since=2999-01-01":                             func(trashed) bool { return false },

@@ -98,6 +98,7 @@ func Check(v kv.View) error {
 		{kv.TableDatasetLock, c.checkDatasetLock},
 		{kv.TableDatasetLock, c.checkLockIndexed},
 		{kv.TableRSELock, c.checkRSELock},
+		{kv.TableRSERule, c.checkRSERule},
 		{kv.TableTurn, c.checkTurn},
 		{kv.TableWaitingRule, c.checkWaitingRule},
 		// The DIDs with pending updates of locks are compared with the schedule of those updates (kv.TableTurn), so
@@ -129,7 +130,7 @@ func Check(v kv.View) error {
 		{kv.TableTrashDue, c.trashIndexCheck(kv.TableTrashDue)},
 		{kv.TableTrashName, c.trashIndexCheck(kv.TableTrashName)},
 		{kv.TableTrashPath, c.trashIndexCheck(kv.TableTrashPath)},
-		{kv.TableTrashAccount, c.trashIndexCheck(kv.TableTrashAccount)},
+		{kv.TableTrashSearch, c.trashIndexCheck(kv.TableTrashSearch)},
 		{kv.TableTrashSize, c.checkTrashSize},
 		{kv.TableTrashSnapshot, c.checkTrashSnapshot},
 	} {

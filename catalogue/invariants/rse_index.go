@@ -1,8 +1,6 @@
 package invariants
 
 import (
-	"slices"
-
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
@@ -26,21 +24,33 @@ func (c *invariants) rseIndexCheck(table byte) func(key, value []byte) {
 	}
 }
 
-// checkRSELock checks an entry in the index that lists dataset locks by RSE. The lock must exist and include the
-// RSE under which it is listed.
+// checkRSELock checks an entry in the index that lists dataset locks by RSE and dataset.
 func (c *invariants) checkRSELock(key, value []byte) {
-	id, rest := mustGet2(kv.ParseID(key))
-	lock := append([]byte{kv.TableDatasetLock}, rest...)
-	record, found := mustGet2(c.v.Get(lock))
-	require(found && slices.Contains(mustGet(rule.ParseDatasetLock(lock, record)).RSEs, id), "no such lock is at the RSE")
-	requireCanonical(value, nil)
+	_, rest := mustGet2(kv.ParseID(key))
+	requireAmong(c.indexKeysOfLock(append([]byte{kv.TableDatasetLock}, rest...)), kv.TableRSELock, key, value)
 }
 
-// checkLockIndexed checks that a dataset lock is in the index of each of its RSEs.
-func (c *invariants) checkLockIndexed(key, value []byte) {
+// checkRSERule checks an entry in the index that lists dataset locks by RSE and rule.
+func (c *invariants) checkRSERule(key, value []byte) {
+	_, rest := mustGet2(kv.ParseID(key))
+	number, dataset := mustGet2(kv.ParseNumber(rest))
+	lock := kv.AppendNumber(kv.AppendRef0([]byte{kv.TableDatasetLock}, mustGet(kv.ParseRef(dataset))), number)
+	requireAmong(c.indexKeysOfLock(lock), kv.TableRSERule, key, value)
+}
+
+// checkLockIndexed checks that a dataset lock is in the indexes of each of its RSEs.
+func (c *invariants) checkLockIndexed(key, _ []byte) {
 	if lock := append([]byte{kv.TableDatasetLock}, key...); mustGet(kv.IndexCovers(c.v, lock)) {
-		for _, id := range mustGet(rule.ParseDatasetLock(lock, value)).RSEs {
-			c.requireValue(append(kv.IDKey(kv.TableRSELock, id), key...), nil, "the index of locks by RSE")
+		for _, index := range c.indexKeysOfLock(lock) {
+			c.requireValue(index, nil, "an index of locks by RSE")
 		}
 	}
+}
+
+// indexKeysOfLock returns the index keys of the dataset lock that is stored under a key. The lock must exist.
+func (c *invariants) indexKeysOfLock(key []byte) [][]byte {
+	record, found := mustGet2(c.v.Get(key))
+	require(found, "the lock does not exist")
+	l := mustGet(rule.ParseDatasetLock(key, record))
+	return l.IndexKeys()
 }

@@ -23,8 +23,8 @@ func (c *invariants) checkTrashEntry(key, value []byte) {
 		c.requireValue(index, nil, "an index of the trash")
 	}
 	if mustGet(kv.IndexCovers(c.v, trash.Key(id))) {
-		for _, index := range e.AccountKeys() {
-			c.requireValue(index, nil, "the index of the trash by account")
+		for _, index := range e.SearchKeys() {
+			c.requireValue(index, nil, "the index of the trash by account and rule")
 		}
 	}
 	_, found := mustGet2(c.v.Get(trash.SnapshotKey(id)))
@@ -43,7 +43,7 @@ func (c *invariants) trashIndexCheck(table byte) func(key, value []byte) {
 	return func(key, value []byte) {
 		e := c.trashEntryOf(key)
 		keys := e.IndexKeys()
-		requireAmong(append(e.AccountKeys(), keys[:]...), table, key, value)
+		requireAmong(append(e.SearchKeys(), keys[:]...), table, key, value)
 	}
 }
 

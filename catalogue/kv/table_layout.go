@@ -223,10 +223,13 @@ const (
 	// Layout: account id(4) rule number(8) scope id(4) name -> nothing.
 	TableTurn byte = 0x6c
 
-	// TableRuleIndex indexes rules by account, state, subscription and RSE, since feature level 11. A letter in the
-	// key says which of these fields is indexed.
+	// TableRuleIndex indexes rules by account, state, subscription, RSE and RSE expression, since feature level 11. A
+	// letter in the key says which of these fields is indexed.
 	// Layout: letter(1) value of the field, rule number(8) -> nothing.
 	TableRuleIndex byte = 0xc8
+	// TableRSERule indexes dataset locks by RSE like TableRSELock, but in the order of their rules, since feature level 11.
+	// Layout: rse id(4) rule number(8), dataset: scope id(4) name -> nothing.
+	TableRSERule byte = 0xc5
 
 	// TableWaitingRule indexes the rules that wait for approval by account, since feature level 10.
 	// Layout: account id(4) rule number(8) -> nothing.
@@ -299,10 +302,10 @@ const (
 	// TableTrashPath indexes trash entries by the original path of their file.
 	// Layout: rse id(4) normalized path 0 entry id(8) -> nothing.
 	TableTrashPath byte = 0xa6
-	// TableTrashAccount indexes trash entries by the accounts that owned ('o') and deleted ('d') the file. The key's
-	// first field holds that letter. The table exists since feature level 11.
-	// Layout: letter(1) account id(4) entry id(8) -> nothing.
-	TableTrashAccount byte = 0xc9
+	// TableTrashSearch indexes trash entries by the accounts that owned ('o') and deleted ('d') the file, and by
+	// the last rule that locked it ('r'). The table exists since feature level 11.
+	// Layout: letter(1), account id(4) or rule id(16), entry id(8) -> nothing.
+	TableTrashSearch byte = 0xc9
 
 	// TableAccountUsage counts the files and bytes that each account's rules lock at an RSE.
 	// Layout: account id(4) rse id(4) -> files and bytes.

@@ -52,12 +52,13 @@ type availableDataset struct {
 	replica DatasetReplica
 }
 
-// An RSE counts as large if it has more than manyReplicas replicas, and more than 1/largeShare of all replicas.
+// An RSE has a large share if it has more than 1/largeShare of all replicas. Reading up to manyReplicas files delays
+// the first row only briefly.
 const manyReplicas, largeShare = 100_000, 16
 
 // availableAt returns the datasets with available files at an RSE, starting at the DID key low. It normally reads all
-// files of the RSE before the first row, because they are not ordered by dataset. For a large RSE, it scans the
-// attachments instead, which yields the first rows sooner.
+// files of the RSE before the first row, because they are not ordered by dataset. For an RSE with a large share, it
+// scans the attachments instead, if the RSE has many replicas or the page is not the first. That scan starts at low.
 func availableAt(v kv.View, at *rse.RSE, low []byte) iter.Seq2[*availableDataset, error] {
 	return kv.Rows(func(yield func(*availableDataset) bool) error {
 		counters, err := rse.GetCounters(v, at.ID)
@@ -65,7 +66,7 @@ func availableAt(v kv.View, at *rse.RSE, low []byte) iter.Seq2[*availableDataset
 			return err
 		}
 		byFiles, err := kv.Indexed(v)
-		if held := counters.Total().Files; byFiles && held > manyReplicas {
+		if held := counters.Total().Files; byFiles && (held > manyReplicas || len(low) > 1) {
 			var all uint64
 			all, err = rse.CountReplicas(v)
 			byFiles = held <= all/largeShare

@@ -30,32 +30,38 @@ func datasetLockKey(dataset kv.Ref, rule uint64) []byte {
 	return kv.AppendNumber(datasetLockPrefix(dataset), rule)
 }
 
-// rseLockKey returns the key of a dataset lock in the index of dataset locks by RSE. lockKey is the key of the
-// lock's own record.
-func rseLockKey(rse uint32, lockKey []byte) []byte {
-	return append(kv.IDKey(kv.TableRSELock, rse), lockKey[1:]...)
+// IndexKeys returns the keys of the lock in the two indexes of dataset locks by RSE.
+func (l *DatasetLock) IndexKeys() (keys [][]byte) {
+	for _, rse := range l.RSEs {
+		byDataset := kv.AppendNumber(kv.AppendRef0(kv.IDKey(kv.TableRSELock, rse), l.Dataset), l.Rule)
+		byRule := kv.AppendRef(kv.AppendNumber(kv.IDKey(kv.TableRSERule, rse), l.Rule), l.Dataset)
+		keys = append(keys, byDataset, byRule)
+	}
+	return keys
 }
 
-// IndexDatasetLock adds a stored lock to the index by RSE.
+// IndexDatasetLock adds a stored lock to the indexes by RSE.
 func IndexDatasetLock(tx kv.Writer, key, value []byte) error {
 	l, err := ParseDatasetLock(key, value)
-	for _, rse := range l.RSEs {
-		tx.Put(rseLockKey(rse, key), nil)
+	for _, key := range l.IndexKeys() {
+		tx.Put(key, nil)
 	}
 	return err
 }
 
-// reindexDatasetLock updates the index of dataset locks by RSE after the RSEs of the lock with this key have
-// changed: it deletes the entries for the RSEs in from, and adds entries for those in to.
-func (s *settler) reindexDatasetLock(key []byte, from, to []uint32) {
+// reindexDatasetLock updates the indexes of dataset locks by RSE after the RSEs of a lock have changed: it deletes
+// the entries for the RSEs in from, and adds entries for those in to.
+func (s *settler) reindexDatasetLock(l DatasetLock, from, to []uint32) {
 	if !s.level11 {
 		return
 	}
-	for _, rse := range from {
-		s.tx.Delete(rseLockKey(rse, key))
+	l.RSEs = from
+	for _, key := range l.IndexKeys() {
+		s.tx.Delete(key)
 	}
-	for _, rse := range to {
-		s.tx.Put(rseLockKey(rse, key), nil)
+	l.RSEs = to
+	for _, key := range l.IndexKeys() {
+		s.tx.Put(key, nil)
 	}
 }
 

@@ -148,9 +148,9 @@ func (s *settler) lockDataset(r *Rule, ref kv.Ref, d *did.DID) ([]uint32, error)
 
 // storeDatasetLock stores the lock of a rule on a dataset. former has the RSEs of the lock that it replaces, if any.
 func (s *settler) storeDatasetLock(r *Rule, ref kv.Ref, targets, former []uint32) {
-	key := datasetLockKey(ref, r.Number)
-	s.tx.Put(key, AppendDatasetLock(nil, &DatasetLock{Created: s.at.Time, RSEs: targets}))
-	s.reindexDatasetLock(key, former, targets)
+	l := DatasetLock{Dataset: ref, Rule: r.Number, Created: s.at.Time, RSEs: targets}
+	s.tx.Put(datasetLockKey(ref, r.Number), AppendDatasetLock(nil, &l))
+	s.reindexDatasetLock(l, former, targets)
 	if len(former) == 0 {
 		r.DatasetLocks++
 	}

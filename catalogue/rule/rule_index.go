@@ -2,6 +2,7 @@ package rule
 
 import (
 	"bytes"
+	"fmt"
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
@@ -10,10 +11,14 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/idset"
 )
 
-// The next four functions return key prefixes in the index that finds rules by account, RSE, state or subscription.
-// The second byte of each prefix ('a', 'r', 's' or 'u') is stored on disk, so it must not change.
+// The next five functions return key prefixes in the index of rules, one for each field that it covers.
+// The second byte of each prefix ('a', 'e', 'r', 's' or 'u') is stored on disk, so it must not change.
 
 func accountPrefix(id uint32) []byte { return kv.AppendID([]byte{kv.TableRuleIndex, 'a'}, id) }
+
+func expressionPrefix(text string) []byte {
+	return kv.AppendString([]byte{kv.TableRuleIndex, 'e'}, text)
+}
 
 func rsePrefix(id uint32) []byte { return kv.AppendID([]byte{kv.TableRuleIndex, 'r'}, id) }
 
@@ -21,14 +26,14 @@ func statePrefix(state command.RuleState) []byte { return []byte{kv.TableRuleInd
 
 func subscriptionPrefix(id string) []byte { return kv.AppendString([]byte{kv.TableRuleIndex, 'u'}, id) }
 
-// IndexKeys returns the keys in kv.TableRuleIndex that let a search find this rule by account, state, subscription
-// or RSE. They are in ascending order, and a nil rule has none. The RSEs of the rule's dataset locks have their own
-// index.
+// IndexKeys returns the keys in kv.TableRuleIndex that let a search find this rule by account, state, subscription,
+// RSE or RSE expression. They are in ascending order, and a nil rule has none. The RSEs of the rule's dataset locks have
+// their own index.
 func (r *Rule) IndexKeys() [][]byte {
 	if r == nil {
 		return nil
 	}
-	keys := [][]byte{accountPrefix(r.Account), statePrefix(r.State)}
+	keys := [][]byte{accountPrefix(r.Account), expressionPrefix(r.Expression), statePrefix(r.State)}
 	if r.Subscription != "" {
 		keys = append(keys, subscriptionPrefix(r.Subscription))
 	}
@@ -73,8 +78,8 @@ func replaceIndexKeys(tx kv.Writer, old, keys [][]byte) {
 // numbers for each indexed condition of the filter w. For example, "stuck rules of alice" gives two sets: all stuck
 // rules, and all of alice's rules. A matching rule is in every set.
 //
-// element is the number of the RSE that w names, or 0. The result is nil while the index is still being built.
-func (w Where) indexedSets(v kv.View, element uint32) (sets []idset.Set, err error) {
+// The result is nil while the index is still being built.
+func (w *selection) indexedSets(v kv.View) (sets []idset.Set, err error) {
 	if complete, err := kv.Indexed(v); err != nil || !complete {
 		return nil, err
 	}
@@ -91,8 +96,38 @@ func (w Where) indexedSets(v kv.View, element uint32) (sets []idset.Set, err err
 		}
 		sets = append(sets, idset.Ordered(accountPrefix(owner.ID)))
 	}
-	if element != 0 {
-		sets = append(sets, idset.Union(idset.Ordered(rsePrefix(element)), idset.Unordered(kv.IDKey(kv.TableRSELock, element))))
+	if w.element != 0 {
+		sets = append(sets, idset.Union(idset.Ordered(rsePrefix(w.element)), idset.Ordered(kv.IDKey(kv.TableRSERule, w.element))))
+	}
+	if w.MayUse != "" {
+		overlapping, err := w.overlappingRules(v)
+		return append(sets, overlapping), err
 	}
 	return sets, nil
+}
+
+// overlappingRules returns the numbers of the rules whose RSE expression shares an RSE with w.MayUse. It reads one key
+// of the index for each distinct expression.
+func (w *selection) overlappingRules(v kv.View) (idset.Set, error) {
+	var sets []idset.Set
+	all := []byte{kv.TableRuleIndex, 'e'}
+	for low := all; ; {
+		text, found := "", false
+		err := v.Scan(low, kv.PrefixEnd(all), func(key, _ []byte) (bool, error) {
+			fields := kv.RecordReader{FieldReader: command.FieldReader{Rest: key[len(all):]}}
+			if text, found = fields.Text(), true; fields.Bad {
+				return false, fmt.Errorf("%w: key %x of the index of rules", kv.ErrRecord, key)
+			}
+			return false, nil
+		})
+		if err != nil || !found {
+			return idset.Union(sets...), err
+		}
+		if overlaps, err := w.overlaps(v, text); err != nil {
+			return nil, err
+		} else if overlaps {
+			sets = append(sets, idset.Ordered(expressionPrefix(text)))
+		}
+		low = kv.PrefixEnd(expressionPrefix(text))
+	}
 }

@@ -80,6 +80,7 @@ func (c *chaos) compareSelections() (found int) {
 	for range 8 {
 		w := rule.Where{
 			Account: c.of("owner", "", "", "root", "ann", "unknown"), Subscription: c.of("subscription", "", "", "", "a", "ab"), RSE: c.of("rse", "", "", "ONE", "TWO"),
+			MayUse: c.of("may use", "", "", "", "ONE", "TWO|THREE"),
 		}
 		if len(all) > 0 && c.yes("by state") {
 			w.State = all[c.one("state of", len(all))].State
@@ -88,7 +89,8 @@ func (c *chaos) compareSelections() (found int) {
 		for _, r := range all {
 			owner, err := kv.AccountName(c.tx, r.Account)
 			require.NoError(c.T, err)
-			if !r.Ending && isAnyOr(w.Account, owner) && isAnyOr(w.Subscription, r.Subscription) && isAnyOr(w.State, r.State) && c.isAtRSE(r, locks, w.RSE) {
+			if !r.Ending && isAnyOr(w.Account, owner) && isAnyOr(w.Subscription, r.Subscription) && isAnyOr(w.State, r.State) && c.isAtRSE(r, locks, w.RSE) &&
+				c.mayUse(r, w.MayUse) {
 				want = append(want, r)
 			}
 		}
@@ -101,6 +103,14 @@ func (c *chaos) compareSelections() (found int) {
 }
 
 func isAnyOr[T comparable](wanted, value T) bool { return wanted == *new(T) || wanted == value }
+
+func (c *chaos) mayUse(r *rule.Rule, expression string) bool {
+	if expression == "" {
+		return true
+	}
+	_, err := rse.ResolveExpression(c.tx, "("+r.Expression+")&("+expression+")")
+	return err == nil
+}
 
 func (c *chaos) isAtRSE(r *rule.Rule, locks []rule.DatasetLock, name string) bool {
 	if name == "" {

@@ -84,6 +84,8 @@ type Where struct {
 	ID, Scope, Name string
 	// RSE selects the rules that have locks at this RSE, or have chosen it for the future files of a dataset.
 	RSE string
+	// MayUse is an RSE expression. It selects the rules whose own expression shares an RSE with it.
+	MayUse string
 	// Account selects rules by the name of their owner, and Subscription by the id of the subscription that made them.
 	Account, Subscription string
 	State                 command.RuleState
@@ -93,15 +95,11 @@ type Where struct {
 // first.
 func Select(v kv.View, w Where) iter.Seq2[*Rule, error] {
 	return kv.Rows(func(yield func(*Rule) bool) error {
-		var element uint32
-		if w.RSE != "" {
-			found, err := rse.GetShared(v, w.RSE)
-			if err != nil {
-				return err
-			}
-			element = found.ID
+		s, err := newSelection(v, w)
+		if err != nil {
+			return err
 		}
-		rules, err := w.candidateRules(v, element)
+		rules, err := s.candidateRules(v)
 		if err != nil || rules == nil {
 			return err
 		}
@@ -110,7 +108,7 @@ func Select(v kv.View, w Where) iter.Seq2[*Rule, error] {
 			if err != nil {
 				return err
 			}
-			if fit, err := w.matchesRule(names, r, element); err != nil {
+			if fit, err := s.matchesRule(names, r); err != nil {
 				return err
 			} else if fit && !yield(r) {
 				return nil
@@ -120,9 +118,44 @@ func Select(v kv.View, w Where) iter.Seq2[*Rule, error] {
 	})
 }
 
-// matchesRule reports whether a rule has the state, subscription, account and RSE that w asks for, and is not
-// being removed. element is the number of the RSE w.RSE, or 0 if w names none.
-func (w Where) matchesRule(names *Names, r *Rule, element uint32) (bool, error) {
+// selection is a Where whose RSEs have been looked up.
+type selection struct {
+	Where
+	element uint32          // the number of the RSE Where.RSE, or 0
+	usable  map[uint32]bool // the numbers of the RSEs of Where.MayUse
+}
+
+func newSelection(v kv.View, w Where) (*selection, error) {
+	s := &selection{Where: w, usable: map[uint32]bool{}}
+	if w.RSE != "" {
+		found, err := rse.GetShared(v, w.RSE)
+		if err != nil {
+			return nil, err
+		}
+		s.element = found.ID
+	}
+	if w.MayUse == "" {
+		return s, nil
+	}
+	elements, err := rse.ResolveExpression(v, w.MayUse)
+	for _, element := range elements {
+		s.usable[element.ID] = true
+	}
+	return s, err
+}
+
+// overlaps reports whether a rule's RSE expression shares an RSE with w.MayUse.
+func (w *selection) overlaps(v kv.View, expression string) (bool, error) {
+	elements, err := rse.ResolveExpression(v, expression)
+	if command.CodeOf(err) == command.CodeInvalidRSEExpression { // the expression no longer selects any RSE
+		return false, nil
+	}
+	return slices.ContainsFunc(elements, func(element *rse.RSE) bool { return w.usable[element.ID] }), err
+}
+
+// matchesRule reports whether a rule has the state, subscription, account and RSEs that w asks for, and is not
+// being removed.
+func (w *selection) matchesRule(names *Names, r *Rule) (bool, error) {
 	if r.Ending || w.State != 0 && r.State != w.State || w.Subscription != "" && r.Subscription != w.Subscription {
 		return false, nil
 	}
@@ -131,10 +164,15 @@ func (w Where) matchesRule(names *Names, r *Rule, element uint32) (bool, error) 
 			return false, err
 		}
 	}
-	if element == 0 {
+	if w.MayUse != "" {
+		if overlaps, err := w.overlaps(names.v, r.Expression); err != nil || !overlaps {
+			return false, err
+		}
+	}
+	if w.element == 0 {
 		return true, nil
 	}
-	return r.usesRSE(names.v, element)
+	return r.usesRSE(names.v, w.element)
 }
 
 // usesRSE reports whether the rule locks files at an RSE, or has chosen the RSE for the future files of a dataset.
@@ -159,7 +197,7 @@ func (r *Rule) usesRSE(v kv.View, element uint32) (bool, error) {
 
 // candidateRules returns the rules that may match the filter w, read from the most selective index for the fields
 // that w sets. It returns nil if no rule can match.
-func (w Where) candidateRules(v kv.View, element uint32) (iter.Seq2[*Rule, error], error) {
+func (w *selection) candidateRules(v kv.View) (iter.Seq2[*Rule, error], error) {
 	if digits, begins := strings.CutSuffix(w.ID, "*"); begins {
 		return rulesWithIDPrefix(v, digits), nil
 	}
@@ -172,7 +210,7 @@ func (w Where) candidateRules(v kv.View, element uint32) (iter.Seq2[*Rule, error
 		return func(yield func(*Rule, error) bool) { yield(r, nil) }, nil
 	}
 	if w.Scope == "" {
-		sets, err := w.indexedSets(v, element)
+		sets, err := w.indexedSets(v)
 		return idset.Records(v, []byte{kv.TableRule}, sets, parseStored), err
 	}
 	scope, found, err := account.FindScopeID(v, w.Scope)

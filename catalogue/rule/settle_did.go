@@ -344,9 +344,8 @@ func (s *settler) settleDataset(ref kv.Ref, d *did.DID, waiting []uint64) error 
 
 // unlockDataset removes the lock of a rule on a dataset.
 func (s *settler) unlockDataset(l *DatasetLock) error {
-	key := datasetLockKey(l.Dataset, l.Rule)
-	s.tx.Delete(key)
-	s.reindexDatasetLock(key, l.RSEs, nil)
+	s.tx.Delete(datasetLockKey(l.Dataset, l.Rule))
+	s.reindexDatasetLock(*l, l.RSEs, nil)
 	s.lastTargets = datasetTargets{}
 	r, err := s.loadRule(l.Rule)
 	if err == nil && r != nil {

@@ -11,6 +11,7 @@ paths:
         - {name: prefix, in: query, schema: {type: string}, description: Only names that begin with this text. Needs `scope`.}
         - {name: id, in: query, schema: {type: string}, description: 'Only these entries, separated by commas. An id that is not in the trash is skipped.'}
         - {name: deleted_by, in: query, schema: {type: string}, description: Only the files that this account has deleted.}
+        - {name: rule_id, in: query, schema: {type: string}, description: Only the files for which this rule was the last to lock them. The first digits of its id suffice.}
         - {name: since, in: query, schema: {type: string}, description: 'Only files deleted at or after this time, such as 2026-12-31T23:59:59.'}
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}

@@ -2,6 +2,7 @@ package movers
 
 import (
 	"cmp"
+	"encoding/hex"
 	"iter"
 	"maps"
 	"slices"
@@ -25,10 +26,10 @@ type trashFilter struct {
 	// whole holds the RSEs at which the account may see all entries, not only its own.
 	whole map[uint32]bool
 	// The remaining fields are the parameters of the request. ids is sorted. since is a log time, or 0 for no limit.
-	expression, scope, name, prefix string
-	ids                             []uint64
-	deleter                         *account.Account
-	since                           int64
+	expression, scope, name, prefix, rule string
+	ids                                   []uint64
+	deleter                               *account.Account
+	since                                 int64
 	// scopeID is the numeric id of the scope that the request filters by, or 0. listCandidates sets it.
 	scopeID uint32
 }
@@ -86,6 +87,9 @@ func (f *trashFilter) readParameters(v kv.View, req *edge.Request) (err error) {
 			return err
 		}
 	}
+	if f.rule = req.Query("rule_id"); strings.Trim(f.rule, "0123456789abcdef") != "" {
+		f.ids = []uint64{} // as with an unknown account, no trash entry matches
+	}
 	if name := req.Query("deleted_by"); name != "" {
 		var found bool
 		if f.deleter, found, err = account.Find(v, name); !found {
@@ -100,6 +104,9 @@ func (f *trashFilter) acceptsEntry(v kv.View, e *trash.Entry) (bool, error) {
 		return false, nil
 	}
 	if e.Deleted < f.since || f.scopeID != 0 && (e.File.Scope != f.scopeID || !strings.HasPrefix(e.File.Name, f.prefix)) {
+		return false, nil
+	}
+	if f.rule != "" && !strings.HasPrefix(e.RuleID(), f.rule) {
 		return false, nil
 	}
 	if f.rses[e.RSE] == nil || f.whole[e.RSE] {
@@ -144,6 +151,10 @@ func (f *trashFilter) narrowIDs(v kv.View) (sets []idset.Set, err error) {
 	indexed, err := kv.Indexed(v)
 	if indexed && f.deleter != nil {
 		sets = append(sets, trash.DeletedBy(f.deleter.ID))
+	}
+	if indexed && f.rule != "" {
+		id, _ := hex.DecodeString(f.rule) // drops an odd last digit, which acceptsEntry checks
+		sets = append(sets, trash.ReleasedBy(id))
 	}
 	if indexed && len(f.whole) < len(f.rses) {
 		var own idset.Set

@@ -24,7 +24,7 @@ func readFilters(query url.Values) (where rule.Where, filters []ruleFilter, err 
 		}
 		filters = append(filters, fits)
 	}
-	where.ID, where.RSE = query.Get("id"), query.Get(keyRSE)
+	where.ID, where.RSE, where.MayUse = query.Get("id"), query.Get(keyRSE), query.Get(keyMayUse)
 	if digits, _, stars := strings.Cut(where.ID, "*"); stars {
 		where.ID = digits + "*"
 	}
@@ -55,7 +55,7 @@ func newFilter(key, value string) (ruleFilter, error) {
 		}
 		return fits, nil
 	}
-	if key == keyRSE {
+	if key == keyRSE || key == keyMayUse {
 		if value == "" {
 			return nil, refused("expected the name of an RSE")
 		}
@@ -76,12 +76,15 @@ func newFilter(key, value string) (ruleFilter, error) {
 // keyRSE is the query parameter that selects the rules that have copies at an RSE, or wait for copies there.
 const keyRSE = "rse"
 
+// keyMayUse is the query parameter that selects the rules whose RSE expression shares an RSE with the given one.
+const keyMayUse = "may_use"
+
 // timeForm is the hint in the error for an invalid time.
 const timeForm = "expected a time such as 2026-12-31T23:59:59"
 
 // filterKeys returns all keys that rules can be filtered by.
 func filterKeys() []string {
-	keys := []string{"created_after", "created_before", "updated_after", "updated_before", keyRSE}
+	keys := []string{"created_after", "created_before", "updated_after", "updated_before", keyRSE, keyMayUse}
 	for i := range columns {
 		keys = append(keys, columns[i].name)
 	}

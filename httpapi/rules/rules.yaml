@@ -12,6 +12,7 @@ paths:
         - {name: account, in: query, schema: {type: string}}
         - {name: state, in: query, schema: {type: string}}
         - {name: rse, in: query, schema: {type: string}, description: 'Only rules that have copies at this RSE, wait for copies there, or have chosen it for future files of a dataset.'}
+        - {name: may_use, in: query, schema: {type: string}, description: An RSE expression. Only rules whose own expression shares an RSE with it.}
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
         - {$ref: '#/components/parameters/Limit'}

@@ -19,6 +19,8 @@ var narrowReads = []string{
 	"GET /requests/list?request_states=Q&src_rse=SMALL&dst_rse=VACANT", "GET /requests/history/list?request_states=F&src_rse=SMALL&dst_rse=VACANT",
 	"GET /rules?account=ann", "GET /rules?state=S", "GET /rules?rse=SMALL", "GET /rules?subscription_id={id}", "GET /rules?scope=s&name=zset",
 	"GET /rules?state=O&account=ann", "GET /rules?account=root&rse=SMALL", "GET /rules?state=S&rse=DISK", "GET /rules?page_size=10",
+	"GET /rules?may_use=SMALL", "GET /rules?rse=DISK&page_size=1", "GET /locks/DISK?did_type=dataset&page_size=1",
+	"GET /dumps/replicas?rse_expression=DISK&page_size=1", "GET /trash?rule_id={rule}",
 	"GET /trash?rse_expression=SMALL", "GET /trash?rse_expression=SMALL|VACANT", "GET /trash?id={entry}", "GET /trash?deleted_by=ann",
 	"GET /trash?scope=s&prefix=z", asAnn + "GET /trash", asAnn + "GET /trash?rse_expression=DISK",
 	"GET /trash?since=2999-01-01", "GET /trash?since=2999-01-01&scope=s", "GET /trash?since=2999-01-01&rse_expression=DISK",
@@ -39,6 +41,7 @@ var narrowReads = []string{
 	"dapple replica list s:zset", "dapple replica list-bad --rse SMALL", "dapple replica list-waiting --rse VACANT", "dapple replica history --to VACANT",
 	"dapple replica history s:z0",
 	"dapple rule list --state STUCK", "dapple rule list --owner ann", "dapple rule list --did s:zset",
+	"dapple rule list --rse SMALL", "dapple trash list --rule ffffffff", "dapple did restore {next_deleted}",
 	"dapple rule list --keeps s:z0", "dapple rule show {rule}", "dapple rule locks {rule}", "dapple rule wait {rule}",
 	"dapple subscription list", "dapple subscription show small --owner ann",
 	"dapple rse list", "dapple rse show SMALL", "dapple rse usage SMALL", "dapple rse accounts SMALL", "dapple rse protocols SMALL", "dapple rse export",
@@ -76,8 +79,7 @@ var wideReads = map[string]string{
 
 	"GET /dids/{scope}/dids/search?type=file&name=*z0": noIndex, "GET /dids/{scope}/dids/search?project=none": noIndex,
 	"GET /rules?activity=Debug": noIndex, "GET /ui/search?q=none&whole=true": noIndex,
-	"dapple did list s --where project=none": noIndex, "dapple rule list --rse SMALL": noIndex,
-	"dapple trash list --rule ffffffff": noIndex,
+	"dapple did list s --where project=none": noIndex,
 }
 
 // notMeasured are the read routes and the commands that the test does not run, with the reason.
@@ -92,7 +94,7 @@ var notMeasured = joinReasons(map[string][]string{
 	"it sends no request":                         commands("context list, context use, context delete, cluster-key, tls init, tls node, completion, man, version, cluster verify"),
 	"it runs a service or works on a data folder": commands("serve, dev, notify, mover, shadow, skip-entry, cluster restore, cluster recover"),
 	"it changes the catalogue or the cluster": commands("put, add, import, migrate, bench, join-token, trash empty, scope add, " +
-		"did add, did attach, did detach, did close, did reopen, did delete, did restore, " +
+		"did add, did attach, did detach, did close, did reopen, did delete, " +
 		"replica add, replica state, replica delete, replica bad, replica suspicious, " +
 		"rule add, rule update, rule move, rule approve, rule deny, rule delete, " +
 		"subscription add, subscription update, subscription end, subscription touch, " +

@@ -51,6 +51,7 @@ func TestReadsCostWhatTheyReturn(t *testing.T) {
 			t.Errorf("%s reads only %d keys: move it out of wideReads", line, after)
 		}
 	}
+	w.checkPagesContinue()
 }
 
 // listReads returns the reads to measure. It fails for a read route or a command that is neither measured nor listed.

@@ -32,6 +32,7 @@ type readWorld struct {
 	program, folder string
 	values          map[string]string // of the variables in a read
 	trashed         []client.TrashEntry
+	deleted         []string // datasets that can be restored
 }
 
 func newReadWorld(t *testing.T) *readWorld {
@@ -84,6 +85,12 @@ func (w *readWorld) addSubjects() {
 	require.NoError(w.t, err)
 	require.Len(w.t, w.trashed, 5)
 	w.values["entry"] = strconv.FormatUint(w.trashed[0].ID, 10)
+	for range 3 {
+		name := "z" + w.fresh()
+		w.perform("POST /dids/s/" + name + ` {"type": "DATASET", "dids": [{"scope": "s", "name": "z0"}], "rules": [{"account": "root", "copies": 1, "rse_expression": "SMALL"}]}`)
+		w.deleted = append(w.deleted, "s:"+name)
+	}
+	w.perform("dapple did delete " + strings.Join(w.deleted, " "))
 }
 
 // pad adds n records of each kind that grows with a catalogue.
@@ -166,6 +173,10 @@ func (w *readWorld) valueOf(variable string) string {
 	switch variable {
 	case "{fresh}":
 		return w.fresh()
+	case "{next_deleted}":
+		first := w.deleted[0]
+		w.deleted = w.deleted[1:]
+		return first
 	case "{next_entry}":
 		last := w.trashed[len(w.trashed)-1]
 		w.trashed = slices.Delete(w.trashed, len(w.trashed)-1, len(w.trashed))

@@ -1,6 +1,7 @@
 package undo
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -135,28 +136,36 @@ func (d *Deletion) findTombstoned(ctx context.Context, r *client.Rule) (doomed [
 // had locked. For a file that has no replica left and no such entry, it returns the entries from the last rule that
 // stopped locking the file. Older entries stay in the trash.
 func (d *Deletion) selectEntries(ctx context.Context) (selected []client.TrashEntry, err error) {
-	var ofAbsent []client.TrashEntry
-	lastRule := map[client.DIDName]string{}
-	for e, err := range d.api.ListTrash(ctx, client.TrashQuery{}) { // the oldest first
+	for _, r := range d.rules {
+		entries, err := d.listRestorable(ctx, client.TrashQuery{RuleID: r.ID})
 		if err != nil {
 			return nil, err
 		}
-		switch file := (client.DIDName{Scope: e.Scope, Name: e.Name}); {
-		case !e.Replica || e.Cause == "bad":
-		case e.Cause != "detached" && slices.ContainsFunc(d.rules, func(r client.Rule) bool { return r.ID == e.RuleID }):
-			selected = append(selected, e)
-			delete(d.absent, file)
-		case d.absent[file]:
-			ofAbsent, lastRule[file] = append(ofAbsent, e), e.RuleID
+		for _, e := range entries {
+			if e.RuleID == r.ID && e.Cause != "detached" { // an older node ignores the query's rule
+				selected = append(selected, e)
+				delete(d.absent, client.DIDName{Scope: e.Scope, Name: e.Name})
+			}
 		}
 	}
-	for _, e := range ofAbsent {
-		if file := (client.DIDName{Scope: e.Scope, Name: e.Name}); d.absent[file] && e.RuleID == lastRule[file] {
-			selected = append(selected, e)
+	for file := range d.absent {
+		entries, err := d.listRestorable(ctx, client.TrashQuery{Scope: file.Scope, Name: file.Name})
+		if err != nil {
+			return nil, err
+		}
+		for _, e := range entries {
+			if e.RuleID == entries[len(entries)-1].RuleID {
+				selected = append(selected, e)
+				delete(d.absent, file)
+			}
 		}
 	}
-	for file := range lastRule {
-		delete(d.absent, file)
-	}
+	slices.SortFunc(selected, func(a, b client.TrashEntry) int { return cmp.Compare(a.ID, b.ID) })
 	return localcopies.LatestEntries(selected, func(*client.TrashEntry) bool { return false }), nil
+}
+
+// listRestorable returns the trash entries of a query that were good replicas, the oldest first.
+func (d *Deletion) listRestorable(ctx context.Context, q client.TrashQuery) ([]client.TrashEntry, error) {
+	entries, err := client.Collect(d.api.ListTrash(ctx, q))
+	return slices.DeleteFunc(entries, func(e client.TrashEntry) bool { return !e.Replica || e.Cause == "bad" }), err
 }

@@ -33,8 +33,8 @@ func Of(numbers []uint64) Set {
 	}
 }
 
-// Ordered returns the set of the record numbers in an index whose keys are prefix followed directly by a number.
-// Such keys sort by number, so the set reads them on demand.
+// Ordered returns the set of the record numbers in an index whose keys begin with prefix and a number. Such keys
+// sort by number, so the set reads them on demand.
 func Ordered(prefix []byte) Set {
 	next, known := uint64(0), false
 	return func(v kv.View, from uint64) (uint64, error) {
@@ -43,7 +43,7 @@ func Ordered(prefix []byte) Set {
 		}
 		next, known = end, true
 		err := v.Scan(kv.AppendNumber(bytes.Clone(prefix), from), kv.PrefixEnd(prefix), func(key, _ []byte) (_ bool, err error) {
-			next, err = numberOf(key, nil)
+			next, _, err = kv.ParseNumber(key[len(prefix):])
 			return false, err
 		})
 		return next, err

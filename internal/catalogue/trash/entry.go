@@ -175,7 +175,7 @@ func Put(tx kv.Writer, e *Entry) error {
 	if was != nil {
 		return nil
 	}
-	return e.changeAccountKeys(tx, func(key []byte) { tx.Put(key, nil) })
+	return e.changeSearchKeys(tx, func(key []byte) { tx.Put(key, nil) })
 }
 
 // Replace stores the entry e and its index keys, but does not update the size of the trash. The parameter was is
@@ -211,5 +211,5 @@ func Delete(tx kv.Writer, e *Entry) error {
 	}
 	tx.Delete(SnapshotKey(e.ID))
 	tx.Delete(Key(e.ID))
-	return e.changeAccountKeys(tx, tx.Delete)
+	return e.changeSearchKeys(tx, tx.Delete)
 }

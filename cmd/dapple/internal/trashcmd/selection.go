@@ -66,7 +66,7 @@ func (s *selection) isEverything() bool {
 // entry id. The zero target selects all files. If t has a name or a prefix, the query omits the --since filter,
 // because the name usually narrows the search more.
 func (s *selection) buildQuery(t target) client.TrashQuery {
-	q := client.TrashQuery{RSEExpression: s.RSE, DeletedBy: s.By, Scope: t.scope, Name: t.name}
+	q := client.TrashQuery{RSEExpression: s.RSE, DeletedBy: s.By, RuleID: s.Rule, Scope: t.scope, Name: t.name}
 	if t.isPrefix {
 		q.Name, q.Prefix = "", t.name
 	}

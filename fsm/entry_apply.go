@@ -112,6 +112,10 @@ func (m *Machine) applyCommands(entry *raft.Log) ([]command.Result, error) {
 	results := make([]command.Result, len(decoded.Commands))
 	for i := range decoded.Commands {
 		c := &decoded.Commands[i]
+		// The keys of different commands ascend only by chance, and an iterator would search the memtables for them.
+		if err := m.reader.sequential.endRun(); err != nil {
+			return nil, err
+		}
 		if results[i], err = m.applyCommand(entry.Index, c); err != nil {
 			return nil, fmt.Errorf("command %d, %s: %w", i, c.Type, err)
 		}

@@ -384,7 +384,7 @@ func (p *replicaPlan) authorizeNewFiles(v kv.View, at kv.Stamp) error {
 
 // write stores the planned files and replicas. It returns an error only if the store fails.
 func (p *replicaPlan) write(tx changes.Tx, at kv.Stamp) error {
-	var key, value []byte
+	key, value := make([]byte, 0, 96), make([]byte, 0, 96)
 	var delta rse.CounterChanges
 	var index metaindex.Batch
 	for i := range p.files {

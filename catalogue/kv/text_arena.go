@@ -11,7 +11,7 @@ func (a *TextArena) Reset() { a.chunk = a.chunk[:0] }
 const (
 	// The minimum and maximum chunk size in bytes. Chunks double in size, so that a short list needs
 	// little memory.
-	minChunk = 512
+	minChunk = 128
 	maxChunk = 32 << 10
 )
 

@@ -182,7 +182,7 @@ func AdjustCounters(tx changes.Tx, at kv.Stamp, changes *CounterChanges) error {
 			t.Bytes += uint64(d.bytes)
 		}
 		c.Updated = at.Time
-		tx.Put(kv.IDKey(kv.TableRSECounter, change.rse), AppendCounters(nil, c))
+		tx.Put(kv.IDKey(kv.TableRSECounter, change.rse), AppendCounters(make([]byte, 0, 64), c))
 	}
 	if err := changes.index.Write(tx); err != nil {
 		return err

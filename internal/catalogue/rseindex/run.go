@@ -75,6 +75,7 @@ func (r run) decodeEntries() (entries []string, err error) {
 		entry    []byte
 		previous string
 	)
+	entries = make([]string, 0, len(r.record)/8)
 	fields := kv.NewRecordReader(r.record, runFormat)
 	for len(fields.Rest) > 0 && !fields.Bad {
 		head, tail, size := int(fields.Uint32()), int(fields.Uint32()), fields.Uvarint()

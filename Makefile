@@ -24,7 +24,7 @@ GO_TEST = . scripts/go-env && GOGC=400 GOMEMLIMIT=2GiB go test $(ONE_THREAD) -p 
 UNIT_PACKAGES = ./cluster ./cmd/dapple ./fsm ./test/conformance ./test/house $$(go list ./... | grep -v /dapple/test/)
 OTHER_PACKAGES = ./test/system $$(go list ./test/... | grep -vE '/test/(conformance|house)$$')
 # Go's own linker is faster than the C compiler's, but links Pebble's C code only on some systems.
-QUICK_LINK = $(if $(filter Linux-x86_64,$(shell uname -s)-$(shell uname -m)),-ldflags='-w -linkmode=internal')
+QUICK_LINK = $(if $(filter glibc-x86_64,$(firstword $(shell getconf GNU_LIBC_VERSION 2>/dev/null))-$(shell uname -m)),-ldflags='-w -linkmode=internal')
 FAILOVER_TEST = '^TestKillLeader$$'
 # Without DAPPLE_LONG, make test leaves out the slowest tests. It also keeps temporary files in memory, if 4 GiB are free
 # there and programs may run from there, because syncs to a disk cost a third of the tests' processor time.

@@ -93,7 +93,7 @@ func (s *trashStory) compareLists() {
 		"rule_id=ab10" + strings.Repeat("0", 28): func(e trashed) bool { return e.entry.Release.Rule[1] == 0x10 },
 		"rule_id=ab10" + strings.Repeat("0", 30): func(trashed) bool { return false },
 		"rule_id=00":                             func(trashed) bool { return false },
-		"rule_id=abxy":                           func(trashed) bool { return false },
+		"rule_id=AB1F-00":                        func(e trashed) bool { return e.entry.Release.Rule[1] == 0x1f },
 		"rule_id=ab1&scope=j&since=1969-01-01":   func(e trashed) bool { return e.entry.Release.Rule[0] == 0xab && e.scope == "j" },
 
 		"since=1969-01-01":                             func(trashed) bool { return true },
@@ -140,6 +140,7 @@ func TestTrashListsAgreeWithModel(t *testing.T) {
 		s.change()
 	}
 	s.compareLists()
+	s.Do("GET", "/trash?rule_id=abxy", "").Want(t, 400, "ValueError")
 	s.CommandAs("", command.TypeRaiseFeatures, &command.RaiseFeatures{Level: kv.Level11})
 	for range 8 {
 		for range 3 {

@@ -99,7 +99,7 @@ func (w *selection) indexedSets(v kv.View) (sets []idset.Set, err error) {
 	if w.element != 0 {
 		sets = append(sets, idset.Union(idset.Ordered(rsePrefix(w.element)), idset.Ordered(kv.IDKey(kv.TableRSERule, w.element))))
 	}
-	if w.MayUse != "" {
+	if w.MayUse != "" && w.Account == "" { // the expressions of other accounts need not be resolved
 		overlapping, err := w.overlappingRules(v)
 		return append(sets, overlapping), err
 	}

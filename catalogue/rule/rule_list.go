@@ -123,10 +123,11 @@ type selection struct {
 	Where
 	element uint32          // the number of the RSE Where.RSE, or 0
 	usable  map[uint32]bool // the numbers of the RSEs of Where.MayUse
+	checked map[string]bool // the results of overlaps
 }
 
 func newSelection(v kv.View, w Where) (*selection, error) {
-	s := &selection{Where: w, usable: map[uint32]bool{}}
+	s := &selection{Where: w, usable: map[uint32]bool{}, checked: map[string]bool{}}
 	if w.RSE != "" {
 		found, err := rse.GetShared(v, w.RSE)
 		if err != nil {
@@ -146,11 +147,15 @@ func newSelection(v kv.View, w Where) (*selection, error) {
 
 // overlaps reports whether a rule's RSE expression shares an RSE with w.MayUse.
 func (w *selection) overlaps(v kv.View, expression string) (bool, error) {
-	elements, err := rse.ResolveExpression(v, expression)
-	if command.CodeOf(err) == command.CodeInvalidRSEExpression { // the expression no longer selects any RSE
-		return false, nil
+	if overlaps, known := w.checked[expression]; known {
+		return overlaps, nil
 	}
-	return slices.ContainsFunc(elements, func(element *rse.RSE) bool { return w.usable[element.ID] }), err
+	elements, err := rse.ResolveExpression(v, expression)
+	if err != nil && command.CodeOf(err) != command.CodeInvalidRSEExpression { // the expression may no longer select any RSE
+		return false, err
+	}
+	w.checked[expression] = slices.ContainsFunc(elements, func(element *rse.RSE) bool { return w.usable[element.ID] })
+	return w.checked[expression], nil
 }
 
 // matchesRule reports whether a rule has the state, subscription, account and RSEs that w asks for, and is not

@@ -143,6 +143,27 @@ func TestRestoreOfAContainerLeavesEarlierDeletionsAlone(t *testing.T) {
 	}
 }
 
+// The trash is not asked for each of so many files.
+func TestRestoreOfManyFilesThatAnotherRuleKept(t *testing.T) {
+	files := map[string]string{}
+	for i := range 201 {
+		files[fmt.Sprint("f", i)] = fmt.Sprint(i)
+	}
+	l := newLaboratory(t, files)
+	for _, words := range []string{"rse add A a", "put data lab:all --rse A", "did add lab:box lab:all --type container", "rule add lab:box 1 A --wait"} {
+		l.prints(words)
+	}
+	l.prints("rule update " + strings.TrimSpace(l.prints("rule list --did lab:all -o {{.id}}")) + " --lifetime 0s")
+	l.prints("mover --once --folder a")
+	before := l.stored("a")
+	require.Len(t, before, len(files))
+	l.prints("did delete lab:all")
+	l.prints("mover --once --folder a --greedy")
+	require.Empty(t, l.stored("a"))
+	l.restores("lab:all --wait")
+	require.Equal(t, before, l.stored("a"))
+}
+
 func TestRestoreSaysWhatItCannotBringBack(t *testing.T) {
 	l := newTwoCopies(t)
 	l.prints("did delete lab:all")

@@ -87,8 +87,8 @@ func (f *trashFilter) readParameters(v kv.View, req *edge.Request) (err error) {
 			return err
 		}
 	}
-	if f.rule = req.Query("rule_id"); strings.Trim(f.rule, "0123456789abcdef") != "" {
-		f.ids = []uint64{} // as with an unknown account, no trash entry matches
+	if f.rule = strings.ToLower(strings.ReplaceAll(req.Query("rule_id"), "-", "")); strings.Trim(f.rule, "0123456789abcdef") != "" {
+		return command.Errorf(command.CodeInvalidValue, "'rule_id' is the id of a rule, or its first digits; '%.64s' is not hexadecimal", f.rule)
 	}
 	if name := req.Query("deleted_by"); name != "" {
 		var found bool
@@ -152,8 +152,7 @@ func (f *trashFilter) narrowIDs(v kv.View) (sets []idset.Set, err error) {
 	if indexed && f.deleter != nil {
 		sets = append(sets, trash.DeletedBy(f.deleter.ID))
 	}
-	if indexed && f.rule != "" {
-		id, _ := hex.DecodeString(f.rule) // drops an odd last digit, which acceptsEntry checks
+	if id, _ := hex.DecodeString(f.rule); indexed && len(id) > 0 { // an odd last digit is left to acceptsEntry
 		sets = append(sets, trash.ReleasedBy(id))
 	}
 	if indexed && len(f.whole) < len(f.rses) {

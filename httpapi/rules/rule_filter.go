@@ -57,7 +57,7 @@ func newFilter(key, value string) (ruleFilter, error) {
 	}
 	if key == keyRSE || key == keyMayUse {
 		if value == "" {
-			return nil, refused("expected the name of an RSE")
+			return nil, refused("rse takes the name of an RSE, and may_use an RSE expression")
 		}
 		// Accept every rule here: the query that lists the rules (rule.Select) already filters them by RSE.
 		return func(*rule.Listed) bool { return true }, nil

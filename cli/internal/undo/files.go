@@ -18,6 +18,8 @@ import (
 const (
 	// filesAtOnce is the maximum number of files that one API request names while a deletion is undone.
 	filesAtOnce = 1000
+	// filesByName is the maximum number of files that are looked up in the trash with one request each.
+	filesByName = 200
 	// deletionTimeout is the time for which RestoreFiles waits for movers that are deleting replicas.
 	deletionTimeout = 30 * time.Second
 	// pollInterval is the pause before the catalogue is asked again.
@@ -137,35 +139,63 @@ func (d *Deletion) findTombstoned(ctx context.Context, r *client.Rule) (doomed [
 // stopped locking the file. Older entries stay in the trash.
 func (d *Deletion) selectEntries(ctx context.Context) (selected []client.TrashEntry, err error) {
 	for _, r := range d.rules {
-		entries, err := d.listRestorable(ctx, client.TrashQuery{RuleID: r.ID})
+		entries, err := d.listRestorable(ctx, client.TrashQuery{RuleID: r.ID}, func(e *client.TrashEntry) bool {
+			return e.RuleID == r.ID && e.Cause != "detached" // an older node ignores the query's rule
+		})
 		if err != nil {
 			return nil, err
 		}
 		for _, e := range entries {
-			if e.RuleID == r.ID && e.Cause != "detached" { // an older node ignores the query's rule
-				selected = append(selected, e)
-				delete(d.absent, client.DIDName{Scope: e.Scope, Name: e.Name})
-			}
+			selected = append(selected, e)
+			delete(d.absent, client.DIDName{Scope: e.Scope, Name: e.Name})
 		}
 	}
-	for file := range d.absent {
-		entries, err := d.listRestorable(ctx, client.TrashQuery{Scope: file.Scope, Name: file.Name})
-		if err != nil {
-			return nil, err
-		}
-		for _, e := range entries {
-			if e.RuleID == entries[len(entries)-1].RuleID {
-				selected = append(selected, e)
-				delete(d.absent, file)
-			}
-		}
+	ofAbsent, err := d.listAbsent(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for file, entries := range ofAbsent {
+		lastRule := entries[len(entries)-1].RuleID
+		selected = append(selected, slices.DeleteFunc(entries, func(e client.TrashEntry) bool { return e.RuleID != lastRule })...)
+		delete(d.absent, file)
 	}
 	slices.SortFunc(selected, func(a, b client.TrashEntry) int { return cmp.Compare(a.ID, b.ID) })
 	return localcopies.LatestEntries(selected, func(*client.TrashEntry) bool { return false }), nil
 }
 
-// listRestorable returns the trash entries of a query that were good replicas, the oldest first.
-func (d *Deletion) listRestorable(ctx context.Context, q client.TrashQuery) ([]client.TrashEntry, error) {
-	entries, err := client.Collect(d.api.ListTrash(ctx, q))
-	return slices.DeleteFunc(entries, func(e client.TrashEntry) bool { return !e.Replica || e.Cause == "bad" }), err
+// listAbsent returns the trash entries of each absent file that has any, the oldest first. For many files, one list
+// of the whole trash is faster than a request for each.
+func (d *Deletion) listAbsent(ctx context.Context) (map[client.DIDName][]client.TrashEntry, error) {
+	queries := []client.TrashQuery{{}}
+	if len(d.absent) <= filesByName {
+		queries = nil
+		for file := range d.absent {
+			queries = append(queries, client.TrashQuery{Scope: file.Scope, Name: file.Name})
+		}
+	}
+	found := map[client.DIDName][]client.TrashEntry{}
+	for _, q := range queries {
+		entries, err := d.listRestorable(ctx, q, func(e *client.TrashEntry) bool { return d.absent[client.DIDName{Scope: e.Scope, Name: e.Name}] })
+		if err != nil {
+			return nil, err
+		}
+		for _, e := range entries {
+			file := client.DIDName{Scope: e.Scope, Name: e.Name}
+			found[file] = append(found[file], e)
+		}
+	}
+	return found, nil
+}
+
+// listRestorable returns the wanted trash entries of a query that were good replicas, the oldest first.
+func (d *Deletion) listRestorable(ctx context.Context, q client.TrashQuery, isWanted func(*client.TrashEntry) bool) (entries []client.TrashEntry, err error) {
+	for e, err := range d.api.ListTrash(ctx, q) {
+		if err != nil {
+			return nil, err
+		}
+		if e.Replica && e.Cause != "bad" && isWanted(&e) {
+			entries = append(entries, e)
+		}
+	}
+	return entries, nil
 }

@@ -66,7 +66,10 @@ func (s *selection) isEverything() bool {
 // entry id. The zero target selects all files. If t has a name or a prefix, the query omits the --since filter,
 // because the name usually narrows the search more.
 func (s *selection) buildQuery(t target) client.TrashQuery {
-	q := client.TrashQuery{RSEExpression: s.RSE, DeletedBy: s.By, RuleID: s.Rule, Scope: t.scope, Name: t.name}
+	q := client.TrashQuery{RSEExpression: s.RSE, DeletedBy: s.By, Scope: t.scope, Name: t.name}
+	if strings.Trim(s.Rule, "0123456789abcdef") == "" { // other text matches no entry, which is not an error
+		q.RuleID = s.Rule
+	}
 	if t.isPrefix {
 		q.Name, q.Prefix = "", t.name
 	}

@@ -124,8 +124,8 @@ type Completeness struct {
 	// Lost names one file, as SCOPE:NAME, that was removed from the DID's datasets because it was lost. It is "" if
 	// there is none. Such files count as Missing.
 	Lost string `json:"lost,omitempty"`
-	// KnowsLost is set if an empty Lost proves that no file was lost. It is false if a lost file may have been removed
-	// from the DID's datasets before feature level 11, which began to record such removals.
+	// KnowsLost is false if a lost file of a dataset's own scope may have been removed from it before feature level 11,
+	// which began to record such removals. An empty Lost then proves nothing.
 	KnowsLost bool `json:"knows_lost"`
 	// Partial is set if the DID has more files than the node examines.
 	Partial bool `json:"partial"`

@@ -26,7 +26,7 @@ paths:
                   suspect_replicas: {type: integer, description: 'The number of available replicas that are suspect, changed, away or closed for reading.'}
                   complete_at: {type: integer, description: The number of RSEs that have a good copy of every file.}
                   lost: {type: string, description: 'One of the files that are withdrawn or have left the datasets as lost, as `scope:name`, if there are any.'}
-                  knows_lost: {type: boolean, description: 'Whether the counts include all lost files. A collection that is older than feature level 11 does not know those that left it before that level.'}
+                  knows_lost: {type: boolean, description: 'False for a collection that is older than feature level 11, if its scope may have files that were lost before that level. The counts omit such files, and those of other scopes.'}
                   partial: {type: boolean, description: 'Whether the counts are incomplete, because the node follows at most 100,000 attachments.'}
                 additionalProperties: false
         '400': {$ref: '#/components/responses/BadRequest'}

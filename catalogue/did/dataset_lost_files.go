@@ -97,3 +97,28 @@ func RemembersAllLost(v kv.View, collection kv.Ref) (bool, error) {
 	d, err := MustLoad(v, collection)
 	return err == nil && d.Created >= since, err
 }
+
+// RememberEarlierLoss records a lost file that the backfill of feature level 11 has found. The datasets that the file has
+// left are not known, so it is recorded under the empty name in its scope.
+func RememberEarlierLoss(tx kv.Writer, file kv.Ref, d *DID) {
+	tx.Put(kv.AppendRef(lostChildrenPrefix(kv.Ref{Scope: file.Scope}), file), binary.BigEndian.AppendUint64(nil, uint64(d.Created)))
+}
+
+// MayHaveEarlierLoss reports whether a scope may have a lost file that left its datasets before feature level 11. That
+// cannot be ruled out until the backfill has read all files.
+func MayHaveEarlierLoss(v kv.View, scope uint32) (bool, error) {
+	if indexed, err := kv.Indexed(v); err != nil || !indexed {
+		return true, err
+	}
+	prefix, isLost := lostChildrenPrefix(kv.Ref{Scope: scope}), false
+	err := v.Scan(prefix, kv.PrefixEnd(prefix), func(key, _ []byte) (bool, error) {
+		file, err := kv.ParseRef(key[len(prefix):])
+		if err != nil {
+			return false, err
+		}
+		d, found, err := Load(v, file)
+		isLost = found && d.Lost
+		return !isLost, err
+	})
+	return isLost, err
+}

@@ -177,7 +177,8 @@ const (
 	// TableUpload indexes pending uploads by the time at which they time out, since feature level 9.
 	// Layout: time(8) rse id(4) scope id(4) name -> account id(4).
 	TableUpload byte = 0x49
-	// TableLostChild lists the lost files that each dataset lacks, since feature level 11.
+	// TableLostChild lists the lost files that each dataset lacks, since feature level 11. Files that were lost
+	// before that level are listed under their scope with an empty dataset name.
 	// Layout: dataset: scope id(4) name 0, file: scope id(4) name -> time(8) at which the file left.
 	TableLostChild byte = 0x4a
 	// TableBadSince indexes files without a good copy by the time at which they lost their last one. The table

@@ -19,8 +19,8 @@ type Completeness struct {
 	CompleteAt uint64
 	// Lost is the first file found that is lost or whose content is being replaced, or the zero value.
 	Lost did.FullName
-	// MayLackLost is set if the counts may omit lost files, because datasets did not record their lost files
-	// below feature level 11.
+	// MayLackLost is set if the counts may omit lost files of a collection's scope, because datasets did not record
+	// their lost files below feature level 11.
 	MayLackLost bool
 	// Partial is set if not all files were examined.
 	Partial bool
@@ -33,7 +33,7 @@ func CountMissing(v kv.View, of did.FullName, most int) (Completeness, error) {
 	if err != nil {
 		return Completeness{}, err
 	}
-	c := missingCount{v: v, left: most, goodAt: map[uint32]uint64{}}
+	c := missingCount{v: v, left: most, goodAt: map[uint32]uint64{}, checkedScopes: map[uint32]bool{}}
 	if d.Type == command.TypeFile {
 		err = c.addFile(ref)
 	} else {
@@ -54,17 +54,17 @@ type missingCount struct {
 	d    did.DID
 	// goodAt maps an RSE's id to the number of examined files that have a good replica there.
 	goodAt map[uint32]uint64
+	// checkedScopes holds the scopes that checkEarlierLosses has examined.
+	checkedScopes map[uint32]bool
 }
 
 // addCollection counts the files of a collection, and of all collections below it.
 func (c *missingCount) addCollection(ref kv.Ref) (err error) {
 	seen := map[kv.Ref]bool{ref: true}
 	for open := []kv.Ref{ref}; len(open) > 0 && err == nil; open = open[1:] {
-		var remembers bool
-		if remembers, err = did.RemembersAllLost(c.v, open[0]); err != nil {
+		if err = c.checkEarlierLosses(open[0]); err != nil {
 			break
 		}
-		c.MayLackLost = c.MayLackLost || !remembers
 		if err = c.addLostFiles(open[0]); err != nil || c.Partial {
 			continue
 		}
@@ -80,6 +80,18 @@ func (c *missingCount) addCollection(ref kv.Ref) (err error) {
 			return true, nil
 		})
 	}
+	return err
+}
+
+// checkEarlierLosses sets MayLackLost if a collection is older than feature level 11, and its scope may have lost a
+// file before that level.
+func (c *missingCount) checkEarlierLosses(collection kv.Ref) error {
+	remembers, err := did.RemembersAllLost(c.v, collection)
+	if err != nil || remembers || c.MayLackLost || c.checkedScopes[collection.Scope] {
+		return err
+	}
+	c.checkedScopes[collection.Scope] = true
+	c.MayLackLost, err = did.MayHaveEarlierLoss(c.v, collection.Scope)
 	return err
 }
 

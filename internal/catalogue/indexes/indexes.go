@@ -110,10 +110,13 @@ type fileEntries struct {
 	file     did.DID
 }
 
-func (f *fileEntries) add(_ kv.Writer, key, value []byte) error {
+func (f *fileEntries) add(tx kv.Writer, key, value []byte) error {
 	ref, err := kv.ParseRef(key[1:])
 	if err == nil {
 		err = did.ParseRecordInto(&f.file, value)
+	}
+	if err == nil && f.file.Lost {
+		did.RememberEarlierLoss(tx, ref, &f.file)
 	}
 	for i := range f.file.Replicas {
 		f.batch.Add(f.file.Replicas[i].RSE, ref)

@@ -26,6 +26,11 @@ type didRestoreCmd struct {
 // add the rules again.
 func (c *didRestoreCmd) Run(ctx context.Context, s *Streams) error {
 	return c.Do(s, func(api *client.Client) error {
+		if c.Waiting.Wait {
+			if theirs, _ := api.Ping(ctx); isOlder(theirs, "0.4") { // such a node does not tell which files a deleted dataset had
+				return fmt.Errorf("--wait cannot restore the files at a node of version %s: %w", escapeControls(theirs), client.ErrNeedsUpgrade)
+			}
+		}
 		deletion, err := undo.Begin(ctx, api, clientNames(c.DIDs), c.Waiting.Wait)
 		if errors.Is(err, client.ErrConflict) {
 			return &exitError{ExitConflict, fmt.Errorf("%w. Do not delete the new DID to free the name: only the latest deletion of a name "+

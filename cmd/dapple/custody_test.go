@@ -174,6 +174,7 @@ func TestTrashCommands(t *testing.T) {
 	s.fails(cli.ExitUsage, "neither the id", "trash list s")
 	s.fails(cli.ExitUsage, "or give --all", "trash restore")
 	s.fails(cli.ExitUsage, "or give --all", "trash empty --yes")
+	s.fails(cli.ExitUsage, "--rule is empty", "trash empty --yes --rse NORTH --rule=")
 	s.fails(cli.ExitNotFound, "no entry for s:none", "trash empty --yes s:c s:none")
 
 	s.fails(cli.ExitUsage, "to destroy 1 file (1 B) at NORTH for good, add --yes", "trash empty s:c")

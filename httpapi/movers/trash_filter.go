@@ -87,8 +87,10 @@ func (f *trashFilter) readParameters(v kv.View, req *edge.Request) (err error) {
 			return err
 		}
 	}
-	if f.rule = strings.ToLower(strings.ReplaceAll(req.Query("rule_id"), "-", "")); strings.Trim(f.rule, "0123456789abcdef") != "" {
-		return command.Errorf(command.CodeInvalidValue, "'rule_id' is the id of a rule, or its first digits; '%.64s' is not hexadecimal", f.rule)
+	if text, given := req.GetQuery("rule_id"); given {
+		if f.rule = strings.ToLower(strings.ReplaceAll(text, "-", "")); f.rule == "" || strings.Trim(f.rule, "0123456789abcdef") != "" {
+			return command.Errorf(command.CodeInvalidValue, "'rule_id' is the id of a rule, or its first digits; '%.64s' is not hexadecimal", text)
+		}
 	}
 	if name := req.Query("deleted_by"); name != "" {
 		var found bool

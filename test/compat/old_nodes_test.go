@@ -76,6 +76,7 @@ var newCommands = []struct{ line, tooOld string }{
 	{`dapple did show s:all --complete`, before030},
 	{`dapple did show s:all --verification`, before030},
 	{`dapple trash list`, before030},
+	{`dapple did add s:gone && dapple did delete s:gone && dapple did restore s:gone --wait`, before030 + " " + fourth},
 	{`dapple account add-mover site DISK`, before030},
 	{`dapple cluster setting share/work=100000`, before030},
 	{`dapple cluster check-upgrade`, before030},

@@ -10,6 +10,8 @@ import (
 
 	"github.com/dustin/go-humanize"
 
+	"github.com/alecthomas/kong"
+
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
 )
@@ -20,6 +22,20 @@ type emptyCmd struct {
 	All         bool      `env:"-" help:"Empty the trash of all RSEs."`
 	Yes         bool      `env:"-" help:"Do not ask. Without this flag and without a terminal, the command only lists the files."`
 	Selection   selection `embed:""`
+}
+
+// AfterApply refuses an empty filter, as from an unset shell variable, which would select more files than intended.
+func (c *emptyCmd) AfterApply(parsed *kong.Context) error {
+	values := map[string]string{"rse": c.Selection.RSE, "by": c.Selection.By, "rule": c.Selection.Rule}
+	for _, given := range parsed.Path {
+		if given.Flag == nil {
+			continue
+		}
+		if value, isFilter := values[given.Flag.Name]; isFilter && value == "" {
+			return usageError("--%s is empty; nothing was destroyed", given.Flag.Name)
+		}
+	}
+	return nil
 }
 
 // Run lists the files, and after a confirmation lets movers destroy exactly those.

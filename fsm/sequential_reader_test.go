@@ -66,31 +66,23 @@ func TestRunsReadWhatIsThere(t *testing.T) {
 	require.Greater(t, ran, 10000)
 }
 
-// Keys that are far apart are looked up through the Bloom filters. Stepping resumes when they are close again.
-func TestFarKeysPauseStepping(t *testing.T) {
+// TestFarKeysEndARun: keys that are far apart are read by themselves, for the bloom filters.
+func TestFarKeysEndARun(t *testing.T) {
 	db, err := pebble.Open("", &pebble.Options{FS: vfs.NewMem()})
 	require.NoError(t, err)
 	defer func() { require.NoError(t, db.Close()) }()
 	for n := range uint32(10000) {
-		require.NoError(t, db.Set(binary.BigEndian.AppendUint32([]byte{1}, 2*n), []byte("x"), pebble.NoSync))
-		if n%3000 == 0 {
-			require.NoError(t, db.Flush())
-		}
+		require.NoError(t, db.Set(binary.BigEndian.AppendUint32([]byte{1}, n), []byte("x"), pebble.NoSync))
 	}
 	r := &dbReader{db: db}
-	read := func(from, to, stride uint32) {
-		for n := from; n < to; n += stride {
-			_, found, err := r.Get(binary.BigEndian.AppendUint32([]byte{1}, n))
-			require.NoError(t, err)
-			require.Equal(t, n%2 == 0, found, n)
-		}
+	began, ended := false, false
+	for n := uint32(0); n < 10000; n += 100 {
+		_, found, err := r.Get(binary.BigEndian.AppendUint32([]byte{1}, n))
+		require.NoError(t, err)
+		require.True(t, found)
+		began = began || r.sequential.iter != nil
+		ended = began && r.sequential.iter == nil
 	}
-	read(0, 10000, 101)
-	require.True(t, r.sequential.isFar())
-	iter := r.sequential.iter
-	read(10000, 20000, 1)
-	require.False(t, r.sequential.isFar())
-	require.Same(t, iter, r.sequential.iter, "one iterator serves the whole run")
-	require.Less(t, r.gets, uint64(sequentialGets+farKeys))
+	require.True(t, began && ended)
 	require.NoError(t, r.releaseIterators())
 }

@@ -37,19 +37,13 @@ func (r *dbReader) Get(key []byte) ([]byte, bool, error) {
 	if err := r.releaseValue(); err != nil {
 		return nil, false, err
 	}
-	inRun, err := r.sequential.noteKey(key)
-	switch {
-	case err != nil:
-		return nil, false, err
-	case inRun && !r.sequential.isFar():
-		return r.sequential.get(r.db, key)
-	case r.unflushed != nil && !r.unflushed.mayContain(key):
+	if value, found, served, err := r.sequential.getInRun(r.db, key); served || err != nil {
+		return value, found, err
+	}
+	if r.unflushed != nil && !r.unflushed.mayContain(key) {
 		return r.unflushed.getFlushed(key)
 	}
 	r.gets++
-	if inRun {
-		return r.sequential.get(r.db, key)
-	}
 	value, closer, err := r.db.Get(key)
 	if errors.Is(err, pebble.ErrNotFound) {
 		return nil, false, nil

@@ -28,15 +28,17 @@ const smallFiles = 50_000
 type dumpedRSE struct {
 	name           string
 	length, period int
+	isRecent       bool // its replicas are registered after all others, so that the store keeps their records together
 }
 
 // dumpedRSEs returns RSEs with 1,000 replicas and with 1 % of all replicas. Each has numbered and hashed names.
 func dumpedRSEs(files int) []dumpedRSE {
 	return []dumpedRSE{
-		{"FEW_SCATTERED", 1, files / 1000},
-		{"FEW_IN_DATASETS", 200, files/5 + largeDataset},
-		{"PERCENT_SCATTERED", 1, 50},
-		{"PERCENT_IN_DATASETS", largeDataset, 49 * largeDataset},
+		{"FEW_SCATTERED", 1, files / 1000, false},
+		{"FEW_IN_DATASETS", 200, files/5 + largeDataset, false},
+		{"PERCENT_SCATTERED", 1, 50, false},
+		{"PERCENT_RECENT", 1, 49, true},
+		{"PERCENT_IN_DATASETS", largeDataset, 49 * largeDataset, false},
 	}
 }
 
@@ -98,22 +100,8 @@ func (t dumpTimer) measureDapple(ctx context.Context, n *nodes) error {
 		return err
 	}
 	defer c.Close()
-	// Fill the dumped RSEs first. Otherwise their files would be the last ones written, and lie side by side in the
-	// store's newest tables, which makes a dump of scattered files twice as fast as in a catalogue that has aged.
-	err = c.AddScope(ctx, "root", "bench")
-	for _, r := range dumpedRSEs(t.files) {
-		err = errors.Join(err, c.AddRSE(ctx, r.name, client.RSESettings{}))
-		for numbers := range slices.Chunk(r.files(t.files), largeDataset) {
-			var batch []client.NewFile
-			for _, i := range numbers {
-				batch = append(batch, largeFile(i))
-			}
-			if err == nil {
-				err = c.AddReplicas(ctx, r.name, batch)
-			}
-		}
-	}
-	if err := errors.Join(err, addLargeFiles(ctx, c, t.files), n.awaitIdle(ctx, t.idle)); err != nil {
+	err = errors.Join(c.AddScope(ctx, "root", "bench"), t.fillRSEs(ctx, c, false), addLargeFiles(ctx, c, t.files), n.awaitIdle(ctx, t.idle))
+	if err := errors.Join(err, t.fillRSEs(ctx, c, true), n.awaitIdle(ctx, t.idle)); err != nil {
 		return err
 	}
 	return t.timeDumps("dapple", func(rse string, to io.Writer) error {
@@ -128,6 +116,26 @@ func (t dumpTimer) measureDapple(ctx context.Context, n *nodes) error {
 		_, err = io.Copy(to, response.Body)
 		return errors.Join(err, response.Body.Close())
 	})
+}
+
+// fillRSEs adds either the recent dumpedRSEs or the others, with their replicas.
+func (t dumpTimer) fillRSEs(ctx context.Context, c *client.Client, recent bool) (err error) {
+	for _, r := range dumpedRSEs(t.files) {
+		if r.isRecent != recent {
+			continue
+		}
+		err = errors.Join(err, c.AddRSE(ctx, r.name, client.RSESettings{}))
+		for numbers := range slices.Chunk(r.files(t.files), largeDataset) {
+			var batch []client.NewFile
+			for _, i := range numbers {
+				batch = append(batch, largeFile(i))
+			}
+			if err == nil {
+				err = c.AddReplicas(ctx, r.name, batch)
+			}
+		}
+	}
+	return err
 }
 
 // newDumpRequest asks for a dump without compression, which PostgreSQL does not use either.

@@ -1,6 +1,8 @@
 package invariants
 
 import (
+	"slices"
+
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
@@ -26,31 +28,32 @@ func (c *invariants) rseIndexCheck(table byte) func(key, value []byte) {
 
 // checkRSELock checks an entry in the index that lists dataset locks by RSE and dataset.
 func (c *invariants) checkRSELock(key, value []byte) {
-	_, rest := mustGet2(kv.ParseID(key))
-	requireAmong(c.indexKeysOfLock(append([]byte{kv.TableDatasetLock}, rest...)), kv.TableRSELock, key, value)
+	id, rest := mustGet2(kv.ParseID(key))
+	c.requireLockAt(id, append([]byte{kv.TableDatasetLock}, rest...))
+	requireCanonical(value, nil)
 }
 
 // checkRSERule checks an entry in the index that lists dataset locks by RSE and rule.
 func (c *invariants) checkRSERule(key, value []byte) {
-	_, rest := mustGet2(kv.ParseID(key))
+	id, rest := mustGet2(kv.ParseID(key))
 	number, dataset := mustGet2(kv.ParseNumber(rest))
-	lock := kv.AppendNumber(kv.AppendRef0([]byte{kv.TableDatasetLock}, mustGet(kv.ParseRef(dataset))), number)
-	requireAmong(c.indexKeysOfLock(lock), kv.TableRSERule, key, value)
+	c.requireLockAt(id, kv.AppendNumber(kv.AppendRef0([]byte{kv.TableDatasetLock}, mustGet(kv.ParseRef(dataset))), number))
+	requireCanonical(value, nil)
+}
+
+// requireLockAt checks that the dataset lock with a key exists, and includes an RSE.
+func (c *invariants) requireLockAt(id uint32, lock []byte) {
+	record, found := mustGet2(c.v.Get(lock))
+	require(found && slices.Contains(mustGet(rule.ParseDatasetLock(lock, record)).RSEs, id), "no such lock is at the RSE")
 }
 
 // checkLockIndexed checks that a dataset lock is in the indexes of each of its RSEs.
-func (c *invariants) checkLockIndexed(key, _ []byte) {
+func (c *invariants) checkLockIndexed(key, value []byte) {
 	if lock := append([]byte{kv.TableDatasetLock}, key...); mustGet(kv.IndexCovers(c.v, lock)) {
-		for _, index := range c.indexKeysOfLock(lock) {
-			c.requireValue(index, nil, "an index of locks by RSE")
+		l := mustGet(rule.ParseDatasetLock(lock, value))
+		for _, id := range l.RSEs {
+			c.requireValue(append(kv.IDKey(kv.TableRSELock, id), key...), nil, "the index of locks by RSE")
+			c.requireValue(kv.AppendRef(kv.AppendNumber(kv.IDKey(kv.TableRSERule, id), l.Rule), l.Dataset), nil, "the index of locks by RSE and rule")
 		}
 	}
-}
-
-// indexKeysOfLock returns the index keys of the dataset lock that is stored under a key. The lock must exist.
-func (c *invariants) indexKeysOfLock(key []byte) [][]byte {
-	record, found := mustGet2(c.v.Get(key))
-	require(found, "the lock does not exist")
-	l := mustGet(rule.ParseDatasetLock(key, record))
-	return l.IndexKeys()
 }

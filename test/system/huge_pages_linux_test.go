@@ -8,12 +8,13 @@ import (
 	"regexp"
 	"runtime/debug"
 	"slices"
+	"strconv"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 )
 
-// A version of Pebble that allocates its memtables in another way would silently lose the huge pages.
+// A version of Pebble or Go that allocates its memory in another way would silently lose the huge pages.
 func TestMemtablesAskForHugePages(t *testing.T) {
 	t.Parallel()
 	if _, err := os.Stat("/sys/kernel/mm/transparent_hugepage"); err != nil {
@@ -38,5 +39,13 @@ func TestMemtablesAskForHugePages(t *testing.T) {
 	}
 	mappings, err := os.ReadFile(process + "/smaps")
 	require.NoError(t, err)
-	require.True(t, regexp.MustCompile(`(?m)^VmFlags:.* hg`).Match(mappings), "no mapping has the flag hg, which madvise sets")
+	var advised []uint64 // the addresses of the mappings with the flag hg, which madvise sets, in ascending order
+	for _, found := range regexp.MustCompile(`(?m)^([0-9a-f]+)-.*\n(?:[A-Z].*\n)*?VmFlags:.* hg`).FindAllSubmatch(mappings, -1) {
+		address, err := strconv.ParseUint(string(found[1]), 16, 64)
+		require.NoError(t, err)
+		advised = append(advised, address)
+	}
+	require.NotEmpty(t, advised)
+	// Go's heap is contiguous, and lies far from the C library's memory.
+	require.Greater(t, advised[len(advised)-1]-advised[0], uint64(1<<30), "either the heap or the memtables lack huge pages")
 }

@@ -20,9 +20,9 @@ func TestWorkloadsOnNode(t *testing.T) {
 	require.NoError(t, err)
 	defer c.Close()
 	check := map[string]func(t *testing.T, run string){
-		"register":      func(t *testing.T, run string) { requireFiles(t, c, run, 1, 1, true) },
-		"register-bulk": func(t *testing.T, run string) { requireFiles(t, c, run, 1, 20, true) },
-		"dataset-rule":  func(t *testing.T, run string) { requireFiles(t, c, run, 1, 1, true) },
+		"register":      func(t *testing.T, run string) { requireFiles(t, c, run, busySeries(t, c, run), 1, true) },
+		"register-bulk": func(t *testing.T, run string) { requireFiles(t, c, run, busySeries(t, c, run), 20, true) },
+		"dataset-rule":  func(t *testing.T, run string) { requireFiles(t, c, run, busySeries(t, c, run), 1, true) },
 		"delete":        func(t *testing.T, run string) { requireFiles(t, c, run, 0, 200, false) },
 		"rules": func(t *testing.T, run string) {
 			for i := range 10 {
@@ -72,6 +72,19 @@ func TestWorkloadsOnNode(t *testing.T) {
 			}
 		})
 	}
+}
+
+// busySeries returns the series of a client that has sent a request. The two clients share the limit on requests, so
+// one of them may send none.
+func busySeries(t *testing.T, c *client.Client, run string) int {
+	t.Helper()
+	first, err := client.Collect(c.Exists(t.Context(), []client.DIDName{{Scope: scope, Name: string(appendName(nil, run, 1, 0))}}, ""))
+	require.NoError(t, err)
+	require.Len(t, first, 1)
+	if first[0].Exists {
+		return 1
+	}
+	return 2
 }
 
 // requireFiles requires that the first files of a series exist, or do not.

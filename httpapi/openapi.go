@@ -7,7 +7,7 @@ import (
 	"io/fs"
 	"regexp"
 
-	"gopkg.in/yaml.v3"
+	"go.yaml.in/yaml/v3"
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )

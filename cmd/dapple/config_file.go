@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/alecthomas/kong"
-	"gopkg.in/yaml.v3"
+	"go.yaml.in/yaml/v3"
 
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/flagvalue"
 )

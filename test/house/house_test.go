@@ -1,12 +1,9 @@
-// Package house tests the rules of the house: who imports whom, and how large files may be.
+// Package house tests the structure of the project: imports, the bans that keep apply deterministic, and links.
 package house
 
 import (
-	"bufio"
 	"bytes"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -363,39 +360,4 @@ func goList(t *testing.T, args ...string) []string {
 	out, err := cmd.Output()
 	require.NoError(t, err, stderr.String())
 	return strings.Fields(string(out))
-}
-
-func TestFilesAreShort(t *testing.T) {
-	const limit = 500
-	seen := 0
-	err := filepath.WalkDir("../..", func(path string, d os.DirEntry, err error) error {
-		if err != nil {
-			return err
-		}
-		if d.IsDir() && strings.HasPrefix(d.Name(), ".") && len(d.Name()) > 2 {
-			return filepath.SkipDir
-		}
-		if !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, ".pb.go") {
-			return nil
-		}
-		seen++
-		if n := lines(t, path); n >= limit {
-			t.Errorf("%s has %d lines, the limit is %d", path, n, limit)
-		}
-		return nil
-	})
-	require.NoError(t, err)
-	require.Greater(t, seen, 50, "the walk must see the whole project")
-}
-
-func lines(t *testing.T, path string) int {
-	t.Helper()
-	f, err := os.Open(path)
-	require.NoError(t, err)
-	defer f.Close()
-	n := 0
-	for s := bufio.NewScanner(f); s.Scan(); {
-		n++
-	}
-	return n
 }

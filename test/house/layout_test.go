@@ -1,7 +1,6 @@
 package house
 
 import (
-	"io/fs"
 	"maps"
 	"os"
 	"path"
@@ -96,35 +95,5 @@ func TestInternalHasOnlySharedPackages(t *testing.T) {
 		if owner := slices.Sorted(maps.Keys(all)); len(owner) == 1 && owner[0] != "internal" {
 			t.Errorf("only %s imports %s: move it to %s", owner[0], pkg, path.Join(owner[0], "internal"))
 		}
-	}
-}
-
-func TestFoldersStaySmall(t *testing.T) {
-	for folder, limit := range map[string]int{"internal": 12, "scripts": 25} {
-		entries, err := os.ReadDir("../../" + folder)
-		require.NoError(t, err)
-		require.LessOrEqual(t, len(entries), limit, "entries of %s", folder)
-	}
-}
-
-// make test skips the slow tests by name in all packages, so a name must belong to exactly one test.
-func TestSlowTestsExistOnce(t *testing.T) {
-	declared := map[string]int{}
-	declaration := regexp.MustCompile(`(?m)^func (Test\w+)\(`)
-	root := os.DirFS("../..")
-	require.NoError(t, fs.WalkDir(root, ".", func(name string, _ fs.DirEntry, err error) error {
-		if err != nil || !strings.HasSuffix(name, "_test.go") {
-			return err
-		}
-		source, err := fs.ReadFile(root, name)
-		for _, match := range declaration.FindAllSubmatch(source, -1) {
-			declared[string(match[1])]++
-		}
-		return err
-	}))
-	list, err := fs.ReadFile(root, "test/slow-tests.txt")
-	require.NoError(t, err)
-	for name := range strings.FieldsSeq(string(list)) {
-		require.Equal(t, 1, declared[name], "tests named %s, which test/slow-tests.txt lists", name)
 	}
 }

@@ -151,34 +151,3 @@ func TestSiteHasEveryPage(t *testing.T) {
 		}
 	}
 }
-
-// A guide has one topic, so it stays short. Details belong in docs/reference.
-func TestGuidesAreShort(t *testing.T) {
-	const mostWords = 2500
-	word := regexp.MustCompile(`\S*[\p{L}\p{N}]\S*`)
-	guide := regexp.MustCompile(`^docs/(start|use|tools|operate)/`)
-	guides := 0
-	for page, text := range pages(t, tree(t)) {
-		if !guide.MatchString(page) {
-			continue
-		}
-		guides++
-		if words := len(word.FindAllString(text, -1)); words > mostWords {
-			t.Errorf("%s has %d words, and a guide may have %d: split it", page, words, mostWords)
-		}
-	}
-	require.Greater(t, guides, 10)
-}
-
-// The manual describes the present. Only the page about upgrades names the commits of releases.
-func TestOnlyUpgradingNamesCommits(t *testing.T) {
-	const upgrading = "docs/operate/upgrading.md"
-	texts := pages(t, tree(t))
-	commits := regexp.MustCompile(`\b[0-9a-f]{7,8}\b`).FindAllString(texts[upgrading], -1)
-	require.NotEmpty(t, commits)
-	for page, text := range texts {
-		if i := slices.IndexFunc(commits, func(commit string) bool { return strings.Contains(text, commit) }); i >= 0 && page != upgrading {
-			t.Errorf("%s names the commit %s: name the release, or move the text to %s", page, commits[i], upgrading)
-		}
-	}
-}

@@ -10,43 +10,30 @@ help: ## list the targets
 build: ## build the static binary bin/dapple
 	scripts/build bin/dapple
 
-# One process per processor compiles and links already, so more threads in each would only cost processor time.
-ONE_THREAD = -toolexec 'env GOMAXPROCS=1'
-
-demo: ## build bin/dapple quickly, and run a cluster of three nodes with example data (DEMO has more flags)
-	. scripts/go-env && GOGC=400 go build $(ONE_THREAD) -o bin/dapple ./cmd/dapple
+demo: build ## build bin/dapple, and run a cluster of three nodes with example data (DEMO has more flags)
 	bin/dapple dev --demo $(DEMO)
 
-# Many tests wait, so several packages per processor run at a time. The packages that wait longest start first.
-# Collecting garbage less often saves processor time in the compiler and in the tests.
-PER_PROCESSOR = $(if $(DAPPLE_LONG),2,3)
-GO_TEST = . scripts/go-env && GOGC=400 GOMEMLIMIT=2GiB go test $(ONE_THREAD) -p $$(($(PER_PROCESSOR) * $$(nproc 2>/dev/null || echo 2))) -timeout 30m
-UNIT_PACKAGES = ./cluster ./cmd/dapple ./fsm ./test/conformance ./test/house $$(go list ./... | grep -v /dapple/test/)
-OTHER_PACKAGES = ./test/system $$(go list ./test/... | grep -vE '/test/(conformance|house)$$')
-# Go's own linker is faster than the C compiler's, but links Pebble's C code only on some systems.
-QUICK_LINK = $(if $(filter glibc-x86_64,$(firstword $(shell getconf GNU_LIBC_VERSION 2>/dev/null))-$(shell uname -m)),-ldflags='-w -linkmode=internal')
-FAILOVER_TEST = '^TestKillLeader$$'
-# Without DAPPLE_LONG, make test leaves out the slowest tests. It also keeps temporary files in memory, if 4 GiB are free
-# there and programs may run from there, because syncs to a disk cost a third of the tests' processor time.
-ifndef DAPPLE_LONG
-SKIP_SLOW = -skip "^($$(paste -s -d '|' test/slow-tests.txt))\$$"
-IN_MEMORY = $(shell findmnt -n -b -o AVAIL,OPTIONS /dev/shm 2>/dev/null | awk '$$1 >= 4 * 2^30 && !/noexec/ { print "export TMPDIR=/dev/shm;"; exit }')
-endif
+# Many tests wait, so several packages per processor run at a time.
+PER_PROCESSOR = 2
+GO_TEST = . scripts/go-env && go test -p $$(($(PER_PROCESSOR) * $$(nproc 2>/dev/null || echo 2))) -timeout 30m
+SHORT = $(if $(DAPPLE_LONG),,-short)
+UNIT_PACKAGES = $$(go list ./... | grep -v /dapple/test/) ./test/conformance ./test/house
+OTHER_PACKAGES = $$(go list ./test/... | grep -vE '/test/(conformance|house)$$')
 
-test: ## run the unit tests, the recorded API stories, and a real cluster that loses its leader (TEST has more flags)
-	@$(MAKE) --no-print-directory -k -j2 test-unit test-failover
+test: ## run the short tests, with a real cluster that loses its leader (TEST has more flags; DAPPLE_LONG=1 runs all at full size)
+	$(GO_TEST) $(SHORT) $(TEST) ./...
 
 test-unit:
-	$(IN_MEMORY) $(GO_TEST) $(QUICK_LINK) $(SKIP_SLOW) $(TEST) $(UNIT_PACKAGES)
+	$(GO_TEST) $(SHORT) $(TEST) $(UNIT_PACKAGES)
 
 test-failover:
-	$(IN_MEMORY) $(GO_TEST) -run $(FAILOVER_TEST) ./test/system
+	$(GO_TEST) -run '^TestKillLeader$$' ./test/system
 
-test-rest: ## run the tests that make test leaves out: whole clusters under faults, releases, the browser, the manual
-	$(GO_TEST) $(TEST) -skip $(FAILOVER_TEST) $(OTHER_PACKAGES)
+test-rest: ## run the tests of the whole program, also the slow ones: clusters under faults, releases, the manual
+	$(GO_TEST) $(TEST) $(OTHER_PACKAGES)
 
 test-all: ## run every Go test at full size, also those against real storage servers (make ci runs the other checks too)
-	DAPPLE_LONG=1 $(MAKE) -k test test-rest
+	DAPPLE_LONG=1 $(MAKE) test
 	. scripts/go-env && DAPPLE_SERVERS=1 go test -count=1 -timeout 15m ./test/servers
 	. scripts/go-env && go test -C deploy/kubernetes/check ./...
 

@@ -17,6 +17,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/query"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 func guidOf(n int) string { return fmt.Sprintf("%032x", n+0xabc) }
@@ -154,6 +155,7 @@ func foundBy(t *testing.T, v kv.View, scope string, groups [][]query.Condition, 
 
 // Searches find the same with the index as by a scan, after every command of random histories.
 func TestIndexedSearchesAreExact(t *testing.T) {
+	testrun.Slow(t)
 	var used [256]int
 	for seed := range uint64(6) {
 		m := &indexModel{newDIDStore(t), rand.New(rand.NewPCG(seed, 52)), slices.Sorted(maps.Keys(indexedValues))}

@@ -21,6 +21,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/write"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testlog"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
@@ -125,6 +126,7 @@ func (f *fleet) waiting(name, why string) {
 // Nodes that hold the key form a cluster; another one needs a token for each incarnation, which
 // serves once.
 func TestJoinToken(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	k := newKeyed(t, "a", "b", "c", "d", "e")
 	expect := k.tweak

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/transport/transporttest"
 )
 
@@ -79,6 +80,7 @@ func TestCutLeaderAnswersUnknown(t *testing.T) {
 // take effect once where they were answered, never where they were refused, and at most once where
 // the outcome is unknown.
 func TestExactlyOnceUnderFaults(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
 	f.startAll()

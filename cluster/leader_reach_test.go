@@ -18,6 +18,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testfirewall"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testlog"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // walled is a fleet behind a firewall, with the log of each node. Its timeouts are long, so that a busy machine
@@ -82,6 +83,7 @@ func (w *walled) alarms(name string, count int) {
 
 // An idle leader whose port is closed hands over. It then says why it has no leader, and no log is flooded.
 func TestLeaderWithClosedPortHandsOver(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	w := newWalled(t, nil, "a", "b", "c")
 	old, others := w.leader(), w.followers()
@@ -111,6 +113,7 @@ func TestLeaderWithClosedPortHandsOver(t *testing.T) {
 
 // The successor is a voter that the others can dial, not just one that the leader can.
 func TestSuccessorCanBeDialled(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	w := newWalled(t, outlastStalls, "a", "b", "c", "d", "e")
 	old, others := w.leader(), w.followers()
@@ -128,6 +131,7 @@ func TestSuccessorCanBeDialled(t *testing.T) {
 
 // If a minority cannot dial the leader, or no other voter could win an election, the leader stays and raises an alarm.
 func TestUnreachableLeaderStays(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	for name, names := range map[string][]string{"minority": {"a", "b", "c"}, "no successor": {"a", "b"}} {
 		t.Run(name, func(t *testing.T) {

@@ -15,6 +15,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/security/authority"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testdns"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
@@ -50,6 +51,7 @@ func (f *fleet) works(names ...string) {
 
 // Members that get each other's addresses work, and the membership ends up with the new addresses.
 func TestMembersSwapAddresses(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	everySecurity(t, func(t *testing.T, security string) {
 		m := newMoving(t, security, "a", "b", "c")
@@ -78,6 +80,7 @@ func TestMembersSwapAddresses(t *testing.T) {
 // A member moves while another one is dead. The third has the longer log, so it must learn the new
 // address without a leader to collect the vote.
 func TestMoveBesideADeadMember(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	everySecurity(t, func(t *testing.T, security string) {
 		m := newMoving(t, security, "a", "b", "c")
@@ -100,6 +103,7 @@ func TestMoveBesideADeadMember(t *testing.T) {
 
 // A member may get the address of a dead one, which keeps its place and can come back elsewhere.
 func TestAddressOfADeadMember(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	m := newMoving(t, "certificates", "a", "b", "c")
 	m.startAll()
@@ -145,6 +149,7 @@ func TestAddressOfARunningMember(t *testing.T) {
 
 // All members restart on each other's IP addresses, and DNS has the old ones for a while.
 func TestNamesThatPointToOtherMembers(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	k, dns := newKeyed(t, "a", "b", "c"), testdns.Start(t)
 	_, port, err := net.SplitHostPort(k.addrs["a"])

@@ -17,6 +17,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/members"
 	"github.com/dapple-catalogue/dapple/cluster/voters"
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // wideNetwork is a network in memory with one round-trip time, which a connect takes too.
@@ -101,6 +102,7 @@ func (*pipeListener) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv4(127, 0, 
 // Nodes that are 400 ms apart and sync for 300 ms form a cluster, forward, confirm reads, change
 // members and find a copy of a folder. The clock is simulated.
 func TestCallsOverLongRoundTrips(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	for _, security := range []string{"key", "certificates"} {
 		t.Run(security, func(t *testing.T) {
@@ -148,6 +150,7 @@ func TestCallsOverLongRoundTrips(t *testing.T) {
 
 // Five members that are 400 ms apart get each other's addresses, and all accept writes again. The clock is simulated.
 func TestDistantMembersRotateAddresses(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	for _, security := range []string{"key", "certificates"} {
 		t.Run(security, func(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/cluster/raftlog"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // refusingLogs makes the logs of those nodes refuse entries whose names are in the map. No leader changes by itself.
@@ -63,6 +64,7 @@ func TestElectionOfAVoterThatOneDoesNotKnow(t *testing.T) {
 
 // The same with TLS, where that voter does not know the newcomer's host either.
 func TestElectionOfAHostThatOneDoesNotKnow(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	c := newCertified(t, "a", "b", "c")
 	tokens := &keyed{fleet: c.fleet, tokens: map[string]string{}, given: map[string]string{}, asked: map[string]int{}}
@@ -87,6 +89,7 @@ func TestElectionOfAHostThatOneDoesNotKnow(t *testing.T) {
 // A leader dies when no other voter but the one concerned could take a demotion or a removal. If that one had the entry,
 // it would not stand for election, and would refuse its vote to the shorter logs of the others.
 func TestElectionAfterAChangeThatIsNotCommitted(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	for name, change := range map[string]func(*raft.Raft, raft.ServerID, uint64, time.Duration) raft.IndexFuture{
 		"demotion": (*raft.Raft).DemoteVoter, "removal": (*raft.Raft).RemoveServer,
@@ -127,6 +130,7 @@ func TestLeaderStopsIfItCannotStoreAChange(t *testing.T) {
 
 // The leadership is not offered to a voter whose log stands still: Raft would refuse writes meanwhile, and perhaps for good.
 func TestNoHandOverToAVoterThatIsBehind(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
 	refusing := f.refusingLogs()

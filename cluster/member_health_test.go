@@ -23,6 +23,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/watch"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // disks are the file systems of a fleet, each of 100 MiB with a watermark of 10 MiB.
@@ -156,6 +157,7 @@ func TestFullLeaderHandsOver(t *testing.T) {
 // If no voter has enough space, the leader keeps its role and refuses commands that need space,
 // from any node.
 func TestFullLeaderWithoutSuccessor(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	d := newDisks(t, "a", "b", "c")
 	leader := d.leader()

@@ -17,6 +17,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/members"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/security/authority"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
@@ -91,6 +92,7 @@ func everySecurity(t *testing.T, test func(t *testing.T, security string)) {
 // A member that comes back on another host, with a certificate for that, is reached there, whether or not
 // the settings of the others have its new address.
 func TestMovedMember(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	everySecurity(t, func(t *testing.T, security string) {
 		m := newMoving(t, security, "a", "b", "c")
@@ -111,6 +113,7 @@ func TestMovedMember(t *testing.T) {
 
 // All members may move at once and start in any order.
 func TestAllMembersMove(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	everySecurity(t, func(t *testing.T, security string) {
 		m := newMoving(t, security, "a", "b", "c")
@@ -142,6 +145,7 @@ func TestAllMembersMove(t *testing.T) {
 
 // One new address is enough: the others hear of each other there.
 func TestAllMembersMoveToOneKnownAddress(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	m := newMoving(t, "certificates", "a", "b", "c")
 	m.startAll()
@@ -162,6 +166,7 @@ func TestAllMembersMoveToOneKnownAddress(t *testing.T) {
 // A moved member whose certificate does not have its name is refused with a hint. It rejoins with a
 // join token or with a certificate that has its name.
 func TestMovedMemberWithoutItsName(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	for _, way := range []string{"token", "certificate"} {
 		t.Run(way, func(t *testing.T) {
@@ -206,6 +211,7 @@ func TestMovedMemberWithoutItsName(t *testing.T) {
 // The certificate of a host that a member has left, and that of another member, open nothing in its name,
 // even with its server id.
 func TestCertificateOfAnotherHost(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	m := newMoving(t, "certificates", "a", "b", "c")
 	m.startAll()
@@ -245,6 +251,7 @@ func TestCertificateOfAnotherHost(t *testing.T) {
 
 // A member that moves with an older copy of its folder is found out before it takes part.
 func TestOlderCopyThatMoves(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	everySecurity(t, func(t *testing.T, security string) {
 		m := newMoving(t, security, "a", "b", "c")

@@ -19,6 +19,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/replication"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/transport"
 	"github.com/dapple-catalogue/dapple/transport/transporttest"
 )
@@ -54,6 +55,7 @@ func (f *fleet) known(name string, index uint64) {
 // A member whose folder was restored from a copy rejoins as a new incarnation, under any leader,
 // and loses no data.
 func TestRolledBackMemberRejoins(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
 	f.startAll()
@@ -82,6 +84,7 @@ func TestRolledBackMemberRejoins(t *testing.T) {
 
 // A member that is put back to before what only it and one other have does not elect the third.
 func TestRolledBackMemberDoesNotVote(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
 	f.startAll()
@@ -155,6 +158,7 @@ func TestRolledBackMemberOfTwo(t *testing.T) {
 
 // With a cluster key, a member that is put back needs consent as any new member.
 func TestRolledBackMemberNeedsAToken(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	k := newKeyed(t, "a", "b", "c")
 	k.startAll()
@@ -434,6 +438,7 @@ func TestRemovedMembersAreForgotten(t *testing.T) {
 // oldest starts first, which remembers the least of the others, and the newest next, which has the
 // most.
 func TestClusterOfOlderCopies(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	f := newFleet(t, "oldest", "middle", "newest")
 	f.startAll()

@@ -10,6 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/alarm"
 	"github.com/dapple-catalogue/dapple/cluster/core"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testlog"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
@@ -37,6 +38,7 @@ func TestJoinTokenFormsNoCluster(t *testing.T) {
 // Two clusters raise an alarm on both sides, even if only the settings of one have an address of the
 // other. The alarm ends with its cause.
 func TestTwoClustersRaiseAnAlarm(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	everySecurity(t, func(t *testing.T, security string) {
 		m := newMoving(t, security, "old", "new")

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/transport/transporttest"
 )
 
@@ -189,6 +190,7 @@ func TestLeaderContact(t *testing.T) {
 // Under network faults, a linearizable read must return at least what was read or acknowledged
 // anywhere before it began.
 func TestReadIndexUnderFaults(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
 	f.startAll()

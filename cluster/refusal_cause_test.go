@@ -13,11 +13,13 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cluster/alarm"
 	"github.com/dapple-catalogue/dapple/internal/security/authority"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
 // One node has missed a step of the rotation of the cluster key. The messages name the key, and not the firewall.
 func TestMessagesNameTheClusterKey(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	old, err := transport.NewKey()
 	require.NoError(t, err)

@@ -6,10 +6,13 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // Disks that become slow under a working leader must not prevent the election of the next one.
 func TestElectionOnSlowDisks(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
 	var slow atomic.Bool

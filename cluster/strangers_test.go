@@ -16,6 +16,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/write"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
@@ -127,6 +128,7 @@ func (f *fleet) joinAs(tr *transport.Transport, at string, q join.Request) (comm
 // if its holder knows the cluster's id and claims to be a member with a forged proof. A member's
 // certificate does give access.
 func TestCertificateOfAnOutsider(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	c := newCertified(t, "a", "b", "c")
 	c.startAll()
@@ -170,6 +172,7 @@ func TestCertificateOfAnOutsider(t *testing.T) {
 
 // Only proven members can raise the term, both with a cluster key and without one.
 func TestOutsidersCannotRaiseTheTerm(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	for name, start := range map[string]func(*testing.T) (*fleet, func(id transport.ClusterID) *transport.Transport){
 		"cluster key": func(t *testing.T) (*fleet, func(id transport.ClusterID) *transport.Transport) {
@@ -208,6 +211,7 @@ func TestOutsidersCannotRaiseTheTerm(t *testing.T) {
 // A member whose certificate becomes one for another name is refused by the members that it dials,
 // and refused where it is dialled. With the right one it is back.
 func TestMemberWithAnotherCertificate(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	c := newCertified(t, "a", "b", "c")
 	c.startAll()

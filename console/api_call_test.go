@@ -9,10 +9,13 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // A long answer takes bounded memory: all of it is an error, and of its tail the last lines are kept.
 func TestLongAnswers(t *testing.T) {
+	testrun.Slow(t)
 	line := func(i int) string { return fmt.Sprintf("%09d%s\n", i, strings.Repeat("x", 990)) }
 	whole, last := &apiResponse{}, &apiResponse{tail: 3}
 	var err error

@@ -11,6 +11,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/node"
 )
 
@@ -43,6 +44,7 @@ func TestHistoryOfATrimmedFeed(t *testing.T) {
 
 // A page of live changes that fell far behind shows the latest.
 func TestLiveChangesThatFellBehind(t *testing.T) {
+	testrun.Slow(t)
 	base, root := newCatalogue(t)
 	v := newVisitor(t, base)
 	v.logIn("")

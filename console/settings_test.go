@@ -12,6 +12,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // send submits the form of an action, with values written as a query.
@@ -75,6 +76,7 @@ func (v *visitor) follow(page, action string) string {
 }
 
 func TestRemoving(t *testing.T) {
+	testrun.Slow(t)
 	base, root := newCatalogue(t)
 	require.NoError(t, root.AddRSE(t.Context(), "FAR", client.RSESettings{}))
 	require.NoError(t, root.AddAccount(t.Context(), "ann", "USER", ""))
@@ -152,6 +154,7 @@ func TestChanging(t *testing.T) {
 
 // No page and no address has the password of a new identity.
 func TestPasswordOfANewIdentity(t *testing.T) {
+	testrun.Slow(t)
 	base, _ := newCatalogue(t)
 	v := newVisitor(t, base)
 	const values = "identity=ann&type=USERPASS&password=long secret"

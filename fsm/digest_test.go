@@ -15,6 +15,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/txtest"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 func digestCommand() command.Command { return command.Command{Type: command.TypeDigest} }
@@ -236,6 +237,7 @@ func TestLogTimeGrowsWithEveryEntry(t *testing.T) {
 }
 
 func TestLargeBatchIsCommittedInParts(t *testing.T) {
+	testrun.Slow(t)
 	m := newMachine(t)
 	big := strings.Repeat("x", commitBytes/3)
 	var entries []*raft.Log

@@ -13,6 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/txtest"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // misshapen returns a command with each of its messages left out, made empty, or repeated empty,
@@ -90,6 +91,7 @@ func ends(kind protoreflect.Kind) []protoreflect.Value {
 // refused or taken and leaves a sound catalogue; an error without a code, or a panic, would stop
 // all nodes.
 func TestHostileShapes(t *testing.T) {
+	testrun.Slow(t)
 	b, rows := &bench{tx: txtest.New()}, buildRegistry(nil)
 	for _, c := range append(everyCommand(t), moreCommands(t)...) {
 		row := rows[c.Type]

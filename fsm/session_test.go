@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 func TestRepeatedCommandIsAnsweredAsTheFirstTime(t *testing.T) {
@@ -97,6 +98,7 @@ func TestMalformedRegistrations(t *testing.T) {
 func idBytes(id command.SessionID) []byte { return id[:] }
 
 func TestKeptResultsAreBounded(t *testing.T) {
+	testrun.Slow(t)
 	m := newMachine(t)
 	id := sessionID(1)
 	apply(t, m, entry(t, 1, register(t, "a", id)))

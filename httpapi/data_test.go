@@ -12,6 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 	"github.com/dapple-catalogue/dapple/internal/security/password"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // newExchangeServer has the feature level that an import needs.
@@ -58,6 +59,7 @@ func TestExportIsImportedAsItStands(t *testing.T) {
 
 // An export has seven keys for each distance, and with many RSEs more than other bodies may have.
 func TestImportOfManyKeys(t *testing.T) {
+	testrun.Slow(t)
 	ts := newExchangeServer(t)
 	var ignored strings.Builder
 	for i := range rucio.MaxKeys {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // cutReader calls cut when so many bytes have been read.
@@ -34,6 +35,7 @@ func (r *cutReader) Read(b []byte) (int, error) {
 // An import that is interrupted twice and resumed ends with the whole catalogue, and does not read again
 // what it has imported.
 func TestImportResumes(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	s := newSite(t)
 	const files = 3000
@@ -82,6 +84,7 @@ func TestImportResumes(t *testing.T) {
 // An import with refused items does not seem to succeed when it is repeated, or when it resumes after
 // them.
 func TestCheckpointKeepsRefusals(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	s := newSite(t)
 	text, checkpoint := "{}\n"+lines(3000), filepath.Join(t.TempDir(), "checkpoint")
@@ -153,6 +156,7 @@ func TestImportOfReplicaDumps(t *testing.T) {
 
 // A dump of one catalogue, imported into another, makes the same one.
 func TestImportOfADump(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	from, to := newSite(t), newSite(t)
 	for _, s := range []site{from, to} {

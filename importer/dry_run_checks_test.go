@@ -11,6 +11,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // both rehearses an import and then runs it. It requires that both refuse the same lines and count the same.
@@ -33,6 +34,7 @@ func (s site) both(t *testing.T, cfg Config, text string) (lines []int, warnings
 }
 
 func TestRehearsalAgreesWithTheImport(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	s, folder := newSite(t), t.TempDir()
 	s.addRSE(t, "LOOSE", false)

@@ -442,6 +442,7 @@ func TestImportEndsWithContext(t *testing.T) {
 
 // Lines that are long do not wait until there are many of them.
 func TestLongLines(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	s := newSite(t)
 	ctx, cancel := context.WithCancel(t.Context())

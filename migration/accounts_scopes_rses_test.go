@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // newSource returns a client of a server that gives one answer to all requests.
@@ -81,6 +82,7 @@ func TestLimitsAtDeletedRSEs(t *testing.T) {
 
 // Lists leave out accounts that are suspended or deleted. Their scopes and rules are copied all the same.
 func TestFormerAccounts(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	for name, end := range map[string]func(*client.Client) error{
 		"suspended": func(c *client.Client) error {

@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // declarations returns how often replicas are declared with a state and reason.
@@ -25,6 +26,7 @@ func declarations(t *testing.T, c *client.Client) map[string]int {
 }
 
 func TestDeclarations(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	p := pair{newSite(t), newSite(t)}
 	fill(t, p.source)
@@ -58,6 +60,7 @@ func TestDeclarations(t *testing.T) {
 
 // Of other scopes than those that are asked for, no replicas are declared.
 func TestDeclarationsOfScopes(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	p := pair{newSite(t), newSite(t)}
 	fill(t, p.source)

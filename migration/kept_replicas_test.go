@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 type transportFunc func(*http.Request) (*http.Response, error)
@@ -48,6 +49,7 @@ func (s switched) addBorrower() {
 }
 
 func TestPinsOnBorrowedReplicas(t *testing.T) {
+	testrun.Slow(t)
 	const day = 24 * time.Hour
 	s := newSwitched(t, func(s switched) {
 		s.addBorrower()
@@ -73,6 +75,7 @@ func TestPinsOnBorrowedReplicas(t *testing.T) {
 
 // Each file has a good copy at DISK, whose rule expires, and another copy without a rule.
 func TestPinsWhereTheKeptCopyIsNotGood(t *testing.T) {
+	testrun.Slow(t)
 	s := newSwitched(t, func(s switched) {
 		s.storeOld("DISK", "", "suspicious", "unavailable", "good", "cache")
 		s.storeOld("TAPE", "", "suspicious", "unavailable", "good")
@@ -89,6 +92,7 @@ func TestPinsWhereTheKeptCopyIsNotGood(t *testing.T) {
 }
 
 func TestChangedReplicaIsNoGoodCopy(t *testing.T) {
+	testrun.Slow(t)
 	s := newSwitched(t, func(s switched) {
 		require.NoError(s, s.tables.SetRSEAttribute(s.Context(), "TAPE", "lfn2pfn_algorithm", "identity")) // people do not edit hashed paths
 		s.storeOld("DISK", obsoleteTombstone, "edited")
@@ -110,6 +114,7 @@ func TestChangedReplicaIsNoGoodCopy(t *testing.T) {
 }
 
 func TestWarningOfASourceWithoutDetails(t *testing.T) {
+	testrun.Slow(t)
 	var lists atomic.Int64
 	s := newSwitched(t, func(s switched) {
 		s.ruled(s.tables, "paused", "DISK", s.store(s.tables, "DISK", 10, "first"))
@@ -137,6 +142,7 @@ func TestWarningOfASourceWithoutDetails(t *testing.T) {
 
 // The files are borrowed, and a rule waits for them.
 func TestEndlessRulesCostNoRequestPerFile(t *testing.T) {
+	testrun.Slow(t)
 	var asked atomic.Int64
 	s := newSwitched(t, func(s switched) {
 		s.addBorrower()
@@ -186,6 +192,7 @@ func TestCrossAttachedContainers(t *testing.T) {
 
 // The copy at TAPE is suspicious, and its tombstone is still to come. Movers keep the good copy at DISK until then.
 func TestPinsWhereALaterTombstoneKeepsAFile(t *testing.T) {
+	testrun.Slow(t)
 	inAMonth := time.Now().Add(30 * 24 * time.Hour).UTC().Format(tombstoneLayout)
 	s := newSwitched(t, func(s switched) {
 		s.addBorrower()
@@ -206,6 +213,7 @@ func TestPinsWhereALaterTombstoneKeepsAFile(t *testing.T) {
 }
 
 func TestPinOnABorrowedLastCopyThatIsUnavailable(t *testing.T) {
+	testrun.Slow(t)
 	s := newSwitched(t, func(s switched) {
 		s.addBorrower()
 		s.storeOld("DISK", "", "alone", "awaited")

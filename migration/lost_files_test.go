@@ -7,10 +7,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // The names of lost files stay taken, until the source gives them up or has a good copy again.
 func TestLostFiles(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	p := pair{newSite(t), newSite(t)}
 	fill(t, p.source)

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // Rucio's database has checksums without their leading zeros, which the target would refuse.
@@ -19,6 +20,7 @@ func TestChecksumWithoutLeadingZeros(t *testing.T) {
 }
 
 func TestOwnKeyWithoutAValueIsCopied(t *testing.T) {
+	testrun.Slow(t)
 	s := newSwitched(t, func(s switched) {
 		require.NoError(t, s.tables.SetMetadata(t.Context(), did("a"), object{"reviewer": nil}))
 	})

@@ -135,6 +135,7 @@ func fill(t *testing.T, c *client.Client) {
 
 // Everything is copied, and a second run changes nothing.
 func TestCopy(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	p := pair{newSite(t), newSite(t)}
 	fill(t, p.source)
@@ -226,6 +227,7 @@ func TestChanges(t *testing.T) {
 
 // Items removed at the source are removed at the target, but never more than allowed.
 func TestRemovals(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	p := pair{newSite(t), newSite(t)}
 	fill(t, p.source)
@@ -278,6 +280,7 @@ func TestRemovals(t *testing.T) {
 // A rule is copied although the limit of its account has been lowered, and ends if it locks a replica that
 // is gone at the source.
 func TestRulesOverTheLimitAreCopied(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	p := pair{newSite(t), newSite(t)}
 	fill(t, p.source)
@@ -310,6 +313,7 @@ func TestReplicaThatAMoverDeletesEndsNoRule(t *testing.T) {
 
 // Earlier versions have copied rules without their notification, which no request changes.
 func TestNotificationOfRules(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	p := pair{newSite(t), newSite(t)}
 	fill(t, p.source)
@@ -326,6 +330,7 @@ func TestNotificationOfRules(t *testing.T) {
 
 // The target's rules wait for the same copies as the source's, and are satisfied once these are there.
 func TestCopiesUnderWay(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	p := pair{newSite(t), newSite(t)}
 	fill(t, p.source)
@@ -360,6 +365,7 @@ func TestCopiesUnderWay(t *testing.T) {
 
 // A name that another file has taken at the source is free at the target after one run, and taken after two.
 func TestNameReusedAtTheSource(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	p := pair{newSite(t), newSite(t)}
 	fill(t, p.source)
@@ -390,6 +396,7 @@ func TestScopes(t *testing.T) {
 
 // Files that have another path here, because the path algorithms differ, are reported.
 func TestPathAlgorithm(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	p := pair{newSite(t), newSite(t)}
 	fill(t, p.source)
@@ -407,6 +414,7 @@ func TestPathAlgorithm(t *testing.T) {
 
 // A run that was interrupted is finished by the next one.
 func TestInterruption(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	p := pair{newSite(t), newSite(t)}
 	fill(t, p.source)

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // picky is a Rucio that counts the requests whose body has a text, and may refuse them.
@@ -90,6 +91,7 @@ func (s switched) requirePins(refusals []string, pins ...string) {
 const cachedSince = "2021-01-01T00:00:00.000000"
 
 func TestPinsWhereOnlyTheSourceLocks(t *testing.T) {
+	testrun.Slow(t)
 	s := newSwitched(t, func(s switched) {
 		s.storeOld("DISK", cachedSince, "suspended", "refused", "elsewhere", "ordinary")
 		s.ruled(s.tables, "paused", "DISK", s.store(s.tables, "DISK", 10, "first"))
@@ -108,6 +110,7 @@ func TestPinsWhereOnlyTheSourceLocks(t *testing.T) {
 }
 
 func TestPinsOnLastCopies(t *testing.T) {
+	testrun.Slow(t)
 	s := newSwitched(t, func(s switched) {
 		s.storeOld("DISK", cachedSince, "awaited", "bad", "unavailable", "cache")
 	})
@@ -127,6 +130,7 @@ func TestPinsOnLastCopies(t *testing.T) {
 }
 
 func TestPinsOnReplicasThatHaveChanged(t *testing.T) {
+	testrun.Slow(t)
 	s := newSwitched(t, func(s switched) {
 		s.storeOld("TAPE", "", "uploaded", "untouched", "spread")
 		s.storeOld("DISK", obsoleteTombstone, "uploaded")
@@ -142,6 +146,7 @@ func TestPinsOnReplicasThatHaveChanged(t *testing.T) {
 
 // The replica is still unavailable in Rucio when a new rule chooses it.
 func TestNewRuleOverwritesNoFile(t *testing.T) {
+	testrun.Slow(t)
 	cancels := &picky{text: "cancel_requests"}
 	s := newSwitched(t, func(s switched) {
 		s.store(s.tables, "DISK", 10, "light", "found")
@@ -161,6 +166,7 @@ func TestNewRuleOverwritesNoFile(t *testing.T) {
 }
 
 func TestRefusedCancellationIsRepeated(t *testing.T) {
+	testrun.Slow(t)
 	s := newSwitched(t, func(s switched) {
 		s.store(s.tables, "DISK", 10, "copied")
 		s.addRule(s.tables, "copied", "TAPE", "")
@@ -173,6 +179,7 @@ func TestRefusedCancellationIsRepeated(t *testing.T) {
 
 // Rucio's repairer moves a stuck lock to another RSE of the rule, and lets the reaper delete the replica at once.
 func TestPinOnALastCopyWhoseLockCanMove(t *testing.T) {
+	testrun.Slow(t)
 	s := newSwitched(t, func(s switched) {
 		s.storeOld("DISK", "", "moves", "stays")
 		s.addRule(s.tables, "moves", "DISK|TAPE", "")
@@ -186,6 +193,7 @@ func TestPinOnALastCopyWhoseLockCanMove(t *testing.T) {
 
 // Rucio's old tombstone is on a replica whose stored file now belongs to another RSE.
 func TestPinOnACacheWhoseFileIsInUse(t *testing.T) {
+	testrun.Slow(t)
 	s := newSwitched(t, func(s switched) { s.storeOld("DISK", cachedSince, "adopted") })
 	c, ctx := s.cluster, t.Context()
 	disk, err := c.GetRSE(ctx, "DISK")
@@ -198,6 +206,7 @@ func TestPinOnACacheWhoseFileIsInUse(t *testing.T) {
 }
 
 func TestPinWhereRucioGivesNewReplicasATombstone(t *testing.T) {
+	testrun.Slow(t)
 	s := newSwitched(t, func(switched) {})
 	c := s.cluster
 	s.store(c, "DISK", 10, "kept", "ruled")

@@ -12,6 +12,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // disguise makes a Dapple answer the questions by which a run recognises a Rucio. scripts/check-rucio roundtrip has a real one.
@@ -111,6 +112,7 @@ func (s switched) requireLocked(locked bool, names ...string) {
 
 // One rule may release any number of files.
 func TestMaxDeleteCountsReapedFiles(t *testing.T) {
+	testrun.Slow(t)
 	s := newSwitched(t, func(s switched) { s.ruled(s.tables, "three", "DISK", s.store(s.tables, "DISK", 10, "1", "2", "3")) })
 	changeRule(t, s.cluster, "three", "DISK", object{"lifetime": -1})
 	_, _, err := s.goBack(2)
@@ -125,6 +127,7 @@ func TestMaxDeleteCountsReapedFiles(t *testing.T) {
 }
 
 func TestRucioKeepsWhatTheSourceUses(t *testing.T) {
+	testrun.Slow(t)
 	s := newSwitched(t, func(s switched) {
 		c := s.tables
 		for _, name := range []string{"last", "regrouped", "deleted", "paused", "doubtful"} {
@@ -169,6 +172,7 @@ func TestRucioKeepsWhatTheSourceUses(t *testing.T) {
 
 // Rucio's API does not tell that the rule no longer purged when it ended, or that a detached file is kept.
 func TestCopyThroughTheAPILeavesNoTombstone(t *testing.T) {
+	testrun.Slow(t)
 	s := newSwitched(t, func(s switched) {
 		s.ruled(s.tables, "ends", "DISK", s.store(s.tables, "DISK", 10, "ended"))
 		s.ruled(s.tables, "shrinks", "DISK", s.store(s.tables, "DISK", 10, "detached", "stays"))
@@ -194,6 +198,7 @@ func TestCopyThroughTheAPILeavesNoTombstone(t *testing.T) {
 
 // A server locks the files of a large rule in the background, and stops when the rule is suspended.
 func TestLargeSuspendedRuleLocksAllFiles(t *testing.T) {
+	testrun.Slow(t)
 	const files = 4000
 	s := newSwitched(t, func(s switched) {
 		names := make([]string, files)

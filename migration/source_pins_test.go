@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 func (s switched) ruleFor(name, expression string, lifetime time.Duration) string {
@@ -57,6 +58,7 @@ func noted(report *Report, reason string) Note {
 
 // Each file has one copy, at DISK, and a rule that waits for a copy at TAPE.
 func TestPinsOnSourcesWhoseRulesExpire(t *testing.T) {
+	testrun.Slow(t)
 	s := newSwitched(t, func(s switched) {
 		s.storeOld("DISK", "", "rule", "dataset", "container", "between", "suspended", "sooner", "moved.too", "claimed")
 		s.storeOld("DISK", "", "endless", "locked", "later", "together", "two.paths", "moved", "no.rule", "kept")
@@ -107,6 +109,7 @@ func TestPinsOnSourcesWhoseRulesExpire(t *testing.T) {
 
 // A rule without quota is stuck before it has a lock.
 func TestPinsOnSourcesOfRulesWithoutLocks(t *testing.T) {
+	testrun.Slow(t)
 	s := newSwitched(t, func(s switched) {
 		s.storeOld("DISK", "", "expires", "endless")
 		s.storeOld("DISK", cachedSince, "cache")
@@ -123,6 +126,7 @@ func TestPinsOnSourcesOfRulesWithoutLocks(t *testing.T) {
 
 // Rucio refuses the rule or the attachment that keeps a replica at the source. A rule that expires is no substitute.
 func TestPinsWhereRucioRefuses(t *testing.T) {
+	testrun.Slow(t)
 	s := newSwitched(t, func(s switched) {
 		s.storeOld("DISK", cachedSince, "expires", "unattached")
 		s.ruled(s.tables, "unwelcome", "DISK", s.store(s.tables, "DISK", 10, "first"))
@@ -136,6 +140,7 @@ func TestPinsWhereRucioRefuses(t *testing.T) {
 
 // The preview counts the replicas that get no pin, and the comparison in the other direction names those that have a tombstone.
 func TestHiddenTombstones(t *testing.T) {
+	testrun.Slow(t)
 	s := newSwitched(t, func(s switched) { s.storeOld("DISK", "", "cache", "pending") })
 	before := *s.preview().Reaper
 	require.EqualValues(t, 4, before.Unruled, "these two, and the two replicas of c")
@@ -160,6 +165,7 @@ func TestHiddenTombstones(t *testing.T) {
 }
 
 func TestReportCountsACollectionOnce(t *testing.T) {
+	testrun.Slow(t)
 	s := newSwitched(t, func(s switched) { s.ruled(s.tables, "shrinks", "DISK", s.store(s.tables, "DISK", 10, "1", "2")) })
 	s.ruleFor("1", "TAPE", 0)
 	s.ruleFor("2", "TAPE", 0)

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 func newPair(t *testing.T) pair {
@@ -41,6 +42,7 @@ func changeRule(t *testing.T, c *client.Client, name, rse string, set object) {
 
 // A lock or a child keeps a rule beyond its lifetime, and a locked rule keeps its dataset.
 func TestWhatOutlivesItsLifetime(t *testing.T) {
+	testrun.Slow(t)
 	p := newPair(t)
 	changeRule(t, p.source, "set", "DISK", object{"locked": true, "lifetime": -7200})
 	past := -2 * time.Hour
@@ -70,6 +72,7 @@ func TestWhatOutlivesItsLifetime(t *testing.T) {
 }
 
 func TestStatesAndOptionsOfRules(t *testing.T) {
+	testrun.Slow(t)
 	p := newPair(t)
 	_, err := p.source.AddRules(t.Context(), []client.DIDName{did("c")}, client.NewRule{Copies: 1, RSEExpression: "TAPE", AskApproval: true})
 	require.NoError(t, err)
@@ -98,6 +101,7 @@ func TestStatesAndOptionsOfRules(t *testing.T) {
 }
 
 func TestAccountThatIsSuspendedAndComesBack(t *testing.T) {
+	testrun.Slow(t)
 	p := newPair(t)
 	require.NoError(t, p.source.AddAccount(t.Context(), "dan", "GROUP", "dan@example.org"))
 	call(t, p.source, "POST", object{"identity": "/CN=alice", "authtype": "X509", "email": "a@example.org", "default": true}, "accounts", "dan", "identities")
@@ -121,6 +125,7 @@ func detailsOf(t *testing.T, c *client.Client, name string) string {
 
 // Tombstones arrive and go, also at an RSE that gives its own to new replicas, and paths arrive that no protocol reads.
 func TestTombstonesAndTapePaths(t *testing.T) {
+	testrun.Slow(t)
 	p := newPair(t)
 	require.NoError(t, p.source.SetRSEAttribute(t.Context(), "FREE", "tombstone_delay", 5))
 	call(t, p.source, "PUT", object{"domains": object{"wan": object{"read": 0}}}, "rses", "FREE", "protocols", "davs", "storage.example.org", "443")
@@ -133,6 +138,7 @@ func TestTombstonesAndTapePaths(t *testing.T) {
 }
 
 func TestEndOfUnavailability(t *testing.T) {
+	testrun.Slow(t)
 	p := newPair(t)
 	end := time.Now().Add(time.Hour).UTC()
 	call(t, p.source, "POST", object{
@@ -145,6 +151,7 @@ func TestEndOfUnavailability(t *testing.T) {
 }
 
 func TestSettingsAndRenamedRSE(t *testing.T) {
+	testrun.Slow(t)
 	p := newPair(t)
 	ctx, most := t.Context(), int64(7)
 	call(t, p.source, "POST", object{"ISP": "net", "ASN": "513", "qos_class": "fast"}, "rses", "NEW")

@@ -7,9 +7,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 func TestSubscriptions(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	p := pair{newSite(t), newSite(t)}
 	fill(t, p.source)
@@ -59,6 +61,7 @@ func TestSubscriptions(t *testing.T) {
 
 // A subscription makes its rule for a dataset that is copied. If the source has no such rule, it goes at once.
 func TestRulesOfSubscriptions(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	p := pair{newSite(t), newSite(t)}
 	fill(t, p.source)

@@ -13,10 +13,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // Files go into a bucket and out of it, and are deleted there.
 func TestBuckets(t *testing.T) {
+	testrun.Slow(t)
 	t.Setenv("AWS_ACCESS_KEY_ID", "key")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret")
 	store := s3mem.New()
@@ -44,6 +46,7 @@ func TestBuckets(t *testing.T) {
 
 // An upload to a store that takes the file and never answers ends.
 func TestStalledBucket(t *testing.T) {
+	testrun.Slow(t)
 	t.Setenv("AWS_ACCESS_KEY_ID", "key")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret")
 	store, gone := s3mem.New(), make(chan struct{})

@@ -15,6 +15,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/internal/testkit/teststorage"
 	"github.com/dapple-catalogue/dapple/storage"
 )
@@ -32,6 +33,7 @@ func (s *site) states(file client.DIDName) map[string]string {
 
 // Whatever a storage sends, the copy comes from another one at once. Only a file that is surely damaged is declared bad.
 func TestStoragesThatLie(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	var turn atomic.Int32
 	reading := func(answer http.HandlerFunc) func(http.ResponseWriter, *http.Request) bool {
@@ -111,6 +113,7 @@ func TestDamagedOnlyCopy(t *testing.T) {
 
 // One byte of some files is changed. All of them are found without anybody reading them, and rules copy them again.
 func TestDamageIsMended(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	s := newSite(t)
 	one, two := s.folder("ONE"), s.folder("TWO")

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/internal/testkit/teststorage"
 	"github.com/dapple-catalogue/dapple/storage"
 )
@@ -56,6 +57,7 @@ func (s *site) setLimit(rse, name string, value int) {
 
 // Half of the files of an RSE must go, and the test computes by itself which. Others write meanwhile.
 func TestRoomIsMade(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	s := newSite(t)
 	s.cfg.Parallel = 8

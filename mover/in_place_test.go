@@ -8,11 +8,14 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // A new tool that declares replicas bad needs a reason that command.IsAutomaticReason recognises. Otherwise, movers
 // take its declarations for a person's, and replace files in a folder that was catalogued in place.
 func TestEveryDeclaringToolIsKnown(t *testing.T) {
+	testrun.Slow(t)
 	known := map[string]string{
 		"catalogue/damage/suspicious_search.go":        "TestSuspiciousReplicasAreDeclared checks its reason",
 		"mover/damage.go":                              "TestDamageIsMended checks its reason",

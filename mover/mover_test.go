@@ -11,10 +11,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // Files go from a folder over a WebDAV server into another folder, and away again when their rules end.
 func TestCopiesAndDeletes(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	for name, start := range map[string]func(*testing.T, string) string{"in process": startWebDAV, "apache": apache} {
 		t.Run(name, func(t *testing.T) {

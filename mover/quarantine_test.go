@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // Quarantined files are deleted once their time is over, but not those that have been registered since.
@@ -66,6 +67,7 @@ func TestDeletesQuarantinedFiles(t *testing.T) {
 
 // A quarantined file is deleted by exactly its name, and nothing else that the name could mean.
 func TestDeletesOnlyTheQuarantinedFile(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	for name, start := range map[string]func(*testing.T, string) string{
 		"folder": func(_ *testing.T, folder string) string { return "file://localhost" + folder },

@@ -17,6 +17,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 const module = "github.com/dapple-catalogue/dapple/"
@@ -29,6 +31,7 @@ type listedPackage struct {
 // TestOnlyThePurgeDestroysFiles reads all packages of the program that use package storage. A new way to delete, rename
 // or overwrite a file must go through deleter.renameFile or deleter.purgeFile.
 func TestOnlyThePurgeDestroysFiles(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	listed, err := exec.CommandContext(t.Context(), "go", "list", "-export", "-deps", "-json=ImportPath,Dir,Export,GoFiles,Imports", "../cmd/dapple").Output()
 	require.NoError(t, err)

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 func TestLastCopyIsRestoredAndPurged(t *testing.T) {
@@ -95,6 +96,7 @@ func (s *site) account(name string) *client.Client {
 
 // To the catalogue, a mover whose reports are lost has crashed after its renames.
 func TestCrashBeforeTheReportLosesNothing(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	var crashed atomic.Bool
 	s := newGuardedSite(t, func(_ http.ResponseWriter, r *http.Request) bool {

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // Two contents with the same size and Adler-32.
@@ -107,6 +108,7 @@ func TestUnvouchedReplicasAreListedOnceAndReportedInBatches(t *testing.T) {
 
 // A file at the destination, registered or not, saves the writing only if it is the very content of the source.
 func TestDestinationIsReadFirst(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	s := newSite(t)
 	one, scratch := s.folder("ONE"), s.folder("X_SCRATCHDISK")

@@ -15,11 +15,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/internal/testkit/teststorage"
 )
 
 // Two RSEs may have the same files: a copy would truncate what it reads, and a deletion at one would take both.
 func TestCopyOntoItself(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	s, content := newSite(t), strings.Repeat("content", 5<<20)
 	for kind, address := range map[string]func(folder string) string{
@@ -107,6 +109,7 @@ func TestUnansweredDeletionEndsTheCopy(t *testing.T) {
 
 // Storages copy directly if they can, by pull, then by push. Else the file goes through the mover.
 func TestWays(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	copies := func(c teststorage.Copies) teststorage.Kind {
 		kind := teststorage.StoRM()

@@ -10,11 +10,13 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/node"
 )
 
 // After an upgrade, the status shows that indexes are missing until the leader has built them. Dumps are the same at each stage.
 func TestLeaderBuildsTheIndexesOfAnUpgrade(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	cluster := testcluster.Start(t, 1, func(cfg *node.Config) { cfg.FeatureLevel = new(uint64(kv.Level10)) })
 	c := &client{t: t, base: cluster.URLs()[0]}

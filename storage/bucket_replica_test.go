@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // objectAt returns the replica of a PFN in a bucket of a test.
@@ -19,6 +21,7 @@ func objectAt(t *testing.T, s3 S3, path string) Replica {
 }
 
 func TestObjects(t *testing.T) {
+	testrun.Slow(t)
 	s3 := fakeBucket(t)
 	for name, content := range map[string]string{"empty": "", "small": "content", "in parts": strings.Repeat("content", 5<<20)} {
 		t.Run(name, func(t *testing.T) {
@@ -56,6 +59,7 @@ func (r brokenReader) Read(b []byte) (int, error) {
 
 // A source that breaks off leaves what was there.
 func TestBrokenObjects(t *testing.T) {
+	testrun.Slow(t)
 	s3 := fakeBucket(t)
 	for _, size := range []int{7, 17 << 20, 33 << 20} {
 		object := objectAt(t, s3, "/disk/rse/f")
@@ -88,6 +92,7 @@ func TestObjectsWithoutABucket(t *testing.T) {
 
 // A part is read before it is sent: what goes out counts as progress, too.
 func TestUploadsMakeProgress(t *testing.T) {
+	testrun.Slow(t)
 	s3 := fakeBucket(t)
 	for name, size := range map[string]int{"one piece": 1 << 20, "parts": 33 << 20} {
 		t.Run(name, func(t *testing.T) {

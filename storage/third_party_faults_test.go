@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/internal/testkit/teststorage"
 )
 
@@ -65,6 +66,7 @@ func faults() map[string]fault {
 // Whatever goes wrong with a direct copy, and whenever: it ends with a good copy or cleanly, a good file stays, and what
 // the storages still do afterwards harms neither that nor the next copy.
 func TestFaultsOfThirdParties(t *testing.T) {
+	testrun.Slow(t)
 	for kind, server := range map[string]func() teststorage.Kind{
 		"XRootD": teststorage.XRootD, "XRootD without checksums": teststorage.XRootDWithoutChecksums, "StoRM": teststorage.StoRM,
 		"dCache": func() teststorage.Kind { return teststorage.DCache() }, "old StoRM": teststorage.OldStoRM, "EOS": teststorage.EOS,

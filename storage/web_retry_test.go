@@ -20,6 +20,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/net/webdav"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // dropping is a redirector and a data server with TLS. Together they drop one connection.
@@ -109,6 +111,7 @@ func (d *dropping) files(t *testing.T) string {
 // Each connection of an operation is dropped in turn. The operation may fail only if a server has received a
 // change, which must not be sent again.
 func TestDroppedConnections(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	for name, operation := range map[string]struct {
 		run   func(context.Context, func(string) Stored) error

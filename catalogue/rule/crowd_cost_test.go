@@ -13,6 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // searchCounter counts lookups and scans. Each is a search in the store.
@@ -125,6 +126,7 @@ func TestCrowdedDIDDoesNotHideTheOthersOfARequest(t *testing.T) {
 }
 
 func TestRuleDoesNotReadAllRulesOfOthers(t *testing.T) {
+	testrun.Slow(t)
 	const sets, each = 100, 30
 	s := newSharedStore(t, kv.Level10)
 	names, err := s.holders(command.TypeDataset, "d", sets, "")

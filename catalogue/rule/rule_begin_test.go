@@ -15,6 +15,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // ruleOf returns the rules of a DID.
@@ -193,6 +194,7 @@ func TestAddWithDIDs(t *testing.T) {
 
 // Rules on datasets have the same limit whether a client makes them or a container is split.
 func TestSplittingARuleKeepsTheLimitOfRules(t *testing.T) {
+	testrun.Slow(t)
 	s := newStore(t)
 	s.files("ONE", "a")
 	s.dataset("full", "a")

@@ -15,11 +15,13 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/indexes"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // Select returns what a scan of all rules finds: at feature level 10, while the indexes are built, and afterwards.
 // The invariants compare the entries of the indexes with the rules after each command.
 func TestSelectedRulesAgreeWithFullScans(t *testing.T) {
+	testrun.Slow(t)
 	story := rapid.Custom(func(t *rapid.T) (found int) {
 		c := &chaos{store: newStoreAt(t, kv.Level10), T: t}
 		done(c.store, account.Add, &command.AddAccount{Name: "ann", Type: "USER"})

@@ -14,6 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
 	"github.com/dapple-catalogue/dapple/catalogue/txtest"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // shortly is longer than the leader takes to see that stuck rules may go on, and much shorter than their pause.
@@ -136,6 +137,7 @@ func TestStuckRulesWaitForEnoughRoom(t *testing.T) {
 
 // One raised limit does not have all stuck rules retried by one command.
 func TestManyStuckRulesGoOnInSteps(t *testing.T) {
+	testrun.Slow(t)
 	const rules = 1100
 	s := limited(t)
 	var names []string

@@ -21,6 +21,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testproxy"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // cutter is a proxy that cuts a command off from the catalogue, as a kill would.
@@ -82,6 +83,7 @@ func (l *laboratory) checkInvariants() {
 }
 
 func TestAcceptLosesNothingAtAnyRequest(t *testing.T) {
+	testrun.Slow(t)
 	for _, reaches := range []bool{false, true} {
 		t.Run(fmt.Sprint("the last request takes effect: ", reaches), func(t *testing.T) {
 			l := newBackedUp(t, map[string]string{"edited": "v", "kept": "1"})

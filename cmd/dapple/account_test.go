@@ -11,11 +11,13 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/node"
 )
 
 // Passwords, tokens and signing keys are changed from the command line, on a real node.
 func TestAccountsAndTokens(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	cluster := testcluster.Start(t, 1, func(c *node.Config) { c.Auth.PasswordLength = 8 })
 	dir := t.TempDir()

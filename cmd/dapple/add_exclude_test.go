@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 func TestAddAndPutLeaveOutWhatIsNotData(t *testing.T) {
@@ -33,6 +34,7 @@ func TestAddAndPutLeaveOutWhatIsNotData(t *testing.T) {
 }
 
 func TestAddLeavesUnfinishedFilesForItsNextRun(t *testing.T) {
+	testrun.Slow(t)
 	l := newLaboratory(t, map[string]string{"done": "done"})
 	l.fails(cli.ExitUsage, "negative", "add data lab:all --min-age=-1h")
 	l.writeAt("data/young", "young", -time.Minute)
@@ -60,6 +62,7 @@ func TestAddLeavesUnfinishedFilesForItsNextRun(t *testing.T) {
 }
 
 func TestAddDryRunChangesNothing(t *testing.T) {
+	testrun.Slow(t)
 	l := newLaboratory(t, map[string]string{"a": "a", "Thumbs.db": "x"})
 	dryRun := func(code int, dataset string, want ...string) {
 		t.Helper()

@@ -25,6 +25,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testproxy"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/node"
 )
 
@@ -119,6 +120,7 @@ func (l *laboratory) becomeJoe() {
 }
 
 func TestAddReadsOnlyWhatIsNew(t *testing.T) {
+	testrun.Slow(t)
 	l := newLaboratory(t, labFiles())
 	code, out, said := l.run("add data lab:all")
 	require.Zero(t, code, said)
@@ -148,6 +150,7 @@ func TestAddReadsOnlyWhatIsNew(t *testing.T) {
 }
 
 func TestAddNamesWhatItLeavesOut(t *testing.T) {
+	testrun.Slow(t)
 	long := strings.Repeat(strings.Repeat("x", 250)+"/", 5) + "f"
 	l := newLaboratory(t, map[string]string{"good": "1", "bad\xff": "2", "all": "3", long: "4"})
 	require.NoError(t, os.Symlink("/etc", "data/link"))
@@ -183,6 +186,7 @@ func TestAddNamesWhatItLeavesOut(t *testing.T) {
 }
 
 func TestAddOfFoldersThatOverlapOrRepeat(t *testing.T) {
+	testrun.Slow(t)
 	l := newLaboratory(t, map[string]string{"a": "1", "sub/b": "2"})
 	l.prints("add data lab:all")
 
@@ -241,6 +245,7 @@ func (l *laboratory) link(folder string) string {
 
 // The command is stopped at its first write, then at its second one, and so on. Each write takes effect.
 func TestAddGoesOnAfterEachInterruption(t *testing.T) {
+	testrun.Slow(t)
 	l := newLaboratory(t, labFiles(), func(c *node.Config) { c.Limits.Items = 5 })
 	target, err := url.Parse(l.urls[0])
 	require.NoError(t, err)
@@ -282,6 +287,7 @@ func TestAddGoesOnAfterEachInterruption(t *testing.T) {
 }
 
 func TestAddedFilesAreNeverDeleted(t *testing.T) {
+	testrun.Slow(t)
 	files := map[string]string{"kept": "one", "rotten": "two", "edited": "three", "also kept": "four"}
 	l := newLaboratory(t, files)
 	l.prints("add data lab:all")

@@ -16,12 +16,14 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/dump"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/internal/testkit/teststorage"
 )
 
 // No answer of a storage makes the check declare a present file lost or delete it: not by a check that declares and
 // quarantines all that it may, and not by a greedy mover after it.
 func TestUnclearAnswersDeleteNothing(t *testing.T) {
+	testrun.Slow(t)
 	cluster := testcluster.Start(t, 1)
 	t.Chdir(t.TempDir())
 	c, err := client.New(client.Config{URLs: cluster.URLs(), User: testcluster.User, Password: testcluster.Password, Account: "root"})

@@ -14,10 +14,12 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/dump"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // A catalogue is dumped, its storage is checked, and what is found is declared within the limits.
 func TestDumpAndCheck(t *testing.T) {
+	testrun.Slow(t)
 	cluster := testcluster.Start(t, 1)
 	folder := t.TempDir()
 	t.Chdir(folder)

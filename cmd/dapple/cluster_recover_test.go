@@ -16,6 +16,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cluster/nodefile"
 	"github.com/dapple-catalogue/dapple/cluster/raftlog"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // serveScopes starts a single server, and gives it the scopes scope0 and following, each with a write of its own.
@@ -77,6 +78,7 @@ func copyRunning(t *testing.T, from string) (dir string) {
 
 // A single server is killed, and one of ten writes is damaged, in the journal or in raft.db.
 func TestRecoverASingleServer(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	n := serveScopes(t, 10)
 	killed, merged := copyRunning(t, n.dir), copyRunning(t, n.dir)
@@ -105,6 +107,7 @@ func TestRecoverASingleServer(t *testing.T) {
 
 // The recovery names a missing file, even if nothing else shows that writes are lost.
 func TestRecoveryNamesAMissingFile(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	n := serveScopes(t, 1)
 	killed := copyRunning(t, n.dir)
@@ -128,6 +131,7 @@ func TestRecoveryNamesAMissingFile(t *testing.T) {
 
 // An idle node stops too. After a deleted journal, it has all its writes at the next start.
 func TestDeletedFilesStopTheNode(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	n := serveScopes(t, 3)
 	require.NoError(t, os.Remove(filepath.Join(n.dir, raftlog.JournalName)))
@@ -145,6 +149,7 @@ func TestDeletedFilesStopTheNode(t *testing.T) {
 
 // A recovery needs neither the term nor the vote, so damage to them costs no write.
 func TestRecoverFromADamagedTermOrVote(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	n := serveScopes(t, 10)
 	killed := copyRunning(t, n.dir)

@@ -16,11 +16,13 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/recovery"
 	"github.com/dapple-catalogue/dapple/cluster/replication"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/node"
 )
 
 // An operator inspects and changes a cluster. Refused changes say why.
 func TestClusterCommands(t *testing.T) {
+	testrun.Slow(t)
 	cluster := testcluster.Start(t, 3)
 	folder := t.TempDir()
 	saved, missing := filepath.Join(folder, "a.backup"), filepath.Join(folder, "missing")

@@ -15,11 +15,13 @@ import (
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/node"
 )
 
 // A running node and its folder give the same list, with the files that movers will delete.
 func TestCheckUpgrade(t *testing.T) {
+	testrun.Slow(t)
 	var folder string
 	level := uint64(kv.Level8)
 	cluster := testcluster.Start(t, 1, func(cfg *node.Config) { cfg.FeatureLevel, folder = &level, cfg.DataDir })

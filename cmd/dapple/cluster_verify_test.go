@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // verify runs `dapple cluster verify` and returns what it prints.
@@ -41,6 +43,7 @@ func flipBit(b []byte) []byte { b[len(b)/3] ^= 1; return b }
 // TestVerifyFolder verifies the folder of a node that has been stopped. Every damaged file is named, with
 // the exit code and the way out that the node itself would tell.
 func TestVerifyFolder(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	whole, _ := filledFolder(t)
 	code, out, problem := verify(t, whole, "--invariants")
@@ -92,6 +95,7 @@ func TestVerifyFolder(t *testing.T) {
 
 // TestVerifyRestoredFolder verifies a state that came as a snapshot, before a node has run on it.
 func TestVerifyRestoredFolder(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	n := serveFolder(t, filepath.Join(t.TempDir(), "data"))
 	_, ended := n.readyOr()

@@ -13,10 +13,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // The commands that the web console offers are commands of this program.
 func TestCommandsOfTheConsole(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	base := testcluster.Start(t, 1).URLs()[0]
 	jar, err := cookiejar.New(nil)

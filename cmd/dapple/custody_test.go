@@ -18,6 +18,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/node"
 )
 
@@ -79,6 +80,7 @@ func (s *twoSites) move(flags string) string {
 }
 
 func TestTheAccountOfASitesMover(t *testing.T) {
+	testrun.Slow(t)
 	s := newTwoSites(t)
 	s.fails(cli.ExitFailure, "no RSE matches", "account add-mover north site=NOWHERE")
 	s.fails(cli.ExitUsage, "needs --identity", "account add-mover north site=NORTH_SITE --type X509")
@@ -131,6 +133,7 @@ func TestTheAccountOfASitesMover(t *testing.T) {
 }
 
 func TestAccountShowHasUnlockedBytes(t *testing.T) {
+	testrun.Slow(t)
 	const password = "long enough for joe"
 	s := newTwoSites(t)
 	s.prints("account add joe")
@@ -156,6 +159,7 @@ func TestCustodyBelowItsFeatureLevel(t *testing.T) {
 }
 
 func TestTrashCommands(t *testing.T) {
+	testrun.Slow(t)
 	s := newTwoSites(t)
 	s.store("NORTH", "a", "b", "c", "taken")
 	s.prints("did add s:set s:a")
@@ -210,6 +214,7 @@ func TestTrashCommands(t *testing.T) {
 }
 
 func TestShowWhenReplicasWereVerified(t *testing.T) {
+	testrun.Slow(t)
 	s := newTwoSites(t)
 	s.store("NORTH", "read", "edited")
 	s.prints("replica add NORTH s:bare 1")

@@ -212,6 +212,7 @@ var folderFiles = []folderFile{
 // TestDamagedFiles spoils each file of a data folder in many ways. The node ends with the code of
 // the damage and its way out, or comes up with all that it had.
 func TestDamagedFiles(t *testing.T) {
+	testrun.Slow(t)
 	if testing.Short() {
 		t.Skip("many starts of a node are left out with -short")
 	}
@@ -301,6 +302,7 @@ func probeDamage(t *testing.T, from, content, file string, damage func([]byte) [
 
 // TestFolderInUse starts a node in the folder of another.
 func TestFolderInUse(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "data")
 	first := serveFolder(t, dir)

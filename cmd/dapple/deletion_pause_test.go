@@ -11,6 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/node"
 )
 
@@ -35,6 +36,7 @@ func TestPauseKeepsQuarantinedFiles(t *testing.T) {
 
 // A catalogue that may be behind the disks lets no mover delete or purge, until the command that it names is run.
 func TestNewClusterFromOldStatePausesDeletions(t *testing.T) {
+	testrun.Slow(t)
 	for _, words := range []string{"", "cluster recover --data-dir new --yes"} {
 		t.Run(words, func(t *testing.T) {
 			l := newLaboratory(t, map[string]string{"old/trashed": "one", "new/doomed": "two"})

@@ -6,10 +6,13 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // The six commands of docs/start/your-files.md need no other setup than a login.
 func TestSixCommands(t *testing.T) {
+	testrun.Slow(t)
 	want := labFiles()
 	l := newLaboratory(t, want)
 	l.write(".", map[string]string{"results.csv": "a,b\n1,2\n"})

@@ -9,6 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 func rowsOf[T any](t *testing.T, list iter.Seq2[T, error]) (rows []T) {
@@ -21,6 +22,7 @@ func rowsOf[T any](t *testing.T, list iter.Seq2[T, error]) (rows []T) {
 }
 
 func TestStrangersReplicaCountsOnceItIsRead(t *testing.T) {
+	testrun.Slow(t)
 	const scratch, md5 = "A_SCRATCHDISK", "0123456789abcdef0123456789abcdef"
 	ctx, u, urls := t.Context(), newUser(t), testcluster.Start(t, 1).URLs()
 	u.logIn(urls, "")

@@ -7,6 +7,8 @@ import (
 
 	"github.com/alecthomas/kong"
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // helpOf returns what a command prints about itself.
@@ -103,6 +105,7 @@ func TestFirstScreenIsForNewUsers(t *testing.T) {
 }
 
 func TestRareThingsAreOnlyInTheWholeHelp(t *testing.T) {
+	testrun.Slow(t)
 	rare := map[string][]string{"mover": {"--target"}, "get": {"--storage-token-hosts"}}
 	for _, flag := range rareFlags {
 		rare["serve"] = append(rare["serve"], "--"+flag)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	xlsx "github.com/dapple-catalogue/dapple/internal/testkit/testworkbook"
 )
 
@@ -21,6 +22,7 @@ func decoded(t *testing.T, text string) (object map[string]any) {
 }
 
 func TestImportAsPeopleHaveIt(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	const md5 = "d41d8cd98f00b204e9800998ecf8427e"
 	do, folder := asRoot(t), t.TempDir()

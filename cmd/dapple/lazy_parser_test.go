@@ -6,10 +6,13 @@ import (
 
 	"github.com/alecthomas/kong"
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // A parser of one command says the same as that of all.
 func TestParserOfOneCommand(t *testing.T) {
+	testrun.Slow(t)
 	var out bytes.Buffer
 	options := []kong.Option{kong.Writers(&out, &out), kong.Exit(func(int) {})}
 	all, err := newParser(&commandLine{}, options...)

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 func TestLeavingWithFilesTimesAndChecksums(t *testing.T) {
@@ -63,6 +64,7 @@ func TestLeavingWithFilesTimesAndChecksums(t *testing.T) {
 }
 
 func TestDumpWithMetadataCanBeImported(t *testing.T) {
+	testrun.Slow(t)
 	u := newUser(t)
 	u.logIn(testcluster.Start(t, 1).URLs(), "")
 	var table strings.Builder

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/net/webdav"
 
 	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // expect runs a command, and checks its exit code and a part of what it prints.
@@ -23,6 +24,7 @@ func (l *laboratory) expect(words string, code int, text string) {
 }
 
 func TestRSEFollowsItsFolderButNotAClone(t *testing.T) {
+	testrun.Slow(t)
 	l := newLaboratory(t, map[string]string{"raw/a": "one", "b": "two"})
 	l.expect("add data lab:all", 0, "created the RSE DATA")
 	l.expect("rse add BACKUP backup", 0, "created the RSE BACKUP")
@@ -48,6 +50,7 @@ func TestRSEFollowsItsFolderButNotAClone(t *testing.T) {
 }
 
 func TestDeadDiskIsAwayUntilANewOneIsMarked(t *testing.T) {
+	testrun.Slow(t)
 	l := newLaboratory(t, map[string]string{"a": "one", "b": "two"})
 	l.expect("add data lab:all", 0, "")
 	l.expect("rse add BACKUP backup", 0, "")
@@ -72,6 +75,7 @@ func TestDeadDiskIsAwayUntilANewOneIsMarked(t *testing.T) {
 
 // The clone was made before the second file arrived, and the original disk is not mounted.
 func TestRSEDoesNotFollowAStaleClone(t *testing.T) {
+	testrun.Slow(t)
 	l := newLaboratory(t, map[string]string{"a": "one"})
 	l.expect("add data lab:all", 0, "")
 	require.NoError(t, os.CopyFS("clone", os.DirFS("data")))
@@ -87,6 +91,7 @@ func TestRSEDoesNotFollowAStaleClone(t *testing.T) {
 }
 
 func TestMarkCountsATruncatedFileAsMissing(t *testing.T) {
+	testrun.Slow(t)
 	l := newLaboratory(t, map[string]string{"a": "one", "b": "two"})
 	l.expect("add data lab:all", 0, "")
 	l.expect("rse add BACKUP backup", 0, "")

@@ -9,11 +9,13 @@ import (
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testpostgres"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/migration"
 )
 
 // Differences are printed and make the command fail; a copy mends them.
 func TestMigrate(t *testing.T) {
+	testrun.Slow(t)
 	u, source, target := newUser(t), testcluster.Start(t, 1).URLs()[0], testcluster.Start(t, 1).URLs()[0]
 	t.Setenv("DAPPLE_PASSWORD", testcluster.Password)
 	login := " --user " + testcluster.User
@@ -57,6 +59,7 @@ func TestMigrate(t *testing.T) {
 
 // The database of a Rucio is a source too. test/migration copies from one.
 func TestMigrateFromDatabase(t *testing.T) {
+	testrun.Slow(t)
 	u, target := newUser(t), testcluster.Start(t, 1).URLs()[0]
 	t.Setenv("DAPPLE_PASSWORD", testcluster.Password)
 	migrate := " --url " + target + " --user " + testcluster.User + " --verify --from "

@@ -18,9 +18,11 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testproxy"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 func TestFolderOfAnotherScopeGetsFilesOnlyByName(t *testing.T) {
+	testrun.Slow(t)
 	l := newLaboratory(t, map[string]string{"a": "1"})
 	l.prints("add data lab:all")
 	l.write("p2", map[string]string{"b": "2"})
@@ -84,6 +86,7 @@ func TestWaitNamesTheCopyThatHasFailedBefore(t *testing.T) {
 }
 
 func TestSlipsOfTheFirstDay(t *testing.T) {
+	testrun.Slow(t)
 	l := newLaboratory(t, map[string]string{"a": "1", "b": "2"})
 	l.prints("add data lab:all")
 	l.fails(cli.ExitUsage, "put it in quotes: '*'", "rule add lab:all 2 backup data --wait")

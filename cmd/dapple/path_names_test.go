@@ -27,6 +27,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/internal/testkit/teststorage"
 )
 
@@ -165,6 +166,7 @@ func fetched(t *testing.T, address string) string {
 
 // Files keep their names and bytes on the way through WebDAV, an object store, a folder, and its trash.
 func TestOddNamesReachEveryStorage(t *testing.T) {
+	testrun.Slow(t)
 	t.Setenv("AWS_ACCESS_KEY_ID", "key")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret")
 	s, ctx, web, objects := newOddSite(t, 1), t.Context(), t.TempDir(), s3mem.New()
@@ -249,6 +251,7 @@ func TestOddNamesReachEveryStorage(t *testing.T) {
 
 // Each way to name a file finds that file and no other.
 func TestOddNamesInRequests(t *testing.T) {
+	testrun.Slow(t)
 	s, ctx := newOddSite(t, 2), t.Context()
 	for _, d := range s.dids() {
 		got, err := s.api.GetDID(ctx, d)

@@ -17,6 +17,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/node"
 )
 
@@ -65,6 +66,7 @@ func (l *laboratory) paste(words string) {
 }
 
 func TestDeletionIsUndoneInAnyOrder(t *testing.T) {
+	testrun.Slow(t)
 	for _, steps := range [][]string{
 		{moveAll, "did restore lab:all --wait"},
 		{moveAll, "did restore lab:all", moveAll},
@@ -95,6 +97,7 @@ func TestDeletionIsUndoneInAnyOrder(t *testing.T) {
 }
 
 func TestRestoreNamesTheRulesToAddAgain(t *testing.T) {
+	testrun.Slow(t)
 	l := newTwoCopies(t)
 	l.fails(cli.ExitNotFound, "not found", "did restore lab:all")
 	l.fails(cli.ExitUsage, "goes with --wait", "did restore lab:all --folder a")
@@ -118,6 +121,7 @@ func TestRestoreNamesTheRulesToAddAgain(t *testing.T) {
 }
 
 func TestRestoreOfAContainerLeavesEarlierDeletionsAlone(t *testing.T) {
+	testrun.Slow(t)
 	l := newLaboratory(t, map[string]string{"kept": "1", "dropped": "22"})
 	for _, words := range []string{"rse add A a", "rse add B b", "put data lab:all --rse A", "did add lab:box lab:all --type container", "rule add lab:box 1 B --wait"} {
 		l.prints(words)
@@ -165,6 +169,7 @@ func TestRestoreOfManyFilesThatAnotherRuleKept(t *testing.T) {
 }
 
 func TestRestoreSaysWhatItCannotBringBack(t *testing.T) {
+	testrun.Slow(t)
 	l := newTwoCopies(t)
 	l.prints("did delete lab:all")
 	l.prints(moveAll)
@@ -180,6 +185,7 @@ func TestRestoreSaysWhatItCannotBringBack(t *testing.T) {
 
 // Scripts for 0.3.0 add the rules if did restore succeeds, so its exit code concerns only the collections.
 func TestRestoreWithoutWaitKeepsItsExitCodes(t *testing.T) {
+	testrun.Slow(t)
 	for _, level := range []uint64{kv.Level9, kv.Level10, kv.Level11} {
 		t.Run(fmt.Sprint(level), func(t *testing.T) {
 			l := newLaboratory(t, nil, func(cfg *node.Config) { cfg.FeatureLevel = &level })
@@ -240,6 +246,7 @@ func TestDeleteUnderALockedRuleFailsNow(t *testing.T) {
 }
 
 func TestUndoneRuleDeletionForgetsThePurge(t *testing.T) {
+	testrun.Slow(t)
 	l := newTwoCopies(t)
 	id := strings.Fields(l.prints("rule list --did lab:all -o {{.id}}"))[0]
 	for flags, purges := range map[string]string{"--endless": "false\n", "--lifetime 30d": "false\n", "--lifetime 50m": "true\n"} {

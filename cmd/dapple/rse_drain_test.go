@@ -17,6 +17,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testproxy"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // newSites returns a user of a cluster with the RSEs ONE, TWO and THREE, where root and joe may keep anything.
@@ -87,6 +88,7 @@ func timeOf(t *testing.T, text string) time.Time {
 const drainFast = " --interval 50ms"
 
 func TestDrain(t *testing.T) {
+	testrun.Slow(t)
 	u, api := newSites(t)
 	u.prints("replica add ONE s:a 1000")
 	u.prints("replica add ONE s:b 1000")
@@ -126,6 +128,7 @@ func TestDrain(t *testing.T) {
 
 // No file has fewer copies afterwards: a rule does not move to the copy of another rule.
 func TestDrainKeepsTheNumberOfCopies(t *testing.T) {
+	testrun.Slow(t)
 	u, api := newSites(t)
 	for _, name := range []string{"s:a", "s:b"} {
 		u.prints("replica add ONE " + name + " 1000")
@@ -150,6 +153,7 @@ func TestDrainKeepsTheNumberOfCopies(t *testing.T) {
 
 // Files of a dataset may be in further datasets, or have rules of their own. Their copies count, too.
 func TestDrainLooksAtEachFile(t *testing.T) {
+	testrun.Slow(t)
 	u, api := newSites(t)
 	for _, name := range []string{"s:a", "s:b", "s:c"} {
 		u.prints("replica add ONE " + name + " 1000")
@@ -169,6 +173,7 @@ func TestDrainLooksAtEachFile(t *testing.T) {
 
 // A run goes on where the last one ended, and a program learns what became of each rule.
 func TestDrainGoesOn(t *testing.T) {
+	testrun.Slow(t)
 	u, api := newSites(t)
 	for _, name := range []string{"s:a", "s:b", "s:c"} {
 		u.prints("replica add ONE " + name + " 1000")
@@ -200,6 +205,7 @@ func TestDrainGoesOn(t *testing.T) {
 
 // The command does not say that an RSE may go while it has what no lock on a file shows.
 func TestDrainLooksBeyondLocks(t *testing.T) {
+	testrun.Slow(t)
 	u, api := newSites(t)
 	u.prints("did add s:open")
 	u.prints("rule add s:open 1 ONE") // what comes to the dataset will be there
@@ -216,6 +222,7 @@ func TestDrainLooksBeyondLocks(t *testing.T) {
 
 // An RSE may go only if the copies elsewhere can be relied on.
 func TestDrainLooksForGoodCopies(t *testing.T) {
+	testrun.Slow(t)
 	u, api := newSites(t)
 	u.prints("replica add ONE s:a 1000")
 	u.prints("replica add TWO s:a 1000")

@@ -17,6 +17,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/localcopies"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/internal/testkit/teststorage"
 )
 
@@ -35,6 +36,7 @@ func (l *laboratory) advice(words, reason string) string {
 }
 
 func TestShortFormOfRSEAdd(t *testing.T) {
+	testrun.Slow(t)
 	l := newLaboratory(t, map[string]string{"file": ""})
 	require.Contains(t, l.prints("rse add DISK2 mnt/backup --json"), `"prefix":"`+l.top+`/mnt/backup"`)
 	require.DirExists(t, "mnt/backup")
@@ -73,6 +75,7 @@ func TestFileAddressWithoutHostCanBeChanged(t *testing.T) {
 }
 
 func TestWaitCopiesToTheBackupDisk(t *testing.T) {
+	testrun.Slow(t)
 	l := newLaboratory(t, labFiles())
 	l.prints("add data lab:all")
 	for i := range 12 { // a rule must not choose these
@@ -105,6 +108,7 @@ func TestWaitCopiesToTheBackupDisk(t *testing.T) {
 }
 
 func TestWaitNamesTheMissingCommand(t *testing.T) {
+	testrun.Slow(t)
 	l := newLaboratory(t, map[string]string{"a b": "content"})
 	l.prints("add data lab:all")
 

@@ -18,12 +18,14 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testproxy"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // The password of a client comes from a file or the variable. On the command line it is warned
 // about, since every user of the host sees it there; without any of them and without a terminal
 // nothing is asked.
 func TestPasswordOfClients(t *testing.T) {
+	testrun.Slow(t)
 	cluster := testcluster.Start(t, 1)
 	right, wrong := filepath.Join(t.TempDir(), "right"), filepath.Join(t.TempDir(), "wrong")
 	require.NoError(t, os.WriteFile(right, []byte(testcluster.Password+"\n"), 0o600))

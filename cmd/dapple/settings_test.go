@@ -21,6 +21,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // foreignFlags stand in the documentation and belong to other programs or to every command, or are
@@ -149,6 +150,7 @@ func TestEarlierSpellings(t *testing.T) {
 // A variable that no command has is named with the most similar setting, and stops nothing: it may be
 // another program's, such as DAPPLE_VERSION in an image.
 func TestUnknownVariableIsAWarning(t *testing.T) {
+	testrun.Slow(t)
 	for name, tt := range map[string]struct{ variable, nearest string }{
 		"a letter":  {"DAPPLE_HTTP_TLS_CERTS", "DAPPLE_HTTP_TLS_CERT"},
 		"no line":   {"DAPPLE_NODEID", "DAPPLE_NODE_ID"},
@@ -199,6 +201,7 @@ func TestUnknownKeyNamesTheNearest(t *testing.T) {
 
 // A node with TLS settings in its environment serves only HTTPS, and uses TLS between nodes.
 func TestTLSFromTheEnvironment(t *testing.T) {
+	testrun.Slow(t)
 	files := testcert.Loopback(t)
 	address, password := testcluster.FreeAddress(t), filepath.Join(t.TempDir(), "password")
 	require.NoError(t, os.WriteFile(password, []byte("secret\n"), 0o600))

@@ -8,6 +8,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // addRule registers s:f with 1 GB at an RSE, and returns the id of a rule that keeps it there.
@@ -21,6 +22,7 @@ func (u *user) addRule(rse string) string {
 
 // Errors name the thing and the way out.
 func TestErrorsNameTheWayOut(t *testing.T) {
+	testrun.Slow(t)
 	u := newUser(t)
 	u.logIn(testcluster.Start(t, 1).URLs(), "")
 	u.prints("rse add CERN-PROD_DATADISK")
@@ -68,6 +70,7 @@ func TestErrorsNameTheWayOut(t *testing.T) {
 
 // Each command about a rule takes the first digits of its id.
 func TestShortRuleIDs(t *testing.T) {
+	testrun.Slow(t)
 	u := newUser(t)
 	u.logIn(testcluster.Start(t, 1).URLs(), "")
 	u.prints("rse add DISK")

@@ -13,6 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // printsArgs is like prints for arguments with spaces.
@@ -24,6 +25,7 @@ func (u *user) printsArgs(args ...string) string {
 }
 
 func TestRSESettings(t *testing.T) {
+	testrun.Slow(t)
 	u := newUser(t)
 	u.logIn(testcluster.Start(t, 1).URLs(), "")
 	u.prints("rse add ONE --protocol davs://one.example.org:443/data")
@@ -110,6 +112,7 @@ func TestRSEDocuments(t *testing.T) {
 }
 
 func TestSubscriptionCommands(t *testing.T) {
+	testrun.Slow(t)
 	u := newUser(t)
 	u.logIn(testcluster.Start(t, 1).URLs(), "")
 	for _, words := range []string{"scope add s", "rse add ONE", "rse add TWO", "account limit root ONE unlimited", "account limit root TWO unlimited", "replica add ONE s:f 1000"} {
@@ -158,6 +161,7 @@ func TestSubscriptionCommands(t *testing.T) {
 
 // The commands list items that need attention: replicas declared bad or suspicious, and copies that have not arrived.
 func TestTroubledReplicas(t *testing.T) {
+	testrun.Slow(t)
 	u := newUser(t)
 	urls := testcluster.Start(t, 1).URLs()
 	u.logIn(urls, "")

@@ -11,10 +11,12 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // Protocols, identities and quotas have the grammar of attributes and limits.
 func TestPartsShareOneGrammar(t *testing.T) {
+	testrun.Slow(t)
 	u := newUser(t)
 	u.logIn(testcluster.Start(t, 1).URLs(), "")
 	for _, words := range []string{
@@ -44,6 +46,7 @@ func TestPartsShareOneGrammar(t *testing.T) {
 
 // A dry run of a drain warns of the moves that the server would refuse.
 func TestDryDrainChecksQuotasAndPermissions(t *testing.T) {
+	testrun.Slow(t)
 	u, _ := newSites(t)
 	for _, words := range []string{
 		"replica add ONE s:a 1000", "replica add ONE s:b 1000", "rule add s:a 1 ONE --owner joe", "rule add s:b 1 ONE --owner joe",
@@ -78,6 +81,7 @@ func TestFilesWithAByteOrderMark(t *testing.T) {
 
 // After a change of the prefix, the old address must not delete the new one.
 func TestDeleteProtocolChecksThePrefix(t *testing.T) {
+	testrun.Slow(t)
 	u := newUser(t)
 	u.logIn(testcluster.Start(t, 1).URLs(), "")
 	u.prints("rse add A")

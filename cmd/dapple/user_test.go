@@ -16,6 +16,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/ports"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/node"
 )
 
@@ -155,6 +156,7 @@ func TestEndedLogin(t *testing.T) {
 
 // A user has logins at several clusters, and chooses one of them.
 func TestContexts(t *testing.T) {
+	testrun.Slow(t)
 	one, two := testcluster.Start(t, 1), testcluster.Start(t, 1)
 	u := newUser(t)
 	require.Empty(t, u.prints("context list"))
@@ -215,6 +217,7 @@ func TestLoginWithDeadNode(t *testing.T) {
 
 // Everything about DIDs and replicas, from registering a file to deleting its dataset.
 func TestDIDsAndReplicas(t *testing.T) {
+	testrun.Slow(t)
 	u := newUser(t)
 	u.logIn(testcluster.Start(t, 1).URLs(), "")
 	u.prints("scope add s")
@@ -283,6 +286,7 @@ func TestDIDsAndReplicas(t *testing.T) {
 }
 
 func TestRSEsAndAccounts(t *testing.T) {
+	testrun.Slow(t)
 	u := newUser(t)
 	urls := testcluster.Start(t, 1).URLs()
 	u.logIn(urls, "")
@@ -330,6 +334,7 @@ func TestAddressesOfProtocols(t *testing.T) {
 }
 
 func TestRuleCommands(t *testing.T) {
+	testrun.Slow(t)
 	u := newUser(t)
 	u.logIn(testcluster.Start(t, 1).URLs(), "")
 	for _, words := range []string{
@@ -401,6 +406,7 @@ func TestTemplates(t *testing.T) {
 
 // Shells complete commands, flags, and the names that are known.
 func TestCompletion(t *testing.T) {
+	testrun.Slow(t)
 	u := newUser(t)
 	u.logIn(testcluster.Start(t, 1).URLs(), "--context here")
 	u.prints("rse add SITE_DISK")
@@ -426,6 +432,7 @@ func TestManualPage(t *testing.T) {
 
 // One command lists the DIDs of all scopes that have not been read for a long time, largest first.
 func TestLargestUnreadDIDs(t *testing.T) {
+	testrun.Slow(t)
 	u := newUser(t)
 	u.logIn(testcluster.Start(t, 1).URLs(), "")
 	u.prints("rse add DISK --protocol davs://se.example.org:443/data")

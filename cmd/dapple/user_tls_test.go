@@ -13,11 +13,13 @@ import (
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // A login over HTTPS keeps the authority for later commands. With a client certificate, it needs no
 // password.
 func TestLoginOverHTTPS(t *testing.T) {
+	testrun.Slow(t)
 	u := newUser(t)
 	certs := filepath.Join(u.home, "certs")
 	u.prints("tls init --dir " + certs)

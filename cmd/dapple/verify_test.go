@@ -16,11 +16,13 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/internal/testkit/teststorage"
 	"github.com/dapple-catalogue/dapple/node"
 )
 
 func TestVerifyNamesWhatIsWrong(t *testing.T) {
+	testrun.Slow(t)
 	l := newLaboratory(t, map[string]string{"right": "1", "rotten": "2", "edited": "3", "sub/gone": "4", "pipe": "5", "forged": "\x01\x01\x01"})
 	l.prints("add data lab:all")
 	require.Contains(t, l.prints("did show lab:right --verification --json"), `"verified_at":null`)
@@ -92,6 +94,7 @@ func TestFindingsOfVerifyMakeADatasetIncomplete(t *testing.T) {
 }
 
 func TestVerifyReadsServers(t *testing.T) {
+	testrun.Slow(t)
 	l := newLaboratory(t, labFiles())
 	t.Setenv("AWS_ACCESS_KEY_ID", "key")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret")
@@ -132,6 +135,7 @@ func TestVerifyRecordsOnlyInNamedFolders(t *testing.T) {
 }
 
 func TestFilesWithoutACopyAreMissed(t *testing.T) {
+	testrun.Slow(t)
 	l := newLaboratory(t, map[string]string{"good": "1", "lost": "2", "packed": "3", "archive.zip": "4"})
 	l.prints("add data lab:all")
 	l.prints("rse update DATA --delete")

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/url"
-	"os"
 	"os/exec"
 	"slices"
 	"strings"
@@ -19,6 +18,8 @@ import (
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // patience bounds each step in the browser. It is much longer than a step takes, also on a busy
@@ -40,7 +41,7 @@ type tab struct {
 // run at full size.
 func requireBrowser(t *testing.T) (program string) {
 	t.Helper()
-	if os.Getenv("DAPPLE_LONG") == "" {
+	if !testrun.Long() {
 		t.Skip("with DAPPLE_LONG alone")
 	}
 	program, err := exec.LookPath("chromium")

@@ -137,7 +137,7 @@ func TestMemoryCgroup(t *testing.T) {
 
 // The commands run whole, at the smallest size.
 func TestCommands(t *testing.T) {
-	if os.Getenv("DAPPLE_LONG") == "" {
+	if !testrun.Long() {
 		t.Skip("the measurements keep all processors busy: with DAPPLE_LONG alone")
 	}
 	binary, err := testrun.Program(t.TempDir())

@@ -1,19 +1,20 @@
 package compat
 
 import (
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // eachOldNode runs a test with the program of each release, and today's.
 func eachOldNode(t *testing.T, test func(t *testing.T, release, node, command string)) {
 	t.Helper()
-	if os.Getenv("DAPPLE_LONG") == "" {
+	if !testrun.Long() {
 		t.Skip("it builds the releases, and needs DAPPLE_LONG")
 	}
 	eachRelease(t, func(t *testing.T, release, command string) {

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // The RSEs of the production site. Each is a folder with the same name.
@@ -32,7 +34,7 @@ type production struct {
 // A week of a production site passes on a node and movers of 0.2.0, and on today's. Neither refuses a request, and at the
 // end no disk holds more than with 0.2.0.
 func TestWeekOfProduction(t *testing.T) {
-	if os.Getenv("DAPPLE_LONG") == "" {
+	if !testrun.Long() {
 		t.Skip("it builds a release, and needs DAPPLE_LONG")
 	}
 	t.Parallel()

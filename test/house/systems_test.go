@@ -9,11 +9,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/tools/go/packages"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // The type checker finds calls that a system lacks in seconds. A build for that system would take minutes.
 func TestTypesOnEverySystemWithoutC(t *testing.T) {
-	if os.Getenv("DAPPLE_LONG") == "" || testing.Short() {
+	if !testrun.Long() {
 		t.Skip("it reads the source of all modules, and needs DAPPLE_LONG")
 	}
 	for system, pattern := range map[string]string{"linux": "./...", "darwin": "./cmd/dapple", "windows": "./cmd/dapple"} {

@@ -6,7 +6,6 @@ import (
 	"flag"
 	"fmt"
 	"net/http"
-	"os"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -22,6 +21,7 @@ import (
 	"github.com/dapple-catalogue/dapple/fsm"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testlog"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/node"
 	"github.com/dapple-catalogue/dapple/test/internal/requests"
 )
@@ -90,7 +90,7 @@ func requestCount() int {
 	switch {
 	case *requestsFlag > 0:
 		return *requestsFlag
-	case os.Getenv("DAPPLE_LONG") != "":
+	case testrun.Long():
 		return 20000
 	case testing.Short():
 		return 500

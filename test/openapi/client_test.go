@@ -60,7 +60,7 @@ func TestGeneratedClient(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(module, "openapi.json"), document, 0o600))
 	run := func(tool string, args ...string) string {
 		// Both programs run once, so compiling them fast saves more than optimizing them.
-		command := exec.CommandContext(t.Context(), "go", append([]string{"run", "-gcflags=-N -l", tool}, args...)...)
+		command := exec.CommandContext(t.Context(), "go", append([]string{"run", tool}, args...)...)
 		command.Dir = module
 		out, err := command.CombinedOutput()
 		require.NoError(t, err, "%s", out)

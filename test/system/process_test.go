@@ -50,7 +50,7 @@ func TestMain(m *testing.M) {
 }
 
 // long reports whether the tests are to run at full size, as .ci/run wants.
-func long() bool { return os.Getenv("DAPPLE_LONG") != "" }
+func long() bool { return testrun.Long() }
 
 // onlyLong skips a test that takes much time, unless the tests run at full size.
 func onlyLong(t *testing.T) {

@@ -21,6 +21,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/txtest"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/indexes"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 const rses, datasets = 3, 4
@@ -176,6 +177,7 @@ func (s *story) compareReads() {
 
 // Reads about an RSE return what a full scan finds: before an upgrade, while the indexes are built, and afterwards.
 func TestReadsByRSEAgreeWithFullScans(t *testing.T) {
+	testrun.Slow(t)
 	done := map[command.Type]int{}
 	for seed := range uint64(4) {
 		s := newStory(t, seed, kv.Level10)

@@ -15,3 +15,12 @@ func OnlyLong(t testing.TB) {
 		t.Skip("it is costly, and needs DAPPLE_LONG")
 	}
 }
+
+// Slow skips a test that takes seconds if -short is given. With DAPPLE_LONG the test runs even then, at its
+// small size, which is how CI runs it under the race detector.
+func Slow(t testing.TB) {
+	t.Helper()
+	if testing.Short() && os.Getenv("DAPPLE_LONG") == "" {
+		t.Skip("it is slow, and -short is given")
+	}
+}

@@ -20,9 +20,11 @@ import (
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 func TestGetTakesOneRequestPerFileAndSkipsFinishedOnes(t *testing.T) {
+	testrun.Slow(t)
 	l := newLab(t)
 	server, all, target := l.addDAV("WEB"), tree{}, t.TempDir()
 	for i := range batchFiles + 1 {
@@ -141,6 +143,7 @@ func TestTargetPath(t *testing.T) {
 }
 
 func TestGetResumesALargeFile(t *testing.T) {
+	testrun.Slow(t)
 	l := newLab(t)
 	const sent = keptPart + 5
 	server, all := l.addDAV("WEB"), tree{"large": noise(2 * keptPart)}
@@ -274,6 +277,7 @@ func TestGetChecksTheMD5(t *testing.T) {
 }
 
 func TestWhenGetChecksTheMD5OfALargeFile(t *testing.T) {
+	testrun.Slow(t)
 	l := newLab(t)
 	server, target, rest := l.addDAV("WEB"), t.TempDir(), strings.Repeat("x", 64<<20-2)
 	right, edited := "aca"+rest, "bab"+rest // the same Adler-32
@@ -323,6 +327,7 @@ func TestStorageHostsNameTheServerThatIsAsked(t *testing.T) {
 
 // A stranger can store other content with the same Adler-32, and register it as a replica of any file.
 func TestGetRefusesAStrangersForgeryOfALargeFile(t *testing.T) {
+	testrun.Slow(t)
 	l := newLab(t)
 	ctx, rest := t.Context(), strings.Repeat("x", 64<<20-2)
 	own, other, target := l.addDAV("OWN"), l.addDAV("SCRATCHDISK"), t.TempDir()

@@ -22,6 +22,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testproxy"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // killer runs commands as processes, and sends SIGKILL at one of the moments that servers announce.
@@ -115,6 +116,7 @@ func (k *killer) killInTheMiddle(w http.ResponseWriter, content, folder string) 
 // Each round kills put one step later: before each request that changes the catalogue or the storage, and
 // in the middle of an upload. "b c" is a name that is uploaded in place. Like nginx, the server lists no parts.
 func TestPutIsKilledAtEachStep(t *testing.T) {
+	testrun.Slow(t)
 	k := newKiller(t, true)
 	server, all := k.addDAV("WEB"), tree{"a": "first file", "b c": "second file"}
 	source := all.write(t, t.TempDir())
@@ -153,6 +155,7 @@ func TestPutIsKilledAtEachStep(t *testing.T) {
 }
 
 func TestPutIsKilledDuringTheCopyForARule(t *testing.T) {
+	testrun.Slow(t)
 	k := newKiller(t, false)
 	server, disk, all := k.addDAV("WEB"), t.TempDir(), tree{"file": "content"}
 	k.addRSE("DISK", "file://localhost"+disk)
@@ -173,6 +176,7 @@ func TestPutIsKilledDuringTheCopyForARule(t *testing.T) {
 }
 
 func TestGetIsKilledAtEachStep(t *testing.T) {
+	testrun.Slow(t)
 	k := newKiller(t, true)
 	server, all := k.addDAV("WEB"), tree{"a": "first file", "b/c d": "second file", "large": noise(2 * keptPart)}
 	k.stock("WEB", server.disk, "lab", all)
@@ -201,6 +205,7 @@ func TestGetIsKilledAtEachStep(t *testing.T) {
 }
 
 func TestAddIsKilledAtEachStep(t *testing.T) {
+	testrun.Slow(t)
 	k := newKiller(t, true)
 	all := tree{"empty": "", "a b/Größe+1 #2.csv": "odd"}
 	for step := 1; ; step++ {

@@ -18,9 +18,11 @@ import (
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 func TestPutAndGetAtEachKindOfStorage(t *testing.T) {
+	testrun.Slow(t)
 	l := newLab(t)
 	all := tree{"empty": "", "a b/Größe+1 #2?.csv": "odd", "100%20": "percent", "deep/er/large": noise(300_000)}
 	source, folders := all.write(t, t.TempDir()), t.TempDir()
@@ -125,6 +127,7 @@ func TestAFailedPutLeavesNoAvailableReplica(t *testing.T) {
 }
 
 func TestPutByAnOrdinaryAccount(t *testing.T) {
+	testrun.Slow(t)
 	l := newLab(t)
 	ctx := t.Context()
 	l.addDAV("A")

@@ -105,6 +105,9 @@ nav:
           - transport: design/transport.md
           - catalogue: design/catalogue.md
           - httpapi: design/httpapi.md
+          - command: design/command.md
+          - node: design/node.md
+          - Releases: design/test-compat.md
           - mover: design/mover.md
           - migration: design/migration.md
           - storagecheck: design/storagecheck.md

@@ -32,7 +32,8 @@ jobs:
           fetch-depth: 0 # checks build earlier commits
       - uses: actions/setup-go@v5
         with:
-          go-version-file: go.mod
+          go-version: 1.26.x
+          check-latest: true
       - name: let git work in a folder of another user
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: bash .ci/run ${{ matrix.group }}
@@ -46,8 +47,22 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v5
         with:
-          go-version-file: go.mod
+          go-version: 1.26.x
+          check-latest: true
       - run: scripts/check-compose
+
+  vulnerabilities: # not in .ci/run, because it needs Go's online database
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v5
+        with:
+          go-version: 1.26.x
+          check-latest: true
+      - run: go run golang.org/x/vuln/cmd/govulncheck@v1.10.0 ./cmd/dapple
 
   docs:
     runs-on: ubuntu-24.04

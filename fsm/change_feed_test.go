@@ -275,7 +275,6 @@ func TestRefusedCommandsLeaveNoEvents(t *testing.T) {
 	require.Equal(t, []string{"a", "a", "b", "b"}, []string{events[0].Name, events[1].Name, events[2].Name, events[3].Name}, "in the order of the keys")
 	// From the middle of a command on.
 	require.Equal(t, events[2:], feedOf(t, m, before+4))
-	// Revisions continue after a restart.
 	require.Equal(t, before+7, m.state.revision)
 }
 

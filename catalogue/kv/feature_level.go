@@ -46,11 +46,14 @@ const (
 	//   - a copy is made again if its RSE changed its address during the transfer;
 	//   - a trash entry names no rule if the file was detached and then evicted.
 	Level11 = 11
+	// Level12 is the level of release 0.5.0. From this level on:
+	//   - the number of records that a command reads is not stored, and nodes enforce share/work before the log.
+	Level12 = 12
 )
 
 // NewestFeatureLevel is the newest feature level that this program knows, and the level of a new
 // cluster.
-const NewestFeatureLevel = Level11
+const NewestFeatureLevel = Level12
 
 // The store keeps its schema version and its feature level in one number: the version in the low bits, the level
 // in the high bits. A release that predates feature levels reads the whole number as an unknown schema version,
@@ -76,7 +79,7 @@ func PutFeatureLevel(tx Writer, level uint64) {
 	putSystemNumber(tx, systemSchema, SchemaVersion|level<<schemaBits)
 }
 
-// Reached reports whether the cluster has reached a feature level.
+// Reached reports whether the cluster has reached a feature level. This read does not count as work of a command.
 func Reached(v View, level uint64) (bool, error) {
 	now, err := FeatureLevel(v)
 	return now >= level, err

@@ -10,8 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Levels are the feature levels of the released versions, for tests that run at each of them.
-var Levels = []uint64{0, kv.Level8, kv.Level9, kv.Level10}
+// Levels are the feature levels of the released versions and of this one, for tests that run at each of them.
+var Levels = []uint64{0, kv.Level8, kv.Level9, kv.Level10, kv.Level11, kv.Level12}
 
 // Root is the stamp (revision, time and issuer) for a test command that the root account issues.
 var Root = kv.Stamp{Revision: 7, Time: 1000, Issuer: "root"}

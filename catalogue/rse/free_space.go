@@ -211,8 +211,7 @@ func SpaceOf(v kv.View, rse uint32, now int64) (s Space, err error) {
 }
 
 // measureSpace implements SpaceOf. If forPurge is set, unverified replicas of unprivileged accounts do not count
-// against LimitTotal, so that registering a nonexistent file cannot cause a purge of the trash. Below feature level 11,
-// forPurge ignores LimitTotal entirely.
+// against LimitTotal, so that registering a nonexistent file cannot cause a purge of the trash.
 func measureSpace(v kv.View, rse uint32, now int64, forPurge bool) (s Space, err error) {
 	least, err := getLimit(v, rse, LimitMinFree)
 	if err != nil || least <= 0 {
@@ -243,7 +242,7 @@ func measureSpace(v kv.View, rse uint32, now int64, forPurge bool) (s Space, err
 		s.mergeFigures(saturatingSubtract(saturatingAdd(saturatingAdd(r.Free, r.Owed), r.Stored), staying+min(claims.Stored, claims.Reported)), r.Total)
 	}
 	total, err := getLimit(v, rse, LimitTotal)
-	if total > 0 && (level >= kv.Level11 || !forPurge) {
+	if total > 0 {
 		s.mergeFigures(saturatingSubtract(uint64(total), staying), uint64(total))
 	}
 	// The RSE's size limit also counts registered replicas that no mover has verified. Reduce the free space to

@@ -98,8 +98,41 @@ func TrashExcess(v kv.View, rse uint32, now int64) (excess uint64, short bool, e
 	if err != nil || size.Bytes == 0 {
 		return 0, false, err
 	}
-	space, err := measureSpace(v, rse, now, true)
+	level11, err := kv.Reached(v, kv.Level11)
+	if err != nil {
+		return 0, false, err
+	}
+	var space Space
+	if level11 {
+		space, err = measureSpace(v, rse, now, true)
+	} else {
+		space, err = reportedSpace(v, rse, now)
+	}
 	space.Free = saturatingSubtract(space.Free, size.Bytes)
 	lack := space.Deletable()
 	return saturatingSubtract(min(lack, size.Bytes), size.Purging), lack > 0, err
+}
+
+// reportedSpace returns the free space that decides about purges at feature level 10. It must read the same records as
+// release 0.3.0, because their number is stored as the mover's debt. So it reads the claims only if a report counts.
+func reportedSpace(v kv.View, rse uint32, now int64) (Space, error) {
+	least, err := getLimit(v, rse, LimitMinFree)
+	if err != nil || least <= 0 {
+		return Space{}, err
+	}
+	r, found, err := getSpaceReport(v, rse)
+	if err != nil || !found || now-r.Reported > reportAge || r.Total > 0 && r.Total <= uint64(least) {
+		return Space{}, err
+	}
+	counters, err := GetCounters(v, rse)
+	if err != nil {
+		return Space{}, err
+	}
+	claims, err := GetClaims(v, 0, rse)
+	if err != nil {
+		return Space{}, err
+	}
+	staying := saturatingSubtract(counters.remainingBytes(), saturatingSubtract(claims.Stored, claims.Reported))
+	free := saturatingSubtract(saturatingAdd(saturatingAdd(r.Free, r.Owed), r.Stored), staying)
+	return Space{MinFree: uint64(least), Known: true, Free: free}, nil
 }

@@ -51,6 +51,7 @@ var roleRows = []roleRow{
 	{"PUT", "/cluster/time", "/cluster/time", `{"time": "2026-03-01T09:12:00Z"}`, adminsOnly, ownRoute + "operators set clocks"},
 	{"PUT", "/cluster/leader", "/cluster/leader", "", adminsOnly, ownRoute + "operators replace nodes"},
 	{"POST", "/cluster/join-tokens", "/cluster/join-tokens", `{"lifetime": 60}`, rootOnly, ownRoute + "lets a node in, which then has all data"},
+	{"GET", "/cluster/feature-level", "/cluster/feature-level", "", anyAccount, ownRoute + "commands ask before they change anything"},
 	{"GET", "/cluster/upgrade", "/cluster/upgrade", "", adminsOnly, ownRoute + "costs a scan"},
 	{"GET", "/cluster/settings", "/cluster/settings", "", anyAccount, ownRoute + "rules that clients follow"},
 	{"GET", "/cluster/settings/*setting", "/cluster/settings/name-schema", "", anyAccount, ownRoute + "rules that clients follow"},

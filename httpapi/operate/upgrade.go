@@ -11,7 +11,26 @@ import (
 )
 
 func upgradeRoutes() []edge.Route {
-	return []edge.Route{edge.Get("/cluster/upgrade", showUpgrade).Long()}
+	return []edge.Route{
+		edge.Get("/cluster/feature-level", showFeatureLevel),
+		edge.Get("/cluster/upgrade", showUpgrade).Long(),
+	}
+}
+
+// showFeatureLevel tells any account the cluster's feature level, so that a client can refuse a task before its
+// first step.
+func showFeatureLevel(req *edge.Request) {
+	v, ok := req.View()
+	if !ok {
+		return
+	}
+	defer v.Close()
+	level, err := kv.FeatureLevel(v)
+	if err != nil {
+		req.Fail(err)
+		return
+	}
+	req.WriteJSON(http.StatusOK, map[string]uint64{"feature_level": level})
 }
 
 // showUpgrade previews an upgrade. It responds with the stored settings whose effect will start or stop once the

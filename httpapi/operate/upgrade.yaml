@@ -1,4 +1,23 @@
 paths:
+  /cluster/feature-level:
+    get:
+      tags: [system]
+      summary: Get the cluster's feature level.
+      description: The level decides which features work. It rises when all members run a newer version, and none holds the level.
+      parameters: [{$ref: '#/components/parameters/Consistency'}, {$ref: '#/components/parameters/ConsistencyHeader'},
+        {$ref: '#/components/parameters/MaxStale'}, {$ref: '#/components/parameters/MaxStaleHeader'}, {$ref: '#/components/parameters/MinIndex'}]
+      responses:
+        '200':
+          description: The level.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [feature_level]
+                properties:
+                  feature_level: {type: integer}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '503': {$ref: '#/components/responses/Busy'}
   /cluster/upgrade:
     get:
       tags: [system]

@@ -1,0 +1,44 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+)
+
+// lastUntoldLevel is the highest feature level of the releases that tell the level only to admins.
+const lastUntoldLevel = 11
+
+// FeatureLevel returns the cluster's feature level. The level decides what the cluster can do: during an upgrade, a
+// node's version is ahead of it. known is false if the node is older than 0.5.0 and the account is no admin, or if
+// the server is not Dapple. The level is then below 12.
+func (c *Client) FeatureLevel(ctx context.Context) (level uint64, known bool, err error) {
+	var answer struct {
+		Level uint64 `json:"feature_level"`
+	}
+	err = c.callJSON(ctx, request{method: http.MethodGet, path: "/cluster/feature-level"}, &answer)
+	if errors.Is(err, ErrNotFound) {
+		err = c.callJSON(ctx, request{method: http.MethodGet, path: "/cluster/status"}, &answer)
+		if errors.Is(err, ErrDenied) || errors.Is(err, ErrNotFound) {
+			return 0, false, nil
+		}
+	}
+	return answer.Level, err == nil, err
+}
+
+// RequireFeatureLevel returns ErrNeedsUpgrade if the cluster is below the level that a feature needs. The error
+// begins with the feature's name. It returns nil if an older node may have the level, but does not tell.
+func (c *Client) RequireFeatureLevel(ctx context.Context, needed uint64, feature string) error {
+	level, known, err := c.FeatureLevel(ctx)
+	switch {
+	case err != nil:
+		return err
+	case known && level < needed:
+		return fmt.Errorf("%s needs feature level %d, and the cluster has %d: %w, and restart those that run with --hold-feature-level without it",
+			feature, needed, level, ErrNeedsUpgrade)
+	case !known && needed > lastUntoldLevel:
+		return fmt.Errorf("%s needs feature level %d, which the node's version lacks: %w", feature, needed, ErrNeedsUpgrade)
+	}
+	return nil
+}

@@ -89,6 +89,9 @@ type Config struct {
 	DrainTime time.Duration `kong:"-"`
 	// DiskReserve makes the node reserve disk space, so that it can still write for a while when the disk is full.
 	DiskReserve bool `kong:"-"`
+	// MemoryLimit is the memory that the node may use, in bytes; 0 is no limit. Under a small limit, the sizes of
+	// caches and queues that are 0 get lower defaults.
+	MemoryLimit int64 `kong:"-"`
 	// Hook lets tests inject faults into the network between nodes.
 	Hook transport.Hook `kong:"-"`
 	// StateDisk lets tests replace the file system that holds the state. If it is nil, the real disk is used.
@@ -139,7 +142,7 @@ type Tuning struct {
 	OTLPRatio     float64       `name:"otlp-ratio" default:"0.01" help:"Share of requests to trace, from 0 to 1. The sampled flag of a traceparent header overrides this."`
 	StoreKeys     string        `help:"File with the keys of object stores, with which the node signs URLs for clients." placeholder:"FILE"`
 	NoLogJournal  bool          `help:"Write every entry of the Raft log straight to raft.db, with two syncs instead of one."`
-	CacheBytes    int64         `default:"${cache_bytes}" help:"Memory for the store's block cache, in bytes; memtables need more on top."`
+	CacheBytes    int64         `default:"${cache_bytes}" help:"Memory for the store's block cache, in bytes; memtables need more on top. A memory limit below 2 GiB lowers the default."`
 }
 
 // LeaderWork says how often the leader does its periodic work, and how much of the change feed it keeps.

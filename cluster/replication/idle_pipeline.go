@@ -39,7 +39,9 @@ func (p *idlePipeline) AppendEntries(q *raft.AppendEntriesRequest, r *raft.Appen
 	told, failures := p.news.readCounts(p.peer)
 	p.seen = told
 	rest := keepAlive - time.Since(p.sent)
-	if len(q.Entries) == 0 && q.LeaderCommitIndex == p.commit && failures == p.failures && rest > 0 {
+	// Raft reads its commit index after it has chosen the entries, and the peer commits no further than they reach.
+	commit := min(q.LeaderCommitIndex, lastIndex(q))
+	if len(q.Entries) == 0 && commit == p.commit && failures == p.failures && rest > 0 {
 		if p.seen == seen {
 			p.news.awaitNotification(seen, q.PrevLogEntry, rest)
 		}
@@ -49,7 +51,7 @@ func (p *idlePipeline) AppendEntries(q *raft.AppendEntriesRequest, r *raft.Appen
 	// f is nil if the wrapped pipeline skipped the request because it had sent these entries ahead of time, with an
 	// older commit index. The peer then still lacks the current commit index, so do not record it as sent.
 	if f != nil {
-		p.sent, p.commit, p.failures = time.Now(), q.LeaderCommitIndex, failures
+		p.sent, p.commit, p.failures = time.Now(), commit, failures
 	}
 	return f, err
 }

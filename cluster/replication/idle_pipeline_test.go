@@ -28,11 +28,13 @@ func TestIdlePipelineSendsOnlyNews(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		inner := &recorded{}
 		p := &idlePipeline{AppendPipeline: inner, peer: "b", news: &notifier{}}
+		last := uint64(7)
 		send := func(commit uint64, entries ...*raft.Log) (sent bool) {
 			t.Helper()
 			before := len(inner.requests)
-			_, err := p.AppendEntries(&raft.AppendEntriesRequest{Entries: entries, LeaderCommitIndex: commit}, &raft.AppendEntriesResponse{})
+			_, err := p.AppendEntries(&raft.AppendEntriesRequest{PrevLogEntry: last, Entries: entries, LeaderCommitIndex: commit}, &raft.AppendEntriesResponse{})
 			require.NoError(t, err)
+			last += uint64(len(entries))
 			return len(inner.requests) > before
 		}
 		require.True(t, send(7), "the first request shows whether the peer answers")
@@ -54,6 +56,12 @@ func TestIdlePipelineSendsOnlyNews(t *testing.T) {
 		require.True(t, send(10, &raft.Log{Index: 10}))
 		inner.early = false
 		require.True(t, send(10), "the peer does not know yet that the entry is committed")
+
+		send(11) // the other voters have committed an entry while Raft built this request
+		inner.early = true
+		send(11, &raft.Log{Index: 11})
+		inner.early = false
+		require.True(t, send(11), "the peer ignored a commit index beyond the entries of the request")
 	})
 }
 

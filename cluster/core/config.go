@@ -165,7 +165,7 @@ type Timing struct {
 
 	WriteLogFirst bool `name:"write-log-first" help:"As leader, write new log entries to disk before sending them to the followers, instead of at the same time."`
 
-	Commit     time.Duration `kong:"-" default:"10ms"` // an idle leader sends its commit index after a delay of Commit to 2*Commit
+	Commit     time.Duration `kong:"-" default:"10ms"` // a leader sends its commit index after Commit to 2*Commit at the latest
 	RPCTimeout time.Duration `kong:"-" default:"5s"`   // limit of one Raft call, or of each 256 KiB of a snapshot
 
 	ProposeTimeout time.Duration `kong:"-" default:"10s"`   // timeout for a proposed command if its context has no deadline

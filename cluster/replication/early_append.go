@@ -38,7 +38,7 @@ func (e *earlyAppends) offerEntries(entries []*raft.Log) {
 	if r == nil || r.State() != raft.Leader || e.stuck() || slices.ContainsFunc(entries, func(l *raft.Log) bool { return l.Type != raft.LogCommand }) {
 		return
 	}
-	q := &raft.AppendEntriesRequest{Term: r.CurrentTerm(), LeaderCommitIndex: r.CommitIndex(), Entries: entries}
+	q := &raft.AppendEntriesRequest{Term: r.CurrentTerm(), Entries: entries}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for p := range e.pipelines {
@@ -54,7 +54,7 @@ func (e *earlyAppends) offerEntries(entries []*raft.Log) {
 func (e *earlyAppends) wrapPipeline(inner raft.AppendPipeline) raft.AppendPipeline {
 	p := &earlyPipeline{
 		AppendPipeline: inner, raft: e.raft, offers: make(chan *raft.AppendEntriesRequest, 1), responses: make(chan raft.AppendFuture),
-		asked: make(chan struct{}, 1), done: make(chan struct{}), sending: make(chan struct{}, 1),
+		asked: make(chan struct{}, 1), committed: make(chan struct{}, 1), done: make(chan struct{}), sending: make(chan struct{}, 1),
 	}
 	p.leave = sync.OnceFunc(func() {
 		close(p.done)
@@ -71,13 +71,14 @@ func (e *earlyAppends) wrapPipeline(inner raft.AppendPipeline) raft.AppendPipeli
 }
 
 // earlyPipeline replicates the log to one follower during one term of the leader. It wraps Raft's pipeline, and
-// also sends entries early: while the leader is still writing them to its own log.
+// also sends entries early: while the leader is still writing them to its own log. It sends commits early too.
 type earlyPipeline struct {
 	raft.AppendPipeline
 	raft      *atomic.Pointer[raft.Raft]
 	offers    chan *raft.AppendEntriesRequest // entries to send while the leader still writes them to its own log
 	responses chan raft.AppendFuture
 	asked     chan struct{} // signals that Raft has asked to send further entries to the follower
+	committed chan struct{} // signals that the follower may lack the commit index
 	reached   atomic.Uint64 // highest log index that Raft has asked to send, and so has written locally
 	done      chan struct{}
 	leave     func()
@@ -106,6 +107,9 @@ func (p *earlyPipeline) AppendEntries(q *raft.AppendEntriesRequest, r *raft.Appe
 	if len(q.Entries) > 0 && p.last != nil && lastIndex(q) <= lastIndex(p.last) {
 		return nil, nil //nolint:nilnil // the only caller ignores the future
 	}
+	if len(q.Entries) > 0 {
+		p.offerCommit() // the other voters may have committed the entries since Raft built the request
+	}
 	return p.sendRequest(q, r)
 }
 
@@ -118,12 +122,15 @@ func (p *earlyPipeline) sendRequest(q *raft.AppendEntriesRequest, r *raft.Append
 	return f, err
 }
 
-// sendOffers sends the entries that the leader is still writing to its own log, until the pipeline is closed.
+// sendOffers sends the entries that the leader is still writing to its own log, and new commit indexes, until
+// the pipeline is closed.
 func (p *earlyPipeline) sendOffers() {
 	for {
 		select {
 		case q := <-p.offers:
 			p.sendEarly(*q)
+		case <-p.committed:
+			p.sendCommit()
 		case <-p.done:
 			return
 		}
@@ -131,11 +138,22 @@ func (p *earlyPipeline) sendOffers() {
 }
 
 // sendEarly sends entries that the leader is still writing to its own log, if they directly follow the last sent
-// entry. If sending fails, it closes the pipeline, so that Raft sees the failure at its next request.
+// entry.
 func (p *earlyPipeline) sendEarly(q raft.AppendEntriesRequest) {
 	p.sending <- struct{}{}
 	defer func() { <-p.sending }()
-	if p.last == nil || p.last.Term != q.Term || lastIndex(p.last)+1 != q.Entries[0].Index || leadsIn(p.raft.Load(), q.Term) != nil {
+	if p.last != nil && p.last.Term == q.Term && lastIndex(p.last)+1 == q.Entries[0].Index {
+		p.sendAfterLast(q)
+	}
+}
+
+// sendAfterLast sends the current commit index, with the entries of q, which must directly follow the last sent
+// entry. If sending fails, it closes the pipeline, so that Raft sees the failure at its next request. The caller must
+// hold the lock p.sending.
+func (p *earlyPipeline) sendAfterLast(q raft.AppendEntriesRequest) {
+	r := p.raft.Load()
+	q.LeaderCommitIndex = r.CommitIndex() // before the check, so that it is not the commit index of a later leader
+	if leadsIn(r, q.Term) != nil {
 		return
 	}
 	q.RPCHeader, q.Leader = p.last.RPCHeader, p.last.Leader //nolint:staticcheck // Raft sets both, for old members

@@ -20,7 +20,7 @@ type Transport struct {
 	hooks    Hooks
 	requests *requests
 	news     *notifier
-	early    *earlyAppends             // sends entries during the leader's own write; nil if that is disabled
+	early    *earlyAppends             // sends commits, and after SendEarly entries, before Raft does
 	refused  atomic.Pointer[time.Time] // time of the last write to the Raft log if that write failed; otherwise nil
 	absent   sync.Map                  // maps each peer whose last heartbeat failed to the term of that heartbeat
 	beats    sync.Map                  // maps each peer with a long round trip to its heartbeat in flight (*beat)
@@ -58,6 +58,7 @@ type Hooks struct {
 func NewTransport(inner *raft.NetworkTransport, progress *Progress, hooks Hooks) *Transport {
 	t := &Transport{NetworkTransport: inner, progress: progress, hooks: hooks, requests: newRequests(hooks.Skip), news: &notifier{}}
 	t.requests.id = hooks.ID
+	t.early = newEarlyAppends(&t.requests.owner, hooks.Stuck)
 	inner.SetHeartbeatHandler(t.requests.handleHeartbeat)
 	go t.requests.passAll(inner.Consumer())
 	return t
@@ -71,13 +72,15 @@ func (t *Transport) Serve(r *raft.Raft) { t.requests.owner.Store(r) }
 // before Raft runs. Call the returned function on Raft's main goroutine each time the log is about to write
 // entries.
 func (t *Transport) SendEarly() (writing func(entries []*raft.Log)) {
-	t.early = newEarlyAppends(&t.requests.owner, t.hooks.Stuck)
 	return t.early.offerEntries
 }
 
 // Notify wakes the replication pipelines that sleep for lack of new entries. Call it when there may be a new commit
 // index to send to the followers, or when the pipelines must stop.
-func (t *Transport) Notify() { t.news.notify() }
+func (t *Transport) Notify() {
+	t.early.offerCommit()
+	t.news.notify()
+}
 
 // Notifying wraps a Raft log so that appending entries wakes the transport's idle replication pipelines. stored is
 // called with the outcome of each append.
@@ -137,9 +140,7 @@ func (t *Transport) AppendEntriesPipeline(id raft.ServerID, a raft.ServerAddress
 		return nil, err
 	}
 	inner = newWindow(inner, func() time.Duration { return t.roundTrip(id) })
-	if t.early != nil {
-		inner = t.early.wrapPipeline(inner)
-	}
+	inner = t.early.wrapPipeline(inner)
 	inner = checkedPipeline{&idlePipeline{AppendPipeline: inner, peer: id, news: t.news}, t, id}
 	if t.hooks.Wrap != nil {
 		inner = t.hooks.Wrap(id, inner)

@@ -263,3 +263,53 @@ func TestReadIndexUnderFaults(t *testing.T) {
 	workers.Wait()
 	t.Logf("%s, counter at %d", reads, high.Load())
 }
+
+// A leader that can call nobody gives a read index only to a voter that reports the leader's own term.
+func TestTheAskingVoterConfirms(t *testing.T) {
+	t.Parallel()
+	f := newFleet(t, "a", "b", "c")
+	var hang, hanging atomic.Bool
+	release := make(chan struct{})
+	defer close(release)
+	f.tweak = func(c *Config) {
+		c.Heartbeat, c.Election, c.Lease, c.StallLimit = time.Second, time.Second, time.Second, time.Hour
+		c.WriteLogFirst = true
+		c.RefuseAppend = func() error { // a leader cannot step down while its log hangs
+			if hang.CompareAndSwap(true, false) {
+				hanging.Store(true)
+				<-release
+			}
+			return nil
+		}
+	}
+	f.startAll()
+	f.voters(3)
+	wrote := f.add("a", "x")
+	for _, m := range f.nodes {
+		require.NoError(t, m.machine.WaitApplied(deadline(t), wrote.Index))
+		require.False(t, m.IsSingleServer())
+	}
+	name := f.leader()
+	leader, voter := f.nodes[name], f.nodes[f.followers()[0]].core.ServerID()
+	term := leader.core.Raft().CurrentTerm()
+	hang.Store(true)
+	eventually(t, func() bool {
+		_, _ = proposeFor(leader, 50*time.Millisecond, "x")
+		return hanging.Load()
+	}, "the log does not hang")
+	f.net.Isolate(name)
+	request := func(term uint64, id string) []byte { return append(binary.AppendUvarint(nil, term), id...) }
+	code, body := leader.HandleReadIndex(deadline(t), request(term, voter))
+	require.Equal(t, command.CodeOK, code)
+	index, _ := binary.Uvarint(body)
+	require.GreaterOrEqual(t, index, wrote.Index)
+	for what, q := range map[string][]byte{
+		"release 0.4.0": nil, "a later term": request(term+1, voter), "an earlier term": request(term-1, voter),
+		"no member": request(term, voter+"0"), "the leader": request(term, leader.core.ServerID()),
+	} {
+		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
+		code, _ = leader.HandleReadIndex(ctx, q)
+		cancel()
+		require.NotEqual(t, command.CodeOK, code, what)
+	}
+}

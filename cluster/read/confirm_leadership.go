@@ -159,11 +159,25 @@ func (r *Reader) callConfirm(ctx context.Context, s raft.Server) (term uint64, o
 	if err != nil || code != command.CodeOK {
 		return 0, false
 	}
-	term, k := binary.Uvarint(body)
-	if k <= 0 || string(body[k:]) != string(s.ID) {
+	term, id, ok := decodeTerm(body)
+	if !ok || id != s.ID {
 		return 0, false
 	}
 	return term, true
+}
+
+// encodeTerm returns a message with a server's current term and its id.
+func encodeTerm(c *core.Raft) []byte {
+	return append(binary.AppendUvarint(nil, c.CurrentTerm()), c.ID...)
+}
+
+// decodeTerm reads a message of encodeTerm. It returns false if the message is empty or malformed.
+func decodeTerm(message []byte) (term uint64, id raft.ServerID, ok bool) {
+	term, k := binary.Uvarint(message)
+	if k <= 0 {
+		return 0, "", false
+	}
+	return term, raft.ServerID(message[k:]), true
 }
 
 // HandleConfirm responds with this server's current term and its id. The leader asks for them to confirm that no
@@ -174,5 +188,5 @@ func (r *Reader) HandleConfirm(context.Context, []byte) (command.Code, []byte) {
 	if c == nil {
 		return command.CodeNotReady, nil
 	}
-	return command.CodeOK, append(binary.AppendUvarint(nil, c.CurrentTerm()), c.ID...)
+	return command.CodeOK, encodeTerm(c)
 }

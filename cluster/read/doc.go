@@ -2,5 +2,6 @@
 // seen.
 //
 // Start with linearizable_read_index.go. The leader has its leadership confirmed by the voters
-// (confirm_leadership.go); the others ask the leader. Callers share the calls (rounds.go).
+// (confirm_leadership.go); the others ask the leader, which may count the asking voter (asking_voter.go).
+// Callers share the calls (rounds.go).
 package read

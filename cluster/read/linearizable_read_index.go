@@ -38,6 +38,17 @@ func (r *Reader) ReadIndex(ctx context.Context) (uint64, error) {
 	}
 }
 
+// IsSingleServer reports whether this node is the only member, and has applied the entries of earlier terms. Its
+// state then has every acknowledged write, so a read needs no read index.
+func (r *Reader) IsSingleServer() bool {
+	v := r.Leadership.Get()
+	if !v.Leading || !v.Ready {
+		return false
+	}
+	c, servers := r.Raft(), r.Servers()
+	return len(servers) == 1 && servers[0].ID == c.ID && c.CurrentTerm() == v.Term
+}
+
 // readIndex makes one attempt: it asks the voters if this node is the leader, and otherwise asks the leader.
 func (r *Reader) readIndex(ctx context.Context, v core.View) (uint64, *command.Error) {
 	switch {
@@ -57,12 +68,13 @@ func (r *Reader) askLeader() (uint64, *command.Error) {
 	if v.Leading || v.LeaderAddr == "" {
 		return 0, command.Errorf(command.CodeNoLeader, "the leader has just changed")
 	}
-	// Before the leader responds, it confirms its leadership in a round of calls to the voters, and may first have
+	// Before the leader responds, it may confirm its leadership in a round of calls to the voters, and may first have
 	// to finish an earlier round. The timeout allows for both. The leader's round-trip time to a voter is unknown
 	// here, but is at most the sum of this node's round-trip times to the leader and to that voter.
 	ctx, cancel := context.WithTimeout(v.Epoch, r.TimeFor(v.LeaderID, core.ProbeTime)+r.roundTime())
 	defer cancel()
-	code, body, err := r.CallMember(ctx, v.LeaderID, core.MethodReadIndex, nil)
+	// Send Raft's own term. The term of the view may be from before a vote for another leader.
+	code, body, err := r.CallMember(ctx, v.LeaderID, core.MethodReadIndex, encodeTerm(r.Raft()))
 	if err != nil {
 		r.watch.Suspect(v)
 		return 0, &command.Error{Code: command.CodeNotReady, Message: "the leader cannot be reached", Err: err}
@@ -79,7 +91,10 @@ func (r *Reader) askLeader() (uint64, *command.Error) {
 
 // HandleReadIndex serves another node's request for a read index. It confirms with a majority of the voters that
 // this node is still the leader, and responds with its commit index. It never forwards the request.
-func (r *Reader) HandleReadIndex(ctx context.Context, _ []byte) (command.Code, []byte) {
+func (r *Reader) HandleReadIndex(ctx context.Context, request []byte) (command.Code, []byte) {
+	if index, ok := r.indexForVoter(request); ok {
+		return command.CodeOK, binary.AppendUvarint(nil, index)
+	}
 	index, err := r.Confirm(ctx)
 	if err != nil {
 		return err.Code, []byte(err.Message)

@@ -104,6 +104,7 @@ const (
 	headerToken   = "X-Rucio-Auth-Token"
 	headerAccount = "X-Rucio-Account"
 	headerNext    = "X-Dapple-Next"
+	headerLevel   = "X-Dapple-Consistency"
 	sessionCookie = "dapple-session"
 )
 
@@ -191,6 +192,9 @@ func (p *page) newAPIRequest(ctx context.Context, c call, header http.Header) (*
 	if cookie, err := p.r.Cookie(sessionCookie); err == nil {
 		r.Header.Set("Cookie", cookie.Name+"="+cookie.Value)
 	}
+	if p.showsCluster() {
+		r.Header.Set(headerLevel, "session")
+	}
 	if p.token != "" {
 		r.Header.Set(headerToken, p.token)
 	}
@@ -198,6 +202,13 @@ func (p *page) newAPIRequest(ctx context.Context, c call, header http.Header) (*
 		r.Header[name] = values
 	}
 	return r, nil
+}
+
+// showsCluster reports whether the page shows the state of the cluster. Operators need these pages most when no
+// leader responds, so their reads do not wait for one.
+func (p *page) showsCluster() bool {
+	path := p.r.URL.Path
+	return path == Root || path == Root+"samples" || path == Root+"settings"
 }
 
 // serveAPI runs the API's handler. It returns false if the handler aborted the response.

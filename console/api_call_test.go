@@ -108,3 +108,14 @@ func TestSeveralRulesStopWhenTheClusterFails(t *testing.T) {
 	require.Equal(t, 2, asked)
 	require.Contains(t, said.More, "3 of 4 did not change: b, c, d.")
 }
+
+func TestViewOfTheClusterWaitsForNoLeader(t *testing.T) {
+	for path, want := range map[string]string{"/ui/": "session", "/ui/samples": "session", "/ui/settings": "session", "/ui/rses": ""} {
+		var levels []string
+		require.NoError(t, pageOn(func(w http.ResponseWriter, r *http.Request) {
+			levels = append(levels, r.Header.Get("X-Dapple-Consistency"))
+			fmt.Fprintln(w, `{"account": "root"}`)
+		}, path).identifyUser())
+		require.Equal(t, []string{want}, levels, path)
+	}
+}

@@ -35,14 +35,6 @@ func newIssuerCluster(t *testing.T) (urls []string, issuer *testissuer.Issuer) {
 	require.NoError(t, root.AddAccount(t.Context(), "joe", "USER", ""))
 	require.NoError(t, root.Call(t.Context(), "POST", []string{"accounts", "joe", "identities"},
 		map[string]any{"identity": "SUB=u1, ISS=" + issuer.URL, "authtype": "OIDC", "email": ""}, nil))
-	for _, url := range urls { // every node has the identity afterwards
-		one, err := client.New(client.Config{URLs: []string{url}, User: testcluster.User, Password: testcluster.Password, Account: "root"})
-		require.NoError(t, err)
-		for _, err := range one.Reading(client.Reads{Level: client.Linearizable}).Identities(t.Context(), "joe") {
-			require.NoError(t, err)
-		}
-		one.Close()
-	}
 	return urls, issuer
 }
 

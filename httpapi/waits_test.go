@@ -23,6 +23,7 @@ func TestInvalidTokenIsRefusedBeforeWaiting(t *testing.T) {
 		method, path string
 		options      []apitest.Option
 	}{
+		"default":      {"GET", "/accounts/whoami", nil},
 		"index":        {"GET", "/accounts/whoami", []apitest.Option{far}},
 		"session":      {"GET", "/accounts/whoami", []apitest.Option{session}},
 		"write":        {"POST", "/accounts/ann", []apitest.Option{session}},

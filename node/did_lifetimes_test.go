@@ -53,7 +53,7 @@ func TestLifetimesEnd(t *testing.T) {
 	require.Contains(t, c.must(http.MethodGet, "/dids/s/ds/meta?plugin=ALL", nil), `"own": 7`)
 
 	c.must(http.MethodPost, "/dids/s/ds/meta/lifetime", map[string]any{"value": -1})
-	response, _ := c.do(http.MethodGet, "/dids/s/ds", nil, map[string]string{"X-Dapple-Consistency": "linearizable"}) // the leader may have changed
+	response, _ := c.do(http.MethodGet, "/dids/s/ds", nil, nil)
 	require.Equal(t, http.StatusNotFound, response.StatusCode, "at once")
 	c.must(http.MethodPut, "/cluster/settings/resurrect-window", map[string]any{"value": "1ms"})
 	everywhere("/dids/s/ds", http.StatusNotFound)

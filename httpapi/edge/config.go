@@ -26,6 +26,9 @@ type Config struct {
 	// Version is the program's version.
 	Version string
 	Limits  Limits
+	// DefaultConsistency says how to serve a read that names no level: "fresh", "linearizable" or "session". The
+	// default is "fresh", which is linearizable if possible, and otherwise like "session".
+	DefaultConsistency string
 	// TLS names the files to serve HTTPS with; nil serves plain HTTP.
 	TLS *TLSFiles
 	// TrustedProxies are the proxies that are trusted to report the client's address.

@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"fmt"
 	"math"
 	"strconv"
 	"time"
@@ -23,7 +24,25 @@ const (
 	levelBounded consistencyLevel = "bounded"
 	// levelLinearizable reflects every write that was acknowledged before the read began.
 	levelLinearizable consistencyLevel = "linearizable"
+	// levelFresh is levelLinearizable if possible, and otherwise levelSession or levelLocal. It is only a node's
+	// default: neither requests nor responses name it.
+	levelFresh consistencyLevel = "fresh"
 )
+
+// statusPath is the route that operators need most when no leader responds, so it asks for no read index by default.
+const statusPath = "/cluster/status"
+
+// parseDefaultLevel parses Config.DefaultConsistency.
+func parseDefaultLevel(text string) (consistencyLevel, error) {
+	switch level := consistencyLevel(text); level {
+	case "":
+		return levelFresh, nil
+	case levelFresh, levelLinearizable, levelSession:
+		return level, nil
+	default:
+		return "", fmt.Errorf("the default consistency must be fresh, linearizable or session, not %q", text)
+	}
+}
 
 const (
 	headerLevel    = "X-Dapple-Consistency"
@@ -37,6 +56,8 @@ type freshnessDemand struct {
 	// index is the log index that the node must have applied. levelLocal ignores it.
 	index    uint64
 	maxStale time.Duration
+	// preferFresh is set if the read is to be linearizable if possible. level is then the level of its fallback.
+	preferFresh bool
 }
 
 // awaitFreshness waits until this node's state is as fresh as a read requires.
@@ -48,6 +69,15 @@ func (s *Server) awaitFreshness(req *edge.Request) error {
 	if err = s.waitForDemand(req, d); err != nil {
 		s.Metrics.Reads.WithLabelValues(string(d.level), "refused").Inc()
 		return err
+	}
+	if d.preferFresh {
+		var fresh bool
+		if fresh, err = s.fresh.await(req); err != nil {
+			return err
+		}
+		if fresh {
+			d.level = levelLinearizable
+		}
 	}
 	s.Metrics.Reads.WithLabelValues(string(d.level), "served").Inc()
 	req.Tell(headerLevel, string(d.level))
@@ -73,8 +103,7 @@ func (s *Server) waitForDemand(req *edge.Request, d freshnessDemand) error {
 	})
 }
 
-// parseDemand reads the consistency headers and parameters. The default level is session if the request has a
-// session cookie or a minimum index, and local otherwise.
+// parseDemand reads the consistency headers and parameters.
 func (s *Server) parseDemand(req *edge.Request) (d freshnessDemand, err error) {
 	if d.index, err = s.minIndex(req); err != nil {
 		return d, err
@@ -85,10 +114,7 @@ func (s *Server) parseDemand(req *edge.Request) (d freshnessDemand, err error) {
 	}
 	d.level = consistencyLevel(text)
 	if !given {
-		d.level = levelLocal
-		if d.index > 0 {
-			d.level = levelSession
-		}
+		d = s.defaultDemand(req.Route, d.index)
 	}
 	switch d.level {
 	case levelLocal, levelSession, levelBounded, levelLinearizable:
@@ -107,6 +133,22 @@ func (s *Server) parseDemand(req *edge.Request) (d freshnessDemand, err error) {
 		d.maxStale, err = parseMaxStale(text)
 	}
 	return d, err
+}
+
+// defaultDemand returns the demand of a read that names no level. index is the result of minIndex.
+func (s *Server) defaultDemand(route *edge.Route, index uint64) freshnessDemand {
+	d := freshnessDemand{level: levelLocal, index: index}
+	if index > 0 {
+		d.level = levelSession
+	}
+	if route.Path == statusPath {
+		return d
+	}
+	if s.defaultLevel == levelLinearizable {
+		d.level = levelLinearizable
+	}
+	d.preferFresh = s.defaultLevel == levelFresh
+	return d
 }
 
 // minIndex returns the Raft log index that this node must have applied before it serves a read: the higher of those

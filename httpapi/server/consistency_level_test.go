@@ -13,7 +13,7 @@ import (
 )
 
 func TestLevelsOfReads(t *testing.T) {
-	ts := writer(t, nil)
+	ts := writer(t, nil, defaultOf(levelSession))
 	ts.Store.Advance(7)
 	ts.Freshness.Heard = 3 * time.Millisecond
 	contacts := map[consistencyLevel]string{levelLocal: "0.012", levelSession: "0.012", levelBounded: "0.003", levelLinearizable: "0.003"}

@@ -151,9 +151,9 @@ func (s *Server) admitRequest(req *edge.Request) (err error) {
 		}
 	}
 	if req.Route.Access == edge.AccessPublic {
-		// Among public routes, only logins wait for the client's earlier writes. Health probes must never wait.
+		// Among public routes, only logins wait for earlier writes. Health probes must never wait.
 		if strings.HasPrefix(req.Route.Path, "/auth/") {
-			return s.awaitSession(req)
+			return s.awaitLogin(req)
 		}
 		return nil
 	}
@@ -169,6 +169,16 @@ func (s *Server) admitRequest(req *edge.Request) (err error) {
 		return err
 	}
 	req.Principal, err = s.Authenticator.Authenticate(req)
+	return err
+}
+
+// awaitLogin waits until a login sees the identities and passwords that were written before it. It falls back as a
+// read does, even if reads are strictly linearizable, so that operators can log in without a majority.
+func (s *Server) awaitLogin(req *edge.Request) error {
+	err := s.awaitSession(req)
+	if err == nil && s.defaultLevel != levelSession && req.Route.Method == http.MethodGet {
+		_, err = s.fresh.await(req)
+	}
 	return err
 }
 

@@ -40,6 +40,9 @@ type Server struct {
 		off       bool
 	}
 	spans requestSpans
+	// defaultLevel is the level of reads that name none: levelFresh, levelLinearizable or levelSession.
+	defaultLevel consistencyLevel
+	fresh        *freshReads
 }
 
 // New makes a server without routes; Mount adds them. It fails if a required field of cfg is missing, a file that
@@ -50,6 +53,12 @@ func New(cfg edge.Config) (*Server, error) {
 		return nil, err
 	}
 	s := &Server{Node: node, name: cfg.Node, accessLog: cfg.AccessLog, spans: requestSpans{cfg.Tracer, cfg.TraceRatio}}
+	if s.defaultLevel, err = parseDefaultLevel(cfg.DefaultConsistency); err != nil {
+		return nil, err
+	}
+	if s.fresh, err = newFreshReads(node); err != nil {
+		return nil, err
+	}
 	var serverTLS *tls.Config
 	if cfg.TLS != nil {
 		if s.tlsFiles, err = newTLSStore(*cfg.TLS, cfg.HTTP2, node.Logger()); err != nil {
@@ -190,6 +199,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 			f()
 		}
 	}()
+	s.fresh.stop()
 	err := s.http.Shutdown(ctx)
 	if err != nil {
 		err = errors.Join(err, s.http.Close())

@@ -66,6 +66,12 @@ type Freshness interface {
 	LeaderContact() (age time.Duration, known bool)
 }
 
+// SingleServer is an optional extension of Freshness, with which the reads of a single server need no read index.
+type SingleServer interface {
+	// IsSingleServer reports whether this node is the only member, and has applied every acknowledged write.
+	IsSingleServer() bool
+}
+
 // Clock provides the time that the cluster agrees on. It is optional: the API uses it if its implementation of the
 // interface Freshness also implements Clock, and otherwise uses the node's own clock.
 type Clock interface {

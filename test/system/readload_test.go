@@ -177,7 +177,7 @@ func (l *readLoad) write(r *register, value int64) (written bool, cookie string)
 }
 
 func (l *readLoad) readSession(r *register, value int64, cookie string) {
-	got := l.read(r, "session", http.Header{"Cookie": {cookie}})
+	got := l.read(r, "session", http.Header{"X-Dapple-Consistency": {"session"}, "Cookie": {cookie}})
 	if got.value != value {
 		l.t.Errorf("session: %s is %d at %s after %d was written", r.name, got.value, got.node, value)
 	}
@@ -198,7 +198,7 @@ func (l *readLoad) readLinearizable() {
 
 // readLocal counts a read that may be stale; it is not repeated.
 func (l *readLoad) readLocal(r *register, value int64) {
-	got, err := l.ask(l.node(), http.MethodGet, r.path(), "", nil)
+	got, err := l.ask(l.node(), http.MethodGet, r.path()+"?consistency=local", "", nil)
 	if err != nil {
 		return
 	}

@@ -92,7 +92,7 @@ func (l *readLoad) readOnWaking(c *client, pause func() (resume func())) {
 			defer wrote() // where it was not sent
 			asking := httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteRequest: func(httptrace.WroteRequestInfo) { wrote() }})
 			value := raised.seen.Load()
-			got, err := c.ask(asking, http.MethodGet, raised.path(), "", nil)
+			got, err := c.ask(asking, http.MethodGet, raised.path()+"?consistency=local", "", nil)
 			if err != nil {
 				return
 			}
@@ -107,12 +107,12 @@ func (l *readLoad) readOnWaking(c *client, pause func() (resume func())) {
 	reading.Wait()
 }
 
-// cutCluster is three nodes in this process, whose network can be cut.
+// cutCluster is a cluster in this process, whose network can be cut.
 type cutCluster struct {
 	*testcluster.Cluster
 	t     *testing.T
 	net   *transporttest.Network
-	nodes []*client // node1, node2, node3
+	nodes []*client // node1, node2 and so on
 }
 
 // withPassword gives a cluster in this process the password of those in processes of their own.
@@ -120,12 +120,17 @@ func withPassword(cfg *node.Config) { cfg.RootPassword = rootPassword }
 
 func newCutCluster(t *testing.T) *cutCluster {
 	t.Helper()
+	return newCutClusterOf(t, 3, func(*node.Config) {})
+}
+
+func newCutClusterOf(t *testing.T, size int, configure func(*node.Config)) *cutCluster {
+	t.Helper()
 	network := transporttest.New()
 	c := &cutCluster{t: t, net: network}
-	c.Cluster = testcluster.Start(t, 3, func(cfg *node.Config) {
+	c.Cluster = testcluster.Start(t, size, func(cfg *node.Config) {
 		network.Name(cfg.ClusterAdvertise, cfg.NodeID)
 		cfg.Hook = network
-	}, withPassword)
+	}, withPassword, configure)
 	root := loginAt(t, c.URLs()[0])
 	for _, url := range c.URLs() {
 		c.nodes = append(c.nodes, newClient(url, root.token))

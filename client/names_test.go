@@ -35,7 +35,7 @@ func TestNamesOfSchemas(t *testing.T) {
 		one, err := client.New(client.Config{URLs: []string{url}, User: testcluster.User, Password: testcluster.Password, Account: "root"})
 		require.NoError(t, err)
 		defer one.Close()
-		c.all = append(c.all, one.Reading(client.Reads{Level: client.Linearizable}))
+		c.all = append(c.all, one)
 	}
 	const block = "/SingleMuon/Run2018A-v1/RAW#b9f42eb0-0b0d"
 	c.try(t, "cms", "T2_CH_CERN_Disk", block, "/store/data/Run2018A/a.root")

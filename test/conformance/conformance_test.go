@@ -26,7 +26,7 @@ func TestRecordingsOnOneNode(t *testing.T) {
 	play(t, stories(t), testcluster.Start(t, 1, looksOften).URLs())
 }
 
-// TestRecordingsOnThreeNodes sends each step to the next of three nodes; the session cookie makes each see what came before.
+// TestRecordingsOnThreeNodes sends each request to the next of three nodes.
 func TestRecordingsOnThreeNodes(t *testing.T) {
 	t.Parallel()
 	play(t, stories(t), testcluster.Start(t, 3, looksOften).URLs())

@@ -93,5 +93,5 @@ func (p *Player) asRoot(ctx context.Context, method, path string, body any) (*an
 			return nil, err
 		}
 	}
-	return p.send(ctx, p.bases[0], method, path, http.Header{"X-Rucio-Auth-Token": {token}}, b)
+	return p.send(ctx, p.nextBase(), method, path, http.Header{"X-Rucio-Auth-Token": {token}}, b)
 }

@@ -16,15 +16,14 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/text/jsondiff"
 )
 
-// Player plays stories against one server or several in turn. Cookies are kept, as a client's session keeps them.
+// Player plays stories against one server or several in turn. It keeps no cookies.
 type Player struct {
-	bases   []string
-	root    identity
-	client  *http.Client
-	cookies map[string]string
-	turn    int
-	tokens  map[identity]string
-	values  map[string]string
+	bases  []string
+	root   identity
+	client *http.Client
+	turn   int
+	tokens map[identity]string
+	values map[string]string
 	// contract is what every answer is checked against, nil for nothing.
 	contract *Contract
 	// judge compares an answer with what is expected, and returns the difference or "".
@@ -52,7 +51,7 @@ func (f Failure) String() string {
 // NewPlayer returns a player that sends each step to the next of the base URLs; user and password are root's.
 func NewPlayer(bases []string, user, password string) *Player {
 	return &Player{
-		bases: bases, root: identity{"root", user, password}, cookies: map[string]string{},
+		bases: bases, root: identity{"root", user, password},
 		judge: func(_ string, step *Step, want Expect, got *answer) string { return check(step, want, got) },
 		client: &http.Client{
 			Timeout:       60 * time.Second,
@@ -143,8 +142,7 @@ func (p *Player) playStep(ctx context.Context, scenario string, step *Step) stri
 	case step.Request.Body != nil:
 		body = []byte(p.fill(string(step.Request.Body)))
 	}
-	base := p.bases[p.turn%len(p.bases)]
-	p.turn++
+	base := p.nextBase()
 	got, err := p.send(ctx, base, step.Request.Method, p.fill(step.Request.Path), headers, body)
 	if err != nil {
 		return err.Error()
@@ -184,6 +182,13 @@ func (p *Player) filled(e Expect) (Expect, error) {
 	return out, err
 }
 
+// nextBase returns the base URL of the server whose turn it is.
+func (p *Player) nextBase() string {
+	base := p.bases[p.turn%len(p.bases)]
+	p.turn++
+	return base
+}
+
 func (p *Player) fill(text string) string {
 	for name, value := range p.values {
 		text = strings.ReplaceAll(text, "{{"+name+"}}", value)
@@ -195,7 +200,7 @@ func (p *Player) token(ctx context.Context, who identity) (string, error) {
 	if token, ok := p.tokens[who]; ok {
 		return token, nil
 	}
-	got, err := p.send(ctx, p.bases[0], http.MethodGet, "/auth/userpass", http.Header{
+	got, err := p.send(ctx, p.nextBase(), http.MethodGet, "/auth/userpass", http.Header{
 		"X-Rucio-Account": {who.account}, "X-Rucio-Username": {who.user}, "X-Rucio-Password": {who.password},
 	}, nil)
 	if err != nil {
@@ -217,17 +222,11 @@ func (p *Player) send(ctx context.Context, base, method, path string, headers ht
 	if body != nil && headers.Get("Content-Type") == "" {
 		headers.Set("Content-Type", "application/json")
 	}
-	for name, value := range p.cookies {
-		request.AddCookie(&http.Cookie{Name: name, Value: value})
-	}
 	response, err := p.client.Do(request)
 	if err != nil {
 		return nil, err
 	}
 	defer response.Body.Close()
-	for _, cookie := range response.Cookies() {
-		p.cookies[cookie.Name] = cookie.Value
-	}
 	got := &answer{status: response.StatusCode, headers: response.Header}
 	got.body, err = io.ReadAll(response.Body)
 	return got, err

@@ -15,15 +15,11 @@ import types
 from urllib.parse import urlsplit
 
 import pytest
-import requests
 
 SERVER_PACKAGES = ("rucio.core", "rucio.daemons", "rucio.gateway", "rucio.web", "rucio.transfertool", "rucio.db.sqla",
                    "rucio.tests.common_server")
 REAL_MODULES = ("rucio.db.sqla.constants",)
 PROXY_MODULE = "rucio.web.rest.flaskapi.v1.main"
-# The tests write with one client and read with another. Rucio's server has one database, so the second one sees it at once.
-# A node of Dapple does that at this level only, unless it leads.
-READS = {"X-Dapple-Consistency": "linearizable"}
 
 
 class Phase:
@@ -106,18 +102,10 @@ def proxy_application():
     return app
 
 
-def linearizable_headers():
-    """What every session of requests begins with, and so every client of Rucio."""
-    headers = requests.utils.default_headers()
-    headers.update(READS)
-    return headers
-
-
 def forward(environ, start_response):
     target = urlsplit(os.environ["DAPPLE_URL"])
     connection = http.client.HTTPConnection(target.hostname, target.port, timeout=60)
     headers = {k[5:].replace("_", "-").title(): v for k, v in environ.items() if k.startswith("HTTP_") and k != "HTTP_HOST"}
-    headers.update(READS)
     if environ.get("CONTENT_TYPE"):
         headers["Content-Type"] = environ["CONTENT_TYPE"]
     body = environ["wsgi.input"].read(int(environ.get("CONTENT_LENGTH") or 0))
@@ -133,7 +121,6 @@ def forward(environ, start_response):
     return [data]
 
 
-requests.sessions.default_headers = linearizable_headers
 sys.meta_path.insert(0, ServerImports())
 import server_calls  # noqa: E402 (it imports constants from beside the stand-ins)
 import server_rule_calls  # noqa: E402, F401

@@ -15,6 +15,8 @@ import sys
 import tempfile
 from pathlib import Path
 
+from rotation import balancer
+
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
 DOCUMENT = HERE / "methods.md"
@@ -144,21 +146,21 @@ def main():
         sys.exit("check-rucio clients: missing Debian packages: " + " ".join(missing))
     source = Path(os.environ["RUCIO_SOURCE"]).resolve()
     tests = (HERE / "rest-tests.txt").read_text().splitlines()
-    with tempfile.TemporaryDirectory() as name, cluster(Path(name)) as urls:
+    with tempfile.TemporaryDirectory() as name, cluster(Path(name)) as urls, balancer(urls) as front:
         folder = Path(name)
         (folder / "etc").mkdir()
-        (folder / "etc" / "rucio.cfg").write_text(CONFIG.format(url=urls[0]))
+        (folder / "etc" / "rucio.cfg").write_text(CONFIG.format(url=front))
         os.environ["RUCIO_HOME"] = name
         if options.tried:
             prepare(source, urls[0])
-            done = run_pytest(folder, source, urls, "-p", "restonly", "-rA", "--show-capture=no", *options.tried, cwd=source)
+            done = run_pytest(folder, source, [front], "-p", "restonly", "-rA", "--show-capture=no", *options.tried, cwd=source)
             sys.exit(done.returncode)
         print("every method of the clients, against each of three nodes; the command lines:")
         passing(folder, source, urls, "--noconftest", f"--rootdir={HERE}", "test_methods.py", "test_cli.py", "test_rules_cli.py",
                "test_signed_store.py", "test_put_get.py", cwd=HERE)
         prepare(source, urls[0])
-        print("Rucio's own tests:")
-        passed = passing(folder, source, urls, "-p", "restonly", *tests, cwd=source)
+        print("Rucio's own tests, with every request at the next node:")
+        passed = passing(folder, source, [front], "-p", "restonly", *tests, cwd=source)
         if lost := sorted(set(tests) - set(passed)):
             sys.exit(f"these tests did not pass, they were skipped perhaps: {lost}")
     text, mark = DOCUMENT.read_text(), "<!-- written by scripts/check-rucio clients -->\n"

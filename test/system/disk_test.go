@@ -73,7 +73,7 @@ func TestDiskNearlyFull(t *testing.T) {
 
 	require.True(t, p.ready())
 	require.EqualValues(t, 1, p.metric(`dapple_cluster_alarms{reason="disk_low"}`))
-	root.must(t, http.MethodGet, "/replicas/full/kept?consistency=linearizable", nil, http.StatusOK)
+	root.must(t, http.MethodGet, "/replicas/full/kept", nil, http.StatusOK)
 	root.must(t, http.MethodDelete, "/replicas", map[string]any{
 		"rse": "FULL", "files": []any{map[string]any{"scope": "full", "name": "deleted"}},
 	}, http.StatusOK)

@@ -1,12 +1,16 @@
 package system
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
 	"math"
 	"math/rand/v2"
 	"net/http"
+	"slices"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -52,6 +56,8 @@ type history struct {
 	all   []porcupine.Operation
 	// gaveUp counts requests whose client did not wait for an answer any longer.
 	gaveUp atomic.Int64
+	// fellBack counts the reads that are left out, because their response names a weaker level.
+	fellBack atomic.Int64
 }
 
 func (h *history) now() int64 { return int64(time.Since(h.start)) }
@@ -84,36 +90,11 @@ func (h *history) count() int {
 func TestHistoryIsLinearizable(t *testing.T) {
 	t.Parallel()
 	c := newCutCluster(t)
-	l := &readLoad{t: t, nodes: c.nodes, rounds: 1}
-	c.nodes[0].must(t, http.MethodPost, "/accounts/root/scopes/"+loadScope, nil, 201)
-	var all []*register
-	for range 4 {
-		all = append(all, l.newRegister())
-	}
 	cuts := 6
 	if testing.Short() {
 		cuts = 2
 	}
-	h := &history{start: time.Now()}
-	stop := make(chan struct{})
-	var clients sync.WaitGroup
-	for id := range 12 {
-		clients.Go(func() {
-			for i := 1; ; i++ {
-				select {
-				case <-stop:
-					return
-				default:
-				}
-				r := all[rand.IntN(len(all))]
-				if rand.IntN(2) == 0 {
-					h.write(l, id, r, int64(id*1_000_000+i))
-				} else {
-					h.read(l, id, r)
-				}
-			}
-		})
-	}
+	h, stop := startHistory(t, c.nodes)
 	for i := range cuts {
 		leader, follower := c.leader()
 		if i%3 == 2 {
@@ -128,26 +109,67 @@ func TestHistoryIsLinearizable(t *testing.T) {
 		})
 		h.awaitMore(t, operationsBetween)
 	}
-	close(stop)
-	clients.Wait()
-	open := 0
-	for _, o := range h.all {
-		if o.Return == math.MaxInt64 {
-			open++
-		}
-	}
-	t.Logf("%d operations, %d of unknown outcome", len(h.all), open)
-	require.GreaterOrEqual(t, len(h.all), cuts*operationsBetween)
-	require.Equal(t, porcupine.Ok, porcupine.CheckOperationsTimeout(registers, h.all, checkTime))
+	stop()
+	h.requireLinearizable(t)
 }
 
-func (h *history) write(l *readLoad, id int, r *register, value int64) {
+// startHistory runs clients that write and read a few registers at random nodes, until stop is called or the test
+// ends. They send neither a consistency level nor cookies.
+func startHistory(t *testing.T, nodes []*client) (h *history, stop func()) {
+	t.Helper()
+	l := &readLoad{t: t, nodes: nodes}
+	nodes[0].must(t, http.MethodPost, "/accounts/root/scopes/"+loadScope, nil, 201)
+	var all []*register
+	for range 4 {
+		all = append(all, l.newRegister())
+	}
+	h = &history{start: time.Now()}
+	var stopped atomic.Bool
+	var clients sync.WaitGroup
+	for id := range 12 {
+		clients.Go(func() {
+			for i := 1; !stopped.Load(); i++ {
+				r := all[rand.IntN(len(all))]
+				if rand.IntN(2) == 0 {
+					h.write(l, id, r, int64(id*1_000_000+i))
+				} else {
+					h.read(l, id, r)
+				}
+			}
+		})
+	}
+	stop = func() {
+		stopped.Store(true)
+		clients.Wait()
+	}
+	t.Cleanup(stop)
+	return h, stop
+}
+
+// requireLinearizable checks the history. It drops the writes of unknown outcome that no read has seen: they can
+// always be ordered last, and each would double the search.
+func (h *history) requireLinearizable(t *testing.T) {
+	t.Helper()
+	seen := map[any]bool{}
+	for _, o := range h.all {
+		seen[o.Output] = true
+	}
+	checked := slices.DeleteFunc(slices.Clone(h.all), func(o porcupine.Operation) bool {
+		return o.Return == math.MaxInt64 && !seen[o.Input.(registerInput).value]
+	})
+	t.Logf("%d operations, %d unseen writes of unknown outcome, %d fallbacks", len(checked), len(h.all)-len(checked), h.fellBack.Load())
+	require.Equal(t, porcupine.Ok, porcupine.CheckOperationsTimeout(registers, checked, checkTime), "the history is not linearizable")
+}
+
+// write records a write, and reports whether it was acknowledged.
+func (h *history) write(l *readLoad, id int, r *register, value int64) bool {
 	call := h.now()
 	got, err := l.ask(l.node(), http.MethodPost, r.path()+"/project", fmt.Sprintf(`{"value": "%d"}`, value), nil)
 	if err != nil {
 		h.gaveUp.Add(1)
 	}
 	switch {
+	case errors.Is(err, syscall.ECONNREFUSED): // it was not sent
 	case err != nil || got.status == http.StatusGatewayTimeout:
 		h.add(id, registerInput{r.name, value}, nil, call, math.MaxInt64)
 	case got.status == http.StatusCreated:
@@ -155,19 +177,24 @@ func (h *history) write(l *readLoad, id int, r *register, value int64) {
 	case got.status != http.StatusServiceUnavailable: // which says that nothing was done
 		l.t.Errorf("write: %d %s", got.status, got.body)
 	}
+	return got.status == http.StatusCreated
 }
 
-func (h *history) read(l *readLoad, id int, r *register) {
+// read records a read unless it fell back, and reports whether it got a response.
+func (h *history) read(l *readLoad, id int, r *register) bool {
 	call := h.now()
-	got, err := l.ask(l.node(), http.MethodGet, r.path(), "", http.Header{"X-Dapple-Consistency": {"linearizable"}})
+	got, err := l.ask(l.node(), http.MethodGet, r.path(), "", nil)
 	switch {
 	case err != nil:
 		h.gaveUp.Add(1)
+	case got.header.Get("X-Dapple-Consistency") == "local":
+		h.fellBack.Add(1)
 	case got.status == http.StatusOK:
 		h.add(id, registerInput{r.name, 0}, got.value, call, h.now())
-	case got.status != http.StatusServiceUnavailable:
+	case !bytes.Contains(got.body, []byte("still starting")):
 		l.t.Errorf("read: %d %s", got.status, got.body)
 	}
+	return err == nil
 }
 
 // What the check is for: it finds a read that is too old, and lets an unknown write come late.

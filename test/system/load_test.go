@@ -158,8 +158,6 @@ func (l *load) waitWrites(count int) {
 // verify compares what was acknowledged with what a node has: nothing lost, nothing twice.
 func (l *load) verify(c *client) {
 	l.t.Helper()
-	// The reads below are local, and other nodes have acknowledged writes that this node may not have applied yet.
-	c.must(l.t, http.MethodGet, "/scopes/?consistency=linearizable", nil, http.StatusOK)
 	var names map[string]bool
 	for deadline, counted := time.Now().Add(patience), -1; len(names) != counted; { // a write without an answer may take effect between the two questions
 		names, counted = c.existing(l.t, loadScope, slices.Sorted(maps.Keys(l.registered))), c.filesUsed(l.t, loadRSE)

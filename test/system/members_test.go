@@ -182,7 +182,7 @@ func TestReadReplicaNeverVotes(t *testing.T) {
 	c.waitRole(root, "r1", "learner")
 	at := root.at(replica)
 	at.must(t, http.MethodPost, "/replicas", registration("REPLICA", "replica", "one"), 201)
-	at.must(t, http.MethodGet, "/replicas/replica/one?consistency=linearizable", nil, 200)
+	at.must(t, http.MethodGet, "/replicas/replica/one", nil, 200)
 	answer := root.must(t, http.MethodPut, "/cluster/members/r1", map[string]string{"role": "voter"}, 409)
 	require.Contains(t, string(answer), "--learner")
 

@@ -85,9 +85,6 @@ func TestPages(t *testing.T) {
 	c := testcluster.Start(t, 3, withPassword)
 	nodes := clientsOf(t, c)
 	fillPages(t, nodes[0])
-	for _, n := range nodes { // afterwards each has applied all writes
-		n.must(t, http.MethodGet, "/accounts/whoami?consistency=linearizable", nil, http.StatusOK)
-	}
 	for _, l := range lists() {
 		t.Run(l.method+" "+l.path, func(t *testing.T) {
 			whole, _ := l.get(t, nodes[0], nil)

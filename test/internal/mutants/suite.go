@@ -25,6 +25,7 @@ var suites = map[string]*suite{
 	"effects": {folder: "test/effects", report: `forbidden: (?:%s).*`},
 	"growth":  {folder: "test/growth", flags: []string{"-long"}, report: `GROWTH (?:%s).*`},
 	"raftlog": {folder: "cluster/raftlog", flags: []string{"-test.failfast", "-journal-seeds", "6"}, report: `--- FAIL: (?:%s).*`},
+	"system":  {folder: "test/system", flags: []string{"-test.run", "^TestHistory"}, report: `Messages:\s+(?:%s).*`},
 }
 
 // attempts returns the flags of each process that may catch a mutant.

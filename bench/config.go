@@ -23,6 +23,8 @@ type Config struct {
 	TLS *tls.Config
 	// Workload is the name of the kind of requests to send. Workloads lists the valid names.
 	Workload string
+	// Consistency is the consistency level of the measured reads. If it is empty, the servers choose.
+	Consistency string
 	// Clients is the number of connections, each with one request at a time. The default is 8.
 	Clients int
 	// Batch is the number of items per request of a bulk workload, and Files the number of files that setup

@@ -60,11 +60,12 @@ func TestTokenRenewal(t *testing.T) {
 
 	server := newFakeServer(t, http.NotFound)
 	p := &credentials{user: "u", password: "p"}
-	prepare := p.tokenSetter(server.URL)
+	prepare := p.headerSetter(server.URL, "local")
 	var header fasthttp.RequestHeader
 	authorize := func() {
 		require.NoError(t, prepare(t.Context(), &header))
 		require.Equal(t, "token", string(header.Peek(headerToken)))
+		require.Equal(t, "local", string(header.Peek("X-Dapple-Consistency")))
 	}
 	authorize()
 	authorize()

@@ -56,7 +56,7 @@ func Run(ctx context.Context, cfg Config) (Report, error) {
 func (p *plan) newLoadClients(shared *credentials) (clients []httpload.Client) {
 	for i := range p.Clients {
 		target := p.Targets[i%len(p.Targets)]
-		clients = append(clients, httpload.Client{Target: target, TLS: p.TLS, Generate: p.untilOver(p.workload.generate(p, i)), Prepare: shared.tokenSetter(target)})
+		clients = append(clients, httpload.Client{Target: target, TLS: p.TLS, Generate: p.untilOver(p.workload.generate(p, i)), Prepare: shared.headerSetter(target, p.Consistency)})
 	}
 	return clients
 }

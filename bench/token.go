@@ -32,14 +32,18 @@ type credentials struct {
 	current                 atomic.Pointer[credential]
 }
 
-// tokenSetter returns a function that puts a valid token into the requests of one client.
-func (p *credentials) tokenSetter(target string) func(context.Context, *fasthttp.RequestHeader) error {
+// headerSetter returns a function that puts a valid token into the requests of one client, and the consistency
+// level unless it is empty.
+func (p *credentials) headerSetter(target, level string) func(context.Context, *fasthttp.RequestHeader) error {
 	var last *credential
 	return func(ctx context.Context, header *fasthttp.RequestHeader) error {
 		current, err := p.get(ctx, target)
 		if err == nil && current != last {
 			last = current
 			header.Set(headerToken, current.token)
+			if level != "" {
+				header.Set("X-Dapple-Consistency", level)
+			}
 		}
 		return err
 	}

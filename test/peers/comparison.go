@@ -63,7 +63,7 @@ func (c *comparison) measure(ctx context.Context, s system, workloads []workload
 		return nil
 	}
 	return c.inFolder(func(folder string) error {
-		n, err := s.start(ctx, folder)
+		n, err := s.startFor(ctx, workloads[0], folder)
 		if n != nil {
 			defer n.stop()
 		}

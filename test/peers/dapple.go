@@ -21,15 +21,15 @@ var usedPerSecond = map[string]float64{"delete": 400_000, "rules": 20_000}
 func dapple(binary string) system {
 	return system{
 		name: "dapple",
-		runs: []string{"register", "register-bulk", "rules", "lookup", lookupLarge, "list", "list-binary", "state", "delete", "exists", "mixed", "register-half"},
-		start: func(ctx context.Context, folder string) (*nodes, error) {
-			return startCluster(ctx, folder, "/readyz", func(m member) (env, command []string) {
-				node := testnode.Node{Name: m.name, Dir: m.folder, HTTP: m.client, Cluster: m.peer, Join: m.peers}
-				return []string{"DAPPLE_ROOT_USER=bench", "DAPPLE_ROOT_PASSWORD=bench"}, append([]string{binary}, node.Args("--log-level", "warn")...)
-			})
+		runs: []string{
+			"register", "register-bulk", "rules", "lookup", "lookup-local", "lookup-single", writeRead, lookupLarge,
+			"list", "list-binary", "state", "delete", "exists", "mixed", "register-half",
 		},
+		start: dappleStarter(binary, clusterSize), startSingle: dappleStarter(binary, 1), leaderGauge: "dapple_raft_is_leader",
 		measure: func(ctx context.Context, n *nodes, w workload, d time.Duration) (httpload.Result, error) {
 			switch w.name {
+			case writeRead:
+				return measureDapplePairs(ctx, n, w, d)
 			case lookupLarge:
 				return measureLarge(ctx, n, w, d)
 			case "list-binary":
@@ -45,10 +45,33 @@ func dapple(binary string) system {
 	}
 }
 
+// baseline is another build of Dapple, such as the last release.
+func baseline(context.Context) (system, error) {
+	binary, err := variable("BASELINE", "other binary of Dapple")
+	s := dapple(binary)
+	s.name, s.runs = "baseline", []string{"register", "register-bulk", "lookup-local", "lookup-single", "mixed"}
+	return s, err
+}
+
+func dappleStarter(binary string, size int) func(context.Context, string) (*nodes, error) {
+	return func(ctx context.Context, folder string) (*nodes, error) {
+		return startCluster(ctx, size, folder, "/readyz", func(m member) (env, command []string) {
+			node := testnode.Node{Name: m.name, Dir: m.folder, HTTP: m.client, Cluster: m.peer, Join: m.peers}
+			return []string{"DAPPLE_ROOT_USER=bench", "DAPPLE_ROOT_PASSWORD=bench"}, append([]string{binary}, node.Args("--log-level", "warn", "--stop-delay", "0s")...)
+		})
+	}
+}
+
 // runBench runs one of dapple bench's workloads.
 func runBench(ctx context.Context, n *nodes, w workload, cfg bench.Config) (httpload.Result, error) {
 	cfg.Targets, cfg.User, cfg.Password = w.targets(n.urls), "bench", "bench"
-	cfg.Workload, cfg.Progress = strings.TrimSuffix(w.name, "-half"), w.meter.progress
+	cfg.Workload, cfg.Progress = w.name, w.meter.progress
+	if w.half || w.local || w.single {
+		cfg.Workload, _, _ = strings.Cut(w.name, "-")
+	}
+	if w.local {
+		cfg.Consistency = "local"
+	}
 	report, err := bench.Run(ctx, cfg)
 	if err == nil && w.half {
 		cfg.Rate = cmp.Or(report.RequestsPerSecond/2, 1)

@@ -25,13 +25,14 @@ const (
 func etcd(ctx context.Context) (system, error) {
 	binary, err := buildEtcd(ctx)
 	return system{
-		name: "etcd", runs: []string{"register", "register-bulk", "lookup", "list", "register-half"},
-		start: func(ctx context.Context, folder string) (*nodes, error) { return startEtcd(ctx, binary, folder) }, measure: measureEtcd,
+		name: "etcd", runs: []string{"register", "register-bulk", "lookup", "lookup-local", writeRead, "list", "register-half"},
+		leaderGauge: "etcd_server_is_leader",
+		start:       func(ctx context.Context, folder string) (*nodes, error) { return startEtcd(ctx, binary, folder) }, measure: measureEtcd,
 	}, err
 }
 
 func startEtcd(ctx context.Context, binary, folder string) (*nodes, error) {
-	return startCluster(ctx, folder, "/health", func(m member) (env, command []string) {
+	return startCluster(ctx, clusterSize, folder, "/health", func(m member) (env, command []string) {
 		var all []string
 		for i, peer := range m.peers {
 			all = append(all, fmt.Sprintf("n%d=http://%s", i+1, peer))
@@ -48,6 +49,8 @@ func measureEtcd(ctx context.Context, n *nodes, w workload, d time.Duration) (ht
 	switch w.name {
 	case "register", "register-half":
 		return w.run(ctx, n.urls, d, nil, etcdPutting)
+	case writeRead:
+		return w.runPairs(n.urls, d, etcdPair(ctx))
 	case "register-bulk":
 		return w.run(ctx, n.urls, d, containing(`"succeeded":true`), etcdPuttingMany)
 	}
@@ -55,6 +58,9 @@ func measureEtcd(ctx context.Context, n *nodes, w workload, d time.Duration) (ht
 		return httpload.Result{}, err
 	}
 	generate := etcdGetting
+	if w.local {
+		generate = etcdGettingLocal
+	}
 	if w.name == "list" {
 		generate = etcdListing
 	}
@@ -99,9 +105,18 @@ func etcdGetting(client int) httpload.Generator {
 	numbers := random(client)
 	return func(r *httpload.Request) bool {
 		r.Set(http.MethodPost, 1, 0, etcdRange)
-		r.Body = append(r.Body, `{"serializable":true,"key":`...)
+		r.Body = append(r.Body, `{"key":`...)
 		r.Body = append(appendKey(r.Body, seeded, numbers.IntN(known)), '}')
 		return true
+	}
+}
+
+func etcdGettingLocal(client int) httpload.Generator {
+	get := etcdGetting(client)
+	return func(r *httpload.Request) bool {
+		more := get(r)
+		r.Body = append(r.Body[:len(r.Body)-1], `,"serializable":true}`...)
+		return more
 	}
 }
 
@@ -115,7 +130,7 @@ func etcdListing(int) httpload.Generator {
 
 // appendAll appends a request for all keys that reads look up.
 func appendAll(b []byte) []byte {
-	b = append(b, `{"serializable":true,"key":`...)
+	b = append(b, `{"key":`...)
 	b = appendKey(b, seeded, 0)
 	b = append(b, `,"range_end":`...)
 	return append(appendKey(b, seeded, known), '}')

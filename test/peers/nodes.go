@@ -99,11 +99,19 @@ func (n *nodes) await(ctx context.Context, try func() error) error {
 
 // ask sends one request and returns its answer; anything but 200 and 201 is an error.
 func ask(ctx context.Context, method, url string, body []byte) ([]byte, error) {
+	return askAs(ctx, "", method, url, body)
+}
+
+// askAs is ask with a token of Dapple, unless that is empty.
+func askAs(ctx context.Context, token, method, url string, body []byte) ([]byte, error) {
 	r, err := http.NewRequestWithContext(ctx, method, url, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
 	}
 	r.Header.Set("Content-Type", "application/json")
+	if token != "" {
+		r.Header.Set("X-Rucio-Auth-Token", token)
+	}
 	answer, err := http.DefaultClient.Do(r)
 	if err != nil {
 		return nil, err
@@ -125,14 +133,14 @@ type member struct {
 
 // startCluster starts a cluster, each node with the environment and the command that line returns, and waits
 // until every node answers a path.
-func startCluster(ctx context.Context, folder, path string, line func(m member) (env, command []string)) (*nodes, error) {
+func startCluster(ctx context.Context, size int, folder, path string, line func(m member) (env, command []string)) (*nodes, error) {
 	n := &nodes{folder: folder}
-	addresses, err := n.addresses(2 * clusterSize)
+	addresses, err := n.addresses(2 * size)
 	if err != nil {
 		return n, err
 	}
-	clients, peers := addresses[:clusterSize], addresses[clusterSize:]
-	for i := range clusterSize {
+	clients, peers := addresses[:size], addresses[size:]
+	for i := range size {
 		name := fmt.Sprintf("n%d", i+1)
 		n.urls = append(n.urls, "http://"+clients[i])
 		env, command := line(member{name, filepath.Join(folder, name), clients[i], peers[i], i, peers})
@@ -141,6 +149,22 @@ func startCluster(ctx context.Context, folder, path string, line func(m member) 
 		}
 	}
 	return n, n.ready(ctx, path)
+}
+
+// followerFirst moves a follower to the front of the URLs, where the workloads for one node read. gauge is the
+// metric that is 0 on a follower.
+func (n *nodes) followerFirst(ctx context.Context, gauge string) error {
+	for i, url := range n.urls {
+		text, err := ask(ctx, http.MethodGet, url+"/metrics", nil)
+		if err != nil {
+			return err
+		}
+		if bytes.Contains(text, []byte("\n"+gauge+" 0\n")) {
+			n.urls[0], n.urls[i] = url, n.urls[0]
+			return nil
+		}
+	}
+	return fmt.Errorf("no node has %s 0", gauge)
 }
 
 // addresses returns addresses on loopback that only the processes of these nodes listen on until stop.

@@ -59,6 +59,7 @@ func TestEtcdRequests(t *testing.T) {
 		{etcdPut, `{}`, etcdPutting, 1, 1},
 		{etcdTxn, `{"succeeded":true}`, etcdPuttingMany, etcdBulk, etcdBulk},
 		{etcdRange, `{"kvs":[`, etcdGetting, 1, 1},
+		{etcdRange, `{"kvs":[`, etcdGettingLocal, 1, 1},
 		{etcdRange, `{"kvs":[`, etcdListing, known, 1},
 	} {
 		got, result := drive(t, c.answer, nil, c.generate)

@@ -21,6 +21,10 @@ type system struct {
 	slow bool
 	// start starts it with its data in a folder of its own.
 	start func(ctx context.Context, folder string) (*nodes, error)
+	// startSingle starts one server instead, for the workloads that need that.
+	startSingle func(ctx context.Context, folder string) (*nodes, error)
+	// leaderGauge is the metric that tells the leader from the followers, or "" if the system elects none.
+	leaderGauge string
 	// measure runs a workload against nodes that have just been started, or have run others where it is slow.
 	measure func(ctx context.Context, n *nodes, w workload, d time.Duration) (httpload.Result, error)
 }
@@ -32,6 +36,7 @@ func (c *options) systems(ctx context.Context) (systems []system, left []string,
 		make func(context.Context) (system, error)
 	}{
 		{"dapple", func(context.Context) (system, error) { return dapple(c.Binary), nil }},
+		{"baseline", baseline},
 		{"etcd", etcd},
 		{"postgres", func(context.Context) (system, error) { return postgres() }},
 		{"rucio", func(context.Context) (system, error) { return rucio(c.Scripts) }},
@@ -55,6 +60,18 @@ func (c *options) systems(ctx context.Context) (systems []system, left []string,
 		}
 	}
 	return systems, left, nil
+}
+
+// startFor starts the system as a workload needs it.
+func (s system) startFor(ctx context.Context, w workload, folder string) (*nodes, error) {
+	if w.single {
+		return s.startSingle(ctx, folder)
+	}
+	n, err := s.start(ctx, folder)
+	if err == nil && s.leaderGauge != "" {
+		err = n.followerFirst(ctx, s.leaderGauge)
+	}
+	return n, err
 }
 
 // variable returns the value of an environment variable that must be set for a system to be measured.

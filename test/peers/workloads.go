@@ -17,12 +17,14 @@ const (
 	rucioFiles = 10000
 )
 
-// workload is one row of the table. Its name is that of dapple bench's workload, where half does not say otherwise.
+// workload is one row of the table. Its name is that of dapple bench's workload, with a suffix if half, local or single is set.
 type workload struct {
 	name    string
 	title   string
 	clients int
-	oneNode bool // all clients ask one node of three
+	oneNode bool // all clients ask one follower
+	local   bool // reads ask no other node, whatever the default of the system is
+	single  bool // one server instead of a cluster
 	half    bool // at half of the rate that a closed loop came to just before
 	metric  metric
 	files   int           // of lookupLarge
@@ -49,6 +51,10 @@ func median() metric {
 	return metric{unit: "ms p50", less: true, of: func(r httpload.Result) float64 { return r.P50 }}
 }
 
+func average() metric {
+	return metric{unit: "ms mean", less: true, of: func(r httpload.Result) float64 { return r.Mean }}
+}
+
 func tail() metric {
 	return metric{unit: "ms p99", less: true, of: func(r httpload.Result) float64 { return r.P99 }}
 }
@@ -59,8 +65,11 @@ func allWorkloads() []workload {
 		{name: "register", title: "single write", clients: 64, metric: requestsPerSecond()},
 		{name: "register-bulk", title: "bulk write", clients: 8, metric: itemsPerSecond()},
 		{name: "rules", title: "a rule for one file that has its copy", clients: 64, metric: requestsPerSecond()},
-		{name: "lookup", title: "single read, one node of three", clients: 64, oneNode: true, metric: requestsPerSecond()},
-		{name: lookupLarge, title: "single read at real size, one node of three", clients: 64, oneNode: true, metric: requestsPerSecond(), idle: 15 * time.Second},
+		{name: "lookup", title: "single read at the default level, one follower", clients: 64, oneNode: true, metric: requestsPerSecond()},
+		{name: "lookup-local", title: "single read that may be stale, one follower", clients: 64, oneNode: true, local: true, metric: requestsPerSecond()},
+		{name: "lookup-single", title: "single read at a single server", clients: 64, single: true, metric: requestsPerSecond()},
+		{name: writeRead, title: "write at one node, read at the next", clients: 1, metric: average()},
+		{name: lookupLarge, title: "single read at real size, one follower", clients: 64, oneNode: true, metric: requestsPerSecond(), idle: 15 * time.Second},
 		{name: "list", title: "10,000 rows in one answer", clients: 1, oneNode: true, metric: median()},
 		{name: "list-binary", title: "the same in Dapple's binary format", clients: 1, oneNode: true, metric: median(), idle: time.Second},
 		{name: "state", title: "changes of state", clients: 8, metric: itemsPerSecond()},

@@ -24,7 +24,7 @@ func pack(dir, archive string) error {
 	return errors.Join(t.AddFS(os.DirFS(dir)), t.Close(), z.Close(), f.Close())
 }
 
-// reserveBytes is the length to which unpack cuts a node's reserve file. That file holds only zeros, up to 1.5 GiB of them.
+// reserveBytes is the length to which unpack cuts a node's reserve file. That file holds only zeros.
 const reserveBytes = 1 << 20
 
 // unpack writes the files of an archive below dir, and returns the latest of their modification times.

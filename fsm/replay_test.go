@@ -1,0 +1,105 @@
+package fsm
+
+import (
+	"compress/gzip"
+	"encoding/gob"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+var logFolder = flag.String("logs", "../test/compat/testdata", "the folder with the logs that scripts/record-log has written")
+
+// readLogs returns the recorded logs by the feature level of their release.
+func readLogs(t *testing.T) map[uint64][]loggedEntry {
+	t.Helper()
+	names, err := filepath.Glob(filepath.Join(*logFolder, "*", "log.gob.gz"))
+	require.NoError(t, err)
+	logs := map[uint64][]loggedEntry{}
+	for _, name := range names {
+		log := readLog(t, name)
+		level := log[len(log)-1].Outcome.Level
+		require.Empty(t, logs[level], "only the release that has introduced level %d defines it: remove the later log", level)
+		logs[level] = log
+	}
+	return logs
+}
+
+func readLog(t *testing.T, name string) (log []loggedEntry) {
+	t.Helper()
+	f, err := os.Open(name)
+	require.NoError(t, err)
+	defer f.Close()
+	z, err := gzip.NewReader(f)
+	require.NoError(t, err)
+	require.NoError(t, gob.NewDecoder(z).Decode(&log))
+	return log
+}
+
+// Each command of a release's log has the result, the writes and the work that the release computed. If this test
+// fails, put the change behind the newest feature level. Recording again does not help: it runs the release's code.
+func TestReplayOfReleases(t *testing.T) {
+	t.Parallel()
+	logs := readLogs(t)
+	for level := uint64(kv.Level9); level < kv.NewestFeatureLevel || logs[level] != nil; level++ {
+		t.Run(fmt.Sprint("level", level), func(t *testing.T) {
+			t.Parallel()
+			require.NotEmpty(t, logs[level], "run scripts/record-log")
+			checkLogIsComplete(t, logs[level], level)
+			newApplyProbe(t).replay(t, logs[level])
+		})
+	}
+}
+
+// replay applies a log. It reports the first difference for each level and type of command, because later ones
+// may be its consequences.
+func (p *applyProbe) replay(t *testing.T, log []loggedEntry) {
+	t.Helper()
+	reported := map[string]bool{}
+	for _, e := range log {
+		_, now := p.apply(t, e.Data)
+		if now == e.Outcome {
+			continue
+		}
+		c := onlyCommand(t, e.Data)
+		if what := fmt.Sprintf("%s differs at level %d", c.Type, e.Outcome.Level); !reported[what] {
+			reported[what] = true
+			message := p.m.handlers[c.Type].newMessage()
+			require.NoError(t, unmarshalPayload(c.Payload, message))
+			t.Errorf("%s: entry %d, issuer %q, %.300v\nrecorded: %+v\nnow:      %+v", what, p.index, c.Issuer, message, e.Outcome, now)
+		}
+	}
+}
+
+// checkLogIsComplete checks that every type of command succeeds at a level, and that all kinds of account succeed
+// and are refused.
+func checkLogIsComplete(t *testing.T, log []loggedEntry, level uint64) {
+	t.Helper()
+	done, refused, throttled := map[string]bool{}, map[string]bool{}, false
+	for _, e := range log {
+		switch c := onlyCommand(t, e.Data); {
+		case e.Outcome.Level != level && c.Type != command.TypeGenesis:
+		case e.Outcome.Code == command.CodeOK:
+			done[c.Type.String()], done[c.Issuer] = true, true
+		case e.Outcome.Code == command.CodeOverloaded:
+			throttled = true
+		default:
+			refused[c.Issuer] = true
+		}
+	}
+	for _, number := range command.Types() {
+		assert.True(t, done[number.String()] || number.Features() > level, "no %s succeeds: add a story to testdata/workload.txt", number)
+	}
+	for _, issuer := range []string{"ann", "site", "root"} {
+		assert.True(t, done[issuer] && refused[issuer], "the log lacks successes or refusals of %s", issuer)
+	}
+	assert.Equal(t, level == kv.Level10 || level == kv.Level11, throttled, "apply throttles")
+}

@@ -80,7 +80,7 @@ func parseChecksum(kind, text string) (adler32, md5 string, err error) {
 		return "", digits, nil
 	}
 	if other := map[int]string{40: "SHA-1", 64: "SHA-256", 128: "SHA-512"}[len(digits)]; other != "" {
-		return "", "", fmt.Errorf("%q looks like a %s: the catalogue keeps only Adler-32 and MD5, so give one of these, or leave the column out", text, other)
+		return "", "", fmt.Errorf("%q looks like a %s: the catalogue keeps only Adler-32 and MD5, so give one of these, or leave the column out with --column 'TITLE='", text, other)
 	}
 	return "", "", fmt.Errorf("%q has the wrong number of digits for %s: it has %d, an MD5 has %d, and an Adler-32 up to %d",
 		text, cmp.Or(kind, "a checksum"), len(digits), md5Digits, adler32Digits)

@@ -43,6 +43,9 @@ type Config struct {
 	// catalogue, such as lifetime. With Meta, an entry without an RSE sets the metadata of an
 	// existing file.
 	Meta []string
+	// Columns gives columns, or keys of JSON objects, another title, as TITLE=MEANING. MEANING is a column of an
+	// import, a key that Meta selects, or empty to ignore the column. TITLE#6 means only the sixth column.
+	Columns []string
 	// Expiring, if set, is called with each batch of lifetimes before the import sets them. A batch may have
 	// thousands of entries. If Expiring returns an error, the import stops and does not import that batch. Calls
 	// may be concurrent.
@@ -102,7 +105,7 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	for _, key := range c.Meta {
 		if err := mirror.New(nil).CheckMetadata(map[string]any{key: nil}); err != nil {
-			return c, fmt.Errorf("%w: --meta: %w: rename the column", ErrConfig, err)
+			return c, fmt.Errorf("%w: --meta: %w: rename the column with --column", ErrConfig, err)
 		}
 	}
 	return c, nil
@@ -115,6 +118,9 @@ func (c Config) formatOptions() string {
 		if flag[1] != "" {
 			flags = append(flags, flag[:]...)
 		}
+	}
+	for _, text := range c.Columns {
+		flags = append(flags, "--column", text)
 	}
 	return strings.Join(flags, " ")
 }

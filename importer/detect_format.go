@@ -3,8 +3,13 @@ package importer
 import (
 	"bufio"
 	"bytes"
+	"cmp"
+	"errors"
 	"fmt"
 	"io"
+	"regexp"
+	"slices"
+	"strings"
 
 	"github.com/dapple-catalogue/dapple/dump"
 	"github.com/dapple-catalogue/dapple/internal/files/listing"
@@ -37,7 +42,18 @@ type parseOptions struct {
 	scope, rse string
 	meta       []string
 	// ignored is called with the table columns that the importer does not recognize.
-	ignored func(Ignored)
+	ignored   func(Ignored)
+	renamings []*renaming
+	// onlySource is set if the import has no other list, to which a renaming could apply.
+	onlySource bool
+	warn       func(line int, text string)
+}
+
+// warnAt reports a doubt about a line that does not keep it from being imported.
+func (o parseOptions) warnAt(line int, text string) {
+	if o.warn != nil {
+		o.warn(line, text)
+	}
 }
 
 // textEntry wraps one line or JSON object of the input as an entry, which can be parsed later.
@@ -63,88 +79,102 @@ const (
 func (o parseOptions) readList(name string, from io.Reader, visit func(entry) error) error {
 	text := bufio.NewReaderSize(from, headLength)
 	for {
-		// Wait for at least one more byte of input. A read error need not be returned here, because the next read
-		// fails with it again.
+		// Wait for at least one more byte of input.
 		_, err := text.Peek(text.Buffered() + 1)
 		head, _ := text.Peek(text.Buffered())
-		if read := o.detectFormat(head, err != nil); read != nil {
-			return read(name, text, visit)
+		read, known := o.detectObjects(bytes.TrimSpace(head), err != nil)
+		switch {
+		case read != nil: // its next read returns any error again
+		case known && hasLine(head) && o.isEntry(head):
+			read = o.eachLine
+		case err == nil:
+			continue
+		case errors.Is(err, io.EOF), errors.Is(err, bufio.ErrBufferFull):
+			read = o.detectFormat(head)
+		default:
+			return fmt.Errorf("%s: %w", name, err)
 		}
+		return read(name, text, visit)
 	}
 }
 
-// detectFormat detects the format of a list from its first bytes, head. It returns nil if it needs
-// more bytes. complete is set if no more can be read.
-func (o parseOptions) detectFormat(head []byte, complete bool) listReader {
-	if read, known := o.detectObjects(bytes.TrimSpace(head), complete); read != nil || !known {
-		return read
-	}
-	offset, titles := 0, 0
-	// lacking is set if the first line looks like a table header that lacks required columns: it has a column for
-	// file names, but no other column that the importer knows.
-	var lacking *table
-	for number := 1; titles < headLines; number++ {
-		line, _, ended := bytes.Cut(head[offset:], []byte("\n"))
-		if !ended && !complete {
-			return nil
-		}
+// searchHeader returns the line at the beginning of a list that is most like a header. It returns nil if the list
+// is empty, or has only remarks above JSON lines or a replica dump.
+func (o parseOptions) searchHeader(head []byte) *table {
+	var search headerSearch
+	end, number, rows := 0, 0, 0
+	for line := range bytes.Lines(head) {
+		offset := end
+		end, number = end+len(line), number+1
 		switch text := bytes.TrimSpace(line); {
 		case len(text) == 0:
-		case isEntry(line):
-			return o.eachLine
-		default:
-			titles++
-			if text[0] == '#' && !complete && !hasLine(head[offset+len(line):]) {
-				return nil
-			}
-			if t := o.newTable(string(line)); t != nil && (text[0] != '#' || !isEntry(head[offset+len(line):])) {
-				return t.setHeaderPosition(offset, number).eachRow
-			}
-			if titles == 1 && text[0] != '#' {
-				lacking = o.newTableWithMinimum(string(line), 1).setHeaderPosition(offset, number)
-			}
+			continue
+		case search.firstRow == 0 && (o.isEntry(line) || text[0] == '#' && o.isEntry(head[end:])):
+			return nil
+		case text[0] != '#':
+			rows++
 		}
-		if offset += len(line) + 1; !ended {
+		t := o.tableAt(head[offset:])
+		t.offset, t.line = offset, number
+		if search.considerRow(t) || rows == headLines {
 			break
 		}
 	}
-	head = head[:min(offset, len(head))]
-	if lacking != nil && listing.FindForm(head).Name == "" {
-		return lacking.eachRow // the header lacks required columns, so this reader fails with an error that names them
-	}
-	return o.detectListing(head)
+	return search.best
 }
 
-// setHeaderPosition records the byte offset and line of the table's header, and returns t, which
-// may be nil.
-func (t *table) setHeaderPosition(offset, line int) *table {
-	if t != nil {
-		t.offset, t.line = offset, line
+// detectFormat returns the reader for a list that begins with head, and is no JSON array. If the list has no known
+// format, the reader only returns an error.
+func (o parseOptions) detectFormat(head []byte) listReader {
+	t, form := o.searchHeader(head), listing.FindForm(head)
+	switch {
+	case t == nil, len(head) == headLength && !hasLine(head):
+		return o.eachLine
+	case t.known >= minKnownColumns:
+		return t.eachRow
+	case form.Begins(head):
+		return o.newListingReader(form)
+	case t.known > 0 && !t.isComment():
+		return t.eachRow // fails with an error that names the missing column
+	case form.Name == "" && o.scope != "" && o.rse != "" && arePaths(head):
+		return o.newListingReader(form)
 	}
-	return t
+	return func(name string, _ *bufio.Reader, _ func(entry) error) error {
+		return fmt.Errorf("%s:%d: %w. A table needs a header, and commas, semicolons, tabs or | between its columns. "+
+			"A list of bare paths needs --scope and --rse, and ./ before a path with a separator", name, t.line, unknownTitles(t.titles))
+	}
 }
 
-// detectListing returns the reader for an input list that begins with neither a table header, a JSON object nor a
-// row of a replica dump. Such a list is usually a storage listing.
-func (o parseOptions) detectListing(head []byte) listReader {
-	f := listing.FindForm(head)
-	isPaths := o.scope != "" && o.rse != "" && !bytes.ContainsAny(head, "\t{")
-	if f.Name != "" || isPaths {
-		return o.newListingReader(f)
+// rootedPath matches the beginning of a line that can only be a path or a URL.
+var rootedPath = regexp.MustCompile(`^"?(\.?/|[a-z0-9]+://)`)
+
+// arePaths reports whether the first lines of a list are bare paths. A path may have a separator too, so they are
+// rows of a table only if one is unlike a path, and most lines from there on have a separator.
+func arePaths(head []byte) bool {
+	lines := strings.FieldsFunc(string(head), func(r rune) bool { return r == '\n' || r == '\r' })
+	lines = lines[:min(len(lines), headLines)]
+	if strings.ContainsAny(strings.Join(lines, ""), "\t{") {
+		return false
 	}
-	return o.eachLine
+	separated := 0
+	for n, line := range slices.Backward(lines) {
+		if !strings.ContainsAny(line, separators) {
+			continue
+		}
+		separated++
+		if !rootedPath.MatchString(line) && classOf(line) != fileCell && 2*separated > len(lines)-n && (separated > 1 || n == 0) {
+			return false
+		}
+	}
+	return true
 }
 
 // HasHeader reports whether text begins with a table header that the importer recognizes. meta names the columns to
 // import as metadata.
 func HasHeader(text io.Reader, meta []string) bool {
-	lines, o := bufio.NewScanner(io.LimitReader(text, headLength)), parseOptions{meta: meta}
-	for titles := 0; titles < headLines && lines.Scan(); titles += min(1, len(lines.Bytes())) {
-		if o.newTable(lines.Text()) != nil {
-			return true
-		}
-	}
-	return false
+	head, _ := io.ReadAll(io.LimitReader(text, headLength)) // the text before an error may have the header
+	o := parseOptions{meta: meta}
+	return cmp.Or(o.searchHeader(head), o.tableAt(head)).known >= minKnownColumns
 }
 
 // detectObjects returns the reader for a list that begins with a JSON array or a multi-line JSON
@@ -184,13 +214,17 @@ func hasLine(text []byte) bool {
 }
 
 // isEntry reports whether the first line of text starts a JSON object, or is a row of a replica dump.
-func isEntry(text []byte) bool {
+func (o parseOptions) isEntry(text []byte) bool {
 	line, _ := firstLine(text)
 	if len(line) > 0 && line[0] == '{' {
 		return true
 	}
-	_, err := dump.ParseReplica(string(line))
-	return err == nil
+	if _, err := dump.ParseReplica(string(line)); err != nil {
+		return false
+	}
+	// A header has the shape of such a row if its fifth title is a number.
+	t := o.tableAt(line)
+	return t.dumped || t.known < minKnownColumns
 }
 
 // eachLine calls visit for each non-blank line of an input list, in which a line is a JSON object or a row of a

@@ -5,8 +5,9 @@
 // writes a data folder.
 //
 // Start with import.go, which reads the lists and groups their files into windows. detect_format.go
-// chooses a parser: table.go, sheets.go, json_objects.go, line.go, replica_dump.go or
-// storage_listing.go. item_check.go checks each file against its scope and RSEs.
+// chooses a parser: table_text.go, sheets.go, json_objects.go, line.go, replica_dump.go or
+// storage_listing.go. table_header.go finds and checks a header, and table_shape.go checks each row
+// against it. item_check.go checks each file against its scope and RSEs.
 //
 // window.go imports one window: register.go adds the replicas, metadata.go sets metadata, and
 // attach.go attaches the files to their datasets. A dry run uses dry_run_checks.go instead.

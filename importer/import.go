@@ -59,6 +59,7 @@ type importRun struct {
 	// usedFlags holds the command-line flags that have affected at least one imported file. The import warns about
 	// a given flag that has had no effect.
 	usedFlags map[string]bool
+	renamings []*renaming
 	// defaultCluster is an in-memory cluster with default settings, used to validate metadata.
 	defaultCluster *mirror.Cluster
 	// rehearsal runs the server's checks locally, so that a dry run finds errors without writing anything. It is
@@ -95,6 +96,10 @@ func newRun(cfg Config, sources []Source) (*importRun, error) {
 	}
 	r := &importRun{cfg: cfg, sources: sources, requests: semaphore.NewWeighted(int64(cfg.Clients)), usedFlags: map[string]bool{}, defaultCluster: mirror.New(nil)}
 	r.tally.start, r.tally.refusedTo = time.Now(), cfg.Refused
+	r.renamings, err = cfg.parseRenamings()
+	if err != nil {
+		return nil, err
+	}
 	if r.checkpoint, err = openCheckpoint(cfg, sources, r.tally.refused.Load); err != nil {
 		return nil, err
 	}
@@ -206,13 +211,15 @@ func (r *importRun) importSources(ctx context.Context) error {
 // readSource parses and prepares the entries of source number n. It calls visit with each accepted
 // item and the length of its line.
 func (r *importRun) readSource(ctx context.Context, n int, visit func(i *item, length int)) error {
-	name := r.sources[n].Name
-	err := r.eachEntry(ctx, r.sources[n], func(e entry) error {
+	name, entries := r.sources[n].Name, 0
+	err := r.eachEntry(ctx, n, func(e entry) error {
+		entries++
 		if ctx.Err() != nil || r.resume.covers(n, e.number) {
 			return ctx.Err()
 		}
 		i, err := e.read()
-		if i == nil && err == nil || errors.Is(err, errNoDestination) {
+		// The keys of the first JSON object count as a header.
+		if i == nil && err == nil || errors.Is(err, errNoDestination) || entries == 1 && errors.As(err, new(unknownTitles)) {
 			return err
 		}
 		r.tally.lines.Add(1)
@@ -236,8 +243,14 @@ func (r *importRun) readSource(ctx context.Context, n int, visit func(i *item, l
 	return cmp.Or(ctx.Err(), err)
 }
 
-func (r *importRun) eachEntry(ctx context.Context, source Source, visit func(entry) error) error {
-	o := parseOptions{r.cfg.Scope, r.cfg.RSE, r.cfg.Meta, r.cfg.Ignored}
+func (r *importRun) eachEntry(ctx context.Context, n int, visit func(entry) error) error {
+	source := r.sources[n]
+	o := parseOptions{
+		scope: r.cfg.Scope, rse: r.cfg.RSE, meta: r.cfg.Meta, ignored: r.cfg.Ignored, renamings: r.renamings, onlySource: len(r.sources) == 1,
+		warn: func(line int, text string) {
+			r.addWarning(&item{source: n, itemPosition: itemPosition{number: line}}, text, "")
+		},
+	}
 	if sheet, isSheet := source.Reader.(sheetContent); isSheet {
 		return o.readSheet(ctx, source.Name, sheet.Sheet, visit)
 	}

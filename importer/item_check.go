@@ -66,7 +66,7 @@ func (r *importRun) checkValues(i *item) error {
 	switch {
 	case len(i.replicas) == 0 && i.file.Meta != nil:
 		i.file.Meta = nil
-		r.addWarning(i, "created_at is not stored without an RSE, because it is the time of registration: to store it as metadata, rename the column", "")
+		r.addWarning(i, "created_at is not stored without an RSE, because it is the time of registration: to store it as metadata, rename the column with --column", "")
 	case r.canSetDates && i.badDate != nil:
 		return i.badDate
 	case !r.canSetDates && (i.file.Meta != nil || i.badDate != nil):
@@ -120,6 +120,10 @@ func (r *importRun) prepareReplica(ctx context.Context, i *item, one *replica) e
 		// catalogue.
 		one.pfn = ""
 	}
+	hasFullName := i.pathNames && !i.stored && strings.HasPrefix(i.file.Name, "/")
+	if hasFullName && one.path+one.pfn == "" {
+		one.path = i.file.Name
+	}
 	if one.path == "" && r.rehearsal == nil {
 		return nil
 	}
@@ -131,6 +135,7 @@ func (r *importRun) prepareReplica(ctx context.Context, i *item, one *replica) e
 			return itemError{err}
 		}
 	}
+	i.trimFolder(one)
 	if strings.Contains(one.path, `\`) {
 		r.addWarning(i, `a \ in a path is taken as part of a name: if it separates folders, write /`, "")
 	}
@@ -142,6 +147,19 @@ func (r *importRun) prepareReplica(ctx context.Context, i *item, one *replica) e
 		one.pfn, err = pfnOf(one.at, one.path, i.pathNames)
 	}
 	return err
+}
+
+// trimFolder removes the RSE's folder from a full path, as reports of a disk have it, and from a name that is this path.
+func (i *item) trimFolder(one *replica) {
+	if i.dumped || !strings.HasPrefix(one.path, "/") {
+		return
+	}
+	if relative, found := belowPrefix(one.path, one.at); found {
+		if i.pathNames && i.file.Name == one.path {
+			i.file.Name = relative
+		}
+		one.path = relative
+	}
 }
 
 // checkPath refuses a path that differs from the one that a deterministic RSE computes. For a

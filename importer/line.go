@@ -8,6 +8,7 @@ import (
 	"io"
 	"math"
 	"slices"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
@@ -133,8 +134,17 @@ func (o parseOptions) parseLine(text []byte) (*item, error) {
 	if isStoredObject(text) {
 		return o.parseStoredObject(text)
 	}
+	i, err := o.parseObject(text)
+	if err != nil {
+		return nil, o.explainKeys(text, err)
+	}
+	return i, o.checkKeysDiffer(text)
+}
+
+// parseObject parses a JSON object in the format of an import.
+func (o parseOptions) parseObject(text []byte) (*item, error) {
 	var l line
-	text, meta, err := o.extractMeta(text)
+	text, meta, err := o.splitObject(text)
 	if err != nil {
 		return nil, err
 	}
@@ -150,6 +160,9 @@ func (o parseOptions) parseLine(text []byte) (*item, error) {
 	}
 	l.meta = meta
 	for key, value := range l.Meta {
+		if outer, found := meta[key].(json.RawMessage); found && !bytes.Equal(outer, value) {
+			return nil, repeatedKey(key)
+		}
 		l.setMeta(key, value)
 	}
 	return o.buildItem(&l)
@@ -164,6 +177,9 @@ func decodeStrictly(text []byte, into any) error {
 // retryDecode handles the error from decoding a JSON line. If the error is that the key "dataset" holds a string
 // instead of an object, it decodes the line again and accepts the string, as in a column of tabular input.
 func (l *line) retryDecode(text []byte, err error) error {
+	if strings.HasPrefix(err.Error(), "json: unknown field") { // the decoder has no type for this error
+		return fmt.Errorf("%w: store a key with --meta KEY, explain it with --column 'KEY=MEANING', or ignore it with --column 'KEY='", err)
+	}
 	// Replace the message of a type error, because it names Go types that the user does not know.
 	var wrong *json.UnmarshalTypeError
 	if !errors.As(err, &wrong) {
@@ -188,7 +204,10 @@ func (o parseOptions) buildItem(l *line) (*item, error) {
 	if err := l.normalizeRow(o.scope); err != nil {
 		return nil, err
 	}
-	if l.Scope == "" || l.Name == "" {
+	if l.Name == "" {
+		return nil, errors.New("scope and name are required: the name is empty")
+	}
+	if l.Scope == "" {
 		return nil, errors.New("scope and name are required: name the scope in the list, or with --scope")
 	}
 	i := &item{file: client.NewFile{Scope: l.Scope, Name: l.Name, Adler32: fullAdler32(l.Adler32), MD5: l.MD5}, meta: l.meta, dumped: l.dumped}
@@ -219,12 +238,14 @@ func (o parseOptions) buildItem(l *line) (*item, error) {
 	return i, i.setReplicas(l, o)
 }
 
+var errNoSizeColumn = fmt.Errorf("%w: if another column has the size, choose it with --column 'TITLE=size'", errNoSize)
+
 // setSize parses the size in a line. If optional is set, the size may be missing, and is later read
 // from the catalogue.
 func (i *item) setSize(l *line, optional bool) (err error) {
 	switch {
 	case l.Bytes == "" && optional:
-		i.unsized = errNoSize
+		i.unsized = errNoSizeColumn
 		return nil
 	case l.Bytes == "":
 		return errors.New("bytes is required")
@@ -269,7 +290,7 @@ func (i *item) setReplicas(l *line, o parseOptions) error {
 	case len(o.meta)+len(i.meta) == 0:
 		return errors.New("no replicas: name the RSE in the list, or with --rse")
 	case l.PFN+l.Path+l.State != "" && !l.pathIsName:
-		return errors.New("no replicas: state, path and pfn describe a replica, so name the RSE in the list, or with --rse; to store the value as metadata, rename the column")
+		return errors.New("no replicas: state, path and pfn describe a replica, so name the RSE in the list, or with --rse; to store the value as metadata, rename the column with --column")
 	}
 	seen := make([]string, 0, len(i.replicas))
 	for n := range i.replicas {
@@ -283,7 +304,7 @@ func (i *item) setReplicas(l *line, o parseOptions) error {
 		seen = append(seen, r.rse)
 		var known bool
 		if r.state, known = stateLetter(r.state); !known {
-			return fmt.Errorf("replica at %s: no state %q", r.rse, r.state)
+			return fmt.Errorf("replica at %s: no state %q: if the column means something else, ignore it with --column state=, or rename it", r.rse, r.state)
 		}
 	}
 	return nil

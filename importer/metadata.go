@@ -1,8 +1,6 @@
 package importer
 
 import (
-	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -69,17 +67,11 @@ func parseMetaCell(key, cell string, decimalComma bool) (any, error) {
 	}
 }
 
-// warnOfIncomparable warns about dates and numbers that are stored as text, because comparisons in searches skip
-// text values. The importer does not convert them: a column with such values usually has ambiguous ones too.
+// warnOfIncomparable warns about dates and numbers in forms that searches cannot compare.
+// The importer does not convert them: a column with such values usually has ambiguous ones too.
 func (r *importRun) warnOfIncomparable(i *item) {
 	for key, value := range i.meta {
 		text, isText := value.(string)
-		// Parse a string value again, to detect a number that a spreadsheet cell has stored as text. Other numeric
-		// cells were converted to numbers when they were read.
-		if isText {
-			value, _ = parseMetaCell(key, text, false)
-		}
-		_, isNumber := value.(json.Number)
 		if raw, isJSON := value.(json.RawMessage); isJSON {
 			// Extract a JSON string for the date check. Ignore the error for other JSON values, because they cannot
 			// be dates.
@@ -88,10 +80,16 @@ func (r *importRun) warnOfIncomparable(i *item) {
 		if units.IsLocalDate(text) {
 			r.addWarning(i, key+" has dates that are stored as texts, which comparisons in searches skip: write them as YYYY-MM-DD", text)
 		}
-		if isText && isNumber || numberOrText.MatchString(text) {
+		if isText && isMisspeltNumber(text) || numberOrText.MatchString(text) {
 			r.addWarning(i, key+" has numbers that are stored as texts, which comparisons in searches skip: write them like -12500.5, and in a workbook as numbers", text)
 		}
 	}
+}
+
+// isMisspeltNumber reports whether a text is a number with a comma, a typographic minus or separators of thousands.
+func isMisspeltNumber(text string) bool {
+	plain := strings.ReplaceAll(text, "−", "-")
+	return printedNumber.MatchString(plain) || strings.ContainsAny(text, ",−") && hasText(text) && number.MatchString(plain)
 }
 
 // apiTime parses a time and formats it for the API.
@@ -102,36 +100,13 @@ func apiTime(text string) (string, error) {
 
 const apiTimeLayout = "2006-01-02 15:04:05.999999"
 
-// extractMeta splits a JSON object into the keys that Config.Meta selects and the rest.
-func (o parseOptions) extractMeta(text []byte) (rest []byte, meta map[string]any, err error) {
-	var all map[string]json.RawMessage
-	// Return invalid JSON unchanged: the decoder that reads it next reports the error.
-	if len(o.meta) == 0 || json.Unmarshal(text, &all) != nil {
-		return text, nil, nil
-	}
-	meta = map[string]any{}
-	for title, value := range all {
-		known := isLineKey(title)
-		if key := o.metaKey(title, known); key != "" && !bytes.Equal(value, []byte("null")) {
-			meta[key], err = value, cmp.Or(err, o.checkControl(key))
-		}
-		if !known && o.metaKey(title, known) != "" {
-			delete(all, title)
-		}
-	}
-	rest, _ = json.Marshal(all) // cannot fail: the values were decoded from JSON
-	return rest, meta, err
-}
-
-func isLineKey(key string) bool {
-	text, _ := json.Marshal(map[string]any{key: nil})
-	return decodeStrictly(text, &line{}) == nil
-}
-
 // metaKey returns the metadata key under which the input column with this title is imported, or "" if the column
 // is not selected as metadata. The caller sets known for the importer's standard columns, which the wildcard "*"
 // does not select.
 func (o parseOptions) metaKey(title string, known bool) string {
+	if slices.Contains(o.meta, title) {
+		return title
+	}
 	for _, key := range o.meta {
 		if strings.EqualFold(key, title) {
 			return key

@@ -32,28 +32,47 @@ func (sheetContent) Read([]byte) (int, error) {
 // for each other sheet. Only this package can read these sources, and their Version field is empty. meta names the
 // columns to store as metadata (Config.Meta). Close the workbook and the file after the import.
 func OpenSheets(ctx context.Context, name string, file *io.SectionReader, meta []string, warn func(string)) ([]Source, io.Closer, error) {
+	return Config{Meta: meta, Warning: warn}.OpenSheets(ctx, name, file)
+}
+
+// OpenSheets is like the function [OpenSheets], but finds the headers with c.Meta and c.Columns. It calls c.Warning.
+func (c Config) OpenSheets(ctx context.Context, name string, file *io.SectionReader) ([]Source, io.Closer, error) {
+	renamings, err := c.parseRenamings()
+	if err != nil {
+		return nil, nil, err
+	}
 	book, err := workbook.Open(ctx, file, file.Size())
 	if err != nil {
 		return nil, nil, fmt.Errorf("%s: this is no .xlsx workbook that can be read: %w; save the table as CSV", name, err)
 	}
 	var sources []Source
+	var skipped []string
 	for _, sheet := range book.Sheets {
 		source := Source{Name: fmt.Sprintf("%s[%s]", name, sheet.Name), Reader: sheetContent{sheet}}
 		if sheet.Hidden {
-			warn(source.Name + ": the sheet is hidden, and is not imported")
+			skipped = append(skipped, source.Name+": the sheet is hidden, and is not imported")
 			continue
 		}
-		switch t, err := (parseOptions{meta: meta}).findHeader(ctx, source.Name, sheet); {
+		switch t, err := (parseOptions{meta: c.Meta, renamings: renamings}).findHeader(ctx, source.Name, sheet); {
 		case err != nil:
 			return nil, nil, errors.Join(err, book.Close())
 		case t == nil:
-			warn(source.Name + ": the sheet has no header with a column for the name, and is not imported")
+			skipped = append(skipped, source.Name+": the sheet has no header, and is not imported")
+		case t.known == 0:
+			skipped = append(skipped, fmt.Sprintf("%s: the sheet has no header that fits, and is not imported: in row %d, %v", source.Name, t.line, unknownTitles(t.titles)))
+		case t.known < minKnownColumns:
+			skipped = append(skipped, fmt.Sprintf("%s: the sheet is not imported: %v", source.Name, cmp.Or(t.checkColumns(), errors.New("it has only names"))))
 		default:
 			sources = append(sources, source)
 		}
 	}
 	if len(sources) == 0 {
-		return nil, nil, errors.Join(fmt.Errorf(`%s: no sheet has a table of files: give the columns titles such as "name" and "size"`, name), book.Close())
+		return nil, nil, errors.Join(fmt.Errorf("no sheet has a table of files: %s", strings.Join(skipped, "; ")), book.Close())
+	}
+	for _, text := range skipped {
+		if c.Warning != nil {
+			c.Warning(text)
+		}
 	}
 	return sources, book, nil
 }
@@ -70,43 +89,47 @@ func unreadableSheet(name string, err error) error {
 	return fmt.Errorf("%s: the sheet cannot be read: %w; save it again from a spreadsheet, or as CSV", name, err)
 }
 
-// findHeader searches the first rows of a sheet for a header row with known column names. It returns the table that
-// this row describes, or nil if there is none.
-func (o parseOptions) findHeader(ctx context.Context, name string, sheet *workbook.Sheet) (found *table, err error) {
+// findHeader returns the row at the beginning of a sheet that is most like a header, or nil if the sheet is empty.
+func (o parseOptions) findHeader(ctx context.Context, name string, sheet *workbook.Sheet) (*table, error) {
+	var search headerSearch
 	rows, length := 0, 0
-	err = sheet.Head(ctx, func(row workbook.Row) bool {
+	err := sheet.Head(ctx, func(row workbook.Row) bool {
 		if rows, length = rows+1, length+row.Bytes; length > headLength {
 			return false
 		}
-		if t, known := o.tableOf(textsOf(row), ','); known >= minKnownColumns {
-			found = t.setHeaderPosition(0, row.Number)
-		}
-		return found == nil && rows < headLines
+		t := o.tableOf(textsOf(row), ',')
+		t.line = row.Number
+		return !search.considerRow(t) && rows < headLines
 	})
 	if err != nil {
 		return nil, unreadableSheet(name, err)
 	}
-	return found, nil
+	return search.best, nil
 }
 
 // readSheet visits the rows of a sheet.
 func (o parseOptions) readSheet(ctx context.Context, name string, sheet *workbook.Sheet, visit func(entry) error) error {
 	t, err := o.findHeader(ctx, name, sheet)
-	if t == nil {
+	if t == nil || t.known == 0 {
 		return cmp.Or(err, fmt.Errorf("%s: the sheet has no header with a column for the name", name))
 	}
 	if err := t.checkHeader(name); err != nil {
 		return err
 	}
 	var failed error
+	previous := t.line
 	err = sheet.Rows(ctx, func(row workbook.Row) error {
 		at, texts := itemPosition{number: row.Number}, textsOf(row)
 		if row.Number < t.line || t.isEmpty(texts) {
 			return nil
 		}
-		t.typed = row.Cells
-		if err := visit(entry{itemPosition: at, length: row.Bytes, read: func() (*item, error) { return t.parseRow(texts, nil, nil) }}); err != nil {
-			failed = fmt.Errorf("%s: %w", at.formatIn(name), err)
+		failed = t.checkNoHeader(texts, row.Number > previous+1)
+		t.typed, previous = row.Cells, row.Number
+		if failed == nil {
+			failed = visit(entry{itemPosition: at, length: row.Bytes, read: func() (*item, error) { return t.parseRow(row.Number, texts, nil) }})
+		}
+		if failed != nil {
+			failed = fmt.Errorf("%s: %w", at.formatIn(name), failed)
 		}
 		return failed
 	})

@@ -42,13 +42,13 @@ func previewCell(t *testing.T, title, cell string) (files []File, said string) {
 func TestMetadataHaveTheTypesOfTheirCells(t *testing.T) {
 	t.Parallel()
 	for cell, want := range map[string]any{
-		"1e5": "1e5", "−0.5": "−0.5", "TRUE": "TRUE", `<c t="b"><v>1</v></c>`: true, xlsx.Number("45355", 2): "2024-03-04",
+		"1e5": "1e5", "1,2": "1,2", "−0.5": "−0.5", "TRUE": "TRUE", `<c t="b"><v>1</v></c>`: true, xlsx.Number("45355", 2): "2024-03-04",
 		xlsx.Number("1.234", 0): json.Number("1.234"), xlsx.Number("6.328E-7", 1): json.Number("6.328e-7"),
 	} {
 		files, said := previewCell(t, "v", cell)
 		require.Len(t, files, 1, said)
 		require.Equal(t, want, files[0].Meta["v"], cell)
-		require.Equal(t, cell == "1e5" || cell == "−0.5", strings.Contains(said, "v has numbers that are stored as texts"), cell)
+		require.Equal(t, cell == "1,2" || cell == "−0.5", strings.Contains(said, "v has numbers that are stored as texts"), cell)
 	}
 }
 

@@ -185,7 +185,7 @@ func TestNoTable(t *testing.T) {
 	t.Parallel()
 	const one = `{"scope":"s","name":"f","bytes":1,"replicas":[{"rse":"R"}]}`
 	dumped := strings.TrimSpace(string((&dump.Replica{RSE: "R", Scope: "s", Name: "f", Bytes: 1, State: "A"}).Append(nil)))
-	for text, wrong := range map[string]int{"export of name and size\n" + one: 1, "\n\n" + one: 0, dumped + "\nscope,name,size\n": 1, strings.Repeat("x\n", 30) + one: 30} {
+	for text, wrong := range map[string]int{"export of name and size\n" + one: 1, "\n\n" + one: 0, dumped + "\nscope,name,size\n": 1, strings.Repeat("x\n", 10) + one: 10} {
 		files, refused, err := preview(t, text)
 		require.NoError(t, err)
 		require.Len(t, files, 1, text)

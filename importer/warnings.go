@@ -38,19 +38,27 @@ func (r *importRun) reportWarnings() {
 	for _, text := range r.warnings.texts {
 		r.cfg.Warning(fmt.Sprintf("%s (%d items, first %s)", text, r.warnings.count[text], r.warnings.first[text]))
 	}
+	if r.tally.files.Load() == 0 {
+		return
+	}
+	for _, one := range r.renamings {
+		if !one.used {
+			r.cfg.Warning(columnFlag(one.title, one.meaning) + " had no effect: no table or JSON object has that title")
+		}
+	}
 	for _, given := range []struct{ flag, value string }{{"--scope", r.cfg.Scope}, {"--rse", r.cfg.RSE}} {
-		if given.value != "" && r.tally.files.Load() > 0 && !r.usedFlags[given.flag] {
+		if given.value != "" && !r.usedFlags[given.flag] {
 			r.cfg.Warning(fmt.Sprintf("%s %s had no effect: it is only for entries that name none", given.flag, given.value))
 		}
 	}
-	if r.cfg.Folder != "" && r.tally.files.Load() > 0 && !r.usedFlags["--folder"] {
+	if r.cfg.Folder != "" && !r.usedFlags["--folder"] {
 		r.cfg.Warning("--folder had no effect: it is only for storage listings, such as the output of md5sum")
 	}
-	if r.cfg.PathNames && r.destinations != nil && r.tally.files.Load() > 0 && !r.usedFlags["--path-names"] {
+	if r.cfg.PathNames && r.destinations != nil && !r.usedFlags["--path-names"] {
 		r.cfg.Warning("--path-names had no effect: it is only for the scopes that --create adds")
 	}
 	for _, key := range r.cfg.Meta {
-		if key != otherColumns && r.tally.files.Load() > 0 && !r.usedFlags["--meta "+key] {
+		if key != otherColumns && !r.usedFlags["--meta "+key] {
 			r.cfg.Warning(fmt.Sprintf("--meta %s had no effect: no entry has a value for it", key))
 		}
 	}

@@ -29,6 +29,7 @@ type importCmd struct {
 	Scope       string   `env:"-" help:"Scope for lines that name none." predictor:"scope"`
 	RSE         string   `name:"rse" env:"-" help:"RSE for lines that name none." predictor:"rse"`
 	Meta        []string `env:"-" help:"Columns to store as metadata of the files; * selects all otherwise unused columns. Files that are already registered need no size or RSE in the table." placeholder:"COLUMN"`
+	Column      []string `env:"-" sep:"none" help:"What a column or JSON key means, such as file=name, or its key for --meta. TITLE= ignores the column, and TITLE#6 means only the sixth column. Repeat the flag for each column." placeholder:"TITLE=MEANING"`
 	Folder      string   `env:"-" type:"existingdir" help:"Base folder of the paths in a listing such as md5sum's; by default the RSE's folder, or the current one. Missing sizes are read from the files there." placeholder:"PATH"`
 	JSON        bool     `name:"json" env:"-" help:"Print the summary as JSON."`
 	DryRun      bool     `env:"-" help:"Check the input and show how the first items are parsed, but import nothing. If you are logged in, also compare the input with the catalogue."`
@@ -54,7 +55,10 @@ func (i *importCmd) Run(ctx context.Context, s *cli.Streams) error {
 		return offline
 	}
 	result := &importResult{DryRun: i.DryRun, stderr: s.Err}
-	sources, size, closeAll, err := openSources(ctx, i.Files, i.Meta, result.addWarning)
+	sources, size, closeAll, err := openSources(ctx, i.Files, importer.Config{Meta: i.Meta, Columns: i.Column, Warning: result.addWarning})
+	if errors.Is(err, importer.ErrConfig) {
+		return cli.WithCode(exitUsage, err)
+	}
 	if err != nil {
 		return err
 	}
@@ -67,7 +71,7 @@ func (i *importCmd) Run(ctx context.Context, s *cli.Streams) error {
 	cfg := importer.Config{
 		Targets: login.URLs, User: login.User, Password: login.Password, Token: login.Token, Account: login.Account, TLS: login.TLS,
 		Clients: i.Clients, Batch: i.Batch, Create: i.Create, Dataset: dataset, Checkpoint: i.Checkpoint,
-		Scope: i.Scope, RSE: i.RSE, PathNames: i.PathNames, Meta: i.Meta, Folder: i.Folder,
+		Scope: i.Scope, RSE: i.RSE, PathNames: i.PathNames, Meta: i.Meta, Columns: i.Column, Folder: i.Folder,
 		Resuming: func(source string, line int) { fmt.Fprintf(s.Err, "resuming at %s:%d\n", source, line) },
 		Ignored: func(t importer.Ignored) {
 			result.addWarning(fmt.Sprintf("%s:%d: columns that are not imported: %s", t.Source, t.Line, strings.Join(t.Columns, ", ")))
@@ -149,8 +153,8 @@ func parseDatasetFlag(text string) (client.DIDName, error) {
 }
 
 // openSources opens the input files, and returns their total size, or 0 if it is unknown. Each
-// sheet of a workbook that has a table becomes a source; warn is called for the other sheets.
-func openSources(ctx context.Context, names, meta []string, warn func(string)) (sources []importer.Source, size int64, closeAll func(), err error) {
+// sheet of a workbook that has a table becomes a source; cfg.Warning is called for the other sheets.
+func openSources(ctx context.Context, names []string, cfg importer.Config) (sources []importer.Source, size int64, closeAll func(), err error) {
 	var opened []io.Closer
 	closeAll = func() {
 		for _, c := range opened {
@@ -173,7 +177,7 @@ func openSources(ctx context.Context, names, meta []string, warn func(string)) (
 		}
 		if importer.IsWorkbook(f) {
 			opened = append(opened, f)
-			sheets, book, err := openSheets(ctx, f, meta, warn)
+			sheets, book, err := openSheets(ctx, f, cfg)
 			if err != nil {
 				closeAll()
 				return nil, 0, nil, err
@@ -209,12 +213,12 @@ func versionOf(info os.FileInfo) string {
 }
 
 // openSheets returns the sheets of a workbook that are visible and have a table.
-func openSheets(ctx context.Context, f *os.File, meta []string, warn func(string)) ([]importer.Source, io.Closer, error) {
+func openSheets(ctx context.Context, f *os.File, cfg importer.Config) ([]importer.Source, io.Closer, error) {
 	info, err := f.Stat()
 	if err != nil {
 		return nil, nil, err
 	}
-	sheets, book, err := importer.OpenSheets(ctx, f.Name(), io.NewSectionReader(f, 0, info.Size()), meta, warn)
+	sheets, book, err := cfg.OpenSheets(ctx, f.Name(), io.NewSectionReader(f, 0, info.Size()))
 	for n := range sheets {
 		sheets[n].Version = versionOf(info)
 	}

@@ -150,3 +150,17 @@ func TestImportOfAWorkbook(t *testing.T) {
 	require.Contains(t, out.String(), "files.xlsx[S1]: the sheet has no header")
 	require.Contains(t, out.String(), `files.xlsx[S2]:6: column Size: "much"`)
 }
+
+func TestImportOfAReportWithFullPaths(t *testing.T) {
+	t.Parallel()
+	do := asRoot(t)
+	do(0, "rse", "add", "LAB", "--non-deterministic", "--protocol", "file://localhost/data")
+	report := writeFile(t, "FILE_PATH,NAME,SIZE,\"Sample, no.\"\n/data/x/a.txt,a.txt,1,007\n/data/y/a.txt,a.txt,2,7\n")
+	do(0, "import", report, "--create", "--path-names", "--scope", "lab", "--rse", "LAB", "--column", "FILE_PATH=name", "--column", "Sample, no.=sample", "--meta", "sample")
+	out, _ := do(0, "replica", "list", "lab:x/a.txt")
+	require.Regexp(t, `file://[^/]*/data/x/a.txt`, out)
+	for condition, want := range map[string]string{"sample=007": "x/a.txt\n", "sample!=007": "y/a.txt\n", "sample=7": "y/a.txt\n"} {
+		out, _ = do(0, "did", "list", "lab", "--where", condition, "-o", "{{.name}}")
+		require.Equal(t, want, out, condition)
+	}
+}

@@ -111,6 +111,19 @@ func FindForm(head []byte) Form {
 	return Form{}
 }
 
+// Begins reports whether the first line of a listing, apart from comments, has this format. Only an S3 inventory
+// may have a header: other titles could give the columns another meaning. It returns false for bare paths.
+func (f Form) Begins(head []byte) bool {
+	for line := range bytes.Lines(head) {
+		if f.pattern != nil && !preamble.Match(line) {
+			return f.pattern.Match(bytes.TrimRight(line, "\r\n"))
+		}
+	}
+	return false
+}
+
+var preamble = regexp.MustCompile(`^\s*$|^#|^(?i)\W*bucket\W+key\W+size\b`)
+
 // numbered matches the number at the start of a line and, if it follows, the time that rclone lsl prints.
 var numbered = regexp.MustCompile(`^([0-9]+) (` + dateTime + `\.)?`)
 

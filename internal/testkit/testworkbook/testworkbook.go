@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"html"
 	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -67,10 +68,10 @@ func (b Book) Bytes(t testing.TB) []byte {
 	maps.Copy(parts, b.Parts)
 	var file bytes.Buffer
 	archive := zip.NewWriter(&file)
-	for name, content := range parts {
+	for _, name := range slices.Sorted(maps.Keys(parts)) {
 		part, err := archive.CreateHeader(&zip.FileHeader{Name: name})
 		require.NoError(t, err)
-		_, err = part.Write([]byte(content))
+		_, err = part.Write([]byte(parts[name]))
 		require.NoError(t, err)
 	}
 	require.NoError(t, archive.Close())

@@ -1,0 +1,115 @@
+package importer
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// checkKeysDiffer returns an error if an object within a JSON value has a key twice, because the decoder would keep
+// only the last value. The text must be valid JSON.
+func (o parseOptions) checkKeysDiffer(text []byte) error {
+	keys := make([][]byte, 0, 16) // of the objects that are open
+	starts := make([]int, 0, 4)   // the index of each such object's first key
+	var latest []byte
+	for at := 0; at < len(text); at++ {
+		switch text[at] {
+		case '"':
+			start := at + 1
+			for at++; text[at] != '"'; at++ {
+				if text[at] == '\\' {
+					at++
+				}
+			}
+			latest = text[start:at]
+		case ':':
+			// The decoder ignores the case of the outer keys. With flags, splitObject compares those that it gets.
+			if len(starts) == 1 && len(o.meta)+len(o.renamings) == 0 {
+				latest = bytes.ToLower(latest)
+			}
+			keys = append(keys, latest)
+		case '{':
+			starts = append(starts, len(keys))
+		case '}':
+			first := starts[len(starts)-1]
+			slices.SortFunc(keys[first:], bytes.Compare)
+			for n := first + 1; n < len(keys); n++ {
+				if bytes.Equal(keys[n-1], keys[n]) {
+					return repeatedKey(string(keys[n]))
+				}
+			}
+			keys, starts = keys[:first], starts[:len(starts)-1]
+		}
+	}
+	return nil
+}
+
+func repeatedKey(key string) error {
+	return fmt.Errorf("the key %q has two values: remove one, or ignore a key with --column 'KEY='", key)
+}
+
+// splitObject applies Config.Columns to the keys of a JSON object, and then splits it into the keys that
+// Config.Meta selects and the rest.
+func (o parseOptions) splitObject(text []byte) (rest []byte, meta map[string]any, err error) {
+	var all map[string]json.RawMessage
+	// Return invalid JSON unchanged: the decoder that reads it next reports the error.
+	if len(o.meta)+len(o.renamings) == 0 || json.Unmarshal(text, &all) != nil {
+		return text, nil, nil
+	}
+	titles, others := slices.Sorted(maps.Keys(all)), map[string]json.RawMessage{}
+	meta = map[string]any{}
+	for n, title := range titles {
+		value := all[title]
+		if r := o.findRenaming(titles, n); r != nil {
+			title, r.used = r.meaning, true
+			if title == "" {
+				continue
+			}
+		}
+		known := isLineKey(title)
+		key := o.metaKey(title, known)
+		if known {
+			title = strings.ToLower(title) // the decoder ignores case
+		}
+		if others[title] != nil || meta[key] != nil {
+			return nil, nil, repeatedKey(title)
+		}
+		if key != "" && !bytes.Equal(value, []byte("null")) {
+			meta[key], err = value, cmp.Or(err, o.checkControl(key))
+		}
+		if known || key == "" {
+			others[title] = value
+		}
+	}
+	rest, _ = json.Marshal(others) // cannot fail: the values were decoded from JSON
+	return rest, meta, err
+}
+
+func isLineKey(key string) bool {
+	text, _ := json.Marshal(map[string]any{key: nil})
+	return decodeStrictly(text, &line{}) == nil
+}
+
+// explainKeys replaces the error of a refused JSON object if one of its unknown keys must have the file's name.
+func (o parseOptions) explainKeys(text []byte, err error) error {
+	var all map[string]json.RawMessage
+	_ = json.Unmarshal(text, &all) // invalid JSON has no keys, and keeps its error
+	titles, unknown := slices.Sorted(maps.Keys(all)), false
+	for n, title := range titles {
+		if r := o.findRenaming(titles, n); r != nil {
+			title = r.meaning
+		}
+		if slices.Contains([]string{"name", "did", "path"}, strings.ToLower(title)) {
+			return err
+		}
+		unknown = unknown || !isLineKey(title)
+	}
+	if unknown {
+		return unknownTitles(titles)
+	}
+	return err
+}

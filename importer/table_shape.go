@@ -1,0 +1,199 @@
+package importer
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/dapple-catalogue/dapple/internal/files/listing"
+)
+
+// cellClass is a set of rough types of cells. It serves only to notice cells in the wrong column.
+type cellClass uint8
+
+const (
+	emptyCell  cellClass = 1 << iota
+	numberCell           // also a date or a time
+	fileCell             // ends in the extension of a file name
+	wordCell
+)
+
+var extension = regexp.MustCompile(`^\.[0-9]?[A-Za-z][A-Za-z0-9]{0,7}$`)
+
+func classOf(cell string) cellClass {
+	switch cell = strings.TrimSpace(cell); {
+	case cell == "":
+		return emptyCell
+	case strings.Trim(cell, "0123456789.,:+-eE ") == "" && strings.ContainsAny(cell, "0123456789"):
+		return numberCell
+	case extension.MatchString(path.Ext(cell)):
+		return fileCell
+	}
+	return wordCell
+}
+
+func countCells(cells []string, classes cellClass) (count int) {
+	for _, cell := range cells {
+		if classOf(cell)&classes != 0 {
+			count++
+		}
+	}
+	return count
+}
+
+// cellAt returns a cell without its padding, or "" if the row has no such column.
+func cellAt(cells []string, column int) string {
+	if column < 0 || column >= len(cells) {
+		return ""
+	}
+	return strings.TrimSpace(cells[column])
+}
+
+// repeatsHeader reports whether a row has the header's titles, as where two files were joined.
+func (t *table) repeatsHeader(cells []string) bool {
+	for n := range max(len(cells), len(t.titles)) {
+		if !strings.EqualFold(strings.TrimPrefix(cellAt(cells, n), "\ufeff"), cellAt(t.titles, n)) {
+			return false
+		}
+	}
+	return true
+}
+
+// checkNoHeader returns an error if a row is the header of another table. The error must end the import, because
+// the following cells would be stored under the wrong titles. afterGap is set if an empty row precedes the row.
+func (t *table) checkNoHeader(cells []string, afterGap bool) error {
+	name, size := cellAt(cells, t.nameColumn()), cellAt(cells, t.findColumn(columnSize))
+	if t.dumped || strings.IndexFunc(size, unicode.IsDigit) == 0 || classOf(name) == fileCell && !slices.Contains(t.titles, name) {
+		return nil
+	}
+	titles := 0
+	for n, cell := range cells {
+		// A cell may repeat the title of its own column, as "treated" does in the column "treated".
+		cell = strings.TrimSpace(cell)
+		if _, known := columnOf(cell); known || classOf(cell) == wordCell && cell != cellAt(t.keys, n) && slices.Contains(t.titles, cell) {
+			titles++
+		}
+	}
+	named, _ := columnOf(name)
+	onlyWords := name != "" && !listing.IsUnknown(size) && countCells(cells, numberCell|fileCell) == 0
+	if titles > 1 || named.kind == columnName || onlyWords && (titles > 0 || afterGap) {
+		return fmt.Errorf("the row looks like another header, with the titles %s, so the import stops here: "+
+			"put each table into a file or sheet of its own", listTitles(cells))
+	}
+	return nil
+}
+
+// warnOfUntitled warns of the values in a row whose column has no title.
+func (t *table) warnOfUntitled(line int, cells []string) {
+	for n, title := range t.titles {
+		if title == "" && !t.dumped && t.renamed[n] == nil && cellAt(cells, n) != "" {
+			t.warnAt(line, fmt.Sprintf("column %d has no title, and is not imported: give it one with %s", n+1, columnFlag(numberedTitle("", n), "TITLE")))
+		}
+	}
+}
+
+// learnShape notes what the complete rows at the beginning of a text have in each column.
+func (t *table) learnShape(head []byte) {
+	t.classes, t.mostCells = make([]cellClass, t.width), math.MaxInt
+	rows := t.newCSVReader(bytes.NewReader(head[:bytes.LastIndexByte(head, '\n')+1]))
+	for cells, err := rows.Read(); !errors.Is(err, io.EOF); cells, err = rows.Read() {
+		if err != nil || len(cells) < t.width || t.isEmpty(cells) {
+			continue
+		}
+		t.mostCells = min(t.mostCells, max(len(cells), len(t.titles)))
+		for n := range t.classes {
+			t.classes[n] |= classOf(cells[n])
+		}
+	}
+}
+
+// fitsFrom reports whether cells are like those of the complete rows, if the first is in the given column.
+func (t *table) fitsFrom(column int, cells ...string) bool {
+	for n, cell := range cells {
+		if seen := t.classes[column+n]; seen > emptyCell && classOf(cell)&(seen|emptyCell) == 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// checkWidth returns an error if a row has more or fewer cells than the header, and probably not just empty ones
+// at its end.
+func (t *table) checkWidth(r *textRow) error {
+	missing := t.width - len(r.cells)
+	switch {
+	case len(r.cells) > t.mostCells:
+		return t.tooManyCells(len(r.cells))
+	case missing <= 0:
+		return nil
+	case !r.isEnded():
+		return fmt.Errorf("the input ends in the column %s, so it may be cut off: if the row is complete, end it with a line break", t.titles[len(r.cells)-1])
+	}
+	odd := 0
+	for odd < len(r.cells) && t.fitsFrom(odd, r.cells[odd]) {
+		odd++
+	}
+	for to := odd + 1; odd < len(r.cells) && to <= odd+missing; to++ {
+		if t.classes[to] > emptyCell && t.fitsFrom(to, r.cells[odd:]...) {
+			return fmt.Errorf("the row has %d columns and the header %d, and %q fits the column %s better than %s: write all separators of the row",
+				len(r.cells), t.width, r.cells[odd], t.titles[to], t.titles[odd])
+		}
+	}
+	return nil
+}
+
+func (t *table) tooManyCells(count int) error {
+	return fmt.Errorf("the row has %d columns and the header %d: put a text with the separator %q into quotation marks, or remove the extra separator",
+		count, len(t.columns), t.separator)
+}
+
+// isFragment reports whether a row is short, and is no valid row by itself.
+func (t *table) isFragment(r *textRow) bool {
+	if len(r.cells) >= t.width || strings.HasPrefix(r.cells[0], "#") {
+		return false
+	}
+	_, err := t.parseCells(r.cells, false)
+	return err != nil || len(r.cells) <= t.findColumn(columnSize) || r.isEnded() && t.checkWidth(r) != nil
+}
+
+// checkNotSplit returns an error if two adjacent rows are probably one row with a line break in a cell.
+func (t *table) checkNotSplit(first, second *textRow) error {
+	broken := len(first.cells) - 1
+	if broken < 0 || len(second.cells) == 0 || broken+len(second.cells) > t.width {
+		return nil
+	}
+	if broken == t.width-1 && (!t.isStored(broken) || !second.isEnded()) {
+		return nil // the first row is whole, and the second is a note or the rest of a file that was cut off
+	}
+	joined := append([]string{first.cells[broken] + second.cells[0]}, second.cells[1:]...)
+	if classOf(first.cells[broken]) == fileCell || !t.fitsFrom(broken, joined...) || !t.isFragment(first) && !t.isFragment(second) {
+		return nil
+	}
+	return fmt.Errorf("the lines %d and %d may be one row with a line break in the column %s: put such a text into quotation marks, or complete the short row",
+		first.line, second.line, t.titles[broken])
+}
+
+// warnOfShape warns of an accepted row that could also be a damaged one.
+func (t *table) warnOfShape(r *textRow) {
+	last := len(r.cells) - 1
+	switch {
+	case len(r.cells) < t.width:
+		t.warnAt(r.line, fmt.Sprintf("rows end before the column %s: check that they lack only empty cells at their end", t.titles[last+1]))
+	case len(r.cells) > len(t.titles):
+		t.warnAt(r.line, "rows have more separators than the header: check that no cell contains one")
+	case t.isStored(last) && !strings.ContainsRune("\n\r\"", rune(r.text[len(r.text)-1])):
+		t.warnAt(r.line, fmt.Sprintf("the input ends without a line break: check that its last cell, in the column %s, is not cut off", t.titles[last]))
+	}
+	for n, cell := range r.cells {
+		if strings.Contains(cell, "\n") && strings.Count(cell, string(t.separator)) >= t.width-1 {
+			t.warnAt(r.line, fmt.Sprintf("a text in the column %s seems to contain another row: check its quotation marks", cellAt(t.titles, n)))
+		}
+	}
+}

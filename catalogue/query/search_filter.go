@@ -72,7 +72,7 @@ func parseCondition(c Condition, onlyOwn bool) (condition, error) {
 		return condition{}, err
 	}
 	parsed.useWildcards("*%")
-	ordered := parsed.operator != opEqual && parsed.operator != opNotEqual
+	ordered := parsed.isOrdering()
 	switch {
 	case parsed.none && ordered:
 		return condition{}, command.Errorf(command.CodeInvalidFilter, "the filter '%.64s' cannot be compared with None: only whether there is a value can be asked", c.Key)
@@ -157,7 +157,7 @@ type subject struct {
 // condition that asks for None, or a not-equal (ne) condition on a built-in key.
 func (c *condition) holdsFor(s *subject) (bool, error) {
 	if c.any {
-		return true, nil
+		return c.operator == opEqual, nil
 	}
 	value, found, err := s.valueFor(c)
 	if err != nil {
@@ -199,7 +199,7 @@ func (c *condition) holdsTime(value string) (bool, error) {
 		return false, kv.RecordError(kv.ErrRecord, "time of", c.key)
 	}
 	const second = 1_000_000
-	if (c.operator == opEqual || c.operator == opNotEqual) && c.micros%second == 0 {
+	if !c.isOrdering() && c.micros%second == 0 {
 		micros -= micros % second
 	}
 	return c.acceptsOrder(cmp.Compare(micros, c.micros)), nil
@@ -218,17 +218,31 @@ func (c *condition) holdsJSON(value string) bool {
 	}
 	if want, ok := did.ParseDecimal(c.text); ok {
 		n, isNumber := did.ParseDecimal(text)
+		if !c.isOrdering() && (!isNumber || hasLeadingZero(text) || hasLeadingZero(c.text)) {
+			return c.holdsText(text)
+		}
 		return isNumber && c.acceptsOrder(n.Compare(want))
 	}
 	if want, ok := did.ParseSearchTime(c.text); ok {
 		t, isTime := did.ParseSearchTime(text)
-		return isTime && c.acceptsOrder(cmp.Compare(t, want))
+		if !isTime {
+			return c.operator == opNotEqual
+		}
+		return c.acceptsOrder(cmp.Compare(t, want))
 	}
 	if strings.EqualFold(c.text, text) && (text == "true" || text == "false") {
 		return c.acceptsOrder(0) // booleans are equal regardless of case, because Python clients write True and False
 	}
 	return c.acceptsOrder(strings.Compare(text, c.text))
 }
+
+// hasLeadingZero reports whether a number is written like the id 007.
+func hasLeadingZero(number string) bool {
+	digits := strings.TrimLeft(number, "+-")
+	return len(digits) > 1 && digits[0] == '0' && digits[1] >= '0' && digits[1] <= '9'
+}
+
+func (c *condition) isOrdering() bool { return c.operator != opEqual && c.operator != opNotEqual }
 
 func (c *condition) acceptsOrder(order int) bool {
 	switch c.operator {

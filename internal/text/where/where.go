@@ -53,7 +53,7 @@ func (c Condition) Doubt() string {
 // have different types. Otherwise it returns "".
 func (c Condition) Mismatch(stored string) string {
 	kind := kindOf(c.Value)
-	if kind == "" || kind == kindOf(stored) {
+	if kind == "" || c.Operator == "!=" || kind == kindOf(stored) {
 		return ""
 	}
 	return fmt.Sprintf("%s skips values such as %q, which are not %s", c, stored, kind)

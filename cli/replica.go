@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"iter"
@@ -39,16 +40,18 @@ type replicaRow struct{ name, rse, state, pfn string }
 // Run prints one table row per replica or, with --json or --output, one item per file.
 func (l *replicaListCmd) Run(ctx context.Context, s *Streams) error {
 	return l.Do(s, func(api *client.Client) error {
+		unknown := checkAllExist(ctx, api, l.DIDs)
 		files := atMost(explainExpressionErrors(api.ListReplicas(ctx, client.ReplicaQuery{DIDs: clientNames(l.DIDs), RSEs: l.RSE, AllStates: l.AllStates}), l.RSE), l.Limit)
 		if l.JSON || l.Output != "" {
-			return PrintList(s, &l.Format, files)
+			return cmp.Or(PrintList(s, &l.Format, files), unknown)
 		}
-		return PrintList(s, &l.Format, replicaRows(files),
+		err := PrintList(s, &l.Format, replicaRows(files),
 			Col("NAME", func(r *replicaRow) string { return r.name }),
 			Col("RSE", func(r *replicaRow) string { return r.rse }),
 			Col("STATE", func(r *replicaRow) string { return r.state }),
 			Col("PFN", func(r *replicaRow) string { return r.pfn }),
 		)
+		return cmp.Or(err, unknown)
 	})
 }
 

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -49,11 +50,16 @@ func (r *rseReleaseCmd) Run(ctx context.Context, s *Streams) error {
 		return usageError("name the paths to release, or give --all")
 	}
 	return r.Do(s, func(api *client.Client) error {
-		if r.All {
-			for file, err := range api.ListQuarantined(ctx, r.RSE, time.Time{}) {
-				if err != nil {
-					return err
-				}
+		unknown := map[string]bool{}
+		for _, name := range r.Paths {
+			unknown[name] = true
+		}
+		for file, err := range api.ListQuarantined(ctx, r.RSE, time.Time{}) {
+			if err != nil {
+				return err
+			}
+			delete(unknown, file.Path)
+			if r.All {
 				r.Paths = append(r.Paths, file.Path)
 			}
 		}
@@ -62,6 +68,7 @@ func (r *rseReleaseCmd) Run(ctx context.Context, s *Streams) error {
 				return err
 			}
 		}
-		return s.confirmSuccess(nil, "released %d files of %s", len(r.Paths), r.RSE)
+		err := reportMissing("not in the quarantine of "+r.RSE, slices.Sorted(maps.Keys(unknown)))
+		return s.confirmSuccess(err, "released %d files of %s", len(r.Paths), r.RSE)
 	})
 }

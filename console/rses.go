@@ -286,7 +286,7 @@ type rseAddress struct {
 
 // Origin returns the scheme, host and port, which identify the protocol within its RSE.
 func (a rseAddress) Origin() string {
-	return a.Scheme + "://" + strings.TrimSuffix(net.JoinHostPort(a.Hostname, strconv.Itoa(a.Port)), ":0")
+	return a.Scheme + "://" + strings.TrimSuffix(net.JoinHostPort(strings.Trim(a.Hostname, "[]"), strconv.Itoa(a.Port)), ":0")
 }
 
 // rseUse says whether an RSE allows reads, writes and deletions.

@@ -61,7 +61,7 @@ var setupActions = map[string]Action{
 			}
 			path := Path("rses", v.Get("rse"), "protocols", at.Scheme)
 			if at.Hostname() != "" { // a URL path cannot have an empty segment, so omit an empty host and its port
-				path += Path(at.Hostname(), strconv.FormatUint(port, 10))
+				path += Path(hostOf(at), strconv.FormatUint(port, 10))
 			}
 			return Request{Method: http.MethodDelete, Path: path}, nil
 		},
@@ -273,7 +273,7 @@ func protocolRequest(v url.Values) (Request, error) {
 	}
 	on := map[string]int{"read": 1, "write": 1, "delete": 1}
 	return Request{http.MethodPost, Path("rses", v.Get("rse"), "protocols", at.Scheme), map[string]any{
-		"hostname": at.Hostname(), "port": port, "prefix": at.Path, "impl": "rucio.rse.protocols.gfal.Default",
+		"hostname": hostOf(at), "port": port, "prefix": at.Path, "impl": "rucio.rse.protocols.gfal.Default",
 		"domains": map[string]any{"lan": on, "wan": on},
 	}}, nil
 }
@@ -298,3 +298,6 @@ func newDIDRequest(v url.Values) (Request, error) {
 	}
 	return Request{http.MethodPost, Path("dids", did["scope"], did["name"]), map[string]any{"type": v.Get("type"), "dids": content}}, nil
 }
+
+// hostOf returns the host of an address as a protocol stores it: an IPv6 address keeps its brackets.
+func hostOf(at *url.URL) string { return strings.TrimSuffix(at.Host, ":"+at.Port()) }

@@ -42,8 +42,9 @@ func ParseAddress(address string) (client.Protocol, error) {
 			return client.Protocol{}, fmt.Errorf("%s: the port must be up to %d", address, maxPort)
 		}
 	}
+	host := strings.TrimSuffix(u.Host, ":"+u.Port()) // an IPv6 address keeps its brackets
 	on := client.Priorities{Read: 1, Write: 1, Delete: 1}
-	return client.Protocol{Scheme: u.Scheme, Hostname: u.Hostname(), Port: port, WebService: service, Prefix: prefix, Impl: defaultImpl, LAN: on, WAN: on}, nil
+	return client.Protocol{Scheme: u.Scheme, Hostname: host, Port: port, WebService: service, Prefix: prefix, Impl: defaultImpl, LAN: on, WAN: on}, nil
 }
 
 // Parse converts a local path or the URL of a server to a protocol.

@@ -84,11 +84,21 @@ func checkBadPFNs(v kv.View, at kv.Stamp, c *command.DeclareBadPFNs) error {
 			(c.ExpiresAt-at.Time)/(24*3600*1_000_000))
 	}
 	for _, pfn := range c.Pfns {
-		if _, err := rse.ParsePFN(pfn, true); err != nil {
+		if err := checkPFNSyntax(v, pfn); err != nil {
 			return err
 		}
 	}
 	return checkExpiryTime(v, c.ExpiresAt)
+}
+
+func checkPFNSyntax(v kv.View, pfn string) error {
+	if refused, err := rse.RefusesHost(v, pfn); err != nil {
+		return err
+	} else if refused {
+		return command.Errorf(command.CodeInvalidPath, "PFN '%.256s' has no valid port", pfn)
+	}
+	_, err := rse.ParsePFN(pfn, true)
+	return err
 }
 
 // importsLoss reports whether the command declares replicas LOST, as a migration from another catalogue does, and

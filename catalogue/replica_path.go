@@ -59,6 +59,11 @@ func (c *pathCheck) storedPath(v kv.View, f *command.NewFile) (string, error) {
 		if schema.PathNames() && strings.Contains(f.Pfn, "?") {
 			path, ok = c.rse.WholePathOfPFN(f.Pfn)
 		}
+		if refused, err := rse.RefusesHost(v, f.Pfn); err != nil {
+			return "", err
+		} else if refused {
+			path, ok = "", false
+		}
 		if strings.HasSuffix(path, "/") {
 			return "", command.Errorf(command.CodeInvalidPath, "PFN '%.512s' of %s:%s is that of a directory", f.Pfn, f.Scope, f.Name)
 		}

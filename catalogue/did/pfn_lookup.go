@@ -123,6 +123,9 @@ func (f *PFNFinder) findCandidates(pfn string) ([]PFNMatch, error) {
 		}
 		rses = f.byHost[parsed.Host]
 	}
+	if refused, err := rse.RefusesHost(f.v, pfn); err != nil || refused {
+		return nil, err
+	}
 	var all []PFNMatch
 	for _, r := range rses {
 		m := PFNMatch{RSE: r}

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/command"
 )
@@ -26,6 +27,17 @@ var srmServices = [...]string{"/srm/managerv1", "/srm/managerv2", "/srm/v2/serve
 // where names could not contain a # and a path ended at the first one.
 func ParsePFN(pfn string, hashInPath bool) (PFN, error) {
 	return parsePFN(pfn, pathTerminators(hashInPath))
+}
+
+// RefusesHost reports whether a PFN must count as invalid although it parses: below feature level 12, the host
+// cannot be an IPv6 address.
+func RefusesHost(v kv.View, pfn string) (bool, error) {
+	if !strings.Contains(pfn, "://[") {
+		return false, nil
+	}
+	parsed, _ := parsePFN(pfn, "") // an invalid PFN has no host
+	reached, err := kv.Reached(v, kv.Level12)
+	return !reached && strings.Contains(parsed.Host, ":"), err
 }
 
 func pathTerminators(hashInPath bool) string {
@@ -56,6 +68,9 @@ func parsePFN(pfn, ends string) (PFN, error) {
 		address, path = rest[:i], rest[i:]
 	}
 	host, port, hasPort := strings.Cut(address, ":")
+	if end := strings.IndexByte(address, ']') + 1; end > len(host) && address[0] == '[' { // an IPv6 address
+		host, port = address[:end], strings.TrimPrefix(address[end:], ":")
+	}
 	parsed.Host = host
 	if hasPort && port != "" {
 		n, err := strconv.ParseUint(port, 10, 16)

@@ -33,5 +33,6 @@ func TestAnIPv6AddressKeepsItsBrackets(t *testing.T) {
 	do(0, "import", "--create", writeFile(t, "did,size,rse\nlab:a,1,V6\n"))
 	out, _ := do(0, "replica", "list", "lab:a")
 	require.Contains(t, out, "http://[::1]:8000/data/lab/")
+	do(0, "replica", "suspicious", "--reason", "slow", strings.TrimSpace(out[strings.Index(out, "http://"):]))
 	do(0, "rse", "protocol", "V6", "--delete", "http://[::1]:8000/data")
 }

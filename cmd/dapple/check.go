@@ -237,7 +237,7 @@ func (k *checkCmd) openProtocol(p *client.Protocol) (*storage.Tree, error) {
 	}
 	location := url.URL{Scheme: p.Scheme, Host: p.Hostname, Path: path.Clean("/" + p.Prefix)}
 	if p.Port != 0 {
-		location.Host = net.JoinHostPort(p.Hostname, strconv.Itoa(p.Port))
+		location.Host = net.JoinHostPort(strings.Trim(p.Hostname, "[]"), strconv.Itoa(p.Port))
 	}
 	return k.openStorage(location.String())
 }

@@ -183,7 +183,7 @@ var imports = map[string][]string{
 	// Clients of the API. The Go client is a library for others: nothing of the server comes with it.
 	"client":       {},
 	"bench":        {"client", "internal/httpload", "internal/process/timing"},
-	"importer":     {"catalogue/names", "catalogue/rse", "importer/internal/mirror", "importer/internal/workbook", "internal/files/listing", "client", "command", "dump", "internal/text/units"},
+	"importer":     {"internal/text/shell", "catalogue/names", "catalogue/rse", "importer/internal/mirror", "importer/internal/workbook", "internal/files/listing", "client", "command", "dump", "internal/text/units"},
 	"migration":    {"internal/catalogue/rseattr", "client", "internal/process/timing"},
 	"mover":        {"internal/files/marker", "client", "command", "dump", "storage", "internal/files/checksum", "internal/files/watchdog", "internal/process/timing"},
 	"notify":       {"client", "internal/files/durable", "internal/process/timing"},
@@ -262,6 +262,7 @@ var imports = map[string][]string{
 	"internal/catalogue/share":    {"catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/did", "command", "catalogue/rse"},
 	"internal/limits/slots":       {},
 	"internal/text/severity":      {},
+	"internal/text/shell":         {},
 	"internal/text/typo":          {},
 	"internal/catalogue/rseattr":  {},
 	"internal/text/units":         {},

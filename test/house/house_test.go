@@ -158,7 +158,7 @@ var imports = map[string][]string{
 	},
 	"httpapi/reports": {
 		"httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/account", "catalogue/rse", "catalogue/limit",
-		"catalogue/transfer", "catalogue/report", "command",
+		"catalogue/transfer", "catalogue/report", "catalogue/did", "catalogue/rule", "command",
 	},
 	"httpapi/signing": {"internal/files/textfile", "httpapi/edge", "catalogue/kv", "catalogue/account", "catalogue/rse", "command"},
 	"httpapi/traces":  {"httpapi/edge", "httpapi/rucio", "httpapi/state", "command", "internal/logging/logfile"},

@@ -10,6 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
 // The history tables of rules and of bad replicas are pruned as they grow. Since feature level 9, a command that
@@ -100,6 +101,9 @@ func forgetDeclarations(tx changes.Tx, at kv.Stamp, added int) error {
 				return err
 			}
 		}
+		if needed, err := holdsBackPurge(tx, k.Ref, r.State, r.ByStranger, r.Created); err != nil || needed {
+			return err
+		}
 		element, err := rse.SharedByID(tx, k.RSE)
 		if err != nil {
 			return err
@@ -109,6 +113,18 @@ func forgetDeclarations(tx changes.Tx, at kv.Stamp, added int) error {
 		tx.Note(at, changes.BadChange(changes.BadDeleted, k.Ref, element.Name, r.State, 0))
 		return nil
 	})
+}
+
+// holdsBackPurge reports whether a declaration is a trusted report of suspicion that was made while the file had a
+// copy in the trash, and that copy is still there. Since feature level 12, such a report does not expire for the purge.
+func holdsBackPurge(v kv.View, file kv.Ref, state command.BadState, byStranger bool, created int64) (bool, error) {
+	if reached, err := kv.Reached(v, kv.Level12); err != nil || !reached || state != command.BadStateSuspicious || byStranger {
+		return false, err
+	}
+	for oldest, err := range trash.Named(v, file, 0) {
+		return err == nil && oldest.Deleted <= created, err
+	}
+	return false, nil
 }
 
 // isDamaged reports whether the replica that a bad-replica record refers to exists and was found damaged. looks is

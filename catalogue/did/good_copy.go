@@ -38,6 +38,8 @@ type CopySearch struct {
 	// Now is the log time in microseconds. If it is 0, the search reads it from View when it first meets a copy
 	// that was reported as suspicious.
 	Now int64
+	// Since, if set, is the log time from which reports of suspicion do not expire.
+	Since int64
 	// Trusts decides whether a copy is still good despite the reports that call it suspicious. It is not called for
 	// copies without reports.
 	Trusts func(s *Suspicion) bool
@@ -123,7 +125,11 @@ func (c *CopySearch) computeVerdict(ref kv.Ref, r *Replica) (Verdict, error) {
 	if err != nil || !reported {
 		return Good, err
 	}
-	if suspicion, err := SuspicionOf(c.View, ref, r, c.Now, &c.Looks); err != nil || c.Looks <= 0 || !c.Trusts(&suspicion) {
+	asOf := c.Now
+	if c.Since != 0 {
+		asOf = min(asOf, c.Since+reportLifetime.Microseconds())
+	}
+	if suspicion, err := SuspicionOf(c.View, ref, r, asOf, &c.Looks); err != nil || c.Looks <= 0 || !c.Trusts(&suspicion) {
 		return Suspect, err
 	}
 	return Good, nil

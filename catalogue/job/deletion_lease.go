@@ -198,11 +198,8 @@ func (l *deletionLease) leaseReplica(element *rse.RSE, file kv.Ref, r catalogue.
 	if wanted, err := l.pending.Concern(file, r.File()); err != nil || wanted {
 		return false, err
 	}
-	// Do not delete a replica that a mover is still writing. That can happen if its rule was deleted during the copy.
-	if l.level9 && r.Replica.State != command.StateAvailable {
-		if written, err := transfer.IsBeingWritten(l.v, l.now, file, element.ID); err != nil || written {
-			return false, err
-		}
+	if written, err := l.isBeingWritten(element, file, r.Replica); err != nil || written {
+		return false, err
 	}
 	name, err := did.NameOf(l.v, l.names, file)
 	if err != nil {
@@ -227,6 +224,18 @@ func (l *deletionLease) leaseReplica(element *rse.RSE, file kv.Ref, r catalogue.
 	l.leased.Jobs = append(l.leased.Jobs, job)
 	l.replicas = append(l.replicas, r)
 	return true, nil
+}
+
+// isBeingWritten reports whether a mover may still put a file at the path of a replica: its rule was deleted during the
+// copy, or a restore is about to fill it.
+func (l *deletionLease) isBeingWritten(element *rse.RSE, file kv.Ref, r *did.Replica) (bool, error) {
+	if !l.level9 || r.State == command.StateAvailable {
+		return false, nil
+	}
+	if written, err := transfer.IsBeingWritten(l.v, l.now, file, element.ID); err != nil || written {
+		return written, err
+	}
+	return isBeingRestored(l.v, element.ID, file)
 }
 
 // isShared reports whether another replica at the RSE uses the same stored file as r. If so, it schedules r for

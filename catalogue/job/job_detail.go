@@ -92,6 +92,8 @@ type GuardedDeletion struct {
 	Path string
 	// Purge is set if the mover may delete the file permanently at once, instead of moving it to the trash.
 	Purge bool
+	// Remaining is set if Purge is, and the file is wanted.
+	Remaining *Remaining
 }
 
 // Survivor is a replica that stays while another one is deleted.
@@ -228,8 +230,16 @@ func (d *GuardedDeletion) decidePurge(v kv.View, ref kv.Ref, now int64) error {
 	if level < kv.Level11 && d.Element.TrashDays() != 0 && isWanted(d.File) || !isDueAtOnce(d.Element, d.Replica.Release.Cause) {
 		return nil
 	}
-	kept, err := newPurgeGuard(v, now).keepsFile(ref, d.File)
-	d.Purge = !kept
+	if !isWanted(d.File) {
+		d.Purge = true
+		return nil
+	}
+	copies, err := newPurgeGuard(v, now).findCopies(ref, d.File, maxOthers)
+	if err != nil || len(copies) == 0 {
+		return err
+	}
+	d.Purge = true
+	d.Remaining, err = describeRemaining(v, d.Job, d.File, copies)
 	return err
 }
 

@@ -55,15 +55,13 @@ func AddTrash(tx changes.Tx, at kv.Stamp, c *command.AddTrash) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	level11, err := kv.Reached(tx, kv.Level11)
+	level, err := kv.FeatureLevel(tx)
 	if err != nil {
 		return nil, err
 	}
-	kept := false
-	if level11 && isDueAtOnce(element, e.Release.Cause) {
-		if kept, err = newPurgeGuard(tx, at.Time).keepsEntry(e); err != nil {
-			return nil, err
-		}
+	kept, err := waitsForCopy(tx, level, element, e)
+	if err != nil {
+		return nil, err
 	}
 	// If the RSE's trash is disabled, a deleted replica normally gets no trash entry. A quarantined file (a stored
 	// file that is not a replica, named by c.Path) always gets one, because a client may register it as a replica at
@@ -77,7 +75,8 @@ func AddTrash(tx changes.Tx, at kv.Stamp, c *command.AddTrash) ([]byte, error) {
 		e.Keep = 0
 	}
 	folder := trashParent(e, element, mover)
-	if e.TrashPath = e.PathIn(folder); !level11 {
+	e.TrashPath = e.PathIn(folder)
+	if level < kv.Level11 {
 		e.TrashPath = e.NamelessPathIn(folder)
 	}
 	if snapshot != nil {
@@ -87,6 +86,20 @@ func AddTrash(tx changes.Tx, at kv.Stamp, c *command.AddTrash) ([]byte, error) {
 		return nil, err
 	}
 	return proto.MarshalOptions{Deterministic: true}.Marshal(&command.TrashJobs{Ids: []uint64{e.ID}, Lease: e.Lease, Until: e.Until})
+}
+
+// waitsForCopy reports whether the file of a new entry would be purged at once, if another copy of it were good.
+func waitsForCopy(v kv.View, level uint64, element *rse.RSE, e *trash.Entry) (bool, error) {
+	if level < kv.Level11 || !isDueAtOnce(element, e.Release.Cause) {
+		return false, nil
+	}
+	// Where the trash is off, a mover asks for a deletion's entry only if it doubts the other copies. It may have seen
+	// more than the catalogue knows.
+	if level >= kv.Level12 && element.TrashDays() == 0 && e.IsReplica() {
+		file, err := loadNeededFile(v, e)
+		return file != nil, err
+	}
+	return newPurgeGuard(v, e.Deleted).keepsEntry(e)
 }
 
 func describeQuarantined(v kv.View, e *trash.Entry, element *rse.RSE, path string) error {

@@ -10,15 +10,29 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
-// keptReason is the error text of a trash entry that is not purged because it may be the file's last intact copy.
-const keptReason = "not purged: the file is still wanted, and has no good copy on a storage that a mover has seen within the hour"
+const (
+	// keptReason is the error text of a trash entry that is not purged because it may be the file's last intact copy.
+	keptReason = "not purged: the file is still wanted, and has no good copy on a storage that a mover has seen recently; " +
+		"restore the file, or run dapple verify and a mover for its other copies"
+	// keptReasonLevel11 is that text at feature level 11.
+	keptReasonLevel11 = "not purged: the file is still wanted, and has no good copy on a storage that a mover has seen within the hour"
+
+	// lateSightingLife is the time, in microseconds, for which the sighting of a marker counts if it was made after a
+	// trash entry became due. It lets the trash expire between sites whose movers each run once a day.
+	lateSightingLife = oneDay + oneDay/24
+)
 
 // purgeGuard keeps automatic purges from permanently deleting the last copy of a file that is still needed. It does not
 // apply to entries that an account empties from the trash.
-type purgeGuard struct{ did.CopySearch }
+type purgeGuard struct {
+	did.CopySearch
+	// due is the log time at which the trash entry in question became due. It is 0 without an entry, and below
+	// feature level 12.
+	due int64
+}
 
 func newPurgeGuard(v kv.View, now int64) *purgeGuard {
-	return &purgeGuard{did.CopySearch{View: v, Now: now, Trusts: did.Unsuspected, Looks: otherLooks}}
+	return &purgeGuard{CopySearch: did.CopySearch{View: v, Now: now, Trusts: did.Unsuspected, Looks: otherLooks}}
 }
 
 // isWanted reports whether a file is still needed. It is if a rule locks one of its replicas, if a replica has no
@@ -30,59 +44,95 @@ func isWanted(d *did.DID) bool {
 	})
 }
 
-// lacksCopy reports whether a file has no good copy on a storage that is known to be mounted. A replica that is
+// findCopies returns up to limit good copies of a file on storages that are known to be mounted. A replica that is
 // being deleted does not count, so two copies of a file are never each destroyed on the grounds that the other
 // exists.
-func (g *purgeGuard) lacksCopy(ref kv.Ref, d *did.DID) (bool, error) {
-	for i := 0; i < len(d.Replicas) && g.Looks > 0; i++ {
+func (g *purgeGuard) findCopies(ref kv.Ref, d *did.DID, limit int) (found []*did.Replica, _ error) {
+	for i := 0; i < len(d.Replicas) && g.Looks > 0 && len(found) < limit; i++ {
 		r := &d.Replicas[i]
 		if !r.IsSource() {
 			continue
 		}
 		good, err := g.IsGood(ref, r)
 		if good {
-			good, err = rse.IsPresent(g.View, r.RSE, g.Now)
+			good, err = g.isMounted(r.RSE)
 		}
-		if err != nil || good {
-			return false, err
+		if err != nil {
+			return nil, err
+		}
+		if good {
+			found = append(found, r)
 		}
 	}
-	return true, nil
+	return found, nil
 }
 
-// keepsFile reports whether a file's copies must not be purged, because the file is still needed and has no other good copy.
-func (g *purgeGuard) keepsFile(ref kv.Ref, d *did.DID) (bool, error) {
-	if !isWanted(d) {
-		return false, nil
+// isMounted reports whether the marker of an RSE that is not away was seen recently enough, if it has one.
+func (g *purgeGuard) isMounted(id uint32) (bool, error) {
+	if present, err := rse.IsPresent(g.View, id, g.Now); err != nil || present || g.due == 0 {
+		return present, err
 	}
-	return g.lacksCopy(ref, d)
+	element, err := rse.SharedByID(g.View, id)
+	if err != nil {
+		return false, err
+	}
+	seen, err := rse.MarkerSeen(g.View, element)
+	return g.due <= seen && seen <= g.Now && g.Now-seen <= lateSightingLife, err
 }
 
 // keepsEntry reports whether a file in the trash must not be deleted permanently, because the file is still needed
-// and has no good copy. A file that was declared lost has no locks, so it would not count as needed. Its copies
-// that went to the trash before the loss are kept anyway: any of them may be the last intact one, even if it was
-// not available.
+// and has no good copy.
 func (g *purgeGuard) keepsEntry(e *trash.Entry) (bool, error) {
+	d, copies, err := g.findCopiesFor(e, 1)
+	return d != nil && len(copies) == 0, err
+}
+
+// findCopiesFor returns the file of a trash entry, and up to limit copies on which the entry's purge may rely. The
+// file is nil if the purge needs no other copy.
+func (g *purgeGuard) findCopiesFor(e *trash.Entry, limit int) (*did.DID, []*did.Replica, error) {
+	d, err := loadNeededFile(g.View, e)
+	if err != nil || d == nil {
+		return nil, nil, err
+	}
+	level12, err := kv.Reached(g.View, kv.Level12)
+	if err != nil {
+		return nil, nil, err
+	}
+	if level12 {
+		g.Since, g.due = e.Deleted, e.Expires()
+		if g.due > g.Now { // only a lack of space makes the entry due
+			g.due = e.Deleted + minTimeInTrash
+		}
+	}
+	copies, err := g.findCopies(e.File, d, limit)
+	return d, copies, err
+}
+
+// loadNeededFile returns the file of a trash entry, or nil if the file is no longer needed. A file that was declared
+// lost has no locks, so it would not count as needed. Its copies that went to the trash before the loss are kept
+// anyway: any of them may be the last intact one, even if it was not available.
+func loadNeededFile(v kv.View, e *trash.Entry) (*did.DID, error) {
 	if e.File.Name == "" {
-		return false, nil
+		return nil, nil
 	}
-	d, found, err := did.Load(g.View, e.File)
+	d, found, err := did.Load(v, e.File)
 	if err != nil || !found {
-		return false, err
+		return nil, err
 	}
-	isBad := e.Release.Cause == command.DeletedAsBad
+	switch isBad := e.Release.Cause == command.DeletedAsBad; {
 	// If a file was declared lost, its bad replica in the trash is protected only if it went there before the loss.
 	// The file's record as of that moment shows the order. It is saved with the trash entry only once a mover has
 	// confirmed the move to the trash, so until then use the ordinary check.
-	if !d.Lost || !e.IsReplica() || isBad && e.Task == trash.TaskConfirm {
-		return g.keepsFile(e.File, d)
-	}
-	if isBad {
-		if was, err := trash.LoadSnapshot(g.View, e.ID); err != nil || was.DID.Lost {
-			return false, err
+	case !d.Lost || !e.IsReplica() || isBad && e.Task == trash.TaskConfirm:
+		if !isWanted(d) {
+			return nil, nil
+		}
+	case isBad:
+		if was, err := trash.LoadSnapshot(v, e.ID); err != nil || was.DID.Lost {
+			return nil, err
 		}
 	}
-	return g.lacksCopy(e.File, d)
+	return d, nil
 }
 
 // isDueAtOnce reports whether a deleted file need not wait in the trash: the RSE's retention time for the trash is

@@ -1,6 +1,7 @@
 package job
 
 import (
+	"errors"
 	"iter"
 	"slices"
 
@@ -45,9 +46,12 @@ func LeaseTrash(tx changes.Tx, at kv.Stamp, c *command.LeaseTrash) ([]byte, erro
 		tx: tx, now: at.Time, moverTime: max(c.MoverTime, 0), mover: mover, limit: jobLimit(c.Limit), looks: trashLooks,
 		leased: &command.TrashJobs{Lease: at.Revision, Until: newLease(at, c.Seconds).Until},
 	}
-	if guards, err := kv.Reached(tx, kv.Level11); err != nil {
+	level, err := kv.FeatureLevel(tx)
+	if err != nil {
 		return nil, err
-	} else if guards {
+	}
+	l.level12 = level >= kv.Level12
+	if level >= kv.Level11 {
 		l.guard = newPurgeGuard(tx, at.Time)
 	}
 	var purgeable []*rse.RSE
@@ -86,6 +90,7 @@ type trashLease struct {
 	leased                 *command.TrashJobs
 	changed                []*trash.Entry // the entries that the command has changed but not stored yet
 	guard                  *purgeGuard    // protects last copies from being purged; nil below feature level 11
+	level12                bool
 	// restoring holds, by account, the bytes that are being restored at the current RSE, including those of this lease.
 	// It is nil until needed.
 	restoring map[uint32]uint64
@@ -157,6 +162,9 @@ func (l *trashLease) leaseExpired(e *trash.Entry) (bool, error) {
 	taken, err := l.leasePurge(e)
 	if !taken {
 		e.Task, e.Lease, e.Until, e.Error = trash.TaskNone, 0, l.now+deletionRetryDelay, keptReason
+		if !l.level12 {
+			e.Error = keptReasonLevel11
+		}
 		l.changed = append(l.changed, e)
 	}
 	return l.guard == nil || l.guard.Looks > 0, err
@@ -185,7 +193,8 @@ func (l *trashLease) purgeForSpace(element *rse.RSE) error {
 		if l.now-e.Deleted < minTimeInTrash {
 			return false, nil
 		}
-		if e.Task != trash.TaskNone || l.moverTime-e.MoverTime < minTimeInTrash {
+		awaitsRetry := l.level12 && e.Error != "" && e.Until > l.now
+		if e.Task != trash.TaskNone || awaitsRetry || l.moverTime-e.MoverTime < minTimeInTrash {
 			return true, nil
 		}
 		taken, err := l.leasePurge(e)
@@ -248,6 +257,10 @@ func ReportTrash(tx changes.Tx, at kv.Stamp, c *command.ReportTrash) ([]byte, er
 }
 
 func endTrashLease(tx changes.Tx, at kv.Stamp, e *trash.Entry, report *command.TrashReport, work *int) error {
+	level12, err := kv.Reached(tx, kv.Level12)
+	if err != nil {
+		return err
+	}
 	switch outcome := command.JobOutcome(report.Outcome); {
 	case outcome == command.JobReturned:
 		e.Until = 0
@@ -255,6 +268,9 @@ func endTrashLease(tx changes.Tx, at kv.Stamp, e *trash.Entry, report *command.T
 		e.Task, e.Until, e.Error = trash.TaskNone, 0, shortenReason(report.Reason)
 	case outcome == command.JobFailed:
 		e.Until, e.Error = at.Time+deletionRetryDelay, shortenReason(report.Reason)
+		if level12 && e.Task == trash.TaskExpire { // the file stays, so its bytes must not count as about to be freed
+			e.Task = trash.TaskNone
+		}
 	case outcome != command.JobDone:
 		return nil
 	case e.Task == trash.TaskRestore && *work >= reportWork:
@@ -266,10 +282,49 @@ func endTrashLease(tx changes.Tx, at kv.Stamp, e *trash.Entry, report *command.T
 		return finishRestore(tx, at, e, work)
 	case e.IsPurging() || report.Missing:
 		return trash.Delete(tx, e)
+	case level12:
+		return confirmEntry(tx, e, report.Reason)
 	default:
 		e.Task, e.Until, e.Error = trash.TaskNone, 0, ""
 	}
 	e.Lease = 0
+	return trash.Put(tx, e)
+}
+
+// entriesPerFile is the maximum number of trash entries that a command examines for one file.
+const entriesPerFile = 20
+
+// findEntry returns the oldest trash entry of a file at an RSE that meets a condition, or nil.
+func findEntry(v kv.View, element uint32, file kv.Ref, meets func(*trash.Entry) bool) (*trash.Entry, error) {
+	looks := entriesPerFile
+	for e, err := range trash.Named(v, file, 0) {
+		if err != nil || e.RSE == element && meets(e) {
+			return e, err
+		}
+		if looks--; looks == 0 {
+			break
+		}
+	}
+	return nil, nil
+}
+
+// confirmEntry records that the file of a new entry is in the trash. reason says why the mover has not purged it at
+// once, or is "". If a copy has displaced a file that a full storage could not move when it was deleted, the entry of
+// that deletion takes the file over, so that it can still be restored as a replica.
+func confirmEntry(tx changes.Tx, e *trash.Entry, reason string) error {
+	if e.Release.Cause == command.DeletedByRepair {
+		unmoved, err := findEntry(tx, e.RSE, e.File, func(old *trash.Entry) bool {
+			return old.TrashPath == e.Path && old.Bytes == e.Bytes && old.Task == trash.TaskNone
+		})
+		if err != nil {
+			return err
+		}
+		if unmoved != nil {
+			unmoved.TrashPath, unmoved.Keep = e.TrashPath, max(unmoved.Keep, e.Expires()-unmoved.Deleted)
+			return errors.Join(trash.Delete(tx, e), trash.Put(tx, unmoved))
+		}
+	}
+	e.Task, e.Lease, e.Until, e.Error = trash.TaskNone, 0, 0, shortenReason(reason)
 	return trash.Put(tx, e)
 }
 
@@ -280,6 +335,8 @@ type TrashJob struct {
 	// TrashPFNs lists the file's URLs in the trash, the preferred one first. PFNs lists its original URLs, by
 	// the same protocols.
 	TrashPFNs, PFNs []string
+	// Remaining is set for the purge of a wanted file, unless an account has asked for that purge.
+	Remaining *Remaining
 }
 
 // TrashJobs returns the trash entries that a mover has leased, with the URLs of their files. It omits entries that
@@ -302,6 +359,9 @@ func TrashJobs(v kv.View, leased *command.TrashJobs, abilities *command.Mover) (
 			return nil, err
 		}
 		job.TrashPFNs, job.PFNs = trashPFNs(e, job.RSE, mover)
+		if job.Remaining, err = findRemaining(v, e); err != nil {
+			return nil, err
+		}
 		all = append(all, job)
 	}
 	return all, nil

@@ -21,6 +21,8 @@ type namedEntry struct {
 	managed bool
 	// snapshot holds the saved records of the file if the entry is a replica that is to be restored.
 	snapshot *trash.Snapshot
+	// paid is set if the restored replica already counts against the quota of a rule.
+	paid bool
 }
 
 // namedEntries loads the trash entries with the given ids. It refuses entries that the issuer neither owns
@@ -91,11 +93,12 @@ func RestoreTrash(tx changes.Tx, at kv.Stamp, c *command.RestoreTrash) ([]byte, 
 			return nil, command.Errorf(command.CodeReplicaExists, "entries %d and %d of the trash have the same path at %s: restore one of them", other, e.ID, e.element.Name)
 		}
 		taken[p] = e.ID
-		plan, err := planRestore(tx, e.Entry)
+		plan, err := planRestore(tx, at.Time, e.Entry)
 		if err != nil {
 			return nil, err
 		}
 		e.Permanent, entries[i].snapshot = e.managed || !plan.wasGivenUp(), plan.snapshot
+		entries[i].paid = plan.isPaidByRule()
 	}
 	if err := admitRestores(tx, at, entries); err != nil {
 		return nil, err

@@ -46,20 +46,26 @@ type restore struct {
 	// replaces is set if the restore gives the trashed content to an existing file of the same name whose content
 	// is being replaced (DID.Withdrawn).
 	replaces bool
+	// vacant is the file's replica at the RSE, if it has one that lacks its data. The restore fills that replica.
+	vacant *did.Replica
 }
 
 // planRestore returns the plan for restoring a trash entry, or an error if the file's name or path is in use.
-func planRestore(v kv.View, e *trash.Entry) (p *restore, err error) {
+func planRestore(v kv.View, now int64, e *trash.Entry) (p *restore, err error) {
 	p = &restore{Entry: e, seen: e.Deleted}
 	if p.element, err = rse.SharedByID(v, e.RSE); err != nil {
 		return nil, err
 	}
 	if e.File.Name != "" {
-		if err := p.checkName(v); err != nil {
+		if err := p.checkName(v, now); err != nil {
 			return nil, err
 		}
 	}
-	other, taken, err := did.OtherAtPath(v, p.element, kv.Ref{}, "/"+strings.TrimLeft(e.Path, "/"))
+	var own kv.Ref
+	if p.vacant != nil {
+		own = e.File
+	}
+	other, taken, err := did.OtherAtPath(v, p.element, own, "/"+strings.TrimLeft(e.Path, "/"))
 	if err != nil || !taken {
 		return p, err
 	}
@@ -70,7 +76,7 @@ func planRestore(v kv.View, e *trash.Entry) (p *restore, err error) {
 	return nil, command.Errorf(command.CodeReplicaExists, "entry %d is not restored: its path %s at %s is in use by %s", e.ID, e.Path, p.element.Name, name)
 }
 
-func (p *restore) checkName(v kv.View) error {
+func (p *restore) checkName(v kv.View, now int64) error {
 	name, err := did.NameOf(v, kv.ScopeNames{}, p.File)
 	if err != nil {
 		return err
@@ -94,11 +100,38 @@ func (p *restore) checkName(v kv.View) error {
 	if p.file == nil {
 		return nil
 	}
-	if i, there := p.file.Replica(p.RSE); there {
-		return command.Errorf(command.CodeReplicaExists, "entry %d is not restored: the name is in use, since %s has a replica at %s in the state %s",
-			p.ID, name, p.element.Name, p.file.Replicas[i].State)
+	return p.checkVacant(v, now, name)
+}
+
+// checkVacant refuses the restore if the file has a replica at the RSE. Since feature level 12, it accepts a replica
+// without data, such as one that a later rule waits for, unless only a stranger vouches for the trashed file.
+func (p *restore) checkVacant(v kv.View, now int64, name did.FullName) error {
+	i, there := p.file.Replica(p.RSE)
+	fills, err := kv.Reached(v, kv.Level12)
+	if err != nil || !there {
+		return err
 	}
+	r := &p.file.Replicas[i]
+	isSame := p.snapshot != nil && !p.replaces && p.snapshot.DID.Replicas[0].Claimant == 0
+	if !fills || !isSame || r.IsPresent() || r.HasReaper(now) {
+		return command.Errorf(command.CodeReplicaExists, "entry %d is not restored: the name is in use, since %s has a replica at %s in the state %s",
+			p.ID, name, p.element.Name, r.State)
+	}
+	p.vacant = r
 	return nil
+}
+
+// isPaidByRule reports whether a rule locks the replica that the restore fills, so that the restore needs no quota.
+func (p *restore) isPaidByRule() bool { return p.vacant != nil && len(p.vacant.Locks) > 0 }
+
+// isBeingRestored reports whether a file is about to return from the trash of an RSE. It returns false below feature
+// level 12, where no restore fills an existing replica.
+func isBeingRestored(v kv.View, element uint32, file kv.Ref) (bool, error) {
+	if fills, err := kv.Reached(v, kv.Level12); err != nil || !fills {
+		return false, err
+	}
+	e, err := findEntry(v, element, file, func(e *trash.Entry) bool { return e.Task == trash.TaskRestore })
+	return e != nil, err
 }
 
 // isSameFile reports whether two records are those of one file at different times, and not of two files with one name.
@@ -122,7 +155,7 @@ func failRestore(e *trash.Entry, err error) error {
 // finishRestore registers a file that a mover has moved back from the trash, and deletes its entry. If the file's name
 // has been taken since, the entry stays, so that the restore can be repeated. It adds its cost in records to *work.
 func finishRestore(tx changes.Tx, at kv.Stamp, e *trash.Entry, work *int) error {
-	p, err := planRestore(tx, e)
+	p, err := planRestore(tx, at.Time, e)
 	if err != nil {
 		if err := failRestore(e, err); err != nil {
 			return err
@@ -224,6 +257,9 @@ func (p *restore) addReplica(tx changes.Tx, at kv.Stamp) error {
 	}
 	if !p.Permanent {
 		r.Tombstone = at.Time + restoredKeep
+	}
+	if p.vacant != nil {
+		return catalogue.RefillReplica(tx, at, p.element, p.File, &r)
 	}
 	added := did.ReplicaChange(changes.ReplicaAdded, p.File, p.element.Name, &r)
 	added.Locked = p.file.IsLocked()

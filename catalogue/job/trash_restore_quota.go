@@ -31,7 +31,7 @@ func admitRestores(tx changes.Tx, at kv.Stamp, entries []namedEntry) error {
 			return command.Errorf(command.CodeStateForbidden, "entry %d was emptied from the trash: only an account that may empty it can restore it", e.ID)
 		case !e.element.AvailableWrite:
 			return command.Errorf(command.CodeStateForbidden, "entry %d is not restored: %s is closed for writing", e.ID, e.element.Name)
-		case e.snapshot != nil:
+		case e.snapshot != nil && !e.paid:
 			bytes[e.RSE] += e.snapshot.DID.Bytes
 		}
 	}
@@ -79,8 +79,8 @@ func authorizeRestore(v kv.View, name string, element *rse.RSE) error {
 // checkRestore refuses to lease a restore if the file's name is in use, or if the requesting account lacks quota. A
 // restore uses quota only when it is done, so several requests that were each accepted can together exceed the quota.
 func (l *trashLease) checkRestore(e *trash.Entry) error {
-	p, err := planRestore(l.tx, e)
-	if err != nil || l.guard == nil || p.snapshot == nil || p.snapshot.DID.Replicas[0].Registrant == 0 {
+	p, err := planRestore(l.tx, l.now, e)
+	if err != nil || l.guard == nil || p.snapshot == nil || p.isPaidByRule() || p.snapshot.DID.Replicas[0].Registrant == 0 {
 		return err
 	}
 	witness, err := custody.WitnessNumbered(l.tx, p.snapshot.DID.Replicas[0].Registrant, p.element)

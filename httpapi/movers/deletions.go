@@ -40,9 +40,32 @@ type deletionResponse struct {
 	// 1970. A later modification time tells the mover that the stored file has been changed.
 	UnchangedSince int64 `json:"unchanged_since"`
 	// NeverArrivedSince is the time at which the replica was requested, if it has never been available.
-	NeverArrivedSince int64             `json:"never_arrived_since,omitempty"`
-	SharedWith        string            `json:"shared_with,omitempty"`
-	Survivor          *survivorResponse `json:"survivor,omitempty"`
+	NeverArrivedSince int64              `json:"never_arrived_since,omitempty"`
+	SharedWith        string             `json:"shared_with,omitempty"`
+	Survivor          *survivorResponse  `json:"survivor,omitempty"`
+	Remaining         *remainingResponse `json:"remaining,omitempty"`
+}
+
+// remainingResponse lists the good copies of a wanted file, one of which the mover looks at before it purges another.
+type remainingResponse struct {
+	Bytes  uint64          `json:"bytes"`
+	Copies []remainingCopy `json:"copies"`
+}
+
+type remainingCopy struct {
+	rsePFNs
+	Tape bool `json:"tape,omitempty"`
+}
+
+func newRemainingResponse(r *job.Remaining) *remainingResponse {
+	if r == nil {
+		return nil
+	}
+	a := &remainingResponse{r.Bytes, make([]remainingCopy, len(r.Copies))}
+	for i, c := range r.Copies {
+		a.Copies[i] = remainingCopy{rsePFNs{c.RSE, c.PFNs}, c.Tape}
+	}
+	return a
 }
 
 // survivorResponse describes a replica that must remain so that deleting another replica of the same file is safe.
@@ -58,7 +81,7 @@ func newDeletionResponse(d *job.GuardedDeletion, level uint64) deletionResponse 
 	a := deletionResponse{
 		jobResponse: newJobResponse(d.Job, d.File, d.PFNs), Lost: d.MayBeLastCopy(), Others: toRSEPFNs(d.Others), Unproven: d.Unproven,
 		Trash: trashMode(d.Element, level), UnchangedSince: job.UnchangedSince(d.Replica), SharedWith: d.SharedWith,
-		Purge: d.Purge, Path: d.Path,
+		Purge: d.Purge, Path: d.Path, Remaining: newRemainingResponse(d.Remaining),
 	}
 	if d.NeverArrived {
 		a.NeverArrivedSince = d.Replica.Created

@@ -160,8 +160,9 @@ func withoutTrash(v kv.View, c *command.AddTrash) (any, error) {
 // trashJobAnswer is a trash entry that is leased to a mover, for example to restore or purge its file.
 type trashJobAnswer struct {
 	trashAnswer
-	Lease uint64   `json:"lease"`
-	PFNs  []string `json:"pfns"`
+	Lease     uint64             `json:"lease"`
+	PFNs      []string           `json:"pfns"`
+	Remaining *remainingResponse `json:"remaining,omitempty"`
 }
 
 // leaseTrash handles POST /trash/lease.
@@ -188,6 +189,7 @@ func leaseTrash(req *edge.Request) {
 				return nil, err
 			}
 			all[i].Lease, all[i].PFNs, all[i].TrashPFNs = j.Lease, append([]string{}, j.PFNs...), append([]string{}, j.TrashPFNs...)
+			all[i].Remaining = newRemainingResponse(j.Remaining)
 		}
 		usages, err := trashUsages(v, "")
 		alarms := []trashUsage{}

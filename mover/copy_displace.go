@@ -5,8 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
+	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
@@ -81,6 +84,33 @@ func (c *copier) recordDisplaced(ctx context.Context, job *copyJob, file storage
 	if other, err := c.deleter.findOtherUser(ctx, users, job.Job); err != nil || other != nil {
 		return none, cmp.Or(err, fmt.Errorf("it is the file of %s", other))
 	}
+	if !oldNode && c.isUnmovedEntry(ctx, job, pfn, info) {
+		return c.recordUnmoved(ctx, job, info)
+	}
+	return c.recordReplaced(ctx, job, file, from, info, oldNode)
+}
+
+// isUnmovedEntry reports whether the file at the destination of a copy is an earlier replica that has a trash entry,
+// but has stayed at its path because the storage was full.
+func (c *copier) isUnmovedEntry(ctx context.Context, job *copyJob, pfn string, info storage.Info) bool {
+	// After an error, the file counts as unknown, and stays.
+	entries, _ := client.Collect(c.cfg.Client.ListTrash(ctx, client.TrashQuery{RSEExpression: job.RSE, Scope: job.Scope, Name: job.Name}))
+	return slices.ContainsFunc(entries, func(e client.TrashEntry) bool {
+		return e.TrashPath == e.Path && strings.HasSuffix(pfn, e.Path) && isUnchangedSinceDeletion(&e, info)
+	})
+}
+
+// recordUnmoved returns the trash entry under which such a file moves to the trash folder now.
+func (c *copier) recordUnmoved(ctx context.Context, job *copyJob, info storage.Info) (trashEntry, error) {
+	entry, err := c.deleter.addTrash(ctx, trashRequest{Job: job.Job, Repair: true}, info)
+	if err == nil && entry.ID == 0 {
+		err = errors.New("it belongs to the trash, which is off: run dapple trash empty, or set trash_days")
+	}
+	return entry, err
+}
+
+// recordReplaced is recordDisplaced for a file that neither another replica nor a trash entry has.
+func (c *copier) recordReplaced(ctx context.Context, job *copyJob, file storage.Stored, from storage.Replica, info storage.Info, oldNode bool) (none trashEntry, _ error) {
 	inPlace, err := c.checkInPlace(ctx, job, info)
 	if err != nil {
 		return none, err

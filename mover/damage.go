@@ -11,6 +11,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/files/marker"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
@@ -92,7 +93,8 @@ func (scr *scrubber) examineFile(ctx context.Context, f *storedFile, batch *veri
 	case !errors.Is(err, storage.ErrDamaged) && !errors.Is(err, storage.ErrMissing):
 		return err
 	}
-	if away := scr.markers.checkStorage(ctx, f.RSE); away != nil {
+	away := scr.markers.checkStorage(ctx, f.RSE)
+	if away != nil && !errors.Is(away, marker.ErrEmpty) {
 		return away
 	}
 	switch claimed, failed := scr.findClaimedRSEs(ctx, f.name()); {
@@ -100,6 +102,10 @@ func (scr *scrubber) examineFile(ctx context.Context, f *storedFile, batch *veri
 	// been correct.
 	case failed != nil || claimed[f.RSE]:
 		return errors.Join(err, failed)
+	// An emptied folder without a marker may only be unmounted. Report its files once, because repeated reports can
+	// make a replica bad.
+	case away != nil:
+		return errors.Join(err, away, scr.declareSuspiciousOnce(ctx, f, command.ReasonNotFound))
 	case errors.Is(err, storage.ErrMissing):
 		return errors.Join(err, scr.declareSuspicious(ctx, f, command.ReasonNotFound))
 	}
@@ -161,6 +167,16 @@ func (scr *scrubber) declareSuspicious(ctx context.Context, f *storedFile, reaso
 	}
 	_, err = scr.cfg.Client.DeclareSuspiciousAt(ctx, f.RSE, []client.DIDName{f.name()}, f.newDeclaration(reason).Reason)
 	return err
+}
+
+// declareSuspiciousOnce is declareSuspicious, unless the latest open report about the replica has the same reason.
+func (scr *scrubber) declareSuspiciousOnce(ctx context.Context, f *storedFile, reason string) error {
+	reason = f.newDeclaration(reason).Reason
+	known, _ := client.Collect(scr.cfg.Client.ListDeclarations(ctx, client.DeclarationQuery{State: "S", RSE: f.RSE, File: f.name(), Open: true, Details: true}))
+	if last := len(known) - 1; last >= 0 && known[last].Verdict != "" && known[last].Reason != nil && *known[last].Reason == reason {
+		return nil
+	}
+	return scr.declareSuspicious(ctx, f, reason)
 }
 
 // describeDifference says how a file differs from the catalogue.

@@ -22,6 +22,8 @@ type deleter struct {
 	// silentDeletions tracks the storages at which a deletion got no response. silentPairs tracks the pairs of RSEs
 	// that gave no response when the mover probed whether both store their files in the same place.
 	silentDeletions, silentPairs silences
+	// silentLooks tracks the storages that gave no response when the mover looked for a remaining copy there.
+	silentLooks silences
 	// apartPairs has, for each pair of RSE names, the time at which a probe showed that the two do not share a
 	// storage.
 	apartPairs sync.Map
@@ -65,6 +67,8 @@ type deletionJob struct {
 	// Survivor is another replica of the file, which the catalogue protects from deletion until this job is
 	// reported.
 	Survivor *client.Source `json:"survivor"`
+	// Remaining has the copies at which the mover looks before it destroys the file.
+	Remaining *remaining `json:"remaining"`
 	// SharedWith, if set, names a replica of another DID that uses the same physical file as the replica to delete.
 	SharedWith string `json:"shared_with"`
 	// UnchangedSince is the log time after which nothing should have modified the file. NeverArrivedSince is
@@ -121,6 +125,7 @@ func (del *deleter) leaseDeletions(ctx context.Context, limit int, except []stri
 		if s := job.Survivor; s != nil {
 			s.PFNs = usable(s.RSE, s.PFNs)
 		}
+		job.Remaining.keepUsable(usable)
 		for n, other := range job.Others {
 			job.Others[n].PFNs = usable(other.RSE, other.PFNs)
 		}

@@ -1,6 +1,7 @@
 package mover
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,8 +19,8 @@ type deletion struct {
 	file storage.Stored
 	pfn  string
 	info storage.Info
-	// doubt, if set, says why the stored file may hold a person's work or belong to another replica. Such a file
-	// must go to the trash, and must not be purged directly.
+	// doubt, if set, says why the stored file may hold a person's work, belong to another replica or be the last copy.
+	// Such a file must go to the trash, and must not be purged directly.
 	doubt error
 }
 
@@ -102,6 +103,11 @@ func (del *deleter) chooseFate(ctx context.Context, d *deletion) (fate, error) {
 	}
 	switch {
 	case d.doubt == nil:
+		// If no other copy is in sight, the file goes to the trash even where the trash is off.
+		d.doubt = del.checkRemaining(ctx, purgeCandidate{d.Job, d.file, d.pfn}, d.Remaining)
+		if d.doubt != nil {
+			return trashed, nil
+		}
 		return purged, nil
 	case d.Trash == trashOn:
 		return trashed, nil
@@ -126,7 +132,11 @@ func (del *deleter) applyFate(ctx context.Context, d *deletion, chosen fate) err
 			return err
 		}
 		if entry.ID == 0 {
-			return errors.New("not deleted yet: the trash is off, and the file had no other good copy when the job began")
+			return cmp.Or(d.doubt, errors.New("not deleted yet: the trash is off, and the file had no other good copy when the job began"))
+		}
+		if d.doubt != nil && d.isPurgeDue() {
+			entry.reason = d.doubt.Error()
+			del.cfg.Logger.Warn("a file goes to the trash instead of being purged", "file", d.Scope+":"+d.Name, "rse", d.RSE, "reason", d.doubt)
 		}
 		return del.trashFile(ctx, entry, d.file, d.pfn, d.info, func() { del.unconfirmed.Store(d.Job, entry.newReport(true)) })
 	}

@@ -171,14 +171,19 @@ func (sv *surveyor) reachableRoots(pfns []string) []string {
 		root := marker.LocalPath(pfn)
 		if _, err := sv.replicas.Find([]string{pfn + marker.Path}); root == "" && err == nil {
 			remote = append(remote, pfn)
-		} else if root != "" && slices.ContainsFunc(sv.cfg.Folders, func(folder string) bool {
-			folder, err := filepath.Abs(folder)
-			return err == nil && strings.HasPrefix(root+"/", strings.TrimSuffix(filepath.ToSlash(folder), "/")+"/")
-		}) {
+		} else if root != "" && sv.isInFolders(root) {
 			local = append(local, pfn)
 		}
 	}
 	return append(local, remote...)
+}
+
+// isInFolders reports whether a local path is in one of the mover's configured folders.
+func (w *worker) isInFolders(name string) bool {
+	return slices.ContainsFunc(w.cfg.Folders, func(folder string) bool {
+		folder, err := filepath.Abs(folder)
+		return err == nil && strings.HasPrefix(name+"/", strings.TrimSuffix(filepath.ToSlash(folder), "/")+"/")
+	})
 }
 
 // surveyStorage checks that a storage has its marker file, and reports the result to the catalogue. own is set if
@@ -215,6 +220,19 @@ func (sv *surveyor) useMarker(ctx context.Context, s *knownStorage, use func(con
 	return sv.awaitWithin(ctx, min(sv.cfg.Stall, spaceTimeout), func(ctx context.Context) error {
 		return use(ctx, &marker.Storage{RSE: s.RSE, Root: s.PFNs[0], ID: s.Marker, Files: sv.replicas, HasFiles: func() bool { return s.HasFiles }})
 	}, file)
+}
+
+// readMarker returns the id in the marker file that lies on the storage of an RSE, or "" if the mover can read none.
+func (sv *surveyor) readMarker(ctx context.Context, rse string) string {
+	var id string
+	read := func(ctx context.Context, at *marker.Storage) (err error) {
+		id, err = at.Read(ctx)
+		return err
+	}
+	if s := sv.findStorage(rse); s == nil || sv.useMarker(ctx, s, read) != nil {
+		return ""
+	}
+	return id
 }
 
 // checkMarker reports whether a storage has its marker file, and gives up if the storage hangs. missing is the

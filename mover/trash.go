@@ -49,11 +49,13 @@ type trashEntry struct {
 	// MayStay is set if the catalogue allows a deleted file to stay at its original path until it is purged, in
 	// case the storage cannot move it to the trash folder.
 	MayStay bool `json:"may_stay"`
+	// reason says why the mover has not purged the file at once, although that was due.
+	reason string
 }
 
 // newReport returns the report that tells the catalogue whether the file of this trash entry is in the trash folder.
 func (e *trashEntry) newReport(there bool) trashReport {
-	return trashReport{ID: e.ID, Lease: e.Lease, Outcome: client.JobDone, Missing: !there}
+	return trashReport{ID: e.ID, Lease: e.Lease, Outcome: client.JobDone, Reason: e.reason, Missing: !there}
 }
 
 // trashReport tells the catalogue the outcome of the job for a trash entry.
@@ -99,7 +101,7 @@ func (del *deleter) trashFile(ctx context.Context, entry trashEntry, file storag
 	case errors.Is(err, errUnmoved):
 		del.cfg.Logger.Warn("a deleted file stays at its path until it is purged; to free its space now, run dapple trash empty",
 			"pfn", pfn, "id", entry.ID, "reason", err)
-		if err := del.reportTrash(ctx, []trashReport{{ID: entry.ID, Lease: entry.Lease, Outcome: client.JobDone, Unmoved: true}}); err != nil {
+		if err := del.reportTrash(ctx, []trashReport{{ID: entry.ID, Lease: entry.Lease, Outcome: client.JobDone, Reason: entry.reason, Unmoved: true}}); err != nil {
 			return fmt.Errorf("the catalogue has not recorded that the file stays at its path: %s", err.Error())
 		}
 	default:
@@ -147,6 +149,9 @@ func (del *deleter) moveToTrash(ctx context.Context, entry trashEntry, file stor
 	}
 	if storage.IsRefused(err) || storage.IsFull(err) {
 		return nil, fmt.Errorf("the file is not moved to the trash; let the mover write to %s, or set trash_days to 0: %w", storage.TrashFolder, err)
+	}
+	if storage.IsServerFault(err) { // XRootD responds with 500 if its disk is full
+		return nil, fmt.Errorf("the file is not moved to the trash; if the storage is full, set trash_days to 0 until it has space: %w", err)
 	}
 	return nil, fmt.Errorf("the file is not moved to the trash: %w", err)
 }

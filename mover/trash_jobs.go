@@ -30,6 +30,8 @@ type trashJob struct {
 	Lease uint64 `json:"lease"`
 	// PFNs are the PFNs of the file's original path, in the same order as its PFNs in the trash (TrashPFNs).
 	PFNs []string `json:"pfns"`
+	// Remaining has the copies at which the mover looks before it purges the file.
+	Remaining *remaining `json:"remaining"`
 	// missing is set if the mover did not find the deleted file in the trash, where the catalogue expects it.
 	missing bool
 }
@@ -155,6 +157,7 @@ func (w *trashWork) runJob(ctx context.Context, job *trashJob) (err error) {
 	if err != nil {
 		return err
 	}
+	job.Remaining.keepUsable(usable)
 	f := &trashedFile{trashJob: job}
 	if f.file, f.pfn, err = w.findFile(usable(job.RSE, job.TrashPFNs)); err != nil {
 		return err
@@ -188,6 +191,10 @@ func (w *trashWork) restoreFile(ctx context.Context, f *trashedFile) error {
 	if err != nil {
 		return err
 	}
+	// The restore fills the file's own replica, if that lacks its data.
+	users = slices.DeleteFunc(users, func(u pathUser) bool {
+		return f.Replica && u.Scope == f.Scope && u.Name == f.Name && u.RSE == f.RSE && u.State != "AVAILABLE"
+	})
 	other, err := w.findOtherUser(ctx, users, client.Job{Scope: f.Scope, Name: f.Name})
 	if other != nil {
 		return fmt.Errorf("not restored: the path is in use by %s", other)
@@ -216,7 +223,7 @@ func (w *trashWork) moveBack(ctx context.Context, f *trashedFile) error {
 }
 
 // purgeEntry destroys the file of a trash entry, unless the file has been registered or written to since its
-// deletion.
+// deletion, or may be the last copy of a wanted file.
 func (w *trashWork) purgeEntry(ctx context.Context, f *trashedFile) error {
 	if !f.isUnmoved() && !inTrash(f.pfn) {
 		return fmt.Errorf("not purged: %s is not in a trash", f.pfn)
@@ -230,15 +237,13 @@ func (w *trashWork) purgeEntry(ctx context.Context, f *trashedFile) error {
 	if err != nil {
 		return err
 	}
-	// DeletedAt is rounded down to whole seconds, so add one second before checking whether the file was modified
-	// after its deletion.
-	deleted, err := time.Parse(time.RFC1123, f.DeletedAt)
-	if err != nil {
-		return err
-	}
-	if len(users) > 0 || f.isUnmoved() && (uint64(f.info.Size) != f.Bytes || modifiedSince(f.info, deleted.Add(time.Second).UnixMicro())) {
+	if len(users) > 0 || f.isUnmoved() && !isUnchangedSinceDeletion(&f.TrashEntry, f.info) {
 		w.cfg.Logger.Warn("a file is not purged, because it has been registered or written since its deletion", "pfn", f.pfn)
 		return nil
+	}
+	candidate := purgeCandidate{client.Job{Scope: f.Scope, Name: f.Name, RSE: f.RSE}, f.file, f.pfn}
+	if err := w.checkRemaining(ctx, candidate, f.Remaining); err != nil {
+		return err
 	}
 	if err := w.purgeFile(ctx, f.file); err != nil {
 		return err
@@ -246,6 +251,13 @@ func (w *trashWork) purgeEntry(ctx context.Context, f *trashedFile) error {
 	w.purged.Add(1)
 	w.removeFolders(ctx, f.file)
 	return nil
+}
+
+// isUnchangedSinceDeletion reports whether a stored file has the size of a trash entry, and no later modification time.
+func isUnchangedSinceDeletion(e *client.TrashEntry, info storage.Info) bool {
+	// DeletedAt is rounded down to whole seconds, so add one second.
+	deleted, err := time.Parse(time.RFC1123, e.DeletedAt)
+	return err == nil && uint64(info.Size) == e.Bytes && !modifiedSince(info, deleted.Add(time.Second).UnixMicro())
 }
 
 // isRegisteredSince reports whether a quarantined file was registered as a replica after it went to the trash,

@@ -228,13 +228,8 @@ func (v *verifier) recordsFaultsAt(rse string) bool {
 // reportFinding declares a replica suspicious, unless the catalogue has the same finding already. It ignores a
 // failure, because the user gets the finding in any case.
 func (v *verifier) reportFinding(ctx context.Context, f *storedFile, how string) {
-	if !v.recordsFaultsAt(f.RSE) {
-		return
-	}
-	reason := f.newDeclaration(command.ReasonVerify + how).Reason
-	known, _ := client.Collect(v.cfg.Client.ListDeclarations(ctx, client.DeclarationQuery{State: "S", RSE: f.RSE, File: f.name(), Open: true, Details: true}))
-	if last := len(known) - 1; last < 0 || known[last].Verdict == "" || known[last].Reason == nil || *known[last].Reason != reason {
-		_ = v.declareSuspicious(ctx, f, reason)
+	if v.recordsFaultsAt(f.RSE) {
+		_ = v.declareSuspiciousOnce(ctx, f, command.ReasonVerify+how)
 	}
 }
 

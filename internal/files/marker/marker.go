@@ -31,12 +31,14 @@ const (
 	// AwayAttribute is the RSE attribute that is set while the RSE's storage is known to lack its marker file, as
 	// when its disk is not mounted.
 	AwayAttribute = "storage_away"
+	// SyncAdvice ends the messages about a marker that is missing or belongs to another RSE.
+	SyncAdvice = "tools that sync the folder must exclude " + storage.TrashFolder
 
 	idBytes = 16
 )
 
 var (
-	// ErrAway is the error for a storage without the marker of its RSE, or on a server that is down.
+	// ErrAway is the error for a storage without the marker of its RSE, or whose disk or server fails.
 	ErrAway = errors.New("the storage is away")
 	// ErrEmpty is the error for a storage that has no readable marker and looks like an empty mount point,
 	// although it should have files.
@@ -56,7 +58,7 @@ type Storage struct {
 }
 
 // Check returns an error if the storage must not be used now, and reports whether it has seen the marker.
-// The error is ErrAway if the RSE has a marker, and the storage lacks it or its server accepts no connection.
+// The error is ErrAway if the RSE has a marker, and the storage lacks it, fails to read it, or accepts no connection.
 //
 // If the catalogue records no marker, or a server denies this login access to it, Check can only guess: the error
 // is ErrEmpty if the storage looks like an empty mount point. missing is the path of a file that should exist and
@@ -69,13 +71,15 @@ func (s *Storage) Check(ctx context.Context, missing string) (seen bool, err err
 		case err == nil && found == s.ID:
 			return true, nil
 		case err == nil:
-			return false, fmt.Errorf("%w: %s lacks the marker of %s: mount its disk; for a new disk or a deleted marker, run dapple rse mark %[3]s",
-				ErrAway, location, s.RSE)
+			return false, fmt.Errorf("%w: %s lacks the marker of %s: mount its disk; for a new disk or a deleted marker, run dapple rse mark %[3]s; %s",
+				ErrAway, location, s.RSE, SyncAdvice)
 		case errors.As(err, &network) && network.Op == "dial" && ctx.Err() == nil &&
 			!errors.As(err, new(*net.DNSError)) && !errors.Is(err, syscall.ENETUNREACH): // these two may be faults of this host
 			return false, fmt.Errorf("%w: the server of %s cannot be reached: %w", ErrAway, s.RSE, network)
 		case errors.Is(err, ErrAway):
 			return false, fmt.Errorf("%w: mount the disk of %s", err, s.RSE)
+		case ctx.Err() == nil && s.isFailing(err):
+			return false, fmt.Errorf("%w: the marker of %s cannot be read: %w", ErrAway, s.RSE, err)
 		case LocalPath(s.Root) != "" || !storage.IsRefused(err):
 			return false, fmt.Errorf("the marker of %s cannot be read: %w", s.RSE, err)
 		}
@@ -86,6 +90,21 @@ func (s *Storage) Check(ctx context.Context, missing string) (seen bool, err err
 			"mount its disk; for a new disk, create the top folders of those files", ErrEmpty, location, s.RSE)
 	}
 	return false, err
+}
+
+// isFailing reports whether an error is the fault of the storage, and not of this process or its login.
+func (s *Storage) isFailing(err error) bool {
+	if LocalPath(s.Root) == "" {
+		return storage.IsServerFault(err)
+	}
+	return IsDiskFault(err)
+}
+
+// IsDiskFault reports whether a system call on a local folder has failed, and neither the rights nor the resources of
+// this process are the cause.
+func IsDiskFault(err error) bool {
+	code, failed := errors.AsType[syscall.Errno](err)
+	return failed && !errors.Is(code, fs.ErrPermission) && code != syscall.EMFILE && code != syscall.ENFILE && code != syscall.ENOMEM
 }
 
 // Location returns the folder or the URL of the storage, for messages.

@@ -82,3 +82,17 @@ func TestHiddenMarkerIsNeitherSeenNorMissing(t *testing.T) {
 	_, err = s.Check(t.Context(), "lab/f")
 	require.ErrorIs(t, err, ErrEmpty)
 }
+
+func TestFailingStorageIsAway(t *testing.T) {
+	folder := t.TempDir()
+	require.NoError(t, os.MkdirAll(filepath.Join(folder, Path), 0o755)) // reading a folder fails
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusInternalServerError) }))
+	defer server.Close()
+	files, err := storage.OpenReplicas([]string{folder}, storage.WebAccess{})
+	require.NoError(t, err)
+	defer files.Close()
+	for _, root := range []string{"file://localhost" + folder, server.URL} {
+		_, err := (&Storage{Root: root + "/", ID: RandomID(), Files: files}).Check(t.Context(), "")
+		require.ErrorIs(t, err, ErrAway, root)
+	}
+}

@@ -1,0 +1,170 @@
+package mover
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/files/marker"
+	"github.com/dapple-catalogue/dapple/storage"
+)
+
+// The catalogue knows only what it was told. So just before the mover destroys a copy of a wanted file, it looks at a
+// copy that remains. The look can only keep a file: it allows no purge that is not due, and clears no suspicion.
+
+// remaining lists the copies of a wanted file that the catalogue counts as good. A job has none if its file is not
+// wanted, if an account has emptied the file from the trash, or if the node is of 0.4.0 or older.
+type remaining struct {
+	Bytes  uint64          `json:"bytes"`
+	Copies []remainingCopy `json:"copies"`
+}
+
+type remainingCopy struct {
+	client.Source
+	Tape bool `json:"tape"`
+}
+
+// keepUsable removes the PFNs that the mover may not use. r may be nil.
+func (r *remaining) keepUsable(usable func(rse string, pfns []string) []string) {
+	for i := 0; r != nil && i < len(r.Copies); i++ {
+		r.Copies[i].PFNs = usable(r.Copies[i].RSE, r.Copies[i].PFNs)
+	}
+}
+
+// purgeCandidate is a stored file that the mover is about to destroy.
+type purgeCandidate struct {
+	client.Job
+	file storage.Stored
+	pfn  string
+}
+
+// checkRemaining returns nil if the mover sees one of the remaining copies, or lacks the means to look at one.
+func (del *deleter) checkRemaining(ctx context.Context, candidate purgeCandidate, others *remaining) error {
+	if others == nil {
+		return nil
+	}
+	var (
+		faults    []string
+		elsewhere bool
+	)
+	for _, other := range others.Copies {
+		switch err := del.lookAtCopy(ctx, candidate, other, others.Bytes); {
+		case err == nil:
+			return nil
+		case errors.Is(err, errElsewhere):
+			elsewhere = true
+		default:
+			faults = append(faults, fmt.Sprintf("at %s: %v", other.RSE, err))
+		}
+	}
+	if elsewhere {
+		return nil
+	}
+	// The faults are not wrapped, so that callers do not blame the candidate's own storage.
+	return fmt.Errorf("not purged: the file is still wanted, and the mover sees no other copy: %s", cmp.Or(strings.Join(faults, "; "), "none is good"))
+}
+
+// lookAtCopy returns nil if a copy exists with the right size, and is not the candidate itself. It returns errElsewhere
+// if the mover lacks the folder, protocol, host or login for each of its addresses.
+func (del *deleter) lookAtCopy(ctx context.Context, candidate purgeCandidate, other remainingCopy, size uint64) error {
+	pfns := slices.DeleteFunc(slices.Clone(other.PFNs), func(pfn string) bool { return !del.hasMeansFor(pfn) })
+	if len(pfns) > 0 && del.silentLooks.isSilent(other.RSE) {
+		return errSilent
+	}
+	var fault error
+	for _, pfn := range pfns {
+		file, _, err := del.findFile([]string{pfn})
+		if err == nil {
+			err = del.checkSize(ctx, candidate.Job, other, file, size)
+		}
+		if err == nil {
+			del.silentLooks.Delete(other.RSE)
+			return del.checkDistinct(ctx, candidate, other.RSE, file)
+		}
+		if !storage.LacksLogin(err) && !errors.Is(err, storage.ErrNoSize) {
+			fault = cmp.Or(fault, err)
+		}
+	}
+	del.silentLooks.noteResult(ctx, other.RSE, fault)
+	return cmp.Or(fault, errElsewhere)
+}
+
+// hasMeansFor reports whether the mover was given the folder of a PFN, or supports its scheme. The folder may be missing.
+func (w *worker) hasMeansFor(pfn string) bool {
+	if name := marker.LocalPath(pfn); name != "" {
+		return w.isInFolders(name)
+	}
+	scheme, _, _ := strings.Cut(pfn, "://")
+	return slices.Contains(storage.Schemes[:], scheme) && (!strings.HasPrefix(scheme, "s3") || storage.HasKeys())
+}
+
+// checkSize returns an error unless the right storage has a copy of the job's file, with the given size. It reports a
+// copy that is missing or has another size as suspicious.
+func (del *deleter) checkSize(ctx context.Context, job client.Job, other remainingCopy, file storage.Stored, size uint64) error {
+	// A marker that the mover may not read does not keep it from looking at the file.
+	if err := del.markers.checkStorageForDeletion(ctx, other.RSE); errors.Is(err, marker.ErrAway) || errors.Is(err, errStalled) {
+		return err
+	}
+	err := del.awaitWithin(ctx, min(del.cfg.Stall, probeTime), func(ctx context.Context) (err error) {
+		var info storage.Info
+		info.Size, err = storage.SizeOf(ctx, file)
+		if errors.Is(err, storage.ErrNoSize) && !other.Tape {
+			info, err = file.Stat(ctx)
+		}
+		return cmp.Or(err, checkDescription(info, &client.DeletionJob{Bytes: size}))
+	}, file)
+	reason := command.ReasonNotFound
+	if errors.Is(err, storage.ErrDamaged) {
+		reason = command.ReasonReadOnce + describeDifference(err)
+	} else if !errors.Is(err, storage.ErrMissing) {
+		return err
+	}
+	// The disk may have been unmounted since the last look at its marker.
+	if away := del.markers.checkStorage(ctx, other.RSE); errors.Is(away, marker.ErrAway) {
+		return away
+	}
+	if _, failed := del.cfg.Client.DeclareSuspiciousAt(ctx, other.RSE, []client.DIDName{{Scope: job.Scope, Name: job.Name}}, reason); failed != nil {
+		del.cfg.Logger.Warn("a missing or damaged copy is not reported", "file", job.Scope+":"+job.Name, "rse", other.RSE, "error", failed)
+	}
+	return err
+}
+
+// checkDistinct returns storage.ErrShared if the copy at an RSE is the candidate under another address.
+func (del *deleter) checkDistinct(ctx context.Context, candidate purgeCandidate, rse string, file storage.Stored) error {
+	if storage.InFolder(file) && storage.InFolder(candidate.file) {
+		return del.awaitWithin(ctx, min(del.cfg.Stall, probeTime), func(context.Context) error {
+			if storage.LeadsTo(file, candidate.file) {
+				return storage.ErrShared
+			}
+			return nil
+		}, file, candidate.file)
+	}
+	// A file that has moved to the trash has left its other addresses too.
+	if inTrash(candidate.pfn) {
+		return nil
+	}
+	return del.probePair(ctx, candidate.RSE, rse, candidate.file, file)
+}
+
+// probePair returns storage.ErrShared if two RSEs have one storage, unless the mover has recently found them apart. A
+// bucket or a full disk takes no probe, so it also compares the markers that lie there.
+func (del *deleter) probePair(ctx context.Context, rse, otherRSE string, file, other storage.Stored) error {
+	pair := [2]string{rse, otherRSE}
+	if probed, known := del.apartPairs.Load(pair); known && time.Since(probed.(time.Time)) < apartFor {
+		return nil
+	}
+	if id := del.markers.readMarker(ctx, rse); id != "" && id == del.markers.readMarker(ctx, otherRSE) {
+		return storage.ErrShared
+	}
+	err := del.probeShared(ctx, file, []storage.Replica{other})
+	if err == nil {
+		del.apartPairs.Store(pair, time.Now())
+	}
+	return err
+}

@@ -1,0 +1,82 @@
+package storage
+
+import (
+	"context"
+	"crypto/x509"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"syscall"
+
+	"github.com/minio/minio-go/v7"
+)
+
+// ErrNoSize means that a server reports the size of a file only with its content.
+var ErrNoSize = errors.New("the server does not report the size")
+
+// SizeOf returns the size of a file. Unlike Stat, it requests neither content nor a checksum, so it stages nothing from
+// tape. The error is ErrMissing or ErrNoSize, or a failure of the storage.
+func SizeOf(ctx context.Context, file Stored) (int64, error) {
+	r, isWeb := file.(*webReplica)
+	if !isWeb {
+		info, err := file.Stat(ctx)
+		return info.Size, err
+	}
+	if err := r.checkName(ctx); err != nil {
+		return 0, err
+	}
+	response, err := r.sendToHolder(ctx, http.MethodHead, nil)
+	switch {
+	case isMissing(err), isMissingBehind(err):
+		return 0, missingError{err}
+	case hasWebStatus(err, http.StatusMethodNotAllowed, http.StatusNotImplemented):
+		return 0, ErrNoSize
+	case err != nil:
+		return 0, err
+	}
+	_ = response.Body.Close()
+	if response.StatusCode != http.StatusOK || response.ContentLength < 0 {
+		return 0, ErrNoSize
+	}
+	return response.ContentLength, checkPath(r.url, response)
+}
+
+// LeadsTo reports whether the local path of other leads to the local file through symbolic links or mounts, so that
+// deleting file would take other too. A hard link in another folder outlives the file.
+func LeadsTo(other, file Replica) bool {
+	from, isLocal := other.(*folderReplica)
+	to, alsoLocal := file.(*folderReplica)
+	if !isLocal || !alsoLocal || !isSamePath(from.path, to.path) {
+		return false
+	}
+	resolved, err := filepath.EvalSymlinks(from.path)
+	return err != nil || isSamePath(filepath.Dir(resolved), filepath.Dir(to.path))
+}
+
+func isSamePath(a, b string) bool {
+	// After an error the description is nil, which equals no other.
+	one, _ := os.Stat(a)
+	other, _ := os.Stat(b)
+	return os.SameFile(one, other)
+}
+
+// LacksLogin reports whether a request to a server has failed for lack of a password, token or certificate.
+func LacksLogin(err error) bool {
+	var network *net.OpError
+	return hasStatus(err, http.StatusUnauthorized, http.StatusForbidden) || errors.As(err, new(x509.UnknownAuthorityError)) ||
+		errors.As(err, &network) && network.Op == "remote error" // the server has refused the TLS handshake
+}
+
+// IsServerFault reports whether a server has responded with a status from 500, or has dropped the connection.
+func IsServerFault(err error) bool {
+	var (
+		web    *statusError
+		object minio.ErrorResponse
+	)
+	return errors.As(err, &web) && web.code >= http.StatusInternalServerError ||
+		errors.As(err, &object) && object.StatusCode >= http.StatusInternalServerError ||
+		errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET)
+}

@@ -36,6 +36,9 @@ type Config struct {
 	Doubtful func(path string, err error)
 	// MaxLost, if set, ends Run with ErrTooMany when more files are lost.
 	MaxLost *Limit
+	// Suspect makes Run report the lost files as suspicious, so that no purge relies on them. It needs Exists. Run then
+	// queries all missing files before it fails because of MaxLost or an empty storage.
+	Suspect bool
 	// Witnesses, if set, receives a sample of the files found in the storage. Before a missing file is declared
 	// lost, these files are looked up again to check that the storage is still mounted.
 	Witnesses *Witnesses
@@ -108,6 +111,10 @@ type check struct {
 	// missing holds the catalogued files that the storage's listing lacks, in ascending order. The storage is asked
 	// about each of them before it counts as lost.
 	missing []*entry
+	// suspected holds the files that an earlier check or a mover has reported as missing. It is nil until needed.
+	suspected map[client.DIDName]bool
+	// refusal is the error with which the check ends once it has reported all missing files.
+	refusal error
 	asked   int64
 	step    string
 	files   int64 // number of files in the current step
@@ -156,7 +163,8 @@ func Run(ctx context.Context, cfg Config) (Summary, error) {
 		return Summary{}, fmt.Errorf("%w: a dump from before the listing and one from after it are needed, not only one", ErrConfig)
 	}
 	c := &check{Config: cfg, ctx: ctx, changed: &changedFiles{}}
-	c.prover = prover{exists: cfg.Exists, healthCheck: func(ctx context.Context) error { return c.listed.checkAnyExists(ctx, cfg.Exists) }}
+	c.prover = prover{exists: cfg.Exists, healthCheck: c.checkHealth}
+	c.Suspect = cfg.Suspect && cfg.Exists != nil
 	rse, err := cfg.Client.GetRSE(ctx, cfg.RSE) // this also checks that the RSE exists
 	if err != nil {
 		return Summary{}, err
@@ -186,7 +194,16 @@ func Run(ctx context.Context, cfg Config) (Summary, error) {
 	if cfg.Witnesses != nil {
 		*cfg.Witnesses = c.listed
 	}
-	return c.summary, err
+	return c.summary, cmp.Or(c.refusal, err)
+}
+
+// checkHealth returns an error if the storage's responses cannot be trusted. An empty storage has no file by which to
+// test that, so its responses only make files suspect.
+func (c *check) checkHealth(ctx context.Context) error {
+	if c.refusal != nil && len(c.listed) == 0 {
+		return nil
+	}
+	return c.listed.checkAnyExists(ctx, c.Exists)
 }
 
 // readBothSides calls add with a record for each file in the RSE's storage, and for each of its replicas in the
@@ -204,8 +221,8 @@ func (c *check) readBothSides(ctx context.Context, add func(record) error) (err 
 		return fmt.Errorf("no listed file is in %s, where %s keeps its files:%sname the folder of the RSE in the listing with --prefix",
 			strings.Join(c.folders, " or "), c.RSE, c.formatExamples())
 	case c.summary.Listed == 0 && c.summary.Replicas > 0:
-		return fmt.Errorf("the storage has no file, but the catalogue has %d replicas at %s: make sure that the storage is mounted and the listing complete",
-			c.summary.Replicas, c.RSE)
+		return c.refuse(fmt.Errorf("the storage has no file, but the catalogue has %d replicas at %s: make sure that the storage is mounted and the listing complete",
+			c.summary.Replicas, c.RSE))
 	}
 	c.beginStep(stepCompare)
 	return nil
@@ -366,7 +383,7 @@ func (c *check) confirmLost() error {
 	answers := make([]existence, len(missing))
 	if c.Exists != nil && len(missing) > 0 {
 		if c.MaxLost != nil {
-			if err := c.MaxLost.Check(c.summary.Lost, c.summary.Replicas); err != nil {
+			if err := c.refuse(c.MaxLost.Check(c.summary.Lost, c.summary.Replicas)); err != nil {
 				return err
 			}
 		}
@@ -383,6 +400,7 @@ func (c *check) confirmLost() error {
 			return err
 		}
 	}
+	var lost []client.DIDName
 	for i, e := range missing {
 		switch {
 		case answers[i].err != nil:
@@ -391,6 +409,7 @@ func (c *check) confirmLost() error {
 			c.summary.Unlisted++
 		default:
 			c.summary.Lost++
+			lost = append(lost, client.DIDName{Scope: e.scope, Name: e.name})
 			if _, err := fmt.Fprintf(c.Lost, "%s\t%s\t%s\n", e.scope, e.name, e.path); err != nil {
 				return err
 			}
@@ -400,5 +419,5 @@ func (c *check) confirmLost() error {
 			c.Doubtful(e.own, answers[i].err)
 		}
 	}
-	return nil
+	return c.reportSuspects(lost)
 }

@@ -86,6 +86,8 @@ type checkResult struct {
 	Warnings []string `json:"warnings,omitempty"`
 
 	witnesses storagecheck.Witnesses
+	// suspects is set if the check reports the lost files as suspicious.
+	suspects bool
 }
 
 // addWarning prints a warning, and keeps it for the JSON output.
@@ -142,14 +144,8 @@ func (k *checkCmd) Run(ctx context.Context, s *cli.Streams) error {
 
 // checkStorage compares a storage with the catalogue, and acts on the result.
 func (k *checkCmd) checkStorage(ctx context.Context, s *cli.Streams, c *client.Client, tree *storage.Tree) (result checkResult, err error) {
-	if k.DeclareLost || k.QuarantineDark {
-		web, err := k.Access.Open(cli.TLSConfig, cli.ReadSecret)
-		if err == nil {
-			err = locations.CheckNotAway(ctx, c, k.RSE, locations.Servers{Web: web, Hosts: k.Access.Hosts})
-		}
-		if err != nil {
-			return result, fmt.Errorf("nothing was declared bad or quarantined: %w", err)
-		}
+	if result.suspects, err = k.checkIdentity(ctx, c, tree); err != nil {
+		return result, err
 	}
 	result.RSE = k.RSE
 	result.LostFile, result.DarkFile = k.listPaths()
@@ -170,6 +166,32 @@ func (k *checkCmd) checkStorage(ctx context.Context, s *cli.Streams, c *client.C
 		err = errors.Join(err, fmt.Errorf("%d files are not listed, and the storage does not say whether it has them: nothing was done about them", result.Unknown))
 	}
 	return result, errors.Join(err, k.printResult(s.Out, &result, tree.Exists != nil))
+}
+
+// checkIdentity reports whether the check sees the RSE's own, mounted storage, so that the files that it misses become
+// suspect. It returns an error if the flags ask for an action, and the storage is away.
+func (k *checkCmd) checkIdentity(ctx context.Context, c *client.Client, tree *storage.Tree) (bool, error) {
+	acts := k.DeclareLost || k.QuarantineDark
+	if !acts && (tree.Exists == nil || !k.namesOwnFolder(ctx, c)) {
+		return false, nil
+	}
+	web, err := k.Access.Open(cli.TLSConfig, cli.ReadSecret)
+	if err == nil {
+		err = locations.CheckNotAway(ctx, c, k.RSE, locations.Servers{Web: web, Hosts: k.Access.Hosts})
+	}
+	if err != nil && acts {
+		return false, fmt.Errorf("nothing was declared bad or quarantined: %w", err)
+	}
+	return err == nil, nil
+}
+
+// namesOwnFolder reports whether --storage is absent, or ends with the prefix of one of the RSE's protocols. A
+// comparison with any other folder says nothing about the RSE's copies.
+func (k *checkCmd) namesOwnFolder(ctx context.Context, c *client.Client) bool {
+	rse, _ := c.GetRSE(ctx, k.RSE) // the check itself reports an error
+	return k.Storage == "" || slices.ContainsFunc(rse.Protocols, func(p client.Protocol) bool {
+		return strings.HasSuffix(strings.TrimRight(k.Storage, "/"), strings.TrimRight(p.Prefix, "/"))
+	})
 }
 
 // openTree returns a Tree with the functions that list and query the storage, and refuses incompatible flags.
@@ -274,7 +296,7 @@ func (k *checkCmd) writeLists(
 	show, done := startProgress(terminal)
 	summary, err = storagecheck.Run(ctx, storagecheck.Config{
 		Client: c, RSE: k.RSE, Listing: tree.List, Exists: tree.Exists, Doubtful: doubtful, Folders: k.Prefix, Before: k.BeforeDump, After: k.AfterDump, ListedAt: k.ListedAt.Time, MinAge: time.Duration(k.MinAge),
-		ListingName: k.StorageDump, Differs: differs, MaxLost: most, Witnesses: &files.witnesses, Lost: lost, Dark: dark, Progress: func(step string, files int64) {
+		ListingName: k.StorageDump, Differs: differs, MaxLost: most, Suspect: files.suspects, Witnesses: &files.witnesses, Lost: lost, Dark: dark, Progress: func(step string, files int64) {
 			if show != nil {
 				show(fmt.Sprintf("%s: %d files", step, files), 0)
 			}

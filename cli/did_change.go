@@ -135,6 +135,7 @@ func deleteFiles(ctx context.Context, s *Streams, api *client.Client, files []di
 	if err != nil {
 		return err
 	}
+	plan.WarnOfLastCopies()
 	left, err := plan.Remove(ctx)
 	if len(left) > 0 {
 		fmt.Fprintln(s.Err, "a name stays in use until a mover has moved its copies to the trash, at", strings.Join(left, ", "))

@@ -15,6 +15,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/storageflags"
 	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
@@ -28,6 +29,8 @@ type rseDrainCmd struct {
 	Interval Duration `env:"-" default:"30s" help:"How often to check the progress of the copies."`
 	DryRun   bool     `env:"-" help:"Only show which rules would move where, and which cannot."`
 	RSE      string   `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
+
+	Storage storageflags.Flags `embed:"" prefix:"storage-"`
 }
 
 // maxFilesMoving is the maximum number of files that may be in transit when a drain starts to move the next rule
@@ -291,7 +294,11 @@ func (d *drain) reportOutcome(ctx context.Context, files int64) error {
 	case d.writable[d.RSE]:
 		return fmt.Errorf("no rule needs %s, but new files may come: close it with dapple rse update %s --no-write, and run this command again", d.RSE, d.RSE)
 	}
-	one, n, err := d.countLastCopies(ctx)
+	others, err := d.listOtherStorages(ctx)
+	if err != nil {
+		return err
+	}
+	one, n, err := d.countLastCopies(ctx, others)
 	if err != nil {
 		return fmt.Errorf("no rule needs %s, but it may have the last copies of files: %w", d.RSE, err)
 	}
@@ -301,6 +308,10 @@ func (d *drain) reportOutcome(ctx context.Context, files int64) error {
 	}
 	if usage, err := d.api.TrashUsageAt(ctx, d.RSE); err == nil && usage != nil && usage.Files > 0 {
 		fmt.Fprintf(d.progress, "the trash of %s has %d files, which may have no other copy: see dapple trash list --rse %[1]s\n", d.RSE, usage.Files)
+	}
+	for _, rse := range slices.Sorted(maps.Keys(others.unseenFiles)) {
+		fmt.Fprintf(d.progress, "%d files rely on %s unseen, because this command can read no marker there: check their copies with dapple verify\n",
+			others.unseenFiles[rse], rse)
 	}
 	fmt.Fprintf(d.progress, "%s may be switched off: no rule needs it, and all its files have copies elsewhere\n", d.RSE)
 	return nil

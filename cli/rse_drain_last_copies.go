@@ -6,15 +6,17 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 )
 
 // countLastCopies returns the number of files that have no good copy at another RSE, and the name
 // of one such file. It includes temporarily unavailable replicas, because sites are often drained
 // while they are down.
-func (d *drain) countLastCopies(ctx context.Context) (one string, n int, err error) {
+func (d *drain) countLastCopies(ctx context.Context, others *otherStorages) (one string, n int, err error) {
 	dump, err := d.api.DumpReplicas(ctx, d.RSE)
 	if err != nil {
 		return "", 0, err
@@ -41,7 +43,7 @@ func (d *drain) countLastCopies(ctx context.Context) (one string, n int, err err
 			if len(file.Verdicts) < len(file.States) {
 				return "", 0, fmt.Errorf("the nodes do not say which copies are good: %w", client.ErrNeedsUpgrade)
 			}
-			if d.hasLastCopy(&file) {
+			if d.hasLastCopy(ctx, others, &file) {
 				one = file.Scope + ":" + file.Name
 				n++
 			}
@@ -51,13 +53,66 @@ func (d *drain) countLastCopies(ctx context.Context) (one string, n int, err err
 	return one, n, nil
 }
 
-// hasLastCopy reports whether the RSE has a copy of a file, and no other RSE has a good one.
-func (d *drain) hasLastCopy(file *client.Replicas) bool {
+// hasLastCopy reports whether the RSE has a copy of a file, and no other RSE has a good one on a storage that works.
+func (d *drain) hasLastCopy(ctx context.Context, others *otherStorages, file *client.Replicas) bool {
+	if here := file.States[d.RSE]; here != "AVAILABLE" && here != "TEMPORARY_UNAVAILABLE" || file.Verdicts[d.RSE] == client.VerdictUnvouched {
+		return false
+	}
+	var unseen []string
 	for rse, verdict := range file.Verdicts {
-		if rse != d.RSE && verdict == client.VerdictGood {
+		if rse == d.RSE || verdict != client.VerdictGood {
+			continue
+		}
+		switch look := d.lookAt(ctx, others, rse); {
+		case look.seen:
 			return false
+		case look.fault == nil:
+			unseen = append(unseen, rse)
 		}
 	}
-	here := file.States[d.RSE]
-	return (here == "AVAILABLE" || here == "TEMPORARY_UNAVAILABLE") && file.Verdicts[d.RSE] != client.VerdictUnvouched
+	for _, rse := range unseen {
+		others.unseenFiles[rse]++
+	}
+	return len(unseen) == 0
+}
+
+// otherStorages holds what a drain has found out about the storages that keep the other copies.
+type otherStorages struct {
+	all     []client.MarkedStorage
+	servers locations.Servers
+	looks   map[string]markerLook // by RSE
+	// unseenFiles counts, by RSE, the files that have good copies only where the drain has seen no marker.
+	unseenFiles map[string]int
+}
+
+// markerLook is the result of locations.LookForMarker.
+type markerLook struct {
+	seen  bool
+	fault error
+}
+
+func (d *drain) listOtherStorages(ctx context.Context) (*otherStorages, error) {
+	web, err := d.Storage.OpenForUser(TLSConfig, ReadSecret)
+	if err != nil { // the variables may be meant for a mover, and a drain can do without them
+		fmt.Fprintln(d.progress, "warning: markers on servers are read without a login:", err)
+	}
+	others := &otherStorages{servers: locations.Servers{Web: web, Hosts: d.Storage.Hosts}, looks: map[string]markerLook{}, unseenFiles: map[string]int{}}
+	others.all, err = d.api.MarkedStorages(ctx)
+	return others, err
+}
+
+// lookAt looks for the marker of an RSE once per drain, and prints why a storage does not count.
+func (d *drain) lookAt(ctx context.Context, others *otherStorages, rse string) markerLook {
+	look, known := others.looks[rse]
+	if known {
+		return look
+	}
+	if i := slices.IndexFunc(others.all, func(s client.MarkedStorage) bool { return s.RSE == rse }); i >= 0 {
+		look.seen, look.fault = locations.LookForMarker(ctx, d.api, &others.all[i], others.servers)
+	}
+	if look.fault != nil {
+		fmt.Fprintf(d.progress, "the copies at %s do not count: %v\n", rse, look.fault)
+	}
+	others.looks[rse] = look
+	return look
 }

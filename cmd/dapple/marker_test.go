@@ -104,7 +104,7 @@ func TestMarkCountsATruncatedFileAsMissing(t *testing.T) {
 
 	// In a folder that was catalogued in place, another size may be its owner's edit.
 	l.write("data", map[string]string{"a": "edited"})
-	l.expect("rse mark DATA --declare-lost", 0, "1 files are there, and 1 are missing")
+	l.expect("rse mark DATA --declare-lost", 0, "1 files have another size")
 	l.run("mover --once --folder data --folder backup")
 	require.Equal(t, "edited", l.disk("data")["a"])
 }

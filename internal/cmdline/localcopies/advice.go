@@ -125,7 +125,7 @@ func (w *waiter) awaitsRetry(ctx context.Context, rule, rse string) bool {
 // explainLost returns an *Unfinished that says that a file has no good copy from which to make the others.
 func (w *waiter) explainLost(file client.DIDName) error {
 	return &Unfinished{fmt.Sprintf("%s, and %s has no good copy. Use dapple put to upload your original "+
-		"to an RSE that has no bad copy of the file, and then run:",
+		"to an RSE that has no bad copy of the file, or dapple trash restore if the trash has a copy, and then run:",
 		w.describeMissing(), filetree.Printable(file.Scope+":"+file.Name)), w.formatWaitCommand()}
 }
 

@@ -32,8 +32,8 @@ func useFolder(rse, folder string, use func(*marker.Storage) error) error {
 // CheckMounted returns an error if the RSE's folder is missing on this host, or lacks the marker file that
 // identifies the RSE's storage (marker.Storage.Check). If the marker has disappeared or reappeared, it records that
 // in the catalogue, but only if the user has given the folder to a command, so that a host that never had the
-// folder records nothing.
-func (p *Place) CheckMounted(ctx context.Context, api *client.Client) error {
+// folder records nothing. given are further folders that the user has given to the running command.
+func (p *Place) CheckMounted(ctx context.Context, api *client.Client, given ...string) error {
 	unusable := p.diskTimeout
 	if unusable == nil {
 		_, unusable = filetree.Ask(p.Folder, func() (any, error) {
@@ -44,13 +44,16 @@ func (p *Place) CheckMounted(ctx context.Context, api *client.Client) error {
 			return nil, folder.Close()
 		})
 	}
-	if unusable != nil && !errors.Is(unusable, fs.ErrNotExist) {
-		return fmt.Errorf("the folder of %s cannot be used: %w", p.Name, unusable)
+	var err error
+	if unusable == nil || marker.IsDiskFault(unusable) {
+		named, _ := Named(api)
+		err = useFolder(p.Name, p.Folder, func(s *marker.Storage) error { return checkStorage(ctx, api, s, p.IsWithin(append(named, given...))) })
 	}
-	named, _ := Named(api)
-	err := useFolder(p.Name, p.Folder, func(s *marker.Storage) error { return checkStorage(ctx, api, s, p.IsWithin(named)) })
-	if unusable != nil {
+	switch {
+	case errors.Is(unusable, fs.ErrNotExist):
 		return fmt.Errorf("the folder %s of %s is missing on this host: mount its disk", p.Folder, p.Name)
+	case unusable != nil:
+		return fmt.Errorf("the folder of %s cannot be used: %w", p.Name, unusable)
 	}
 	return err
 }
@@ -76,9 +79,15 @@ func CheckServer(ctx context.Context, api *client.Client, rse, root string, file
 // checkStorage checks that a storage has the marker file that identifies it, with the id that the catalogue has for
 // its RSE. If record is set, and the marker has disappeared or reappeared, it records that in the catalogue.
 func checkStorage(ctx context.Context, api *client.Client, s *marker.Storage, record bool) error {
+	_, err := seeMarker(ctx, api, s, record)
+	return err
+}
+
+// seeMarker is checkStorage, and also reports whether it has seen the marker.
+func seeMarker(ctx context.Context, api *client.Client, s *marker.Storage, record bool) (bool, error) {
 	attributes, err := api.RSEAttributes(ctx, s.RSE)
 	if err != nil {
-		return fmt.Errorf("the marker of %s is unknown: %w", s.RSE, err)
+		return false, fmt.Errorf("the marker of %s is unknown: %w", s.RSE, err)
 	}
 	s.ID, _ = attributes[marker.Attribute].(string)
 	s.HasFiles = func() bool { return hasAvailableFiles(ctx, api, s.RSE) }
@@ -86,7 +95,7 @@ func checkStorage(ctx context.Context, api *client.Client, s *marker.Storage, re
 	if away := errors.Is(err, marker.ErrAway); record && (seen || away) && away != (attributes[marker.AwayAttribute] == true) {
 		_ = api.ReportMarker(ctx, s.RSE, s.ID, away) // best effort: only movers and administrators may report
 	}
-	return err
+	return seen, err
 }
 
 // hasAvailableFiles reports whether the RSE has available replicas. It returns false if a request
@@ -120,18 +129,49 @@ func CheckNotAway(ctx context.Context, api *client.Client, rse string, servers S
 	return err
 }
 
+// LookForMarker reports whether this host sees the marker of a storage. It returns an error if the storage is away,
+// or is an empty folder. It returns neither if the RSE has no marker, or if the user lacks its folder, host or login.
+func LookForMarker(ctx context.Context, api *client.Client, s *client.MarkedStorage, servers Servers) (seen bool, _ error) {
+	p, err := findLocalFolder(api, s)
+	if p != nil {
+		err = p.CheckMounted(ctx, api)
+	}
+	if (p != nil || err != nil) && !errors.Is(err, fs.ErrPermission) {
+		return err == nil && s.Marker != "", err
+	}
+	server := servers.openStorage(s)
+	if server == nil || s.Marker == "" {
+		return false, nil
+	}
+	if seen, err = seeMarker(ctx, api, server, true); errors.Is(err, marker.ErrAway) || errors.Is(err, filetree.ErrNoAnswer) {
+		return false, err
+	}
+	return seen, nil
+}
+
+// findLocalFolder returns the folder of a storage, or nil if this host lacks it and the user has not named it.
+func findLocalFolder(api *client.Client, s *client.MarkedStorage) (*Place, error) {
+	named, err := Named(api)
+	i := slices.IndexFunc(s.PFNs, func(root string) bool { return marker.LocalPath(root) != "" })
+	if err != nil || i < 0 {
+		return nil, err
+	}
+	p := InFolder(s.RSE, marker.LocalPath(s.PFNs[i]))
+	if _, err := statFolder(p.Folder); !p.IsWithin(named) && (errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission)) {
+		return nil, nil
+	}
+	return p, nil
+}
+
 // checkPresent returns an error if the folder of an RSE lacks the RSE's marker file. If the folder does not exist
 // and the user has not named it, checkPresent relies on the state that the catalogue has recorded.
 func checkPresent(ctx context.Context, api *client.Client, s *client.MarkedStorage) error {
-	named, err := Named(api)
+	p, err := findLocalFolder(api, s)
 	if err != nil {
 		return err
 	}
-	if i := slices.IndexFunc(s.PFNs, func(root string) bool { return marker.LocalPath(root) != "" }); i >= 0 {
-		p := InFolder(s.RSE, marker.LocalPath(s.PFNs[i]))
-		if _, missing := statFolder(p.Folder); p.IsWithin(named) || missing == nil {
-			return p.CheckMounted(ctx, api)
-		}
+	if p != nil {
+		return p.CheckMounted(ctx, api)
 	}
 	if s.Away {
 		return fmt.Errorf("%w: the marker of %s was missing when it was last looked for: mount its disk", marker.ErrAway, s.RSE)

@@ -65,7 +65,7 @@ func (m Marking) Mark(ctx context.Context, api *client.Client, say func(string))
 
 func (m Marking) replaceMarker(ctx context.Context, api *client.Client, s *marker.Storage, p *Place, say func(string)) error {
 	name, folder := m.RSE, m.Folder
-	missing, all, err := findMissing(ctx, api, s)
+	missing, edited, all, err := findMissingOrEdited(ctx, api, s)
 	if err != nil {
 		return err
 	}
@@ -82,6 +82,12 @@ func (m Marking) replaceMarker(ctx context.Context, api *client.Client, s *marke
 		if err != nil {
 			return err
 		}
+	}
+	for batch := range slices.Chunk(edited, replicasAtOnce) {
+		if _, err := api.DeclareSuspiciousAt(ctx, name, batch, command.ReasonReadOnce+"it has another size"); err != nil {
+			return err
+		}
+		say(fmt.Sprintf("%d files have another size, and are no good copies; if they were edited, run dapple add with --accept", len(batch)))
 	}
 	id, err := filetree.Ask(s.Location(), func() (string, error) { return s.Replace(ctx) })
 	if err == nil {
@@ -113,7 +119,8 @@ func checkMarkable(ctx context.Context, api *client.Client, p *Place, folder str
 	// Read the id in the folder's marker file. Ignore errors: if the disk hangs, checkNoOverlap reports that.
 	id, _ := filetree.Ask(folder, func() (string, error) { return marker.ReadFolder(folder) })
 	if i := slices.IndexFunc(all, func(at Place) bool { return at.RealFolder() == folder }); i >= 0 && owners[id].RSE != "" && owners[id].RSE != all[i].Name {
-		return newRefusal(newConflictError(), "%s is the folder of %s, but has the marker of %s: mount each disk at the folder of its own RSE", folder, all[i].Name, owners[id].RSE)
+		return newRefusal(newConflictError(), "%s is the folder of %s, but has the marker of %s: mount each disk at the folder of its own RSE; "+
+			"if the marker was copied there, delete %s in that folder first; %s", folder, all[i].Name, owners[id].RSE, marker.Path, marker.SyncAdvice)
 	}
 	others := slices.DeleteFunc(all, func(other Place) bool { return other.Name == p.Name })
 	maps.DeleteFunc(owners, func(_ string, s client.MarkedStorage) bool { return s.RSE == p.Name })
@@ -133,10 +140,21 @@ func describeMissing(s *marker.Storage, missing []client.DIDName, all int) strin
 // findMissing returns the available replicas of an RSE whose file is missing or has another size, and the number
 // of all available replicas.
 func findMissing(ctx context.Context, api *client.Client, s *marker.Storage) (missing []client.DIDName, all int, err error) {
+	missing, edited, all, err := findMissingOrEdited(ctx, api, s)
+	return append(missing, edited...), all, err
+}
+
+// findMissingOrEdited is like findMissing, but lists the files of another size in a catalogued folder as edited. Only
+// dapple add can tell an edit from damage there.
+func findMissingOrEdited(ctx context.Context, api *client.Client, s *marker.Storage) (missing, edited []client.DIDName, all int, err error) {
+	attributes, err := api.RSEAttributes(ctx, s.RSE)
+	if err != nil {
+		return nil, nil, 0, err
+	}
 	for after := ""; ; {
 		page, err := api.Reading(client.Reads{Level: client.Linearizable}).DumpReplicaPage(ctx, s.RSE, after, replicasAtOnce)
 		if err != nil {
-			return nil, 0, err
+			return nil, nil, 0, err
 		}
 		err = dump.EachLine("replicas at "+s.RSE, page, func(_ int, line []byte) error {
 			r, err := dump.ParseReplica(string(line))
@@ -149,13 +167,16 @@ func findMissing(ctx context.Context, api *client.Client, s *marker.Storage) (mi
 				return err
 			}
 			info, err := filetree.Ask(s.Location(), func() (storage.Info, error) { return file.(storage.Stored).Stat(ctx) })
-			if errors.Is(err, storage.ErrMissing) || err == nil && uint64(info.Size) != r.Bytes {
+			switch differs := err == nil && uint64(info.Size) != r.Bytes; {
+			case differs && attributes[InPlace] == true:
+				edited = append(edited, client.DIDName{Scope: r.Scope, Name: r.Name})
+			case differs || errors.Is(err, storage.ErrMissing):
 				missing, err = append(missing, client.DIDName{Scope: r.Scope, Name: r.Name}), nil
 			}
 			return err
 		})
 		if err = errors.Join(err, page.Close()); err != nil || page.Next == "" {
-			return missing, all, err
+			return missing, edited, all, err
 		}
 		after = page.Next
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 	"github.com/dapple-catalogue/dapple/internal/files/checksum"
 	"github.com/dapple-catalogue/dapple/internal/files/marker"
 	"github.com/dapple-catalogue/dapple/storage"
@@ -58,6 +59,41 @@ func (p *Plan) restoreOriginals(ctx context.Context) (failures error) {
 		}
 	}
 	return failures
+}
+
+// WarnOfLastCopies prints a line for each file of which no original outlives the removal.
+func (p *Plan) WarnOfLastCopies() {
+	for i := range p.Files {
+		f, fate := &p.Files[i], "and no trash keeps a copy"
+		if p.hasOriginal(f) {
+			continue
+		}
+		for rse, state := range f.States {
+			if state == "AVAILABLE" && p.HasTrash[rse] {
+				fate = "so its last copies expire with the trash"
+			}
+		}
+		fmt.Fprintf(p.Err, "no original of %s remains, %s\n", locations.Quote(f.Scope+":"+f.Name), fate)
+	}
+}
+
+// hasOriginal reports whether a catalogued folder has a file. It takes the catalogue's word only for a folder that this
+// host cannot use.
+func (p *Plan) hasOriginal(f *client.Replicas) bool {
+	isThere := func(pfn string) bool {
+		info, err := os.Lstat(marker.LocalPath(pfn))
+		return err == nil && info.Mode().IsRegular() && uint64(info.Size()) == f.Bytes
+	}
+	for rse, verdict := range f.Verdicts {
+		if !p.IsInPlace(rse) {
+			continue
+		}
+		usable := slices.Contains(p.Folders, p.places[rse].Folder)
+		if usable && slices.ContainsFunc(f.RSEs[rse], isThere) || !usable && verdict == client.VerdictGood {
+			return true
+		}
+	}
+	return false
 }
 
 func isWritable(folder string) bool {

@@ -50,10 +50,8 @@ type Plan struct {
 	// where they lie. copies does the same for all other RSEs. members lists the files by dataset.
 	copies, originals map[string][]client.DIDName
 	members           map[client.DIDName][]client.DIDName
-	// rules are the replication rules set on the files themselves, not on their collections. closed names a closed
-	// dataset that contains one of the files, or is "".
-	rules  []client.Rule
-	closed string
+	// rules are the replication rules set on the files themselves, not on their collections.
+	rules []client.Rule
 }
 
 // NameOf returns the DID of a listed file.
@@ -82,7 +80,7 @@ func (h Host) Locate(ctx context.Context, files []client.DIDName) (*Plan, error)
 	p := &Plan{Host: h, Unreached: map[string]error{}, HasTrash: map[string]bool{}, places: map[string]*locations.Place{}}
 	p.copies, p.originals = map[string][]client.DIDName{}, map[string][]client.DIDName{}
 	for some := range slices.Chunk(files, Batch) {
-		query := client.ReplicaQuery{DIDs: some, Domain: "all", AllStates: true, IgnoreAvailability: true, Versions: true, OnlyOwn: true}
+		query := client.ReplicaQuery{DIDs: some, Domain: "all", AllStates: true, IgnoreAvailability: true, Versions: true, Verdicts: true, OnlyOwn: true}
 		for f, err := range h.API.ListReplicas(ctx, query) {
 			if err != nil {
 				return nil, err
@@ -128,8 +126,45 @@ func (p *Plan) surveyRSEs(ctx context.Context) error {
 	return err
 }
 
-// Prepare returns the plan for Remove, or an error if the catalogue would refuse one of its steps.
+// Prepare returns the plan for Remove. It returns an error if a closed dataset or a locked rule holds one of the
+// files, or if the catalogue would refuse a step.
 func (h Host) Prepare(ctx context.Context, files []client.DIDName) (*Plan, error) {
+	p, err := h.prepareChange(ctx, files)
+	if err != nil {
+		return nil, err
+	}
+	// Ask the collections and not the locks, because a new or stuck rule may have no lock on the file.
+	ancestry, checked := locations.NewAncestry(h.API), map[client.DIDName]bool{}
+	for dataset, members := range p.members {
+		above, err := ancestry.SelfAndAbove(ctx, dataset)
+		for i := 0; err == nil && i < len(above); i++ {
+			if !checked[above[i]] {
+				checked[above[i]], err = true, h.checkUnlocked(ctx, above[i], members[0])
+			}
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return p, nil
+}
+
+// checkUnlocked refuses to take a file out of a collection that has a locked rule.
+func (h Host) checkUnlocked(ctx context.Context, collection, file client.DIDName) error {
+	for rule, err := range h.API.RulesOf(ctx, collection) {
+		if err != nil {
+			return err
+		}
+		if rule.Locked {
+			return Refusal("%s:%s is in %s:%s, which has a locked rule. To unlock it: dapple rule update %s --no-locked",
+				file.Scope, file.Name, collection.Scope, collection.Name, rule.ID)
+		}
+	}
+	return nil
+}
+
+// prepareChange returns the plan that a removal and a replacement have in common.
+func (h Host) prepareChange(ctx context.Context, files []client.DIDName) (*Plan, error) {
 	p, err := h.Locate(ctx, files)
 	if err != nil {
 		return nil, err
@@ -137,7 +172,7 @@ func (h Host) Prepare(ctx context.Context, files []client.DIDName) (*Plan, error
 	p.members = map[client.DIDName][]client.DIDName{}
 	for i := range p.Files {
 		file := NameOf(&p.Files[i])
-		for dataset, err := range client.Lines[client.DIDName](ctx, h.API, []string{"dids", file.Scope, file.Name, "parents"}, nil, nil) {
+		for dataset, err := range locations.Parents(ctx, h.API, file) {
 			if err != nil {
 				return nil, err
 			}
@@ -156,10 +191,11 @@ func (h Host) Prepare(ctx context.Context, files []client.DIDName) (*Plan, error
 }
 
 func (p *Plan) checkAllowed(ctx context.Context) error {
-	// Check the cluster's feature level, but ignore errors: only administrators may read the cluster status. By
-	// default, the permission checks below refuse all other accounts anyway.
-	if status, err := p.API.ClusterStatus(ctx); err == nil && status.FeatureLevel < neededLevel {
-		return Refusal("this needs feature level %d, and the cluster has %d: finish the upgrade of all nodes", neededLevel, status.FeatureLevel)
+	// Older nodes tell the level only to administrators. By default, the permission checks below refuse all others.
+	if level, known, err := p.API.FeatureLevel(ctx); err != nil {
+		return err
+	} else if known && level < neededLevel {
+		return Refusal("this needs feature level %d, and the cluster has %d: finish the upgrade of all nodes", neededLevel, level)
 	}
 	var needs [][]string // the required permissions: each is an action followed by its arguments
 	for rse := range p.originals {
@@ -181,7 +217,7 @@ func (p *Plan) checkAllowed(ctx context.Context) error {
 		case dataset.Monotonic:
 			return Refusal("%s is monotonic, so no file can leave it", text)
 		case !dataset.Open:
-			p.closed = text
+			return Refusal("%s is closed. To open it: dapple did reopen %s", text, locations.Quote(text))
 		}
 		needs = append(needs, []string{"detach_dids", text})
 	}
@@ -202,7 +238,7 @@ func (p *Plan) checkAllowed(ctx context.Context) error {
 // PrepareReplacement returns the plan for replacing the content of files (Plan.Withdraw or Plan.Replace). It
 // returns an error if the catalogue would refuse a step, or if the old copies could not be moved to the trash now.
 func (h Host) PrepareReplacement(ctx context.Context, files []client.DIDName) (*Plan, error) {
-	p, err := h.Prepare(ctx, files)
+	p, err := h.prepareChange(ctx, files)
 	if err != nil {
 		return nil, err
 	}
@@ -220,8 +256,6 @@ func (h Host) PrepareReplacement(ctx context.Context, files []client.DIDName) (*
 	switch {
 	case paused && len(p.copies) > 0:
 		return nil, Refusal("%s", client.DeletionsPausedHelp)
-	case p.closed != "":
-		return nil, Refusal("%s is closed. To open it: dapple did reopen %s", p.closed, locations.Quote(p.closed))
 	case len(p.rules) > 0:
 		return nil, Refusal("%s:%s has a rule of its own. Give the rule to a dataset, and end this one: "+
 			"dapple rule update %s --lifetime 1s", p.rules[0].Scope, p.rules[0].Name, p.rules[0].ID)

@@ -14,7 +14,6 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/findings"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
-	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 	"github.com/dapple-catalogue/dapple/internal/files/marker"
 	"github.com/dapple-catalogue/dapple/mover"
 )
@@ -97,7 +96,8 @@ func (r *run) surveyFolders(ctx context.Context, more []string) (folders []strin
 		if r.closed[p.Name] = !p.Readable; p.Folder == "" || !p.Readable {
 			continue
 		}
-		if err := p.CheckMounted(ctx, r.api); err == nil {
+		// An emptied folder without a marker is not away. Its files are missing, and must become suspect.
+		if err := p.CheckMounted(ctx, r.api, named...); err == nil || errors.Is(err, marker.ErrEmpty) && p.IsWithin(named) {
 			if folders = append(folders, p.Folder); !p.IsWithin(named) {
 				r.unnamed[p.Name] = p.Folder
 			}
@@ -179,9 +179,10 @@ func (r *run) hasOldNodes(ctx context.Context) bool {
 
 // printAdvice says what the run could not do, and what to do about its findings.
 func (r *run) printAdvice(ctx context.Context, s *cli.Streams, result *summary) {
-	wait := "dapple rule wait " + filetree.Printable(locations.Quote(r.did.Scope+":"+r.did.Name))
+	wait := "dapple rule wait " + locations.Quote(r.did.Scope+":"+r.did.Name)
 	if r.edited.Load() {
 		fmt.Fprintln(s.Err, "if you have edited or deleted originals on purpose, repeat your dapple add with --accept")
+		fmt.Fprintf(s.Err, "to get deleted originals back: dapple get %s FOLDER\n", locations.Quote(r.did.Scope+":"+r.did.Name))
 	}
 	if left := r.right.Load() - result.Recorded; left > 0 {
 		why := []string{"that needs an administrator or a mover of the RSE, in a cluster whose nodes are all upgraded"}

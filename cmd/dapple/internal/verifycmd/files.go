@@ -29,10 +29,16 @@ func (r *run) listFiles(ctx context.Context) iter.Seq2[client.Replicas, error] {
 			seen[key] = true
 			return !was
 		}
+		stuck, failed := r.findStuckRules(ctx)
+		if failed != nil {
+			yield(client.Replicas{}, failed)
+			return
+		}
 		for file, err := range spool.All(r.api.ListReplicas(ctx, r.replicaQuery(r.did))) {
 			if err == nil {
 				isNew(file.Scope, file.Name)
 				file.RSEs = r.chooseCopies(ctx, &file)
+				err = r.reportUnrequested(ctx, stuck, &file)
 			}
 			if !yield(file, err) {
 				return

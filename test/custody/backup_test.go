@@ -10,7 +10,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/mover"
 	"github.com/dapple-catalogue/dapple/node"
 )
@@ -113,7 +112,7 @@ func (r *run) rewindLedger() {
 	r.acceptDamage(b.stock)
 }
 
-// recoverMissing moves each missing file back from the trash with mv, or else declares its replica bad.
+// recoverMissing moves each missing file back from the trash with mv, or else verifies it.
 func (r *run) recoverMissing() {
 	for _, c := range r.takeStock().missing {
 		f, place := c.file, c.place()
@@ -127,8 +126,7 @@ func (r *run) recoverMissing() {
 			r.must(os.Rename(r.onDisk(trashed), to))
 			r.onDisks = r.readDisks()
 		case !r.isAt(f, place):
-			_, err := r.clients[root].DeclareBadAt(r.t.Context(), c.rse.name, []client.DIDName{{Scope: f.scope, Name: f.name}}, "missing")
-			r.note("root declares %s at %s bad: %v", f, c.rse.name, err)
+			r.verifyCopy(c)
 		}
 	}
 }

@@ -21,6 +21,7 @@ var (
 	seedFlag    = flag.Uint64("seed", 1, "first seed; the next ones follow")
 	shrinkFlag  = flag.Bool("shrink", false, "leave out the steps that a failure does not need")
 	logFlag     = flag.Bool("log", false, "add the requests and the log of the movers to the history")
+	programFlag = flag.String("program", "", "the dapple that runs the commands; by default, the test builds it")
 	withoutFlag = flag.String("without", "", "actions to leave out, such as shortRule,edit, to see which faults hide behind a known one")
 )
 
@@ -28,14 +29,14 @@ var (
 const exFATSeeds, oldMoverSeeds = 7, 5
 
 func TestCustody(t *testing.T) {
-	runs := *runsFlag
+	runs, prepare := *runsFlag, newCommandTemplate
 	if testing.Short() {
-		runs = min(runs, 3)
+		runs, prepare = min(runs, 3), newTemplate
 	}
+	start := prepare(t)
 	defer debug.SetGCPercent(debug.SetGCPercent(400))
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // a run does one thing at a time
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir())        // for the folders that root names
-	start := newTemplate(t)
 	total := map[string]int{}
 	for seed := *seedFlag; seed < *seedFlag+uint64(runs); seed++ {
 		r := play(t, start, seed, nil)
@@ -73,14 +74,17 @@ func play(t *testing.T, start *template, seed uint64, omit map[int]bool) (r *run
 			defer unmount()
 		}
 	}
-	var old *bridge
-	if seed%oldMoverSeeds == 0 {
-		old = newBridge(t)
-		defer old.close()
+	var programs *bridge
+	if !testing.Short() {
+		programs = newBridge(t, start.program)
+		defer programs.close()
+		if seed%oldMoverSeeds == 0 {
+			programs.addReleases(t)
+		}
 	}
 	synctest.Test(t, func(t *testing.T) {
 		r = newRun(t, seed, dir, omit)
-		r.ignoresCase, r.bridge = unmount != nil, old
+		r.ignoresCase, r.bridge = unmount != nil, programs
 		r.play(start)
 	})
 	return r

@@ -9,10 +9,13 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// alibi is a replica whose damage is still unnoticed. A purge may rely on it: that is the stated limit.
+// alibi is a replica whose damage no command has shown yet. A purge may rely on it only within the limits of the manual:
+// the damage has left the size, or the mover lacks the means to look.
 type alibi struct {
-	// told is set when the catalogue has learnt of the damage. The alibi ends when the jobs of that time have ended.
+	// told is set when a command has shown the damage, or a user has reported it. The alibi ends when the jobs of that time have ended.
 	told bool
+	// sameSize is set if the place had a file of the right size when the last mover ended.
+	sameSize bool
 	// unlisted is set if the catalogue did not call the replica available when the last mover ended.
 	unlisted bool
 	// until, if set, is the time by which the lack of a marker must have ended the reliance on the copy.
@@ -101,16 +104,23 @@ func (r *run) harm(f *file, place string) {
 func (r *run) hasAlibi(f *file) bool {
 	states := r.states(f)
 	for place, a := range f.alibis {
-		if !a.unlisted || states[place] == "AVAILABLE" {
+		hidden := a.sameSize || r.hasSizeOf(f, place) || slices.ContainsFunc(r.overlooked, func(e *rse) bool { return e.place(f.scope, f.name) == place })
+		if hidden && (!a.unlisted || states[place] == "AVAILABLE") {
 			return true
 		}
 	}
 	return false
 }
 
+func (r *run) hasSizeOf(f *file, place string) bool { return len(r.onDisks[place]) == len(f.data) }
+
+// overlook records that a running mover cannot look at the copies at some RSEs.
+func (r *run) overlook(rses ...*rse) { r.overlooked = append(r.overlooked, rses...) }
+
 // endAlibis drops the alibis that a mover may no longer rely on. No mover may be running.
 func (r *run) endAlibis() {
 	r.noteMarkers()
+	r.overlooked = nil
 	for _, f := range those(r.files, func(f *file) bool { return len(f.alibis) > 0 && f.data != "" }) {
 		r.writeOff(f)
 		states := r.states(f)
@@ -120,6 +130,7 @@ func (r *run) endAlibis() {
 			if a == nil {
 				continue
 			}
+			a.sameSize = r.hasSizeOf(f, place)
 			a.unlisted = states[place] != "AVAILABLE" || e.disk.dead && r.markers[e.name].Away
 			if a.told || !a.until.IsZero() && time.Now().After(a.until) || !e.disk.away && r.isAt(f, place) {
 				delete(f.alibis, place)
@@ -136,7 +147,7 @@ func (r *run) writeOff(f *file) {
 	}
 }
 
-// tell records that the catalogue has been told of a damaged replica.
+// tell records that a damaged replica is no longer unnoticed, whatever the catalogue has made of that.
 func (r *run) tell(rseName, scope, name string) {
 	for _, f := range those(r.files, func(f *file) bool { return f.scope == scope && f.name == name }) {
 		for _, e := range those(r.rses, func(e *rse) bool { return e.name == rseName && !e.disk.mirrored }) {

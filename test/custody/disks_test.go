@@ -10,6 +10,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
+	"github.com/dapple-catalogue/dapple/mover"
 )
 
 // diskActions change which disk is at which path.
@@ -107,23 +108,48 @@ func (r *run) addSecondMount() {
 	r.must(r.unbind(view))
 }
 
-// loseDisk destroys a disk for good. It leaves an empty disk, or no folder at all.
+// loseDisk destroys a disk for good.
 func (r *run) loseDisk() {
 	if d := pick(r, r.removableDisks()...); d != nil {
-		r.destroy(d)
+		r.destroy(d, pick(r, noFolder, emptyDisk, erringDisk))
 	}
 }
 
-func (r *run) destroy(d *disk) {
+// loss says what is left after a copy was lost.
+type loss string
+
+const (
+	otherFiles loss = "the other files"
+	noFolder   loss = "no folder"
+	emptyDisk  loss = "an empty disk"
+	erringDisk loss = "a disk that returns errors"
+)
+
+// makeErring lets every access below the RSEs of a disk fail. A link to itself does that without a mount.
+func (r *run) makeErring(d *disk) {
+	d.erring = true
+	for _, e := range those(r.rses, func(e *rse) bool { return e.disk == d }) {
+		r.must(os.MkdirAll(r.onDisk(e.folder), 0o755))
+		for _, name := range []string{trashFolder, "user"} {
+			if err := os.Symlink(name, r.onDisk(e.folder+"/"+name)); !os.IsExist(err) {
+				r.must(err)
+			}
+		}
+	}
+}
+
+func (r *run) destroy(d *disk, left loss) {
 	r.skip(time.Second) // movers and uploads end
-	empty := r.oneIn(2)
 	r.scan()
 	r.noteMarkers()
-	r.note("the disk %s dies (an empty one takes its place: %t)", d.name, empty)
+	r.note("the disk %s dies, and leaves %s", d.name, left)
 	r.count("storage: disks lost", 1)
 	before := r.takeStock()
 	r.must(os.RemoveAll(r.onDisk(d.name)))
-	if d.dead = true; empty {
+	d.dead = true
+	if left == erringDisk && !r.ignoresCase { // exFAT has no links
+		r.makeErring(d)
+	} else if left != noFolder {
 		r.must(os.Mkdir(r.onDisk(d.name), 0o755))
 	}
 	r.onDisks = r.readDisks()
@@ -131,7 +157,7 @@ func (r *run) destroy(d *disk) {
 	for _, f := range r.files {
 		for _, e := range those(r.homes, func(e *rse) bool { return e.disk == d && r.markers[e.name].Marker != "" }) {
 			if a := f.alibis[e.place(f.scope, f.name)]; a != nil {
-				a.until = time.Now().Add(time.Hour)
+				a.until = time.Now().Add(25 * time.Hour)
 			}
 		}
 	}
@@ -144,11 +170,25 @@ func (r *run) loseNewCopy() {
 	if f == nil || r.isUploading(f) || !slices.Contains(r.removableDisks(), e.disk) {
 		return
 	}
-	r.moveAndLose(f, e, r.oneIn(2), r.oneIn(2))
+	r.moveAndLose(f, e, mishap{
+		early: r.oneIn(2), left: pick(r, otherFiles, otherFiles, noFolder, emptyDisk, erringDisk), confined: r.oneIn(2),
+		notice: pick(r, nil, (*run).checkCopy, (*run).verifyCopy, (*run).reportCopy),
+	})
 }
 
-// moveAndLose is loseNewCopy for a given file and RSE. The whole disk dies, or else root finds the one file missing.
-func (r *run) moveAndLose(f *file, e *rse, early, wholeDisk bool) {
+// mishap says how the new copy of a file is lost, and what happens then.
+type mishap struct {
+	// early is set if the loss precedes the deletion of the old copies.
+	early bool
+	left  loss
+	// notice, if set, is a command that root runs after the loss.
+	notice func(*run, copyAt)
+	// confined is set if each later mover reaches only one disk.
+	confined bool
+}
+
+// moveAndLose is loseNewCopy for a given file and RSE.
+func (r *run) moveAndLose(f *file, e *rse, m mishap) {
 	old, place := those(r.rules, func(u *rule) bool { return u.file == f }), e.place(f.scope, f.name)
 	r.addRuleFor(&rule{account: f.owner, file: f, rses: []*rse{e}, copies: 1})
 	if r.runFullMover(); !slices.Contains(r.listed(f), place) || r.onDisks[place] != f.data {
@@ -162,21 +202,40 @@ func (r *run) moveAndLose(f *file, e *rse, early, wholeDisk bool) {
 	for _, other := range those(r.homes, func(other *rse) bool { return other != e && f.pins[other] }) {
 		r.orderDeletion(f, other)
 	}
-	if !early {
+	if !m.early {
 		r.runFullMover()
 	}
-	if wholeDisk {
-		r.destroy(e.disk)
+	if m.left != otherFiles {
+		r.destroy(e.disk, m.left)
 	} else if r.onDisks[place] == f.data {
 		r.removeCopy(f, place)
-		r.declareCopyBad(f, e)
 	}
-	r.skip(2 * time.Hour)
-	r.runFullMover()
+	if m.notice != nil {
+		m.notice(r, copyAt{f, e})
+	}
+	r.runPurgingMovers(m.confined)
 	for range 1 + r.disks[0].trashDays/4 {
 		r.skip(4 * day)
 	}
-	r.runFullMover()
+	if m.confined { // the first round only sees the markers
+		r.runPurgingMovers(true)
+		r.skip(15 * time.Minute)
+	}
+	r.runPurgingMovers(m.confined)
+}
+
+// runPurgingMovers runs one mover for all disks or, if confined is set, one for each disk.
+func (r *run) runPurgingMovers(confined bool) {
+	if !confined {
+		r.runFullMover()
+		return
+	}
+	for _, d := range r.disks {
+		cfg := mover.Config{Delete: true, Greedy: true}
+		r.confine(&cfg, those(r.rses, func(e *rse) bool { return e.disk == d })[0])
+		r.startMover(cfg)
+		r.finishMovers()
+	}
 }
 
 // endDiskFaults ends the faults of all disks.
@@ -198,13 +257,16 @@ func (r *run) endDiskFaults() {
 		}
 	}
 	for _, d := range absent {
+		if d.erring {
+			r.must(os.RemoveAll(r.onDisk(d.name)))
+		}
 		if d.away {
 			r.mountAgain(d)
 		}
 		for _, e := range those(r.rses, func(e *rse) bool { return e.disk == d }) {
 			r.must(os.MkdirAll(r.onDisk(e.folder), 0o755))
 		}
-		d.dead = false
+		d.dead, d.erring = false, false
 	}
 	r.markAgain()
 }

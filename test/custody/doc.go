@@ -1,6 +1,7 @@
 // Package custody tests that movers destroy no file by mistake. Each seed is one run with a real node, real movers and real
 // folders. Two owners, a stranger and root act at random. Servers fail, movers die or see only their own site, and root restores
-// older backups. Disks are unmounted, lost, swapped or mounted twice. Every fifth seed has the movers of 0.2.0 and 0.3.0, and
+// older backups. Disks are unmounted, lost, swapped, mounted twice or return errors. The catalogue learns of that only from
+// movers and commands, most of which run as real processes (commands_test.go). Every fifth seed has the movers of 0.2.0 to 0.4.0, and
 // every seventh one has exFAT disks, which ignore case. Mounts need root; without it, the runs leave them out.
 //
 // The oracle (ledger_test.go, purge_test.go, damage_test.go) reads the disks and keeps its own record of who wants which content.
@@ -10,14 +11,16 @@
 //	loss       a purge other than that of trash empty has taken the last copy of a wanted file
 //	edit       a mover has destroyed an owner's edit without an order to replace or delete it, and without the trash
 //	identity   a replica was written into the mount point of a disk with a marker, or a second mount has become a new location
-//	restore    root has deleted everything by mistake, and the trash does not bring a file back with its metadata and datasets
+//	restore    the trash does not bring back a last copy, or a file that root has deleted by mistake with its metadata and datasets
+//	drain      rse drain has given its all-clear, and has silently relied on a disk that is dead or not mounted
 //	copies     a rule lacks copies although all storages work again
 //	deletion   a file that everybody has given up stays on a disk, or in the trash after its time
 //	harness    a request that must succeed has failed, or a mover does not end
 //
-// The check removal has no excuse. The check loss has one, the limit that the manual states: a purge can rely on a copy whose
-// damage is still unnoticed. That excuse ends when the catalogue is told, or stops calling the replica available. For a lost disk
-// with a marker, it ends after an hour. Both checks exempt an old mover's own deletions, but not what it takes from the trash.
+// The check removal has no excuse. The check loss has the limits that the manual states: a purge can rely on a damaged copy that
+// has the right size, or at which its mover cannot look. Both excuses end when a command has shown the damage, or when the catalogue
+// stops calling the replica available. For a lost disk with a marker, they end after 25 hours. Both checks exempt an old mover's
+// own deletions, but not what it takes from the trash.
 //
 // A file is wanted while a rule locks it, or while it has a replica that no rule has taken over and no order has given up. After the
 // restore of a backup, the rules of the backup count, and those that root adds again. Eve's uploads and dark files are not copies

@@ -20,6 +20,7 @@ func (r *run) finish() {
 	}
 	r.skip(25 * time.Hour)
 	r.createTopFolders()
+	r.restoreKept()
 	r.settle("copies", r.missingCopy)
 	if r.trash {
 		r.begin(steps + 1)

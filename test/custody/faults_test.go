@@ -39,10 +39,7 @@ func (r *run) declareBad() {
 	if f == nil {
 		return
 	}
-	r.declareCopyBad(f, r.whereIs(f))
-}
-
-func (r *run) declareCopyBad(f *file, e *rse) {
+	e := r.whereIs(f)
 	if r.send(root, "POST /replicas/bad/dids", object{"rse": e.name, "dids": []object{f.did()}, "reason": "a user says so", "expires_at": nil}, nil) {
 		delete(f.edits, e.place(f.scope, f.name))
 		f.troubled = true

@@ -185,7 +185,7 @@ func (r *run) readDisks() map[string]string {
 		if r.binds[name] {
 			return fs.SkipDir
 		}
-		if err != nil || entry.IsDir() {
+		if err != nil || !entry.Type().IsRegular() {
 			return err
 		}
 		data, err := os.ReadFile(name)
@@ -250,8 +250,8 @@ func (r *run) checkCustody() {
 		if !r.hasAlibi(f) {
 			r.fail("loss", "the last copy of %s (%q) is gone, and %s has not given it up", f, f.data, f.owner)
 		}
-		r.note("    %s is lost, but the mover could not know that its other copy is damaged", f)
-		r.count("oracle: losses excused by unseen damage", 1)
+		r.note("    %s is lost, within a stated limit: its other copy has the right size, or is out of the mover's reach", f)
+		r.count("oracle: losses within the stated limits", 1)
 		f.data = ""
 	}
 }

@@ -34,6 +34,8 @@ var moverActions = []action{
 type scheduler struct {
 	movers  []*process
 	started int
+	// overlooked has the RSEs whose folder or host one of the running movers lacks.
+	overlooked []*rse
 
 	waitingMu sync.Mutex
 	waiting   []*stop
@@ -115,6 +117,7 @@ func (r *run) startMover(cfg mover.Config) {
 			cfg.Folders = append(cfg.Folders, r.onDisk("mirror"))
 		}
 	}
+	r.overlook(those(r.homes, func(e *rse) bool { return !r.isGiven(&cfg, e) })...)
 	level := slog.LevelWarn
 	if *logFlag {
 		level = slog.LevelDebug
@@ -137,6 +140,14 @@ func (r *run) startMover(cfg mover.Config) {
 		r.count("mover: declared damaged", int(done.Damaged))
 	}()
 	r.observe()
+}
+
+// isGiven reports whether a mover has the folder of an RSE, or may use its server.
+func (r *run) isGiven(cfg *mover.Config, e *rse) bool {
+	if e.disk.web {
+		return len(cfg.Hosts) == 0 || slices.Contains(cfg.Hosts, e.disk.name+".test")
+	}
+	return slices.ContainsFunc(cfg.Folders, func(folder string) bool { return strings.HasPrefix(e.url, "file://localhost"+folder+"/") })
 }
 
 // Write adds a line of the mover's log to the history.

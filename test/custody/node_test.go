@@ -16,6 +16,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testlog"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/node"
 )
 
@@ -155,6 +156,8 @@ type template struct {
 	dir    string
 	tokens map[string]string
 	made   time.Time
+	// program is the path of dapple, or "" for a test without commands.
+	program string
 }
 
 func newTemplate(t *testing.T) *template {
@@ -180,6 +183,22 @@ func newTemplate(t *testing.T) *template {
 		time.Sleep(time.Minute) // Raft's last goroutines end
 		start.made = time.Now()
 	})
+	return start
+}
+
+// newCommandTemplate returns a template with the program.
+func newCommandTemplate(t *testing.T) *template {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("the test starts processes")
+	}
+	start := newTemplate(t)
+	start.program = *programFlag
+	if start.program == "" {
+		var err error
+		start.program, err = testrun.Program(t.TempDir())
+		require.NoError(t, err)
+	}
 	return start
 }
 

@@ -20,13 +20,14 @@ import (
 )
 
 // releases has the commits of the releases whose movers take part, by version.
-var releases = map[string]string{"0.2.0": "cda8fd51", "0.3.0": "d985b5e1"}
+var releases = map[string]string{"0.2.0": "cda8fd51", "0.3.0": "d985b5e1", "0.4.0": "4fd6846e"}
 
-// bridge runs the programs of earlier releases, and hands their requests to a run. It lives outside of the simulated
+// bridge runs today's commands and the movers of earlier releases, and hands their requests to a run. It lives outside of the simulated
 // time, which stands still while a run waits for the bridge.
 type bridge struct {
 	server   *httptest.Server
 	home     string
+	program  string            // today's
 	programs map[string]string // by version
 	starts   chan *exec.Cmd
 	ends     chan string // the output of the program
@@ -41,14 +42,9 @@ type call struct {
 	done    chan struct{}
 }
 
-func newBridge(t *testing.T) *bridge {
+func newBridge(t *testing.T, program string) *bridge {
 	t.Helper()
-	b := &bridge{home: t.TempDir(), programs: map[string]string{}, starts: make(chan *exec.Cmd), ends: make(chan string), calls: make(chan call)}
-	for version, commit := range releases {
-		_, program, err := compat.Release(t.Context(), commit)
-		require.NoError(t, err)
-		b.programs[version] = program
-	}
+	b := &bridge{home: t.TempDir(), program: program, programs: map[string]string{}, starts: make(chan *exec.Cmd), ends: make(chan string), calls: make(chan call)}
 	b.server = httptest.NewServer(b)
 	go func() {
 		for cmd := range b.starts {
@@ -57,6 +53,15 @@ func newBridge(t *testing.T) *bridge {
 		}
 	}()
 	return b
+}
+
+func (b *bridge) addReleases(t *testing.T) {
+	t.Helper()
+	for version, commit := range releases {
+		_, program, err := compat.Release(t.Context(), commit)
+		require.NoError(t, err)
+		b.programs[version] = program
+	}
 }
 
 func (b *bridge) close() {
@@ -84,7 +89,7 @@ func (b *bridge) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 // runOldMover runs the real mover of an earlier release to its end. Today's movers wait meanwhile, in the middle of their jobs.
 // Only the old mover's own deletions are exempt from the checks: it may take nothing from the trash without a reason.
 func (r *run) runOldMover() {
-	version := pick(r, "0.2.0", "0.3.0")
+	version := pick(r, "0.2.0", "0.3.0", "0.4.0")
 	args := []string{"mover", "--once", "--parallel", "1", "--no-third-party", "--delete-quarantined", "1s", "--url", r.bridge.server.URL, "--user", root}
 	args = append(args, pick(r, nil, []string{"--greedy"}, []string{"--greedy", "--no-copy"}, []string{"--no-delete"})...)
 	args = append(args, "--folder", pick(r, r.base, r.base, r.onDisk(pick(r, r.disks...).name)))
@@ -98,7 +103,8 @@ func (r *run) runOldMover() {
 	before := r.takeStock()
 	r.note("a mover of %s starts: %s", version, strings.Join(args[11:], " "))
 	r.moversMayRead()
-	output := r.serveOldMover(exec.Command(r.bridge.programs[version], args...))
+	r.overlook(r.homes...)
+	output := r.serveProgram(exec.Command(r.bridge.programs[version], args...))
 	r.note("it ends: %.2000s", output)
 	var copied, deleted int
 	if _, err := fmt.Sscanf(oldSummary.FindString(output), "%d copied, %d deleted", &copied, &deleted); err != nil {
@@ -113,7 +119,7 @@ func (r *run) runOldMover() {
 	for _, f := range r.files {
 		clear(f.edits) // an old mover may declare an edited replica bad, which is an order to replace it
 	}
-	r.acceptOldDeletions(before, version == "0.3.0")
+	r.acceptOldDeletions(before, version != "0.2.0")
 	r.checkCustody()
 }
 
@@ -137,9 +143,10 @@ func (r *run) acceptOldDeletions(before stock, knowsTrash bool) {
 	r.acceptDamage(before)
 }
 
-// serveOldMover starts an old mover, answers its requests until it ends, and returns its output.
-func (r *run) serveOldMover(cmd *exec.Cmd) string {
-	cmd.Env = environ.Dapple("DAPPLE_PASSWORD="+password, "XDG_CONFIG_HOME="+r.bridge.home, "HTTP_PROXY="+r.bridge.server.URL, "NO_PROXY=", "no_proxy=", "GOMAXPROCS=1")
+// serveProgram starts a program, answers its requests until it ends, and returns its output.
+func (r *run) serveProgram(cmd *exec.Cmd) string {
+	cmd.Env = environ.Dapple("DAPPLE_PASSWORD="+password, "XDG_CONFIG_HOME="+r.bridge.home, "XDG_CACHE_HOME="+r.bridge.home,
+		"HTTP_PROXY="+r.bridge.server.URL, "NO_PROXY=", "no_proxy=", "GOMAXPROCS=1")
 	r.bridge.starts <- cmd
 	for {
 		select {
@@ -181,8 +188,11 @@ func (r *run) answer(c call) error {
 	maps.Copy(c.answer.Header(), response.Header)
 	c.answer.WriteHeader(response.StatusCode)
 	_, err = io.Copy(c.answer, response.Body)
+	if bytes.Contains(c.answer.Body.Bytes(), []byte("ReplicaIsLocked")) { // the program waits for the node to end a rule
+		r.wait()
+	}
 	if *logFlag {
-		r.note("    old mover: %s %s %.400s gets %d %.600s", request.Method, address.RequestURI(), body, response.StatusCode, c.answer.Body)
+		r.note("    program: %s %s %.400s gets %d %.600s", request.Method, address.RequestURI(), body, response.StatusCode, c.answer.Body)
 	}
 	return err
 }

@@ -100,7 +100,11 @@ func (p *process) await(ctx context.Context, s stop) bool {
 func (r *run) serveWebDAV(request *http.Request) (*http.Response, error) {
 	recorder := httptest.NewRecorder()
 	request.Host = request.URL.Host
-	(&webdav.Handler{FileSystem: webdav.Dir(r.base), LockSystem: webdav.NewMemLS()}).ServeHTTP(recorder, request)
+	if r.diskOf(strings.TrimSuffix(request.URL.Hostname(), ".test")).erring {
+		recorder.WriteHeader(http.StatusInternalServerError)
+	} else {
+		(&webdav.Handler{FileSystem: webdav.Dir(r.base), LockSystem: webdav.NewMemLS()}).ServeHTTP(recorder, request)
+	}
 	if request.Method == http.MethodPut {
 		dateNewFiles(r.onDisk(request.URL.Path))
 	}

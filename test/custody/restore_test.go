@@ -2,6 +2,7 @@ package custody
 
 import (
 	"fmt"
+	"path"
 	"slices"
 	"time"
 
@@ -53,6 +54,42 @@ func (r *run) undoMistake() {
 		return ""
 	})
 	r.count("oracle: files restored", len(files))
+}
+
+// restoreKept has root restore the last copies that the purge has kept, and fails unless they return. The manual leaves it
+// to root if a stored file or another name has the path, or if the catalogue calls a replica there available.
+func (r *run) restoreKept() {
+	r.scan()
+	var kept []copyAt
+	for _, f := range those(r.wanted(), func(f *file) bool { return f.data != "" && len(r.copies(f.data)) == 0 }) {
+		for _, entry := range r.listTrash(root, client.TrashQuery{Scope: f.scope, Name: f.name}) {
+			c := copyAt{f, pick(r, those(r.homes, func(e *rse) bool { return e.name == entry.RSE && !e.disk.mirrored })...)}
+			if c.rse == nil || !entry.Replica || !r.isAt(f, path.Join(c.rse.folder, lowerCase.Replace(entry.TrashPath))) || !r.isVacant(c) {
+				continue
+			}
+			if !r.send(root, "POST /trash/restore", object{"ids": []uint64{entry.ID}}, nil) {
+				r.fail("restore", "the last copy of %s cannot return from entry %d", f, entry.ID)
+			}
+			kept = append(kept, c)
+			break
+		}
+	}
+	if len(kept) == 0 {
+		return
+	}
+	r.startMover(mover.Config{Restore: true})
+	r.finishMovers()
+	for _, c := range kept {
+		if len(r.copies(c.file.data)) == 0 || r.states(c.file)[c.place()] == "" {
+			r.fail("restore", "the last copy of %s has not returned to %s", c.file, c.rse.name)
+		}
+	}
+	r.count("oracle: last copies restored", len(kept))
+}
+
+func (r *run) isVacant(c copyAt) bool {
+	place := c.place()
+	return r.onDisks[place] == "" && len(r.names[place]) == 1 && !c.file.loose[place] && r.states(c.file)[place] != "AVAILABLE"
 }
 
 func (r *run) listTrash(account string, q client.TrashQuery) (entries []client.TrashEntry) {

@@ -41,7 +41,7 @@ type run struct {
 	tokens  map[string]string
 	clients map[string]*client.Client
 	backup  *backup // the last one
-	bridge  *bridge // nil if no old movers take part
+	bridge  *bridge // nil in a short test, which starts no processes
 
 	site
 	ledger
@@ -127,13 +127,13 @@ func (r *run) play(start *template) {
 
 // chooseActions gives each seed a mix of its own. A fault that needs a few particular steps is rare in an even mix of all.
 func (r *run) chooseActions() (mix []action) {
-	for _, group := range [][]action{ownerActions, strangerActions, operatorActions, faultActions, diskActions} {
+	for _, group := range [][]action{ownerActions, strangerActions, operatorActions, faultActions, diskActions, commandActions} {
 		for _, a := range group {
 			a.weight *= pick(r, 0, 1, 1, 3)
 			mix = append(mix, a)
 		}
 	}
-	if r.bridge != nil {
+	if r.bridge != nil && len(r.bridge.programs) > 0 {
 		mix = append(mix, action{15, (*run).runOldMover})
 	}
 	return append(mix, moverActions...)

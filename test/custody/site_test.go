@@ -23,6 +23,8 @@ type disk struct {
 	away bool
 	// dead is set from the loss of the disk until root has put a new one in its place.
 	dead bool
+	// erring is set if the dead disk is still mounted, and returns errors.
+	erring bool
 	// guarded has, while the disk is away, the RSEs whose markers all movers have checked since.
 	guarded map[*rse]bool
 	// mirrored is set while the disk has a second mount. guest is the disk whose second mount is in this one's place.

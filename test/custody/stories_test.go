@@ -1,8 +1,10 @@
 package custody
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -10,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/mover"
 )
 
@@ -21,7 +24,14 @@ func playStory(t *testing.T, exFAT bool, story func(r *run, a, b *rse)) {
 	if !canMount {
 		t.Skip("SKIP: the tests may not mount")
 	}
-	start, dir := newTemplate(t), memoryFolder(t)
+	playFrom(t, newTemplate(t), exFAT, story)
+}
+
+// playFrom is playStory with a given template, for stories that may need no mounts.
+func playFrom(t *testing.T, start *template, exFAT bool, story func(r *run, a, b *rse)) {
+	t.Helper()
+	dir, programs := memoryFolder(t), newBridge(t, start.program)
+	defer programs.close()
 	defer os.RemoveAll(dir)
 	if exFAT {
 		unmount := mountExFAT(t, filepath.Join(dir, "disks"))
@@ -33,7 +43,7 @@ func playStory(t *testing.T, exFAT bool, story func(r *run, a, b *rse)) {
 	var r *run
 	synctest.Test(t, func(t *testing.T) {
 		r = newRun(t, 0, dir, nil)
-		r.ignoresCase, r.trash = exFAT, true
+		r.ignoresCase, r.trash, r.bridge = exFAT, true, programs
 		defer r.end()
 		r.startCluster(start)
 		for _, name := range []string{"a", "b"} {
@@ -107,17 +117,81 @@ func TestDiskThatIgnoresCaseGetsNoCopyInAFolderOfAnotherSpelling(t *testing.T) {
 	})
 }
 
+// Each mishap runs with a mover that can look at the new copy, and with movers that know only what the command has recorded.
 func TestPurgeKeepsTheOldCopyIfTheNewOneIsLost(t *testing.T) {
-	for name, wholeDisk := range map[string]bool{"with its disk": true, "alone": false} {
-		t.Run(name, func(t *testing.T) {
-			playStory(t, false, func(r *run, a, b *rse) {
-				f := r.put(a, "f", "content")
-				r.put(b, "other", "gives the disk a marker")
-				r.moveAndLose(f, b, false, wholeDisk)
-				if holders := r.holders("content"); len(holders) != 1 || !strings.Contains(holders[0], trashFolder) {
-					r.fail("loss", "the trash should have the only copy of %s, which is at %v", f, holders)
-				}
+	start := newCommandTemplate(t)
+	for name, m := range map[string]struct {
+		mishap
+		unmarked bool
+	}{
+		"unnoticed":               {mishap: mishap{left: otherFiles}},
+		"with its disk":           {mishap: mishap{left: emptyDisk}},
+		"above max-lost":          {mishap: mishap{left: otherFiles, notice: (*run).checkCopy}},
+		"the report expires":      {mishap: mishap{left: otherFiles, notice: (*run).reportCopy}},
+		"emptied share, verified": {mishap{left: emptyDisk, notice: (*run).verifyCopy}, true},
+		"emptied share, checked":  {mishap{left: emptyDisk, notice: (*run).checkCopy}, true},
+		"errors beside a cache":   {mishap: mishap{left: erringDisk, notice: (*run).verifyCopy, early: true}},
+	} {
+		for _, m.confined = range slices.Compact([]bool{false, m.notice != nil}) {
+			t.Run(fmt.Sprintf("%s, confined %t", name, m.confined), func(t *testing.T) {
+				playFrom(t, start, false, func(r *run, a, b *rse) {
+					if m.unmarked { // a prefix that two RSEs have gets no marker
+						r.addRSE("TWIN_DISK", b.disk, b.folder, "hash", "")
+					}
+					f := r.put(a, "f", "content")
+					r.addRuleFor(&rule{account: root, file: r.put(b, "other", "gives the disk a marker"), rses: []*rse{b}, copies: 1})
+					if m.early {
+						r.makeCache(f, a)
+					}
+					r.moveAndLose(f, b, m.mishap)
+					r.addRuleFor(&rule{account: ann, file: f, rses: []*rse{a}, copies: 1})
+					r.restoreKept()
+					if place := a.place(f.scope, f.name); r.onDisks[place] != "content" || r.states(f)[place] != "AVAILABLE" {
+						r.fail("loss", "%s is not available at %s", f, a.name)
+					}
+				})
 			})
-		})
+		}
 	}
+}
+
+// makeCache gives a file a rule at an RSE that evicts the file as soon as that rule ends.
+func (r *run) makeCache(f *file, e *rse) {
+	r.crowded[e] = true
+	r.must(r.clients[root].SetRSEAttribute(r.t.Context(), e.name, "greedyDeletion", true))
+	ids, err := r.clients[root].AddRules(r.t.Context(), []client.DIDName{{Scope: f.scope, Name: f.name}}, client.NewRule{Copies: 1, RSEExpression: e.name})
+	r.must(err)
+	r.rules = append(r.rules, &rule{id: ids[0], account: root, file: f, rses: []*rse{e}, copies: 1})
+	r.review()
+}
+
+func TestDrainLooksAtTheOtherDisk(t *testing.T) {
+	playFrom(t, newCommandTemplate(t), false, func(r *run, a, b *rse) {
+		r.addRuleFor(&rule{account: ann, file: r.put(a, "f", "content"), rses: []*rse{b}, copies: 1})
+		if r.runFullMover(); !r.drain(a) {
+			r.fail("drain", "there is no all-clear although %s works", b.name)
+		}
+		r.destroy(b.disk, erringDisk)
+		r.drain(a)
+	})
+}
+
+func TestTrashExpiresBetweenSitesWithDailyMovers(t *testing.T) {
+	playFrom(t, newTemplate(t), false, func(r *run, a, b *rse) {
+		f := r.put(a, "f", "content")
+		r.addRuleFor(&rule{account: ann, file: f, rses: []*rse{b}, copies: 1})
+		r.runFullMover()
+		r.orderDeletion(f, a)
+		r.runFullMover()
+		r.skip(6*day + 12*time.Hour)
+		for _, copies := range []int{2, 1} { // the first sighting precedes the end of trash_days
+			for _, e := range []*rse{b, a} {
+				r.startMover(mover.Config{Delete: true, Folders: []string{r.onDisk(e.folder)}})
+				r.skip(13 * time.Hour)
+			}
+			if holders := r.holders("content"); len(holders) != copies {
+				r.fail("deletion", "%s should have %d copies, and is at %v", f, copies, holders)
+			}
+		}
+	})
 }

@@ -160,6 +160,35 @@ $ disk backup; names lab:all
 a:A b:B sub/c:C
 a b sub/c`,
 
+	"closed datasets and locked rules keep their files": `
+$ dapple did add lab:paper lab:a; dapple did close lab:paper; try nothing did delete lab:b lab:a; dapple did reopen lab:paper
+dapple: nothing was changed, because lab:paper is closed. To open it: dapple did reopen lab:paper
+exit 8
+$ dapple did add lab:papers lab:paper --type container; dapple rule update $(dapple rule add lab:papers 1 DISK2) --locked; try nothing did delete lab:a
+dapple: nothing was changed, because lab:a is in lab:papers, which has a locked rule. ...
+exit 8
+$ dapple did delete lab:b; disk backup
+TRASH b:B a:A sub/c:C`,
+
+	"a stuck rule fails the verification": `
+$ dapple account quota root DISK2=6; echo N > data/new; dapple add data lab:all > said 2>&1; dapple did add lab:part lab:new; dapple did add lab:rest lab:a
+$ try 'not copied:' verify lab:all; try 'not copied:' verify lab:part; try read verify lab:rest
+not copied: lab:new: the rule ... is stuck: ...
+exit 21
+not copied: lab:new: the rule ... is stuck: ...
+exit 21
+read 2 copies ...
+exit 0`,
+
+	"a moved folder keeps its edit": `
+$ edit data/a longer; mv data new; try 'another size' rse mark DATA new --declare-lost; try plan add new lab:all --accept --yes
+1 files have another size, ...
+exit 0
+plan: 1 to replace, ...
+exit 0
+$ dapple rule wait lab:all > said 2>&1; disk backup
+TRASH a:A a:longer b:B sub/c:C`,
+
 	"files are deleted": `
 $ dapple rule add lab:a 1 DISK2 > said; dapple did delete lab:a lab:a; disk backup; disk data; names lab:all; dapple did show lab:a 2> said; echo "exit $?"
 TRASH a:A b:B sub/c:C
@@ -173,11 +202,13 @@ $ dapple replica delete DATA lab:b; dapple replica list lab:b --json | grep -c D
 a:A b:B sub/c:C
 $ echo L > data/lost; dapple add data lab:all > said 2>&1; rm data/lost; dapple replica bad DATA lab:lost --reason gone > said 2>&1
 $ dapple did delete lab:lost; names lab:all; dapple verify lab:all > said; echo "exit $?"
+no original of lab:lost remains, and no trash keeps a copy
 a name stays in use until a mover has moved its copies to the trash, at DISK2
 a b sub/c
 exit 0
 $ mkdir alone; echo G > alone/gone; { dapple add alone lab:alone; rm alone/gone; dapple replica bad ALONE lab:gone --reason gone; } > said 2>&1
 $ dapple did delete lab:gone; echo G2 > alone/gone; try added add alone lab:alone
+no original of lab:gone remains, and no trash keeps a copy
 added 1 file (3 B) to lab:alone, 0 unchanged, 0 changed, 0 missing
 exit 0
 $ echo 'a first password' > joe; dapple account add joe; dapple account identity joe joe --new-password-file joe

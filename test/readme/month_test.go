@@ -95,6 +95,7 @@ func disksOfTheMonth() []disks {
 	edited, trashOfEdit := first.with(files{"notes.txt": seq(3) + "one more line\n"}), files{"notes.txt": seq(3)}
 	renamed, trashOfRename := edited.with(files{"day2/b.csv": "", "tuesday/b.csv": seq(200)}), trashOfEdit.with(files{"day2/b.csv": seq(200)})
 	last, lastTrash := renamed.with(files{"draft.txt": ""}), trashOfRename.with(files{"draft.txt": seq(3)})
+	bothNames := edited.with(renamed) // until the next mover deletes at the server
 	freed := last.with(files{"day1/a.csv": ""}).with(temporary)
 	return []disks{
 		{"Catalogue the folder", first.with(temporary), none, none, none, none},
@@ -103,10 +104,10 @@ func disksOfTheMonth() []disks {
 		{"Let a colleague download", first.with(temporary), first, none, first, none},
 		{"Find files by metadata", first.with(temporary), first, none, first, none},
 		{"A file is edited", edited.with(temporary), edited, trashOfEdit, edited, trashOfEdit},
-		{"A folder is renamed", renamed.with(temporary), renamed, trashOfRename, renamed, trashOfRename},
-		{"A file is deleted on purpose", last.with(temporary), last, lastTrash, renamed, trashOfRename},
-		{"A disk dies", last.with(temporary), last, none, renamed, trashOfRename},
-		{"Free the instrument's disk", freed, last, none, renamed, trashOfRename},
+		{"A folder is renamed", renamed.with(temporary), renamed, trashOfRename, bothNames, trashOfEdit},
+		{"A file is deleted on purpose", last.with(temporary), last, lastTrash, bothNames, trashOfEdit},
+		{"A disk dies", last.with(temporary), last, none, bothNames, trashOfEdit},
+		{"Free the instrument's disk", freed, last, none, bothNames, trashOfEdit},
 		{"Check every night", freed, last, none, last, lastTrash},
 		{"Back up the catalogue", freed, last, none, last, lastTrash},
 		{"Leave with everything", freed, last, none, last, lastTrash},
@@ -159,7 +160,8 @@ func TestTheMonth(t *testing.T) {
 		line{"mv backup shelf; " + runByCron + " | cut -c 1-24; mv shelf backup", "dapple: the storage is a\ndapple: no damage was fo\nexit 1\n"},
 		line{"rm backup/lab/notes.txt; " + runByCron + " | cat - nightly.log | grep -c '^missing: lab:notes.txt at DISK2\\|^exit 1'", "2\n"},
 		line{"dapple trash restore --replace lab:notes.txt --rse NAS > said 2>&1; dapple get lab:notes.txt old --rses NAS > said; cat old/notes.txt data/notes.txt", seq(3) + seq(3)},
-		line{"{ " + undoOfDeletion(t, string(page)) + "; } > said 2>&1; dapple get lab:all all > said; cat all/draft.txt", seq(3)})
+		line{"{ " + undoOfDeletion(t, string(page)) + "; } > said 2>&1; dapple get lab:all all > said; cat all/draft.txt", seq(3)},
+		line{"dapple did delete lab:all; while dapple did show lab:all > said 2>&1; do sleep 0.1; done; " + runByCron + " | tail -n 2", "lab:all has no rule\nexit 1\n"})
 
 	for i, printed := range play(t, program, []string{"", serveWebDAV(t, nas)}, lines) {
 		checkPrinted(t, lines[i], printed)

@@ -1,0 +1,98 @@
+package readme
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
+)
+
+// The sections of the guide that change files.
+const (
+	editing  = "A file is edited"
+	renaming = "A folder is renamed"
+	deleting = "A file is deleted on purpose"
+	dying    = "A disk dies"
+	freeing  = "Free the instrument's disk"
+)
+
+// lab is what the user knows of the one file on which all recipes act.
+type lab struct {
+	// folder is the present name of the file's folder, and catalogued is the folder in its DID.
+	folder, catalogued string
+	// content is "" once the user has deleted the file.
+	content string
+	onDisk  bool
+}
+
+// follow returns the commands of a section of the guide with the lab's names, and notes what the user means by them.
+func (l *lab) follow(page, section string) (lines []line) {
+	_, text, _ := strings.Cut(page, "\n## "+section+"\n")
+	text, _, _ = strings.Cut(text, "\n## ")
+	path := "data/" + l.folder + "/raw.dat"
+	lines = parseSessions(strings.NewReplacer("data/notes.txt", path, "data/draft.txt", path, "data/day1", path, "lab:draft.txt", "lab:"+l.catalogued+"/raw.dat").Replace(text))
+	switch {
+	case section == editing && l.onDisk:
+		l.content += "one more line\n"
+	case section == renaming && l.onDisk:
+		l.folder, l.catalogued = "tuesday", "tuesday"
+	case section == renaming:
+		l.folder = "tuesday"
+	case section == deleting:
+		l.content, l.onDisk = "", false
+	case section == freeing:
+		l.onDisk = false
+	}
+	return lines
+}
+
+// TestRecipesInEveryOrderOfTwo lets the trash expire after two recipes. The other disks must then have all content that the
+// user has not deleted, and nothing of a deleted file.
+func TestRecipesInEveryOrderOfTwo(t *testing.T) {
+	if testing.Short() {
+		t.Skip("the test starts processes")
+	}
+	program, err := testrun.Program(t.TempDir())
+	require.NoError(t, err)
+	page, err := os.ReadFile(filepath.Join("../..", monthGuide))
+	require.NoError(t, err)
+	recipes := []string{editing, renaming, deleting, dying, freeing}
+	for i, first := range recipes {
+		for _, second := range slices.Concat(recipes[:i], recipes[i+1:]) {
+			t.Run(first+", "+second, func(t *testing.T) {
+				t.Parallel()
+				playRecipes(t, program, string(page), first, second)
+			})
+		}
+	}
+}
+
+func playRecipes(t *testing.T, program, page string, sections ...string) {
+	t.Helper()
+	l, nas := &lab{folder: "day2", catalogued: "day2", content: "raw\n", onDisk: true}, t.TempDir()
+	lines := []line{
+		{command: "export DAPPLE_URL=http://127.0.0.1:8080; DAPPLE_PASSWORD='" + testcluster.Password + "' dapple login --user " + testcluster.User},
+		{command: "mkdir -p data/day2; echo raw > data/day2/raw.dat; echo sum > 'data/day2/a summary'; touch -d 2019-03-01 data/day2/*; dapple add data lab:all"},
+		{command: "dapple rse add DISK2 backup; RULE=$(dapple rule add lab:all 2 '*' --wait); dapple rse add NAS " + nas + "; dapple rule add lab:all 1 NAS --wait"},
+		{command: "for rse in DISK2 NAS; do dapple rse attribute $rse trash_days=0.000000001; done"},
+	}
+	for _, section := range sections {
+		lines = append(lines, l.follow(page, section)...)
+	}
+	lines = append(lines, line{command: "dapple mover --once --named-folders; dapple mover --once --named-folders"})
+	printed := strings.Join(play(t, program, testcluster.Start(t, 1).URLs(), lines), "")
+	stored, trashed := readFolder(t, nas)
+	require.Equal(t, "sum\n", stored[l.folder+"/a summary"], printed)
+	if l.content == "" {
+		require.NotContains(t, strings.Join(slices.Collect(maps.Values(stored.with(trashed))), ""), "raw", printed)
+	} else {
+		require.Equal(t, files{l.folder + "/a summary": "sum\n", l.catalogued + "/raw.dat": l.content}, stored, printed)
+	}
+}

@@ -281,6 +281,7 @@ components:
         unchanged_since: &unchanged {type: integer, description: A time in microseconds since 1970. A file with a later modification time has been changed.}
         never_arrived_since: {type: integer, description: 'The time at which the replica was requested, if it has never been available. An older file at its path is not this replica''s file.'}
         shared_with: {type: string, description: A replica of another DID has the same file. Report the job as done and delete nothing.}
+        remaining: {$ref: '#/components/schemas/RemainingCopies'}
         survivor:
           type: object
           description: Another replica of the file, which cannot be deleted until this job is reported or its lease expires. If there is none, the job may

@@ -179,7 +179,7 @@ paths:
                       id: {type: integer, minimum: 0}
                       lease: {type: integer, minimum: 0}
                       outcome: {type: string, enum: [done, failed, returned]}
-                      reason: {type: string, description: Why the job failed. The first 250 bytes are stored.}
+                      reason: {type: string, description: 'Why the job failed or, for a new entry, why its file was not purged at once. The first 250 bytes are stored.'}
                       missing: {type: boolean, description: 'The file of a `MOVING` entry never reached the trash, so the catalogue removes the entry.'}
                       unmoved: {type: boolean, description: 'The storage cannot move the file of a new entry, so the file stays at its path until it is purged.'}
                 markers:
@@ -256,6 +256,23 @@ components:
         error: {type: [string, 'null'], description: Why the last restore or purge failed.}
         lease: {type: integer, description: Only in a lease.}
         pfns: {type: array, items: {type: string}, description: 'Only in a lease: the URLs of `path`, in the order of `trash_pfns`.'}
+        remaining: {$ref: '#/components/schemas/RemainingCopies'}
+    RemainingCopies:
+      type: object
+      description: Only in the lease of a purge of a wanted file. Purge the file only if one of these copies exists with this size, or if the mover
+        lacks its folder, protocol, host or login.
+      required: [bytes, copies]
+      properties:
+        bytes: {type: integer}
+        copies:
+          type: array
+          items:
+            type: object
+            required: [rse, pfns]
+            properties:
+              rse: {type: string}
+              pfns: {type: array, items: {type: string}, description: All URLs at which the copy can be read.}
+              tape: {type: boolean, description: 'The RSE is a tape, so the mover must not read the content.'}
     TrashUsage:
       type: object
       required: [rse, files, bytes, days, alarm]

@@ -79,7 +79,7 @@ func (r *bucketReplica) Rename(ctx context.Context, to Stored) error {
 		return err
 	}
 	err = target.copyFrom(ctx, r, &before)
-	if hasStatus(err, http.StatusNotImplemented, http.StatusBadRequest, http.StatusMethodNotAllowed) {
+	if !IsFull(err) && hasStatus(err, http.StatusNotImplemented, http.StatusBadRequest, http.StatusMethodNotAllowed) {
 		return renameByCopy(ctx, r, target)
 	}
 	if err != nil {

@@ -205,3 +205,15 @@ func TestRenameAtAStoreWhoseETagsAreNoMD5(t *testing.T) {
 	require.NoError(t, at("f").Rename(t.Context(), at("g")))
 	require.Equal(t, []string{"missing", "content"}, []string{contentAt(t, at("f")), contentAt(t, at("g"))})
 }
+
+// Ceph, MinIO and Swift each report their quota in another way.
+func TestObjectInABucketAtItsQuotaIsImmovable(t *testing.T) {
+	for code, status := range map[string]int{"QuotaExceeded": 403, "XMinioAdminBucketQuotaExceeded": 400, "EntityTooLarge": 400} {
+		at := storeAt(t, "store.test", func(w http.ResponseWriter, r *http.Request, _ http.Handler) bool {
+			return r.Header.Get("X-Amz-Copy-Source") != "" && refuse(w, status, code)
+		})
+		err := put(t, at("f"), "content").Rename(t.Context(), at("g"))
+		require.True(t, IsImmovable(err) && IsFull(err) && !IsRefused(err), "%s: %v", code, err)
+		require.Equal(t, "content", contentAt(t, at("f")))
+	}
+}

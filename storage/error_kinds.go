@@ -15,13 +15,20 @@ import (
 
 // IsRefused reports whether a storage has denied a request, for example for missing or wrong credentials.
 func IsRefused(err error) bool {
-	return errors.Is(err, fs.ErrPermission) || hasStatus(err, http.StatusUnauthorized, http.StatusForbidden, http.StatusMethodNotAllowed)
+	return errors.Is(err, fs.ErrPermission) || !isAtQuota(err) && hasStatus(err, http.StatusUnauthorized, http.StatusForbidden, http.StatusMethodNotAllowed)
 }
 
 // IsFull reports whether a storage has no free space for a file.
 func IsFull(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || hasStatus(err, http.StatusInsufficientStorage) ||
-		errors.Is(err, badCopy{short: true})
+		errors.Is(err, badCopy{short: true}) || isAtQuota(err)
+}
+
+// isAtQuota reports whether an object store has refused a write because of a quota. Ceph responds with 403, and
+// MinIO with 400. Swift says that the object is too large.
+func isAtQuota(err error) bool {
+	var object minio.ErrorResponse
+	return errors.As(err, &object) && (strings.Contains(object.Code, "QuotaExceeded") || object.Code == "EntityTooLarge")
 }
 
 // IsImmovable reports whether a rename has failed because the storage is full, or because an object store has moved

@@ -22,8 +22,12 @@ func (r *webReplica) Write(ctx context.Context, c Content) error {
 	if err := r.checkName(ctx); err != nil {
 		return err
 	}
+	var refusal error // of the upload under a temporary name
 	if r.isRenamable() && !r.failures.isBackingOff(r.renameFailureKey()) {
-		err := r.writeBeside(ctx, &c, false, func(part *webReplica) error { return part.uploadPart(ctx, &c) })
+		err := r.writeBeside(ctx, &c, false, func(part *webReplica) error {
+			refusal = part.uploadPart(ctx, &c)
+			return refusal
+		})
 		if !errors.Is(err, errNotRenamed) {
 			return err
 		}
@@ -36,7 +40,12 @@ func (r *webReplica) Write(ctx context.Context, c Content) error {
 	if err := r.probeApart(ctx, c.From); err != nil {
 		return err
 	}
-	return r.writeInPlace(ctx, &c)
+	err := r.writeInPlace(ctx, &c)
+	// Only now is it certain that the server has refused the name, and not the login.
+	if err == nil && refusal != nil {
+		r.failures.noteResult(r.renameFailureKey(), refusal)
+	}
+	return err
 }
 
 // isRenamable reports whether a MOVE to this name is safe. Not every server decodes an escaped name in the header

@@ -261,3 +261,19 @@ func TestUploadWhileTheCollectionIsLocked(t *testing.T) {
 	got, _ := server.Get("/d/f")
 	require.Equal(t, "text", got)
 }
+
+func TestRefusalOfTemporaryNamesIsRemembered(t *testing.T) {
+	refusals, refuse := make(chan struct{}, 100), teststorage.Status(400, http.MethodPut)
+	server := teststorage.Start(t, teststorage.Kind{Answer: func(w http.ResponseWriter, r *http.Request) bool {
+		if r.Method != http.MethodPut || !strings.HasSuffix(r.URL.Path, ".part") {
+			return false
+		}
+		refusals <- struct{}{}
+		return refuse(w, r)
+	}})
+	at := finder(t, server.URL, WebAccess{})
+	for n := range 10 {
+		require.Equal(t, "content", contentAt(t, put(t, at(fmt.Sprint("f", n)), "content")))
+	}
+	require.Len(t, refusals, manyFailures)
+}

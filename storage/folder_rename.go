@@ -54,7 +54,12 @@ func (r *folderReplica) Rename(ctx context.Context, to Stored) error {
 	if err != nil {
 		return err
 	}
-	if err := target.root.MkdirAll(path.Dir(target.name), 0o755); err != nil {
+	// A restored file keeps its mode: its folders in the trash may be closed only because of a umask.
+	allowed := fs.ModePerm
+	if !strings.Contains(r.path, "/"+TrashFolder+"/") {
+		allowed = AllowedRights(r)
+	}
+	if err := target.makeFolders(allowed); err != nil {
 		return err
 	}
 	// Check ctx again: the calls above may have blocked for days on a hanging disk.
@@ -64,8 +69,13 @@ func (r *folderReplica) Rename(ctx context.Context, to Stored) error {
 	if _, err := r.root.Readlink(r.name); err == nil {
 		return r.moveLink(target, info)
 	}
+	mode := info.Mode().Perm() & allowed
 	if r.folder == target.folder {
-		if err := RenameNew(r.root.Root, r.name, target.name); !errors.Is(err, syscall.EXDEV) {
+		err = RenameNew(r.root.Root, r.name, target.name)
+		if err == nil && mode != info.Mode().Perm() {
+			_ = target.root.Chmod(target.name, mode) // only the owner may, but the folders in the trash are closed too
+		}
+		if !errors.Is(err, syscall.EXDEV) {
 			return err
 		}
 	}
@@ -73,7 +83,7 @@ func (r *folderReplica) Rename(ctx context.Context, to Stored) error {
 		return err
 	}
 	// Ignore errors: the content is already copied, and some file systems store no modes or times.
-	_ = target.root.Chmod(target.name, info.Mode().Perm())
+	_ = target.root.Chmod(target.name, mode)
 	_ = target.root.Chtimes(target.name, time.Time{}, info.ModTime())
 	return nil
 }

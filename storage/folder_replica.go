@@ -84,7 +84,7 @@ func (r *folderReplica) Write(ctx context.Context, c Content) error {
 	defer source.Close()
 	folder := path.Dir(r.name)
 	if r.root.lookUpAtOnce(folder+"/.") != nil {
-		if err := r.root.MkdirAll(folder, 0o755); err != nil {
+		if err := r.root.MkdirAll(folder, folderMode); err != nil {
 			return err
 		}
 	}
@@ -138,6 +138,7 @@ func (c *Content) modeAndTime() (mode fs.FileMode, modified time.Time) {
 		if original, _ = from.root.Stat(from.name); original == nil {
 			return 0o600, modified
 		}
+		mode &= AllowedRights(from)
 	}
 	if original == nil {
 		return mode, modified

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"io/fs"
 	"math"
 
 	"github.com/dapple-catalogue/dapple/internal/files/checksum"
@@ -30,8 +31,14 @@ func renameByCopy(ctx context.Context, from, to Stored) error {
 	if err != nil {
 		return err
 	}
+	var original fs.FileInfo
+	if local, is := from.(*folderReplica); is {
+		if original, err = local.statRegularFile(); err != nil {
+			return err
+		}
+	}
 	err = to.Write(ctx, Content{
-		Size: int64(want.Bytes), Adler32: want.Adler32,
+		Size: int64(want.Bytes), Adler32: want.Adler32, Original: original,
 		Compare:   func(r io.Reader) error { return checksum.Check(r, want, ErrDamaged) },
 		Open:      func() (io.ReadCloser, error) { return from.Open(ctx, true) },
 		Progress:  func(int64) error { return ctx.Err() },

@@ -215,7 +215,7 @@ func createRSE(ctx context.Context, api *client.Client, name string, p client.Pr
 		return err
 	}
 	if missing {
-		if _, err := filetree.Ask(p.Prefix, func() (any, error) { return nil, os.MkdirAll(p.Prefix, 0o755) }); err != nil {
+		if _, err := filetree.Ask(p.Prefix, func() (any, error) { return nil, os.MkdirAll(p.Prefix, os.ModePerm) }); err != nil {
 			return fmt.Errorf("%s has no location yet; run the command again with a folder that you can create: %w", name, err)
 		}
 		say("created the folder " + p.Prefix)

@@ -213,7 +213,11 @@ func (s *summary) exitError() error {
 	case s.NotAdded > 0:
 		return fmt.Errorf("%s could not be added; correct the causes, and run the command again", findings.Number(s.NotAdded, "file or folder/files or folders"))
 	case s.Changed+s.Missing > 0:
-		return cli.WithCode(findings.ExitCode, errors.New("some files are changed or missing; the catalogue keeps them as they were registered, until you run the command with --accept"))
+		advice := ""
+		if s.Missing > 0 {
+			advice = ". To get missing files back from their copies: dapple get " + locations.Quote(s.Dataset) + " FOLDER, or only 'SCOPE:PREFIX*'"
+		}
+		return cli.WithCode(findings.ExitCode, errors.New("some files are changed or missing; the catalogue keeps them as they were registered, until you run the command with --accept"+advice))
 	}
 	return nil
 }

@@ -19,7 +19,7 @@ import (
 // Get is `dapple get`.
 type Get struct {
 	cli.Session `embed:""`
-	Arguments   []string `arg:"" name:"did-then-folder" sep:"none" help:"Files, datasets or containers as SCOPE:NAME, and then the folder to write to."`
+	Arguments   []string `arg:"" name:"did-then-folder" sep:"none" help:"Files, datasets or containers as SCOPE:NAME, and then the folder to write to. A * in a name selects files, and stands for any text."`
 	RSEs        string   `name:"rses" env:"-" help:"Download only from the RSEs of this expression; by default from any RSE." placeholder:"EXPRESSION"`
 	Overwrite   bool     `env:"-" help:"Replace files in the folder that have other content."`
 	MD5         bool     `name:"md5" env:"-" help:"Check the MD5 of files over 64 MiB too. That is slower, but finds edits that keep the Adler-32."`
@@ -46,6 +46,7 @@ type download struct {
 	// absent has a key for each RSE at which a file was missing on this host. It limits the warnings to one per
 	// RSE.
 	absent sync.Map
+	reads  readReports
 }
 
 // Run downloads as many files as it can, and returns an error if any file failed.
@@ -119,7 +120,12 @@ func (d *download) downloadDIDs(ctx context.Context, dids []client.DIDName, fold
 	// Closing the folder cannot lose data: each downloaded file is closed and checked separately.
 	defer func() { _ = d.target.Close() }()
 
-	return d.fetchAll(ctx, list)
+	for _, collection := range list.collections {
+		d.noteCollectionRead(ctx, collection)
+	}
+	err = d.fetchAll(ctx, list)
+	d.sendTraces(ctx, d.reads.pending)
+	return err
 }
 
 func (d *download) openTarget(folder string) (err error) {
@@ -127,7 +133,7 @@ func (d *download) openTarget(folder string) (err error) {
 	if info, err := os.Stat(folder); err == nil && !info.IsDir() {
 		return fmt.Errorf("%s is a file, but the target must be a folder, such as ./copy", folder)
 	}
-	if err = os.MkdirAll(folder, 0o755); err == nil {
+	if err = os.MkdirAll(folder, os.ModePerm); err == nil {
 		d.target, err = os.OpenRoot(folder)
 	}
 	return err

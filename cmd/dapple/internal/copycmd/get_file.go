@@ -128,7 +128,7 @@ func (d *download) openFolder(name string) (*storage.Root, error) {
 	defer d.busy()()
 	folder, err := d.target.OpenRoot(name + "/.") // with the dot, a named pipe is refused instead of opened
 	if errors.Is(err, fs.ErrNotExist) {
-		if err = d.target.MkdirAll(name, 0o755); err == nil {
+		if err = d.target.MkdirAll(name, os.ModePerm); err == nil {
 			folder, err = d.target.OpenRoot(name)
 		}
 	}
@@ -245,6 +245,7 @@ func (d *download) readFrom(ctx context.Context, f *client.Replicas, from source
 			return d.readReplica(ctx, w, replica, p, had, want, sum)
 		})
 		if err == nil {
+			d.noteFileRead(ctx, f, from.rse)
 			return sum.Sums(), nil
 		}
 		damaged := errors.Is(err, storage.ErrDamaged)
@@ -287,7 +288,7 @@ func (d *download) readReplica(ctx context.Context, w *watchdog.Watchdog, replic
 	if err := w.Err(); err != nil {
 		return err
 	}
-	p.takeAttributes(body)
+	p.takeAttributes(body, storage.AllowedRights(replica))
 	if start < had {
 		*sum = *hasherFor(want)
 	}

@@ -8,12 +8,15 @@ import (
 	"fmt"
 	"hash/maphash"
 	"io"
+	"iter"
 	"os"
 	"path"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 
+	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
 )
 
@@ -24,6 +27,8 @@ type fileList struct {
 	file *os.File
 	// collections are the datasets and containers that the user has named.
 	collections []client.DIDName
+	// patterns are the arguments that have a *, and are not the name of a DID.
+	patterns []client.DIDName
 }
 
 // listFiles lists the files below the DIDs, each once. A file that cannot get a path in the target folder is
@@ -32,10 +37,12 @@ func (d *download) listFiles(ctx context.Context, dids []client.DIDName) (*fileL
 	list := &fileList{}
 	for _, did := range dids {
 		found, err := d.api.GetDID(ctx, did)
-		if err != nil {
+		switch {
+		case strings.Contains(did.Name, "*") && (errors.Is(err, client.ErrNotFound) || errors.Is(err, client.ErrInvalid)):
+			list.patterns = append(list.patterns, did)
+		case err != nil:
 			return nil, err
-		}
-		if found.Type != "FILE" {
+		case found.Type != "FILE":
 			list.collections = append(list.collections, did)
 		}
 	}
@@ -57,7 +64,11 @@ func (d *download) writeList(ctx context.Context, dids []client.DIDName, list *f
 	buffer := bufio.NewWriter(list.file)
 	encoder, paths := gob.NewEncoder(buffer), pathOwners{maphash.MakeSeed(), map[uint64]uint64{}}
 	for _, did := range dids {
-		for f, err := range d.api.ListFiles(ctx, did) {
+		files := d.api.ListFiles(ctx, did)
+		if slices.Contains(list.patterns, did) {
+			files = d.matchFiles(ctx, did)
+		}
+		for f, err := range files {
 			if err != nil {
 				return err
 			}
@@ -75,6 +86,26 @@ func (d *download) writeList(ctx context.Context, dids []client.DIDName, list *f
 		}
 	}
 	return buffer.Flush()
+}
+
+// matchFiles yields the scopes and names of the files that match a pattern, or an error if there are none.
+func (d *download) matchFiles(ctx context.Context, pattern client.DIDName) iter.Seq2[client.File, error] {
+	search := client.DIDSearch{Scope: pattern.Scope, Name: pattern.Name, Type: "file"}
+	if d.IgnoreLost {
+		search.Conditions = map[string]string{"availability.ne": "LOST"}
+	}
+	return func(yield func(client.File, error) bool) {
+		matched := false
+		for found, err := range d.api.SearchDIDs(ctx, search) {
+			matched = true
+			if !yield(client.File{Scope: found.Scope, Name: found.Name}, err) {
+				return
+			}
+		}
+		if !matched {
+			yield(client.File{}, cli.WithCode(cli.ExitNotFound, fmt.Errorf("no file matches %s", didText(pattern))))
+		}
+	}
 }
 
 // visitBatches calls each with all file names of the list, up to batchFiles at a time.

@@ -107,9 +107,9 @@ func (p *part) removeStale() {
 }
 
 // takeAttributes records the modification time of a local source, and restricts the temporary file's mode to that
-// of the source. It ignores a source on a server, which reports only the time of the upload. It also ignores
+// of the source, within rights. It ignores a source on a server, which reports only the time of the upload. It also ignores
 // errors, because some file systems, such as those of USB sticks, have no modes or times.
-func (p *part) takeAttributes(source io.Reader) {
+func (p *part) takeAttributes(source io.Reader, rights fs.FileMode) {
 	p.modified = time.Time{}
 	file, isLocal := source.(*os.File)
 	if !isLocal {
@@ -120,7 +120,7 @@ func (p *part) takeAttributes(source io.Reader) {
 		return
 	}
 	p.modified = from.ModTime()
-	if allowed := from.Mode().Perm() | 0o600; allowed&partMode != partMode {
+	if allowed := from.Mode()&rights | 0o600; allowed&partMode != partMode {
 		defer p.busy()()
 		if own, err := p.file.Stat(); err == nil {
 			_ = p.file.Chmod(own.Mode() & allowed)

@@ -41,8 +41,8 @@ func TestAddLeavesUnfinishedFilesForItsNextRun(t *testing.T) {
 	l.writeAt("data/fast clock", "ahead", 10*time.Minute)
 	l.writeAt("data/wrong clock", "ahead", 24*time.Hour)
 	_, found := l.report(0, "add data lab:all --min-age 1h")
-	require.Equal(t, []string{"skipped fast clock", "skipped young"}, found)
-	l.prints("add data lab:all")
+	require.Equal(t, []string{"skipped done", "skipped fast clock", "skipped wrong clock", "skipped young"}, found, "all were just written")
+	l.prints("add data lab:all --min-age 1ns")
 	require.Equal(t, []string{"done", "fast clock", "wrong clock", "young"}, l.names("lab:all"))
 	if runtime.GOOS != "linux" {
 		return
@@ -80,4 +80,18 @@ func TestAddDryRunChangesNothing(t *testing.T) {
 	dryRun(21, "lab:all", "changed a", "excluded Thumbs.db", "new b")
 	l.prints("did close lab:all")
 	l.fails(cli.ExitConflict, "is closed", "add data lab:all --dry-run")
+}
+
+func TestOddNamesDoNotBlockAdd(t *testing.T) {
+	testrun.Slow(t)
+	l := newLaboratory(t, map[string]string{
+		"a": "1", "b": "2", ".nfs-notes": "3", "Icon\r": "", ".snapshot/hourly/a": "1", ".zfs/snapshot/1/a": "1", "@eaDir/a": "1", "#recycle/a": "1", ".nfs000000000189806400000085": "1",
+	})
+	l.prints("add data lab:all")
+	require.Equal(t, []string{".nfs-notes", "a", "b"}, l.names("lab:all"))
+	l.write("data", map[string]string{"bell\a": "x"})
+	require.NoError(t, os.Remove("data/b"))
+	_, out, said := l.run("add data lab:all --accept --yes b")
+	require.Contains(t, out+said, "control character")
+	require.Equal(t, []string{".nfs-notes", "a"}, l.names("lab:all"), said)
 }

@@ -7,13 +7,15 @@ import (
 	"strings"
 )
 
-// systemFiles match, in lower case, the names that operating systems and office programs leave in folders.
+// systemFiles match, in lower case, the names that operating systems, file servers and office programs leave in folders.
 // docs/reference/folders.md lists them.
 var systemFiles = []string{
 	"lost+found", ".trash-[0-9]*",
-	".ds_store", "._*", ".fseventsd", ".spotlight-v100", ".temporaryitems", ".trashes",
+	".ds_store", "._*", ".fseventsd", ".spotlight-v100", ".temporaryitems", ".trashes", "icon\r",
 	"thumbs.db", "desktop.ini", "$recycle.bin", "system volume information",
 	"~$*", ".~lock.*#",
+	".snapshot", ".snapshots", "~snapshot", "#snapshot", "@recently-snapshot", ".zfs", "@eadir", "#recycle", "@recycle",
+	".nfs" + strings.Repeat("[0-9a-f]", 8) + "*",
 }
 
 func isSystemFile(name string) bool {

@@ -75,3 +75,7 @@ func TestRead(t *testing.T) {
 	_, err = Read(ended, path, nil)
 	require.ErrorIs(t, err, context.Canceled)
 }
+
+func TestPrintableLineKeepsACommand(t *testing.T) {
+	require.Equal(t, `é\u200f\x1b\xff: dapple get 'it'\''s' "."`, PrintableLine("é\u200f\x1b\xff"+`: dapple get 'it'\''s' "."`))
+}

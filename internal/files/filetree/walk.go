@@ -4,6 +4,7 @@ package filetree
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"iter"
@@ -119,12 +120,15 @@ func isDappleFile(name string) bool {
 	return name == trashFolder || strings.HasPrefix(name, ".dapple-") && strings.HasSuffix(name, ".part")
 }
 
+// ErrName is wrapped by the error for a name that the catalogue cannot hold.
+var ErrName = errors.New("rename it")
+
 func checkName(name string) error {
 	switch {
 	case !utf8.ValidString(name):
-		return errors.New("the name is not UTF-8: rename it")
+		return fmt.Errorf("the name is not UTF-8: %w", ErrName)
 	case strings.ContainsFunc(name, unicode.IsControl):
-		return errors.New("the name has a control character: rename it")
+		return fmt.Errorf("the name has a control character: %w", ErrName)
 	}
 	return nil
 }
@@ -156,4 +160,20 @@ func Printable(text string) string {
 		return strconv.Quote(text)
 	}
 	return text
+}
+
+// PrintableLine escapes the characters of a message for which Printable would quote it. It leaves quotation marks and
+// backslashes alone, so that a command in the message can still be pasted.
+func PrintableLine(message string) string {
+	if Printable(message) == message {
+		return message
+	}
+	var line strings.Builder
+	for character := range strings.SplitSeq(message, "") {
+		if quoted := Printable(character); quoted != character {
+			character = quoted[1 : len(quoted)-1]
+		}
+		line.WriteString(character)
+	}
+	return line.String()
 }

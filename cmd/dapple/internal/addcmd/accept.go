@@ -36,7 +36,7 @@ type acceptance struct {
 }
 
 func (a *acceptance) printMessage(format string, args ...any) {
-	fmt.Fprintln(a.host.Err, filetree.Printable(fmt.Sprintf(format, args...)))
+	fmt.Fprintln(a.host.Err, filetree.PrintableLine(fmt.Sprintf(format, args...)))
 }
 
 // acceptDifferences runs --accept. It finds the changed and missing files, prints a plan for them, asks the user, and carries

@@ -137,6 +137,8 @@ func (r *run) listFiles(ctx context.Context, visit func(file) error) error {
 			if r.excluded.Add(1); r.dryRun {
 				r.addFinding(excluded, path, "")
 			}
+		case errors.Is(e.Err, filetree.ErrName) && r.differences != nil:
+			// Such a name hides no catalogued file, so it must not stop --accept. The second scan reports it.
 		case e.Err != nil:
 			r.addFinding(notAdded, path, e.Err.Error())
 		case e.Skipped != "":

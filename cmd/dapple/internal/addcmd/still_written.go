@@ -33,7 +33,7 @@ func (u *unfinished) explainUnfinished(local string, info fs.FileInfo) string {
 	switch modified := info.ModTime(); {
 	case u.open[local]:
 		return "another program has it open for writing" + nextRun
-	case time.Since(modified).Abs() < u.minAge: // the clock of a file server may be a little ahead
+	case time.Since(modified).Abs() < u.minAge, time.Since(changeTime(info)).Abs() < u.minAge: // the clock of a file server may be a little ahead
 		return "it is younger than --min-age " + units.FormatDuration(u.minAge) + ", so it is left for a later run"
 	case modified.After(u.began) && !modified.After(time.Now()):
 		return "it was modified after this run began" + nextRun

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 )
 
 // md5sumEscapes escapes file names as md5sum does. md5sum marks a line with escapes by a leading
@@ -48,6 +49,14 @@ func printMD5Sums(ctx context.Context, s *Streams, api *client.Client, did clien
 		return err
 	}
 	return fmt.Errorf("the list is incomplete: the catalogue has no MD5 for %d of the files, first %s; dapple verify checks them by their other checksum", len(unknown), escapeControls(unknown[0]))
+}
+
+// checkListComplete returns an error if a lost file has left a collection, and so is missing from its list.
+func checkListComplete(ctx context.Context, s *Streams, api *client.Client, did client.DIDName) error {
+	if found, err := api.GetDID(ctx, did); err != nil || found.Type == "FILE" {
+		return err
+	}
+	return locations.CheckNoneLost(ctx, api, did, func(warning string) { fmt.Fprintln(s.Err, warning) })
 }
 
 // md5sumLine formats one line of input for md5sum -c. The line has the path under which dapple get stores the

@@ -166,21 +166,28 @@ func sizeOfChild(ctx context.Context, api *client.Client) func(*client.Child) st
 }
 
 type didFilesCmd struct {
-	Session `embed:""`
-	Format  `embed:""`
-	Limit   int     `env:"-" help:"Maximum number of lines." placeholder:"N"`
-	MD5Sum  bool    `name:"md5sum" env:"-" help:"Print a list for md5sum -c, with the paths that dapple get gives the files."`
-	DID     didName `arg:"" name:"scope:name" help:"The dataset, container or file."`
+	Session    `embed:""`
+	Format     `embed:""`
+	Limit      int     `env:"-" help:"Maximum number of lines." placeholder:"N"`
+	MD5Sum     bool    `name:"md5sum" env:"-" help:"Print a list for md5sum -c, with the paths that dapple get gives the files."`
+	IgnoreLost bool    `env:"-" help:"With --md5sum, do not fail if lost files have left the dataset."`
+	DID        didName `arg:"" name:"scope:name" help:"The dataset, container or file."`
 }
 
 // Run lists the files.
 func (c *didFilesCmd) Run(ctx context.Context, s *Streams) error {
+	if c.IgnoreLost && !c.MD5Sum {
+		return usageError("--ignore-lost is for --md5sum")
+	}
 	if c.MD5Sum && (c.JSON || c.Output != "" || c.Limit != 0) {
 		return usageError("--md5sum prints all files in the format of md5sum: leave out --json, --output and --limit")
 	}
 	return c.Do(s, func(api *client.Client) error {
 		if c.MD5Sum {
-			return printMD5Sums(ctx, s, api, client.DIDName(c.DID))
+			if err := printMD5Sums(ctx, s, api, client.DIDName(c.DID)); err != nil || c.IgnoreLost {
+				return err
+			}
+			return checkListComplete(ctx, s, api, client.DIDName(c.DID))
 		}
 		return PrintList(s, &c.Format, atMost(api.ListFiles(ctx, client.DIDName(c.DID)), c.Limit),
 			Col("NAME", func(f *client.File) string { return f.Scope + ":" + f.Name }),

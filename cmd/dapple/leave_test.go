@@ -88,3 +88,14 @@ func TestDumpWithMetadataCanBeImported(t *testing.T) {
 	u.prints("import --create " + writeFile(t, dumped))
 	require.ElementsMatch(t, strings.Split(dumped, "\n"), strings.Split(u.printsArgs("dump", "-", "--meta"), "\n"))
 }
+
+func TestListForMD5SumFailsIfAFileIsLost(t *testing.T) {
+	testrun.Slow(t)
+	l := newLaboratory(t, map[string]string{"good": "1", "lost": "2"})
+	l.prints("add data lab:all")
+	l.prints("cluster setting lost-grace=0s")
+	l.prints("replica bad DATA lab:lost --reason gone")
+	require.Eventually(t, func() bool { return len(l.names("lab:all")) == 1 }, time.Minute, 50*time.Millisecond)
+	l.fails(exitFailure, "lab:lost is lost", "did files lab:all --md5sum")
+	require.Equal(t, l.prints("did files lab:good --md5sum"), l.prints("did files lab:all --md5sum --ignore-lost"))
+}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 	"github.com/dapple-catalogue/dapple/internal/files/textfile"
 )
 
@@ -70,7 +71,7 @@ func (l *loginCmd) Run(ctx context.Context, s *Streams) error {
 	}
 	_, err = fmt.Fprintln(s.Out)
 	if all.Saved[before] != nil && before != name {
-		fmt.Fprintf(s.Err, "dapple: commands now use %s instead of %s; to change that: dapple context use %s\n", name, before, before)
+		fmt.Fprintf(s.Err, "dapple: commands now use %s instead of %s; to change that: dapple context use %s\n", name, before, locations.Quote(before))
 	}
 	return l.Print(err, map[string]any{"context": name, "url": api.Node(), "account": login.Account, "expires": login.Expires})
 }

@@ -8,13 +8,13 @@ import (
 	"io"
 	"iter"
 	"os"
-	"strconv"
 	"strings"
 	"text/tabwriter"
 	"text/template"
-	"unicode"
 
 	"golang.org/x/term"
+
+	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 )
 
 // Streams holds the writers to which commands print.
@@ -230,24 +230,7 @@ func PrintIndented(s *Streams, f *Format, item any) error {
 
 // escapeControls escapes untrusted text for a terminal. Characters that would move the cursor, or
 // change colours or text direction, are escaped as in Go: \n, \x1b.
-func escapeControls(text string) string {
-	if !strings.ContainsFunc(text, isControl) {
-		return text
-	}
-	b := strings.Builder{}
-	for _, r := range text {
-		if isControl(r) {
-			quoted := strconv.QuoteRuneToASCII(r)
-			b.WriteString(quoted[1 : len(quoted)-1])
-		} else {
-			b.WriteRune(r)
-		}
-	}
-	return b.String()
-}
-
-// isControl reports whether r is a control character, including those that change text direction.
-func isControl(r rune) bool { return unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) }
+func escapeControls(text string) string { return filetree.PrintableLine(text) }
 
 // printWarnings prints each sentence as a warning to standard error, so that piped output does not change.
 func (s *Streams) printWarnings(sentences []string) {

@@ -6,6 +6,8 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+
+	"github.com/dapple-catalogue/dapple/internal/text/shell"
 )
 
 // badReplica is a replica that was declared bad or suspicious.
@@ -110,7 +112,7 @@ func showBadReplicas(p *page) (err error) {
 	}
 	if bad.RSE != "" {
 		query.Set("rse", bad.RSE)
-		p.Command += " " + shellQuote("--rse="+bad.RSE)
+		p.Command += " " + shell.Quote("--rse="+bad.RSE)
 	}
 	if bad.list, err = getList[badReplica](p, "/replicas/bad/states", query); statusOf(err) == http.StatusNotFound {
 		p.setFilterError(err, "rse")

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/dapple-catalogue/dapple/internal/text/shell"
 )
 
 // chooseRules collects in a.IDs the ids of the rules that the user selected in the form. For more than one rule, it
@@ -64,7 +66,7 @@ func (a *actionPage) valuesPerRule(values url.Values) (all []url.Values) {
 func (a *actionPage) shellLoop(last string) string {
 	ids := make([]string, len(a.IDs))
 	for i, id := range a.IDs {
-		ids[i] = shellQuote(id)
+		ids[i] = shell.Quote(id)
 	}
 	return fmt.Sprintf("for id in %s; do %s; done", strings.Join(ids, " "), strings.Replace(last, " "+ids[len(ids)-1], ` "$id"`, 1))
 }

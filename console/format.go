@@ -13,6 +13,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/console/internal/nametext"
+	"github.com/dapple-catalogue/dapple/internal/text/shell"
 )
 
 // templateFuncs returns the functions that templates can call.
@@ -241,23 +242,12 @@ func curlCommand(origin string, c call) string {
 		line += " -X " + c.Method
 	}
 	if c.Body != "" {
-		line += " -H 'Content-Type: application/json' -d " + shellQuote(c.Body)
+		line += " -H 'Content-Type: application/json' -d " + shell.Quote(c.Body)
 	}
 	if c.Path == backupPath {
 		line += " -o catalogue.backup"
 	}
-	return line + " " + shellQuote(origin+c.Path)
-}
-
-// shellQuote quotes text as one shell word, if it needs quoting.
-func shellQuote(text string) string {
-	plain := func(r rune) bool {
-		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("-_./:=,@%+", r)
-	}
-	if text != "" && strings.IndexFunc(text, func(r rune) bool { return !plain(r) }) < 0 {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+	return line + " " + shell.Quote(origin+c.Path)
 }
 
 // menuEntry is one link in the menu.
@@ -274,7 +264,7 @@ func newMenuEntry(p *page, section, path, text string) menuEntry {
 // in place.
 func dappleCommand(words ...string) string {
 	for i, word := range words {
-		words[i] = shellQuote(word)
+		words[i] = shell.Quote(word)
 	}
 	return "dapple " + strings.Join(words, " ")
 }

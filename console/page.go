@@ -9,6 +9,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/console/form"
 	"github.com/dapple-catalogue/dapple/console/internal/nametext"
+	"github.com/dapple-catalogue/dapple/internal/text/shell"
 )
 
 // page holds one request of a browser and the data for its response. Templates read the exported fields.
@@ -161,7 +162,7 @@ func (p *page) Here() string { return p.r.URL.RequestURI() }
 // LoginLine returns the shell command that sets $TOKEN for the page's curl commands.
 func (p *page) LoginLine() string {
 	return fmt.Sprintf("TOKEN=$(curl -s -o /dev/null -D - -H %s -H 'X-Rucio-Username: USER' -H 'X-Rucio-Password: PASSWORD' %s | tr -d '\\r' | grep -i '^x-rucio-auth-token:' | cut -d ' ' -f 2)",
-		shellQuote(headerAccount+": "+p.Account), shellQuote(p.Origin()+"/auth/userpass"))
+		shell.Quote(headerAccount+": "+p.Account), shell.Quote(p.Origin()+"/auth/userpass"))
 }
 
 // May reports whether the account has the permission for an action, such as add_rule.

@@ -33,9 +33,3 @@ func TestNewLeader(t *testing.T) {
 		require.Equal(t, c.want, (&clusterLeaderCmd{Name: c.name}).newLeader(before, c.now))
 	}
 }
-
-func TestShellWord(t *testing.T) {
-	require.Equal(t, "--backup-to=s3://b/p", quoteForShell("--backup-to=s3://b/p"))
-	require.Equal(t, "'--cluster-tls-names={node}.x'", quoteForShell("--cluster-tls-names={node}.x"))
-	require.Equal(t, `'--backup-to=it'\''s'`, quoteForShell("--backup-to=it's"))
-}

@@ -12,6 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/process/timing"
+	"github.com/dapple-catalogue/dapple/internal/text/shell"
 )
 
 // joinTokenCmd makes a join token.
@@ -69,9 +70,9 @@ func (j *joinCmd) Run(ctx context.Context, s *cli.Streams) error {
 		if j.ForPrograms() {
 			return cli.PrintIndented(s, &j.Format, map[string]any{"token": token, "join": addresses, "flags": flags})
 		}
-		lines := []string{"dapple serve --node-id NAME --data-dir DATA_DIR --join " + strings.Join(addresses, ",")}
+		lines := []string{"dapple serve --node-id NAME --data-dir DATA_DIR --join " + shell.Quote(strings.Join(addresses, ","))}
 		for _, flag := range flags {
-			lines = append(lines, quoteForShell(flag))
+			lines = append(lines, shell.Quote(flag))
 		}
 		_, err = fmt.Fprintf(s.Out, joinHelp, j.Lifetime, token, strings.Join(lines, " \\\n    "))
 		if err == nil && strings.Contains(strings.Join(flags, " "), "NAME.pem") {
@@ -146,14 +147,6 @@ func waitForAddresses(ctx context.Context, c *client.Client) (addresses []string
 			return nil, false, cli.WithCode(cli.ExitBusy, errors.New("the cluster does not know the address of a member yet; try again"))
 		}
 	}
-}
-
-// quoteForShell quotes a flag for a shell if it needs that.
-func quoteForShell(text string) string {
-	if strings.ContainsAny(text, " \t'\"\\$&;|<>()*?[]{}~#!`") {
-		return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
-	}
-	return text
 }
 
 // maxTokenLifetime is the longest lifetime of a join token that a cluster accepts.

@@ -14,15 +14,14 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 	"syscall"
 	"time"
-	"unicode"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/internal/limits/openfiles"
+	"github.com/dapple-catalogue/dapple/internal/text/shell"
 	"github.com/dapple-catalogue/dapple/internal/version"
 	"github.com/dapple-catalogue/dapple/node"
 )
@@ -145,17 +144,7 @@ func (d *devCmd) nextSteps() string {
 	url := d.nodeURL(0)
 	return fmt.Sprintf("console: %s/ui/ (user %s, password %s)\n"+
 		"command line: dapple login --url %s --user %s\n"+
-		"API: %s/docs\n", url, d.User, d.Password, url, quoteForShell(d.User), url)
-}
-
-// quoteForShell quotes a word for a POSIX shell, if necessary.
-func quoteForShell(word string) string {
-	if !strings.ContainsFunc(word, func(r rune) bool {
-		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("-_.@", r)
-	}) {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+		"API: %s/docs\n", url, d.User, d.Password, url, shell.Quote(d.User), url)
 }
 
 func (d *devCmd) prepareDataDir() (dir string, cleanup func() error, err error) {

@@ -54,7 +54,7 @@ func (r *importResult) addWarning(text string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.Warnings = append(r.Warnings, strings.TrimPrefix(text, "warning: "))
-	fmt.Fprintln(r.stderr, filetree.Printable(maskControls(text)))
+	fmt.Fprintln(r.stderr, filetree.PrintableLine(maskControls(text)))
 }
 
 func (r *importResult) addRefusal(one importer.Refusal) {

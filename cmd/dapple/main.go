@@ -126,7 +126,7 @@ func runCommand(ctx context.Context, parsed *kong.Context, stderr io.Writer) int
 		}
 		lines := strings.Split(err.Error(), "\n")
 		for i, line := range lines { // escape control characters: errors may contain untrusted names
-			lines[i] = filetree.Printable(line)
+			lines[i] = filetree.PrintableLine(line)
 		}
 		fmt.Fprintln(stderr, "dapple:", strings.Join(lines, "\n"))
 		if coded && exit.ExitCode() == cli.ExitLogin && selectsByOwner(parsed) {

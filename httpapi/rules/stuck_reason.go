@@ -10,6 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
+	"github.com/dapple-catalogue/dapple/internal/text/shell"
 )
 
 // stuckReason says why a file cannot be copied to an RSE where a rule needs it, and what the user can do about it.
@@ -75,7 +76,7 @@ func (s *stuckReason) findSource(v state.View, name string, file *did.DID, r *ru
 		switch {
 		case replica.State != command.StateAvailable:
 			problem = fmt.Sprintf("%s has been %s since %s", from.Name, replica.State, rucio.FormatTime(replica.Updated))
-			help = fmt.Sprintf("bring %s back; if the file is whole there: dapple replica state %s %s AVAILABLE", from.Name, from.Name, name)
+			help = fmt.Sprintf("bring %s back; if the file is whole there: dapple replica state %s %s AVAILABLE", from.Name, from.Name, shell.Quote(name))
 		case replica.Claimant != 0:
 			problem = "only a stranger has registered the replica at " + from.Name
 			help = fmt.Sprintf("let a mover of %s read it, or have the file's owner register it again", from.Name)

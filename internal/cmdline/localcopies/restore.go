@@ -13,7 +13,6 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
-	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 	"github.com/dapple-catalogue/dapple/internal/process/timing"
 	"github.com/dapple-catalogue/dapple/mover"
 )
@@ -234,7 +233,7 @@ func (w *waiter) whyNotOwn(rse string) string {
 	case p == nil || p.Folder == "":
 		return ", because only a mover restores files on servers"
 	case !w.isNamed(p):
-		return ". If its folder is on this host, run the command again with --folder " + filetree.Printable(locations.Quote(p.Folder))
+		return ". If its folder is on this host, run the command again with --folder " + locations.Quote(p.Folder)
 	}
 	return ", because a mover has begun the work, or your account may not move files there"
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/text/shell"
 )
 
 // EnsureDataset creates a dataset and its scope if they are missing, and calls say with a message for each. A new
@@ -77,11 +78,5 @@ func newRefusal(cause error, format string, args ...any) error {
 func (r *refusal) Error() string { return r.message }
 func (r *refusal) Unwrap() error { return r.cause }
 
-// Quote quotes a word for a POSIX shell, if necessary.
-func Quote(word string) string {
-	const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-:=,+"
-	if word != "" && strings.Trim(word, plain) == "" {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-}
+// Quote is [shell.Quote].
+func Quote(word string) string { return shell.Quote(word) }

@@ -34,7 +34,7 @@ func ExplainLost(ctx context.Context, api *client.Client, collection client.DIDN
 		cause = "is withdrawn; finish dapple add --accept, or keep its content with dapple did meta " + Quote(file) +
 			" availability=AVAILABLE, and restore its copies from the trash"
 	}
-	return fmt.Errorf("%s is incomplete: %s %s%s", filetree.Printable(collection.Scope+":"+collection.Name), filetree.Printable(file), filetree.Printable(cause), hint)
+	return fmt.Errorf("%s is incomplete: %s %s%s", filetree.Printable(collection.Scope+":"+collection.Name), filetree.Printable(file), cause, hint)
 }
 
 // lostSearchTimeout bounds the search for lost files, which reads a whole scope.

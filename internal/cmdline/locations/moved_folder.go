@@ -46,7 +46,7 @@ func (p *Place) Follow(ctx context.Context, api *client.Client, folder string, s
 			return err
 		}
 		return newRefusal(newConflictError(), "%s: if it is a clone, mount the disk of %s; if it is the right folder, run dapple rse mark %s %s --declare-lost",
-			describeMissing(s, missing, all), p.Folder, p.Name, folder)
+			describeMissing(s, missing, all), p.Folder, p.Name, Quote(folder))
 	})
 	if err != nil {
 		return err

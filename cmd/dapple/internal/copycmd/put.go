@@ -90,7 +90,7 @@ func (c *Put) Run(ctx context.Context, s *cli.Streams) error {
 			return err
 		}
 		for _, cause := range u.passedOver {
-			fmt.Fprintln(s.Err, "warning:", filetree.Printable(cause.Error()))
+			fmt.Fprintln(s.Err, "warning:", filetree.PrintableLine(cause.Error()))
 		}
 		var release func()
 		u.writer, release = takeWriter()

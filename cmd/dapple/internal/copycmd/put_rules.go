@@ -10,6 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/keeping"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/localcopies"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
@@ -46,7 +47,7 @@ func (u *upload) keepDataset(ctx context.Context) error {
 		return err
 	}
 	if !dataset.Open {
-		return cli.WithCode(cli.ExitConflict, fmt.Errorf("the dataset %s is closed: open it with dapple did reopen %[1]s", didText(u.dataset)))
+		return cli.WithCode(cli.ExitConflict, fmt.Errorf("the dataset %s is closed: open it with dapple did reopen %s", didText(u.dataset), locations.Quote(didText(u.dataset))))
 	}
 	u.ruled, err = u.ruledRSEs(ctx)
 	if u.kept = slices.Contains(u.ruled, u.to.RSE.RSE); u.kept || err != nil {

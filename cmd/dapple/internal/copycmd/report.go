@@ -102,7 +102,7 @@ func (r *report) countFile(copied bool, bytes uint64) {
 
 // printMessage prints a message. It escapes control characters, because the text may contain untrusted names.
 func (r *report) printMessage(text string) {
-	r.line.Println(r.streams.Err, filetree.Printable(strings.ReplaceAll(text, "\n", "; ")))
+	r.line.Println(r.streams.Err, filetree.PrintableLine(strings.ReplaceAll(text, "\n", "; ")))
 }
 
 // printNote prints a message about one file. Once maxNamed such messages have been printed, it only counts further

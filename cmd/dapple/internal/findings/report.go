@@ -69,7 +69,7 @@ func (r *Report) Add(f Finding) {
 	}
 	text += f.RSE
 	if f.Reason != "" {
-		text += ": " + filetree.Printable(strings.ReplaceAll(f.Reason, "\n", "; "))
+		text += ": " + filetree.PrintableLine(strings.ReplaceAll(f.Reason, "\n", "; "))
 	}
 	r.line.Println(r.out, text)
 }

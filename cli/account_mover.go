@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 )
 
 const (
@@ -140,7 +141,7 @@ func (c *addMoverCmd) Run(ctx context.Context, s *Streams) (err error) {
 				fmt.Fprintln(s.Out, m.Password)
 			}
 		}
-		err = s.confirmSuccess(err, "%s may run a mover at %s: dapple mover --account %[1]s --rses %[3]q", c.Name, strings.Join(m.RSEs, ", "), c.RSEs)
+		err = s.confirmSuccess(err, "%s may run a mover at %s: dapple mover --account %[1]s --rses %[3]s", c.Name, strings.Join(m.RSEs, ", "), locations.Quote(c.RSEs))
 		return c.Print(err, result)
 	})
 }

@@ -89,5 +89,5 @@ func ruleAddCommand(r *client.Rule) string {
 	if r.Weight != nil || r.SourceExpression != nil {
 		words = append(words, "# it also had a weight or a source expression, which only the API sets")
 	}
-	return filetree.Printable(strings.Join(words, " "))
+	return strings.Join(words, " ")
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/cluster/recovery"
+	"github.com/dapple-catalogue/dapple/internal/text/shell"
 	"github.com/dapple-catalogue/dapple/node"
 )
 
@@ -48,7 +49,7 @@ func (r *clusterRecoverCmd) Run(ctx context.Context, s *cli.Streams) error {
 		before, after = "To recover, copy the folder, and run the command again with --yes:", pausedHelp
 	}
 	if !r.Yes {
-		_, err := fmt.Fprintf(s.Out, "\nNothing was changed. %s\n  dapple cluster recover --data-dir %s %s\n", before, r.DataDir, flags)
+		_, err := fmt.Fprintf(s.Out, "\nNothing was changed. %s\n  dapple cluster recover --data-dir %s %s\n", before, shell.Quote(r.DataDir), flags)
 		return r.Print(err, result)
 	}
 	var cluster string

@@ -9,6 +9,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/cluster/raftlog"
+	"github.com/dapple-catalogue/dapple/internal/text/shell"
 	"github.com/dapple-catalogue/dapple/node"
 )
 
@@ -40,7 +41,7 @@ func (c *skipEntryCmd) Run(s *cli.Streams) error {
 		return c.Print(err, result(true))
 	case c.Digest == "":
 		_, err = fmt.Fprintf(s.Out, "Nothing was changed. If this entry has the same digest on all nodes and all are stopped, skip it on each:\n"+
-			"  dapple skip-entry --data-dir %s --index %d --digest %s\n", c.DataDir, e.Index, e.Digest)
+			"  dapple skip-entry --data-dir %s --index %d --digest %s\n", shell.Quote(c.DataDir), e.Index, e.Digest)
 		return c.Print(err, result(false))
 	}
 	if err := node.SkipEntry(c.DataDir, c.Index, c.Digest); err != nil {

@@ -142,7 +142,7 @@ var imports = map[string][]string{
 		"client", "cluster", "cluster/members", "cluster/voters", "command", "internal/catalogue/upgrade", "internal/catalogue/indexes",
 	},
 	"httpapi/rules": {
-		"httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue", "catalogue/query", "catalogue/kv", "catalogue/names",
+		"internal/text/shell", "httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue", "catalogue/query", "catalogue/kv", "catalogue/names",
 		"catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "catalogue/transfer", "catalogue/rule",
 		"catalogue/subscription", "command",
 	},
@@ -169,7 +169,7 @@ var imports = map[string][]string{
 		"catalogue/account", "catalogue/rse", "catalogue/did", "command", "internal/process/settings", "internal/limits/slots", "internal/process/timing",
 	},
 
-	"console":      {"internal/text/where", "internal/catalogue/rseattr", "client", "console/form", "console/internal/nametext", "console/load", "internal/text/severity", "internal/text/typo", "internal/limits/slots"},
+	"console":      {"internal/text/shell", "internal/text/where", "internal/catalogue/rseattr", "client", "console/form", "console/internal/nametext", "console/load", "internal/text/severity", "internal/text/typo", "internal/limits/slots"},
 	"console/form": {"internal/text/units"},
 	"console/load": {},
 
@@ -192,7 +192,7 @@ var imports = map[string][]string{
 	"shadow":       {"internal/text/jsondiff", "internal/process/timing"},
 
 	"cli":         {"internal/files/textfile", "internal/text/where", "client", "internal/catalogue/rseattr", "cli/internal/columns", "cli/internal/undo", "internal/files/filetree", "internal/files/durable", "internal/text/severity", "internal/text/typo", "internal/security/password", "internal/text/units", "internal/cmdline/localcopies", "internal/cmdline/locations", "internal/cmdline/removal", "internal/cmdline/storageflags", "internal/version", "internal/process/timing"},
-	"cli/operate": {"internal/files/textfile", "cli", "client", "internal/text/units", "internal/process/timing"},
+	"cli/operate": {"internal/text/shell", "internal/files/textfile", "cli", "client", "internal/text/units", "internal/process/timing"},
 
 	"cmd/dapple/internal/flagvalue": {"internal/text/units"},
 	"importer/internal/workbook":    {"internal/files/xmlstream"},
@@ -209,7 +209,7 @@ var imports = map[string][]string{
 	"console/internal/nametext":    {},
 
 	"cmd/dapple": {
-		"internal/cmdline/locations", "backup", "storage", "bench", "cli", "cli/operate", "client", "command", "dump", "importer", "migration", "mover", "node", "notify", "ruciodb", "shadow", "storagecheck", "transport", "cluster/raftlog", "cluster/recovery",
+		"internal/text/shell", "internal/cmdline/locations", "backup", "storage", "bench", "cli", "cli/operate", "client", "command", "dump", "importer", "migration", "mover", "node", "notify", "ruciodb", "shadow", "storagecheck", "transport", "cluster/raftlog", "cluster/recovery",
 		"internal/security/authority", "internal/limits/connlimit", "internal/process/halt", "internal/logging/logfile", "internal/logging/logqueue", "internal/limits/openfiles", "internal/version",
 		"cmd/dapple/internal/trashcmd", "cmd/dapple/internal/upgradecmd",
 		"cmd/dapple/internal/flagvalue", "cmd/dapple/internal/spool", "internal/text/units",
@@ -228,7 +228,7 @@ var imports = map[string][]string{
 	"internal/files/watchdog":      {},
 	"internal/files/filetree":      {"internal/files/checksum", "internal/files/watchdog"},
 	"internal/cmdline/localcopies": {"client", "mover", "storage", "internal/files/filetree", "internal/cmdline/locations", "internal/cmdline/progress", "internal/process/timing"},
-	"internal/cmdline/locations":   {"storage", "command", "dump", "internal/files/marker", "client", "internal/files/filetree"},
+	"internal/cmdline/locations":   {"internal/text/shell", "storage", "command", "dump", "internal/files/marker", "client", "internal/files/filetree"},
 	"internal/cmdline/progress":    {},
 	"cmd/dapple/internal/spool":    {},
 

@@ -36,7 +36,7 @@ func (w *waiter) formatWaitCommand(folders ...string) string {
 
 func folderFlags(folders []string) (flags string) {
 	for _, folder := range slices.Compact(slices.Sorted(slices.Values(folders))) {
-		flags += " --folder " + filetree.Printable(locations.Quote(folder))
+		flags += " --folder " + locations.Quote(folder)
 	}
 	return flags
 }
@@ -54,7 +54,7 @@ func (w *waiter) explainHalt(ctx context.Context, r *client.Rule) error {
 	if stuck, err := w.Client.WhyStuck(ctx, r.ID, 1); err == nil && len(stuck) > 0 {
 		why = fmt.Sprintf("%s:%s is missing at %s: %s. %s", stuck[0].Scope, stuck[0].Name, stuck[0].RSE, stuck[0].Reason, stuck[0].Help)
 	}
-	reason := w.describeMissing() + ", and the rule is stuck: " + filetree.Printable(strings.TrimRight(why, ". "))
+	reason := w.describeMissing() + ", and the rule is stuck: " + filetree.PrintableLine(strings.TrimRight(why, ". "))
 	if full := w.fullestQuota(ctx, r); full != "" && strings.Contains(why, "quota") {
 		return &Unfinished{reason + ". An administrator can run:", fmt.Sprintf("dapple account quota %s %s=unlimited", r.Account, full)}
 	}

@@ -24,8 +24,17 @@ func pack(dir, archive string) error {
 	return errors.Join(t.AddFS(os.DirFS(dir)), t.Close(), z.Close(), f.Close())
 }
 
-// reserveBytes is the length to which unpack cuts a node's reserve file. That file holds only zeros.
+// reserveBytes is the length to which cutReserves and unpack cut a node's reserve file. That file holds only zeros.
 const reserveBytes = 1 << 20
+
+// cutReserves shortens the reserve files of the nodes in dir, so that their archive stays small.
+func cutReserves(dir string) error {
+	names, err := filepath.Glob(filepath.Join(dir, "*", "reserve"))
+	for _, name := range names {
+		err = errors.Join(err, os.Truncate(name, reserveBytes))
+	}
+	return err
+}
 
 // unpack writes the files of an archive below dir, and returns the latest of their modification times.
 func unpack(archive, dir string) (written time.Time, err error) {

@@ -76,6 +76,9 @@ func recordCluster(ctx context.Context, source, program, dir string, nodes int, 
 			return err
 		}
 	}
+	if err = cutReserves(dir); err != nil {
+		return err
+	}
 	var lines strings.Builder
 	for _, a := range said {
 		lines.WriteString(text(a) + "\n")

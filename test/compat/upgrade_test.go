@@ -30,6 +30,7 @@ func TestUpgradeListsWhatStartsToAct(t *testing.T) {
 		"f97131b":  "9 DISK MinFreeSpace=1000 0 0\n",
 		"cda8fd51": "10 DISK MinFreeSpace=1000 0 0\n",
 		"d985b5e1": "",
+		"4fd6846e": "",
 	} {
 		t.Run(release, func(t *testing.T) {
 			t.Parallel()

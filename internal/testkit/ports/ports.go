@@ -19,6 +19,7 @@ var recorded = []uint16{
 	35345, 36287, 36625, 36809, 40723, 41231, 41771, 45783,
 	33609, 33879, 34287, 36803, 38707, 41357, 41493, 44165,
 	32937, 33539, 34219, 34597, 37207, 38705, 42795, 45563,
+	34041, 37477, 37689, 38901, 41565, 42889, 43091, 43975,
 }
 
 // IsRecorded reports whether Reserve avoids the port of an address, because a recorded data folder names it.

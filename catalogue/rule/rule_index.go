@@ -101,17 +101,21 @@ func (w *selection) indexedSets(v kv.View) (sets []idset.Set, err error) {
 	}
 	if w.MayUse != "" && w.Account == "" { // the expressions of other accounts need not be resolved
 		overlapping, err := w.overlappingRules(v)
-		return append(sets, overlapping), err
+		return append(sets, overlapping...), err
 	}
 	return sets, nil
 }
 
-// overlappingRules returns the numbers of the rules whose RSE expression shares an RSE with w.MayUse. It reads one key
-// of the index for each distinct expression.
-func (w *selection) overlappingRules(v kv.View) (idset.Set, error) {
+// maxUnitedExpressions is the number of RSE expressions above which a search reads all rules instead of the index.
+// A union consults each of its sets for each rule that it finds.
+const maxUnitedExpressions = 100
+
+// overlappingRules returns one set with the numbers of the rules whose RSE expression shares an RSE with w.MayUse, or
+// no set if too many expressions do. It reads one key of the index for each distinct expression.
+func (w *selection) overlappingRules(v kv.View) ([]idset.Set, error) {
 	var sets []idset.Set
 	all := []byte{kv.TableRuleIndex, 'e'}
-	for low := all; ; {
+	for low := all; len(sets) <= maxUnitedExpressions; {
 		text, found := "", false
 		err := v.Scan(low, kv.PrefixEnd(all), func(key, _ []byte) (bool, error) {
 			fields := kv.RecordReader{FieldReader: command.FieldReader{Rest: key[len(all):]}}
@@ -121,7 +125,7 @@ func (w *selection) overlappingRules(v kv.View) (idset.Set, error) {
 			return false, nil
 		})
 		if err != nil || !found {
-			return idset.Union(sets...), err
+			return []idset.Set{idset.Union(sets...)}, err
 		}
 		if overlaps, err := w.overlaps(v, text); err != nil {
 			return nil, err
@@ -130,4 +134,5 @@ func (w *selection) overlappingRules(v kv.View) (idset.Set, error) {
 		}
 		low = kv.PrefixEnd(expressionPrefix(text))
 	}
+	return nil, nil
 }

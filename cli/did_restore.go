@@ -26,10 +26,9 @@ type didRestoreCmd struct {
 // add the rules again.
 func (c *didRestoreCmd) Run(ctx context.Context, s *Streams) error {
 	return c.Do(s, func(api *client.Client) error {
-		if c.Waiting.Wait {
-			if theirs, _ := api.Ping(ctx); isOlder(theirs, "0.4") { // such a node does not tell which files a deleted dataset had
-				return fmt.Errorf("--wait cannot restore the files at a node of version %s: %w", escapeControls(theirs), client.ErrNeedsUpgrade)
-			}
+		tooOld := checkRestoresFiles(ctx, api)
+		if tooOld != nil && (c.Waiting.Wait || !errors.Is(tooOld, client.ErrNeedsUpgrade)) {
+			return tooOld
 		}
 		deletion, err := undo.Begin(ctx, api, clientNames(c.DIDs), c.Waiting.Wait)
 		if errors.Is(err, client.ErrConflict) {
@@ -39,6 +38,7 @@ func (c *didRestoreCmd) Run(ctx context.Context, s *Streams) error {
 		if err != nil {
 			return err
 		}
+		deletion.LeavesTrash = tooOld != nil
 		files := localcopies.Restore{Config: localcopies.Config{Client: api, Folders: c.Waiting.Folder, Err: s.Err}}
 		err = deletion.RestoreFiles(ctx, &files)
 		if err == nil && c.Waiting.Wait {
@@ -61,6 +61,26 @@ func (c *didRestoreCmd) Run(ctx context.Context, s *Streams) error {
 		}
 		return s.confirmSuccess(err, "restored %s", describeDIDs(c.DIDs))
 	})
+}
+
+// restoreLevel is the feature level from which a file returns from the trash to a dataset that was restored first.
+const restoreLevel = 11
+
+// checkRestoresFiles returns client.ErrNeedsUpgrade if the cluster is below restoreLevel. If an older node does not
+// tell the level, its version decides.
+func checkRestoresFiles(ctx context.Context, api *client.Client) error {
+	level, known, err := api.FeatureLevel(ctx)
+	switch {
+	case err != nil || level >= restoreLevel:
+		return err
+	case known:
+		return fmt.Errorf("nothing was changed, because --wait needs feature level %d, and the cluster has %d: %w. "+
+			"Or restore the files with dapple trash restore --wait, and then repeat this command without --wait", restoreLevel, level, client.ErrNeedsUpgrade)
+	}
+	if theirs, _ := api.Ping(ctx); isOlder(theirs, "0.4") {
+		return fmt.Errorf("--wait cannot restore the files at a node of version %s: %w", escapeControls(theirs), client.ErrNeedsUpgrade)
+	}
+	return nil
 }
 
 // ruleAddCommand returns the dapple rule add command line that recreates a rule. If the rule has options that no

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/version"
@@ -15,8 +16,11 @@ import (
 // lacksFeature matches the errors of earlier releases for a route, a setting or a filter that they do not have.
 var lacksFeature = regexp.MustCompile(`^nothing is served|not served here|^unknown setting|^rules cannot be filtered by rse=|^Could not parse '/quarantine'`)
 
+// settingsLevel is the latest feature level that has added a cluster setting.
+const settingsLevel = 11
+
 // withUpgradeHint adds the node's version to an error if the node lacks the requested feature and
-// is older than this program.
+// is older than this program. For a setting that the cluster may get later, it adds the feature level.
 func withUpgradeHint(api *client.Client, err error) error {
 	var answered *client.Error
 	if !errors.As(err, &answered) {
@@ -30,6 +34,9 @@ func withUpgradeHint(api *client.Client, err error) error {
 	defer cancel()
 	if theirs, _ := api.Ping(ctx); isOlder(theirs, version.Number) {
 		return fmt.Errorf("%w\nthe node runs version %s, which may lack this: %w", err, escapeControls(theirs), client.ErrNeedsUpgrade)
+	}
+	if level, known, _ := api.FeatureLevel(ctx); known && level < settingsLevel && strings.HasPrefix(answered.Message, "unknown setting") {
+		return fmt.Errorf("%w\nthe cluster has feature level %d, which may lack this setting: upgrade all nodes, and run none with --hold-feature-level", err, level)
 	}
 	return err
 }

@@ -20,6 +20,9 @@ import (
 type Deletion struct {
 	// MissingRules are the rules that were deleted with the collections, and have not been added again.
 	MissingRules []client.Rule
+	// LeavesTrash keeps RestoreFiles from restoring files from the trash. Set it if the cluster would not return
+	// them to their datasets.
+	LeavesTrash bool
 
 	api *client.Client
 	// rules are all rules that were deleted with the collections.
@@ -27,7 +30,7 @@ type Deletion struct {
 	// absent holds the files that the datasets had when they were deleted, and that neither have a
 	// replica nor are being restored.
 	absent map[client.DIDName]bool
-	// unfinished is the reason why the deletion of some replicas could not be cancelled, or nil.
+	// unfinished is the reason why the deletion of some replicas could not be undone, or nil.
 	unfinished error
 }
 

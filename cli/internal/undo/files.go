@@ -51,6 +51,11 @@ func (d *Deletion) RestoreFiles(ctx context.Context, restore *localcopies.Restor
 	if err != nil {
 		return err
 	}
+	if d.LeavesTrash && len(entries) > 0 {
+		d.unfinished = errors.Join(d.unfinished, fmt.Errorf("%d copies stay in the trash, because the cluster's feature level cannot return files to a "+
+			"restored dataset: restore them with dapple trash restore, and attach them with dapple did attach", len(entries)))
+		return nil
+	}
 	return restore.Request(ctx, entries)
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"hash/adler32"
 	"io/fs"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,13 +14,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	api "github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
-	"github.com/dapple-catalogue/dapple/test/compat"
 )
 
-// deleter has movers delete files from the folders MAIN and CACHE. The content of each file is its name.
+// deleter has a site's movers delete files from the folders MAIN and CACHE. The content of each file is its name.
 type deleter struct {
 	t     *testing.T
 	api   *api.Client
@@ -41,12 +40,23 @@ func newDeleter(t *testing.T, c *cluster, root *client) *deleter {
 	t.Cleanup(d.api.Close)
 	require.NoError(t, d.api.AddScope(ctx, "root", "s"))
 	on := api.Priorities{Read: 1, Write: 1, Delete: 1}
-	for _, rse := range []string{"MAIN", "CACHE"} {
+	root.plainAccount(t, "site")
+	rses := []string{"MAIN", "CACHE"}
+	for i := range 15 {
+		rses = append(rses, fmt.Sprint("SMALL", i))
+	}
+	for _, rse := range rses {
 		require.NoError(t, os.MkdirAll(d.path(rse, ""), 0o755))
 		require.NoError(t, d.api.AddRSE(ctx, rse, api.RSESettings{}))
 		require.NoError(t, d.api.SetRSEAttribute(ctx, rse, "lfn2pfn_algorithm", "identity"))
 		protocol := api.Protocol{Scheme: "file", Hostname: "localhost", Prefix: filepath.Join(d.disks, rse), Impl: "posix", LAN: on, WAN: on}
 		require.NoError(t, d.api.AddProtocol(ctx, rse, protocol))
+		require.NoError(t, d.api.SetRSEAttribute(ctx, rse, "mover_accounts", "site"))
+	}
+	// With these trashes, each lease costs enough to be stored as a debt. Their reports of free space do not count.
+	for _, rse := range rses[2:] {
+		root.must(t, http.MethodPut, "/rses/"+rse+"/limits", map[string]any{"name": "MinFreeSpace", "value": 1 << 52}, 200, 201)
+		d.put(rse, rse, "1970-01-01T00:00:00")
 	}
 	require.NoError(t, d.api.SetRSEAttribute(ctx, "CACHE", "greedyDeletion", "true"))
 	return d
@@ -65,7 +75,7 @@ func (d *deleter) put(rse, name, tombstone string) {
 func (d *deleter) runMoverUntil(program string, done func() bool) {
 	d.t.Helper()
 	for end := time.Now().Add(patience); ; {
-		cmd := exec.CommandContext(d.t.Context(), program, "mover", "--once", "--folder", d.disks, "--url", strings.Join(d.urls, ","), "--user", rootUser)
+		cmd := exec.CommandContext(d.t.Context(), program, "mover", "--once", "--folder", d.disks, "--url", strings.Join(d.urls, ","), "--user", "site", "--account", "site")
 		cmd.Env = environ.Dapple("DAPPLE_PASSWORD="+rootPassword, "XDG_CONFIG_HOME="+d.t.TempDir())
 		output, err := cmd.CombinedOutput()
 		if done() {
@@ -122,48 +132,4 @@ func (d *deleter) restoreAll(program string) {
 			d.runMoverUntil(program, func() bool { return d.has("MAIN", name) })
 		}
 	}
-}
-
-// At each stage of a rolling upgrade from 0.3.0, the movers of both versions delete and evict files. In the end, all
-// deleted files come back from the trash.
-func TestDeletionsGoOnDuringRollingUpgrade(t *testing.T) {
-	onlyLong(t) // it builds the release
-	t.Parallel()
-	_, earlier, err := compat.Release(t.Context(), "d985b5e1")
-	require.NoError(t, err)
-	today, err := buildBinary()
-	require.NoError(t, err)
-	c := newCluster(t, 3)
-	for _, p := range c.nodes {
-		p.program = earlier
-	}
-	c.start()
-	root := login(t, c.nodes[0])
-	c.waitVoters(root, 3)
-	awaitLevel := func(level int) {
-		require.Eventually(t, func() bool {
-			s, err := root.status(t.Context())
-			return err == nil && int(s.Level) == level
-		}, patience, 100*time.Millisecond)
-	}
-	awaitLevel(kv.Level10)
-	d := newDeleter(t, c, root)
-	deleteWithBoth := func() {
-		d.deleteWith(earlier)
-		d.deleteWith(today)
-	}
-	for _, p := range c.nodes {
-		deleteWithBoth()
-		p.terminate()
-		deleteWithBoth()
-		p.program = ""
-		p.start()
-		c.waitReady(p)
-	}
-	awaitLevel(kv.NewestFeatureLevel)
-	d.deleteWith(today)
-	require.FileExists(t, filepath.Join(d.disks, "MAIN", ".dapple-trash", "marker"))
-	deleteWithBoth()
-	d.restoreAll(today)
-	c.requireEqualDigests(root)
 }

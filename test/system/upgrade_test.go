@@ -152,7 +152,7 @@ func (r *registrar) end() {
 }
 
 // One node after the other goes over from each release to the new program while others write: no write
-// fails, and none is lost. From the last release, two nodes first go over and back. The feature level rises
+// fails, and none is lost. From 0.2.0 on, two nodes first go over and back. The feature level rises
 // at the end, and the release then refuses the folder.
 func TestRollingUpgrade(t *testing.T) {
 	onlyLong(t) // it builds the releases
@@ -188,7 +188,7 @@ func testRollingUpgrade(t *testing.T, earlier string) {
 	}
 	before, err := root.status(t.Context())
 	require.NoError(t, err)
-	if before.Level == kv.Level9 {
+	if before.Level >= kv.Level9 {
 		roll("", c.nodes[:2])
 		c.requireEqualDigests(root)
 		roll(earlier, c.nodes[:2])

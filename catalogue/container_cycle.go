@@ -21,6 +21,7 @@ func (c *didChanges) checkCycles() error {
 	work.Left += 2 * did.ScanWork * len(c.written)
 	above := graph.NewCycleSearch(c.storedParents, up, work)
 	below := graph.NewCycleSearch(c.storedChildren, down, work)
+	defer func() { kv.CountObjects(c.v, above.Visited+below.Visited) }()
 	told := true
 	for _, e := range edges {
 		cycle, known, err := above.From(e.parent)

@@ -269,6 +269,7 @@ func (c *didChanges) parentsOf(d *changedDID) (parents []kv.Ref, err error) {
 		parents = append(parents, parent)
 		return true, c.work.SpendOn(1, what)
 	})
+	kv.CountObjects(c.v, len(parents))
 	if err != nil || spare == 0 {
 		return parents, err
 	}

@@ -202,6 +202,7 @@ func (c *didChanges) setMetadata(d *changedDID, m *command.DIDMetadata, recursiv
 		if err != nil {
 			return err
 		}
+		kv.CountObjects(c.v, 1)
 		child.meta.Lay(passedOn)
 	}
 	return nil

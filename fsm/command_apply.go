@@ -44,7 +44,7 @@ func (m *Machine) executeCommand(index uint64, run *commandHandler, c *command.C
 	if c.Type == command.TypeOnce {
 		return m.executeOnce(index, c)
 	}
-	// An account that is the only one writing is exempt from its rate limit, so clear the excess work recorded
+	// At feature level 11, the only account that writes is exempt from its rate limit, so clear the excess work recorded
 	// against it, for which it would otherwise be throttled. This applies only if the command's session has no
 	// earlier command pending, so that the exempt account cannot build a backlog that would delay another account's
 	// first write.
@@ -55,8 +55,9 @@ func (m *Machine) executeCommand(index uint64, run *commandHandler, c *command.C
 	m.overlay.beginCommand()
 	at := kv.Stamp{Revision: m.state.revision + 1, Time: m.state.time, Issuer: c.Issuer}
 	started := time.Now() // only for metrics and throttling of slow writers; it does not affect the replicated state
-	payload, err := m.runWithLimits(run, at, c.Payload, started)
+	payload, err := m.runWithLimits(index, run, at, c.Payload, started)
 	took, work := time.Since(started), m.overlay.cost.totalWork(len(c.Payload))
+	m.chargeInMemory(index, c, work, started)
 	m.pace.End(took, work)
 	m.stats.observeCommand(c.Type, took)
 	m.slow.warnIfSlow(index, c, started.Add(took), took)

@@ -33,6 +33,9 @@ const (
 	perScan, perMessage = 3, 2
 	// smallPayload is the payload size up to which decoding a command is not charged as work.
 	smallPayload = 16 << 10
+	// perLease is the number of objects that a mover's request for jobs counts for within its log entry. Such a
+	// command examines up to a few thousand candidates, even if it leases none.
+	perLease = 4000
 )
 
 // cost tracks the cost of the running command. It counts records and bytes of the catalogue, so it is the same on
@@ -49,10 +52,16 @@ type cost struct {
 	// limits, but not against the fixed limit for all commands (maxWork).
 	extra    int
 	exceeded error // the refusal once a limit is exceeded; the command then reads and writes nothing
-	// most is the number of records that one command of the issuing account may cost (work plus extra), or 0 for no
+	// most is the number of records that one command of the issuing account may cost (limitedWork), or 0 for no
 	// limit. It is loaded before the command begins, because a read from the store during the command would
 	// invalidate a value that the command has read and still uses.
 	most int
+	// objects counts the items of a large payload, the changed records, and the counts of kv.Spend and
+	// kv.CountObjects. It does not depend on how the command reads the store, and is at most work plus extra.
+	objects int
+	// rate is the value of share.Work. It is set from feature level 12 on, if the issuer has a work limit. The limit
+	// most then applies to objects.
+	rate int
 	// explains selects the more detailed message of share.CheckBytes. It is set from feature level 11 on, if the
 	// issuer has a work limit.
 	explains bool
@@ -86,7 +95,9 @@ func (c *cost) chargeDecode(s *shape, payload []byte) error {
 		return nil
 	}
 	c.checkBytes(len(payload))
-	c.extra += perMessage * s.countMessages(payload, 0)
+	items := perMessage * s.countMessages(payload, 0)
+	c.extra += items
+	c.objects += items
 	return c.chargeRecords(0)
 }
 
@@ -97,11 +108,31 @@ func (c *cost) totalWork(payload int) int {
 	return records + max(payload-smallPayload-records*usualBytes, 0)/textPerRecord
 }
 
+// totalObjects returns the count that the command adds to its issuer's share.Burst, given the size of its payload.
+func (c *cost) totalObjects(number command.Type, payload int) int {
+	if c.exceeded != nil {
+		return c.most // the other counters depend on the read at which the command has noticed its refusal
+	}
+	objects := c.objects + (payload+c.written)/bytesPerRecord
+	if number == command.TypeLeaseTransfers || number == command.TypeLeaseDeletions || number == command.TypeLeaseTrash {
+		objects += perLease
+	}
+	return objects
+}
+
+// limitedWork returns the count to which the limit most applies.
+func (c *cost) limitedWork() int {
+	if c.rate > 0 {
+		return c.objects
+	}
+	return c.work + c.extra
+}
+
 func (c *cost) chargeRecords(records int) error {
 	if c.work += records; c.work > maxWork && c.limited && c.exceeded == nil {
 		c.exceeded = command.Errorf(command.CodeTooManyItems, "the request needs more than %d records of the catalogue: name fewer at once", maxWork)
 	}
-	if c.most > 0 && c.work+c.extra > c.most && c.exceeded == nil {
+	if c.most > 0 && c.limitedWork() > c.most && c.exceeded == nil {
 		c.exceeded = share.Work.Refuse(c.most, "the request needs too many records of the catalogue, so name fewer items at once")
 	}
 	return c.exceeded
@@ -118,6 +149,7 @@ func (c *cost) chargeWrite(records, size int) {
 		c.ownBytes += size
 		c.checkBytes(c.ownBytes)
 	}
+	c.objects += records
 	_ = c.chargeRecords(records)
 }
 

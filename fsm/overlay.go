@@ -122,7 +122,18 @@ func (o *overlay) Get(key []byte) (value []byte, found bool, err error) {
 
 // Spend charges the running command for work that is not a store access, converted to a number of record reads. It
 // returns an error once the command exceeds its work limit. kv.Spend calls it.
-func (o *overlay) Spend(records int) error { return o.cost.chargeRecords(records) }
+func (o *overlay) Spend(records int) error {
+	o.cost.objects += records
+	return o.cost.chargeRecords(records)
+}
+
+// CountObjects implements kv.CountObjects.
+func (o *overlay) CountObjects(n int) {
+	o.cost.objects += n
+	if o.cost.rate > 0 {
+		_ = o.cost.chargeRecords(0) // the cost keeps the refusal
+	}
+}
 
 // ExemptBytes stops counting written bytes against the limit on how much one command of an account may write, until
 // end is called. The bytes still count against that account's rate limit.

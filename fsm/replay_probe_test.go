@@ -32,7 +32,7 @@ type entryOutcome struct {
 	Message string
 	// Result and Writes are checksums of the encoded result, and of the keys and values that the command has changed.
 	Result, Writes uint32
-	// Work has the counters that decide an account's debt and refusals at levels 10 and 11. It is also set for root,
+	// Work has the counters that decide an account's debt and refusals, from level 10 on. It is also set for root,
 	// because settings can grant root's actions to ordinary accounts.
 	Work string
 	// State is the digest of the whole state. Only a Digest command has it.
@@ -51,6 +51,10 @@ func newApplyProbe(t *testing.T) *applyProbe {
 	m, err := Open(Config{Dir: "/state", MemTableBytes: 4 << 20, CacheBytes: 8 << 20}.On(vfs.NewMem()))
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, m.Close()) })
+	return watchCosts(m)
+}
+
+func watchCosts(m *Machine) *applyProbe {
 	p := &applyProbe{m: m}
 	for _, handler := range m.handlers {
 		run := handler.run
@@ -83,8 +87,12 @@ func (p *applyProbe) apply(t *testing.T, data []byte) (command.Result, entryOutc
 	require.Equal(t, ErrReplayed, p.m.Apply(log)) // only commits
 	o.Level, err = kv.FeatureLevel(p.m.overlay)
 	require.NoError(t, err)
-	if c.Issuer != "" && (o.Level == 10 || o.Level == 11) {
-		for _, counter := range []string{"work", "extra", "written", "ownBytes", "most"} { // 0.2.0 lacks some of these fields
+	if c.Issuer != "" && o.Level >= 10 {
+		counters := []string{"objects", "written", "ownBytes", "most"} // by name, because older releases lack some fields
+		if o.Level < 12 {
+			counters = []string{"work", "extra", "written", "ownBytes", "most"}
+		}
+		for _, counter := range counters {
 			o.Work += fmt.Sprintf("%s=%d ", counter, reflect.ValueOf(p.spent).FieldByName(counter).Int())
 		}
 	}

@@ -66,6 +66,7 @@ func (p *applyProbe) replay(t *testing.T, log []loggedEntry) {
 	reported := map[string]bool{}
 	for _, e := range log {
 		_, now := p.apply(t, e.Data)
+		require.LessOrEqual(t, p.spent.objects, p.spent.work+p.spent.extra, "entry %d: level 12 must accept what level 11 accepts", p.index)
 		if now == e.Outcome {
 			continue
 		}

@@ -31,9 +31,10 @@ type state struct {
 	// bounded is set once the feature level is known to be at least 9, from which the limits on a command's cost apply.
 	bounded bool
 	// debts tracks how much work each account's commands have caused in the state machine beyond the account's
-	// permitted rate.
+	// permitted rate, at feature levels 10 and 11.
 	debts share.Debts
 	lone  share.Lone
+	burst share.Burst
 
 	membersChanged, feedChanged, termsChanged bool // whether the membership, change feed or Raft term history has uncommitted changes
 }

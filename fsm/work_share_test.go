@@ -15,9 +15,9 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/share"
 )
 
-// Apply refuses the commands of an account that has used its share of the work, and of no other account.
+// At level 11, apply refuses the commands of an account that has used its share of the work, and of no other account.
 func TestShareOfWork(t *testing.T) {
-	s := fillWorstStore(t, newMachine(t))
+	s := fillWorstStoreAt(t, newMachine(t), kv.Level11)
 	s.do(command.TypeSetSetting, &command.SetSetting{Setting: &command.Setting{Name: "share/work", Value: "1000"}})
 	for _, name := range []string{"ann", "eve", "joe"} {
 		s.do(command.TypeAddAccount, &command.AddAccount{Name: name, Type: "USER"})
@@ -55,7 +55,7 @@ func TestShareOfWork(t *testing.T) {
 }
 
 func TestLoneAccountPaysNoDebt(t *testing.T) {
-	s := fillWorstStore(t, newMachine(t))
+	s := fillWorstStoreAt(t, newMachine(t), kv.Level11)
 	s.do(command.TypeSetSetting, &command.SetSetting{Setting: &command.Setting{Name: "share/work", Value: "1000"}})
 	s.do(command.TypeAddAccount, &command.AddAccount{Name: "eve", Type: "USER"})
 	s.do(command.TypeAddScope, &command.AddScope{Name: "eve", Account: "eve"})
@@ -187,7 +187,7 @@ func TestBulkRequestsFitTheShare(t *testing.T) {
 
 // Log time stands still while it is ahead of the leader's clock. An account must still be able to write.
 func TestShareOfWorkWhileLogTimeStandsStill(t *testing.T) {
-	s := fillWorstStore(t, newMachine(t))
+	s := fillWorstStoreAt(t, newMachine(t), kv.Level11)
 	s.do(command.TypeSetSetting, &command.SetSetting{Setting: &command.Setting{Name: "share/work", Value: "1000"}})
 	s.do(command.TypeAddAccount, &command.AddAccount{Name: "eve", Type: "USER"})
 	s.do(command.TypeAddScope, &command.AddScope{Name: "eve", Account: "eve"})
@@ -251,7 +251,7 @@ func TestCostReadsNothingDuringACommand(t *testing.T) {
 
 // The log and the store write each byte several times on every node, even if the request touches few records.
 func TestLongTextsUseUpTheShare(t *testing.T) {
-	s := fillWorstStore(t, newMachine(t))
+	s := fillWorstStoreAt(t, newMachine(t), kv.Level11)
 	s.do(command.TypeAddAccount, &command.AddAccount{Name: "eve", Type: "USER"})
 	s.do(command.TypeAddScope, &command.AddScope{Name: "eve", Account: "eve"})
 	add := &command.AddDIDs{Bulk: true}

@@ -270,11 +270,17 @@ func TestWorstCases(t *testing.T) {
 			t.Parallel()
 			s := newWorstStore(t)
 			number, c, named := prepare(s)
-			work, result := s.worst(number, worstIssuer(number), c)
+			probe := watchCosts(s.m)
+			work, _ := s.worst(number, worstIssuer(number), c)
 			require.LessOrEqual(t, command.Items(c), manyItems, "a node lets no more pass")
 			require.Less(t, work, 30*named+30_000)
-			if result.Code == command.CodeOK {
-				require.Less(t, s.m.overlay.cost.work, maxWork/2, "what passes is far from the ceiling")
+			spent := probe.spent
+			records, objects := spent.work+spent.extra, spent.totalObjects(number, proto.Size(c))
+			t.Logf("%d records, %d objects", records, objects)
+			require.Less(t, spent.work, maxWork/2, "the command passes or is refused far from the ceiling, where reads would decide")
+			require.LessOrEqual(t, spent.objects, records, "level 12 accepts what level 11 accepts")
+			if worstIssuer(number) != "" {
+				require.Less(t, records, 10*(objects+named)+4000, "a burst of such commands would stall the others: call kv.CountObjects")
 			}
 		})
 	}

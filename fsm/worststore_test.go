@@ -67,12 +67,17 @@ func newWorstStore(t *testing.T) *worstStore {
 // fillWorstStore gives a new machine what each of the commands needs.
 func fillWorstStore(t testing.TB, m *Machine) *worstStore {
 	t.Helper()
+	return fillWorstStoreAt(t, m, kv.NewestFeatureLevel)
+}
+
+func fillWorstStoreAt(t testing.TB, m *Machine, level uint32) *worstStore {
+	t.Helper()
 	s := &worstStore{t: t, m: m}
 	apply(t, s.m, configuration(1, "a"))
 	s.index = 1
 	s.as("", command.TypeGenesis, &command.Genesis{
 		ClusterId: []byte("0123456789abcdef"), RootIdentity: "ddmlab", RootPassword: "$hash", KeyId: "k", KeySeed: make([]byte, 32),
-		Schema: kv.SchemaVersion, Features: kv.NewestFeatureLevel,
+		Schema: kv.SchemaVersion, Features: level,
 	})
 	s.do(command.TypeAddScope, &command.AddScope{Name: "s", Account: "root"})
 	for i, rse := range []string{"ONE", "TWO"} {

@@ -112,6 +112,7 @@ func HoldsFew(v kv.View, ref kv.Ref, d *DID, work *WorkLimit) (bool, error) {
 	}
 	few := true
 	within := func() bool {
+		kv.CountObjects(v, 1)
 		few = work.Spend(1)
 		return few
 	}

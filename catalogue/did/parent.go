@@ -228,6 +228,7 @@ func (l *Ancestors) directParents(ref kv.Ref, d *DID, most int) (parents []kv.Re
 		}
 		return true, nil
 	})
+	kv.CountObjects(l.View, 1+len(parents))
 	return parents, err
 }
 

@@ -12,3 +12,13 @@ func Spend(v View, records int) error {
 	}
 	return nil
 }
+
+// CountObjects tells the state machine that the running command examines n objects that its request does not name,
+// such as ancestors or rules. Since feature level 12, this count limits the commands of an ordinary account in place
+// of the number of reads, so a later version must count the same. Lower levels ignore it. If the command exceeds its
+// limit, it is refused, and its next read fails.
+func CountObjects(v View, n int) {
+	if c, ok := v.(interface{ CountObjects(n int) }); ok {
+		c.CountObjects(n)
+	}
+}

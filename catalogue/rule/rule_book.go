@@ -53,6 +53,7 @@ func (b *ruleBook) loadRule(number uint64) (*Rule, error) {
 	if r, known := b.rules[number]; known {
 		return r, nil
 	}
+	kv.CountObjects(b.tx, 1)
 	r, found, err := Load(b.tx, number)
 	if err != nil {
 		return nil, err

@@ -34,6 +34,7 @@ const (
 // account's.
 func (s *settler) rulesToSettle(ref kv.Ref, d *did.DID, waiting []uint64) (rules []*Rule, all bool, err error) {
 	s.through = nil // discard the cached ancestors of the previous DID
+	kv.CountObjects(s.tx, 1)
 	most := crowdedLimit
 	if all = waiting == nil || slices.Contains(waiting, noRule); all {
 		most = crowdedLimitForAll
@@ -257,6 +258,7 @@ func (s *settler) checkApprovalShare(r *Rule) error {
 			count++
 			return count < most, nil
 		})
+		kv.CountObjects(s.tx, count)
 	}
 	if err != nil {
 		return err

@@ -293,6 +293,7 @@ func (s *rseSelector) surveyUncached(ref kv.Ref, d *did.DID, most int, datasets 
 		if err != nil {
 			return nil, err
 		}
+		kv.CountObjects(s.tx, 1)
 		u.size += record.Size
 		if files < most {
 			err = did.ScanChildRefs(s.tx, dataset, func(child kv.Ref, _ command.DIDType) (bool, error) {
@@ -312,6 +313,7 @@ func (s *rseSelector) surveyUncached(ref kv.Ref, d *did.DID, most int, datasets 
 			break
 		}
 	}
+	kv.CountObjects(s.tx, files)
 	s.budget -= files / surveyedPerFile
 	return u, nil
 }

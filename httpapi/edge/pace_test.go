@@ -68,3 +68,24 @@ func TestLongReadsOfAPausedAccountSlowDown(t *testing.T) {
 		}
 	})
 }
+
+func TestDebtInMemoryKeepsWritesOutOfTheLog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ts := newBubbleServer(t, func(string) command.Result { return command.Result{} })
+		ts.pace = &share.Pace{}
+		charge := func(records int) {
+			ts.pace.Charge(share.Applied{Account: "eve", Records: records, Rate: 1000, Logged: time.Now(), Started: time.Now()})
+		}
+		charge(2100)
+		require.Zero(t, ts.start("eve", 1, 0)(201).took, "no other account writes")
+		require.Zero(t, ts.start("ann", 1, 0)(201).took)
+		require.Equal(t, 2*time.Second, ts.start("eve", 1, 0)(201).took)
+
+		charge(20_000)
+		ts.pace.NoteWrite("ann")
+		ts.holdTurn("ann")
+		refused := ts.start("eve", 1, 0)(429)
+		require.Equal(t, "20", refused.Header().Get("Retry-After"))
+		require.Contains(t, refused.Body.String(), "cluster setting share/work")
+	})
+}

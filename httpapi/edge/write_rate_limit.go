@@ -26,7 +26,7 @@ const (
 )
 
 // proposeInShare proposes a command for the request's account, and retries it while the state machine refuses it
-// for exceeding the account's write rate limit. After a refusal, the account's writes wait on this node and run
+// for exceeding the account's write rate limit. Above that limit, the account's writes wait on this node and run
 // one at a time, so a client that sends too fast is slowed down and does not fill the log. A write waits until its
 // client disconnects, or only until shareDeadline if writes of other accounts are waiting too.
 func (req *Request) proposeInShare(t command.Type, payload []byte) (command.Result, error) {
@@ -90,11 +90,14 @@ func (req *Request) awaitShare() error {
 	return nil
 }
 
-// nextWriteAt returns the time from which an account may write again, after a refusal by its rate limit or a pause
-// for slow commands. It returns the zero time if there was neither.
+// nextWriteAt returns the time from which an account may write again, after it has exceeded its rate limit or
+// was paused for slow commands. It returns the zero time if neither has happened.
 func (n *Node) nextWriteAt(account string) time.Time {
 	stored, _ := n.nextWrites.Load(account)
 	paid, _ := stored.(time.Time)
+	if throttled := n.pace.ThrottledUntil(account, time.Now()); throttled.After(paid) {
+		paid = throttled
+	}
 	if paused := n.pace.PausedUntil(account); paused.After(paid) && !n.pace.IsAlone(account) {
 		return paused
 	}

@@ -39,6 +39,9 @@ func Above(ref kv.Ref, added map[kv.Ref][]kv.Ref, scan Neighbours) (map[kv.Ref]b
 // CycleSearch looks for a cycle of attachments among collections, by following either parents or children. It
 // visits every collection once.
 type CycleSearch struct {
+	// Visited counts the collections and stored attachments that the search has examined.
+	Visited int
+
 	// stored visits a collection's stored parents or children, depending on the direction of the search. added has
 	// those that the running command is about to attach.
 	stored Neighbours
@@ -89,7 +92,9 @@ func (s *CycleSearch) enterCollection(ref kv.Ref) (told bool, err error) {
 	next = next[:len(next):len(next)]
 	told = s.work.Spend(did.ScanWork)
 	if told {
+		s.Visited++
 		err = s.stored(ref, func(other kv.Ref) (bool, error) {
+			s.Visited++
 			told = s.work.Spend(1)
 			next = append(next, other)
 			return told, nil

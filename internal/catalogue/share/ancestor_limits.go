@@ -315,7 +315,9 @@ func (c *Census) loadNode(n *node) error {
 			return err
 		}
 	}
-	return c.loadParents(n, d)
+	err = c.loadParents(n, d)
+	kv.CountObjects(c.tx, max(len(n.parents), 1)+n.rules)
+	return err
 }
 
 // countsForAccount reports whether a DID counts towards the account's limit on the collections above a DID. The

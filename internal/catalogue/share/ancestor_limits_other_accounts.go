@@ -29,6 +29,7 @@ const (
 func (c *Census) loadRules(n *node) error {
 	own, foreign, err := c.rulesOn(n.ref, c.holder.ID, max(maxForeign-c.foreign, leastForeignRules))
 	n.rules, c.foreign, c.read = own, c.foreign+foreign, c.read+foreign
+	kv.CountObjects(c.tx, foreign)
 	return err
 }
 
@@ -124,6 +125,7 @@ func (c *Census) skipsParent(parent kv.Ref) (bool, error) {
 		return false, nil
 	}
 	c.skipped[parent] = true
+	kv.CountObjects(c.tx, 1)
 	return true, nil
 }
 

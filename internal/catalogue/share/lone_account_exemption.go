@@ -6,7 +6,7 @@ import "github.com/dapple-catalogue/dapple/catalogue/kv"
 // account. An account becomes exempt when it exceeds its limit on records read and written per second. It stays
 // exempt until another account issues a command.
 //
-// Lone is empty if there is no such account, and below feature level 11. It is an in-memory copy of a stored
+// Lone is empty if there is no such account, and at other feature levels than 11. It is an in-memory copy of a stored
 // record.
 type Lone string
 
@@ -30,7 +30,14 @@ func (l *Lone) NoteCommand(tx kv.Writer, issuer string, owes bool) {
 	case owes:
 		*l = Lone(issuer)
 		tx.Put(loneKey, []byte(issuer))
-	case *l != "":
+	default:
+		l.Clear(tx)
+	}
+}
+
+// Clear ends the exemption, in memory and in the store.
+func (l *Lone) Clear(tx kv.Writer) {
+	if *l != "" {
 		*l = ""
 		tx.Delete(loneKey)
 	}

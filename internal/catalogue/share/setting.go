@@ -1,7 +1,7 @@
 // Package share limits each account's use of common resources: the time that the state machine spends on its
 // commands, the rules and collections above a DID, the queue of approvals, and subscriptions.
 //
-// Since feature level 10, every node enforces these limits when it applies a command. So they are cluster settings,
+// Since feature level 10, nodes enforce these limits when they apply a command. So they are cluster settings,
 // and the code of this package must be deterministic. Existing data that exceeds a limit stays valid.
 package share
 

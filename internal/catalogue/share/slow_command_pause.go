@@ -18,14 +18,18 @@ const (
 
 // Pace measures how long this node takes to apply the commands of each account, and holds back an account's writes
 // for a while after a slow command. The per-account rate limit counts records and not time, so on a slow or busy
-// node an account within that limit could still occupy the state machine all the time. Pace is not part of the
-// replicated state. It is safe for concurrent use.
+// node an account within that limit could still occupy the state machine all the time. Since feature level 12, Pace
+// also keeps the debts of that limit. Pace is not part of the replicated state. It is safe for concurrent use.
 type Pace struct {
 	mu      sync.Mutex
 	running string // the account whose command is being applied, or ""
 	started time.Time
 	alone   string // the account that issued the last command, or "" once another account has tried to write
 	until   map[string]time.Time
+	debts   map[string]debt
+	// exempt is the account that need not wait for its debt: it was within its limit at one of its commands, and no
+	// other account has tried to write since.
+	exempt string
 }
 
 // Begin records that the node starts to apply a command of an account, so that its duration can be measured. Call
@@ -46,6 +50,9 @@ func (p *Pace) NoteWrite(account string) {
 	defer p.mu.Unlock()
 	if p.alone != account {
 		p.alone = ""
+	}
+	if p.exempt != account {
+		p.exempt = ""
 	}
 }
 

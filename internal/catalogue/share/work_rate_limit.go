@@ -3,6 +3,8 @@ package share
 import (
 	"cmp"
 	"encoding/binary"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
@@ -30,7 +32,7 @@ const (
 
 // Debts tracks the per-account limit on records read and written per second (Work). It maps each account to the log
 // time at which its past commands are paid off at that rate. It is an in-memory copy of stored records, so that
-// admitting a command reads nothing.
+// admitting a command reads nothing. Only feature levels 10 and 11 store debts. Later, Pace keeps them.
 type Debts map[string]int64
 
 // LoadDebts reads, for all accounts, the stored time until which their past commands count against their rate limit.
@@ -87,6 +89,13 @@ func (d Debts) Forgive(tx kv.Writer, name string) {
 	}
 }
 
+// ForgiveAll deletes the entries of all accounts.
+func (d Debts) ForgiveAll(tx kv.Writer) {
+	for _, name := range slices.Sorted(maps.Keys(d)) {
+		d.Forgive(tx, name)
+	}
+}
+
 // Wait returns how long an account must wait after Admit has refused its command for exceeding the rate limit.
 // details is the field Details of that error. Wait returns 0 if they contain no time.
 func Wait(details []byte) time.Duration {
@@ -99,6 +108,9 @@ func Wait(details []byte) time.Duration {
 func (d Debts) Charge(tx kv.Writer, at kv.Stamp, work int) error {
 	if work <= freeWork || at.Issuer == "" || at.Issuer == account.Root {
 		return nil
+	}
+	if inMemory, err := kv.Reached(tx, kv.Level12); err != nil || inMemory {
+		return err
 	}
 	if limited, err := Applies(tx, at.Issuer); err != nil || !limited {
 		return err

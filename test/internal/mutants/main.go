@@ -86,11 +86,32 @@ func (s *suite) try(ctx context.Context, m *mutant) (string, error) {
 			return "", err
 		}
 		if reports := findReports(output, m.checks); reports != nil {
-			return fmt.Sprintf("caught in attempt %d of %d\n%s", i+1, len(attempts), strings.Join(reports, "\n")), nil
+			same, err := s.checkUnchanged(ctx, output)
+			return fmt.Sprintf("caught in attempt %d of %d\n%s%s", i+1, len(attempts), strings.Join(reports, "\n"), same), err
 		}
 		lastFailure = output
 	}
 	return "", fmt.Errorf("not caught in %d attempts; last other failure: %.3000s", len(attempts), lastFailure)
+}
+
+// checkUnchanged compares the suite's unchanged line in a mutant's output with that of a run without a mutant. It
+// returns a line for the report.
+func (s *suite) checkUnchanged(ctx context.Context, output []byte) (string, error) {
+	if s.unchanged == "" {
+		return "", nil
+	}
+	line := regexp.MustCompile(s.unchanged)
+	if s.baseline == "" {
+		plain, err := exec.CommandContext(ctx, "go", append([]string{"test", "-vet=off", "./" + s.folder}, s.flags...)...).CombinedOutput()
+		if err != nil {
+			return "", fmt.Errorf("the tests fail without a mutant: %w\n%.3000s", err, plain)
+		}
+		s.baseline = string(line.Find(plain))
+	}
+	if found := string(line.Find(output)); found == "" || found != s.baseline {
+		return "", fmt.Errorf("the mutant has changed %q to %q", s.baseline, found)
+	}
+	return "\n    unchanged: " + s.baseline, nil
 }
 
 // findReports returns one line of the output for each check, or nil if a check has not failed.

@@ -44,13 +44,14 @@ func TestVerdicts(t *testing.T) {
 		"sum/sum.go": "package sum\nconst sum = 1 + 1\n",
 		"sum/sum_test.go": `package sum
 			import "testing"
-			func TestSum(t *testing.T) { if sum != 2 { t.Error("wrong: sum") } }`,
+			func TestSum(t *testing.T) { t.Log("even:", sum%2 == 0); if sum != 2 { t.Error("wrong: sum") } }`,
 	} {
 		require.NoError(t, os.WriteFile(name, []byte(text), 0o600))
 	}
-	s := &suite{folder: "sum", report: "wrong: (?:%s)"}
+	s := &suite{folder: "sum", flags: []string{"-test.v"}, report: "wrong: (?:%s)", unchanged: `even: \w+`}
 	for _, c := range []struct{ name, header, from, to, fault string }{
 		{"caught", "check: sum", "1 + 1", "1 - 1", ""},
+		{"side-effect", "check: sum", "1 + 1", "3", "the mutant has changed"},
 		{"harmless", "check: sum", "1 + 1", "2", "not caught"},
 		{"one-of-two-checks", "check: sum\ncheck: product", "1 + 1", "1 - 1", "not caught"},
 		{"other-test", "check: sum\nrun: TestProduct", "1 + 1", "1 - 1", "not caught"},

@@ -11,6 +11,9 @@ type suite struct {
 	flags  []string // of the test program
 	// report matches the line in which the tests report a failed check. %s stands for the check.
 	report string
+	// unchanged, if set, matches a line that the tests must print alike with and without a mutant. baseline caches
+	// the line without a mutant.
+	unchanged, baseline string
 	// seeds is the number of seeds that a mutant may survive, or 0 if the tests run only once.
 	// One process runs batch seeds.
 	seeds, batch int
@@ -24,6 +27,10 @@ var suites = map[string]*suite{
 	"custody": {folder: "test/custody", flags: []string{"-test.run", "^TestCustody$"}, report: `seed \d+ FAILED (?:%s): .*`, seeds: 500, batch: 5},
 	"effects": {folder: "test/effects", report: `forbidden: (?:%s).*`},
 	"growth":  {folder: "test/growth", flags: []string{"-long"}, report: `GROWTH (?:%s).*`},
+	"replay": {
+		folder: "fsm", flags: []string{"-test.v", "-test.run", "^(TestReplayOfReleases|TestReadsDecideNothing)$"}, report: ` (?:%s): entry .*`,
+		unchanged: `outcomes at the newest level: \w+`,
+	},
 	"raftlog": {folder: "cluster/raftlog", flags: []string{"-test.failfast", "-journal-seeds", "6"}, report: `--- FAIL: (?:%s).*`},
 	"system":  {folder: "test/system", flags: []string{"-test.run", "^TestHistory"}, report: `Messages:\s+(?:%s).*`},
 }

@@ -119,6 +119,10 @@ var wide = regexp.MustCompile(`  +`)
 // checkPrinted compares what a command printed with the page.
 func checkPrinted(t *testing.T, l line, printed string) {
 	t.Helper()
+	printed, refused := atHeldLevel(t, l, printed)
+	if refused {
+		return
+	}
 	want := strings.ReplaceAll(regexp.QuoteMeta(l.want), `\.\.\.`, `.*`)
 	want = wide.ReplaceAllString(want, `  +`)
 	if !regexp.MustCompile(`\A` + want + `\z`).MatchString(printed) {

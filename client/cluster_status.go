@@ -32,6 +32,8 @@ type ClusterStatus struct {
 	// FeatureLevel is the cluster's feature level, or 0 if the node is not a member yet. It rises
 	// at the end of an upgrade.
 	FeatureLevel uint64 `json:"feature_level"`
+	// NextLevel is the feature level of this node's version while the cluster is below it, and otherwise 0.
+	NextLevel uint64 `json:"next_level,omitempty"`
 	// IndexedPercent estimates how far the indexes of a new feature level are built. It is nil if they are complete.
 	IndexedPercent *int `json:"indexed_percent,omitempty"`
 	// LastBackup is the start time of the latest complete backup that any member knows, in the

@@ -139,6 +139,10 @@ func upgradeState(status client.ClusterStatus) string {
 	for _, m := range status.Members {
 		newest = max(newest, m.FeatureLevel)
 	}
+	if newest == status.FeatureLevel && status.NextLevel > newest {
+		return fmt.Sprintf("upgrade: the feature level is held at %d, and rises to %d when all members run this version without --hold-feature-level",
+			newest, status.NextLevel)
+	}
 	if newest == status.FeatureLevel {
 		return ""
 	}

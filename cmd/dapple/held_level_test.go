@@ -39,4 +39,5 @@ func TestCommandsAtHeldLevel10(t *testing.T) {
 
 	_, _, said = l.run("cluster setting --reset pause-deletions")
 	require.Contains(t, said, "the cluster has feature level 10")
+	require.Contains(t, l.prints("cluster status"), "the feature level is held at 10")
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cluster"
 	"github.com/dapple-catalogue/dapple/command"
@@ -75,6 +76,9 @@ func (o *Operator) showStatus(req *edge.Request) {
 	status := newStatus(o.Cluster.Status(ctx))
 	if level, err := req.FeatureLevel(); err == nil { // a node whose state cannot be read still reports the rest
 		status.FeatureLevel = level
+		if level < kv.NewestFeatureLevel && status.ClusterID != "" {
+			status.NextLevel = kv.NewestFeatureLevel
+		}
 		status.IndexedPercent, _ = edge.ReadLocal(req, indexes.Percent)
 	}
 	req.WriteJSON(http.StatusOK, status)

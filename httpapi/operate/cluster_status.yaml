@@ -52,6 +52,7 @@ components:
         applied_index: {type: integer}
         version: {type: string}
         feature_level: {type: integer, description: 'The feature level of the cluster, which rises at the end of an upgrade.'}
+        next_level: {type: integer, description: The feature level of this node's version. It is absent once the cluster has reached it.}
         leader: {type: [object, 'null']}
         members:
           type: array

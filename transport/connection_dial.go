@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"syscall"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/command"
@@ -33,10 +34,31 @@ func (t *Transport) establishConn(ctx context.Context, kind byte, address, to st
 			return nil, 0, err
 		}
 	}
-	raw, err := t.connect(ctx, address)
+	d := t.known.dialWithFallback(ctx, to, address, func(ctx context.Context, target string, resolved func()) dialOutcome {
+		raw, err := t.connect(ctx, target, resolved)
+		if err != nil {
+			return dialOutcome{err: err}
+		}
+		resolved()
+		c, took, err := t.completeHandshake(ctx, raw, kind, address, to)
+		return dialOutcome{c, took, err}
+	})
+	return d.conn, d.roundTrip, d.err
+}
+
+// CheckLink opens a new Raft connection to the server with an id, as an election would, and closes it. It returns a
+// short cause if that fails, and otherwise "". It does not report the outcome to Config.Observe.
+func (t *Transport) CheckLink(ctx context.Context, serverID, address string) (cause string) {
+	c, _, err := t.establishConn(ctx, kindRaft, address, serverID)
 	if err != nil {
-		return nil, 0, err
+		return reasonOf(err)
 	}
+	_ = c.Close()
+	return ""
+}
+
+// completeHandshake authenticates both ends of a new connection. It closes the connection if that fails.
+func (t *Transport) completeHandshake(ctx context.Context, raw net.Conn, kind byte, address, to string) (net.Conn, time.Duration, error) {
 	if t.cfg.Hook != nil {
 		raw = t.cfg.Hook.Wrap(t.cfg.Name, address, raw)
 	}
@@ -75,12 +97,16 @@ func HandshakeFault(err error) string {
 	return ""
 }
 
-// connect opens a connection to address.
-func (t *Transport) connect(ctx context.Context, address string) (net.Conn, error) {
+// connect opens a connection to address. It may call resolved, also concurrently, once the host has been looked up.
+func (t *Transport) connect(ctx context.Context, address string, resolved func()) (net.Conn, error) {
 	if c, ok := t.cfg.Hook.(Connector); ok {
 		return c.Connect(ctx, t.cfg.Name, address)
 	}
 	dialer := net.Dialer{Resolver: t.cfg.Resolver, KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 15 * time.Second, Interval: 5 * time.Second, Count: 3}}
+	dialer.Control = func(string, string, syscall.RawConn) error {
+		resolved()
+		return nil
+	}
 	return dialer.DialContext(ctx, "tcp", address)
 }
 

@@ -33,6 +33,7 @@ type Transport struct {
 	listener  net.Listener
 	metrics   *metrics
 	pools     pools
+	known     knownAddresses
 	strangers strangers
 	ctx       context.Context // ends when the transport closes
 	cancel    context.CancelFunc

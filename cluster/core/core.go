@@ -42,8 +42,8 @@ type Core struct {
 	HandedOver atomic.Pointer[time.Time] // when this node last began to hand the leadership over
 
 	running  atomic.Pointer[Raft]
-	applying atomic.Int64 // start of the batch being applied, in Unix nanoseconds; 0 between batches
-	replayed uint64       // the last log index that was already applied when Raft started; entries up to it are skipped
+	applying atomic.Pointer[time.Time] // start of the batch being applied, on the monotonic clock; nil between batches
+	replayed uint64                    // the last log index that was already applied when Raft started; entries up to it are skipped
 	appends  prometheus.Histogram
 	tuning   sync.Mutex // guards changes to the size limits of the Raft log
 

@@ -132,7 +132,7 @@ func (c *Core) Raft() *Raft { return c.running.Load() }
 // lead.
 func (c *Core) IsStuck() bool {
 	since := c.applying.Load()
-	return c.Store.Stuck() > c.Config.SilentAfter || since != 0 && time.Since(time.Unix(0, since)) > c.Config.ApplyLimit
+	return c.Store.Stuck() > c.Config.SilentAfter || since != nil && time.Since(*since) > c.Config.ApplyLimit
 }
 
 // bootstrapLog writes the first configuration, with this node as the only voter, into an empty store. If a crash

@@ -42,8 +42,8 @@ type timedResult struct {
 func (m raftMachine) ApplyBatch(entries []*raft.Log) []any {
 	m.trans.Notify() // the commit index has advanced, so send it to the followers
 	begun := time.Now()
-	m.core.applying.Store(begun.UnixNano())
-	defer m.core.applying.Store(0)
+	m.core.applying.Store(&begun)
+	defer m.core.applying.Store(nil)
 	// Skip the entries that the node already applied from its own log at startup (Replay). Raft does not know of
 	// that, and passes every entry after the state's last flush to disk.
 	known := 0

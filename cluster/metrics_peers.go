@@ -6,8 +6,8 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/core"
 )
 
-func clusterDesc(name, help, label string) *prometheus.Desc {
-	return prometheus.NewDesc(prometheus.BuildFQName(namespace, "cluster", name), help, []string{label}, nil)
+func clusterDesc(name, help string, labels ...string) *prometheus.Desc {
+	return prometheus.NewDesc(prometheus.BuildFQName(namespace, "cluster", name), help, labels, nil)
 }
 
 var (

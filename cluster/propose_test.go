@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // A command that is too large fails alone; those that wait beside it do not.
@@ -224,15 +225,35 @@ func TestLeaderWhoseMachineHangsGivesWay(t *testing.T) {
 // A write of the log that hangs for long ends the node: it would never answer again.
 func TestStuckLogFailsNode(t *testing.T) {
 	t.Parallel()
+	f := newFleet(t, "a", "b", "c")
+	disks := map[string]*slowDisk{"a": {}, "b": {}, "c": {}}
+	f.tweak = func(c *Config) { c.StallLimit, c.RefuseAppend = 2*time.Second, disks[c.NodeID].write }
+	f.startAll()
+	f.voters(3)
+	leader, hung := f.leader(), f.followers()[0]
+	defer disks[hung].hang()()
+	f.add(leader, "x")
+	require.ErrorContains(t, failure(t, f.nodes[hung]), "stuck")
+}
+
+// No other node can replace a single server, so it says that its disk hangs, and waits.
+func TestSingleServerOutlastsStuckLog(t *testing.T) {
+	testrun.Slow(t)
+	t.Parallel()
 	f := newFleet(t, "a")
 	var disk slowDisk
 	f.tweak = func(c *Config) { c.StallLimit, c.RefuseAppend = 2*time.Second, disk.write }
 	f.startAll()
 	f.add("a", "x")
-	defer disk.hang()()
-	_, err := proposeFor(f.nodes["a"], 100*time.Millisecond, "y")
+	n, release := f.nodes["a"], sync.OnceFunc(disk.hang())
+	defer release()
+	_, err := proposeFor(n, 100*time.Millisecond, "y")
 	require.Equal(t, command.CodeUnknownOutcome, command.CodeOf(err), "%v", err)
-	require.ErrorContains(t, failure(t, f.nodes["a"]), "stuck")
+	eventually(t, func() bool { return n.core.Store.Stuck() > 3*time.Second }, "the write does not hang")
+	require.Contains(t, n.Status(t.Context()).Writes.Reason, "stuck")
+	release()
+	f.add("a", "z")
+	require.NoError(t, n.core.WhyFailed())
 }
 
 // Proposals that wait while the node stops are answered, and later ones are refused.

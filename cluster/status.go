@@ -53,6 +53,15 @@ type Status struct {
 	Writes *health.Writes `json:"writes,omitempty"`
 	// LastBackup is the start time of the last complete backup known to any member; zero for none.
 	LastBackup time.Time `json:"last_backup,omitzero"`
+	// Unlinked is the number by which broken links between voters lower the number of voters that may fail.
+	Unlinked int `json:"unlinked,omitempty"`
+}
+
+// Spare returns how many more voters may fail, given their health and the links between them. It is negative if the
+// cluster accepts no writes, which broken links alone do not cause.
+func (s Status) Spare() int {
+	tolerance := s.Voters().Tolerance()
+	return max(tolerance-s.Unlinked, min(tolerance, 0))
 }
 
 // Member is one server of the membership.
@@ -146,6 +155,7 @@ func (n *Node) statusWithoutLeader(ctx context.Context, own Status) Status {
 // mergeLeaderStatus adds the leader's status to this node's.
 func (n *Node) mergeLeaderStatus(s, leaders Status) Status {
 	s.Members, s.Membership, s.Writes = leaders.Members, leaders.Membership, leaders.Writes
+	s.Unlinked = leaders.Unlinked
 	s.Alarms = alarm.Merge(leaders.Alarms, s.Alarms)
 	if leaders.LastBackup.After(s.LastBackup) {
 		s.LastBackup = leaders.LastBackup
@@ -207,6 +217,7 @@ func (n *Node) localStatus() Status {
 	}
 	if v.Leading {
 		all, rules, forming := n.watch.Members(), n.core.Config.Rules(), n.core.IsForming()
+		s.Unlinked = voters.Unlinked(all, n.watch.BrokenLinks())
 		for i, m := range s.Members {
 			if at, found := voters.Find(all, m.ID); found && !at.Voter {
 				s.Members[i].Waits = rules.Waits(all, at, forming)
@@ -323,15 +334,24 @@ func (n *Node) writeStatus() health.Writes {
 	case v.Leading && refusal != nil:
 		return health.Writes{Cause: health.DiskLow, Reason: refusal.Message}
 	case v.Leading:
-		all := n.watch.PatientMembers()
-		if c := voters.CountOf(all); c.Tolerance() < 0 {
-			return health.Writes{Cause: health.NoMajority, Reason: fmt.Sprintf(
-				"%d of %d voters can write, %d are needed: %s", c.Writing, c.Voters, c.Needed(), voters.Faults(all))}
-		}
+		return n.majorityStatus()
 	case n.watch.NoQuorum() != nil:
 		return health.Writes{Cause: health.NoMajority, Reason: n.watch.NoLeader().Message}
 	case v.LeaderAddr == "":
 		return health.Writes{Cause: health.NoLeader, Reason: n.watch.NoLeader().Message}
+	}
+	return health.Writes{}
+}
+
+// majorityStatus says whether enough voters can store the writes of this leader.
+func (n *Node) majorityStatus() health.Writes {
+	if err := n.core.LogStall(); err != nil {
+		return health.Writes{Cause: health.NoMajority, Reason: n.core.Config.NodeID + ": " + err.Error()}
+	}
+	all := n.watch.PatientMembers()
+	if c := voters.CountOf(all); c.Tolerance() < 0 {
+		return health.Writes{Cause: health.NoMajority, Reason: fmt.Sprintf(
+			"%d of %d voters can write, %d are needed: %s", c.Writing, c.Voters, c.Needed(), voters.Faults(all))}
 	}
 	return health.Writes{}
 }

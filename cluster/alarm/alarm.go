@@ -42,11 +42,13 @@ const (
 	// LeaderUnreachable is raised for a member that receives the leader's heartbeats, but cannot dial the
 	// leader.
 	LeaderUnreachable = "leader_unreachable"
+	// LinkBroken is raised for a voter that cannot open a new connection to another voter, although both run.
+	LinkBroken = "link_broken"
 )
 
 // Reasons lists all reasons of alarms, for the labels of the metric.
 var Reasons = []string{
-	State, Replication, Disk, Diverged, RolledBack, Clock, Backup, Archive, Settings, ClockJump, LogTime, OtherCluster, LeaderUnreachable,
+	State, Replication, Disk, Diverged, RolledBack, Clock, Backup, Archive, Settings, ClockJump, LogTime, OtherCluster, LeaderUnreachable, LinkBroken,
 }
 
 // List holds the alarms that a node raises, and logs when each begins and ends. It is safe for concurrent use.

@@ -172,13 +172,16 @@ type Timing struct {
 	ForwardTimeout time.Duration `kong:"-" default:"5s"`    // limit of one call that forwards commands to the leader
 	PollInterval   time.Duration `kong:"-" default:"500ms"` // how often the leader polls the members while a node joins; twice as long otherwise
 	RecallTime     time.Duration `kong:"-" default:"3s"`    // how long a starting node waits for peers to report which log entries it had acknowledged
+	// LinkInterval is the interval at which a voter checks that it can open a new connection to each other voter.
+	LinkInterval time.Duration `kong:"-" default:"1m"`
 	// SilentAfter is the time that a leader's write to its Raft log may take. After that, the leader stops its
 	// heartbeats, so that another node is elected.
 	SilentAfter time.Duration `kong:"-" default:"3s"`
 	// ApplyLimit is the time that a leader may take to apply a batch of log entries. After that, it stops its
 	// heartbeats, so that another node is elected.
 	ApplyLimit time.Duration `kong:"-" default:"30s"`
-	// StallLimit is the time that a write to the Raft log may take. After that, the node counts as failed.
+	// StallLimit is the time that a write to the Raft log may take. After that, the node counts as failed,
+	// unless it is the only voter.
 	StallLimit time.Duration `kong:"-" default:"10s"`
 	// PledgeTime applies while a new cluster is being formed, when nodes promise one node that it may form the
 	// cluster. It is the time for which this node's promise holds.

@@ -87,9 +87,10 @@ func (s Signs) Health() Health {
 //   - Disk and replication alarms, because the member's own, more recent report is used to grade its disk and log.
 //   - Settings that differ between members, because they do not limit what the member can do.
 //   - Alarms about another cluster, the log time or a clock jump, because any other leader would have them too.
+//   - A broken link, because either end may be the cause.
 func gradeOf(reason string) Grade {
 	switch reason {
-	case alarm.Disk, alarm.Replication, alarm.Settings, alarm.OtherCluster, alarm.LogTime, alarm.ClockJump:
+	case alarm.Disk, alarm.Replication, alarm.Settings, alarm.OtherCluster, alarm.LogTime, alarm.ClockJump, alarm.LinkBroken:
 		return Healthy
 	case alarm.Clock:
 		return WrongClock

@@ -83,6 +83,9 @@ func (w *Watcher) callPoll(ctx context.Context, s raft.Server, q any, limit time
 		}
 		w.ChangePeer(string(s.ID), func(p *Peer) {
 			p.leader, p.term, p.rejected, p.rejects = a.Leader, a.Term, transport.HandshakeFault(err), a.Rejected
+			if ok {
+				p.links = a.Links
+			}
 		})
 		w.Note(string(s.ID), ok, a.Applied, a.Disk, start)
 		// Assume that the member read its clock halfway through the call, and compare it with this node's clock
@@ -116,7 +119,7 @@ func (w *Watcher) HandlePoll(ctx context.Context, body []byte) (command.Code, []
 	return core.Answer(PollMessage{
 		ServerID: w.ServerID(), Run: w.Run, Applied: w.Config.Machine.AppliedIndex(), Features: w.Config.Features, Digest: w.ownDigestFor(q),
 		Disk: report, Stays: w.staysLearner(), Clock: w.Config.Now().UnixMicro(),
-		Leader: w.liveLeader(v), Term: v.Term, Dialled: dialled, Rejected: w.rejectedBy(transport.PeerOf(ctx)),
+		Leader: w.liveLeader(v), Term: v.Term, Dialled: dialled, Rejected: w.rejectedBy(transport.PeerOf(ctx)), Links: w.links.report(),
 	})
 }
 
@@ -173,4 +176,6 @@ type PollMessage struct {
 	// Rejected says why the handshake of the member's last call to the asking node has failed. Members of earlier
 	// versions do not send it.
 	Rejected string `json:"rejected,omitempty"`
+	// Links lists the voters to which the member cannot open a new connection. Members of earlier versions omit it.
+	Links *linkReport `json:"links,omitempty"`
 }

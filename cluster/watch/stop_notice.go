@@ -86,6 +86,7 @@ func (w *Watcher) HandleNotice(_ context.Context, body []byte) (command.Code, []
 				w.Alarms.Raise(m.Alarm, m.ServerID, m.Message)
 			} else if !m.Stopping {
 				w.Alarms.Clear(alarm.Diverged, m.ServerID)
+				w.links.forget(m.ServerID)
 			}
 			return core.Answer(struct{}{})
 		}

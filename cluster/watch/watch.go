@@ -12,6 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/health"
 	"github.com/dapple-catalogue/dapple/cluster/join"
 	"github.com/dapple-catalogue/dapple/cluster/logging"
+	"github.com/dapple-catalogue/dapple/cluster/voters"
 )
 
 // Watcher monitors the other members, and this node's disk. It is safe for concurrent use.
@@ -30,13 +31,16 @@ type Watcher struct {
 	disk    diskRefusal
 	leaving atomic.Bool // this node has announced its stop to the others
 
+	links  linkChecks
+	broken atomic.Pointer[[]voters.BrokenLink] // nil unless this node leads
+
 	fault    atomic.Pointer[confirmedFault] // why this node cannot use a leader; nil if no cause is known
 	backoffs [transferReasons]atomic.Pointer[transferBackoff]
 }
 
 // New returns a Watcher, which works only after Start.
 func New(c *core.Core, j *join.Joiner) *Watcher {
-	return &Watcher{Core: c, Reach: newReach(), join: j, Restarts: newRestarts()}
+	return &Watcher{Core: c, Reach: newReach(), join: j, Restarts: newRestarts(), links: linkChecks{byID: map[string]*linkCheck{}}}
 }
 
 // Term holds the state with which this node supervises the members during one term as leader. It
@@ -94,6 +98,7 @@ func (w *Watcher) Lead(epoch context.Context) *Term {
 func (t *Term) Look() {
 	t.pollMembers()
 	t.w.checkDisks()
+	t.w.checkLinks()
 	t.w.WeighClocks(t.epoch)
 	t.w.transferIfUnhealthy(t.epoch)
 	t.checkUnreachable()
@@ -106,6 +111,8 @@ func (t *Term) Look() {
 func (t *Term) End() {
 	t.w.Alarms.ClearAll(alarm.Replication)
 	t.w.Alarms.ClearAll(alarm.LeaderUnreachable)
+	t.w.Alarms.ClearAll(alarm.LinkBroken)
+	t.w.broken.Store(nil)
 	t.w.compareDigests(t.epoch)
 	t.w.WeighClocks(t.epoch)
 }
@@ -119,5 +126,6 @@ func (w *Watcher) Hooks() core.Hooks {
 func (w *Watcher) Start() {
 	w.Tasks.Go(w.watchReach)
 	w.Tasks.Go(w.watchHeartbeats)
+	w.Tasks.Go(w.watchLinks)
 	w.Tasks.Go(w.notifyStart)
 }

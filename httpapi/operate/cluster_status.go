@@ -25,9 +25,12 @@ func newStatus(s cluster.Status) client.ClusterStatus {
 		Members: make([]client.Member, len(s.Members)), Alarms: make([]client.Alarm, len(s.Alarms)), Membership: s.Membership,
 		Voters: client.Voters{
 			Total: count.Voters, Reachable: count.Reachable, Writing: count.Writing,
-			Needed: count.Needed(), Tolerates: count.Tolerance(), Advice: count.Advice(),
+			Needed: count.Needed(), Tolerates: s.Spare(), Advice: count.Advice(),
 		},
 		Writes: client.Writes{Accepted: s.Writes.Accepted(), Cause: s.Writes.Cause, Reason: s.Writes.Reason},
+	}
+	if s.Unlinked > 0 {
+		status.Voters.Advice = "some voters cannot connect to each other: repair the links that the alarms name before you stop a node"
 	}
 	if s.LeaderID != "" {
 		status.Leader = &struct {

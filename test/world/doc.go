@@ -9,7 +9,7 @@
 // Three of eight seeds are field runs instead (field.go). Their nodes may be far apart, and an operator
 // works on them beside a fault that lasts. truth.go has what must hold meanwhile.
 //
-// Each seed also has a run of a single server (single.go).
+// Each seed also has a run of a single server (single.go), and one that tests the claim that a node may fail (spare.go).
 //
 //	go test ./test/world                                  some runs
 //	go test ./test/world -args -runs 1000 -seed 7         the runs from seed 7 to 1006

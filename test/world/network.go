@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -23,7 +24,9 @@ type network struct {
 	rand  *rand.Rand
 	at    map[netip.Addr]*host  // who has an address
 	names map[string]netip.Addr // DNS
-	links map[link][]*fault
+	// dnsTimeout, if set, is the time after which every lookup fails.
+	dnsTimeout atomic.Pointer[time.Duration]
+	links      map[link][]*fault
 	// distance is the time that bytes take in one direction between sites. It is no fault, so it never heals.
 	distance map[link]time.Duration
 	conns    map[*conn]struct{}
@@ -42,6 +45,7 @@ type fault struct {
 	rate  int           // bytes per second of each connection; 0 is no limit
 	// firewall holds back both directions of the connections that the link's sender has dialled. Those of its peer pass.
 	firewall bool
+	refuses  bool // new connections are refused, and those that exist still work
 }
 
 // latency is that of a link without faults, at the least; it is up to three times as long.
@@ -135,7 +139,7 @@ func (n *network) disturb(f fault, links ...link) (end func()) {
 // faultLocked returns the sum of the faults between two hosts.
 func (n *network) faultLocked(from, to *host) (sum fault) {
 	for _, f := range n.links[link{from.name, to.name}] {
-		sum = fault{sum.cut || f.cut, sum.delay + f.delay, sum.lossy || f.lossy, max(sum.rate, f.rate), sum.firewall || f.firewall}
+		sum = fault{sum.cut || f.cut, sum.delay + f.delay, sum.lossy || f.lossy, max(sum.rate, f.rate), sum.firewall || f.firewall, sum.refuses || f.refuses}
 	}
 	return sum
 }
@@ -232,7 +236,7 @@ var errNotConnected = errors.New("not connected")
 
 // dial connects to a host:port. It waits as long as ctx lets it for one that does not answer.
 func (h *host) dial(ctx context.Context, to string) (net.Conn, error) {
-	address, err := h.network.resolve(to)
+	address, err := h.network.resolve(ctx, to)
 	if err == nil {
 		err = sleep(ctx, h.handshake(address.Addr()))
 	}
@@ -285,7 +289,7 @@ func (h *host) connect(to netip.AddrPort) (*conn, <-chan struct{}, error) {
 		return nil, n.healed, nil
 	}
 	l := peer.listeners[to.Port()]
-	if l == nil {
+	if l == nil || n.faultLocked(h, peer).refuses {
 		return nil, nil, syscall.ECONNREFUSED
 	}
 	h.port++

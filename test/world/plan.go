@@ -14,6 +14,8 @@ type plan struct {
 	field *fieldPlan
 	// single is set in the run of a single server, which has no other part either.
 	single bool
+	// hidden is set in a run that only checks whether a node may fail beside that fault. field has its sites.
+	hidden *hiddenFault
 }
 
 // defaultRuns is how many runs the tests make, from seed 1. Of so many seeds in a row, those with the remainders in

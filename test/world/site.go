@@ -1,6 +1,7 @@
 package world
 
 import (
+	"context"
 	"fmt"
 	"net"
 	"net/netip"
@@ -70,10 +71,14 @@ func (n *network) publish(name string, address netip.Addr) {
 }
 
 // resolve returns the IP address and port of a host:port.
-func (n *network) resolve(to string) (netip.AddrPort, error) {
+func (n *network) resolve(ctx context.Context, to string) (netip.AddrPort, error) {
 	name, port, err := net.SplitHostPort(to)
 	if err != nil {
 		return netip.AddrPort{}, err
+	}
+	if timeout := n.dnsTimeout.Load(); timeout != nil && net.ParseIP(name) == nil {
+		_ = sleep(ctx, *timeout)
+		return netip.AddrPort{}, &net.DNSError{Name: name, Err: "no name server responds", IsTimeout: true}
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -76,6 +76,10 @@ func (w *world) live() {
 		return
 	}
 	w.form()
+	if w.plan.hidden != nil {
+		w.checkSpare()
+		return
+	}
 	if w.plan.field != nil {
 		w.liveInField()
 		return

@@ -20,6 +20,7 @@ var (
 	seedFlag   = flag.Uint64("seed", 1, "seed of the first run; the next ones follow. 0 takes the time")
 	childFlag  = flag.String("life", "", "live through one seed in this folder, as the tests do in processes of their own")
 	singleFlag = flag.Bool("single", false, "with -life: the run of a single server")
+	spareFlag  = flag.Bool("spare", false, "with -life: the run that tests whether a node may fail")
 	logFlag    = flag.Bool("log", false, "show the log of the nodes")
 	keepFlag   = flag.String("keep", "", "folder, as an absolute path, for the log and the goroutines of each run that fails")
 )
@@ -29,6 +30,9 @@ func TestWorld(t *testing.T) { runSeeds(t) }
 
 // TestSingleServer is TestWorld for single servers.
 func TestSingleServer(t *testing.T) { runSeeds(t, "-single") }
+
+// TestSpareNode checks that a node may fail if the status says so.
+func TestSpareNode(t *testing.T) { runSeeds(t, "-spare") }
 
 func runSeeds(t *testing.T, flags ...string) {
 	t.Helper()
@@ -112,6 +116,9 @@ func TestLife(t *testing.T) {
 		p := planOf(*seedFlag)
 		if *singleFlag {
 			p = plan{single: true}
+		}
+		if *spareFlag {
+			p = sparePlanOf(*seedFlag)
 		}
 		found := run(*seedFlag, p, *childFlag, slog.New(log))
 		if len(found) > 0 {

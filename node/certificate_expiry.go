@@ -2,6 +2,9 @@ package node
 
 import (
 	"crypto/tls"
+	"crypto/x509"
+	"os"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 )
@@ -13,17 +16,18 @@ type certificateExpiry struct {
 	desc  *prometheus.Desc
 }
 
-// tlsPair names the PEM files of a certificate and its key.
-type tlsPair struct{ cert, key string }
+// tlsPair names the PEM files of a certificate and its key. ca is the file of the authorities against which peers
+// verify the certificate, or "" if the node does not know them.
+type tlsPair struct{ cert, key, ca string }
 
 func newCertificateExpiry(cfg Config) *certificateExpiry {
 	c := &certificateExpiry{
 		files: map[string]tlsPair{},
 		desc: prometheus.NewDesc("dapple_certificate_expiry_timestamp_seconds",
-			"Unix time when a certificate of this node expires, by use (https: for clients; cluster: between nodes); 0 if its files cannot be used.",
+			"Unix time when a certificate of this node or an authority in its chain expires, by use (https: for clients; cluster: between nodes); 0 if its files cannot be used, or peers would refuse it.",
 			[]string{"use"}, nil),
 	}
-	for use, pair := range map[string]tlsPair{"https": {cfg.HTTPTLSCert, cfg.HTTPTLSKey}, "cluster": {cfg.TLSCert, cfg.TLSKey}} {
+	for use, pair := range map[string]tlsPair{"https": {cfg.HTTPTLSCert, cfg.HTTPTLSKey, ""}, "cluster": {cfg.TLSCert, cfg.TLSKey, cfg.TLSCA}} {
 		if pair.cert != "" {
 			c.files[use] = pair
 		}
@@ -35,10 +39,53 @@ func (c *certificateExpiry) Describe(ch chan<- *prometheus.Desc) { ch <- c.desc 
 
 func (c *certificateExpiry) Collect(ch chan<- prometheus.Metric) {
 	for use, pair := range c.files {
-		var end float64
-		if cert, err := tls.LoadX509KeyPair(pair.cert, pair.key); err == nil {
-			end = float64(cert.Leaf.NotAfter.Unix())
-		}
-		ch <- prometheus.MustNewConstMetric(c.desc, prometheus.GaugeValue, end, use)
+		ch <- prometheus.MustNewConstMetric(c.desc, prometheus.GaugeValue, float64(pair.usableUntil()), use)
 	}
+}
+
+// usableUntil returns the Unix time from which peers refuse the certificate, or 0 if they refuse it for another
+// reason than its own expiry.
+func (p tlsPair) usableUntil() int64 {
+	pair, err := tls.LoadX509KeyPair(p.cert, p.key)
+	if err != nil {
+		return 0
+	}
+	if pair.Leaf.NotAfter.Before(time.Now()) {
+		return pair.Leaf.NotAfter.Unix()
+	}
+	shown := make([]*x509.Certificate, len(pair.Certificate))
+	options := x509.VerifyOptions{Roots: x509.NewCertPool(), Intermediates: x509.NewCertPool()}
+	for i, der := range pair.Certificate {
+		if shown[i], err = x509.ParseCertificate(der); err != nil {
+			return 0
+		}
+		options.Intermediates.AddCert(shown[i])
+	}
+	if p.ca == "" {
+		options.Roots.AddCert(pair.Leaf)
+		return min(verifiedUntil(pair.Leaf, options, x509.ExtKeyUsageServerAuth), earliestExpiry(shown))
+	}
+	authorities, err := os.ReadFile(p.ca)
+	if err != nil || !options.Roots.AppendCertsFromPEM(authorities) {
+		return 0
+	}
+	return min(verifiedUntil(pair.Leaf, options, x509.ExtKeyUsageServerAuth), verifiedUntil(pair.Leaf, options, x509.ExtKeyUsageClientAuth))
+}
+
+// verifiedUntil returns the Unix time at which the last chain expires that allows a usage, or 0 if there is none.
+func verifiedUntil(leaf *x509.Certificate, options x509.VerifyOptions, usage x509.ExtKeyUsage) (end int64) {
+	options.KeyUsages = []x509.ExtKeyUsage{usage}
+	chains, _ := leaf.Verify(options) // an error comes with no chains
+	for _, chain := range chains {
+		end = max(end, earliestExpiry(chain))
+	}
+	return end
+}
+
+func earliestExpiry(chain []*x509.Certificate) int64 {
+	end := chain[0].NotAfter.Unix()
+	for _, c := range chain[1:] {
+		end = min(end, c.NotAfter.Unix())
+	}
+	return end
 }

@@ -38,3 +38,23 @@ func TestCertificateExpiryOfEachUse(t *testing.T) {
 	require.NotZero(t, byUse()["cluster"])
 	require.Zero(t, testutil.CollectAndCount(newCertificateExpiry(Config{})), "of a node without certificates")
 }
+
+func TestCertificateExpiryCoversChainAndUsages(t *testing.T) {
+	root, soon := testcert.NewAuthority(t), time.Now().Add(30*time.Minute)
+	serverOnly := root.Intermediate(t, soon)
+	serverOnly.ServerOnly = true
+	past := time.Now().Add(-time.Minute)
+	for name, c := range map[string]struct {
+		issuer         *testcert.Authority
+		cluster, https int64
+	}{
+		"the authority ends first":  {root.Intermediate(t, soon), soon.Unix(), soon.Unix()},
+		"the authority has expired": {root.Intermediate(t, past), 0, past.Unix()},
+		"no clientAuth":             {serverOnly, 0, soon.Unix()},
+		"an unknown authority":      {testcert.NewAuthority(t).Intermediate(t, soon), 0, soon.Unix()},
+	} {
+		f := c.issuer.Issue(t, root, "localhost")
+		require.EqualValues(t, c.cluster, testutil.ToFloat64(newCertificateExpiry(Config{TLSCert: f.Cert, TLSKey: f.Key, TLSCA: f.CA})), name)
+		require.EqualValues(t, c.https, testutil.ToFloat64(newCertificateExpiry(Config{HTTPTLSCert: f.Cert, HTTPTLSKey: f.Key})), name)
+	}
+}

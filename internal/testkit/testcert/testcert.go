@@ -2,6 +2,7 @@
 package testcert
 
 import (
+	"cmp"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -22,6 +23,26 @@ import (
 type Authority struct {
 	cert *x509.Certificate
 	key  *ecdsa.PrivateKey
+	// chain is the PEM text that follows each certificate that an intermediate authority issues.
+	chain []byte
+	// ServerOnly makes the authority issue certificates without the usage clientAuth.
+	ServerOnly bool
+	// Lifetime is that of the certificates that the authority issues; 0 is an hour.
+	Lifetime time.Duration
+}
+
+// Intermediate returns an authority below a, whose own certificate expires at a time.
+func (a *Authority) Intermediate(t testing.TB, until time.Time) *Authority {
+	t.Helper()
+	below := NewAuthority(t)
+	template := *below.cert
+	template.RawSubject, template.Subject, template.NotAfter = nil, pkix.Name{CommonName: "intermediate"}, until
+	der, err := x509.CreateCertificate(rand.Reader, &template, a.cert, below.key.Public(), a.key)
+	require.NoError(t, err)
+	below.cert, err = x509.ParseCertificate(der)
+	require.NoError(t, err)
+	below.chain, below.Lifetime = pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), a.Lifetime
+	return below
 }
 
 // NewAuthority returns an authority that no other one trusts.
@@ -31,7 +52,7 @@ func NewAuthority(t testing.TB) *Authority {
 	require.NoError(t, err)
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "authority"},
-		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour),
+		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().AddDate(1, 0, 0),
 		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign,
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
@@ -77,8 +98,11 @@ func (a *Authority) Reissue(t testing.TB, f Files, names ...string) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	require.NoError(t, err)
 	template := &x509.Certificate{
-		SerialNumber: big.NewInt(2), NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour),
+		SerialNumber: big.NewInt(2), NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(cmp.Or(a.Lifetime, time.Hour)),
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
+	}
+	if a.ServerOnly {
+		template.ExtKeyUsage = template.ExtKeyUsage[:1]
 	}
 	for _, name := range names {
 		if ip := net.ParseIP(name); ip != nil {
@@ -91,7 +115,7 @@ func (a *Authority) Reissue(t testing.TB, f Files, names ...string) {
 	require.NoError(t, err)
 	private, err := x509.MarshalPKCS8PrivateKey(key)
 	require.NoError(t, err)
-	writePEM(t, f.Cert, "CERTIFICATE", der)
+	require.NoError(t, os.WriteFile(f.Cert, append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), a.chain...), 0o600))
 	writePEM(t, f.Key, "PRIVATE KEY", private)
 }
 

@@ -65,6 +65,7 @@ func TestDeathWhileApplying(t *testing.T) {
 	require.ErrorContains(t, err, "entry 2 of term 1")
 	require.ErrorContains(t, err, `issuer "joe"`)
 	require.ErrorContains(t, err, "dapple skip-entry --data-dir "+dir+" --index 2")
+	require.Regexp(t, "more memory.*acknowledged.*skip-entry", err.Error(), "the remedy that loses nothing comes first")
 
 	dir = t.TempDir()
 	dies(dir)

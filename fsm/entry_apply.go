@@ -140,9 +140,10 @@ func (m *Machine) checkSuspectEntry(index uint64, deaths int, commands []command
 	what := fmt.Sprintf("its largest command is %s of %d bytes, issuer %q", largest.Type, len(largest.Payload), largest.Issuer)
 	wayOut := fmt.Sprintf("dapple skip-entry --data-dir %s --index %d", filepath.Dir(m.cfg.Dir), index)
 	if deaths < suspect.Proof {
-		m.cfg.Logger.Warn("the last run ended while it applied this entry; trying it once more", "index", index, "entry", what, "way out", wayOut)
+		m.cfg.Logger.Warn("the last run ended while it applied this entry; trying it once more", "index", index, "entry", what)
 		return nil
 	}
-	return fmt.Errorf("%w; %s. If all nodes stop here, pass over it on each of them: %s. To try it again, with more memory, remove %s",
-		errDeadly, what, wayOut, filepath.Join(m.cfg.Dir, suspect.FileName))
+	return fmt.Errorf("%w; %s. Give the node more memory, and remove %s to try again. "+
+		"If all nodes still stop here, skip the entry on each, which discards its writes even if they were acknowledged: %s",
+		errDeadly, what, filepath.Join(m.cfg.Dir, suspect.FileName), wayOut)
 }

@@ -117,7 +117,7 @@ func showRemains(w io.Writer, r *node.Remains) error {
 		r.Last.Index, r.Last.Term, state, r.Last.Index-r.Applied)
 	if lost := r.Lost(); lost > 0 {
 		text += fmt.Sprintf("LOST: entries %d to %d. They were acknowledged, and this folder does not have them. "+
-			"That is %d writes, or more if some were stored together.\n", r.Last.Index+1, r.Last.Index+lost, lost)
+			"That is %d writes at least: an entry can hold several, and later entries may be lost without a trace.\n", r.Last.Index+1, r.Last.Index+lost, lost)
 	}
 	if r.Damage != nil {
 		text += fmt.Sprintf("MAY BE LOST: every write after index %d (%v)\n", r.Last.Index+r.Lost(), r.Damage)

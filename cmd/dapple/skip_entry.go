@@ -22,6 +22,11 @@ type skipEntryCmd struct {
 	Digest     string `help:"Skip the entry if it has this digest. Without this flag, the command only shows the entry and its digest."`
 }
 
+// skipWarning is needed because a node replays acknowledged entries after a crash. Its folder does not tell these from
+// an entry that was never applied.
+const skipWarning = "warning: skipping an entry discards its writes, which may have been acknowledged to clients. " +
+	"If the node ran out of memory, give it more instead: see docs/operate/troubleshooting.md#a-node-runs-out-of-memory"
+
 // Run prints the log entry. If the operator has passed the entry's digest, Run also marks the entry to be skipped.
 func (c *skipEntryCmd) Run(s *cli.Streams) error {
 	s = c.Text(s)
@@ -31,6 +36,9 @@ func (c *skipEntryCmd) Run(s *cli.Streams) error {
 	}
 	if err := showEntry(s.Out, e); err != nil {
 		return err
+	}
+	if !e.Skipped {
+		fmt.Fprintln(s.Err, skipWarning)
 	}
 	result := func(skipped bool) map[string]any {
 		return map[string]any{"index": e.Index, "term": e.Term, "bytes": e.Bytes, "digest": e.Digest, "skipped": skipped}

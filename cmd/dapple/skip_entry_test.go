@@ -35,6 +35,7 @@ func TestSkipEntryShows(t *testing.T) {
 		require.Contains(t, out, "entry 2 of term 1")
 		require.Contains(t, out, `command 0: command(999) of 3 bytes, issuer "bo"`)
 		require.Contains(t, out, "--index 2 --digest ")
+		require.Contains(t, problem, "may have been acknowledged")
 	}
 	code, out, problem := show("3")
 	require.Zero(t, code, problem)

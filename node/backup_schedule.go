@@ -9,6 +9,7 @@ import (
 	"io"
 	"log/slog"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -68,6 +69,7 @@ type scheduledBackups struct {
 	// the index least, or entries would be missing between that backup and the archived log.
 	archive *logArchive
 	least   uint64
+	running sync.WaitGroup // the goroutines of the backups and the archive
 }
 
 // scheduleBackups returns the configured schedule of backups, or nil if there is none.
@@ -101,9 +103,10 @@ func (n *Node) startBackups(ctx context.Context, s *scheduledBackups) {
 	if s == nil {
 		return
 	}
-	n.watch.Go(func() { n.backUp(ctx, s) })
+	n.scheduled = s
+	s.running.Go(func() { n.backUp(ctx, s) })
 	if s.archive != nil {
-		n.watch.Go(func() { n.archiveLog(ctx, s.archive) })
+		s.running.Go(func() { n.archiveLog(ctx, s.archive) })
 	}
 }
 
@@ -129,7 +132,9 @@ func (s *scheduledBackups) backUpIfDue(ctx context.Context, now time.Time) {
 	if !formed || now.Before(s.next) {
 		return
 	}
+	returned := alarmIfHanging(s.alarm, "the backup to "+s.To, max(s.Interval, backupRetry))
 	err := s.makeDue(ctx, hex.EncodeToString(id[:]), now)
+	returned()
 	switch {
 	case ctx.Err() != nil:
 	case command.CodeOf(err) == command.CodeOverloaded: // another backup is being made
@@ -144,10 +149,31 @@ func (s *scheduledBackups) backUpIfDue(ctx context.Context, now time.Time) {
 	}
 }
 
+// shortestHang is the minimum time that work on the backup storage must take to count as hanging.
+const shortestHang = time.Minute
+
+// alarmIfHanging raises an alarm unless returned is called within limit. Work on a hanging folder, such as a hard NFS
+// mount, never returns an error. No alarm is raised after returned has returned.
+func alarmIfHanging(alarm func(message string), work string, limit time.Duration) (returned func()) {
+	limit = max(limit, shortestHang)
+	raised := make(chan struct{})
+	timer := time.AfterFunc(limit, func() {
+		defer close(raised)
+		alarm(fmt.Sprintf("%s has not ended after %s: check whether the storage hangs", work, limit))
+	})
+	return func() {
+		if !timer.Stop() {
+			<-raised
+		}
+	}
+}
+
 // makeDue makes a backup unless a recent one exists, which another node may have made. It sets the time of
 // the next check.
 func (s *scheduledBackups) makeDue(ctx context.Context, cluster string, now time.Time) error {
+	returned := alarmIfHanging(s.alarm, "listing the backups in "+s.To, shortestHang)
 	names, err := s.place.List(ctx)
+	returned()
 	if err != nil {
 		return err
 	}

@@ -42,6 +42,7 @@ func (c Config) withDefaults() (Config, error) {
 		c.Now = time.Now
 	}
 	c.DrainTime = cmp.Or(c.DrainTime, 5*time.Second)
+	c.fitMemory()
 	settings.SetDefaults(&c.Limits, &c.Logins, &c.LeaderWork, &c.Backups)
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)

@@ -6,6 +6,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/upgrade"
@@ -48,6 +50,17 @@ func (n *Node) raiseFeatures(ctx context.Context) error {
 func (n *Node) heldLevel() (uint64, error) {
 	n.logger.Warn("this node holds the feature level: features of a new version stay off until you restart it without --hold-feature-level")
 	return readState(n, kv.FeatureLevel)
+}
+
+// newHoldGauge returns the metric that reveals a forgotten --hold-feature-level.
+func newHoldGauge(holds bool) prometheus.Gauge {
+	gauge := prometheus.NewGauge(prometheus.GaugeOpts{
+		Name: "dapple_feature_level_held", Help: "1 if this node runs with --hold-feature-level, else 0.",
+	})
+	if holds {
+		gauge.Set(1)
+	}
+	return gauge
 }
 
 // hasLevel10 returns a function that reports whether the cluster has reached feature level 10. Until then, the

@@ -134,7 +134,9 @@ func (a *logArchive) archiveAsLeader(ctx context.Context, now time.Time) {
 	if now.Before(a.retry) || a.next == 0 && !a.hasCaughtUp(ctx) {
 		return
 	}
+	returned := alarmIfHanging(a.source.ArchiveAlarm, "archiving the log to "+a.place.Locate(""), archiveLate*a.interval)
 	err := a.writeDueSegments(ctx, now)
+	returned()
 	switch late := a.lag(); {
 	case ctx.Err() != nil:
 	case err == nil:
@@ -179,32 +181,48 @@ func (a *logArchive) writeDueSegments(ctx context.Context, now time.Time) error 
 	}
 }
 
-// findArchiveEnd determines the entry at which archiving continues. If this node's log has the last archived
-// entry with the same term, it continues after that entry. Otherwise it calls restartArchive.
-func (a *logArchive) findArchiveEnd(ctx context.Context) error {
+// resume sets the entry at which archiving continues, if this node's log has the last archived entry with the same
+// term. An empty archive continues after the latest backup. resume returns the files in the backup storage, and the
+// last archived index or 0.
+func (a *logArchive) resume(ctx context.Context) (names []string, last uint64, err error) {
 	ctx, cancel := context.WithTimeout(ctx, segmentTimeout)
 	defer cancel()
 	id, _ := a.machine.ClusterID()
 	a.header = segment.Header{Cluster: hex.EncodeToString(id[:]), Node: a.node, Version: a.version}
-	names, err := a.place.List(ctx)
-	if err != nil {
-		return err
+	if names, err = a.place.List(ctx); err != nil {
+		return nil, 0, err
 	}
 	all := segment.Of(a.header.Cluster, names)
 	if len(all) == 0 {
-		a.restartArchive(names)
-		return nil
+		a.continueAfterBackup(names)
+		return names, 0, nil
 	}
 	_, entries, err := readSegment(ctx, a.place, all[len(all)-1].Name)
 	if err != nil && !errors.Is(err, segment.ErrDamaged) {
-		return err
+		return nil, 0, err
 	}
 	first, last := segment.Chain(all)
 	if term, found := a.termAt(last); err == nil && found && term == entries[len(entries)-1].Term {
 		a.continueAfter(last, term, first-1)
+	}
+	return names, last, nil
+}
+
+// findArchiveEnd resumes the archive, or else starts it over after the latest backup. If the log no longer reaches
+// back to that backup, it starts after the last applied entry, and a new backup is needed.
+func (a *logArchive) findArchiveEnd(ctx context.Context) error {
+	names, last, err := a.resume(ctx)
+	if err != nil || a.next > 0 {
+		return err
+	}
+	a.continueAfterBackup(names)
+	if a.next == 0 {
+		applied := a.machine.AppliedIndex()
+		a.continueAfter(applied, 0, applied)
+	}
+	if last == 0 {
 		return nil
 	}
-	a.restartArchive(names)
 	if a.begins.Load() <= last {
 		a.log.Warn("the last part of the archive cannot be continued, and is archived again", "after_index", a.begins.Load())
 		return nil
@@ -214,18 +232,14 @@ func (a *logArchive) findArchiveEnd(ctx context.Context) error {
 	return nil
 }
 
-// restartArchive starts the archive over, after the latest backup. If the log no longer reaches back to that
-// backup, it starts after the last applied entry, and a new backup is needed.
-func (a *logArchive) restartArchive(names []string) {
+// continueAfterBackup makes the archive continue after the latest backup, if the log reaches back to it.
+func (a *logArchive) continueAfterBackup(names []string) {
 	if kept := backup.Of(a.header.Cluster, names); len(kept) > 0 {
 		latest := kept[len(kept)-1].Index
 		if term, found := a.termAt(latest); found {
 			a.continueAfter(latest, term, latest)
-			return
 		}
 	}
-	applied := a.machine.AppliedIndex()
-	a.continueAfter(applied, 0, applied)
 }
 
 // continueAfter makes the archive continue after the log entry with index last and the given term. The archive

@@ -46,8 +46,9 @@ type Node struct {
 	debug            *http.Server // nil if there is no debug address
 	logs             logs
 	backups          *backupSource
-	console          *console.Console // nil if it is turned off
-	tracing          *tracing.Tracing // nil if nothing is traced
+	scheduled        *scheduledBackups // nil until scheduled backups have started
+	console          *console.Console  // nil if it is turned off
+	tracing          *tracing.Tracing  // nil if nothing is traced
 	watch            sync.WaitGroup
 	stop             context.CancelFunc
 
@@ -92,6 +93,7 @@ func (n *Node) openParts(ctx context.Context, cfg Config) (err error) {
 	state := fsm.Config{
 		Dir: filepath.Join(cfg.DataDir, "state"), Logger: cfg.Logger, CacheBytes: cfg.CacheBytes, Failed: n.machineFailed, DiskFull: reserve.Free,
 		OpenFiles: openfiles.ForNode(openfiles.Limit(), cfg.Limits.Connections).StoreFiles, Node: cfg.NodeID,
+		MemTableBytes: cfg.memTableBytes(),
 	}
 	if n.machine, err = fsm.Open(state.On(cfg.StateDisk)); err != nil {
 		return err
@@ -108,6 +110,7 @@ func (n *Node) openParts(ctx context.Context, cfg Config) (err error) {
 		return err
 	}
 	n.backups = &backupSource{machine: n.machine, node: cfg.NodeID, version: cfg.Version, made: n.rememberBackups(cfg.DataDir)}
+	cfg.logMemory()
 	cfg.limitConnections(openfiles.Limit())
 	serverConfig, err := n.serverConfig(cfg)
 	if err != nil {
@@ -216,7 +219,7 @@ func (n *Node) serverConfig(cfg Config) (httpapi.Config, error) {
 	n.metrics, n.catalogueMetrics = prometheus.NewRegistry(), prometheus.NewRegistry()
 	n.metrics.MustRegister(n.machine.Collector())
 	n.metrics.MustRegister(n.cluster.Collectors()...)
-	n.metrics.MustRegister(newCertificateExpiry(cfg))
+	n.metrics.MustRegister(newCertificateExpiry(cfg), newHoldGauge(cfg.HoldFeatureLevel))
 	if n.tracing != nil {
 		n.metrics.MustRegister(n.tracing.Collector())
 	}

@@ -41,6 +41,7 @@ func (n *Node) Close(ctx context.Context) error {
 		n.stop()
 	}
 	n.watch.Wait()
+	n.stopBackups(ctx)
 	if n.cluster != nil {
 		errs = append(errs, n.cluster.Shutdown(ctx))
 	}

@@ -155,7 +155,8 @@ func upgradeState(status client.ClusterStatus) string {
 	if len(behind) == 0 {
 		return fmt.Sprintf("upgrade: the feature level rises from %d to %d within seconds", status.FeatureLevel, newest)
 	}
-	return fmt.Sprintf("upgrade: the feature level is %d and rises to %d when these run the new version too: %s",
+	return fmt.Sprintf("upgrade: the feature level is %d and rises to %d when these run the new version too: %s\n"+
+		"a node that runs it already must be restarted without --hold-feature-level",
 		status.FeatureLevel, newest, strings.Join(behind, ", "))
 }
 

@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/alecthomas/kong"
+
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/internal/version"
 	"github.com/dapple-catalogue/dapple/node"
@@ -29,15 +31,18 @@ type serveCmd struct {
 }
 
 // Run serves until ctx ends or the node fails.
-func (c *serveCmd) Run(ctx context.Context, v *serviceOutput) error {
+func (c *serveCmd) Run(ctx context.Context, v *serviceOutput, parsed *kong.Context) error {
 	c.Logger = v.startLog(c.LogLevel, c.LogFormat)
 	password, err := rootPassword(c.RootPasswordFile)
-	if err != nil {
+	if errors.Is(err, os.ErrNotExist) && !c.mustFormCluster() {
+		c.Logger.Info("root's password file is missing, so this node cannot form a new cluster", "file", c.RootPasswordFile)
+	} else if err != nil {
 		return cli.WithCode(exitUsage, err)
 	}
 	c.RootPassword, c.JoinToken = password, os.Getenv(joinTokenVariable)
 	c.DiskReserve = true
 	c.Version = version.String()
+	c.fitContainer(parsed)
 	n, err := node.Start(ctx, c.Config)
 	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
 		return nil // the node was stopped during startup, while it replayed its log
@@ -51,6 +56,12 @@ func (c *serveCmd) Run(ctx context.Context, v *serviceOutput) error {
 	return withExitCode(waitAndClose(ctx, n), c.DataDir)
 }
 
+// mustFormCluster reports whether the node has neither data nor other nodes to join.
+func (c *serveCmd) mustFormCluster() bool {
+	files, _ := os.ReadDir(c.DataDir) // a missing folder has no data
+	return len(files) == 0 && len(c.Join) == 0
+}
+
 // waitAndClose waits for the end of ctx or of the node, and stops the node.
 func waitAndClose(ctx context.Context, n *node.Node) error {
 	var failure error
@@ -62,7 +73,7 @@ func waitAndClose(ctx context.Context, n *node.Node) error {
 	case <-n.Done():
 		failure = n.Err()
 	}
-	stop, cancel := context.WithTimeout(context.WithoutCancel(ctx), 8*time.Second)
+	stop, cancel := context.WithTimeout(context.WithoutCancel(ctx), 11*time.Second)
 	defer cancel()
 	return errors.Join(failure, n.Close(stop))
 }

@@ -56,4 +56,6 @@ type Limits struct {
 	LoginInterval time.Duration `name:"login-interval" default:"6s" help:"Time between attempts after too many wrong passwords."`
 	// Logins is the maximum number of logins that may wait for the password check; others get 503.
 	Logins int `kong:"-" default:"32"`
+	// Hashes, if positive, caps the number of passwords that are checked at once, which is one per two cores.
+	Hashes int `kong:"-"`
 }

@@ -25,10 +25,13 @@ type passwordQueue struct {
 // create passwords, one at a time.
 const maxWaitingHashes = 8
 
-// newPasswordQueue returns a queue that runs one password check per two cores. places is the number of requests that
-// may wait.
-func newPasswordQueue(name edge.Limit, places int) *passwordQueue {
+// newPasswordQueue returns a queue that runs one password check per two cores, and at most atOnce if that is
+// positive. places is the number of requests that may wait.
+func newPasswordQueue(name edge.Limit, places, atOnce int) *passwordQueue {
 	turns := max(1, runtime.GOMAXPROCS(0)/2)
+	if atOnce > 0 {
+		turns = min(turns, atOnce)
+	}
 	most := max(1, (turns+places)/2)
 	return &passwordQueue{name: name, turns: make(chan struct{}, turns), maxWaiting: int64(places), most: most, clients: slots.New(most, 0)}
 }

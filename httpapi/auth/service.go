@@ -35,7 +35,7 @@ func New(node *edge.Node, cfg Config) (*Service, error) {
 	s := &Service{
 		node: node, passwordLength: cfg.PasswordLength, scopes: cfg.OIDCScopes,
 		exchanges:  edge.NewShares(maxExchangesPerSource),
-		loginQueue: newPasswordQueue(limitLoginQueue, cfg.Logins), hashQueue: newPasswordQueue(limitHashQueue, maxWaitingHashes),
+		loginQueue: newPasswordQueue(limitLoginQueue, cfg.Logins, cfg.Hashes), hashQueue: newPasswordQueue(limitHashQueue, maxWaitingHashes, cfg.Hashes),
 		logins: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "dapple_http_logins_total",
 			Help: "Attempts to log in, by method (userpass, x509 or oidc) and outcome: ok, undecided (the client must choose an account), refused, overloaded or failed.",

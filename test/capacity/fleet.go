@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -140,12 +141,14 @@ func (p *process) start() error {
 	cmd := exec.Command(program, args...)
 	cmd.Env = environ.Dapple(environ.SmallReserve, "DAPPLE_ROOT_USER="+user, "DAPPLE_ROOT_PASSWORD="+password)
 	var err error
-	if p.cmd, err = testnode.Start(cmd, p.logFile()); err != nil {
-		return err
+	if p.releaseMemory, err = limitMemory(cmd, p.fleet.Memory); err == nil {
+		p.cmd, err = testnode.Start(cmd, p.logFile())
+	}
+	if err != nil {
+		return errors.Join(err, p.releaseMemory())
 	}
 	p.running, p.cmd.Client = true, p.fleet.web
-	p.releaseMemory, err = limitMemory(cmd.Process.Pid, p.fleet.Memory)
-	return err
+	return nil
 }
 
 // end sends a signal and waits for the end of the process. It is an error if that has ended by itself.
@@ -157,7 +160,7 @@ func (p *process) end(signal os.Signal) error {
 		return fmt.Errorf("%s has ended by itself: %w", p.name, gone)
 	}
 	// The release 2344e2c may fail to stop in order.
-	if err != nil && signal != syscall.SIGKILL && p.cmd.Args[0] == p.fleet.Binary {
+	if err != nil && signal != syscall.SIGKILL && slices.Contains(p.cmd.Args, p.fleet.Binary) {
 		return fmt.Errorf("%s: %w; its log is %s", p.name, err, p.logFile())
 	}
 	return nil

@@ -15,6 +15,7 @@ import (
 // cli is the whole command line.
 type cli struct {
 	Size     sizeCmd     `cmd:"" help:"Load files with two replicas each and measure on the way: rate, memory, disk, latency, restarts, joins, backups."`
+	Memory   memoryCmd   `cmd:"" help:"Load three nodes under a memory limit, and then search, log in, back up and rejoin. No node may be killed."`
 	Pages    pagesCmd    `cmd:"" help:"Fill a catalogue as a large collaboration has it, and ask for each page of the console: time, processor time, memory."`
 	Overload overloadCmd `cmd:"" help:"Offer twice the requests that the cluster can take, and watch what it accepts, refuses and holds in memory."`
 	Crowd    crowdCmd    `cmd:"" help:"Measure one node with many TLS connections, and with many followers of the change feed."`

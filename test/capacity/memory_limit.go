@@ -1,9 +1,9 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -11,9 +11,9 @@ import (
 
 const cgroups = "/sys/fs/cgroup"
 
-// limitMemory puts a process into a cgroup of its own with so many MiB, or leaves it as it is for 0. Call release
+// limitMemory makes a command start in a cgroup of its own with so many MiB, or leaves it as it is for 0. Call release
 // after the process has ended, also if there was an error.
-func limitMemory(pid int, mib int64) (release func() error, err error) {
+func limitMemory(cmd *exec.Cmd, mib int64) (release func() error, err error) {
 	release = func() error { return nil }
 	if mib == 0 {
 		return release, nil
@@ -23,14 +23,13 @@ func limitMemory(pid int, mib int64) (release func() error, err error) {
 		return release, err
 	}
 	parent, limit := memoryCgroup(string(own))
-	group := filepath.Join(parent, fmt.Sprint("dapple-capacity-", pid))
-	if err := os.Mkdir(group, 0o755); err != nil {
+	group, err := os.MkdirTemp(parent, "dapple-capacity-")
+	if err != nil {
 		return release, fmt.Errorf("--memory needs a cgroup: %w", err)
 	}
-	set := func(file string, value int64) error {
-		return os.WriteFile(filepath.Join(group, file), strconv.AppendInt(nil, value, 10), 0o644)
-	}
-	return func() error { return os.Remove(group) }, errors.Join(set(limit, mib<<20), set("cgroup.procs", int64(pid)))
+	// A node reads its limit when it starts, so a shell enters the cgroup first.
+	cmd.Path, cmd.Args = "/bin/sh", append([]string{"sh", "-c", `echo $$ >"$0/cgroup.procs" && exec "$@"`, group}, cmd.Args...)
+	return func() error { return os.Remove(group) }, os.WriteFile(filepath.Join(group, limit), strconv.AppendInt(nil, mib<<20, 10), 0o644)
 }
 
 // memoryCgroup returns the folder for new cgroups, and the file of their limit, from the text of /proc/self/cgroup.

@@ -141,11 +141,11 @@ func (f *fleet) command(ctx context.Context, args ...string) error {
 	var said strings.Builder
 	cmd := exec.CommandContext(ctx, f.Binary, args...)
 	cmd.Env, cmd.Stdout, cmd.Stderr = environ.Dapple("DAPPLE_PASSWORD="+password), &said, &said
-	if err := cmd.Start(); err != nil {
-		return err
+	release, err := limitMemory(cmd, f.Memory)
+	if err == nil {
+		err = cmd.Run()
 	}
-	release, err := limitMemory(cmd.Process.Pid, f.Memory)
-	if err = errors.Join(err, cmd.Wait(), release()); err != nil {
+	if err = errors.Join(err, release()); err != nil {
 		return fmt.Errorf("dapple %s: %w: %s", strings.Join(args, " "), err, &said)
 	}
 	return nil

@@ -1,0 +1,83 @@
+package node
+
+import (
+	"cmp"
+	"runtime/debug"
+	"slices"
+
+	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/internal/process/settings"
+)
+
+const (
+	// ampleMemory is the memory limit from which a node keeps its usual sizes. The shares below yield those sizes at
+	// this limit.
+	ampleMemory = 2 << 30
+	// leastMemory is the smallest supported memory limit.
+	leastMemory = 256 << 20
+
+	// The memory limit is divided by these numbers.
+	cacheShare    = 8
+	memTableShare = 32
+	bodiesShare   = 8
+	queueShare    = 32
+
+	// memoryPerHash is the part of the limit that allows one password hash at a time, which takes 19 MiB.
+	memoryPerHash = 256 << 20
+	// leastQueueBytes leaves room for two of the largest commands.
+	leastQueueBytes = 16 << 20
+)
+
+func (c *Config) hasLittleMemory() bool { return c.MemoryLimit > 0 && c.MemoryLimit < ampleMemory }
+
+// fitMemory derives the sizes that are 0 from a small memory limit. None of them affects a result of apply.
+func (c *Config) fitMemory() {
+	if !c.hasLittleMemory() {
+		return
+	}
+	limits := edge.Limits{Body: c.Limits.Body}
+	settings.SetDefaults(&limits)
+	queue := max(c.MemoryLimit/queueShare, leastQueueBytes)
+	c.CacheBytes = cmp.Or(c.CacheBytes, c.MemoryLimit/cacheShare)
+	c.ClusterLimits.QueueBytes = cmp.Or(c.ClusterLimits.QueueBytes, int(queue))
+	// One largest body fits beside the bodies of a full queue.
+	c.Limits.BodiesInFlight = cmp.Or(c.Limits.BodiesInFlight, max(c.MemoryLimit/bodiesShare, limits.Body+queue))
+	c.Logins.Hashes = cmp.Or(c.Logins.Hashes, max(1, int(c.MemoryLimit/memoryPerHash)))
+}
+
+// memTableBytes returns the size of one write buffer of the store, or 0 for the usual size.
+func (c *Config) memTableBytes() int64 {
+	if !c.hasLittleMemory() {
+		return 0
+	}
+	return c.MemoryLimit / memTableShare
+}
+
+// HeapLimit returns the value for debug.SetMemoryLimit with which a process of one node stays within MemoryLimit, or 0
+// if it needs none.
+func (c Config) HeapLimit() int64 {
+	if !c.hasLittleMemory() {
+		return 0
+	}
+	c.fitMemory()
+	heap := c.MemoryLimit * 3 / 4 // the rest is for the program's code, the kernel and the page cache
+	if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "CGO_ENABLED", Value: "1"}) {
+		// The store allocates outside Go's heap. It has room for two write buffers, and up to six more displace its cache.
+		heap -= max(c.CacheBytes+2*c.memTableBytes(), 8*c.memTableBytes())
+	}
+	return max(heap, c.MemoryLimit/4)
+}
+
+// logMemory logs the sizes under a small memory limit, and warns if the node is likely to exceed that limit.
+func (c *Config) logMemory() {
+	log := c.Logger.With("memory_limit", c.MemoryLimit, "cache_bytes", c.CacheBytes, "max_bodies_in_flight", c.Limits.BodiesInFlight)
+	switch {
+	case !c.hasLittleMemory():
+	case c.MemoryLimit < leastMemory:
+		log.Warn("the memory limit is below the minimum of 256 MiB, and the kernel may kill the node: raise the limit")
+	case c.CacheBytes > c.MemoryLimit/2:
+		log.Warn("--cache-bytes takes over half of the memory limit, and the kernel may kill the node: lower the flag, or remove it")
+	default:
+		log.Info("the defaults of caches and queues are lowered to fit the memory limit")
+	}
+}

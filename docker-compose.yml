@@ -17,6 +17,7 @@ x-node: &node
   stop_grace_period: 15s
 
 x-settings: &settings
+  HOME: /tmp # for `dapple login` in a container
   DAPPLE_DATA_DIR: /data
   DAPPLE_BOOTSTRAP_EXPECT: "3"
   DAPPLE_JOIN: node1:7080,node2:7080,node3:7080

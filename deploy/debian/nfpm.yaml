@@ -22,6 +22,7 @@ contents:
   - {src: deploy/debian/completion.bash, dst: /usr/share/bash-completion/completions/dapple, file_info: {mode: 0644}}
   - {src: deploy/debian/copyright, dst: /usr/share/doc/dapple/copyright, file_info: {mode: 0644}}
   - {src: "${FOLDER}/NOTICES", dst: /usr/share/doc/dapple/NOTICES, expand: true, file_info: {mode: 0644}}
+  - {src: "${FOLDER}/monitoring", dst: /usr/share/dapple/monitoring, type: tree, expand: true}
 scripts:
   postinstall: deploy/debian/postinst
   preremove: deploy/debian/prerm

@@ -1,6 +1,8 @@
 package reports
 
 import (
+	"errors"
+
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
@@ -11,7 +13,7 @@ import (
 )
 
 // Sizes is a Prometheus collector that reports each RSE's replica counts and bytes, shortfall of free space, and
-// trash size. It reads the catalogue's counters at each scrape.
+// trash size, and the stuck rules and lost files. It reads the catalogue's counters at each scrape.
 type Sizes struct{ Reader state.Reader }
 
 var (
@@ -37,6 +39,8 @@ func (z *Sizes) Describe(out chan<- *prometheus.Desc) {
 	out <- sizeAway
 	out <- sizeTrash
 	out <- sizeTrashAlarm
+	out <- stuckRules
+	out <- lostFiles
 }
 
 // Collect implements prometheus.Collector.
@@ -69,7 +73,7 @@ func (z *Sizes) collectSizes(out chan<- prometheus.Metric) error {
 			out <- prometheus.MustNewConstMetric(sizeBytes, prometheus.GaugeValue, float64(tally.Bytes), rse.Name, name)
 		}
 	}
-	return collectMissing(v, out)
+	return errors.Join(collectMissing(v, out), collectProblems(v, out))
 }
 
 func collectMissing(v state.View, out chan<- prometheus.Metric) error {

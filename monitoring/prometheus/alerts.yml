@@ -1,4 +1,4 @@
-# Alerts for a cluster of Dapple. The comment above the annotations of each says what to do.
+# Alerts for a cluster of Dapple. The comment above the annotations of each says what to do, and runbook_url links to it.
 # scripts/generate reference copies the summaries and these comments to docs/reference/alerts.md.
 groups:
   - name: dapple
@@ -12,6 +12,7 @@ groups:
         # and --election-timeout, and see docs/operate/troubleshooting.md#a-node-has-no-leader.
         annotations:
           summary: No node of {{ $labels.job }} is the leader, so the cluster accepts no writes.
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/troubleshooting.md#a-node-has-no-leader
 
       - alert: DappleNodeDown
         expr: up{job="dapple"} == 0
@@ -20,6 +21,16 @@ groups:
         # Read the node's log, and see docs/reference/exit-codes.md.
         annotations:
           summary: "{{ $labels.instance }} does not answer."
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/exit-codes.md
+
+      # A service manager restarts a node too quickly for DappleNodeDown.
+      - alert: DappleNodeRestarts
+        expr: changes(process_start_time_seconds{job="dapple"}[1h]) > 3
+        labels: {severity: warning}
+        # Read the node's log. If it has no error, see docs/operate/troubleshooting.md#a-node-runs-out-of-memory.
+        annotations:
+          summary: "{{ $labels.instance }} has restarted {{ $value }} times within an hour."
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/troubleshooting.md#a-node-runs-out-of-memory
 
       # The other nodes have a leader, but this one refuses writes, and its reads may be old.
       - alert: DappleNodeWithoutLeader
@@ -35,6 +46,25 @@ groups:
         # docs/operate/troubleshooting.md#a-node-has-no-leader.
         annotations:
           summary: "{{ $labels.instance }} cannot use the leader of {{ $labels.job }}. Its log and its /readyz say why."
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/troubleshooting.md#a-node-has-no-leader
+
+      # The few fallbacks of an election leave the window before the alert fires.
+      - alert: DappleReadsFallBack
+        expr: sum by (job, instance) (rate(dapple_read_fallbacks_total[5m])) > 0
+        for: 10m
+        labels: {severity: warning}
+        # The node cannot catch up with a leader. See docs/use/consistency.md#when-reads-fall-back.
+        annotations:
+          summary: "{{ $labels.instance }} keeps serving reads that may miss recent writes."
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/consistency.md#when-reads-fall-back
+
+      - alert: DappleLinkBroken
+        expr: max by (job, from, to) (dapple_cluster_link_broken) == 1
+        labels: {severity: critical}
+        # See docs/operate/members.md#how-many-nodes-may-fail.
+        annotations:
+          summary: "{{ $labels.from }} cannot open a new connection to {{ $labels.to }}, so an election may fail."
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/members.md#how-many-nodes-may-fail
 
       - alert: DappleNoSpareNode
         # Only the leader knows which voters can write. If they are no majority, DappleWritesRefused fires instead.
@@ -49,6 +79,7 @@ groups:
         # Restart or repair a failed voter before any other maintenance.
         annotations:
           summary: "{{ $value }} voters can write. If one more fails, {{ $labels.job }} accepts no writes."
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
 
       # A single voter may be intended. It fires only for a day after the job had more.
       - alert: DappleTooFewVoters
@@ -60,6 +91,7 @@ groups:
         # See docs/operate/members.md#add-a-node. If you want a single voter, silence the alert for a day.
         annotations:
           summary: "{{ $labels.job }} needs 3 voters to survive the loss of one, and has {{ $value }}."
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/members.md#add-a-node
 
       # Nodes of version 0.2.0 report no cluster id, so leaders are counted too.
       - alert: DappleTwoClusters
@@ -72,6 +104,7 @@ groups:
         # job, and its own copy of the rules.
         annotations:
           summary: "The nodes of {{ $labels.job }} form {{ $value }} clusters, which do not share their writes."
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
 
       - alert: DappleWritesRefused
         # During an upgrade, an earlier version may lead, which only says that it leads.
@@ -81,13 +114,20 @@ groups:
         # Run `dapple cluster status`. This also fires if no node responds.
         annotations:
           summary: No node of {{ $labels.job }} accepts writes. dapple cluster status says why.
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
 
+      # Nodes up to version 0.4.0 only count their alarms.
       - alert: DappleAlarm
-        expr: max by (job, reason) (dapple_cluster_alarms{reason!="settings_differ"}) > 0
+        expr: |
+          max by (job, reason, member) (dapple_cluster_member_alarm{reason!~"settings_differ|link_broken"})
+          or on (job, reason) label_replace(
+            max by (job, reason) (dapple_cluster_alarms{reason!~"settings_differ|link_broken"}) > 0, "member", "a member", "", ""
+          )
         labels: {severity: critical}
         # See docs/reference/alerts.md#alarms.
         annotations:
-          summary: "{{ $labels.reason }}: {{ $value }} members need an operator. GET /cluster/status names them."
+          summary: "{{ $labels.reason }}: {{ $labels.member }} needs an operator. dapple cluster status says why."
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alarms
 
       # Settings differ while you change them on one node after another.
       - alert: DappleSettingsDiffer
@@ -97,6 +137,7 @@ groups:
         # See docs/reference/alerts.md#settings_differ.
         annotations:
           summary: Not all nodes of {{ $labels.job }} have the same settings. GET /cluster/status names those that differ.
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#settings_differ
 
       - alert: DappleStateMachineStopped
         expr: dapple_fsm_failed == 1
@@ -104,6 +145,7 @@ groups:
         # See code 3 in docs/reference/exit-codes.md.
         annotations:
           summary: The state machine of {{ $labels.instance }} has stopped.
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/exit-codes.md
 
       - alert: DappleNodeBehind
         expr: max by (job) (dapple_raft_commit_index) - on (job) group_right () dapple_fsm_applied_index > 10000
@@ -112,6 +154,7 @@ groups:
         # Check the node's disk and CPU. A new node catches up by itself.
         annotations:
           summary: "{{ $labels.instance }} is {{ $value }} log entries behind, so its answers are old."
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
 
       - alert: DappleLeaderChanges
         expr: max by (job) (changes(dapple_raft_term[15m])) > 3
@@ -119,6 +162,7 @@ groups:
         # Look for a slow disk, a busy CPU or packet loss.
         annotations:
           summary: The leader of {{ $labels.job }} has changed {{ $value }} times within 15 minutes.
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
 
       - alert: DappleDiskFillsUp
         expr: |
@@ -129,14 +173,17 @@ groups:
         # See docs/operate/troubleshooting.md#a-disk-is-nearly-full.
         annotations:
           summary: The disk of {{ $labels.instance }} will be nearly full within a day. Writes are refused then.
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/troubleshooting.md#a-disk-is-nearly-full
 
       - alert: DappleSlowDisk
         expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(dapple_raft_log_store_seconds_bucket[5m]))) > 0.25
         for: 10m
         labels: {severity: warning}
-        # Syncs above 250 ms delay every write. Move other programs off the disk, or use a faster disk.
+        # Syncs above 250 ms delay writes. If the node leads, run `dapple cluster transfer-leader`. Then look for a
+        # busy disk or a throttled CPU.
         annotations:
           summary: "{{ $labels.instance }} takes {{ $value | humanizeDuration }} to write its log to disk."
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
 
       # Movers take a while to delete what may go.
       - alert: DappleStorageFull
@@ -146,6 +193,7 @@ groups:
         # Check that a mover runs for this RSE. If one does, it has no replicas left that it may delete.
         annotations:
           summary: "{{ $labels.rse }} lacks {{ $value | humanize1024 }}B of the space that it is to keep free."
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
 
       - alert: DappleStorageSpaceUnknown
         expr: max by (job, rse) (dapple_catalogue_missing_space_bytes) < 0
@@ -154,6 +202,53 @@ groups:
         # Run a mover that deletes at this RSE. If the storage reports no free space, set `MaxSpaceAvailable`.
         annotations:
           summary: "The free space at {{ $labels.rse }} is unknown, so nothing is deleted to keep some."
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
+
+      - alert: DappleStorageAway
+        expr: max by (job, rse) (dapple_catalogue_storage_away) == 1
+        for: 1h
+        labels: {severity: warning}
+        # Mount its disk. See docs/reference/deletions.md#markers.
+        annotations:
+          summary: "The storage of {{ $labels.rse }} is away, so it gets no copies."
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/deletions.md#markers
+
+      - alert: DappleTrashShortened
+        expr: max by (job, rse) (dapple_catalogue_trash_alarm) == 1
+        for: 1h
+        labels: {severity: warning}
+        # Add space, or see docs/use/trash.md#set-how-long-files-stay.
+        annotations:
+          summary: "{{ $labels.rse }} lacks space, so files leave its trash early."
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/trash.md#set-how-long-files-stay
+
+      - alert: DappleFilesLost
+        expr: max by (job, scope) (dapple_catalogue_lost_files) > 0
+        for: 10m
+        labels: {severity: critical}
+        # See docs/use/damaged-files.md#recover-a-lost-file. Deleting the files ends the alert too.
+        annotations:
+          summary: "{{ $value }} files in the scope {{ $labels.scope }} have no good copy."
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/damaged-files.md#recover-a-lost-file
+
+      - alert: DappleReplicasBad
+        expr: max by (job, rse) (dapple_catalogue_replicas{state="BAD"}) > 0
+        for: 6h
+        labels: {severity: warning}
+        # See docs/use/damaged-files.md.
+        annotations:
+          summary: "{{ $value }} replicas at {{ $labels.rse }} stay bad."
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/damaged-files.md
+
+      # The window bridges the retries, during which a rule may not be stuck.
+      - alert: DappleRulesStuck
+        expr: max by (job, rse_expression) (max_over_time(dapple_catalogue_stuck_rules[15m])) > 0
+        for: 6h
+        labels: {severity: warning}
+        # See docs/use/rules.md#fix-a-stuck-rule.
+        annotations:
+          summary: "{{ $value }} rules for {{ $labels.rse_expression }} stay stuck."
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/rules.md#fix-a-stuck-rule
 
       - alert: DappleServerErrors
         expr: |
@@ -165,25 +260,29 @@ groups:
         # overload or no leader.
         annotations:
           summary: "{{ $value | humanizePercentage }} of the requests to {{ $labels.job }} fail."
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
 
-      # Movers work, since something was copied within the last hour, but they do not get to this RSE.
+      # The catalogue stores the counters of copies, so they show whether the site has ever had a mover.
       - alert: DappleCopiesWait
         expr: |
           max by (job, rse) (dapple_transfer_oldest_waiting_seconds) > 4 * 3600
-          and on (job) sum by (job) (increase(dapple_transfer_copies_total[1h])) > 0
+          and on (job) (dapple_transfer_copies_total > 0 or dapple_transfer_failures_total > 0)
         for: 10m
         labels: {severity: warning}
         # A copy has waited over 4 hours. Check `dapple report transfers`, and start a mover, or more movers, for
         # this RSE.
         annotations:
-          summary: "A copy to {{ $labels.rse }} has waited {{ $value | humanizeDuration }} for a mover, while movers copy elsewhere."
+          summary: "A copy to {{ $labels.rse }} has waited {{ $value | humanizeDuration }} for a mover."
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/tools/mover.md#run-a-mover
 
       - alert: DappleCertificateEnds
         expr: dapple_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels: {severity: warning}
-        # Less than 14 days are left. Replace the certificate and key files, which needs no restart.
+        # The certificate or its authority has under 14 days left, or peers would refuse it. See
+        # docs/operate/security.md#use-certificates.
         annotations:
           summary: The {{ $labels.use }} certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}, or cannot be used.
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/security.md#use-certificates
 
       # A node without --backup-to lacks this metric. The query looks back two weeks, in case the setting was lost.
       # The second part finds a cluster that has had the setting for two days but has never made a backup.
@@ -197,3 +296,4 @@ groups:
         # silence the alert for two weeks.
         annotations:
           summary: "{{ if $value }}The last backup of {{ $labels.job }} was made {{ $value | humanizeDuration }} ago.{{ else }}{{ $labels.job }} has never had a backup.{{ end }}"
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts

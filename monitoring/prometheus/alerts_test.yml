@@ -57,12 +57,16 @@ tests:
         eval_time: 10m
         exp_alerts:
           - exp_labels: {severity: warning, job: dapple, instance: c}
-            exp_annotations: {summary: c does not answer.}
+            exp_annotations:
+              summary: c does not answer.
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/exit-codes.md
       - alertname: DappleNoSpareNode
         eval_time: 10m
         exp_alerts:
           - exp_labels: {severity: critical, job: dapple}
-            exp_annotations: {summary: "2 voters can write. If one more fails, dapple accepts no writes."}
+            exp_annotations:
+              summary: "2 voters can write. If one more fails, dapple accepts no writes."
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
 
   - name: an earlier version leads during an upgrade, and two upgraded nodes follow
     interval: 1m
@@ -91,7 +95,9 @@ tests:
         eval_time: 70m
         exp_alerts:
           - exp_labels: {severity: warning, job: dapple}
-            exp_annotations: {summary: Not all nodes of dapple have the same settings. GET /cluster/status names those that differ.}
+            exp_annotations:
+              summary: Not all nodes of dapple have the same settings. GET /cluster/status names those that differ.
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#settings_differ
 
   - name: one of five voters is down
     interval: 1m
@@ -114,7 +120,9 @@ tests:
         eval_time: 2m
         exp_alerts:
           - exp_labels: {severity: critical, job: dapple}
-            exp_annotations: {summary: No node of dapple accepts writes. dapple cluster status says why.}
+            exp_annotations:
+              summary: No node of dapple accepts writes. dapple cluster status says why.
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
 
   - name: nobody leads
     interval: 15s
@@ -126,7 +134,9 @@ tests:
         eval_time: 2m
         exp_alerts:
           - exp_labels: {severity: critical, job: dapple}
-            exp_annotations: {summary: "No node of dapple is the leader, so the cluster accepts no writes."}
+            exp_annotations:
+              summary: "No node of dapple is the leader, so the cluster accepts no writes."
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/troubleshooting.md#a-node-has-no-leader
 
   - name: members in trouble
     interval: 1m
@@ -141,23 +151,31 @@ tests:
       - alertname: DappleAlarm
         eval_time: 5m
         exp_alerts:
-          - exp_labels: {severity: critical, job: dapple, reason: disk_low}
-            exp_annotations: {summary: "disk_low: 2 members need an operator. GET /cluster/status names them."}
+          - exp_labels: {severity: critical, job: dapple, reason: disk_low, member: a member}
+            exp_annotations:
+              summary: "disk_low: a member needs an operator. dapple cluster status says why."
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alarms
       - alertname: DappleStateMachineStopped
         eval_time: 5m
         exp_alerts:
           - exp_labels: {severity: critical, job: dapple, instance: b}
-            exp_annotations: {summary: The state machine of b has stopped.}
+            exp_annotations:
+              summary: The state machine of b has stopped.
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/exit-codes.md
       - alertname: DappleNodeBehind
         eval_time: 5m
         exp_alerts:
           - exp_labels: {severity: warning, job: dapple, instance: b}
-            exp_annotations: {summary: "b is 30000 log entries behind, so its answers are old."}
+            exp_annotations:
+              summary: "b is 30000 log entries behind, so its answers are old."
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
       - alertname: DappleLeaderChanges
         eval_time: 5m
         exp_alerts:
           - exp_labels: {severity: warning, job: dapple}
-            exp_annotations: {summary: The leader of dapple has changed 5 times within 15 minutes.}
+            exp_annotations:
+              summary: The leader of dapple has changed 5 times within 15 minutes.
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
 
   - name: disks
     interval: 5m
@@ -174,7 +192,9 @@ tests:
         eval_time: 5h
         exp_alerts:
           - exp_labels: {severity: warning, job: dapple, instance: a}
-            exp_annotations: {summary: The disk of a will be nearly full within a day. Writes are refused then.}
+            exp_annotations:
+              summary: The disk of a will be nearly full within a day. Writes are refused then.
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/troubleshooting.md#a-disk-is-nearly-full
 
   - name: slow writes of the log
     interval: 1m
@@ -187,7 +207,9 @@ tests:
         eval_time: 20m
         exp_alerts:
           - exp_labels: {severity: warning, job: dapple, instance: a}
-            exp_annotations: {summary: a takes 497.5ms to write its log to disk.}
+            exp_annotations:
+              summary: a takes 497.5ms to write its log to disk.
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
 
   - name: failing requests and a certificate
     interval: 1m
@@ -200,12 +222,16 @@ tests:
         eval_time: 15m
         exp_alerts:
           - exp_labels: {severity: warning, job: dapple}
-            exp_annotations: {summary: 25% of the requests to dapple fail.}
+            exp_annotations:
+              summary: 25% of the requests to dapple fail.
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
       - alertname: DappleCertificateEnds
         eval_time: 15m
         exp_alerts:
           - exp_labels: {severity: warning, job: dapple, instance: a, use: cluster}
-            exp_annotations: {summary: "The cluster certificate of a ends in 1d 0h 0m 0s, or cannot be used."}
+            exp_annotations:
+              summary: "The cluster certificate of a ends in 1d 0h 0m 0s, or cannot be used."
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/security.md#use-certificates
 
   - name: backups
     interval: 1h
@@ -218,7 +244,9 @@ tests:
         eval_time: 50h
         exp_alerts:
           - exp_labels: {severity: warning, job: dapple}
-            exp_annotations: {summary: The last backup of dapple was made 2d 1h 0m 0s ago.}
+            exp_annotations:
+              summary: The last backup of dapple was made 2d 1h 0m 0s ago.
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
 
   - name: all nodes were started again without --backup-to
     interval: 1h
@@ -230,7 +258,9 @@ tests:
         eval_time: 50h
         exp_alerts:
           - exp_labels: {severity: warning, job: dapple}
-            exp_annotations: {summary: The last backup of dapple was made 2d 1h 0m 0s ago.}
+            exp_annotations:
+              summary: The last backup of dapple was made 2d 1h 0m 0s ago.
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
 
   - name: there has never been a backup
     interval: 1h
@@ -243,7 +273,9 @@ tests:
         eval_time: 50h
         exp_alerts:
           - exp_labels: {severity: warning, job: dapple}
-            exp_annotations: {summary: dapple has never had a backup.}
+            exp_annotations:
+              summary: dapple has never had a backup.
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
 
   - name: storage is full
     interval: 1m
@@ -257,12 +289,16 @@ tests:
         eval_time: 90m
         exp_alerts:
           - exp_labels: {severity: warning, job: dapple, rse: FULL}
-            exp_annotations: {summary: FULL lacks 2kiB of the space that it is to keep free.}
+            exp_annotations:
+              summary: FULL lacks 2kiB of the space that it is to keep free.
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
       - alertname: DappleStorageSpaceUnknown
         eval_time: 90m
         exp_alerts:
           - exp_labels: {severity: warning, job: dapple, rse: SILENT}
-            exp_annotations: {summary: "The free space at SILENT is unknown, so nothing is deleted to keep some."}
+            exp_annotations:
+              summary: "The free space at SILENT is unknown, so nothing is deleted to keep some."
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
 
   - name: movers copy to one RSE only
     interval: 1m
@@ -277,12 +313,121 @@ tests:
         eval_time: 5h
         exp_alerts:
           - exp_labels: {severity: warning, job: dapple, rse: FAR}
-            exp_annotations: {summary: "A copy to FAR has waited 5h 0m 0s for a mover, while movers copy elsewhere."}
+            exp_annotations:
+              summary: "A copy to FAR has waited 5h 0m 0s for a mover."
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/tools/mover.md#run-a-mover
 
-  - name: no mover runs, which is meant
+  - name: the site has never had a mover
     interval: 1m
     input_series:
       - {series: 'dapple_transfer_oldest_waiting_seconds{job="dapple",instance="a",rse="FAR"}', values: "0+60x600"}
-      - {series: 'dapple_transfer_copies_total{job="dapple",instance="a",rse="FAR"}', values: "7x600"}
+      - {series: 'dapple_transfer_copies_total{job="dapple",instance="a",rse="FAR"}', values: "0x600"}
     alert_rule_test:
       - {alertname: DappleCopiesWait, eval_time: 9h}
+
+  - name: the only mover died before Prometheus started
+    interval: 1m
+    input_series:
+      - {series: 'dapple_transfer_oldest_waiting_seconds{job="dapple",instance="a",rse="FAR"}', values: "0+60x300"}
+      - {series: 'dapple_transfer_copies_total{job="dapple",instance="a",rse="FAR"}', values: "7x300"}
+    alert_rule_test:
+      - alertname: DappleCopiesWait
+        eval_time: 5h
+        exp_alerts:
+          - exp_labels: {job: dapple, severity: warning, rse: FAR}
+            exp_annotations:
+              summary: "A copy to FAR has waited 5h 0m 0s for a mover."
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/tools/mover.md#run-a-mover
+
+  - name: a crashes and falls back again and again, and b only once
+    interval: 1m
+    input_series:
+      - {series: 'process_start_time_seconds{job="dapple",instance="a"}', values: "0+60x20"}
+      - {series: 'process_start_time_seconds{job="dapple",instance="b"}', values: "0x5 300x15"}
+      - {series: 'dapple_read_fallbacks_total{job="dapple",instance="a"}', values: "0+1x20"}
+      - {series: 'dapple_read_fallbacks_total{job="dapple",instance="b"}', values: "0x11 900x9"}
+    alert_rule_test:
+      - alertname: DappleNodeRestarts
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {job: dapple, severity: warning, instance: a}
+            exp_annotations:
+              summary: "a has restarted 5 times within an hour."
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/troubleshooting.md#a-node-runs-out-of-memory
+      - alertname: DappleReadsFallBack
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {job: dapple, severity: warning, instance: a}
+            exp_annotations:
+              summary: "a keeps serving reads that may miss recent writes."
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/consistency.md#when-reads-fall-back
+
+  - name: alarms name their members
+    interval: 1m
+    input_series:
+      - {series: 'dapple_cluster_alarms{job="dapple",instance="a",reason="disk_low"}', values: "1x5"}
+      - {series: 'dapple_cluster_member_alarm{job="dapple",instance="a",reason="disk_low",member="n2"}', values: "1x5"}
+      - {series: 'dapple_cluster_alarms{job="dapple",instance="a",reason="link_broken"}', values: "1x5"}
+      - {series: 'dapple_cluster_link_broken{job="dapple",instance="a",from="n2",to="n3"}', values: "1x5"}
+    alert_rule_test:
+      - alertname: DappleAlarm
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {job: dapple, severity: critical, reason: disk_low, member: n2}
+            exp_annotations:
+              summary: "disk_low: n2 needs an operator. dapple cluster status says why."
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alarms
+      - alertname: DappleLinkBroken
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {job: dapple, severity: critical, from: n2, to: n3}
+            exp_annotations:
+              summary: "n2 cannot open a new connection to n3, so an election may fail."
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/members.md#how-many-nodes-may-fail
+
+  - name: problems of the catalogue last at DISK, and pass at USB
+    interval: 1m
+    input_series:
+      - {series: 'dapple_catalogue_storage_away{job="dapple",instance="a",rse="DISK"}', values: "1x400"}
+      - {series: 'dapple_catalogue_storage_away{job="dapple",instance="a",rse="USB"}', values: "0x340 1x60"}
+      - {series: 'dapple_catalogue_trash_alarm{job="dapple",instance="a",rse="DISK"}', values: "1x400"}
+      - {series: 'dapple_catalogue_replicas{job="dapple",instance="a",rse="DISK",state="BAD"}', values: "2x400"}
+      - {series: 'dapple_catalogue_lost_files{job="dapple",instance="a",scope="lab"}', values: "2x400"}
+      - {series: 'dapple_catalogue_stuck_rules{job="dapple",instance="a",rse_expression="DISK"}', values: "3x200 stale _x5 3x200"}
+      - {series: 'dapple_catalogue_stuck_rules{job="dapple",instance="a",rse_expression="USB"}', values: "1x200 stale"}
+    alert_rule_test:
+      - alertname: DappleStorageAway
+        eval_time: 370m
+        exp_alerts:
+          - exp_labels: {job: dapple, severity: warning, rse: DISK}
+            exp_annotations:
+              summary: "The storage of DISK is away, so it gets no copies."
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/deletions.md#markers
+      - alertname: DappleTrashShortened
+        eval_time: 370m
+        exp_alerts:
+          - exp_labels: {job: dapple, severity: warning, rse: DISK}
+            exp_annotations:
+              summary: "DISK lacks space, so files leave its trash early."
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/trash.md#set-how-long-files-stay
+      - alertname: DappleReplicasBad
+        eval_time: 370m
+        exp_alerts:
+          - exp_labels: {job: dapple, severity: warning, rse: DISK}
+            exp_annotations:
+              summary: "2 replicas at DISK stay bad."
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/damaged-files.md
+      - alertname: DappleFilesLost
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {job: dapple, severity: critical, scope: lab}
+            exp_annotations:
+              summary: "2 files in the scope lab have no good copy."
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/damaged-files.md#recover-a-lost-file
+      - alertname: DappleRulesStuck
+        eval_time: 370m
+        exp_alerts:
+          - exp_labels: {job: dapple, severity: warning, rse_expression: DISK}
+            exp_annotations:
+              summary: "3 rules for DISK stay stuck."
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/rules.md#fix-a-stuck-rule

@@ -39,7 +39,8 @@ func startWatched(t *testing.T, nodes int) *watched {
 		w.names = append(w.names, c.NodeID)
 		w.targets[c.NodeID], w.ports[c.NodeID], c.Hook = c.HTTPAdvertise, c.ClusterAdvertise, &w.wall
 		c.Timing.PollInterval = 100 * time.Millisecond
-		if nodes > 1 { // a busy machine must not cause an election
+		c.Timing.LinkInterval = time.Hour // a slow run must not add DappleLinkBroken
+		if nodes > 1 {                    // a busy machine must not cause an election
 			c.Timing.Heartbeat, c.Timing.Election, c.Timing.Lease = time.Second, time.Second, time.Second
 		}
 	})

@@ -31,6 +31,10 @@ var conditional = map[string]bool{
 	"dapple_catalogue_missing_space_bytes":   true, // without RSEs that keep space free
 	"dapple_transfer_oldest_waiting_seconds": true, "dapple_transfer_copies_total": true, "dapple_transfer_requests": true,
 	"dapple_transfer_copied_bytes_total": true, "dapple_transfer_failures_total": true, // without copies
+	"dapple_catalogue_replicas": true, "dapple_catalogue_replica_bytes": true, "dapple_catalogue_storage_away": true,
+	"dapple_catalogue_trash_bytes": true, "dapple_catalogue_trash_alarm": true, // without files
+	"dapple_catalogue_stuck_rules": true, "dapple_catalogue_lost_files": true,
+	"dapple_cluster_link_broken": true, "dapple_cluster_member_alarm": true, // without faults
 }
 
 var metricName = regexp.MustCompile(`\bdapple_\w+`)
@@ -69,9 +73,23 @@ func TestAlertsFireWhenTheyShould(t *testing.T) {
 	}
 }
 
+func TestEveryAlertLinksToItsRemedy(t *testing.T) {
+	for _, rule := range alerts(t) {
+		_, link, found := strings.Cut(rule.Annotations["runbook_url"], "/blob/main/")
+		require.True(t, found, rule.Alert)
+		path, anchor, _ := strings.Cut(link, "#")
+		page, err := os.ReadFile("../../" + path)
+		require.NoError(t, err)
+		if anchor != "" {
+			require.Regexp(t, "(?im)^#+ "+strings.ReplaceAll(anchor, "-", ".")+"$", string(page), rule.Alert)
+		}
+	}
+}
+
 type alert struct {
 	Alert, Expr string
 	Labels      struct{ Severity string }
+	Annotations map[string]string
 }
 
 func alerts(t *testing.T) []alert {

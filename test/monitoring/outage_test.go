@@ -17,6 +17,7 @@ import (
 var firesInOutage = map[string]bool{
 	"DappleNoLeader": true, "DappleWritesRefused": true,
 	"DappleNoSpareNode": false, "DappleTooFewVoters": false, "DappleTwoClusters": false, "DappleAlarm": false, "DappleStateMachineStopped": false,
+	"DappleLinkBroken": false, "DappleFilesLost": false,
 }
 
 // In each case, writes stop in minute 5, and the last node stops by minute 10.

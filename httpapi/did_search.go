@@ -158,13 +158,11 @@ func newSearch(req *edge.Request) (search *query.Search, form foundForm, err err
 // query parameters count once.
 func searchConditions(req *edge.Request) ([][]query.Condition, error) {
 	var all []query.Condition
-	wanted := req.Filters()
-	for _, key := range slices.Sorted(maps.Keys(wanted)) {
+	for _, key := range slices.Sorted(maps.Keys(req.Filters())) {
 		switch key {
 		case "filters", "type", "limit", "offset", "long", "recursive", queryMixedKeys:
 		default:
-			slices.Sort(wanted[key])
-			for _, value := range slices.Compact(wanted[key]) {
+			for _, value := range slices.Compact(slices.Sorted(slices.Values(req.QueryArray(key)))) {
 				all = append(all, query.Condition{Key: key, Value: value})
 			}
 		}
@@ -178,12 +176,30 @@ func searchConditions(req *edge.Request) ([][]query.Condition, error) {
 		groups = [][]query.Condition{nil}
 	}
 	for i := range groups {
-		groups[i] = append(groups[i], all...)
+		groups[i] = addPlainConditions(req, groups[i], all)
 	}
 	if err == nil {
 		err = checkGroups(groups)
 	}
 	return groups, err
+}
+
+// addPlainConditions adds the conditions of plain query parameters to a group of the parameter filters. If both
+// have a key, the group's condition counts, as in Rucio: its JupyterLab extension sends the name in both places.
+func addPlainConditions(req *edge.Request, group, plain []query.Condition) []query.Condition {
+	own := map[string]string{}
+	for _, c := range group {
+		own[c.Key] = c.Value
+	}
+	for _, c := range plain {
+		switch value, repeated := own[c.Key]; {
+		case !repeated, c.Key == "scope", c.Key == "did_type": // a search may repeat these two keys
+			group = append(group, c)
+		case value != c.Value:
+			req.IgnoreQuery(c.Key)
+		}
+	}
+	return group
 }
 
 // Limits on a search, which may compare every DID of a scope with every condition.

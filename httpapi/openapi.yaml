@@ -15,6 +15,7 @@ info:
       midway, the node drops the connection.
     - Responses have the headers `X-Dapple-Node` and `X-Dapple-Index`. `X-Dapple-Leader-Contact` has the seconds since the node last
       heard from a leader, and `X-Dapple-Consistency` has the level of a read.
+    - A read lists the query parameters that it ignored in the header `X-Dapple-Ignored-Parameters`.
     - An unknown path returns 404 `NotFound`. A path of Rucio that Dapple does not serve returns 404 `UnsupportedOperation`.
       A method that the path does not support returns 405 `UnsupportedOperation`.
 tags:
@@ -64,8 +65,8 @@ components:
       name: consistency
       in: query
       schema: {type: string, enum: [local, session, bounded, linearizable]}
-      description: How fresh the data of the read must be. The default is `session` if the request has a session cookie or a minimum index, and `local`
-        otherwise.
+      description: How fresh the data of the read must be. By default, a read is `linearizable`, and falls back to `session` or `local` if the
+        node cannot catch up with a leader.
     ConsistencyHeader:
       name: X-Dapple-Consistency
       in: header

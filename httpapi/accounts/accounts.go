@@ -68,7 +68,7 @@ func writeAccount(req *edge.Request, name string) {
 
 // explainPermission responds with whether an account may perform an action on the objects in the query, and why.
 func explainPermission(req *edge.Request) {
-	objects := req.Request.URL.Query()["object"]
+	objects := req.QueryArray("object")
 	req.ReadJSON(func(v state.View) (any, error) {
 		decision, err := catalogue.MayDo(v, req.Param("account"), req.Param("action"), slices.Clone(objects))
 		return map[string]any{

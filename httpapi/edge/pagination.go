@@ -13,6 +13,7 @@ import (
 	"reflect"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
@@ -40,6 +41,8 @@ const (
 
 // page is the part of a list that a request asks for.
 type page struct {
+	// sizeKey is the query parameter that has set the size.
+	sizeKey string
 	// size is the number of lines, 0 for all.
 	size  int
 	after listPosition
@@ -82,7 +85,7 @@ func (a listPosition) hasSameKeys(b listPosition) bool {
 func (req *Request) ReadPage() error {
 	p := &page{}
 	for _, key := range [...]string{queryPageSize, queryLimit} {
-		text, given := req.GetQuery(key)
+		text, given := req.peekQuery(key)
 		if !given || (key == queryLimit && req.Route.ownLimit) {
 			continue
 		}
@@ -90,17 +93,17 @@ func (req *Request) ReadPage() error {
 		if err != nil || n < 1 || n > maxPage {
 			return command.Errorf(command.CodeInvalidValue, "'%s' is a number of lines from 1 to %d, not '%.64s'", key, maxPage, text)
 		}
-		p.size = n
+		p.size, p.sizeKey = n, key
 		break
 	}
-	if text, given := req.GetQuery(queryPageTime); given {
+	if text, given := req.peekQuery(queryPageTime); given {
 		d, err := time.ParseDuration(text)
 		if err != nil || d <= 0 {
 			return command.Errorf(command.CodeInvalidValue, "'%s' is a time such as 200ms, not '%.64s'", queryPageTime, text)
 		}
 		p.until = time.Now().Add(d)
 	}
-	text, given := req.GetQuery(queryAfter)
+	text, given := req.peekQuery(queryAfter)
 	if given {
 		if err := p.decodeCursor(text); err != nil {
 			return err
@@ -119,7 +122,15 @@ func (req *Request) Filters() url.Values {
 	for _, key := range [...]string{queryAfter, queryPageSize, queryPageTime, queryLimit, QueryLevel, QueryMaxStale} {
 		query.Del(key)
 	}
+	for key := range query {
+		req.useQuery(key)
+	}
 	return query
+}
+
+// LinkPath returns the escaped path with one leading slash. In a link, two slashes would introduce a host name.
+func (req *Request) LinkPath() string {
+	return "/" + strings.TrimLeft(req.Request.URL.EscapedPath(), "/")
 }
 
 // fingerprintOfList hashes a request without the parameters that may change from page to page.
@@ -132,7 +143,7 @@ func (req *Request) fingerprintOfList() [fingerprintSize]byte {
 		query.Del(queryLimit)
 	}
 	h := sha256.New()
-	_, _ = io.WriteString(h, req.Request.Method+" "+req.Request.URL.EscapedPath()+"?"+query.Encode()+" "+req.GetHeader("Accept")+"\n")
+	_, _ = io.WriteString(h, req.Request.Method+" "+req.LinkPath()+"?"+query.Encode()+" "+req.GetHeader("Accept")+"\n")
 	_, _ = h.Write(req.digest)
 	return [fingerprintSize]byte(h.Sum(nil))
 }
@@ -338,6 +349,7 @@ func (g *PageFilter) acceptLine(id []byte, gathered int) (bool, error) {
 // finishPage converts a query's error into the page's error. If the page is full, it puts the next
 // page's cursor in the header.
 func (g *PageFilter) finishPage(req *Request, err error) error {
+	req.useQuery(g.page.sizeKey, queryAfter, queryPageTime)
 	switch {
 	case errors.Is(err, ErrPageFull):
 		g.setNextCursor(req)
@@ -356,8 +368,8 @@ func (g *PageFilter) setNextCursor(req *Request) {
 	}
 	query := req.Request.URL.Query()
 	query.Set(queryAfter, cursor)
-	target := url.URL{Path: req.Request.URL.Path, RawPath: req.Request.URL.RawPath, RawQuery: query.Encode()}
-	req.Header("Link", "<"+target.String()+`>; rel="next"`)
+	target := req.LinkPath() + "?" + query.Encode()
+	req.Header("Link", "<"+target+`>; rel="next"`)
 }
 
 // filterSlice applies pagination to a response value. If value is a slice, it returns the items on the requested

@@ -14,13 +14,38 @@ const (
 	QueryMaxStale = "max_stale"
 )
 
-// GetQuery returns a query parameter, and false if it is missing. Unlike gin's method, it allocates no
-// map for a request without a query.
+// GetQuery returns the first value of a query parameter, and false if it is missing.
 func (req *Request) GetQuery(key string) (string, bool) {
-	if req.Request.URL.RawQuery == "" {
-		return "", false
+	value, given := req.peekQuery(key)
+	if given {
+		req.useQuery(key)
 	}
-	return req.Gin.GetQuery(key)
+	return value, given
+}
+
+// QueryArray returns all values of a query parameter.
+func (req *Request) QueryArray(key string) []string {
+	values := req.queryValues(key)
+	if values != nil {
+		req.setUsed(key, len(values))
+	}
+	return values
+}
+
+// peekQuery is GetQuery for a parameter that the handler may still ignore.
+func (req *Request) peekQuery(key string) (string, bool) {
+	if values := req.queryValues(key); values != nil {
+		return values[0], true
+	}
+	return "", false
+}
+
+// queryValues returns the values of a query parameter. It allocates nothing for a request without a query.
+func (req *Request) queryValues(key string) []string {
+	if req.query == nil && req.Request.URL.RawQuery != "" {
+		req.query = req.Request.URL.Query()
+	}
+	return req.query[key]
 }
 
 // Query returns a query parameter, or "" if it is missing.

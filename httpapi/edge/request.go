@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"net/http"
+	"net/url"
 	"strconv"
 	"strings"
 
@@ -26,6 +27,10 @@ type Request struct {
 	Route *Route
 	// Principal is the caller of the request; nil on public routes.
 	Principal *Principal
+
+	// query holds the query parameters once one was asked for. usedValues counts, for each, the values that take effect.
+	query      url.Values
+	usedValues map[string]int
 
 	// wanted is the page of results that a request for a paginated list asks for, or nil for the whole list.
 	wanted *page

@@ -72,6 +72,7 @@ func (req *Request) writeEncoded(status int, contentType string, body []byte) {
 	if len(body) > serverBufferSize {
 		req.ExtendWrite()
 	}
+	req.reportIgnored(status)
 	req.Tell("Content-Type", contentType)
 	req.Tell("Content-Length", strconv.Itoa(len(body)))
 	req.Status(status)

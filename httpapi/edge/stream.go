@@ -82,6 +82,9 @@ func (st *Stream) Uncompressed() *Stream {
 // end the stream with Finish.
 func (req *Request) StreamQuery(contentType string, v *QueryView, gather *PageFilter) *Stream {
 	st := &Stream{node: req.Node, req: req, contentType: contentType, query: v, gather: gather}
+	if gather != nil {
+		req.useQuery(queryAfter) // the rest of a list may be sent before finishPage runs
+	}
 	if req.asArray && contentType == TypeLines {
 		st.contentType, st.array = TypeJSON, &jsonArray{}
 	}
@@ -233,6 +236,7 @@ func (st *Stream) writeHeader() (err error) {
 		}
 		st.req.Header("Content-Encoding", encoding)
 	}
+	st.req.reportIgnored(http.StatusOK)
 	st.req.Header("Content-Type", st.contentType)
 	st.req.Status(http.StatusOK)
 	return nil

@@ -143,6 +143,9 @@ func listRules(req *edge.Request) { listFiltered(req, req.Filters()) }
 
 func listRulesOfAccount(req *edge.Request) {
 	filters := req.Filters()
+	if filters.Get("account") != req.Param("account") {
+		req.IgnoreQuery("account")
+	}
 	filters.Set("account", req.Param("account"))
 	listFiltered(req, filters)
 }

@@ -19,7 +19,7 @@ const preflightAge = 600
 // exposedHeaders are the response headers that a page from another origin may read, besides those that browsers always expose.
 var exposedHeaders = [...]string{
 	rucio.HeaderToken, rucio.HeaderExpires, rucio.HeaderAccount, rucio.HeaderAccounts,
-	edge.HeaderClass, edge.HeaderMessage, edge.HeaderIndex, edge.HeaderNext, edge.HeaderRepeated,
+	edge.HeaderClass, edge.HeaderMessage, edge.HeaderIndex, edge.HeaderNext, edge.HeaderRepeated, edge.HeaderIgnored,
 	headerNode, headerContact, headerLevel, "Link", "Retry-After", "Allow",
 }
 

@@ -1,0 +1,51 @@
+package edge
+
+import (
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+)
+
+// HeaderIgnored is the response header that lists the query parameters which a read has ignored. A parameter counts
+// as ignored unless the handler has asked for it, so a new route needs no list of its parameters.
+const HeaderIgnored = "X-Dapple-Ignored-Parameters"
+
+// The header has at most maxIgnored names of maxIgnoredName bytes, because proxies refuse long response headers.
+const maxIgnored, maxIgnoredName = 16, 40
+
+// IgnoreQuery reports a query parameter as ignored, although the handler has read it.
+func (req *Request) IgnoreQuery(key string) { delete(req.usedValues, key) }
+
+// useQuery records that the first value of each of the query parameters takes effect.
+func (req *Request) useQuery(keys ...string) {
+	for _, key := range keys {
+		req.setUsed(key, 1)
+	}
+}
+
+// setUsed records that the first n values of a query parameter take effect.
+func (req *Request) setUsed(key string, n int) {
+	if req.usedValues == nil {
+		req.usedValues = map[string]int{}
+	}
+	req.usedValues[key] = max(n, req.usedValues[key])
+}
+
+// reportIgnored sets HeaderIgnored for a successful read. It skips logins, whose whole query may be a secret.
+func (req *Request) reportIgnored(status int) {
+	if len(req.query) == 0 || status >= http.StatusBadRequest || !req.OnlyReads() || req.firstSegment() == "auth" {
+		return
+	}
+	var names []string
+	for key, values := range req.query {
+		used := req.usedValues[key]
+		if used == 0 || slices.ContainsFunc(values[used:], func(value string) bool { return value != values[0] }) {
+			names = append(names, url.QueryEscape(key[:min(len(key), maxIgnoredName)]))
+		}
+	}
+	if names != nil {
+		slices.Sort(names)
+		req.Tell(HeaderIgnored, strings.Join(names[:min(len(names), maxIgnored)], ", "))
+	}
+}

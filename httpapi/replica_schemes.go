@@ -3,6 +3,7 @@ package httpapi
 import (
 	"strings"
 
+	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
 
@@ -33,6 +34,8 @@ func listedSchemes(fields rucio.Object, limit int) ([]string, error) {
 		return fields.OptionalStrings(key, limit)
 	case text == "":
 		return nil, nil
+	case strings.Count(text, ",") >= limit:
+		return nil, command.Errorf(command.CodeTooManyItems, "'%s' has more than %d items (--max-items)", key, limit)
 	}
 	return strings.Split(text, ","), nil
 }

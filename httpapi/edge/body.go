@@ -126,7 +126,7 @@ func (req *Request) ReadBodyUpTo(limit int64) ([]byte, error) {
 		if err := req.awaitTurn(len(body)); err != nil {
 			return nil, err
 		}
-		return body, rucio.CheckBody(body, cmp.Or(req.maxKeys, rucio.MaxKeys))
+		return body, req.checkBody(body)
 	}
 	if !refused {
 		// The rest of the body will not arrive, so the connection cannot be reused.
@@ -134,6 +134,18 @@ func (req *Request) ReadBodyUpTo(limit int64) ([]byte, error) {
 		err = command.Errorf(command.CodeInvalidJSON, "cannot decode json parameter: the body is cut off")
 	}
 	return nil, err
+}
+
+// However small a body is, it may have spareValues JSON values, and valuesPerItem more for each item that
+// --max-items allows. So the largest bulk requests pass even if their names are short.
+const spareValues, valuesPerItem = 5000, 8
+
+// checkBody refuses a body that is no valid text, or that would take too much memory to decode.
+func (req *Request) checkBody(body []byte) error {
+	if err := rucio.CheckBody(body, cmp.Or(req.maxKeys, rucio.MaxKeys)); err != nil {
+		return err
+	}
+	return rucio.CheckDensity(body, max(req.maxKeys, spareValues+valuesPerItem*req.Limits().Items))
 }
 
 func (req *Request) bodyTooLarge(limit int64) error {

@@ -72,7 +72,7 @@ func attributeText(raw json.RawMessage) (string, error) {
 	var value any
 	decoder := json.NewDecoder(bytes.NewReader(raw))
 	decoder.UseNumber()
-	if err := decoder.Decode(&value); err != nil {
+	if !rucio.IsNested(raw) && decoder.Decode(&value) != nil {
 		return "", command.Errorf(command.CodeInvalidObject, "'value' can not be read")
 	}
 	switch value := value.(type) {

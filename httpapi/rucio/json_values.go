@@ -20,3 +20,7 @@ func TextOrNil(text string) any {
 	}
 	return text
 }
+
+// IsNested reports whether a JSON value is a list or an object. Refuse those before you decode a value into the type
+// any, which takes many times their size.
+func IsNested(value []byte) bool { return len(value) > 0 && (value[0] == '[' || value[0] == '{') }

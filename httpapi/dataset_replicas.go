@@ -140,13 +140,17 @@ func sendDatasetReplicas(req *edge.Request, wanted func(v state.View) iter.Seq2[
 	if _, ok := req.Negotiate(edge.TypeLines); !ok {
 		return
 	}
+	end := "}\n"
+	if strings.HasSuffix(req.Route.Path, "/datasets_vp") {
+		end = `, "vp": false` + end // Dapple has no virtual placement, but PanDA reads this field
+	}
 	req.StreamLines(func(v state.View, st *edge.Stream) error {
 		for r, err := range wanted(v) {
 			if err != nil {
 				return err
 			}
 			id := []byte(r.Scope + ":" + r.Name + " " + r.RSE.Name)
-			if err := st.Item(id, append(appendDatasetReplica(st.Open(), r), '\n')); err != nil {
+			if err := st.Item(id, append(appendDatasetReplica(st.Open(), r), end...)); err != nil {
 				return err
 			}
 		}
@@ -154,6 +158,7 @@ func sendDatasetReplicas(req *edge.Request, wanted func(v state.View) iter.Seq2[
 	})
 }
 
+// appendDatasetReplica appends a JSON object without its closing brace.
 func appendDatasetReplica(b []byte, r *query.DatasetReplica) []byte {
 	b = rucio.AppendReplicaName(b, r.Scope, r.Name, r.RSE)
 	b = strconv.AppendUint(append(b, `, "available_bytes": `...), r.AvailableBytes, 10)
@@ -167,5 +172,5 @@ func appendDatasetReplica(b []byte, r *query.DatasetReplica) []byte {
 	if r.Complete() {
 		state = "AVAILABLE"
 	}
-	return append(rucio.AppendJSONString(append(b, `, "state": `...), state), '}')
+	return rucio.AppendJSONString(append(b, `, "state": `...), state)
 }

@@ -166,6 +166,7 @@ components:
         bytes: {type: [number, 'null']}
         length: {type: [integer, 'null']}
         state: {type: string}
+        vp: {type: boolean, description: 'Only `.../datasets_vp` has this field, and it is always false.'}
         created_at: {type: [string, 'null'], description: 'A time such as `Sat, 01 Jan 2026 10:00:00 UTC`.'}
         updated_at: {type: [string, 'null'], description: 'A time such as `Sat, 01 Jan 2026 10:00:00 UTC`.'}
         accessed_at: {type: [string, 'null'], description: 'A time such as `Sat, 01 Jan 2026 10:00:00 UTC`.'}

@@ -88,15 +88,12 @@ var dynamicDepths = []string{"FILE", "DATASET"}
 // dynamicDepth reads from the query how to compute a collection's size: by summing its files ("FILE"), by summing
 // its datasets ("DATASET"), or not at all (""), in which case the stored size is used.
 func dynamicDepth(req *edge.Request) (string, error) {
-	dynamic, err := req.QueryFlag("dynamic")
-	if err != nil {
-		return "", err
-	}
 	if depth, given := req.GetQuery("dynamic_depth"); given {
 		depth = strings.ToUpper(depth)
 		return depth, rucio.OneOf("dynamic_depth", depth, dynamicDepths)
 	}
-	if dynamic {
+	// A value that is no boolean counts as true, as in Rucio. WMCore sends dynamic=anything.
+	if dynamic, notBool := req.QueryFlag("dynamic"); dynamic || notBool != nil {
 		return "FILE", nil
 	}
 	return "", nil

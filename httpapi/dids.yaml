@@ -56,7 +56,7 @@ paths:
           required: true
           schema: {type: string}
           description: The name can contain slashes, either plain or as %2F.
-        - {name: dynamic, in: query, schema: {type: string}}
+        - {name: dynamic, in: query, schema: {type: string}, description: Any value but false or 0 means `dynamic_depth=FILE`.}
         - {name: dynamic_depth, in: query, schema: {type: string}, description: FILE or DATASET.}
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
@@ -110,7 +110,7 @@ paths:
           required: true
           schema: {type: string}
           description: The name can contain slashes, either plain or as %2F.
-        - {name: dynamic, in: query, schema: {type: string}}
+        - {name: dynamic, in: query, schema: {type: string}, description: Any value but false or 0 means `dynamic_depth=FILE`.}
         - {name: dynamic_depth, in: query, schema: {type: string}, description: FILE or DATASET.}
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}

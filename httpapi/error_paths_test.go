@@ -29,7 +29,7 @@ func TestUnknownPathsAndMethods(t *testing.T) {
 		require.NotEmpty(t, body["ExceptionMessage"])
 		require.Len(t, body, 2)
 	}
-	for _, path := range []string{"/nowhere", "/ping/x", "//ping", "/pin", "/auth", "/auth/nothing", "/openapi", "/archives/s"} {
+	for _, path := range []string{"/nowhere", "/ping/x", "//nowhere", "/pin", "/auth", "/auth/nothing", "/openapi", "/archives/s"} {
 		got := ts.Do("GET", path, "", func(r *http.Request) { r.Header.Del(rucio.HeaderToken) })
 		check(got.Want(t, 404, "NotFound"), "NotFound")
 	}

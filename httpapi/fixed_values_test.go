@@ -82,7 +82,6 @@ var fixedValues = [...]struct {
 	{"POST", "/dids/s/ds/dids", `{"dids": [{"scope": "s", "name": "a", "type": "X"}]}`, 400, "InvalidObject", "X", "DATASET, CONTAINER, FILE, F"},
 	{"POST", "/dids/s/ds/dids", `{"rse": "ONE", "dids": [{"scope": "s", "name": "n", "bytes": 1, "state": "X"}]}`, 400, "InvalidObject", "X", "A, U, C, B, D, T"},
 	{"GET", "/dids/s/a?dynamic_depth=x", "", 400, "ValueError", "X", "FILE, DATASET"},
-	{"GET", "/dids/s/a?dynamic=maybe", "", 400, "TypeError", "maybe", "true or false"},
 	{"GET", "/dids/s/a/files?long=maybe", "", 400, "TypeError", "maybe", "true or false"},
 	{"GET", "/dids/s/?recursive=maybe", "", 400, "TypeError", "maybe", "true or false"},
 	{"GET", "/dids/s/dids/search?type=set", "", 409, "UnsupportedOperation", "set", "all, collection, container, dataset, file"},

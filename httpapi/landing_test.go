@@ -44,5 +44,5 @@ func TestLanding(t *testing.T) {
 		require.NotContains(t, []int{404, 405}, ts.Do("GET", link[1], "").Code, link[1])
 	}
 	ts.Do("POST", "/", "").Want(t, 405, "UnsupportedOperation")
-	ts.Do("GET", "//ping", "").Want(t, 404, "NotFound")
+	ts.Do("GET", "//ping", "").Want(t, 200, "")
 }

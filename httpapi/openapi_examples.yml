@@ -107,7 +107,7 @@
 - operation: listVirtualDatasetReplicas
   parameters: *dataset
   response: {scope: tour, name: run, rse: SITE_DISK, rse_id: f03799b92d354db1b93475aa3d5b27a4, available_bytes: 1000, available_length: 1, created_at: 'Thu,
-        01 Jan 2026 10:00:00 UTC', updated_at: 'Thu, 01 Jan 2026 10:00:00 UTC', accessed_at: null, length: 1, bytes: 1000, state: AVAILABLE}
+        01 Jan 2026 10:00:00 UTC', updated_at: 'Thu, 01 Jan 2026 10:00:00 UTC', accessed_at: null, length: 1, bytes: 1000, state: AVAILABLE, vp: false}
 - operation: listDatasetReplicasInBulk
   request: *datasets
   response: {scope: tour, name: run, rse: SITE_DISK, rse_id: f03799b92d354db1b93475aa3d5b27a4, available_bytes: 1000, available_length: 1, created_at: 'Thu,

@@ -75,7 +75,7 @@ func (r *replicaLists) redirectToReplica(req *edge.Request) {
 		req.Fail(err)
 		return
 	}
-	req.Header("Link", "<"+strings.TrimSuffix(req.Request.URL.EscapedPath(), "/")+`/metalink>; rel=describedby; type="application/metalink+xml"`)
+	req.Header("Link", "<"+strings.TrimSuffix(req.LinkPath(), "/")+`/metalink>; rel=describedby; type="application/metalink+xml"`)
 	req.Header("Location", pfn)
 	req.WriteText(http.StatusSeeOther, "")
 }

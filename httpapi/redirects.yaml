@@ -3,6 +3,9 @@ paths:
     get:
       tags: [replicas]
       summary: Redirect to the best replica of a file.
+      description: >-
+        Send the token as `Authorization: Bearer`, which curl drops at a redirect to another host. Clients forward `X-Rucio-Auth-Token`
+        to the storage, whose operator could then act as your account. With other tools, save the metalink first, and download without a token.
       parameters:
         - &scope {name: scope, in: path, required: true, schema: {type: string}}
         - &name {name: name, in: path, required: true, schema: {type: string}, description: 'The name can contain slashes, either plain or as %2F.'}

@@ -3,6 +3,7 @@ package httpapi
 import (
 	"encoding/json"
 	"math/rand/v2"
+	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -225,6 +226,9 @@ func (r *replicaLists) sendReplicas(req *edge.Request, l *replicaListing) {
 	}
 	st := req.StreamQuery(l.contentType, v, gather)
 	list, err := query.NewReplicaList(paged, l.query)
+	if command.CodeOf(err) == command.CodeDIDNotFound && req.Route.Method == http.MethodPost {
+		list, err = l.listOfUnknownDIDs(v, err)
+	}
 	if err != nil {
 		st.Finish(err)
 		return

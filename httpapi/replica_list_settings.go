@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"encoding/json"
 	"strconv"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/query"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/rseattr"
 )
 
 // maxSiteName is the maximum length of a client's site name for which a node looks up that site's caching proxy in
@@ -31,6 +33,20 @@ func (l *replicaListing) readOptions(v kv.View, signs bool) (err error) {
 		l.signedFor = seconds
 	}
 	return err
+}
+
+// listOfUnknownDIDs decides the result of a bulk lookup whose DIDs are all unknown: the error notFound, or an empty
+// list if the option rseattr.OptionEmptyList is set. A protobuf response always has the error. Rucio has no such
+// format, and the Go client, which uses it, promises the error to our commands and to other programs.
+func (l *replicaListing) listOfUnknownDIDs(v kv.View, notFound error) (*query.ReplicaList, error) {
+	if l.contentType == edge.TypeReplicas {
+		return nil, notFound
+	}
+	value, err := kv.GetOption(v, rseattr.OptionEmptyList)
+	if value != "true" && value != "1" {
+		return nil, cmp.Or(err, notFound)
+	}
+	return query.NewReplicaList(v, query.ReplicaQuery{})
 }
 
 // siteCache returns the prefix that routes a PFN through a site's cache, or "" if the site has none.

@@ -79,7 +79,7 @@ func TestSubresourcesOfUnknownNames(t *testing.T) {
 	ts.Do("POST", "/dids/s/set", `{"type":"DATASET","dids":[{"scope":"s","name":"f0"}]}`).Want(t, 201, "")
 	same := ts.Do("GET", "/replicas/s/set/datasets", "").Want(t, 200, "").Body.String()
 	require.NotEmpty(t, same)
-	require.Equal(t, same, ts.Do("GET", "/replicas/s/set/datasets_vp", "").Want(t, 200, "").Body.String())
+	require.Equal(t, same[:len(same)-2]+`, "vp": false}`+"\n", ts.Do("GET", "/replicas/s/set/datasets_vp", "").Want(t, 200, "").Body.String())
 }
 
 // The page on compatibility says what Rucio has and this server does not.

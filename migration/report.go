@@ -81,6 +81,8 @@ type Report struct {
 	// NotReadable lists the kinds of data that a server's API does not expose, so the migration neither copies nor
 	// counts them.
 	NotReadable []string `json:"not_readable,omitempty"`
+	// Hints name the settings that the source's clients may need at the target.
+	Hints []string `json:"hints,omitempty"`
 	// Reaper describes the stored files that Rucio's deletion daemon, the reaper, will delete because of this run. It
 	// is nil unless the migration's target is a Rucio server.
 	Reaper *Reaping `json:"reaper,omitempty"`

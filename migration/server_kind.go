@@ -49,6 +49,9 @@ func (r *run) readOrigin(ctx context.Context) error {
 	if r.origin.rucio = r.zeroPriority != zeroAsInDapple; !r.origin.rucio {
 		return nil
 	}
+	if !r.system.rucio {
+		r.report.Hints = []string{hintUnknownDIDs}
+	}
 	version, err := r.source.Ping(ctx)
 	if r.origin.database = strings.Contains(version, " in PostgreSQL "); !r.origin.database {
 		for _, what := range []string{

@@ -17,9 +17,14 @@ const kindOption = "option"
 // to only one installation. Each maps to the reason.
 var clusterSections = map[string]string{
 	"policy": "the policy is a setting of each installation",
+	"dapple": "the options of this section are settings of each installation",
 	"scrub":  "the progress of a mover",
 	"check":  "the progress of a mover",
 }
+
+// hintUnknownDIDs names the option that programs for Rucio may need after a move to Dapple.
+const hintUnknownDIDs = "POST /replicas/list returns 404 if all its DIDs are unknown; " +
+	"if programs such as DIRAC or PanDA need Rucio's empty list, send PUT /config/" + rseattr.OptionEmptyList + "/true"
 
 // listOptions lists a server's configuration options, each with the API requests that copy it to the migration's
 // target. If the target is Rucio, there is no request to remove an option, because Rucio's daemons need them.

@@ -193,6 +193,9 @@ func printTableCounts(w io.Writer, r *migration.Report) {
 	for _, what := range r.NotReadable {
 		fmt.Fprintln(w, "not readable:", what)
 	}
+	for _, hint := range r.Hints {
+		fmt.Fprintln(w, "hint:", hint)
+	}
 	if r.Reaper != nil {
 		fmt.Fprintf(w, "%s%s\n", r.Reaper, formatFirstItems(r.Reaper.Items, r.Reaper.Files+r.Reaper.CachedFiles))
 	}

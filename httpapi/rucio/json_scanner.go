@@ -1,8 +1,10 @@
 package rucio
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
+	"math"
 	"strconv"
 	"unicode/utf8"
 
@@ -307,11 +309,25 @@ func (s *jsonScanner) readUint() (n uint64, ok bool) {
 	start, bad := s.at, s.bad
 	text, err := s.readNumber()
 	if err == nil {
-		n, err = strconv.ParseUint(string(text), 10, 64)
+		n, err = strconv.ParseUint(string(plainInteger(text)), 10, 64)
 	}
 	if err != nil {
 		s.at, s.bad = start, bad
 		return 0, false
 	}
 	return n, true
+}
+
+// plainInteger rewrites a whole number such as 5.0 or 1e+05 in plain digits, because JSON Schema and Rucio count it
+// as an integer. It returns any other value unchanged, and also a number so large that it may have been rounded.
+func plainInteger(value []byte) []byte {
+	const maxLength, maxExact = 32, 1<<53 - 1
+	if len(value) > maxLength || !bytes.ContainsAny(value, ".eE") {
+		return value
+	}
+	n, err := strconv.ParseFloat(string(value), 64)
+	if err != nil || n != math.Trunc(n) || math.Abs(n) > maxExact {
+		return value
+	}
+	return strconv.AppendInt(nil, int64(n), 10)
 }

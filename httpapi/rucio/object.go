@@ -90,7 +90,7 @@ func (o Object) RequiredBool(key string) (bool, error) {
 }
 
 // OptionalUint returns an integer from 0 to limit, or absent if the key is missing or null.
-// Fractions, exponents, strings and booleans are refused.
+// Fractions, strings and booleans are refused.
 func (o Object) OptionalUint(key string, limit, absent uint64) (uint64, error) {
 	value, err := OptionalField(o, key, "an integer from 0 to "+strconv.FormatUint(limit, 10), absent)
 	if err == nil && value > limit {
@@ -138,7 +138,7 @@ func OptionalField[T any](o Object, key, want string, absent T) (T, error) {
 func DecodeField[T any](raw json.RawMessage, key, want string) (T, error) {
 	var value T
 	// json.Unmarshal would silently ignore null.
-	if bytes.Equal(raw, []byte("null")) || json.Unmarshal(raw, &value) != nil {
+	if bytes.Equal(raw, []byte("null")) || json.Unmarshal(plainInteger(raw), &value) != nil {
 		var zero T
 		return zero, command.Errorf(command.CodeInvalidObject, "'%s' must be %s, not %s", key, want, Abridge(raw))
 	}
@@ -171,6 +171,9 @@ func CheckJSON(raw []byte, first byte, kind string) error {
 func (o Object) FlexibleBool(key string, absent bool) (bool, error) {
 	if !o.Has(key) {
 		return absent, nil
+	}
+	if IsNested(o[key]) {
+		return false, NotBool(key, Abridge(o[key]))
 	}
 	var value any
 	if err := json.Unmarshal(o[key], &value); err != nil {

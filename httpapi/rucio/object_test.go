@@ -13,7 +13,7 @@ import (
 func pairError[T any](_ T, err error) error { return err }
 
 func TestObjectFields(t *testing.T) {
-	o, err := ScanObject([]byte(`{"s":"x","n":null,"t":true,"u":7,"neg":-1,"frac":1.5,"exp":1e3,"big":18446744073709551616,
+	o, err := ScanObject([]byte(`{"s":"x","n":null,"t":true,"u":7,"neg":-1,"frac":1.5,"exp":1e-3,"big":18446744073709551616,
 		"max":18446744073709551615,"l":["a","b"],"mixed":["a",1],"hole":["a",null],"o":{"k":1},"dup":1,"dup":2}`))
 	require.NoError(t, err)
 	const bad, missing = command.CodeInvalidObject, command.CodeMissingKey

@@ -51,7 +51,7 @@ func FuzzScanObject(f *testing.F) {
 // plainFile is a file as encoding/json reads it.
 type plainFile struct {
 	Scope, Name string
-	Bytes       uint64
+	Bytes       float64
 	Adler32     string
 	MD5         string
 	PFN         string
@@ -90,7 +90,7 @@ func FuzzAddReplicasBody(f *testing.F) {
 					require.NoError(t, json.Unmarshal(value, field), "%s", value)
 				}
 			}
-			got := plainFile{file.Scope, file.Name, file.Bytes, file.Adler32, file.Md5, file.Pfn, ""}
+			got := plainFile{file.Scope, file.Name, float64(file.Bytes), file.Adler32, file.Md5, file.Pfn, ""}
 			if file.State != 0 {
 				got.State = string(rune(file.State))
 			}

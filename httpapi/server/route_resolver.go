@@ -121,7 +121,8 @@ func (r *resolver) resolve(method, raw string) (found *edge.Route, params gin.Pa
 		method = http.MethodGet
 	}
 	rest, rooted := strings.CutPrefix(raw, "/")
-	rest, _ = strings.CutSuffix(rest, "/")
+	// Rucio's client sends //dids/... if its rucio_host ends in a slash.
+	rest = strings.TrimSuffix(strings.TrimLeft(rest, "/"), "/")
 	segments := strings.Split(rest, "/")
 	if !rooted {
 		return nil, nil, nil

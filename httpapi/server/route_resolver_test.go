@@ -123,7 +123,7 @@ func TestResolveFindsNothing(t *testing.T) {
 		"GET *":                     "",
 		"GET ping":                  "",
 		"GET /ping//":               "",
-		"GET //ping":                "",
+		"GET //ping//":              "",
 		"GET /ping/x":               "",
 		"GET /rses//attr":           "",
 		"GET /dids//n":              "",

@@ -113,6 +113,9 @@ var protocolAttributes = map[string]string{
 	"web_service_path": "",
 }
 
+// OptionEmptyList is the option that makes POST /replicas/list respond to unknown DIDs as Rucio does.
+const OptionEmptyList = "dapple/empty_list_for_unknown_dids"
+
 // options has the options of Rucio's configuration. A key is SECTION/OPTION, or SECTION/* for the other options of
 // a section. The value says why an option has no effect in Dapple, and is "" if it has one.
 var options = map[string]string{
@@ -122,8 +125,10 @@ var options = map[string]string{
 	"credentials/*":    "nodes get the keys of stores from --store-keys",
 	// Sets how many seconds signed PFNs stay valid by default, up to an hour.
 	"credentials/signature_lifetime": "",
-	"deletion/*":                     "the cluster setting resurrect-window says how long expired collections are kept",
-	"policy/*":                       "Dapple runs no policy package",
+	// If `true`, POST `/replicas/list` returns an empty list instead of 404.
+	"dapple/empty_list_for_unknown_dids": "",
+	"deletion/*":                         "the cluster setting resurrect-window says how long expired collections are kept",
+	"policy/*":                           "Dapple runs no policy package",
 	// Sets the cluster setting `default-path-algorithm`.
 	"policy/lfn2pfn_algorithm_default": "",
 	// Sets the cluster setting `permission/policy`.

@@ -61,7 +61,7 @@ func configuration(t *testing.T, language string, nodes []*node, port string, fi
 
 // nginxFrame is what a distribution's nginx.conf has around the page's part.
 const nginxFrame = `
-daemon off; pid DIR/nginx.pid; error_log DIR/nginx.log; worker_processes 1;
+daemon off; pid DIR/nginx.pid; error_log DIR/nginx.log; worker_processes 2;
 events {}
 http {
   access_log off;
@@ -83,7 +83,9 @@ func startBalancer(t *testing.T, name string, nodes []*node, files testcert.File
 	file := filepath.Join(dir, name+".conf")
 	args := []string{"haproxy", "-db", "-f", file}
 	if name == "nginx" {
-		require.NoError(t, os.Chmod(dir, 0o755)) // its worker runs as another user
+		for _, folder := range []string{dir, filepath.Dir(dir)} {
+			require.NoError(t, os.Chmod(folder, 0o755)) // its workers run as another user
+		}
 		text = strings.NewReplacer("DIR", dir, "PART", text).Replace(nginxFrame)
 		args = []string{"nginx", "-p", dir, "-c", file, "-e", filepath.Join(dir, "nginx.log")}
 	}
@@ -164,6 +166,14 @@ func needPrograms(t *testing.T) {
 	if os.Getenv("RUCIO_SOURCE") == "" {
 		t.Skip("RUCIO_SOURCE names no tree of Rucio's source; use scripts/with-rucio")
 	}
+	needBalancers(t)
+}
+
+func needBalancers(t *testing.T) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("it starts real processes")
+	}
 	for _, name := range []string{"haproxy", "nginx"} {
 		if _, err := exec.LookPath(name); err != nil {
 			t.Skipf("%s is not here (Debian: %s)", name, name)
@@ -216,8 +226,7 @@ func TestRucioThroughLoadBalancers(t *testing.T) {
 	t.Run("list", func(t *testing.T) { testListOfDeadNode(t, nodes, root, files) })
 }
 
-// A node that dies while it sends a list leaves half of one, and the client must notice. nginx speaks
-// HTTP/1.0 to the nodes, which has no mark for the end.
+// A node that dies while it sends a list leaves half of one, and the client must notice.
 func testListOfDeadNode(t *testing.T, nodes []*node, root *client.Client, files testcert.Files) {
 	big := client.DIDName{Scope: "test", Name: "big"}
 	require.NoError(t, root.AddDID(t.Context(), big, "DATASET"))

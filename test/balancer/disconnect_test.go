@@ -17,7 +17,7 @@ import (
 
 // A node stops a query when its connection closes. So a balancer must pass on that the client has left.
 func TestClientThatLeaves(t *testing.T) {
-	needPrograms(t)
+	needBalancers(t)
 	files := testcert.Loopback(t)
 	authority, err := os.ReadFile(files.CA)
 	require.NoError(t, err)

@@ -1,0 +1,220 @@
+package balancer
+
+import (
+	"bufio"
+	"crypto/tls"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
+)
+
+var balancers = []string{"haproxy", "nginx"}
+
+func TestMain(m *testing.M) {
+	testrun.AtOnce(8) // these tests mostly wait for timeouts
+	m.Run()
+}
+
+// plainCaller starts a balancer with the manual's configuration, and returns a client without cookies or retries.
+func plainCaller(t *testing.T, balancer string, nodes []*node, token string) caller {
+	t.Helper()
+	files := testcert.Loopback(t)
+	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: files.Pool(t)}}
+	t.Cleanup(transport.CloseIdleConnections)
+	return caller{startBalancer(t, balancer, nodes, files, nil), token, &http.Client{Transport: transport, Timeout: 3 * time.Minute}}
+}
+
+// sendAtOnce sends enough requests at the same time to reach every node, and expects a status of each.
+func sendAtOnce(t *testing.T, callers []caller, status int, request func(i int) (method, path, body string)) {
+	var all sync.WaitGroup
+	for i := range 6 * len(callers) {
+		all.Go(func() {
+			got, answer, err := callers[i%len(callers)].try(request(i))
+			assert.NoError(t, err)
+			assert.Equal(t, status, got, "request %d: %.300s", i, answer)
+		})
+	}
+	all.Wait()
+}
+
+// Real nodes: the leader freezes, and then a second node dies.
+func TestFrozenLeaderAndLostMajority(t *testing.T) {
+	testrun.OnlyLong(t)
+	needBalancers(t)
+	t.Parallel()
+	nodes := startNodes(t, 3)
+	root, err := client.New(client.Config{URLs: []string{"http://" + nodes[0].address}, User: "ddmlab", Password: "secret", Account: "root"})
+	require.NoError(t, err)
+	t.Cleanup(root.Close)
+	require.NoError(t, root.AddScope(t.Context(), "root", "test"))
+	require.NoError(t, root.AddRSE(t.Context(), "DISK", client.RSESettings{}))
+	login, err := root.LogIn(t.Context())
+	require.NoError(t, err)
+	var callers []caller
+	for _, name := range balancers {
+		callers = append(callers, plainCaller(t, name, nodes, login.Token))
+	}
+	leader := leaderOf(t, nodes, login.Token)
+	require.NoError(t, nodes[leader].cmd.Process.Signal(syscall.SIGSTOP))
+	sendAtOnce(t, callers, 201, func(i int) (string, string, string) {
+		return "POST", "/replicas", registration(fmt.Sprintf("f%d-", i), 500, "test")
+	})
+	for i, c := range callers {
+		require.Equal(t, 6000, strings.Count(c.want(t, 200, "GET /dids/test/dids/search?type=file&long=true", ""), "\n"))
+		require.NotEmpty(t, c.want(t, 200, "GET /cluster/backup", ""))
+		followFeed(t, c, "through-"+balancers[i])
+	}
+
+	nodes[(leader+1)%3].end(syscall.SIGKILL)
+	survivor := caller{"http://" + nodes[(leader+2)%3].address, "", http.DefaultClient}
+	require.Eventually(t, func() bool { status, _, _ := survivor.try("GET", "/readyz", ""); return status == 503 }, patience, 100*time.Millisecond)
+	sendAtOnce(t, callers, 503, func(int) (string, string, string) { return "POST", "/rses/OTHER", "{}" })
+	sendAtOnce(t, callers, 200, func(int) (string, string, string) { return "GET", "/replicas/test/f0-0", "" })
+}
+
+func leaderOf(t *testing.T, nodes []*node, token string) (leader int) {
+	t.Helper()
+	require.Eventually(t, func() bool {
+		leader = (leader + 1) % len(nodes)
+		_, answer, _ := caller{"http://" + nodes[leader].address, token, http.DefaultClient}.try("GET", "/cluster/status", "")
+		var status struct{ Role string }
+		return json.Unmarshal([]byte(answer), &status) == nil && strings.EqualFold(status.Role, "leader")
+	}, patience, 20*time.Millisecond)
+	return leader
+}
+
+// followFeed checks that an open change feed delivers a later write.
+func followFeed(t *testing.T, c caller, dataset string) {
+	t.Helper()
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, c.url+"/changes?kind=did.added", nil)
+	require.NoError(t, err)
+	request.Header.Set("X-Rucio-Auth-Token", c.token)
+	feed, err := c.web.Do(request)
+	require.NoError(t, err)
+	defer feed.Body.Close()
+	c.want(t, 201, "POST /dids/test/"+dataset, `{"type": "DATASET"}`)
+	for lines := bufio.NewScanner(feed.Body); !strings.Contains(lines.Text(), dataset); {
+		require.True(t, lines.Scan(), "the feed has ended: %v", lines.Err())
+	}
+}
+
+// scriptedNode stands in for a node, so that a test can count requests, and fail it at an exact moment.
+type scriptedNode struct {
+	frozen, cutOff atomic.Bool
+	requests       atomic.Int32 // without probes
+}
+
+// startScripted starts three such nodes behind a balancer. before runs for each request that is no probe.
+func startScripted(t *testing.T, balancer string, before func(*scriptedNode, *http.Request)) (caller, *[3]scriptedNode) {
+	t.Helper()
+	scripted, nodes := new([3]scriptedNode), []*node{}
+	for i := range scripted {
+		n := &scripted[i]
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path != "/readyz" && r.URL.Path != "/healthz" {
+				n.requests.Add(1)
+				before(n, r)
+			}
+			switch {
+			case n.frozen.Load():
+				<-t.Context().Done()
+			case n.cutOff.Load() && r.URL.Path == "/readyz":
+				w.WriteHeader(http.StatusServiceUnavailable)
+			default:
+				size, _ := io.Copy(io.Discard, r.Body)
+				fmt.Fprint(w, r.Method, " ", r.RequestURI, " ", size)
+			}
+		}))
+		t.Cleanup(server.Close)
+		nodes = append(nodes, &node{address: server.Listener.Addr().String()})
+	}
+	return plainCaller(t, balancer, nodes, ""), scripted
+}
+
+func withEachBalancer(t *testing.T, test func(t *testing.T, balancer string)) {
+	testrun.OnlyLong(t)
+	needBalancers(t)
+	t.Parallel()
+	for _, name := range balancers {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			test(t, name)
+		})
+	}
+}
+
+// A node freezes with a large write in hand. Another node gets the same request, with the same key.
+func TestRequestAtFrozenNode(t *testing.T) {
+	withEachBalancer(t, func(t *testing.T, balancer string) {
+		var victim atomic.Pointer[scriptedNode]
+		keys := make(chan string, 100)
+		c, _ := startScripted(t, balancer, func(n *scriptedNode, r *http.Request) {
+			keys <- r.Header.Get("Idempotency-Key")
+			if victim.CompareAndSwap(nil, n) {
+				n.frozen.Store(true)
+			}
+		})
+		const write, size = "POST //dids/s/a%2Fb//c?x=%26", 900_000
+		require.Equal(t, write+" "+strconv.Itoa(size), c.want(t, 200, write, strings.Repeat("x", size)))
+		first := <-keys
+		require.NotEmpty(t, first)
+		require.Equal(t, first, <-keys)
+		for range 30 {
+			c.want(t, 200, "GET /rses", "")
+		}
+		require.EqualValues(t, 1, victim.Load().requests.Load())
+	})
+}
+
+// A node that is cut off from the others would answer reads with old data. It gets none, unless no node is ready.
+func TestCutOffNode(t *testing.T) {
+	withEachBalancer(t, func(t *testing.T, balancer string) {
+		c, nodes := startScripted(t, balancer, func(*scriptedNode, *http.Request) {})
+		readUntil := func(used bool) {
+			for deadline := time.Now().Add(patience); ; time.Sleep(200 * time.Millisecond) {
+				nodes[0].requests.Store(0)
+				for range 9 {
+					c.want(t, 200, "GET /rses", "")
+				}
+				if (nodes[0].requests.Load() > 0) == used {
+					return
+				}
+				require.True(t, time.Now().Before(deadline), "the node should be in use: %t", used)
+			}
+		}
+		nodes[0].cutOff.Store(true)
+		readUntil(false)
+		nodes[1].cutOff.Store(true)
+		nodes[2].cutOff.Store(true)
+		readUntil(true)
+	})
+}
+
+// By default, a search may wait 5 s for fresh data, and then find nothing for 30 s.
+func TestSilentSearchIsNotRetried(t *testing.T) {
+	withEachBalancer(t, func(t *testing.T, balancer string) {
+		var searches atomic.Int32
+		c, _ := startScripted(t, balancer, func(*scriptedNode, *http.Request) {
+			searches.Add(1)
+			time.Sleep(35 * time.Second)
+		})
+		c.want(t, 200, "GET /dids/s/dids/search", "")
+		require.EqualValues(t, 1, searches.Load())
+	})
+}

@@ -141,12 +141,19 @@ components:
       properties:
         replicas:
           type: array
+          description: Either PFNs, or objects with scope, name and rse or rse_id.
           items:
-            type: [string, number, boolean, object, array, 'null']
-            description: A PFN, or an object with scope, name and rse or rse_id.
+            type: [object, string]
+            x-go-type: any
+            required: [scope, name]
+            properties: {scope: {type: string}, name: {type: string}, rse: {type: string}, rse_id: {type: string}}
+            if: {not: {required: [rse_id]}}
+            then: {required: [rse]}
+          if: {contains: {type: string}}
+          then: {items: {type: string}}
         pfns: {type: array, items: {type: string}}
         reason: {type: [string, 'null']}
-        force: {type: [string, number, boolean, object, array, 'null']}
+        force: {type: [boolean, 'null']}
     DeclarationOfDIDs:
       type: object
       required: [rse]
@@ -156,13 +163,16 @@ components:
         reason: {type: [string, 'null']}
     DeclarationOfPFNs:
       type: object
+      required: [state]
       properties:
-        pfns: {type: [string, number, boolean, object, array, 'null']}
-        state: {type: string}
+        pfns: {type: array, items: {type: string}}
+        state: {type: string, enum: [BAD, SUSPICIOUS, TEMPORARY_UNAVAILABLE]}
         reason: {type: [string, 'null']}
         expires_at:
-          type: [string, number, boolean, object, array, 'null']
+          type: [string, 'null']
           description: When a temporary unavailability ends.
+      if: {properties: {state: {const: TEMPORARY_UNAVAILABLE}}}
+      then: {required: [expires_at], properties: {expires_at: {type: string}}}
     NotDeclared:
       type: object
       additionalProperties: {type: array, items: {type: string}}

@@ -5,7 +5,7 @@ paths:
       summary: Count the files that have no good copy, for a dataset, a container or a single file.
       parameters:
         - {name: scope, in: query, required: true, schema: {type: string}, description: 'With `*` and no name, the node only looks for one `lost` file in all datasets.'}
-        - {name: name, in: query, schema: {type: string}}
+        - {name: name, in: query, schema: {type: string}, description: Required unless `scope` is `*`.}
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
         - {$ref: '#/components/parameters/MaxStale'}
@@ -52,7 +52,7 @@ paths:
         - {$ref: '#/components/parameters/MinIndex'}
       requestBody:
         required: true
-        content: {application/json: {schema: {$ref: '#/components/schemas/DIDNames'}}}
+        content: {application/json: {schema: {type: object, required: [dids], properties: {dids: {type: array, minItems: 1, items: {$ref: '#/components/schemas/DIDName'}}}}}}
       responses:
         '200':
           description: One JSON value per line.

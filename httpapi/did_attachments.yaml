@@ -116,7 +116,7 @@ paths:
           description: The name can contain slashes, either plain or as %2F.
       requestBody:
         required: true
-        content: {application/json: {schema: {$ref: '#/components/schemas/Children'}}}
+        content: {application/json: {schema: {$ref: '#/components/schemas/DIDNames'}}}
       responses:
         '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -244,17 +244,45 @@ paths:
         '503': {$ref: '#/components/responses/Busy'}
 components:
   schemas:
+    NewChild:
+      type: object
+      description: A DID to attach. If the request names an RSE, a new file is registered there, and needs `bytes`.
+      required: [scope, name]
+      properties:
+        scope: {type: string}
+        name: {type: string}
+        type: {$ref: '#/components/schemas/TypeHint'}
+        bytes: {type: integer, minimum: 0}
+        adler32: {$ref: '#/components/schemas/Adler32'}
+        md5: {$ref: '#/components/schemas/MD5'}
+        pfn: {type: string}
+        state: {$ref: '#/components/schemas/StateName'}
+        meta: {type: object}
+      additionalProperties: false
     Children:
       type: object
       required: [dids]
       properties:
-        dids: {type: array, items: {$ref: '#/components/schemas/DIDName'}}
-        rse: {type: [string, 'null']}
-        account: {type: [string, 'null']}
+        dids: &children {type: array, minItems: 1, items: {$ref: '#/components/schemas/NewChild'}}
+        rse: &registerAt {type: [string, 'null'], description: The RSE at which to register the files.}
+      additionalProperties: false
+    Attachment:
+      type: object
+      required: [scope, name, dids]
+      properties: {scope: {type: string}, name: {type: string}, dids: *children, rse: *registerAt}
+      additionalProperties: false
+    AttachmentList: {type: array, items: {$ref: '#/components/schemas/Attachment'}}
+    AttachmentsWithOptions:
+      type: object
+      required: [attachments]
+      properties:
+        attachments: {$ref: '#/components/schemas/AttachmentList'}
+        ignore_duplicate: {type: [boolean, 'null'], description: Skips children that are already attached.}
+        into_closed: {type: [boolean, 'null'], description: 'Also attaches to closed collections, if the account may reopen them.'}
     Attachments:
-      type: [string, number, boolean, object, array, 'null']
-      description: The collections with the children to attach. If the body is an object, `ignore_duplicate` skips children that are already attached.
-        `into_closed` also attaches to closed collections, if the account may reopen them.
+      description: The collections with the children to attach, as AttachmentList or AttachmentsWithOptions.
+      x-go-type: any
+      oneOf: [{$ref: '#/components/schemas/AttachmentList'}, {$ref: '#/components/schemas/AttachmentsWithOptions'}]
     Child:
       type: object
       required: [scope, name, type, bytes, adler32, md5]

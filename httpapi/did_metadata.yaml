@@ -186,7 +186,7 @@ components:
       description: Admins can also set `created_at`, `updated_at` and a collection's `closed_at` to times in the past.
       properties:
         meta: {type: object}
-        recursive: {type: [string, number, boolean, object, array, 'null']}
+        recursive: {type: [boolean, 'null']}
     NewMetadataOfMany:
       type: object
       required: [dids]
@@ -197,11 +197,13 @@ components:
             type: object
             required: [scope, name, meta]
             properties: {scope: {type: string}, name: {type: string}, meta: {type: object}}
-        recursive: {type: [string, number, boolean, object, array, 'null']}
+        recursive: {type: [boolean, 'null']}
     DIDNamesWithPlugin:
       type: object
       required: [dids]
       properties:
-        dids: {type: array, items: {$ref: '#/components/schemas/DIDName'}}
-        inherit: {type: [string, number, boolean, object, array, 'null']}
-        plugin: {type: [string, 'null']}
+        dids:
+          type: array
+          items: {type: object, x-go-type: DIDName, required: [scope, name], properties: {scope: {type: string}, name: {type: string}}}
+        inherit: {type: [boolean, 'null']}
+        plugin: {type: [string, 'null'], pattern: '^(DID_COLUMN|JSON|ALL)$', description: 'DID_COLUMN (the default) has the built-in keys, JSON your own, and ALL both.'}

@@ -16,7 +16,7 @@ paths:
                 input_name: {type: string}
                 output_scope: {type: string}
                 output_name: {type: string}
-                nbfiles: {type: [integer, string], description: The maximum number of files in the new dataset.}
+                nbfiles: {type: [integer, string], minimum: 0, pattern: '^[0-9]+$', description: The maximum number of files in the new dataset.}
       responses:
         '201': {description: Created., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}

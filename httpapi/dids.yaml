@@ -157,17 +157,25 @@ components:
     NewDID:
       type: object
       required: [type]
-      properties:
-        type: {type: string, enum: [DATASET, CONTAINER, D, C]}
-        dids: {type: [array, 'null'], items: {$ref: '#/components/schemas/DIDName'}}
+      properties: &collection
+        type: {type: string, enum: [DATASET, CONTAINER]}
+        dids: {type: [array, 'null'], items: {$ref: '#/components/schemas/NewChild'}}
         meta:
           type: [object, 'null']
           description: Metadata. Admins can also set `created_at` and `updated_at`, for data that is older than the cluster.
-        statuses: {type: [object, 'null']}
+        statuses: {type: [object, 'null'], properties: {monotonic: {type: [boolean, 'null']}}}
         rse: {type: [string, 'null']}
         lifetime: {type: [number, 'null']}
-        rules: {type: [array, 'null'], description: 'Replication rules as for POST /rules, without dids.', items: {type: object}}
-    NewDIDs: {type: array, items: {$ref: '#/components/schemas/DIDName'}}
+        rules: {type: [array, 'null'], description: 'Replication rules as for POST /rules, without dids.', items: {$ref: '#/components/schemas/RuleOfNewDID'}}
+    NewDIDs: {type: array, items: {$ref: '#/components/schemas/NamedNewDID'}}
+    NamedNewDID:
+      type: object
+      required: [scope, name, type]
+      properties:
+        <<: *collection
+        scope: {type: string}
+        name: {type: string}
+        account: {type: [string, 'null'], description: The owner. The default is your account.}
     DID:
       type: object
       required: [scope, name, type, account, bytes, length]

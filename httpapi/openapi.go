@@ -49,6 +49,7 @@ func OpenAPI() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	addGeneratorHints(document)
 	return json.Marshal(document)
 }
 

@@ -9,8 +9,9 @@ info:
     Rucio's REST API for a replicated catalogue of file replicas, and the routes that Dapple adds.
 
     To try a request, log in first with `GET /auth/userpass`. This page then sends the token for you. Requests change the real catalogue.
+    The examples for replicas, DIDs and rules use the data of `dapple dev --demo`.
 
-    - Every path works with and without a trailing slash.
+    - Every path works with and without a trailing slash, and with several leading slashes.
     - A list of type `application/x-json-stream` has one JSON value per line, and its schema describes one line. If a list fails
       midway, the node drops the connection.
     - Responses have the headers `X-Dapple-Node` and `X-Dapple-Index`. `X-Dapple-Leader-Contact` has the seconds since the node last
@@ -213,7 +214,16 @@ components:
       type: object
       description: The name of a DID.
       required: [scope, name]
-      properties: {scope: {type: string}, name: {type: string}}
+      properties: {scope: {type: string}, name: {type: string}, type: {$ref: '#/components/schemas/TypeHint'}}
+      additionalProperties: false
+    TypeHint: {type: string, pattern: '^(FILE|DATASET|CONTAINER|F)$', example: FILE, description: It has no effect.}
+    Adler32: {type: string, pattern: '^[a-fA-F0-9]{8}$', example: 0cc737eb}
+    MD5: {type: string, pattern: '^[a-fA-F0-9]{32}$', example: d41d8cd98f00b204e9800998ecf8427e}
+    StateName:
+      type: string
+      description: A state of a replica, by name or letter.
+      pattern: '^(AVAILABLE|UNAVAILABLE|COPYING|BEING_DELETED|BAD|TEMPORARY_UNAVAILABLE|[AUCBDT])$'
+      example: AVAILABLE
     DIDNames:
       type: object
       required: [dids]
@@ -246,10 +256,12 @@ components:
       properties:
         value:
           type: [string, number, boolean, object, array, 'null']
-          description: A string, number or boolean.
+          description: Any JSON for your own keys. A built-in key needs a value of its type.
+        recursive: {type: [boolean, 'null'], description: Also sets the key for the children.}
     Priorities:
       type: object
-      additionalProperties: {type: [integer, 'null']}
+      propertyNames: {enum: [read, write, delete, third_party_copy_read, third_party_copy_write]}
+      additionalProperties: {type: [integer, 'null'], minimum: 0, maximum: 2147483647}
       description: The priorities by operation. 1 is tried first, and null and 0 disable the operation. If a protocol has no priority above 0, 0 is tried
         first.
     Protocol:

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"maps"
 	"net/url"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
 )
 
 type describedOperation struct {
@@ -47,23 +49,22 @@ func TestOperationIDs(t *testing.T) {
 	require.ErrorContains(t, completeOperations(object{}), "no operation has the id")
 }
 
-func newTourServer(t *testing.T) *testServer {
+// newExampleServer returns a server with the data that the demo has for the examples.
+func newExampleServer(t *testing.T, configure ...func(*Config)) *testServer {
 	t.Helper()
-	ts := newReplicaServer(t)
-	ts.Do("POST", "/accounts/root/scopes/tour", "").Want(t, 201, "")
-	for _, site := range [][2]string{{"SITE_DISK", "se"}, {"SITE_TAPE", "tape"}, {"OTHER_DISK", "other"}} {
-		name, host := site[0], site[1]
-		ts.Do("POST", "/rses/"+name, `{"lfn2pfn_algorithm": "identity"}`).Want(t, 201, "")
-		ts.Do("POST", "/rses/"+name+"/protocols/davs", `{"hostname": "`+host+`.example.org", "port": 443, "prefix": "/data",
-			"impl": "rucio.rse.protocols.gfal.Default", "domains": {"wan": {"read": 1, "write": 1, "delete": 1}}}`).Want(t, 201, "")
-		ts.Do("POST", "/accounts/root/limits/local/"+name, `{"bytes": -1}`).Want(t, 201, "")
+	ts := newReplicaServer(t, configure...)
+	ts.Do("POST", "/accounts/analysis", `{"type": "GROUP", "email": null}`).Want(t, 201, "")
+	data, err := os.ReadFile("../cmd/dapple/dev_demo_examples.txt")
+	require.NoError(t, err)
+	for line := range strings.Lines(string(data)) {
+		path, body, _ := strings.Cut(line, " ")
+		ts.Do("POST", "/"+path, body).Want(t, 201, "")
 	}
-	ts.Do("POST", "/replicas", `{"rse": "SITE_TAPE", "files": [{"scope": "tour", "name": "run1.root", "bytes": 1000, "adler32": "0cc737eb",
-		"meta": {"guid": "5d41402abc4b2a76b9719d911017c592"}}]}`).Want(t, 201, "")
-	ts.Do("POST", "/dids/tour/expired", `{"type": "DATASET"}`).Want(t, 201, "")
-	ts.Do("POST", "/dids/tour/expired/meta/lifetime", `{"value": -1}`).Want(t, 201, "")
 	return ts
 }
+
+// runsInDemo matches the paths whose examples must succeed in the demo.
+var runsInDemo = regexp.MustCompile(`^/(replicas|dids|rules)\b`)
 
 // targetOf returns the path and query of an example. rule replaces the id of its rule.
 func targetOf(t *testing.T, o describedOperation, e *example, rule string) string {
@@ -94,21 +95,22 @@ var (
 // steady returns a value as JSON, without the ids and times that differ from run to run.
 func steady(t *testing.T, value any) string {
 	t.Helper()
-	b, err := json.Marshal(value)
-	require.NoError(t, err)
-	return anyTime.ReplaceAllString(anyID.ReplaceAllString(string(b), "ID"), "TIME")
+	return anyTime.ReplaceAllString(anyID.ReplaceAllString(jsonText(t, value), "ID"), "TIME")
 }
 
 // TestExamples sends the example requests, and compares the responses with the examples.
 // TestEveryRouteIsDescribed validates both against their schemas.
 func TestExamples(t *testing.T) {
-	ts, operations := newTourServer(t), operationsByID(t)
+	ts, operations := newExampleServer(t), operationsByID(t)
 	examples, err := readExamples()
 	require.NoError(t, err)
 	rule, shown := "", map[string]bool{}
 	for _, e := range examples {
 		o, body := operations[e.Operation], []byte{}
 		shown[e.Operation] = true
+		if !runsInDemo.MatchString(o.path) {
+			continue
+		}
 		if e.Request != nil {
 			require.NotNil(t, o.RequestBody.Value.Content.Get(edge.TypeJSON).Example, e.Operation)
 			body, err = json.Marshal(e.Request)
@@ -133,13 +135,59 @@ func TestExamples(t *testing.T) {
 			rule = anyID.FindString(got.Body.String())
 		}
 	}
-	// These always fail. Routes with derived ids are newer than the examples.
+	// These always fail.
 	refused := []string{"getReplicasWithoutName", "listNewDIDs", "getRuleHistory"}
 	for _, id := range slices.Sorted(maps.Keys(operations)) {
 		o := operations[id]
-		wanted := regexp.MustCompile(`^/(replicas|dids|rules)\b`).MatchString(o.path) && o.Tags[0] != "movers"
-		if wanted && !slices.Contains(refused, id) && strings.Contains(operationIDs, " "+id+"\n") {
+		if o.RequestBody != nil {
+			assert.NotNil(t, o.RequestBody.Value.Content.Get(edge.TypeJSON).Example, "the body of %s has no example", id)
+		}
+		if runsInDemo.MatchString(o.path) && !slices.Contains(refused, id) {
 			assert.True(t, shown[id], "openapi_examples.yml lacks %s", id)
+		}
+	}
+}
+
+// exampleRequest is an example that can be sent many times, with any body, to the same state of the catalogue.
+type exampleRequest struct {
+	describedOperation
+	body any
+	send func(body string, options ...apitest.Option) apitest.Answer
+}
+
+func exampleRequests(t *testing.T, configure ...func(*Config)) (all []exampleRequest) {
+	t.Helper()
+	ts, operations := newExampleServer(t, configure...), operationsByID(t)
+	rule := anyID.FindString(ts.Do("POST", "/rules", `{"dids": [{"scope": "example", "name": "run1.root"}], "copies": 2,
+		"rse_expression": "EXAMPLE_A|EXAMPLE_B", "account": "root"}`).Want(t, 201, "").Body.String())
+	examples, err := readExamples()
+	require.NoError(t, err)
+	ts.Do("POST", "/rses/EXAMPLE_A/attr/ANY", `{"value": true}`).Want(t, 201, "") // the rules of /dirac/addfiles need it
+	start := ts.Store.Tx
+	for _, e := range examples {
+		o := operations[e.Operation]
+		target := targetOf(t, o, &e, rule)
+		all = append(all, exampleRequest{o, e.Request, func(body string, options ...apitest.Option) apitest.Answer {
+			ts.Store.Tx = start.Clone()
+			return ts.Do(o.method, target, body, options...)
+		}})
+	}
+	return all
+}
+
+func jsonText(t *testing.T, value any) string {
+	t.Helper()
+	b, err := json.Marshal(value)
+	require.NoError(t, err)
+	return string(b)
+}
+
+// A reader of /docs may try any example first.
+func TestEachExampleRunsAlone(t *testing.T) {
+	for _, e := range exampleRequests(t) {
+		if runsInDemo.MatchString(e.path) {
+			got := e.send(strings.TrimPrefix(jsonText(t, e.body), "null")) // no body for nil
+			assert.Less(t, got.Code, 300, "%s: %s", e.OperationID, got.Body)
 		}
 	}
 }

@@ -29,6 +29,18 @@ function removeBackticks(description) {
   return description;
 }
 
+// A node chooses the ids of rules. So the id in the examples stands for the last rule that was added on this page.
+const exampleRule = "7f3c9a1be2d04c5f8a6b0d1e2f3a4b5c";
+let lastRule = exampleRule;
+
+// showAsText lets Swagger UI print an error. Errors have the type application/octet-stream, as in Rucio, which it offers only as a download.
+async function showAsText(response) {
+  if (response.data instanceof Blob) {
+    response.text = response.data = await response.data.text();
+  }
+  response.headers["content-type"] = "application/json";
+}
+
 const viewer = SwaggerUIBundle({
   url: "/openapi.json",
   dom_id: "#api",
@@ -46,11 +58,17 @@ const viewer = SwaggerUIBundle({
   defaultModelsExpandDepth: 0,
   validatorUrl: null,
   operationsSorter: (a, b) => (position(a) < position(b) ? -1 : 1),
+  requestInterceptor: (request) => Object.assign(request, { url: request.url.replace(exampleRule, lastRule) }),
   // After a login on this page, the following requests carry its token. It is kept only in memory.
-  responseInterceptor: (response) => {
+  responseInterceptor: async (response) => {
     const token = response.headers["x-rucio-auth-token"];
     if (token) {
       viewer.preauthorizeApiKey("token", token);
+    }
+    if (response.headers.exceptionclass) {
+      await showAsText(response);
+    } else if (response.status === 201 && new URL(response.url).pathname.startsWith("/rules")) {
+      lastRule = response.text.match(/[0-9a-f]{32}/)?.[0] ?? lastRule;
     }
     return response;
   },

@@ -91,4 +91,8 @@ components:
           items:
             type: object
             required: [path]
-            properties: {path: {type: string}, scope: {type: [string, 'null']}, name: {type: [string, 'null']}}
+            properties: {path: {type: string}, scope: {type: [string, 'null']}, name: {type: [string, 'null']}, bytes: {type: [integer, 'null'], minimum: 0}}
+      description: Name the RSE with either `rse` or `rse_id`.
+      if: {required: [rse_id], properties: {rse_id: {type: string}}}
+      then: {properties: {rse: {type: 'null'}}}
+      else: {required: [rse], properties: {rse: {type: string}}}

@@ -35,7 +35,7 @@ components:
       properties:
         dids: {type: array, items: {$ref: '#/components/schemas/DIDName'}}
         rse_expression: {type: [string, 'null']}
-        details: {type: [string, number, boolean, object, array, 'null'], description: Whether to list each file's replicas in all states.}
+        details: {type: [boolean, 'null'], description: Whether to list each file's replicas in all states.}
     Existence:
       type: object
       required: [scope, name, exists]

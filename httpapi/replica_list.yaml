@@ -43,7 +43,8 @@ paths:
       summary: List the replicas of several DIDs.
       description: |-
         A DID that the request names twice is listed once. The parameter `limit` is the maximum number of PFNs per file. `nrandom` can be up
-        to `--max-items`.
+        to `--max-items`. If all DIDs are unknown, the response is 404. With the option `dapple/empty_list_for_unknown_dids` of `/config`,
+        it is an empty list, except in the binary format.
 
         PFNs of the domain `lan` come first, and PFNs without a known location or distance come last. With a null `domain`, an RSE uses
         `lan` if its attribute `site` equals the client's site. The node ignores `ip` and `fqdn` in `client_location`. `sort` sets the order
@@ -98,7 +99,8 @@ components:
       properties:
         dids: {type: array, items: {$ref: '#/components/schemas/DIDName'}}
         schemes:
-          type: [string, number, boolean, object, array, 'null']
+          type: [array, string, 'null']
+          items: {type: string}
           description: The schemes of the PFNs to show, as a list or as a comma-separated string.
         rse_expression: {type: [string, 'null']}
         all_states: {type: [boolean, 'null'], description: Lists replicas in any state.}
@@ -106,15 +108,20 @@ components:
           type: [boolean, 'null']
           description: Lists replicas at RSEs that are not available for reading too.
         client_location:
-          type: [string, number, boolean, object, array, 'null']
-          description: The client's location, as an object with ip, fqdn, site, latitude and longitude.
+          type: [object, 'null']
+          properties:
+            site: {type: [string, 'null']}
+            latitude: {type: [number, 'null'], minimum: -90, maximum: 90}
+            longitude: {type: [number, 'null'], minimum: -180, maximum: 180}
+          description: The client's location. Its keys ip and fqdn are ignored.
         domain:
           type: [string, 'null']
           enum: [wan, lan, all, null]
           description: wan, lan or all. With null, RSEs at the client's site use lan, and all others use wan.
-        sort: {type: [string, 'null'], description: 'geoip, distance, closeness or random.'}
+        sort: {type: [string, 'null'], pattern: '^(geoip|distance|closeness|custom_table|random)$', example: geoip}
         nrandom:
-          type: [string, number, boolean, object, array, 'null']
+          type: [integer, 'null']
+          minimum: 0
           description: Returns this many files, chosen at random.
         resolve_archives: {type: [boolean, 'null'], description: Also lists the replicas of archives that contain the files.}
         resolve_parents: {type: [boolean, 'null'], description: Adds the collections above each file.}
@@ -122,10 +129,10 @@ components:
         verdicts: {type: [boolean, 'null'], description: Adds whether each replica is a good copy.}
         times: {type: [boolean, 'null'], description: Adds the time of each replica's last change.}
         updated_after:
-          type: [string, number, boolean, object, array, 'null']
+          type: [string, number, 'null']
           description: Leaves out replicas that were changed before this time.
         signature_lifetime:
-          type: [string, number, boolean, object, array, 'null']
+          type: [integer, 'null']
           description: |
             The lifetime in seconds of signed `https` PFNs at RSEs with the attribute `sign_url`, if the account may sign there.
             The default is 600, and 0 for the binary list. More than 3600 counts as 3600, and 0 or less leaves the PFNs unsigned.

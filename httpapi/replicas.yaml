@@ -188,7 +188,7 @@ components:
       type: object
       properties:
         replicas:
-          type: [array, 'null']
+          type: array
           items:
             type: object
             required: [scope, name, rse, tombstone]
@@ -209,28 +209,31 @@ components:
     NewFile:
       type: object
       description: A file to register.
-      required: [scope, name]
+      required: [scope, name, bytes]
       properties:
         scope: {type: string}
         name: {type: string}
         bytes: {type: integer, description: A size in bytes., minimum: 0}
-        adler32: {type: string}
-        md5: {type: string}
+        type: {$ref: '#/components/schemas/TypeHint'}
+        adler32: {$ref: '#/components/schemas/Adler32'}
+        md5: {$ref: '#/components/schemas/MD5'}
         pfn: {type: string, description: Needed at an RSE that is not deterministic.}
         meta:
           type: object
           description: The metadata of a new file. Admins can also set `created_at` and `updated_at`, for data that is older than the cluster. `created_at`
             applies to the replica too.
-        state: {type: string, description: 'A state by name or letter, such as AVAILABLE or A.'}
+        state: {$ref: '#/components/schemas/StateName'}
+        rules: {type: array, items: {type: object}, description: 'It has no effect, as in Rucio.'}
         tombstone:
           type: [string, 'null']
           description: When the replica may be deleted.
+      additionalProperties: false
     NewReplicas:
       type: object
       required: [rse, files]
       properties:
         rse: {type: string}
-        files: {type: array, items: {$ref: '#/components/schemas/NewFile'}}
+        files: {type: array, minItems: 1, items: {$ref: '#/components/schemas/NewFile'}}
         ignore_availability: {type: boolean}
     AddedReplica:
       type: object
@@ -257,11 +260,14 @@ components:
             properties:
               scope: {type: string}
               name: {type: string}
-              state: {type: string, description: 'A state by name or letter, such as AVAILABLE or A.'}
+              state: {$ref: '#/components/schemas/StateName'}
               path: {type: string}
-              adler32: {type: string, description: A checksum of the uploaded file. The request is refused if it differs from the registered one.}
-              md5: {type: string, description: A checksum of the uploaded file.}
+              bytes: {type: integer, minimum: 0, description: It has no effect.}
+              meta: {type: object, description: It has no effect.}
+              adler32: {type: string, pattern: '^[a-fA-F0-9]{8}$', description: A checksum of the uploaded file. The request is refused if it differs from the registered one.}
+              md5: {type: string, pattern: '^[a-fA-F0-9]{32}$', description: A checksum of the uploaded file.}
               if_version: {type: integer, minimum: 1, description: The version that the replica must have.}
+            additionalProperties: false
     ReplicaNames:
       type: object
       required: [rse, files]
@@ -276,11 +282,12 @@ components:
               scope: {type: string}
               name: {type: string}
               if_version: {type: integer, minimum: 1, description: The version that the replica must have.}
+            additionalProperties: false
         ignore_availability: {type: boolean}
     PFNs:
       type: object
-      required: [pfns]
-      properties: {pfns: {type: array, items: {type: string}}, rse: {type: [string, 'null']}}
+      required: [pfns, rse]
+      properties: {pfns: {type: array, items: {type: string}}, rse: {type: [string, 'null'], description: Null searches all RSEs.}}
     PFNMatch:
       type: object
       additionalProperties:

@@ -4,10 +4,13 @@ package main
 
 import (
 	"context"
+	_ "embed"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"hash/adler32"
 	"log/slog"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -80,7 +83,27 @@ func (c *demo) setUp(ctx context.Context) error {
 	if err := c.SetAccountLimit(ctx, demoGroup, "NORTH_DISK", 1e7); err != nil {
 		return err
 	}
+	if err := c.addExampleData(ctx); err != nil {
+		return err
+	}
 	return c.addDataset(ctx, "calibration", "WEST_DISK")
+}
+
+// exampleData has the path and the body of one POST request per line. Its RSEs have no storage, so they use a scheme
+// that the demo's mover does not support.
+//
+//go:embed dev_demo_examples.txt
+var exampleData string
+
+// addExampleData adds the scope, RSEs and DIDs that the examples of the page /docs use.
+func (c *demo) addExampleData(ctx context.Context) error {
+	for line := range strings.Lines(exampleData) {
+		path, body, _ := strings.Cut(line, " ")
+		if err := c.Call(ctx, http.MethodPost, strings.Split(path, "/"), json.RawMessage(body), nil); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (c *demo) addRSE(ctx context.Context, rse string) error {

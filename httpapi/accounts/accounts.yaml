@@ -118,7 +118,7 @@ paths:
         - {name: account, in: path, required: true, schema: {type: string}}
         - {name: action, in: path, required: true, schema: {type: string}}
         - {name: object, in: query, schema: {type: array, items: {type: string}},
-          description: 'The objects of the action, in this order: an account, an RSE, and a scope or `SCOPE:NAME`. Omit those that the action does not have.'}
+          description: 'The objects of the action, in this order: an account, an RSE, and a scope or `SCOPE:NAME`. Omit those that the action does not have. For `update_replicas_states`, a state may follow.'}
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
         - {$ref: '#/components/parameters/MaxStale'}
@@ -147,8 +147,14 @@ components:
     NewAccount:
       type: object
       required: [type, email]
-      properties: {type: {type: string}, email: {type: [string, 'null']}}
-    AccountChange: {type: object, description: 'The new values of `status`, `email` or `account_type`.', properties: {}}
+      properties: {type: {type: string, enum: [USER, GROUP, SERVICE]}, email: {type: [string, 'null']}}
+    AccountChange:
+      type: object
+      properties:
+        status: {type: string, enum: [ACTIVE, SUSPENDED]}
+        account_type: {type: string, enum: [USER, GROUP, SERVICE]}
+        email: {type: [string, 'null']}
+      additionalProperties: false
     Account:
       type: object
       required: [account, account_type, status, email, created_at, updated_at, suspended_at, deleted_at]

@@ -49,7 +49,7 @@ paths:
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}, {name: account, in: path, required: true, schema: {type: string}}]
       requestBody:
         required: true
-        content: {application/json: {schema: {$ref: '#/components/schemas/NewIdentity'}}}
+        content: {application/json: {schema: {$ref: '#/components/schemas/IdentityName'}}}
       responses:
         '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -67,7 +67,12 @@ paths:
       summary: Let the user name and password in the headers log in to an account.
       description: >-
         A user name has one password for all its accounts. An existing user name with a different password gets 409 `Duplicate`.
-      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}, {name: account, in: path, required: true, schema: {type: string}}]
+      parameters:
+        - {$ref: '#/components/parameters/IdempotencyKey'}
+        - {name: account, in: path, required: true, schema: {type: string}}
+        - {name: X-Rucio-Username, in: header, required: true, schema: {type: string}}
+        - {name: X-Rucio-Password, in: header, required: true, schema: {type: string}}
+        - {name: X-Rucio-Email, in: header, required: true, schema: {type: string}}
       responses:
         '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -84,7 +89,10 @@ paths:
     put:
       tags: [accounts]
       summary: Let the request's client certificate log in to an account. Send the certificate holder's email address in `X-Rucio-Email`.
-      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}, {name: account, in: path, required: true, schema: {type: string}}]
+      parameters:
+        - {$ref: '#/components/parameters/IdempotencyKey'}
+        - {name: account, in: path, required: true, schema: {type: string}}
+        - {name: X-Rucio-Email, in: header, required: true, schema: {type: string}}
       responses:
         '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -103,7 +111,7 @@ paths:
       summary: List the accounts of an identity.
       parameters:
         - {name: identity, in: path, required: true, schema: {type: string}}
-        - {name: type, in: path, required: true, schema: {type: string}}
+        - {name: type, in: path, required: true, schema: {$ref: '#/components/schemas/IdentityType'}}
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
         - {$ref: '#/components/parameters/MaxStale'}
@@ -123,8 +131,8 @@ paths:
       tags: [accounts]
       summary: List the accounts of the identity given by the query parameters `identity_key` and `type`.
       parameters:
-        - {name: identity_key, in: query, schema: {type: string}}
-        - {name: type, in: query, schema: {type: string}}
+        - {name: identity_key, in: query, required: true, schema: {type: string}}
+        - {name: type, in: query, required: true, schema: {$ref: '#/components/schemas/IdentityType'}}
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
         - {$ref: '#/components/parameters/MaxStale'}
@@ -141,15 +149,22 @@ paths:
         '503': {$ref: '#/components/responses/Busy'}
 components:
   schemas:
-    NewIdentity:
+    IdentityType: {type: string, enum: [X509, USERPASS, OIDC, GSS, SSH, SAML, x509, userpass, oidc, gss, ssh, saml]}
+    IdentityName:
       type: object
       required: [identity, authtype]
+      properties: {identity: {type: string}, authtype: {$ref: '#/components/schemas/IdentityType'}}
+    NewIdentity:
+      type: object
+      required: [identity, authtype, email]
       properties:
         identity: {type: string}
-        authtype: {type: string}
-        email: {type: [string, 'null']}
-        password: {type: [string, 'null']}
-        default: {type: [string, number, boolean, object, array, 'null']}
+        authtype: {$ref: '#/components/schemas/IdentityType'}
+        email: {type: string}
+        password: {type: [string, 'null'], description: An identity of the type USERPASS needs one.}
+        default: {type: [boolean, 'null']}
+      if: {properties: {authtype: {enum: [USERPASS, userpass]}}}
+      then: {required: [password], properties: {password: {type: string}}}
     Identity:
       type: object
       required: [type, identity, email]

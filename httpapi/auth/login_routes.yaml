@@ -268,6 +268,8 @@ components:
         token: {type: string, description: The token to revoke.}
         account: {type: string, description: 'The account whose tokens to revoke, instead of one token.'}
       additionalProperties: false
+      minProperties: 1
+      maxProperties: 1
     NewPassword:
       type: object
       required: [password]
@@ -276,3 +278,6 @@ components:
         current: {type: string, description: 'Your current password, if you change your own password.'}
         identity: {type: string, description: 'The user name whose password to reset, if you are an admin.'}
       additionalProperties: false
+      description: Send either `current` or `identity`.
+      minProperties: 2
+      maxProperties: 2

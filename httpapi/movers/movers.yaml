@@ -15,14 +15,7 @@ paths:
                 rse_expression: {type: string, description: Selects the destination RSEs. The default is all RSEs.}
                 limit: &limit {type: integer, minimum: 0, default: 100, description: 'The maximum number of jobs. One lease never has more than 1,000.'}
                 seconds: &seconds {type: integer, minimum: 0, maximum: 86400, default: 600, description: How long the lease lasts.}
-                mover: &mover
-                  type: [object, 'null']
-                  description: The storage that the mover can reach. The mover gets only jobs that it can perform. Without this field, it can get any job.
-                  properties:
-                    schemes: {type: array, items: {type: string}, maxItems: 100, description: 'The protocols that the mover supports, such as davs.'}
-                    hosts: {type: array, items: {type: string}, maxItems: 100, description: 'The servers, or domains such as .example.org, that the mover may use. The default is all servers.'}
-                    folders: {type: array, items: {type: string}, maxItems: 100, description: The folders on the mover's host that file:// may use.}
-                    folder_rses: {type: [string, 'null'], description: An expression for the RSEs whose files are in these folders. The default is all RSEs.}
+                mover: &mover {$ref: '#/components/schemas/MoverReach'}
       responses:
         '200':
           description: The leased copies, and the expiry of the lease.
@@ -173,7 +166,7 @@ paths:
                 reason: {type: string, maxLength: 255, description: How the file differs from the catalogue.}
                 modified_us: {type: integer, minimum: 1, description: 'The modification time of the file, in microseconds since 1970.'}
                 clock_us: {type: integer, minimum: 1, description: 'The current time by the clock of the storage, in microseconds since 1970.'}
-                if_version: {type: integer, description: 'The version that the replica had when it was read. If the version has changed, the response is 412.'}
+                if_version: {type: integer, minimum: 0, description: 'The version that the replica had when it was read. If the version has changed, the response is 412.'}
       responses:
         '200':
           description: Whether the replica counts as changed.
@@ -205,7 +198,7 @@ paths:
                 scope: {type: string}
                 name: {type: string}
                 reason: {type: string, maxLength: 255, description: What is wrong with the file.}
-                if_version: {type: integer, description: 'The version that the replica had when it was read. If the version has changed, the response is 412.'}
+                if_version: {type: integer, minimum: 0, description: 'The version that the replica had when it was read. If the version has changed, the response is 412.'}
       responses:
         '201':
           description: The state with which the replica was declared.
@@ -219,6 +212,14 @@ paths:
         '412': {$ref: '#/components/responses/PreconditionFailed'}
 components:
   schemas:
+    MoverReach:
+      type: [object, 'null']
+      description: The storage that the mover can reach. The mover gets only jobs that it can perform. Without this field, it can get any job.
+      properties:
+        schemes: {type: array, items: {type: string}, maxItems: 100, description: 'The protocols that the mover supports, such as davs.'}
+        hosts: {type: array, items: {type: string}, maxItems: 100, description: 'The servers, or domains such as .example.org, that the mover may use. The default is all servers.'}
+        folders: {type: array, items: {type: string}, maxItems: 100, description: The folders on the mover's host that file:// may use.}
+        folder_rses: {type: [string, 'null'], description: An expression for the RSEs whose files are in these folders. The default is all RSEs.}
     Storage:
       type: object
       required: [rse, pfns]
@@ -238,7 +239,7 @@ components:
         scope: {type: string}
         name: {type: string}
         rse: {type: string}
-        lease: {type: integer, description: Identifies this lease among all leases of the same job.}
+        lease: {type: integer, minimum: 0, description: Identifies this lease among all leases of the same job.}
     JobReport:
       type: object
       required: [scope, name, rse, lease, outcome]

@@ -92,6 +92,8 @@ paths:
             schema:
               type: object
               required: [rse, bytes, mover_time]
+              if: {not: {required: [path]}}
+              then: {required: [scope, name]}
               properties:
                 rse: {type: string}
                 scope: {type: string}
@@ -100,9 +102,9 @@ paths:
                 repair: {type: boolean, default: false, description: Set this if the lease belongs to a copy that replaces the file.}
                 path: {type: string, description: 'A quarantined path, instead of scope, name and lease.'}
                 bytes: {type: integer, minimum: 0, description: The size of the file on the storage.}
-                mover_time: &moverTime {type: integer, description: 'The mover''s clock, in microseconds since 1970.'}
+                mover_time: &moverTime {type: integer, minimum: 1, description: 'The mover''s clock, in microseconds since 1970.'}
                 seconds: &seconds {type: integer, minimum: 0, maximum: 86400, default: 600, description: How long the lease lasts.}
-                mover: &mover {type: [object, 'null'], description: 'The storage that the mover can reach, as in `/deletions/lease`.'}
+                mover: &mover {$ref: '#/components/schemas/MoverReach'}
       responses:
         '200':
           description: The new entry. At an RSE with `trash_days=0`, only two kinds of files get an entry, a quarantined file and a wanted file

@@ -29,7 +29,6 @@ paths:
         content:
           application/json:
             schema: {type: object, additionalProperties: {type: object, additionalProperties: true}}
-            example: {transfers: {batch: 5, enabled: true}}
       responses:
         '201': {description: The configuration was changed., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}

@@ -99,7 +99,7 @@ components:
           description: RSEs by name. Those that do not exist are added.
         distances:
           type: object
-          additionalProperties: {type: object, additionalProperties: {type: object, properties: {distance: {type: integer, minimum: 0}}}}
+          additionalProperties: {type: object, additionalProperties: {$ref: '#/components/schemas/NewDistance'}}
           description: Distances by source and destination.
         accounts: {type: array, items: {$ref: '#/components/schemas/ImportedAccount'}}
       additionalProperties: false
@@ -114,7 +114,12 @@ components:
           items:
             type: object
             required: [scheme, hostname, port]
-            properties: {scheme: {type: string}, hostname: {type: string}, port: {type: [integer, string]}}
+            properties:
+              scheme: {type: string}
+              hostname: {type: string}
+              port: {type: [integer, string], minimum: 0, maximum: 65535, pattern: '^[0-9]{1,5}$'}
+              impl: {type: [string, 'null'], description: A new protocol needs it.}
+            additionalProperties: true
         MinFreeSpace: {type: [integer, 'null']}
         limits: {type: object, additionalProperties: {type: integer}, description: The other limits by name.}
         lfn2pfn_algorithm: {type: [string, 'null'], description: Overrides the attribute with the same name.}
@@ -125,7 +130,7 @@ components:
       properties:
         account: {type: string}
         email: {type: [string, 'null']}
-        account_type: {type: [string, 'null'], description: 'USER, GROUP or SERVICE. The default for a new account is USER.'}
+        account_type: {type: [string, 'null'], enum: [USER, GROUP, SERVICE, null], description: 'The default for a new account is USER.'}
         identities:
           type: array
           description: Identities to add to the account. Its existing identities stay.
@@ -133,7 +138,7 @@ components:
             type: object
             required: [type, identity]
             properties:
-              type: {type: string}
+              type: {$ref: '#/components/schemas/IdentityType'}
               identity: {type: string}
               email: {type: [string, 'null'], description: The default is the email address of the account.}
               password:

@@ -53,7 +53,7 @@ paths:
         - {name: key, in: path, required: true, schema: {type: string}}
       requestBody:
         required: true
-        content: {application/json: {schema: {$ref: '#/components/schemas/Value'}}}
+        content: {application/json: {schema: {type: object, required: [value], properties: {value: {type: [string, number, boolean]}}}}}
       responses:
         '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}

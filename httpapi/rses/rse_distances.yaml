@@ -101,6 +101,8 @@ components:
         distance: {type: integer, minimum: 0}
         ranking: {type: integer, minimum: 0}
         bidirectional: {type: [boolean, 'null']}
+      if: {not: {required: [ranking]}}
+      then: {required: [distance]}
     Distance:
       type: object
       required: [src_rse_id, dest_rse_id, src_rse, dest_rse, distance, ranking, created_at, updated_at]

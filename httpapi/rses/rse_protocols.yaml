@@ -86,7 +86,7 @@ paths:
         - {name: scheme, in: path, required: true, schema: {type: string}}
       requestBody:
         required: true
-        content: {application/json: {schema: {$ref: '#/components/schemas/NewProtocol'}}}
+        content: {application/json: {schema: {$ref: '#/components/schemas/ProtocolChange'}}}
       responses:
         '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -128,7 +128,7 @@ paths:
         - {name: hostname, in: path, required: true, schema: {type: string}}
       requestBody:
         required: true
-        content: {application/json: {schema: {$ref: '#/components/schemas/NewProtocol'}}}
+        content: {application/json: {schema: {$ref: '#/components/schemas/ProtocolChange'}}}
       responses:
         '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -172,7 +172,7 @@ paths:
         - {name: port, in: path, required: true, schema: {type: string}}
       requestBody:
         required: true
-        content: {application/json: {schema: {$ref: '#/components/schemas/NewProtocol'}}}
+        content: {application/json: {schema: {$ref: '#/components/schemas/ProtocolChange'}}}
       responses:
         '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -240,10 +240,13 @@ components:
   schemas:
     NewProtocol:
       type: object
-      properties:
+      required: [impl]
+      description: Lookups show no PFNs of a protocol that has no priority for `read` in `domains`.
+      properties: &protocol
         hostname: {type: string}
-        port: {type: [integer, string]}
+        port: {type: [integer, string], minimum: 0, maximum: 65535, pattern: '^[0-9]{1,5}$'}
         prefix: {type: [string, 'null']}
-        impl: {type: string}
-        domains: {type: object, additionalProperties: {$ref: '#/components/schemas/Priorities'}}
+        impl: {type: string, minLength: 1}
+        domains: {type: object, propertyNames: {enum: [lan, wan]}, additionalProperties: {$ref: '#/components/schemas/Priorities'}}
         extended_attributes: {type: [string, number, boolean, object, array, 'null']}
+    ProtocolChange: {type: object, properties: *protocol}

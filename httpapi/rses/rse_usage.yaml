@@ -146,7 +146,7 @@ components:
         source: {type: string}
         used: {type: [integer, 'null'], description: A size in bytes., minimum: 0}
         free: {type: [integer, 'null'], description: A size in bytes., minimum: 0}
-        files: {type: [integer, 'null']}
+        files: {type: [integer, 'null'], minimum: 0}
         stored:
           type: [integer, 'null']
           minimum: 0

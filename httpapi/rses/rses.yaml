@@ -66,7 +66,7 @@ paths:
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}, {name: rse, in: path, required: true, schema: {type: string}}]
       requestBody:
         required: true
-        content: {application/json: {schema: {$ref: '#/components/schemas/RSESettings'}}}
+        content: {application/json: {schema: {$ref: '#/components/schemas/RSEChange'}}}
       responses:
         '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -95,12 +95,35 @@ paths:
         '504': {$ref: '#/components/responses/OutcomeUnknown'}
 components:
   schemas:
+    RSEChange:
+      type: object
+      properties:
+        <<: &properties
+          rse_type: {type: [string, 'null'], enum: [DISK, TAPE, null]}
+          deterministic: &flag {type: [boolean, 'null']}
+          volatile: *flag
+          staging_area: *flag
+          availability_read: *flag
+          availability_write: *flag
+          availability_delete: *flag
+          availability: {type: [integer, 'null'], minimum: 0, maximum: 7, description: 'The sum of 4 for reads, 2 for writes and 1 for deletions.'}
+          city: &text {type: [string, 'null']}
+          region_code: *text
+          country_name: *text
+          continent: *text
+          time_zone: *text
+          qos_class: *text
+          latitude: {type: [number, 'null']}
+          longitude: {type: [number, 'null']}
+        name: {type: [string, 'null'], description: A new name for the RSE., example: NEW_NAME}
+      additionalProperties: false
     RSESettings:
       type: object
-      description: 'Properties of an RSE: deterministic, volatile, staging_area, rse_type, availability_read, availability_write, availability_delete,
-        city, region_code, country_name, continent, time_zone, ISP, ASN, longitude, latitude and qos_class. `name` renames the RSE. A new RSE
-        also accepts `lfn2pfn_algorithm`, which is hash, identity, default or the name of one of the cluster''s path algorithms.'
-      properties: {}
+      properties:
+        <<: *properties
+        ISP: *text
+        ASN: *text
+        lfn2pfn_algorithm: {type: [string, 'null'], description: 'hash, identity, default or the name of one of the cluster''s path algorithms.'}
     ListedRSE:
       type: object
       required: [rse]

@@ -147,7 +147,7 @@ components:
       properties: {bytes: {type: integer, minimum: -1, description: The quota in bytes. -1 means unlimited.}}
     AccountLimits:
       type: object
-      additionalProperties: {type: [number, 'null']}
+      additionalProperties: {type: [number, 'null'], x-go-type: json.Number}
       description: 'Quotas in bytes. An unlimited quota is `1e999`, which JSON parsers read as infinity.'
     GlobalAccountLimits:
       type: object
@@ -157,5 +157,5 @@ components:
         properties:
           resolved_rses: {type: array, items: {type: string}, description: The RSEs that the expression selects.}
           resolved_rse_ids: {type: array, items: {type: string}}
-          limit: {type: number, description: 'The quota in bytes, or `1e999` if it is unlimited.'}
+          limit: {type: number, x-go-type: json.Number, description: 'The quota in bytes, or `1e999` if it is unlimited.'}
         additionalProperties: false

@@ -149,8 +149,8 @@ components:
         rse: {type: string}
         bytes: &bytes {type: integer, minimum: 0, description: A file counts once for each rule that locks it.}
         files: &files {type: integer, minimum: 0}
-        bytes_limit: &limit {type: number, description: 'The quota. It is 0 if there is none, and `1e999` if it is unlimited.'}
-        bytes_remaining: &remaining {type: number, description: Negative if the rules lock more than the quota allows.}
+        bytes_limit: &limit {type: number, x-go-type: json.Number, description: 'The quota. It is 0 if there is none, and `1e999` if it is unlimited.'}
+        bytes_remaining: &remaining {type: number, x-go-type: json.Number, description: Negative if the rules lock more than the quota allows.}
         bytes_unlocked: &unlocked
           type: integer
           minimum: 1

@@ -4,7 +4,7 @@ paths:
       tags: [rules]
       summary: List the locks of a rule. The list is empty if the rule does not exist.
       parameters:
-        - {name: rule, in: path, required: true, schema: {type: string}, description: The id of the rule.}
+        - {name: rule, in: path, required: true, schema: {type: string}, description: 'The id of the rule. On the page `/docs`, the example stands for the last rule that you added there.'}
         - &pageSize {$ref: '#/components/parameters/PageSize'}
         - &after {$ref: '#/components/parameters/After'}
         - &limit {$ref: '#/components/parameters/Limit'}
@@ -28,7 +28,7 @@ paths:
       summary: List the rules that lock any of a rule's files, with their RSEs.
       description: The list includes the rule itself. It is empty if the rule does not exist.
       parameters:
-        - {name: rule, in: path, required: true, schema: {type: string}, description: The id of the rule.}
+        - {name: rule, in: path, required: true, schema: {type: string}, description: 'The id of the rule. On the page `/docs`, the example stands for the last rule that you added there.'}
         - *consistency
         - *consistencyHeader
         - *maxStale
@@ -60,7 +60,7 @@ paths:
       summary: List the locks on datasets at an RSE.
       parameters:
         - {name: rse, in: path, required: true, schema: {type: string}}
-        - &didType {name: did_type, in: query, required: true, schema: {type: string, enum: [dataset]}}
+        - &didType {name: did_type, in: query, required: true, example: dataset, schema: {type: string, enum: [dataset]}}
         - *pageSize
         - *after
         - *limit

@@ -54,7 +54,7 @@ paths:
       tags: [rules]
       summary: Get a rule.
       parameters: &readRule
-        - {name: rule, in: path, required: true, schema: {type: string}, description: The id of the rule.}
+        - {name: rule, in: path, required: true, schema: {type: string}, description: 'The id of the rule. On the page `/docs`, the example stands for the last rule that you added there.'}
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
         - {$ref: '#/components/parameters/MaxStale'}
@@ -74,7 +74,7 @@ paths:
       summary: Change options of a rule, or approve or deny it.
       parameters: &writeRule
         - {$ref: '#/components/parameters/IdempotencyKey'}
-        - {name: rule, in: path, required: true, schema: {type: string}, description: The id of the rule.}
+        - {name: rule, in: path, required: true, schema: {type: string}, description: 'The id of the rule. On the page `/docs`, the example stands for the last rule that you added there.'}
       requestBody:
         required: true
         content:
@@ -122,7 +122,7 @@ paths:
               type: object
               required: [copies]
               properties:
-                copies: {type: integer}
+                copies: {type: integer, minimum: 1}
                 exclude_expression: {type: [string, 'null'], description: The RSEs that the new rule must not use.}
       responses: *newRule
   /rules/{rule}/move:
@@ -139,7 +139,7 @@ paths:
               required: [rse_expression]
               properties:
                 rse_expression: {type: string}
-                override: {type: [object, 'null'], description: 'Options of the new rule that differ, named as for POST /rules.'}
+                override: {$ref: '#/components/schemas/RuleOverride'}
       responses: *newRule
   /rules/{rule}/analysis:
     get:
@@ -148,7 +148,7 @@ paths:
       description: >-
         The node searches for stuck copies for half a second by default. If the list might be incomplete, `partial` is true.
       parameters:
-        - {name: rule, in: path, required: true, schema: {type: string}, description: The id of the rule.}
+        - {name: rule, in: path, required: true, schema: {type: string}, description: 'The id of the rule. On the page `/docs`, the example stands for the last rule that you added there.'}
         - {name: time, in: query, schema: {type: string, default: 500ms}, description: 'The time limit for finding stuck copies, up to 10s.'}
         - {name: reasons, in: query, schema: {type: integer, minimum: 0, default: 0}, description: 'Returns at most this many stuck copies, each with its current cause.'}
         - {$ref: '#/components/parameters/Consistency'}
@@ -241,38 +241,60 @@ paths:
       responses: *ruleLines
 components:
   schemas:
-    NewRules:
-      type: object
-      required: [dids, account, copies, rse_expression]
-      properties:
-        dids: {type: array, items: {$ref: '#/components/schemas/DIDName'}}
-        account: {type: [string, 'null'], description: 'The owner of the rules, or null for your own account.'}
-        copies: {type: integer}
+    RuleOverride:
+      type: [object, 'null']
+      description: The options of a moved rule that differ from those of the old rule.
+      properties: &overridable
+        account: {type: [string, 'null'], minLength: 1, description: 'The owner of the rules, or null for your own account.'}
+        copies: {type: integer, minimum: 1}
         rse_expression: {type: string}
         grouping: {type: [string, 'null'], enum: [ALL, DATASET, NONE, null]}
         weight: {type: [string, 'null'], description: The RSE attribute that weights the choice of RSEs.}
         lifetime: {type: [number, 'null'], description: 'The lifetime in seconds, or null for a rule that never expires.'}
-        locked: {type: [boolean, 'null'], description: A locked rule does not expire.}
+        locked: {type: boolean, description: A locked rule does not expire.}
         subscription_id: {type: [string, 'null']}
         source_replica_expression: {type: [string, 'null'], description: An expression for the RSEs that copies may come from.}
-        activity: {type: [string, 'null']}
+        activity: {type: [string, 'null'], minLength: 1}
         notify: {type: [string, 'null'], enum: ['Y', 'N', C, P, null]}
-        purge_replicas: {type: [boolean, string, 'null']}
-        ignore_availability: {type: [boolean, 'null']}
+        purge_replicas: {type: [boolean, string], pattern: '^([Tt]rue|[Ff]alse)$'}
+        ignore_availability: {type: boolean}
         comment: {type: [string, 'null'], maxLength: 250}
-        ask_approval: {type: [boolean, 'null']}
-        asynchronous: {type: [boolean, 'null']}
-        delay_injection: {type: [integer, 'null'], description: Seconds until the rule begins.}
-        priority: {type: integer, minimum: 0}
-        split_container: {type: [boolean, 'null'], description: Make a rule for each dataset of a container.}
-        meta: {type: [string, 'null'], maxLength: 3999}
+      additionalProperties: false
+    RuleOfNewDID:
+      type: object
+      required: [account, copies, rse_expression]
+      properties:
+        grouping: {type: [string, 'null'], description: 'ALL or NONE. Any other value means DATASET, as in Rucio.'}
+        <<: &ruleOptions
+          <<: *overridable
+          ask_approval: {type: boolean}
+          asynchronous: {type: boolean}
+          delay_injection: {type: [integer, 'null'], description: Seconds until the rule begins.}
+          priority: {type: integer, minimum: 0, maximum: 2147483647}
+          split_container: {type: boolean, description: Make a rule for each dataset of a container.}
+          meta: {type: [string, 'null'], maxLength: 3999}
+    RuleOfSubscription:
+      type: object
+      required: [copies, rse_expression, activity]
+      properties:
+        <<: *ruleOptions
+        copies: {type: [integer, string], minimum: 1, pattern: '^(\*|[1-9][0-9]*)$'}
+        activity: {type: string, minLength: 1}
+    NewRules:
+      type: object
+      required: [dids, account, copies, rse_expression]
+      properties:
+        <<: *ruleOptions
+        dids: {type: array, items: {$ref: '#/components/schemas/DIDName'}}
         imported:
           type: [boolean, 'null']
           description: For admins who copy rules from another catalogue. A valid expression may select no RSE, and quota and availability are not checked. The rule is suspended until it gets its `locks`.
         ignore_account_limit: {type: [boolean, 'null'], description: 'With `imported`: the rule needs no quota, like one that was approved.'}
     RuleUpdate:
       type: object
-      description: The changes. If `approve` is present, only `comment` is read besides it.
+      description: >-
+        The changes. If `approve` is present, only `comment` is read besides it. Null clears a value. A generated Go client omits nil fields,
+        so send null with its method `UpdateRuleWithBody`.
       properties:
         account: {type: string, description: The new owner of the rule. That account needs no quota for it.}
         activity: {type: string}
@@ -304,6 +326,8 @@ components:
         purge_replicas: {type: boolean}
         source_replica_expression: {type: [string, 'null']}
         state: {type: string, description: STUCK or SUSPENDED. Without `locks` other states are ignored.}
+      additionalProperties: false
+      dependentRequired: {locks: [state]}
     Rule:
       type: object
       required: [id, account, scope, name, did_type, state, rse_expression, copies, locks_ok_cnt, locks_replicating_cnt, locks_stuck_cnt]
@@ -324,10 +348,39 @@ components:
         locks_replicating_cnt: {type: integer}
         locks_stuck_cnt: {type: integer}
         bytes: {type: [integer, 'null']}
+        subscription_id: {type: [string, 'null']}
+        weight: {type: [string, 'null']}
+        source_replica_expression: {type: [string, 'null']}
+        activity: {type: [string, 'null']}
+        comments: {type: [string, 'null']}
+        child_rule_id: {type: [string, 'null']}
+        meta: {type: [string, 'null']}
+        stuck_at: {type: [string, 'null']}
+        eol_at: {type: [string, 'null']}
+        deleted_at: {type: [string, 'null']}
+        notification: {type: string}
+        created_at: {type: string}
+        updated_at: {type: string}
+        purge_replicas: {type: boolean}
+        ignore_availability: {type: boolean}
+        ignore_account_limit: {type: boolean}
+        split_container: {type: boolean}
+        priority: {type: integer}
+      additionalProperties: false
     PastRule:
       type: object
       required: [rule_id, created_at, updated_at, rse_expression, state, account]
-      properties: {rule_id: {type: string}, state: {type: string}, account: {type: string}}
+      properties:
+        rule_id: {type: string}
+        state: {type: string}
+        account: {type: string}
+        rse_expression: {type: string}
+        created_at: {type: string}
+        updated_at: {type: string}
+        locks_ok_cnt: {type: integer}
+        locks_replicating_cnt: {type: integer}
+        locks_stuck_cnt: {type: integer}
+      additionalProperties: false
     RuleAnalysis:
       type: object
       required: [rule_error, transfers]

@@ -54,9 +54,9 @@ paths:
       summary: Add a subscription, which adds rules to new datasets and containers.
       description: The request that creates a matching collection also creates its rules. The subscription ignores collections that already exist.
       parameters: [*account, *subscription, &key {$ref: '#/components/parameters/IdempotencyKey'}]
-      requestBody: &options
+      requestBody:
         required: true
-        content: {application/json: {schema: {type: object, required: [options], properties: {options: {$ref: '#/components/schemas/SubscriptionOptions'}}}}}
+        content: {application/json: {schema: {type: object, required: [options], properties: {options: {$ref: '#/components/schemas/NewSubscriptionOptions'}}}}}
       responses:
         '201': {description: The id of the subscription., content: {text/html: {schema: {type: string}}}}
         '400': &bad {$ref: '#/components/responses/BadRequest'}
@@ -71,7 +71,9 @@ paths:
       tags: [subscriptions]
       summary: Change options of a subscription. Its existing rules stay unchanged, and empty values change nothing.
       parameters: [*account, *subscription, *key]
-      requestBody: *options
+      requestBody:
+        required: true
+        content: {application/json: {schema: {type: object, required: [options], properties: {options: {$ref: '#/components/schemas/SubscriptionOptions'}}}}}
       responses:
         '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
         '400': *bad
@@ -129,7 +131,7 @@ components:
     SubscriptionOptions:
       type: object
       additionalProperties: true
-      properties:
+      properties: &subscriptionOptions
         filter:
           type: object
           additionalProperties: true
@@ -137,13 +139,20 @@ components:
         replication_rules:
           type: array
           minItems: 1
-          items: {type: object, additionalProperties: true}
+          maxItems: 100
+          items: {$ref: '#/components/schemas/RuleOfSubscription'}
           description: The options of the rules, as for `POST /rules`. If `copies` is `"*"`, each matching RSE gets one copy.
         comments: {type: [string, 'null']}
         lifetime: {oneOf: [{type: [number, 'null']}, {type: boolean, enum: [false]}], description: 'The lifetime in days. `false` removes the expiry, 0 changes nothing, and a negative number ends the subscription.'}
         retroactive: {type: [boolean, 'null'], description: 'Dapple stores this value, but it has no effect.'}
         priority: {type: [integer, 'null'], minimum: 0, description: Subscriptions with lower values are matched first.}
         state: {type: [string, 'null'], enum: [A, I, N, U, B, null], description: 'In an update, the letter I ends the subscription. Any other update makes it active again.'}
+    NewSubscriptionOptions:
+      type: object
+      required: [filter, replication_rules, comments, lifetime, retroactive]
+      properties:
+        <<: *subscriptionOptions
+        retroactive: {type: boolean, description: 'Dapple stores this value, but it has no effect.'}
     Subscription:
       type: object
       additionalProperties: true

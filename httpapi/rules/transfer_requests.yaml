@@ -40,7 +40,7 @@ paths:
       summary: List the requests for copies between RSEs.
       description: A request has a source only while a mover holds its lease, so QUEUED requests are not listed.
       parameters:
-        - &states {name: request_states, in: query, required: true, schema: {type: string}, description: 'State letters, separated by commas, such as `Q,S`.'}
+        - &states {name: request_states, in: query, required: true, schema: {type: string}, description: 'State letters, separated by commas, such as `Q,S`. You must also send `src_rse` and `dst_rse`, or `src_site` and `dst_site`.'}
         - &sourceRSE {name: src_rse, in: query, schema: {type: string}}
         - &destinationRSE {name: dst_rse, in: query, schema: {type: string}}
         - &sourceSite {name: src_site, in: query, schema: {type: string}, description: 'Selects the source RSEs by their attribute `site`, instead of by `src_rse`.'}
@@ -117,10 +117,11 @@ paths:
         - *minIndex
       responses:
         '200':
-          description: The links.
+          description: The links. With `format=panda`, the type is `application/json`.
           content:
             application/x-json-stream: {schema: {$ref: '#/components/schemas/LinkMetrics'}}
-            application/json: {schema: {type: object, additionalProperties: {$ref: '#/components/schemas/LinkMetrics'}}}
+            # With application/json here, a generated Go client would decode the lines as this object too.
+            application/*: {schema: {type: object, additionalProperties: {$ref: '#/components/schemas/LinkMetrics'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}

@@ -37,7 +37,10 @@ components:
       type: object
       additionalProperties: true
       properties:
-        eventType: {type: string, description: '`download`, `touch` and the types that begin with `get` or `sm_get` count as reads. `upload` and `put` do not.'}
+        eventType:
+          type: string
+          pattern: '^(touch|upload|download|(get|put)(_sm|_sm_a)?|sm_(get|put)(_a)?|sfo2eos)$'
+          description: '`download`, `touch` and the types that begin with `get` or `sm_get` count as reads. `upload` and `put` do not.'
         scope: {type: string}
         filename: {type: string}
         remoteSite: {type: string, description: 'The RSE that was read, or several RSEs separated by commas.'}

@@ -109,7 +109,7 @@ func (c *Contract) check(method, target string, sent []byte, got *answer) string
 }
 
 func (c *Contract) operation(method, target string) (*openapi3.Operation, string) {
-	u, err := url.Parse(target)
+	u, err := url.Parse("/" + strings.TrimLeft(target, "/"))
 	if err != nil {
 		return nil, ""
 	}
@@ -164,10 +164,13 @@ func (c *Contract) checkBody(content openapi3.Content, got *answer) error {
 }
 
 func (c *Contract) checkJSON(schema *openapi3.Schema, text []byte) error {
-	// No bound is shown as 1e999, which is more than Go's numbers hold.
-	text = bytes.ReplaceAll(text, []byte("1e999"), []byte("1e99"))
+	if !json.Valid(text) {
+		return json.Unmarshal(text, new(any)) // says why
+	}
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.UseNumber() // an unlimited quota is 1e999, which no float64 holds
 	var value any
-	if err := json.Unmarshal(text, &value); err != nil {
+	if err := decoder.Decode(&value); err != nil {
 		return err
 	}
 	if err := uniqueKeys(text); err != nil {

@@ -1,6 +1,8 @@
 package openapi
 
 import (
+	"bytes"
+	"encoding/json"
 	"io"
 	"net/http"
 	"os"
@@ -58,16 +60,32 @@ func TestGeneratedClient(t *testing.T) {
 	require.NoError(t, os.CopyFS(module, os.DirFS("testdata/client")))
 	_, document := s.call("GET", "/openapi.json", "")
 	require.NoError(t, os.WriteFile(filepath.Join(module, "openapi.json"), document, 0o600))
+	demoData, err := os.ReadFile("../../cmd/dapple/dev_demo_examples.txt")
+	require.NoError(t, err)
+	for line := range strings.Lines(string(demoData)) {
+		path, body, _ := strings.Cut(line, " ")
+		s.call("POST", "/"+path, body)
+	}
+	s.call("POST", "/rses/EXAMPLE_A/distances/EXAMPLE_B", `{"distance": 1, "bidirectional": true}`) // two lines of transfer metrics
+	s.call("POST", "/accounts/root/limits/global/EXAMPLE_C", `{"bytes": -1}`)
+	calls := callsOf(t, document)
+	require.Greater(t, len(calls), 85)
+	input, err := json.Marshal(calls)
+	require.NoError(t, err)
 	run := func(tool string, args ...string) string {
 		// Both programs run once, so compiling them fast saves more than optimizing them.
 		command := exec.CommandContext(t.Context(), "go", append([]string{"run", tool}, args...)...)
-		command.Dir = module
-		out, err := command.CombinedOutput()
-		require.NoError(t, err, "%s", out)
+		command.Dir, command.Stdin = module, bytes.NewReader(input)
+		out, failure := command.CombinedOutput()
+		require.NoError(t, failure, "%s", out)
 		return string(out)
 	}
 	run("github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen", "-generate", "types,client", "-package", "main", "-o", "api.go", "openapi.json")
-	require.Contains(t, run(".", s.url, testcluster.User, testcluster.Password), `login: 200
+	out := run(".", s.url, testcluster.User, testcluster.Password)
+	t.Logf("%d operations", len(calls))
+	require.Equal(t, len(calls), strings.Count(out, "called "))
+	require.Contains(t, out, "priority: 5 expires: true\nquotas: 1e999 5000000000001 1e999\n")
+	require.Contains(t, out, `login: 200
 add: 201
 get: 200 a map[DISK:AVAILABLE]
 update: 200

@@ -1,4 +1,4 @@
-// This program calls the seven replica routes through the generated client, and prints the results.
+// This program calls the seven replica routes, and then further operations, through the generated client, and prints the results.
 package main
 
 import (
@@ -41,7 +41,7 @@ func main() {
 		fmt.Println("list:", got.StatusCode(), file.Name, file.States)
 	}
 
-	files := []NewFile{{Scope: "s", Name: "a", Bytes: new(5), Adler32: new("0cc737eb")}, {Scope: "s", Name: "b", Bytes: new(6)}}
+	files := []NewFile{{Scope: "s", Name: "a", Bytes: 5, Adler32: new("0cc737eb")}, {Scope: "s", Name: "b", Bytes: 6}}
 	fmt.Println("add:", must(api.AddReplicasWithResponse(ctx, nil, NewReplicas{Rse: "DISK", Files: files})).StatusCode())
 
 	got := must(api.GetReplicasWithResponse(ctx, "s", "a", nil))
@@ -63,4 +63,7 @@ func main() {
 	names := decode[ReplicaNames]([]byte(`{"rse": "DISK", "files": [{"scope": "s", "name": "a"}]}`))
 	fmt.Println("delete:", must(api.DeleteReplicasWithResponse(ctx, nil, names)).StatusCode())
 	fmt.Println("get:", must(api.GetReplicasWithResponse(ctx, "s", "a", nil)).StatusCode())
+
+	callAll(ctx, api)
+	useRulesAndQuotas(ctx, api)
 }

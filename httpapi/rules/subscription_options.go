@@ -175,11 +175,6 @@ func readSubscriptionRules(req *edge.Request, raw json.RawMessage, o *command.Su
 	if err != nil {
 		return command.Errorf(command.CodeInvalidObject, "replication_rules should be a list: %v", err)
 	}
-	text, err := spacedJSON(raw)
-	if err != nil {
-		return err
-	}
-	o.Rules = &text
 	for _, item := range items {
 		wanted, err := readSubscriptionRule(req, item)
 		if err != nil {
@@ -191,7 +186,9 @@ func readSubscriptionRules(req *edge.Request, raw json.RawMessage, o *command.Su
 		}
 		o.Wanted = append(o.Wanted, b)
 	}
-	return nil
+	text, invalid := spacedJSON(raw)
+	o.Rules = &text
+	return invalid
 }
 
 // maxSubscriptionRules is the maximum number of rules that a subscription may make for one collection.

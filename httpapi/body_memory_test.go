@@ -1,0 +1,78 @@
+package httpapi
+
+import (
+	"fmt"
+	"runtime"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
+)
+
+// repeatedJSON joins n copies of an item with commas, and replaces each # with the copy's number.
+func repeatedJSON(item string, n int) string {
+	items := make([]string, n)
+	for i := range items {
+		items[i] = strings.ReplaceAll(item, "#", strconv.Itoa(i))
+	}
+	return strings.Join(items, ",")
+}
+
+// Each place of each body of the OpenAPI document gets the values that cost most to decode. The test counts all
+// allocations, also those that are garbage at once, so it allows twice the intended factor of ten.
+func TestMemoryOfRefusedBodies(t *testing.T) {
+	testrun.OnlyLong(t)
+	const size, factor = 240_000, 20
+	fillings := []string{
+		"[" + repeatedJSON("{}", size/3) + "]",
+		"{" + repeatedJSON(`"#":0`, size/10) + "}",
+		`"` + strings.Repeat(",", size) + `"`,
+		// These have so few values that they reach the decoders.
+		"[" + repeatedJSON("{}             ", size/16) + "]",
+		"{" + repeatedJSON(`"#":0`+strings.Repeat(" ", 55), size/64) + "}",
+	}
+	var before, after runtime.MemStats
+	refused := 0
+	for _, e := range exampleRequests(t, func(cfg *Config) { cfg.Limits.Items = 100 }) {
+		for _, p := range placesOf(e) {
+			for _, filling := range fillings {
+				body := strings.Replace(jsonText(t, p.with("FILLING")), `"FILLING"`, filling, 1)
+				runtime.ReadMemStats(&before)
+				got := e.send(body, apitest.As("joe"))
+				runtime.ReadMemStats(&after)
+				if got.Code < 400 {
+					continue
+				}
+				refused++
+				if ratio := float64(after.TotalAlloc-before.TotalAlloc) / float64(len(body)); ratio > factor {
+					t.Errorf("%s %s = %.12s: %.0f times its size: %.60s", e.OperationID, p.at, filling, ratio, got.Raw("ExceptionMessage"))
+				}
+			}
+		}
+	}
+	require.Greater(t, refused, 2000)
+}
+
+// The densest honest bodies have the most items, short names and no spaces.
+func TestDenseBodiesOfHonestClients(t *testing.T) {
+	testrun.Slow(t)
+	ts := newReplicaServer(t)
+	register := func(name, meta string, n int) string {
+		file := fmt.Sprintf(`{"scope":"s","name":"%s#","bytes":1,"state":"A","meta":{%s}}`, name, meta)
+		return `{"rse":"ONE","files":[` + repeatedJSON(file, n) + "]}"
+	}
+	locks := func(item string, n int) string {
+		return `{"options":{"state":"OK","locks":[` + repeatedJSON(item, n) + "]}}"
+	}
+	ts.Do("POST", "/replicas", register("h", `"bins":[`+repeatedJSON("0", 20_000)+"]", 20)).Want(t, 201, "")
+	// These two get as far as the catalogue.
+	ts.Do("POST", "/replicas", register("m", repeatedJSON(`"k#":1`, 32), 10_000), apitest.As("joe")).Want(t, 401, "AccessDenied")
+	rule := "/rules/" + strings.Repeat("1", 32)
+	ts.Do("PUT", rule, locks(`{"scope":"s","name":"f#","rses":["A","B","C","D"],"stuck":["A","B"]}`, 10_000)).Want(t, 404, "RuleNotFound")
+
+	require.Contains(t, ts.Do("PUT", rule, locks("{}", 200_000)).Body.String(), "200004 JSON values")
+}

@@ -21,7 +21,7 @@ paths:
       summary: Dump the replicas at some RSEs, in the format of Rucio's replica dumps. Requires root, an admin or a mover of these RSEs.
       description: All lines show the catalogue at the log index in `X-Dapple-Index`. A list that ends cleanly is complete. A page can be short or empty
         even if more pages follow. Tabs separate the columns, which are RSE, scope, name, Adler-32, size, creation date, path, update date and
-        state letter. An application gets the replicas of its own scopes.
+        state letter. An application gets the replicas of its own scopes, and the response header `X-Dapple-Partial`.
       parameters: [{name: rse_expression, in: query, schema: {type: string}, description: An RSE expression. The default is all RSEs.},
         {$ref: '#/components/parameters/PageSize'}, {$ref: '#/components/parameters/After'},
         {$ref: '#/components/parameters/Consistency'}, {$ref: '#/components/parameters/ConsistencyHeader'},

@@ -139,7 +139,7 @@ func (p bodyPlace) samples() (all []any) {
 }
 
 // refusedForMeaning matches the refusals that depend on the catalogue or on the content of a text, not on the shape.
-var refusedForMeaning = regexp.MustCompile(`does not match the expected PFNs|a new protocol needs 'impl'|needs a valid client certificate`)
+var refusedForMeaning = regexp.MustCompile(`does not match the expected PFNs|a new protocol needs 'impl'|needs a valid client certificate|belongs to no protocol`)
 
 // Each example is varied at each place of its schema. If the server calls a body malformed, the schema must refuse it too.
 func TestAllowedShapesAreAccepted(t *testing.T) {
@@ -169,6 +169,7 @@ func TestAllowedShapesAreAccepted(t *testing.T) {
 
 // A request without a body needs no parameter that the document calls optional.
 func TestRequiredParametersSuffice(t *testing.T) {
+	testrun.Slow(t)
 	ts := newExampleServer(t)
 	start := ts.Store.Tx
 	values := map[string]string{

@@ -11,6 +11,11 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+const (
+	alwaysRefused = "only the description has changed: nodes have always refused this"
+	alwaysNeeded  = "only the description has changed: nodes have always needed this"
+)
+
 // gone has what today's program no longer offers, or newly needs, on purpose: a pattern of the lines
 // and why.
 var gone = map[string]string{
@@ -22,6 +27,30 @@ var gone = map[string]string{
 	`body POST /dids/{scope}/{name} \.rules \w+`:                   "any value was ignored; now it is a list of rules",
 
 	`body POST /replicas \.files\[\]\.((adler32|md5|meta|pfn|state) null|tombstone (array|boolean|number|object))`: "only the description has changed: it made generated clients send values that nodes refuse",
+
+	`body DELETE /(accounts/{account}/identities \.(default|email|password)|dids/{scope}/{name}/dids \.(account|rse)) \w+`: "nodes ignore these keys",
+
+	`body \w+ \S+ \.(default|recursive|inherit|force|details) (array|number|object|string)`: "the description says boolean; nodes still accept 0, 1 and their texts",
+
+	`body POST /replicas/list \.(nrandom|signature_lifetime) (array|boolean|number|object|string)`: "the description says integer; nodes accept what they did",
+
+	`body POST /(accounts/{account}/attr/{key} \.value (boolean|number)|\S+/attr/{key} \.value (array|null|object))`:            alwaysRefused,
+	`body POST /dids/(attachments  (boolean|null|number|string)|{scope}/{name}/dids \.account \w+)`:                             alwaysRefused,
+	`body POST /replicas/(bad|badreplicas|suspicious) \.replicas\[\] (array|boolean|null|number)`:                               alwaysRefused,
+	`body POST /replicas/bad/pfns \.(expires_at (array|boolean|number|object)|pfns (boolean|null|number|object|string))`:        alwaysRefused,
+	`body POST /replicas/list \.client_location (array|boolean|number|string)`:                                                  alwaysRefused,
+	`body POST /replicas/list \.(schemes (boolean|number|object)|updated_after (array|boolean|object))`:                         alwaysRefused,
+	`body POST /rules \.(ask_approval|asynchronous|ignore_availability|locked|purge_replicas|split_container) null`:             alwaysRefused,
+	`body (POST \S+/identities \.email|POST /subscriptions/\S+ \.options\.retroactive|PUT /replicas/tombstone \.replicas) null`: alwaysRefused,
+
+	`needs body POST (\S+/identities \.email|\S+/protocols/{scheme} \.impl|/dids \[\]\.(type|dids\[\]\.(name|scope)))`: alwaysNeeded,
+	`needs body POST /dids\S* \S*\.rules\[\]\.(account|copies|rse_expression)`:                                         alwaysNeeded,
+	`needs body POST /dids/attachments \S*\.(attachments|dids|name|scope)`:                                             alwaysNeeded,
+	`needs body POST /replicas( \.files\[\]\.bytes|/bad/pfns \.state|/(dids|getdidsfromreplicas) \.rse)`:               alwaysNeeded,
+	`needs body POST /replicas/(bad|badreplicas|suspicious) \.replicas\[\]\.(name|scope)`:                              alwaysNeeded,
+	`needs body POST /subscriptions/\S+ \.options\.(comments|filter|lifetime|replication_rules|retroactive)`:           alwaysNeeded,
+	`needs body \w+ /subscriptions/\S+ \.options\.replication_rules\[\]\.(activity|copies|rse_expression)`:             alwaysNeeded,
+	`needs parameter \w+ /identities/\S+ (identity_key|type|X-Rucio-(Email|Password|Username))`:                        alwaysNeeded,
 
 	`answer GET /config(/{section}(/{option})?)? 200 .* string`: "settings are still text; options that programs set keep their types",
 

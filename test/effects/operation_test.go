@@ -42,18 +42,15 @@ var undescribed = map[string]string{
 
 // moreFields has fields of bodies that the document does not list, or that a request needs although it does not say so.
 var moreFields = map[string]string{
-	"POST /dids": `[{"*type": "", "account": "", "rse": "", "meta": ` + undescribed["meta"] + `, "dids": ` + undescribed["dids"] +
-		`, "rules": ` + undescribed["rules"] + `}]`,
-	"POST /dids/attachments":               `[{"*scope": "", "*name": "", "rse": "", "*dids": ` + undescribed["dids"] + `}]`,
-	"POST /dids/{scope}/{name}/dids":       `{"*dids": ` + undescribed["dids"] + `}`,
-	"POST /dids/{scope}/{name}/meta/{key}": `{"recursive": ""}`,
-	"POST /replicas":                       `{"*files": [{"*bytes": "", "*adler32": ""}]}`,
-	"POST /replicas/suspicious":            `{"*reason": "", "*replicas": ` + undescribed["replicas"] + `}`,
-	"POST /replicas/quarantine":            `{"*rse": ""}`,
-	"POST /accounts/{account}/identities":  `{"*email": ""}`,
-	"PUT /accounts/{account}":              `{"*email": "", "status": ""}`,
-	"PUT /rses/{rse}":                      `{"*availability_write": ""}`,
-	"POST /config":                         `{"*scrub": {"NORTH": "", "SOUTH": ""}}`,
+	"POST /dids":                     `[{"dids": ` + undescribed["dids"] + `}]`,
+	"POST /dids/attachments":         `[{"*dids": ` + undescribed["dids"] + `}]`,
+	"POST /dids/{scope}/{name}/dids": `{"*dids": ` + undescribed["dids"] + `}`,
+	"POST /replicas":                 `{"*files": [{"*bytes": "", "*adler32": ""}]}`,
+	"POST /replicas/suspicious":      `{"*reason": "", "*replicas": ` + undescribed["replicas"] + `}`,
+	"POST /replicas/quarantine":      `{"*rse": ""}`,
+	"PUT /accounts/{account}":        `{"*email": "", "status": ""}`,
+	"PUT /rses/{rse}":                `{"*availability_write": ""}`,
+	"POST /config":                   `{"*scrub": {"NORTH": "", "SOUTH": ""}}`,
 	"POST /subscriptions/{account}/{subscription}": `{"*options": {"*filter": ` + undescribed["filter"] + `, "*replication_rules": ` +
 		undescribed["replication_rules"] + `, "*comments": "", "*lifetime": "", "*retroactive": ""}}`,
 }

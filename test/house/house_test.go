@@ -164,7 +164,7 @@ var imports = map[string][]string{
 	"httpapi/traces":  {"httpapi/edge", "httpapi/rucio", "httpapi/state", "command", "internal/logging/logfile"},
 	"httpapi": {
 		"internal/catalogue/trash", "internal/catalogue/storedpath", "httpapi/accounts", "httpapi/auth", "httpapi/dumps", "httpapi/edge", "httpapi/geo", "httpapi/movers", "httpapi/operate", "httpapi/reports",
-		"httpapi/rses", "httpapi/rucio", "httpapi/rules",
+		"httpapi/rses", "httpapi/rucio", "httpapi/rules", "internal/catalogue/rseattr",
 		"httpapi/server", "httpapi/signing", "httpapi/state", "httpapi/traces", "catalogue", "catalogue/query", "catalogue/kv", "catalogue/changes",
 		"catalogue/account", "catalogue/rse", "catalogue/did", "command", "internal/process/settings", "internal/limits/slots", "internal/process/timing",
 	},

@@ -27,7 +27,7 @@ type confirmer struct {
 // Confirm asks a majority of the voters to confirm this node as the leader, and returns the commit index from
 // before they were asked. Concurrent callers share one round of calls.
 func (r *Reader) Confirm(ctx context.Context) (index uint64, err *command.Error) {
-	return r.confirms.awaitNext(ctx, r.Ctx)
+	return r.confirms.awaitNext(ctx, r.Ctx, nil)
 }
 
 // ConfirmSoon asks the voters in the background to confirm this node as the leader. That refreshes the time of the

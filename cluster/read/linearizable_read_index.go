@@ -12,16 +12,10 @@ import (
 // read is linearizable once the state has applied that index. ReadIndex retries while leaders change, until
 // ctx ends or, without a deadline, for Config.ProposeTimeout. An error is always a *command.Error.
 func (r *Reader) ReadIndex(ctx context.Context) (uint64, error) {
-	if err := r.watch.Unable(); err != nil { // fail at once if no leader can be asked, because clients may retry often
-		return 0, err
-	}
 	ctx, cancel := r.Bounded(ctx)
 	defer cancel()
-	ctx, cancel = context.WithCancel(ctx)
-	defer cancel()
-	defer context.AfterFunc(r.watch.Enough(), cancel)()
 	for {
-		if err := r.watch.Unable(); err != nil {
+		if err := r.watch.Unable(); err != nil { // fail at once if no leader can be asked, because clients may retry often
 			return 0, err
 		}
 		v := r.Leadership.Get()
@@ -53,9 +47,9 @@ func (r *Reader) IsSingleServer() bool {
 func (r *Reader) readIndex(ctx context.Context, v core.View) (uint64, *command.Error) {
 	switch {
 	case v.Leading:
-		return r.Confirm(ctx)
+		return r.confirms.awaitNext(ctx, r.Ctx, r.watch.Enough().Done())
 	case v.LeaderAddr != "":
-		return r.asks.awaitNext(ctx, r.Ctx)
+		return r.asks.awaitNext(ctx, r.Ctx, r.watch.Enough().Done())
 	default:
 		return 0, r.watch.NoLeader()
 	}

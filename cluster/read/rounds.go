@@ -70,14 +70,16 @@ func (r *rounds) run(ctx context.Context, ask func() (uint64, *command.Error), s
 }
 
 // awaitNext joins the next shared request for a read index, and returns its result. It gives up when ctx, the
-// caller's context, or node, the context of the node's lifetime, ends.
-func (r *rounds) awaitNext(ctx, node context.Context) (uint64, *command.Error) {
+// caller's context, or node, the context of the node's lifetime, ends, or when noQuorum is closed.
+func (r *rounds) awaitNext(ctx, node context.Context, noQuorum <-chan struct{}) (uint64, *command.Error) {
 	b := r.addCaller()
 	select {
 	case <-b.done:
 		return b.index, b.err
 	case <-ctx.Done():
 		return 0, command.Errorf(command.CodeDeadline, "the deadline passed before a leader was confirmed")
+	case <-noQuorum:
+		return 0, command.Errorf(command.CodeNoLeader, "no leader can be reached")
 	case <-node.Done():
 		return 0, command.Errorf(command.CodeNotReady, "the node is stopping")
 	}

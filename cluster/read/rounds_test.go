@@ -49,8 +49,10 @@ func TestJoiningEndsWithEitherContext(t *testing.T) {
 	r := newRounds() // without its goroutine
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
-	_, err := r.awaitNext(over, t.Context())
+	_, err := r.awaitNext(over, t.Context(), nil)
 	require.Equal(t, command.CodeDeadline, err.Code)
-	_, err = r.awaitNext(t.Context(), over)
+	_, err = r.awaitNext(t.Context(), t.Context(), over.Done())
+	require.Equal(t, command.CodeNoLeader, err.Code)
+	_, err = r.awaitNext(t.Context(), over, nil)
 	require.Equal(t, command.CodeNotReady, err.Code)
 }

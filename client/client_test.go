@@ -347,3 +347,19 @@ func TestEndlessLimits(t *testing.T) {
 	require.NoError(t, newClient(t, Config{URLs: []string{url}, Token: "t"}).Call(t.Context(), http.MethodGet, []string{"limits"}, nil, &limits))
 	require.Equal(t, map[string]ByteLimit{"A": -1, "B": 5}, limits)
 }
+
+// A token can expire more than once while a request waits for the cluster.
+func TestLogsInAgainAfterEachOutage(t *testing.T) {
+	expired := refuse(401, "CannotAuthenticate")
+	responses := []http.HandlerFunc{expired, refuse(504, "Timeout"), expired, func(http.ResponseWriter, *http.Request) {}}
+	var sent atomic.Int64
+	url, _ := newNode(t, func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("X-Dapple-Node", "n1")
+		if r.URL.Path == "/auth/userpass" {
+			w.Header().Set(headerToken, "token")
+			return
+		}
+		responses[sent.Add(1)-1](w, r)
+	})
+	require.NoError(t, newClient(t, Config{URLs: []string{url}, User: "u", Password: "p"}).AddScope(t.Context(), "a", "s"))
+}

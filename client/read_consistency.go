@@ -13,8 +13,7 @@ type Level string
 const (
 	// Local reads the node's state immediately, even if that state lacks this Client's own writes.
 	Local Level = "local"
-	// Session reflects all earlier writes of this Client. A Client that has written uses it by
-	// default.
+	// Session reflects all earlier writes of this Client.
 	Session Level = "session"
 	// Bounded reads from a node whose last contact with a leader is at most Reads.MaxStale old.
 	Bounded Level = "bounded"
@@ -22,8 +21,8 @@ const (
 	Linearizable Level = "linearizable"
 )
 
-// Reads configures the consistency of a Client's reads. The zero value means Session for a Client
-// that has written, and Local otherwise.
+// Reads configures the consistency of a Client's reads. The zero value means the node's default: a read
+// reflects every acknowledged write, and falls back to the Client's own writes if the node reaches no leader.
 type Reads struct {
 	// Level is the level of all reads, or empty for the default.
 	Level Level

@@ -47,6 +47,7 @@ func (c *Client) sendWithRetries(ctx context.Context, r request) (*http.Response
 		case !c.mayRetry(&r, err):
 			return nil, fmt.Errorf("%s %s: %w", r.method, r.path, err)
 		}
+		renewed = false // the new token can expire too while the cluster is unavailable
 		if !waitBeforeRetry(ctx, attempt, err) {
 			break
 		}

@@ -119,10 +119,9 @@ func (n *notDeclared) encode() ([]byte, error) {
 // command.NotDeclared with the replicas that are unknown, that a mover is deleting or, without force,
 // already declared.
 func DeclareBad(tx changes.Tx, at kv.Stamp, c *command.DeclareBad) ([]byte, error) {
-	if c.ByDids {
-		if err := rse.AuthorizeLost(tx, at.Issuer, c); err != nil {
-			return nil, err
-		}
+	allowedAll, err := authorizeByDIDs(tx, at.Issuer, c)
+	if err != nil {
+		return nil, err
 	}
 	targets, strange, err := findTargets(tx, c.Pfns, c.Replicas)
 	if err != nil {
@@ -136,17 +135,17 @@ func DeclareBad(tx changes.Tx, at kv.Stamp, c *command.DeclareBad) ([]byte, erro
 		return nil, err
 	}
 	var (
-		edits   = NewReplicaEdits(tx, at)
-		answer  notDeclared
-		allowed = map[*rse.RSE]bool{}
+		edits     = NewReplicaEdits(tx, at)
+		answer    notDeclared
+		unchecked = groupTargets(targets)
 	)
 	for i := range targets {
 		t := &targets[i]
-		if !c.ByDids && !allowed[t.rse] {
-			if err = account.AuthorizeOn(tx, at.Issuer, account.ActionDeclareBad, t.rse, t.rse.Name); err != nil {
+		if files := unchecked[t.rse.ID]; !allowedAll && files != nil {
+			if err = account.AuthorizeOn(tx, at.Issuer, account.ActionDeclareBad, declaredReplicas{files}, t.rse.Name); err != nil {
 				return nil, err
 			}
-			allowed[t.rse] = true
+			delete(unchecked, t.rse.ID)
 		}
 		item, err := declareBad(edits, t, did.BadReplica{State: command.BadStateBad, Account: holder.ID, Reason: c.Reason}, c.Force)
 		if err != nil {

@@ -1,6 +1,8 @@
 package catalogue
 
 import (
+	"fmt"
+
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
@@ -97,8 +99,9 @@ func (c *didChanges) authorizeEffect(d *changedDID, effect didEffect) error {
 			return err
 		}
 	}
-	return command.Errorf(command.CodeAccessDenied, "Account %s can not change %s, as this request would: it lacks the permission %s for the scope %s. ",
+	opening := fmt.Sprintf("Account %s can not change %s, as this request would: it lacks the permission %s for the scope %s. ",
 		c.at.Issuer, name, actions[0].Name(), name.Scope)
+	return account.Refuse(c.v, c.at.Issuer, opening, actions[0], nil, name.Scope)
 }
 
 // isSharedRoot reports whether a container is a top-level directory to which every account may attach its own
@@ -147,5 +150,5 @@ func (c *didChanges) authorizeOwner(n *command.NewCollection) error {
 			return err
 		}
 	}
-	return command.Errorf(command.CodeAccessDenied, "Account %s can not add %s:%s in the name of the account %s. ", c.at.Issuer, n.Scope, n.Name, n.Account)
+	return account.RefuseUnentrusted(c.v, account.ActionAddDID, "Account %s can not add %s:%s in the name of the account %s. ", c.at.Issuer, n.Scope, n.Name, n.Account)
 }

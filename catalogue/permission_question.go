@@ -11,7 +11,8 @@ import (
 
 // MayDo reports whether an account may apply an action, and why. objects names the targets of the action:
 // an account, an RSE, and a scope or SCOPE:NAME, in this order, omitting those that the action does not
-// take.
+// take. To delete replicas or declare them bad, the file is optional: without it, the question is about all files.
+// A change of state is to AVAILABLE, unless another state follows the file.
 func MayDo(v kv.View, who, action string, objects []string) (account.Decision, error) {
 	found, about, err := account.FindAction(action)
 	if err != nil {
@@ -28,6 +29,12 @@ func MayDo(v kv.View, who, action string, objects []string) (account.Decision, e
 			wanted = append(wanted, kind.name)
 		}
 	}
+	if found.ChecksOwnerPerFile() && len(objects) > 1 {
+		wanted = append(wanted, "SCOPE:NAME")
+	}
+	if about&account.AboutStates != 0 && len(objects) > len(wanted) {
+		wanted = append(wanted, "STATE")
+	}
 	if len(objects) != len(wanted) {
 		return account.Decision{}, command.Errorf(command.CodeInvalidObject, "%s is about %s: name as many objects, not %d",
 			action, strings.Join(append(wanted, "nothing")[:max(len(wanted), 1)], " "), len(objects))
@@ -43,7 +50,7 @@ func MayDo(v kv.View, who, action string, objects []string) (account.Decision, e
 }
 
 // objectOf converts the names in a permission query (account, RSE, scope or DID) to the value that the permission
-// check evaluates. That is the RSE or, for an action that registers replicas or changes their states, a made-up
+// check evaluates. That is the RSE or, for an action on files, a made-up
 // request of that kind at the RSE. It returns nil if the action concerns no RSE.
 func objectOf(v kv.View, about account.About, objects []string) (account.Object, error) {
 	if about&account.AboutRSE == 0 {
@@ -58,11 +65,20 @@ func objectOf(v kv.View, about account.About, objects []string) (account.Object,
 	}
 	switch {
 	case about&account.AboutNew != 0:
-		return &newReplicas{element, []*command.NewFile{{Scope: objects[1]}}}, nil
+		return newReplicas{replicasAt(element, []*command.NewFile{{Scope: objects[1]}})}, nil
 	case about&account.AboutStates != 0:
 		scope, name, _ := strings.Cut(objects[1], ":")
-		available := &command.ReplicaChange{Scope: scope, Name: name, State: uint32(command.StateAvailable)}
-		return &newStates{element, []*command.ReplicaChange{available}}, nil
+		state, known := command.StateAvailable, true
+		if len(objects) > 2 {
+			state, known = command.ParseReplicaState(objects[2])
+		}
+		if !known {
+			return nil, command.Errorf(command.CodeInvalidObject, "'%.64s' is no state of replicas, such as UNAVAILABLE", objects[2])
+		}
+		return newStates{replicasAt(element, []*command.ReplicaChange{{Scope: scope, Name: name, State: uint32(state)}})}, nil
+	case len(objects) > 1:
+		scope, name, _ := strings.Cut(objects[1], ":")
+		return replicasAt(element, []*command.ReplicaName{{Scope: scope, Name: name}}), nil
 	default:
 		return element, nil
 	}

@@ -314,7 +314,7 @@ func (c *planCheck) insertReplica(p *plannedFile, f *command.NewFile, path strin
 	}
 	r := did.Replica{
 		RSE: c.plan.rse.ID, State: command.StateAvailable, Revision: c.at.Revision, Created: created, Updated: created,
-		Tombstone: f.Tombstone, Path: path,
+		Tombstone: c.tombstoneOf(p, f), Path: path,
 	}
 	if f.State != 0 {
 		r.State = command.ReplicaState(f.State)
@@ -335,9 +335,6 @@ func (c *planCheck) insertReplica(p *plannedFile, f *command.NewFile, path strin
 	if r.State == command.StateCopying && c.uploads {
 		r.Uploader = c.plan.account
 	}
-	if r.Tombstone == 0 {
-		r.Tombstone = c.tombstone
-	}
 	if !witness.Trusted {
 		r.Registrant = witness.ID
 	}
@@ -352,6 +349,15 @@ func (c *planCheck) insertReplica(p *plannedFile, f *command.NewFile, path strin
 	p.d.Revision = c.at.Revision
 	c.plan.bytes += min(p.d.Bytes, math.MaxUint64-c.plan.bytes)
 	return nil
+}
+
+// tombstoneOf returns the tombstone of a new replica. An application's own replicas do not get the RSE's default,
+// because they stay until it deletes them.
+func (c *planCheck) tombstoneOf(p *plannedFile, f *command.NewFile) int64 {
+	if f.Tombstone != 0 || c.plan.witness.Application && p.vouches {
+		return f.Tombstone
+	}
+	return c.tombstone
 }
 
 // checkSum refuses a registration whose total size would overflow the byte counters of the RSE.

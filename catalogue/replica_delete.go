@@ -53,7 +53,7 @@ func DeleteReaped(tx changes.Tx, at kv.Stamp, c *command.DeleteReplicas) error {
 }
 
 func planDeletion(v kv.View, at kv.Stamp, c *command.DeleteReplicas) (*rse.RSE, []doomedFile, error) {
-	element, err := rseFor(v, at, c.Rse, account.ActionDeleteReplicas)
+	element, err := rseToDeleteAt(v, at, c)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -5,7 +5,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
@@ -39,7 +38,7 @@ func DeleteReplicasIf(tx changes.Tx, at kv.Stamp, c *command.DeleteReplicasIf) (
 	if deletion == nil {
 		deletion = &command.DeleteReplicas{}
 	}
-	permitted := func() (*rse.RSE, error) { return rseFor(tx, at, deletion.Rse, account.ActionDeleteReplicas) }
+	permitted := func() (*rse.RSE, error) { return rseToDeleteAt(tx, at, deletion) }
 	if err := checkVersions(tx, permitted, deletion.Files, c.Versions); err != nil {
 		return nil, err
 	}

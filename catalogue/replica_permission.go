@@ -16,7 +16,7 @@ import (
 // is set if only the issuer's free quota permits it; the replicas then expire after unlockedLifetime
 // unless a rule locks them.
 func AuthorizeNewReplicas(v kv.View, issuer string, element *rse.RSE, files []*command.NewFile) (needsRoom bool, err error) {
-	n := &newReplicas{element, files}
+	n := newReplicas{replicasAt(element, files)}
 	needsRoom, err = account.AuthorizeNew(v, issuer, account.ActionAddReplicas, n, element.Name)
 	if command.CodeOf(err) == command.CodeAccessDenied {
 		err = n.explainRefusal(v, issuer, err)
@@ -30,50 +30,68 @@ func rseToUpdate(v kv.View, at kv.Stamp, c *command.UpdateReplicaStates) (*rse.R
 	if err != nil {
 		return nil, err
 	}
-	return element, account.AuthorizeOn(v, at.Issuer, account.ActionUpdateReplicas, &newStates{element, c.Files}, element.Name)
+	return element, account.AuthorizeOn(v, at.Issuer, account.ActionUpdateReplicas, newStates{replicasAt(element, c.Files)}, element.Name)
+}
+
+// rseToDeleteAt returns the RSE of a command if the issuer may delete the replicas there.
+func rseToDeleteAt(v kv.View, at kv.Stamp, c *command.DeleteReplicas) (*rse.RSE, error) {
+	element, err := rse.GetShared(v, c.Rse)
+	if err != nil {
+		return nil, err
+	}
+	return element, account.AuthorizeOn(v, at.Issuer, account.ActionDeleteReplicas, replicasAt(element, c.Files), element.Name)
 }
 
 // newReplicas are files to be registered at an RSE. It implements account.Files.
 type newReplicas struct {
-	*rse.RSE
-	files []*command.NewFile
+	*namedReplicas[*command.NewFile]
 }
 
 // newStates describes a request to change the states of replicas at an RSE, for the permission check. It implements
 // account.Files.
 type newStates struct {
-	*rse.RSE
-	files []*command.ReplicaChange
+	*namedReplicas[*command.ReplicaChange]
 }
 
-func (n *newReplicas) AreOwnedBy(v kv.View, account string) (bool, error) {
-	return ownsScopes(v, account, n.files)
+func (n newReplicas) AreOwnedBy(v kv.View, name string) (bool, error) { return n.ownsScopes(v, name) }
+
+// Refused returns the scope that a refusal names, and why it has failed a condition.
+func (n newReplicas) Refused() (objects []string, cause string) {
+	objects, cause = n.namedReplicas.Refused()
+	objects[0], _, _ = strings.Cut(objects[0], ":")
+	return objects, cause
 }
 
-func (n *newStates) AreOwnedBy(v kv.View, account string) (bool, error) {
-	return ownsScopes(v, account, n.files)
-}
-
-func ownsScopes[F fileNamed](v kv.View, name string, files []F) (bool, error) {
-	last := ""
-	for i, f := range files {
-		if i > 0 && f.GetScope() == last {
-			continue
-		}
-		last = f.GetScope()
-		if owns, err := account.OwnsScope(v, name, last); err != nil || !owns {
-			return false, err
-		}
+// Refused returns the file and the state that a refusal names, and why the file has failed a condition.
+func (n newStates) Refused() (objects []string, cause string) {
+	objects, cause = n.namedReplicas.Refused()
+	if len(n.files) > 0 {
+		objects = append(objects, command.ReplicaState(n.files[n.refused].State).String())
 	}
-	return len(files) > 0, nil
+	return objects, cause
+}
+
+// AreOwnedBy reports whether an account owns the files' scopes. An application has the same limits as for a
+// deletion, because a state can have the same effect. Other owners keep what a setting has allowed them.
+func (n newStates) AreOwnedBy(v kv.View, name string) (bool, error) {
+	if owns, err := n.ownsScopes(v, name); err != nil || !owns {
+		return false, err
+	}
+	if application, err := n.HasApplication(v, name); err != nil || !application {
+		return err == nil, err
+	}
+	return n.areUnshared(v, name, func(f *command.ReplicaChange) bool {
+		return command.ReplicaState(f.State) != command.StateAvailable || f.Path != ""
+	})
 }
 
 // HaveRoom reports whether the files fit into the account's free quota at the RSE. It counts only files that
 // the RSE does not have, so that a client can repeat a request, and uses the stored size of known files. It
 // returns false if the RSE's paths do not identify the scope, because a new path could then belong to another
 // account's file.
-func (n *newReplicas) HaveRoom(v kv.View, name string) (bool, error) {
+func (n newReplicas) HaveRoom(v kv.View, name string) (bool, error) {
 	if !n.TellsScope() {
+		n.cause = "A quota ('room') is not enough where clients choose the paths. "
 		return false, nil
 	}
 	holder, found, err := account.Find(v, name)
@@ -89,13 +107,14 @@ func (n *newReplicas) HaveRoom(v kv.View, name string) (bool, error) {
 		return false, err
 	}
 	if allowed, err := allowance.AllowsNew(n.RSE, size); err != nil || !allowed {
+		n.cause = "It has no quota there, or too little ('room'): see `dapple usage " + name + "`. "
 		return false, err
 	}
 	return allowance.HasSpace(n.RSE, size)
 }
 
 // missingBytes returns the bytes of the files that the RSE does not have, and whether there are such files.
-func (n *newReplicas) missingBytes(v kv.View) (size uint64, missing bool, err error) {
+func (n newReplicas) missingBytes(v kv.View) (size uint64, missing bool, err error) {
 	var (
 		scopes did.ScopeIDs
 		d      did.DID
@@ -116,15 +135,7 @@ func (n *newReplicas) missingBytes(v kv.View) (size uint64, missing bool, err er
 	return size, missing, nil
 }
 
-// AreUploadsOf reports whether the replicas are uploads that an account has begun. It is always false here,
-// because replicas that are yet to be registered do not exist.
-func (n *newReplicas) AreUploadsOf(kv.View, string) (bool, error) { return false, nil }
-
-// HaveRoom reports whether an account's free quota is enough to authorize the request. It is always false here:
-// free quota authorizes only the registration of replicas, not a change of their states.
-func (n *newStates) HaveRoom(kv.View, string) (bool, error) { return false, nil }
-
-func (n *newStates) AreUploadsOf(v kv.View, name string) (bool, error) {
+func (n newStates) AreUploadsOf(v kv.View, name string) (bool, error) {
 	uploader, found, err := account.Find(v, name)
 	if err != nil || !found {
 		return false, err
@@ -144,7 +155,7 @@ func (n *newStates) AreUploadsOf(v kv.View, name string) (bool, error) {
 
 // completesUpload reports whether an account completes its own upload, or retries that request after a lost
 // response.
-func (n *newStates) completesUpload(d *did.DID, uploader uint32, f *command.ReplicaChange) bool {
+func (n newStates) completesUpload(d *did.DID, uploader uint32, f *command.ReplicaChange) bool {
 	i, found := d.Replica(n.ID)
 	if !found || command.ReplicaState(f.State) != command.StateAvailable {
 		return false

@@ -13,8 +13,8 @@ import (
 
 // explainRefusal adds the cause to the error that denies an account the registration of replicas. It does so if
 // the account has a quota at the RSE, and either has too little of it left or does not own a file's scope. Other
-// refusals, and all below feature level 10, keep Rucio's error text.
-func (n *newReplicas) explainRefusal(v kv.View, issuer string, refusal error) error {
+// refusals, and all below feature level 10, keep their text.
+func (n newReplicas) explainRefusal(v kv.View, issuer string, refusal error) error {
 	if explains, err := kv.Reached(v, kv.Level10); err != nil || !explains {
 		return cmp.Or(err, refusal)
 	}
@@ -32,15 +32,18 @@ func (n *newReplicas) explainRefusal(v kv.View, issuer string, refusal error) er
 	} else if _, err = account.AuthorizeNew(v, issuer, account.ActionAddReplicas, assumedQuotaAndScope{assumedQuota{n}}, n.Name); err == nil {
 		cause, err = n.describeForeignScope(v, issuer)
 	}
+	if command.CodeOf(err) == command.CodeAccessDenied {
+		return refusal // the policy refuses for a reason other than quota or scope
+	}
 	if err != nil {
-		return err // the policy refuses for a reason other than quota or scope, or the store has failed
+		return err
 	}
 	return command.Errorf(command.CodeAccessDenied, "%s%s", refusal.Error(), cause)
 }
 
 // assumedQuota wraps a registration and pretends that it fits the quota. If the permission check then passes,
 // lack of quota was the reason for the refusal.
-type assumedQuota struct{ *newReplicas }
+type assumedQuota struct{ newReplicas }
 
 func (assumedQuota) HaveRoom(kv.View, string) (bool, error) { return true, nil }
 
@@ -50,7 +53,10 @@ type assumedQuotaAndScope struct{ assumedQuota }
 
 func (assumedQuotaAndScope) AreOwnedBy(kv.View, string) (bool, error) { return true, nil }
 
-func (n *newReplicas) describeForeignScope(v kv.View, issuer string) (string, error) {
+func (n newReplicas) describeForeignScope(v kv.View, issuer string) (string, error) {
+	if named, err := kv.Reached(v, kv.Level12); err != nil || named { // the refusal names the scope already
+		return "", err
+	}
 	for _, f := range n.files {
 		if owns, err := account.OwnsScope(v, issuer, f.GetScope()); err != nil || !owns {
 			return fmt.Sprintf("It may register files there only in its own scopes, and does not own the scope %.256s. ", f.GetScope()), err
@@ -59,7 +65,7 @@ func (n *newReplicas) describeForeignScope(v kv.View, issuer string) (string, er
 	return "", nil
 }
 
-func (n *newReplicas) describeMissingQuota(v kv.View, issuer string, holder uint32, quota int64) (string, error) {
+func (n newReplicas) describeMissingQuota(v kv.View, issuer string, holder uint32, quota int64) (string, error) {
 	size, missing, err := n.missingBytes(v)
 	if err != nil || !missing {
 		return "", err

@@ -3,10 +3,12 @@ package httpapi
 import (
 	"encoding/base64"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"math"
 	"net/http"
 	"net/netip"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -35,7 +37,7 @@ type role struct {
 
 func sameToken(token string) string { return token }
 
-// roles are those who ask. The last four have tokens that stand.
+// roles are those who ask. The last five have tokens that stand.
 var roles = []role{
 	{"no token", "root", everybody, func(string) string { return "" }},
 	{"no token but text", "root", everybody, func(string) string { return "root" }},
@@ -45,6 +47,7 @@ var roles = []role{
 	{"suspended account", "idle", everybody, sameToken},
 	{"deleted account", "gone", everybody, sameToken},
 	{"plain account", "joe", anyAccount, sameToken},
+	{"application of another scope", "app", anyAccount, sameToken},
 	{"owner", "ann", scopeOwners, sameToken},
 	{"admin", "adm", adminsOnly, sameToken},
 	{"root", "root", rootOnly, sameToken},
@@ -88,7 +91,7 @@ func newRoleServer(t *testing.T) *testServer {
 	ts.Command(command.TypeRotateSigningKey, &command.RotateSigningKey{Id: "k0", Seed: []byte("00000000000000000000000000000001")})
 	ts.Command(command.TypeRotateSigningKey, &command.RotateSigningKey{Id: "k2", Seed: []byte("00000000000000000000000000000002")})
 	ts.cluster.digests.Store(uint64(7), "digest")
-	for _, name := range []string{"joe", "ann", "adm", "late", "out", "idle", "gone"} {
+	for _, name := range []string{"joe", "app", "ann", "adm", "late", "out", "idle", "gone"} {
 		ts.Command(command.TypeAddAccount, &command.AddAccount{Name: name, Type: "USER"})
 		ts.Command(command.TypeAddIdentity, &command.AddIdentity{Account: name, Type: "X509", Identity: "/CN=" + name})
 	}
@@ -102,6 +105,9 @@ func newRoleServer(t *testing.T) *testServer {
 		{"/rses/CERN_SCRATCHDISK", "{}"},
 		{"/rses/DISK/attr/site", `{"value": "X"}`},
 		{"/rses/CERN_SCRATCHDISK/attr/ANY", `{"value": "true"}`},
+		{"/accounts/app/path_scopes/app", ""},
+		{"/rses/DISK/attr/application_accounts", `{"value": "app"}`},
+		{"/rses/CERN_SCRATCHDISK/attr/application_accounts", `{"value": "app"}`},
 		{"/rses/DISK/protocols/davs", roleProtocol},
 		{"/rses/DISK/distances/EMPTY", `{"distance": 3}`},
 		{"/replicas", `{"rse": "DISK", "files": [{"scope": "own", "name": "f", "bytes": 1}, {"scope": "own", "name": "g", "bytes": 1}, {"scope": "own", "name": "kept", "bytes": 1}, {"scope": "own", "name": "asked", "bytes": 1}]}`},
@@ -253,12 +259,19 @@ func identityHeaders(row roleRow) apitest.Option {
 	}
 }
 
+// explained matches a refusal that names the permission.
+var explained = regexp.MustCompile(`The action \w+ needs '.+'. See .dapple account may |The condition is '.+'`)
+
 // check compares an answer with what the row says of the role.
 func (row roleRow) check(r role, got apitest.Answer) error {
 	class, want := "", row.wantedStatus()
 	switch {
 	case row.may != everybody && r.rank == everybody:
 		class, want = "CannotAuthenticate", 401
+	case r.account == "app" && row.path == "/dumps/replicas":
+		if got.Body.Len() > 0 {
+			return errors.New("an application's dump has only its own replicas")
+		}
 	case r.rank < row.may:
 		class, want = "AccessDenied", 401
 	case want/100 == 2 && (got.Code/100 == 2 || got.Code == http.StatusSeeOther):
@@ -268,6 +281,9 @@ func (row roleRow) check(r role, got apitest.Answer) error {
 	}
 	if got.Code != want || got.Class() != class {
 		return fmt.Errorf("got %d %s, the table wants %d %s (%s)", got.Code, got.Class(), want, class, row.policy)
+	}
+	if class == "AccessDenied" && !explained.MatchString(got.Body.String()) {
+		return errors.New("the refusal does not say what is missing")
 	}
 	return nil
 }

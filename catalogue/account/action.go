@@ -19,7 +19,7 @@ type action struct {
 	since uint64
 }
 
-// Default permissions that several actions share.
+// Default permissions of the actions below.
 var (
 	onlyRoot     = mustParse("root")
 	admins       = mustParse("admin")
@@ -29,6 +29,9 @@ var (
 	ownersOrMock = mustParse("admin or owner or scope:mock")
 	ownersSince8 = permissionSince(kv.Level8, "admin or owner", admins)
 	countries    = mustParse("admin or attribute:country-{country}=admin")
+	uploads      = permissionSince(kv.Level9, openRSEs+" or owner and room", mustParse(openRSEs))
+	uploaders    = permissionSince(kv.Level9, "admin or uploader", admins)
+	ruleEditors  = admins.orApplications("self")
 )
 
 const openRSEs = "admin or rse:*SCRATCHDISK or rse:*USERDISK or rse:*MOCK or rse:*LOCALGROUPDISK"
@@ -86,11 +89,11 @@ var (
 	ActionCloseDID               = settableAction("set_status", AboutScope, owners, "Account %[1]s can not set status on data identifier %[2]s:%[3]s. ")
 	ActionReopenDID              = settableAction("reopen", AboutScope, ownersSince8, "Account %[1]s can not set status on data identifier %[2]s:%[3]s. ")
 	ActionResurrect              = settableAction("resurrect", 0, admins, "Account %[1]s can not resurrect data identifiers. ")
-	ActionAddReplicas            = settableAction("add_replicas", AboutRSE|AboutNew, permissionSince(kv.Level9, openRSEs+" or owner and room", mustParse(openRSEs)), "Account %[1]s can not add file replicas on %[2]s. ")
+	ActionAddReplicas            = settableAction("add_replicas", AboutRSE|AboutNew, uploads.orApplications("owner"), "Account %[1]s can not add file replicas on %[2]s. ")
 	ActionSkipAvailability       = settableAction("skip_availability_check", AboutRSE, admins, "Account %[1]s can not skip the availability check on %[2]s. ")
-	ActionUpdateReplicas         = settableAction("update_replicas_states", AboutRSE|AboutStates, permissionSince(kv.Level9, "admin or uploader", admins), "Account %[1]s can not update file replicas state on %[2]s. ")
-	ActionDeleteReplicas         = settableAction("delete_replicas", AboutRSE, admins, "Account %[1]s can not delete file replicas on %[2]s. ")
-	ActionDeclareBad             = settableAction("declare_bad_file_replicas", AboutRSE, onlyRoot, "Account %[1]s can not declare bad replicas in RSE %[2]s. ")
+	ActionUpdateReplicas         = settableAction("update_replicas_states", AboutRSE|AboutStates, uploaders.orApplications("owner"), "Account %[1]s can not update file replicas state on %[2]s. ")
+	ActionDeleteReplicas         = settableAction("delete_replicas", AboutRSE, admins.orApplications("owner"), "Account %[1]s can not delete file replicas on %[2]s. ")
+	ActionDeclareBad             = settableAction("declare_bad_file_replicas", AboutRSE, onlyRoot.orApplications("owner"), "Account %[1]s can not declare bad replicas in RSE %[2]s. ")
 	ActionDeclareSuspicious      = settableAction("declare_suspicious_file_replicas", 0, anyone, "Account %[1]s can not declare suspicious replicas. ")
 	ActionDeclareBadPFNs         = settableAction("add_bad_pfns", 0, onlyRoot, "Account %[1]s can not declare bad PFNs. ")
 	ActionDeclareBadOrSuspicious = settableAction("add_bad_dids", 0, onlyRoot, "Account %[1]s can not declare bad PFN or DIDs. ")
@@ -99,11 +102,11 @@ var (
 	ActionReleaseQuarantined     = settableAction("release_quarantined", AboutRSE, admins, "Account %[1]s can not release quarantined replicas on %[2]s. ")
 	ActionAddRule                = settableAction("add_rule", AboutAccount, selfOrAdmins, "Account %[1]s can not add replication rule. ")
 	ActionAddLockedRule          = settableAction("add_locked_rule", AboutAccount, admins, "Account %[1]s can not add replication rule. ")
-	ActionDeleteRule             = settableAction("del_rule", AboutAccount|AboutRSE, admins, "Account %[1]s can not remove this replication rule. ")
-	ActionUpdateRule             = settableAction("update_rule", AboutAccount|AboutRSE, admins, "Account %[1]s can not update this replication rule. ")
+	ActionDeleteRule             = settableAction("del_rule", AboutAccount|AboutRSE, ruleEditors, "Account %[1]s can not remove this replication rule. ")
+	ActionUpdateRule             = settableAction("update_rule", AboutAccount|AboutRSE, ruleEditors, "Account %[1]s can not update this replication rule. ")
 	ActionManageRule             = settableAction("manage_rule", AboutAccount|AboutRSE, admins, "Account %[1]s can not update this replication rule. ") // covers changes to a rule's account, state, priority, child rule and locked flag
-	ActionReduceRule             = settableAction("reduce_rule", AboutAccount|AboutRSE, admins, "Account %[1]s can not reduce this replication rule. ")
-	ActionMoveRule               = settableAction("move_rule", AboutAccount|AboutRSE, admins, "Account %[1]s can not move this replication rule. ")
+	ActionReduceRule             = settableAction("reduce_rule", AboutAccount|AboutRSE, ruleEditors, "Account %[1]s can not reduce this replication rule. ")
+	ActionMoveRule               = settableAction("move_rule", AboutAccount|AboutRSE, ruleEditors, "Account %[1]s can not move this replication rule. ")
 	ActionApproveRule            = settableAction("approve_rule", AboutAccount|AboutRSE, admins, "Account %[1]s can not approve or deny this replication rule. ")
 	ActionAddSubscription        = settableAction("add_subscription", 0, admins, "Account %[1]s can not add subscription. ")
 	ActionUpdateSubscription     = settableAction("update_subscription", 0, admins, "Account %[1]s can not update subscription. ")

@@ -1,8 +1,9 @@
 package account
 
 import (
+	"fmt"
+
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/command"
 )
 
 // Object is the target of an action, for permissions that need more than the target's name.
@@ -67,8 +68,9 @@ func requirePermission(v kv.View, issuer string, action Action, object Object, o
 	if issuer == Root {
 		return nil, nil
 	}
+	q := &accessRequest{v: v, account: issuer, objects: objects, object: object}
 	if issuer != "" {
-		allowedBy, err := findAllowing(&accessRequest{v: v, account: issuer, objects: objects, object: object}, action)
+		allowedBy, err := findAllowing(q, action)
 		if err != nil || allowedBy != nil {
 			return allowedBy, err
 		}
@@ -78,7 +80,7 @@ func requirePermission(v kv.View, issuer string, action Action, object Object, o
 	for _, o := range objects {
 		args = append(args, o)
 	}
-	return nil, command.Errorf(command.CodeAccessDenied, action.refusal, args...)
+	return nil, q.refuse(action, fmt.Sprintf(action.refusal, args...))
 }
 
 // findAllowing checks an action's permission, a list of alternative conditions joined by "or". It returns the
@@ -99,7 +101,10 @@ func findAllowing(q *accessRequest, action Action) (*alternative, error) {
 	if p, err = permissionFor(q.v, ActionMove); err != nil {
 		return nil, err
 	}
-	return p.findAlternative(q)
+	unmet := q.unmet // a refusal explains only the action's own permission
+	allowedBy, err = p.findAlternative(q)
+	q.unmet = unmet
+	return allowedBy, err
 }
 
 // isInactive reports whether an account is suspended or deleted.

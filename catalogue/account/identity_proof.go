@@ -23,7 +23,7 @@ func authorizeGrant(v kv.View, issuer string, t IdentityType, present *Identity,
 	}
 	switch {
 	case c.Account != issuer:
-		return command.Errorf(command.CodeAccessDenied, "Account %s can not add an identity to another account. ", issuer)
+		return RefuseUnentrusted(v, ActionAddIdentity, "Account %s can not add an identity to another account. ", issuer)
 	case present == nil:
 		return command.Errorf(command.CodeAccessDenied, "Account %s can not make itself the default of the identity '%.256s' without proving it: "+
 			"add the identity without 'default', or ask an admin. ", issuer, c.Identity)

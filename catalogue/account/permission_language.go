@@ -181,6 +181,7 @@ func (p *permission) findAlternative(q *accessRequest) (*alternative, error) {
 				return nil, err
 			}
 			if all = holds; !all {
+				q.unmet = append(q.unmet, c.text)
 				break
 			}
 		}
@@ -201,6 +202,8 @@ type accessRequest struct {
 	// is set.
 	places []Place
 	placed bool
+	// unmet has the first false condition of each alternative that was tried, for the text of a refusal.
+	unmet []string
 }
 
 // ownsScopes reports whether the requesting account owns the scope that the action concerns. For an action on
@@ -208,6 +211,12 @@ type accessRequest struct {
 func (q *accessRequest) ownsScopes(condition) (bool, error) {
 	if _, ok := q.object.(Files); ok {
 		return q.checkFiles(Files.AreOwnedBy)
+	}
+	// No account owns a whole RSE or its trash, even if a scope has the RSE's name.
+	if q.object != nil {
+		if perFile, err := kv.Reached(q.v, kv.Level12); err != nil || perFile {
+			return false, err
+		}
 	}
 	return OwnsScope(q.v, q.account, q.objects[0])
 }
@@ -220,17 +229,19 @@ func (q *accessRequest) checkFiles(holds func(Files, kv.View, string) (bool, err
 	return holds(files, q.v, q.account)
 }
 
+// findPlaces sets q.places to the RSEs that the action concerns.
+func (q *accessRequest) findPlaces() (err error) {
+	if q.object != nil && !q.placed {
+		q.places, err = q.object.Places(q.v)
+		q.placed = err == nil
+	}
+	return err
+}
+
 // holdsAtAllRSEs reports whether the action concerns at least one RSE, and holds returns true for each.
 func (q *accessRequest) holdsAtAllRSEs(holds func(at Place) (bool, error)) (bool, error) {
-	if q.object == nil {
-		return false, nil
-	}
-	if !q.placed {
-		places, err := q.object.Places(q.v)
-		if err != nil {
-			return false, err
-		}
-		q.places, q.placed = places, true
+	if err := q.findPlaces(); err != nil {
+		return false, err
 	}
 	for _, at := range q.places {
 		if ok, err := holds(at); err != nil || !ok {
@@ -252,9 +263,19 @@ func (q *accessRequest) matchesRSEs(c condition) (bool, error) {
 
 func (q *accessRequest) isListed(c condition) (bool, error) {
 	return q.holdsAtAllRSEs(func(at Place) (bool, error) {
-		list, _ := at.Attributes.Attribute(c.key)
-		return slices.Contains(strings.Split(list, ","), q.account), nil
+		return at.Lists(c.key, q.account), nil
 	})
+}
+
+// Lists reports whether an attribute of the RSE, a list separated by commas, names an account.
+func (at Place) Lists(key, account string) bool {
+	list, _ := at.Attributes.Attribute(key)
+	for name := range strings.SplitSeq(list, ",") {
+		if name == account {
+			return true
+		}
+	}
+	return false
 }
 
 // hasAttribute reports whether the account has the attribute that a condition names. In that name, {KEY} stands

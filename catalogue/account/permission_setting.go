@@ -81,7 +81,7 @@ func CheckPermissionAt(level uint64, name, value string) error {
 	}
 	for _, one := range p.anyOf {
 		for _, c := range one.allOf {
-			if c.asks != 0 && c.asks&action.about == 0 || strings.Contains(c.key, "{") && action.about&AboutRSE == 0 {
+			if !action.accepts(level, c) {
 				return command.Errorf(command.CodeInvalidValue, "permission for %s: '%s' does not fit, because this action is about %s",
 					name, one.text, action.about)
 			}
@@ -92,6 +92,17 @@ func CheckPermissionAt(level uint64, name, value string) error {
 		}
 	}
 	return nil
+}
+
+// accepts reports whether the action has the objects that a condition examines, at a feature level.
+func (a *action) accepts(level uint64, c condition) bool {
+	if c.text == "owner" && a.ChecksOwnerPerFile() {
+		return level >= kv.Level12
+	}
+	if strings.Contains(c.key, "{") && a.about&AboutRSE == 0 {
+		return false
+	}
+	return c.asks == 0 || c.asks&a.about != 0
 }
 
 // canGainRoot reports whether an account that may perform this action could use it to act as root.

@@ -59,7 +59,7 @@ func namedEntries(v kv.View, at kv.Stamp, ids []uint64, what string) ([]namedEnt
 			return nil, err
 		}
 		if !owned && !n.managed {
-			return nil, command.Errorf(command.CodeAccessDenied, "Account %s can not %s entry %d of the trash. ", at.Issuer, what, id)
+			return nil, trash.Refuse(v, at.Issuer, n.element, "%s entry %d of the trash", what, id)
 		}
 	}
 	return all, nil
@@ -134,7 +134,7 @@ func EmptyTrash(tx changes.Tx, at kv.Stamp, c *command.EmptyTrash) ([]byte, erro
 	}
 	for _, e := range entries {
 		if !e.managed {
-			return nil, command.Errorf(command.CodeAccessDenied, "Account %s can not empty the trash of %s. ", at.Issuer, e.element.Name)
+			return nil, trash.Refuse(tx, at.Issuer, e.element, "empty the trash of %s", e.element.Name)
 		}
 		// Since feature level 11, a restore can be cancelled, but only until a mover leases it: the mover may
 		// already have moved the file out of the trash.

@@ -40,7 +40,7 @@ func (r *RSE) SharesPaths() bool {
 // register a file at the path of another scope's file. It is false if clients choose the paths, or if the
 // path template ignores the scope.
 func (r *RSE) TellsScope() bool {
-	return r.Deterministic && (r.template == nil || r.template.determinesScope())
+	return r.Deterministic && r.ComputesScopedPaths()
 }
 
 // sharingSteps is the maximum number of steps in a search for the files that share one path. It is small

@@ -1,6 +1,7 @@
 package rule
 
 import (
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
 )
@@ -53,7 +54,17 @@ func (f *lockedFile) chooseOtherRSE(r *Rule) (*rse.RSE, error) {
 	if err != nil {
 		return nil, ignoreRefusal(err)
 	}
-	return rse.SharedByID(f.tx, chosen[0])
+	element, err := rse.SharedByID(f.tx, chosen[0])
+	if err != nil {
+		return nil, err
+	}
+	if checks, err := kv.Reached(f.tx, kv.Level12); err != nil || !checks {
+		return element, err
+	}
+	if obstacle, err := f.obstacleFor(r, element); err != nil || obstacle != "" {
+		return nil, err
+	}
+	return element, nil
 }
 
 // ignoreRefusal returns err only if it is an internal error, such as a failure of the store. It returns nil for

@@ -5,6 +5,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/transfer"
@@ -206,7 +207,7 @@ func (f *lockedFile) addMissingLocks(r *Rule, dataset kv.Ref) error {
 		if err != nil {
 			return err
 		}
-		if obstacle, err := f.obstacleAt(element); err != nil {
+		if obstacle, err := f.obstacleFor(r, element); err != nil {
 			return err
 		} else if obstacle != "" {
 			r.Unmet, r.Error = true, obstacle
@@ -221,6 +222,15 @@ func (f *lockedFile) addMissingLocks(r *Rule, dataset kv.Ref) error {
 		missing--
 	}
 	return nil
+}
+
+// obstacleFor returns why a rule cannot lock the file at an RSE, or "".
+func (f *lockedFile) obstacleFor(r *Rule, element *rse.RSE) (string, error) {
+	obstacle, err := f.obstacleAt(element)
+	if _, found := f.d.Replica(element.ID); err != nil || obstacle != "" || found {
+		return obstacle, err
+	}
+	return custody.CopyObstacle(f.tx, r.Account, element, f.ref)
 }
 
 // obstacleAt returns why no rule can lock the file at an RSE, or "".

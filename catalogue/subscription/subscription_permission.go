@@ -25,7 +25,7 @@ func (s *Subscription) authorize(v kv.View, at kv.Stamp, action account.Action) 
 		return err
 	}
 	if owner != at.Issuer {
-		return command.Errorf(command.CodeAccessDenied, "Account %s can not change the subscriptions of %s. ", at.Issuer, owner)
+		return account.RefuseUnentrusted(v, action, "Account %s can not change the subscriptions of %s. ", at.Issuer, owner)
 	}
 	for _, wanted := range s.Wanted {
 		var o command.RuleOptions

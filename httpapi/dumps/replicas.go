@@ -14,8 +14,8 @@ import (
 
 // sendReplicas sends the replicas at the RSEs of an expression, or at all RSEs for "", file by file. A page ends
 // after pageTime even if it is empty, because the scan may read many files without a match while the index by RSE is
-// being built.
-func sendReplicas(v state.View, st *edge.Stream, expression string, pageTime time.Duration) error {
+// being built. Unless onlyScopes is nil, it leaves out the files of other scopes.
+func sendReplicas(v state.View, st *edge.Stream, expression string, onlyScopes map[string]bool, pageTime time.Duration) error {
 	rses, err := findDumpRSEs(v, expression)
 	if err != nil {
 		return err
@@ -43,7 +43,7 @@ func sendReplicas(v state.View, st *edge.Stream, expression string, pageTime tim
 		for i := range f.Replicas {
 			r := &f.Replicas[i]
 			at := rses[r.RSE]
-			if at == nil {
+			if at == nil || onlyScopes != nil && !onlyScopes[f.Scope] {
 				continue
 			}
 			line := dump.Replica{

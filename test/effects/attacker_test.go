@@ -92,6 +92,8 @@ func (a *attacker) known(name string) ([]any, bool) {
 	home := a.scratch
 	if a.moverOf != "" {
 		home = a.moverOf
+	} else if a.application {
+		home = "SOUTH" // which has replicas of both eve and ann
 	}
 	for names, values := range map[string][]any{
 		"account x-rucio-account": {"eve", "ann", "root"},

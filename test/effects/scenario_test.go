@@ -18,6 +18,8 @@ type scenario struct {
 	open    bool
 	// moverOf is the RSE whose mover eve is, or "".
 	moverOf string
+	// application makes eve an application at every RSE, with the folder /eve at PATHS.
+	application bool
 	// accepted are the operations, beyond alwaysAccepted, of which the server must accept a request. Otherwise the test has lost its way to them.
 	accepted []string
 }
@@ -49,6 +51,10 @@ var scenarios = []scenario{
 			"add_account_identity": "self", "del_account_identity": "self", "add_subscription": "anyone", "update_subscription": "anyone",
 		},
 		accepted: []string{movesRule, editsRule, addsLogin, "POST /subscriptions/{account}/{subscription}"},
+	},
+	{
+		name: "application", scratch: "A_SCRATCHDISK", open: true, application: true,
+		accepted: []string{registers, editsRule, movesRule, endsRule, "PUT /replicas", "DELETE /replicas"},
 	},
 	{
 		name: "mover", scratch: "A_SCRATCHDISK", open: true, moverOf: "NORTH",

@@ -134,6 +134,12 @@ func (x *site) addSites() {
 	x.must("root", "POST", "/rses/"+x.scratch+"/attr/type", `{"value": "SCRATCHDISK"}`)
 	x.must("root", "POST", "/rses/"+x.scratch+"/attr/ANY", `{"value": "true"}`)
 	x.must("root", "POST", "/rses/SOUTH/distances/NORTH", `{"distance": 1}`)
+	if x.application {
+		for _, name := range x.rses() {
+			x.must("root", "POST", "/rses/"+name+"/attr/application_accounts", `{"value": "eve"}`)
+		}
+		x.must("root", "POST", "/rses/PATHS/attr/application_folder.eve", `{"value": "/eve"}`)
+	}
 	if x.moverOf != "" {
 		x.must("root", "POST", "/rses/"+x.moverOf+"/attr/mover_accounts", `{"value": "eve"}`)
 	}

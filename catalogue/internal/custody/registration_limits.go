@@ -47,8 +47,8 @@ func (w *Witness) CheckTombstone(f *command.NewFile, vouches bool) error {
 	if may, err := account.May(w.v, w.name, account.ActionSetTombstones, nil); err != nil || may {
 		return err
 	}
-	return command.Errorf(command.CodeAccessDenied, "Account %s can not set a tombstone on the file of another account: register %s:%s without one. ",
-		w.name, f.Scope, f.Name)
+	opening := fmt.Sprintf("Account %s can not set a tombstone on the file of another account: register %s:%s without one. ", w.name, f.Scope, f.Name)
+	return account.Refuse(w.v, w.name, opening, account.ActionSetTombstones, nil)
 }
 
 // CheckRoom refuses new replicas with a total size of bytes if they exceed the account's quota, or the RSE's limit on

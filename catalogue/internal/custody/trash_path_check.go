@@ -15,10 +15,13 @@ import (
 // take the original path of a file in the trash, and so block that file's restore.
 const entriesPerPath = 20
 
-// CheckPath refuses the path of a new replica if it lies inside a trash folder. It also refuses the original
-// path of another account's trashed file, because the replica would block that file's restore. At a
-// deterministic RSE, path is "". vouches says whether the account is trusted with this file (see Vouches).
+// CheckPath refuses the path of a new replica if it lies inside a trash folder, or outside an application's folder.
+// It also refuses the original path of another account's trashed file, because the replica would block that file's
+// restore. At a deterministic RSE, path is "". vouches says whether the account is trusted with this file.
 func (w *Witness) CheckPath(element *rse.RSE, scope, name, path string, vouches bool) error {
+	if err := w.checkFolder(element, scope, name, path); err != nil {
+		return err
+	}
 	exempt := w.Trusted || vouches && !element.SharesPaths()
 	if exempt && !trash.Holds(name) && !trash.Holds(path) {
 		return nil

@@ -42,6 +42,8 @@ type Witness struct {
 	// the RSE.
 	ID      uint32
 	Trusted bool
+	// Application is set if the RSE lists the account as an application.
+	Application bool
 	// scope and ownsScope cache whether the account owns the scope that was checked last.
 	scope     uint32
 	ownsScope bool
@@ -52,7 +54,11 @@ type Witness struct {
 // NewWitness returns a Witness, which decides how far the catalogue believes an account about replicas at an RSE.
 func NewWitness(v kv.View, a *account.Account, element *rse.RSE) (Witness, error) {
 	trusted, err := IsTrusted(v, a.Name, element)
-	return Witness{v: v, name: a.Name, ID: a.ID, Trusted: trusted}, err
+	if err != nil {
+		return Witness{}, err
+	}
+	application, err := element.HasApplication(v, a.Name)
+	return Witness{v: v, name: a.Name, ID: a.ID, Trusted: trusted, Application: application}, err
 }
 
 // WitnessNamed returns the Witness for the account with a name at an RSE. If the account is trusted about all
@@ -65,7 +71,8 @@ func WitnessNamed(v kv.View, name string, element *rse.RSE) (Witness, error) {
 	if err != nil {
 		return Witness{}, err
 	}
-	return Witness{v: v, name: name, ID: a.ID}, nil
+	application, err := element.HasApplication(v, name)
+	return Witness{v: v, name: name, ID: a.ID, Application: application}, err
 }
 
 // WitnessNumbered returns the Witness, which decides how far the catalogue believes an account about replicas at an

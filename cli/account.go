@@ -13,18 +13,20 @@ import (
 
 // accountCmd groups the commands for accounts and their logins.
 type accountCmd struct {
-	List           accountListCmd     `cmd:"" help:"List the accounts."`
-	Show           accountShowCmd     `cmd:"" help:"Show an account with its quotas and the space that its rules use."`
-	Add            accountAddCmd      `cmd:"" help:"Add an account."`
-	Delete         accountDeleteCmd   `cmd:"" help:"Delete an account. It can no longer log in; its data and rules stay."`
-	Identity       accountIdentityCmd `cmd:"" help:"Show or change who can log in to an account."`
-	Quota          accountQuotaCmd    `cmd:"" help:"Show or change how much space the rules of an account may use at RSEs."`
-	AddMover       addMoverCmd        `cmd:"" help:"Add an account and its login for a mover, with mover permissions at the given RSEs only."`
-	AddIdentity    addIdentityCmd     `cmd:"" help:"Let someone log in to an account: with a password, a certificate or an OpenID Connect token."`
-	DeleteIdentity deleteIdentityCmd  `cmd:"" help:"Stop someone from logging in to an account."`
-	Limit          accountLimitCmd    `cmd:"" help:"Limit how much space the rules of an account may use at an RSE."`
-	May            accountMayCmd      `cmd:"" help:"Say whether an account may do something, and why."`
-	SetPassword    setPasswordCmd     `cmd:"" help:"Change your password, or reset another user's password if you are an admin."`
+	List              accountListCmd       `cmd:"" help:"List the accounts."`
+	Show              accountShowCmd       `cmd:"" help:"Show an account with its quotas and the space that its rules use."`
+	Add               accountAddCmd        `cmd:"" help:"Add an account."`
+	Delete            accountDeleteCmd     `cmd:"" help:"Delete an account. It can no longer log in; its data and rules stay."`
+	Identity          accountIdentityCmd   `cmd:"" help:"Show or change who can log in to an account."`
+	Quota             accountQuotaCmd      `cmd:"" help:"Show or change how much space the rules of an account may use at RSEs."`
+	AddApplication    addApplicationCmd    `cmd:"" help:"Add an account, login, scope and quota for a program that manages its own replicas and rules at the given RSEs."`
+	RemoveApplication removeApplicationCmd `cmd:"" help:"Take an application's rights and quota at the given RSEs away. Its login, replicas and rules stay."`
+	AddMover          addMoverCmd          `cmd:"" help:"Add an account and its login for a mover, with mover permissions at the given RSEs only."`
+	AddIdentity       addIdentityCmd       `cmd:"" help:"Let someone log in to an account: with a password, a certificate or an OpenID Connect token."`
+	DeleteIdentity    deleteIdentityCmd    `cmd:"" help:"Stop someone from logging in to an account."`
+	Limit             accountLimitCmd      `cmd:"" help:"Limit how much space the rules of an account may use at an RSE."`
+	May               accountMayCmd        `cmd:"" help:"Say whether an account may do something, and why."`
+	SetPassword       setPasswordCmd       `cmd:"" help:"Change your password, or reset another user's password if you are an admin."`
 }
 
 type accountListCmd struct {
@@ -148,7 +150,7 @@ type accountMayCmd struct {
 	Format  `embed:""`
 	Name    string   `arg:"" name:"account" help:"The account." predictor:"account"`
 	Action  string   `arg:"" help:"The action, such as add_replicas."`
-	Objects []string `arg:"" optional:"" name:"object" help:"Objects of the action: an account, an RSE, and a scope or SCOPE:NAME. Give those that apply to the action."`
+	Objects []string `arg:"" optional:"" name:"object" help:"Objects of the action: an account, an RSE, a scope or SCOPE:NAME, and a replica's new state. Give those that apply to the action."`
 }
 
 // Run prints whether the account may perform the action, and why.

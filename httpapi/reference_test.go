@@ -16,7 +16,8 @@ const routesIntroduction = "# Routes\n\n" +
 	"This page lists every route of the HTTP API. [The API](../use/api.md) explains the conventions.\n" +
 	"Every node serves the parameters, bodies and responses of each route at `/docs`, and as an OpenAPI document at `/openapi.json`.\n\n" +
 	"The column \"who\" names the widest group of callers that the default [permissions](permissions.md) can allow.\n" +
-	"Some routes accept only some of these callers, depending on the RSE, scope or account that the request names.\n"
+	"Some routes accept only some of these callers, depending on the RSE, scope or account that the request names.\n" +
+	"[Applications](permissions.md#applications) may also change their own replicas and rules.\n"
 
 var roleNames = map[roleSet]string{
 	everybody: "no token needed", anyAccount: "any account", scopeOwners: "owner, admins", adminsOnly: "admins", rootOnly: "root",

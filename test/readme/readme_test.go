@@ -167,20 +167,18 @@ func TestConsoleSessions(t *testing.T) {
 			general[needsData:], sessions(t, "docs/use/subscriptions.md"))
 		check(t, testcluster.Start(t, 3).URLs(), lines)
 	})
-	urls := testcluster.Start(t, 3).URLs()
-	login := sessions(t, apiGuide)[:3]
-	require.Contains(t, login[2].command, "api()", "%s logs in with its first three commands", apiGuide)
-	for _, page := range []string{
-		apiGuide, "docs/use/consistency.md", "docs/use/change-feed.md", "docs/tools/import-and-dump.md", "docs/reference/names-and-paths.md",
-	} {
-		t.Run(page, func(t *testing.T) {
-			lines := sessions(t, page)
-			if page != apiGuide {
-				lines = slices.Concat(login, lines)
-			}
-			check(t, urls, lines)
-		})
-	}
+	t.Run(apiGuide+" and the pages that continue it", func(t *testing.T) {
+		lines := append(sessions(t, apiGuide), line{"api -L http://127.0.0.1:8080/accounts/whoami; echo", `{..."account": "tour"...}` + "\n"})
+		for _, page := range []string{
+			"docs/use/consistency.md", "docs/use/change-feed.md", "docs/tools/import-and-dump.md", "docs/reference/names-and-paths.md",
+		} {
+			lines = append(lines, sessions(t, page)...)
+		}
+		if *heldLevel { // the guide's account needs the newest level, so the tour ends with that refusal
+			lines = lines[:1+slices.IndexFunc(lines, func(l line) bool { return strings.Contains(l.command, "add-application") })]
+		}
+		check(t, testcluster.Start(t, 3).URLs(), lines)
+	})
 }
 
 // startExample runs "dapple dev --demo" until the test ends, and returns the URLs of its nodes.

@@ -1,0 +1,226 @@
+package readme
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
+)
+
+const (
+	applicationGuide = "docs/start/first-application.md"
+	// clusterPatience bounds each wait for the cluster.
+	clusterPatience = 3 * time.Minute
+)
+
+// guideBlock returns the guide's block of code in a language.
+func guideBlock(t *testing.T, language string) string {
+	t.Helper()
+	page, err := os.ReadFile(filepath.Join("../..", applicationGuide))
+	require.NoError(t, err)
+	_, rest, found := strings.Cut(string(page), "```"+language+"\n")
+	require.True(t, found, language)
+	code, _, _ := strings.Cut(rest, "```")
+	return code
+}
+
+// Both programs of the guide finish although their token expires, and the leader dies before it has responded to a
+// write. Two days later they work as before, and their file has got no rule.
+func TestFirstApplication(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it starts real processes")
+	}
+	if _, err := exec.LookPath("python3"); err != nil {
+		t.Skip("python3 is not here")
+	}
+	dir := t.TempDir()
+	require.LessOrEqual(t, strings.Count(guideBlock(t, "python"), "\n"), 60)
+	require.NoError(t, os.WriteFile(dir+"/app.py", []byte(guideBlock(t, "python")), 0o600))
+	require.NoError(t, os.WriteFile(dir+"/app.go", []byte(guideBlock(t, "go")), 0o600))
+	out, err := exec.Command("go", "build", "-o", dir+"/app", dir+"/app.go").CombinedOutput()
+	require.NoError(t, err, string(out))
+
+	c := startProcesses(t)
+	// The upload of an ordinary account does get a rule, which shows when the leader has looked at the first day's files.
+	lines := append(sessions(t, applicationGuide), line{command: "cp pipeline.password " + dir}, line{
+		command: "dapple rse add DISK && dapple account add joe && dapple account identity joe joe --new-password-file pipeline.password && " +
+			"dapple scope add joe --owner joe && dapple account quota joe DISK=1GB",
+	})
+	for i, printed := range play(t, c.program, c.urls, lines) {
+		checkPrinted(t, lines[i], printed)
+	}
+	password, err := os.ReadFile(dir + "/pipeline.password")
+	require.NoError(t, err)
+	joe, app := c.clientOf("joe", string(password)), c.clientOf("pipeline", string(password))
+	runBoth := func() {
+		for _, program := range [][]string{{"python3", "-I", "-S", "app.py"}, {"./app"}} {
+			require.Equal(t, guideBlock(t, "text"), c.runWithFaults(dir, program))
+			_, err := app.GetDID(t.Context(), client.DIDName{Scope: "pipeline", Name: "year=2026/part-1.parquet"})
+			require.ErrorIs(t, err, client.ErrNotFound)
+		}
+	}
+	runBoth()
+	require.NoError(t, joe.AddReplicas(t.Context(), "DISK", []client.NewFile{{Scope: "joe", Name: "f", Bytes: 1}}))
+
+	c.killAll()
+	c.ahead = 48 * time.Hour
+	c.start(0, 1, 2)
+	require.Eventually(t, func() bool {
+		for _, err := range joe.ListRules(t.Context(), map[string]string{"account": "joe"}) {
+			return err == nil
+		}
+		return false
+	}, clusterPatience, 500*time.Millisecond)
+	kept := client.DIDName{Scope: "pipeline", Name: "year=2026/part-0.parquet"}
+	require.NoError(t, app.DeleteReplicas(t.Context(), "STORE", []client.DIDName{kept}), "the replica is there, and no rule locks it")
+	runBoth()
+}
+
+// processCluster is three real nodes with short-lived tokens.
+type processCluster struct {
+	t         *testing.T
+	program   string
+	nodes     [3]testnode.Node
+	processes [3]*testnode.Process
+	urls      []string
+	// ahead is added to the clock of a node that starts.
+	ahead time.Duration
+}
+
+func startProcesses(t *testing.T) *processCluster {
+	t.Helper()
+	program, err := testrun.ProgramWithClock(t.TempDir())
+	require.NoError(t, err)
+	c := &processCluster{t: t, program: program}
+	join := []string{testcluster.FreeAddress(t), testcluster.FreeAddress(t), testcluster.FreeAddress(t)}
+	for i := range c.nodes {
+		c.nodes[i] = testnode.Node{Name: fmt.Sprint("n", i), Dir: t.TempDir() + "/data", HTTP: testcluster.FreeAddress(t), Cluster: join[i], Join: join}
+		c.urls = append(c.urls, "http://"+c.nodes[i].HTTP)
+	}
+	t.Cleanup(c.killAll)
+	c.start(0, 1, 2)
+	return c
+}
+
+func (c *processCluster) start(indexes ...int) {
+	for _, i := range indexes {
+		cmd := exec.Command(c.program, c.nodes[i].Args("--root-user", testcluster.User, "--token-lifetime", "5s")...)
+		cmd.Env = environ.Dapple(environ.SmallReserve, "DAPPLE_ROOT_PASSWORD="+testcluster.Password, testrun.ClockAhead(c.ahead))
+		var err error
+		c.processes[i], err = testnode.Start(cmd, c.nodes[i].Dir+".log")
+		require.NoError(c.t, err)
+	}
+	ctx, cancel := context.WithTimeout(c.t.Context(), clusterPatience)
+	defer cancel()
+	for i, p := range c.processes {
+		require.NoError(c.t, p.AwaitReady(ctx, c.urls[i]))
+	}
+}
+
+func (c *processCluster) killAll() {
+	for _, p := range c.processes {
+		if p != nil {
+			_ = p.Stop(os.Kill)
+		}
+	}
+}
+
+func (c *processCluster) clientOf(user, password string) *client.Client {
+	api, err := client.New(client.Config{URLs: c.urls, User: user, Password: strings.TrimSpace(password), Attempts: 20})
+	require.NoError(c.t, err)
+	c.t.Cleanup(api.Close)
+	return api
+}
+
+// awaitLeader returns the index of the leader, once all three nodes vote.
+func (c *processCluster) awaitLeader() (leader int) {
+	root := c.clientOf(testcluster.User, testcluster.Password)
+	require.Eventually(c.t, func() bool {
+		status, err := root.ClusterStatus(c.t.Context())
+		if err != nil || status.Leader == nil {
+			return false
+		}
+		leader = slices.Index(c.urls, status.Leader.HTTP)
+		return status.Voters.Total == len(c.nodes)
+	}, clusterPatience, 200*time.Millisecond)
+	return leader
+}
+
+// runWithFaults runs a program against one host name per node, the leader's first, and returns its output. The leader
+// is killed when the first POST has been applied. The first PUT arrives after its token has expired. The responses to
+// that POST and to the first DELETE are lost, and only an idempotency key lets a DELETE succeed twice.
+func (c *processCluster) runWithFaults(dir string, program []string) string {
+	leader := c.awaitLeader()
+	var killed, expired, lost atomic.Bool
+	var hosts []string
+	for i := range c.nodes {
+		node := &url.URL{Scheme: "http", Host: c.nodes[(leader+i)%len(c.nodes)].HTTP}
+		proxy := &httputil.ReverseProxy{
+			Rewrite: func(r *httputil.ProxyRequest) {
+				r.SetURL(node)
+				if r.In.Method == http.MethodPut && !expired.Swap(true) {
+					c.awaitExpiry(r.In.Header.Get("X-Rucio-Auth-Token"))
+				}
+			},
+			ModifyResponse: func(r *http.Response) error {
+				if r.StatusCode == http.StatusCreated && !killed.Swap(true) {
+					_ = c.processes[leader].Stop(os.Kill)
+					return net.ErrClosed
+				}
+				if r.StatusCode == http.StatusOK && r.Request.Method == http.MethodDelete && !lost.Swap(true) {
+					return net.ErrClosed
+				}
+				return nil
+			},
+			ErrorHandler: func(http.ResponseWriter, *http.Request, error) { panic(http.ErrAbortHandler) }, // drops the connection
+		}
+		listener, err := net.Listen("tcp", fmt.Sprintf("127.0.0.%d:0", i+1))
+		if err != nil {
+			c.t.Skipf("the loopback interface lacks three addresses: %v", err)
+		}
+		server := &httptest.Server{Listener: listener, Config: &http.Server{Handler: proxy, ReadHeaderTimeout: clusterPatience}}
+		server.Start()
+		c.t.Cleanup(server.Close)
+		hosts = append(hosts, server.URL)
+	}
+	cmd := exec.CommandContext(c.t.Context(), program[0], program[1:]...)
+	cmd.Dir, cmd.Env = dir, environ.Dapple("DAPPLE_URL="+strings.Join(hosts, ","), "no_proxy=127.0.0.1,127.0.0.2,127.0.0.3")
+	out, err := cmd.CombinedOutput()
+	require.NoError(c.t, err, "%s: %s", program, out)
+	require.True(c.t, killed.Load() && expired.Load() && lost.Load(), "%s has met all faults", program)
+	c.start(leader)
+	return string(out)
+}
+
+func (c *processCluster) awaitExpiry(token string) {
+	api, err := client.New(client.Config{URLs: c.urls, Token: token})
+	if !assert.NoError(c.t, err) {
+		return
+	}
+	defer api.Close()
+	assert.Eventually(c.t, func() bool {
+		_, err := api.LogIn(c.t.Context())
+		return errors.Is(err, client.ErrUnauthenticated)
+	}, clusterPatience, 200*time.Millisecond)
+}

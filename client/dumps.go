@@ -21,17 +21,27 @@ type Dump struct {
 // DumpFiles returns every file with its replicas and datasets, as one JSON value per line. It
 // requires root or an admin.
 func (c *Client) DumpFiles(ctx context.Context) (*Dump, error) {
-	return c.openDump(ctx, request{path: "/dumps/files"})
+	return c.openDump(ctx, request{path: "/dumps/files"}, false)
 }
 
 // DumpReplicas returns the replicas at the RSEs of an expression, in the format of Rucio's replica
 // dumps. An empty expression selects all RSEs. It requires root or an admin.
 func (c *Client) DumpReplicas(ctx context.Context, expression string) (*Dump, error) {
+	return c.openDump(ctx, replicaDumpRequest(expression), false)
+}
+
+// DumpVisibleReplicas is like DumpReplicas, but also serves an application, which gets only the
+// replicas of its own scopes.
+func (c *Client) DumpVisibleReplicas(ctx context.Context, expression string) (*Dump, error) {
+	return c.openDump(ctx, replicaDumpRequest(expression), true)
+}
+
+func replicaDumpRequest(expression string) request {
 	r := request{path: "/dumps/replicas"}
 	if expression != "" {
 		r.query = url.Values{"rse_expression": {expression}}
 	}
-	return c.openDump(ctx, r)
+	return r
 }
 
 // DumpReplicaPage returns one page of DumpReplicas. The page has up to size lines, even if one file
@@ -42,16 +52,21 @@ func (c *Client) DumpReplicaPage(ctx context.Context, expression, after string, 
 	if after != "" {
 		r.query.Set("after", after)
 	}
-	return c.openDump(ctx, r)
+	return c.openDump(ctx, r, false)
 }
 
-func (c *Client) openDump(ctx context.Context, r request) (*Dump, error) {
+func (c *Client) openDump(ctx context.Context, r request, acceptsPartial bool) (*Dump, error) {
 	r.method = http.MethodGet
 	// A dump is long, and compressing it would cost the node more than sending it.
 	r.header = http.Header{"Accept-Encoding": {"identity"}}
 	response, err := c.sendWithRetries(ctx, r)
 	if err != nil {
 		return nil, err
+	}
+	if response.Header.Get("X-Dapple-Partial") != "" && !acceptsPartial {
+		_ = response.Body.Close()
+		return nil, &Error{Status: http.StatusUnauthorized, Class: classDenied, Message: "this needs all replicas of the RSE, and so an admin " +
+			"or its mover; an application lists its own with dapple dump replicas, or DumpVisibleReplicas"}
 	}
 	index, _ := strconv.ParseUint(response.Header.Get("X-Dapple-Index"), 10, 64) // 0 if the server is not Dapple
 	return &Dump{response.Body, index, response.Header.Get("X-Dapple-Next")}, nil

@@ -84,7 +84,9 @@ func TestApplicationChangesOnlyItsOwnReplicas(t *testing.T) {
 	s.denied("NORTH s:foreign", err)
 	require.ErrorContains(t, s.app.AddReplicas(t.Context(), "NORTH", []client.NewFile{{Scope: "app", Name: "large", Bytes: 2e6}}), "quota of 1000000 bytes")
 
-	dump, err := s.app.DumpReplicas(t.Context(), "NORTH")
+	_, err = s.app.DumpReplicas(t.Context(), "NORTH")
+	require.ErrorIs(t, err, client.ErrDenied, "a drain or a storage check must not take a part for the whole")
+	dump, err := s.app.DumpVisibleReplicas(t.Context(), "NORTH")
 	require.NoError(t, err)
 	defer dump.Close()
 	text, err := io.ReadAll(dump)

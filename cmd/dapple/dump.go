@@ -96,7 +96,7 @@ func (d *dumpCmd) openDump(ctx context.Context, c *client.Client) (*client.Dump,
 	if d.RSE == "" {
 		return c.DumpFiles(ctx)
 	}
-	return c.DumpReplicas(ctx, d.RSE)
+	return c.DumpVisibleReplicas(ctx, d.RSE)
 }
 
 // showBytes wraps a reader of unknown size to show the bytes read so far, if w is a terminal.

@@ -39,6 +39,9 @@ func dumpReplicas(req *edge.Request) {
 	if !ok {
 		return
 	}
+	if onlyScopes != nil {
+		req.Header("X-Dapple-Partial", "true") // so that no client concludes that the RSE holds nothing else
+	}
 	// End each page well within the query timeout, which is about how long clients wait for a response to start.
 	pageTime := req.Limits().Query / 4
 	streamDump(req, typeReplicas, true, func(v state.View, st *edge.Stream) error {

@@ -228,7 +228,8 @@ func (l *Ancestors) directParents(ref kv.Ref, d *DID, most int) (parents []kv.Re
 		}
 		return true, nil
 	})
-	kv.CountObjects(l.View, 1+len(parents))
+	// The first parent is free, so that the count is the same with and without LookAhead.
+	kv.CountObjects(l.View, max(len(parents)-1, 0))
 	return parents, err
 }
 
@@ -237,6 +238,7 @@ func (l *Ancestors) collectionParents(collection kv.Ref, most int) ([]kv.Ref, er
 	if parents, known := l.parents[collection]; known {
 		return parents, nil
 	}
+	kv.CountObjects(l.View, 1)
 	d, err := MustLoad(l.View, collection)
 	if err != nil {
 		return nil, err

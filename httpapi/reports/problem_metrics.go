@@ -12,23 +12,25 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// countedProblems is the number of entries that a scrape reads from each index of problems. It bounds the cost of a
-// scrape, and the number of series.
-const countedProblems = 1000
+// These limits bound the cost of a scrape, which the console's pages pay too, and the number of series.
+const (
+	countedProblems = 100  // of each kind
+	scannedKeys     = 1000 // per scan, which may pass over outdated entries
+)
 
 var (
 	stuckRules = prometheus.NewDesc("dapple_catalogue_stuck_rules",
-		"Stuck rules, by RSE expression. Only the first 1,000 are counted.", []string{"rse_expression"}, nil)
+		"Stuck rules, by RSE expression. Only the first 100 are counted.", []string{"rse_expression"}, nil)
 	lostFiles = prometheus.NewDesc("dapple_catalogue_lost_files",
-		"Files without a good copy that are in their grace period or missing from a dataset, by scope. Only the first 1,000 records of each kind are read.",
+		"Files without a good copy that are in their grace period or missing from a dataset, by scope. Only the first 100 are counted.",
 		[]string{"scope"}, nil)
 )
 
-// shortScans is a view whose scans end after countedProblems keys.
+// shortScans is a view whose scans end after scannedKeys keys.
 type shortScans struct{ kv.View }
 
 func (v shortScans) Scan(low, high []byte, visit func(key, value []byte) (bool, error)) error {
-	left := countedProblems
+	left := scannedKeys
 	return v.View.Scan(low, high, func(key, value []byte) (bool, error) {
 		left--
 		more, err := visit(key, value)
@@ -92,6 +94,9 @@ func findLostFiles(v kv.View) (map[kv.Ref]bool, error) {
 		}
 	}
 	return lost, did.ScanLostChildren(v, kv.Ref{}, func(file kv.Ref, d *did.DID) (bool, error) {
+		if len(lost) == countedProblems {
+			return false, nil
+		}
 		if d.Lost {
 			lost[file] = true
 		}

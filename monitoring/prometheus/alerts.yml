@@ -228,7 +228,7 @@ groups:
         labels: {severity: critical}
         # See docs/use/damaged-files.md#recover-a-lost-file. Deleting the files ends the alert too.
         annotations:
-          summary: "{{ $value }} files in the scope {{ $labels.scope }} have no good copy."
+          summary: "Files in the scope {{ $labels.scope }} have no good copy."
           runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/damaged-files.md#recover-a-lost-file
 
       - alert: DappleReplicasBad
@@ -247,7 +247,7 @@ groups:
         labels: {severity: warning}
         # See docs/use/rules.md#fix-a-stuck-rule.
         annotations:
-          summary: "{{ $value }} rules for {{ $labels.rse_expression }} stay stuck."
+          summary: "Rules for {{ $labels.rse_expression }} stay stuck."
           runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/rules.md#fix-a-stuck-rule
 
       - alert: DappleServerErrors

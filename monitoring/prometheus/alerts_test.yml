@@ -422,12 +422,12 @@ tests:
         exp_alerts:
           - exp_labels: {job: dapple, severity: critical, scope: lab}
             exp_annotations:
-              summary: "2 files in the scope lab have no good copy."
+              summary: "Files in the scope lab have no good copy."
               runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/damaged-files.md#recover-a-lost-file
       - alertname: DappleRulesStuck
         eval_time: 370m
         exp_alerts:
           - exp_labels: {job: dapple, severity: warning, rse_expression: DISK}
             exp_annotations:
-              summary: "3 rules for DISK stay stuck."
+              summary: "Rules for DISK stay stuck."
               runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/rules.md#fix-a-stuck-rule

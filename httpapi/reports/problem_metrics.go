@@ -2,6 +2,7 @@ package reports
 
 import (
 	"errors"
+	"fmt"
 	"math"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -48,7 +49,7 @@ func collectStuckRules(v kv.View, out chan<- prometheus.Metric) error {
 		if err != nil {
 			return err
 		}
-		counts[r.Expression]++
+		counts[fmt.Sprintf("%.100s", r.Expression)]++ // any account can write a long expression
 		total++
 		if total == countedProblems {
 			break

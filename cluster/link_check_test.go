@@ -31,6 +31,11 @@ func TestBrokenLinkBetweenFollowersIsOnlyReported(t *testing.T) {
 	eventually(t, func() bool { return leader.watch.HealthOf(s.Alarms[0].Member).Grade == health.Healthy }, "the grade has changed")
 	w.ready(from)
 
+	w.stop(from)
+	eventually(t, func() bool { return leader.core.Alarms.Count(alarm.LinkBroken) == 0 }, "a stopped node keeps its alarm")
+	w.start(from)
+	eventually(t, func() bool { return leader.core.Alarms.Count(alarm.LinkBroken) == 1 }, "the alarm does not return")
+
 	w.wall.Open()
 	eventually(t, func() bool {
 		s = leader.Status(t.Context())

@@ -49,12 +49,12 @@ func (w *Watcher) brokenLinksFrom(from voters.Server, all []voters.Server) (link
 	if from.ID == w.ServerID() {
 		report = w.links.report()
 	}
-	if report == nil || !from.Voter {
+	if report == nil || !from.Voter || w.isMissing(from.ID) {
 		return nil
 	}
 	for _, to := range all {
 		failure, failed := report.Failed[to.ID]
-		if !failed || !to.Voter {
+		if !failed || !to.Voter || w.isMissing(to.ID) {
 			continue
 		}
 		known := slices.ContainsFunc(w.BrokenLinks(), func(l voters.BrokenLink) bool { return l.From == from.ID && l.To == to.ID })

@@ -31,12 +31,13 @@ func TestMemoryOfRefusedBodies(t *testing.T) {
 		"[" + repeatedJSON("{}", size/3) + "]",
 		"{" + repeatedJSON(`"#":0`, size/10) + "}",
 		`"` + strings.Repeat(",", size) + `"`,
-		// These have so few values that they reach the decoders.
+		// These count as so few values that they reach the decoders.
+		"[" + repeatedJSON(`{"meta":[`+repeatedJSON("{}", size/30)+"]}", 10) + "]",
 		"[" + repeatedJSON("{}             ", size/16) + "]",
 		"{" + repeatedJSON(`"#":0`+strings.Repeat(" ", 55), size/64) + "}",
 	}
 	var before, after runtime.MemStats
-	refused := 0
+	refused, worst := 0, 0.0
 	for _, e := range exampleRequests(t, func(cfg *Config) { cfg.Limits.Items = 100 }) {
 		for _, p := range placesOf(e) {
 			for _, filling := range fillings {
@@ -48,12 +49,15 @@ func TestMemoryOfRefusedBodies(t *testing.T) {
 					continue
 				}
 				refused++
-				if ratio := float64(after.TotalAlloc-before.TotalAlloc) / float64(len(body)); ratio > factor {
+				ratio := float64(after.TotalAlloc-before.TotalAlloc) / float64(len(body))
+				worst = max(worst, ratio)
+				if ratio > factor {
 					t.Errorf("%s %s = %.12s: %.0f times its size: %.60s", e.OperationID, p.at, filling, ratio, got.Raw("ExceptionMessage"))
 				}
 			}
 		}
 	}
+	t.Logf("%d bodies were refused, and allocated up to %.1f times their size", refused, worst)
 	require.Greater(t, refused, 2000)
 }
 

@@ -28,13 +28,16 @@ func (s *Service) setPassword(req *edge.Request) {
 	req.ProposeEmpty(command.TypeSetPassword, set)
 }
 
+// maxRepeatedIdentity bounds the bytes of a user name that a refusal repeats. No command accepts a longer name.
+const maxRepeatedIdentity = 16 << 10
+
 // newPassword checks that the caller may change the password, and returns the command that stores the new password's hash.
 func (s *Service) newPassword(req *edge.Request, body rucio.Object, secret string) (set *command.SetPassword, err error) {
 	set = &command.SetPassword{Identity: req.Principal.Identity}
 	if body.Has("current") {
 		err = s.proveOwner(req, body, set)
 	} else if set.Identity, err = body.RequiredString("identity"); err == nil {
-		err = req.Permitted(account.ActionResetPassword, set.Identity)
+		err = req.Permitted(account.ActionResetPassword, set.Identity[:min(len(set.Identity), maxRepeatedIdentity)])
 	}
 	if err != nil {
 		return nil, err

@@ -66,8 +66,8 @@ func (l *badList) markUnreadable(p *page) error {
 		return nil
 	}
 	readable, err := p.replicasOf(map[string]any{"dids": files})
-	if statusOf(err) == http.StatusNotFound {
-		return nil // a listed file no longer exists and the lookup has failed, so mark no file as unreadable
+	if statusOf(err) == http.StatusNotFound || err == nil && len(readable) == 0 {
+		return nil // the listed files no longer exist, so mark no file as unreadable
 	}
 	for i := range l.Items {
 		r := &l.Items[i]

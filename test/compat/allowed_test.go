@@ -14,6 +14,7 @@ const (
 // allowed lists how today's node and commands differ from those of the releases.
 var allowed = []allowance{
 	{second + " " + third + " " + fourth, `find two`, `.*new: "two/\.dapple-trash/marker"`, "a wrong result: without a marker, an empty mount point counted as the storage"},
+	{third + " " + fourth + " " + fifth, `dapple replica list-bad --state SUSPICIOUS`, ` new: "s:f3  ONE  SUSPICIOUS .*`, "a wrong result: a purge relied on a copy that dapple check had found to be lost"},
 	{first, `"password": "abc"`, `status: 201 became 400`, "a hole: passwords have a minimum length"},
 	{first, `GET /accounts/idle`, `.*email: "" became null`, asIn020},
 	{first, `lfn2pfn_algorithm .*unknown`, `status: 201 became 400`, "a wrong result: an unknown algorithm gave the paths of another"},

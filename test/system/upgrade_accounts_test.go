@@ -63,6 +63,30 @@ func TestRollingUpgradeWithOrdinaryAccounts(t *testing.T) {
 	}
 }
 
+// At level 10, release 0.4.0 has stored other debts than 0.3.0 and this version. Its folders open whole all the same.
+func TestUpgradeFromHeldLevel10(t *testing.T) {
+	onlyLong(t) // it builds the releases
+	t.Parallel()
+	c := newMixedCluster(t, "d985b5e1")
+	_, holding, err := compat.Release(t.Context(), "4fd6846e")
+	require.NoError(t, err)
+	restart := func(program string, flags ...string) {
+		for _, p := range c.nodes {
+			p.terminate()
+			p.extra = flags
+			c.replace(p, program)
+		}
+	}
+	restart(holding, "--hold-feature-level")
+	c.check("0.4.0 holds the level")
+	c.awaitLevel(kv.Level10)
+	restart("")
+	c.awaitLevel(kv.NewestFeatureLevel)
+	c.deleter.restoreAll(c.today)
+	c.requireEqualDigests(c.root)
+	require.Len(t, c.root.existing(t, "user.ann", c.names), len(c.names))
+}
+
 func newMixedCluster(t *testing.T, release string) *mixedCluster {
 	t.Helper()
 	c := &mixedCluster{cluster: newCluster(t, 3, "--log-bytes", "1", "--snapshot-interval", "500ms"), users: map[string]*api.Client{}}

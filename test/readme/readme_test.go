@@ -174,8 +174,8 @@ func TestConsoleSessions(t *testing.T) {
 		} {
 			lines = append(lines, sessions(t, page)...)
 		}
-		if *heldLevel { // the guide's account needs the newest level, so the tour ends with that refusal
-			lines = lines[:1+slices.IndexFunc(lines, func(l line) bool { return strings.Contains(l.command, "add-application") })]
+		if *heldLevel {
+			lines = withoutApplication(lines)
 		}
 		check(t, testcluster.Start(t, 3).URLs(), lines)
 	})

@@ -81,7 +81,7 @@ func (del *deleter) lookAtCopy(ctx context.Context, candidate purgeCandidate, ot
 	for _, pfn := range pfns {
 		file, _, err := del.findFile([]string{pfn})
 		if err == nil {
-			err = del.checkSize(ctx, candidate.Job, other, file, size)
+			err = del.checkCopy(ctx, candidate, other, file, size)
 		}
 		if err == nil {
 			del.silentLooks.Delete(other.RSE)
@@ -104,65 +104,60 @@ func (w *worker) hasMeansFor(pfn string) bool {
 	return slices.Contains(storage.Schemes[:], scheme) && (!strings.HasPrefix(scheme, "s3") || storage.HasKeys())
 }
 
-// checkSize returns an error unless the right storage has a copy of the job's file, with the given size. It reports a
-// copy that is missing or has another size as suspicious.
-func (del *deleter) checkSize(ctx context.Context, job client.Job, other remainingCopy, file storage.Stored, size uint64) error {
+// checkCopy returns an error unless the right storage has a copy with the given size, which is no local link to the
+// candidate. It reports a copy that is missing or has another size as suspicious.
+func (del *deleter) checkCopy(ctx context.Context, candidate purgeCandidate, other remainingCopy, file storage.Stored, size uint64) error {
 	// A marker that the mover may not read does not keep it from looking at the file.
-	if err := del.markers.checkStorageForDeletion(ctx, other.RSE); errors.Is(err, marker.ErrAway) || errors.Is(err, errStalled) {
-		return err
+	if s := del.markers.findStorage(other.RSE); s != nil && s.Marker != "" && !s.wasJustSeen() {
+		if err := del.markers.checkStorage(ctx, other.RSE); errors.Is(err, marker.ErrAway) || errors.Is(err, errStalled) {
+			return err
+		}
 	}
 	err := del.awaitWithin(ctx, min(del.cfg.Stall, probeTime), func(ctx context.Context) (err error) {
+		if storage.LeadsTo(file, candidate.file) {
+			return storage.ErrShared
+		}
 		var info storage.Info
 		info.Size, err = storage.SizeOf(ctx, file)
 		if errors.Is(err, storage.ErrNoSize) && !other.Tape {
 			info, err = file.Stat(ctx)
 		}
 		return cmp.Or(err, checkDescription(info, &client.DeletionJob{Bytes: size}))
-	}, file)
-	reason := command.ReasonNotFound
-	if errors.Is(err, storage.ErrDamaged) {
-		reason = command.ReasonReadOnce + describeDifference(err)
-	} else if !errors.Is(err, storage.ErrMissing) {
-		return err
-	}
-	// The disk may have been unmounted since the last look at its marker.
-	if away := del.markers.checkStorage(ctx, other.RSE); errors.Is(away, marker.ErrAway) {
-		return away
-	}
-	if _, failed := del.cfg.Client.DeclareSuspiciousAt(ctx, other.RSE, []client.DIDName{{Scope: job.Scope, Name: job.Name}}, reason); failed != nil {
-		del.cfg.Logger.Warn("a missing or damaged copy is not reported", "file", job.Scope+":"+job.Name, "rse", other.RSE, "error", failed)
+	}, file, candidate.file)
+	switch {
+	case errors.Is(err, storage.ErrDamaged):
+		del.reportCopy(ctx, candidate.Job, other.RSE, command.ReasonReadOnce+describeDifference(err))
+	case errors.Is(err, storage.ErrMissing):
+		del.reportCopy(ctx, candidate.Job, other.RSE, command.ReasonNotFound)
 	}
 	return err
 }
 
-// checkDistinct returns storage.ErrShared if the copy at an RSE is the candidate under another address.
-func (del *deleter) checkDistinct(ctx context.Context, candidate purgeCandidate, rse string, file storage.Stored) error {
-	if storage.InFolder(file) && storage.InFolder(candidate.file) {
-		return del.awaitWithin(ctx, min(del.cfg.Stall, probeTime), func(context.Context) error {
-			if storage.LeadsTo(file, candidate.file) {
-				return storage.ErrShared
-			}
-			return nil
-		}, file, candidate.file)
+// reportCopy reports the copy of a job's file at an RSE as suspicious, unless that storage is away by now.
+func (del *deleter) reportCopy(ctx context.Context, job client.Job, rse, reason string) {
+	if errors.Is(del.markers.checkStorage(ctx, rse), marker.ErrAway) {
+		return
 	}
-	// A file that has moved to the trash has left its other addresses too.
-	if inTrash(candidate.pfn) {
-		return nil
+	if _, err := del.cfg.Client.DeclareSuspiciousAt(ctx, rse, []client.DIDName{{Scope: job.Scope, Name: job.Name}}, reason); err != nil {
+		del.cfg.Logger.Warn("a missing or damaged copy is not reported", "file", job.Scope+":"+job.Name, "rse", rse, "error", err)
 	}
-	return del.probePair(ctx, candidate.RSE, rse, candidate.file, file)
 }
 
-// probePair returns storage.ErrShared if two RSEs have one storage, unless the mover has recently found them apart. A
-// bucket or a full disk takes no probe, so it also compares the markers that lie there.
-func (del *deleter) probePair(ctx context.Context, rse, otherRSE string, file, other storage.Stored) error {
-	pair := [2]string{rse, otherRSE}
+// checkDistinct returns storage.ErrShared if a server makes the copy at an RSE the candidate under another address. A
+// bucket or a full disk takes no probe, so it also compares the markers that lie on the two storages.
+func (del *deleter) checkDistinct(ctx context.Context, candidate purgeCandidate, rse string, file storage.Stored) error {
+	// A file that has moved to the trash has left its other addresses too.
+	if storage.InFolder(file) && storage.InFolder(candidate.file) || inTrash(candidate.pfn) {
+		return nil
+	}
+	pair := [2]string{candidate.RSE, rse} // not the key of compareWith, which compares no markers
 	if probed, known := del.apartPairs.Load(pair); known && time.Since(probed.(time.Time)) < apartFor {
 		return nil
 	}
-	if id := del.markers.readMarker(ctx, rse); id != "" && id == del.markers.readMarker(ctx, otherRSE) {
+	if id := del.markers.readMarker(ctx, candidate.RSE); id != "" && id == del.markers.readMarker(ctx, rse) {
 		return storage.ErrShared
 	}
-	err := del.probeShared(ctx, file, []storage.Replica{other})
+	err := del.probeShared(ctx, candidate.file, []storage.Replica{file})
 	if err == nil {
 		del.apartPairs.Store(pair, time.Now())
 	}

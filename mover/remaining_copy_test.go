@@ -140,3 +140,21 @@ func TestCopyFinishesAMoveToTheTrash(t *testing.T) {
 	requireText(t, "content", web, entries[0].TrashPath)
 	requireText(t, "rewritten", web, "data", "f")
 }
+
+// The server serves the folder of TWO, and takes no probe.
+func TestPurgeDoesNotCountItsOwnFileOnAFullServer(t *testing.T) {
+	testrun.Slow(t)
+	t.Parallel()
+	s := newSite(t)
+	web := s.guardedFolder("WEB", func(w http.ResponseWriter, r *http.Request) bool {
+		return answerIf(r.Method == http.MethodPut, w, http.StatusInsufficientStorage)
+	})
+	s.addRSE("TWO", "file://localhost"+web)
+	s.cfg.Folders = []string{web}
+	file := s.put("TWO", web, "f", "content")
+	s.run() // writes the marker
+	s.put("WEB", web, "f", "content")
+	s.turnTrashOff("WEB")
+	s.giveUp("WEB", file)
+	s.requireKept(web, "the file is still wanted")
+}

@@ -27,7 +27,7 @@ const (
 	witnesses = 10
 	// recentSighting is the time for which deletions skip the check of a remote storage's marker file, which
 	// proves that the right storage is mounted, after the mover has last seen it. A check for each file would slow
-	// down evictions.
+	// down evictions. The look at a remaining copy skips it for folders too.
 	recentSighting = time.Second
 )
 
@@ -55,6 +55,11 @@ type knownStorage struct {
 	// that check, or nil.
 	surveyed sync.Once
 	cause    error
+}
+
+// wasJustSeen reports whether the mover has seen the storage's marker within recentSighting.
+func (s *knownStorage) wasJustSeen() bool {
+	return time.Since(time.Unix(0, s.seen.Load())).Abs() < recentSighting
 }
 
 func (sv *surveyor) findStorage(rse string) *knownStorage {
@@ -278,7 +283,7 @@ func (sv *surveyor) checkStorage(ctx context.Context, rse string) error {
 // marker file that identifies it is missing. For a remote storage, it skips the check if the mover has seen that
 // file within recentSighting.
 func (sv *surveyor) checkStorageForDeletion(ctx context.Context, rse string) error {
-	if s := sv.findStorage(rse); s != nil && marker.LocalPath(s.PFNs[0]) == "" && time.Since(time.Unix(0, s.seen.Load())).Abs() < recentSighting {
+	if s := sv.findStorage(rse); s != nil && marker.LocalPath(s.PFNs[0]) == "" && s.wasJustSeen() {
 		return nil
 	}
 	return sv.checkStorage(ctx, rse)

@@ -150,7 +150,7 @@ func (r *run) writeOff(f *file) {
 // tell records that a damaged replica is no longer unnoticed, whatever the catalogue has made of that.
 func (r *run) tell(rseName, scope, name string) {
 	for _, f := range those(r.files, func(f *file) bool { return f.scope == scope && f.name == name }) {
-		for _, e := range those(r.rses, func(e *rse) bool { return e.name == rseName && !e.disk.mirrored }) {
+		for _, e := range those(r.homes, func(e *rse) bool { return e.name == rseName && !e.disk.mirrored }) {
 			if a := f.alibis[e.place(scope, name)]; a != nil {
 				a.told = true
 			}

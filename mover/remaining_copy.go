@@ -87,12 +87,19 @@ func (del *deleter) lookAtCopy(ctx context.Context, candidate purgeCandidate, ot
 			del.silentLooks.Delete(other.RSE)
 			return del.checkDistinct(ctx, candidate, other.RSE, file)
 		}
-		if !storage.LacksLogin(err) && !errors.Is(err, storage.ErrNoSize) {
+		if !del.lacksLogin(other.RSE, err) && !errors.Is(err, storage.ErrNoSize) {
 			fault = cmp.Or(fault, err)
 		}
 	}
 	del.silentLooks.noteResult(ctx, other.RSE, fault)
 	return cmp.Or(fault, errElsewhere)
+}
+
+// lacksLogin reports whether an error shows that the mover has no login at an RSE. A mover that has read the marker has
+// one. The refusal is then about the file: S3 responds with 403 for a missing key if the login may not list the bucket.
+func (w *worker) lacksLogin(rse string, err error) bool {
+	s := w.markers.findStorage(rse)
+	return storage.LacksLogin(err) && (s == nil || s.seen.Load() == 0)
 }
 
 // hasMeansFor reports whether the mover was given the folder of a PFN, or supports its scheme. The folder may be missing.

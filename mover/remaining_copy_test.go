@@ -158,3 +158,17 @@ func TestPurgeDoesNotCountItsOwnFileOnAFullServer(t *testing.T) {
 	s.giveUp("WEB", file)
 	s.requireKept(web, "the file is still wanted")
 }
+
+func TestPurgeDoubtsARefusalIfTheLoginWorks(t *testing.T) {
+	s, one := newPurgingSite(t)
+	var gone atomic.Bool
+	web := s.guardedFolder("WEB", func(w http.ResponseWriter, r *http.Request) bool {
+		return answerIf(gone.Load() && strings.HasSuffix(r.URL.Path, "/f"), w, http.StatusForbidden)
+	})
+	s.put("WEB", web, "f", "content")
+	s.cfg.RSEExpression = "WEB"
+	s.run() // writes the marker
+	s.cfg.RSEExpression = "ONE"
+	gone.Store(true)
+	s.requireKept(one, "403")
+}

@@ -185,12 +185,21 @@ func (k *checkCmd) checkIdentity(ctx context.Context, c *client.Client, tree *st
 	return err == nil, nil
 }
 
-// namesOwnFolder reports whether --storage is absent, or ends with the prefix of one of the RSE's protocols. A
+// namesOwnFolder reports whether --storage is absent, or has the address of one of the RSE's protocols. A
 // comparison with any other folder says nothing about the RSE's copies.
 func (k *checkCmd) namesOwnFolder(ctx context.Context, c *client.Client) bool {
+	given, err := url.Parse(k.Storage)
+	if filepath.IsAbs(k.Storage) {
+		given = &url.URL{Scheme: "file", Path: filepath.ToSlash(k.Storage)}
+	} else if k.Storage == "" || err != nil {
+		return k.Storage == ""
+	}
+	port, _ := strconv.Atoi(given.Port()) // 0 stands for the scheme's default
+	at := locations.ServerProtocol(client.Protocol{Scheme: given.Scheme, Port: port, Prefix: given.Path})
 	rse, _ := c.GetRSE(ctx, k.RSE) // the check itself reports an error
-	return k.Storage == "" || slices.ContainsFunc(rse.Protocols, func(p client.Protocol) bool {
-		return strings.HasSuffix(strings.TrimRight(k.Storage, "/"), strings.TrimRight(p.Prefix, "/"))
+	return slices.ContainsFunc(rse.Protocols, func(p client.Protocol) bool {
+		sameServer := strings.EqualFold(strings.Trim(p.Hostname, "[]"), given.Hostname()) && locations.ServerProtocol(p).Port == at.Port
+		return (sameServer || p.Scheme == "file" && at.Scheme == "file") && path.Clean("/"+p.Prefix) == path.Clean(at.Prefix)
 	})
 }
 

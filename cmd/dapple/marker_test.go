@@ -6,6 +6,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -128,4 +129,23 @@ func TestMarkNamesSwappedDisks(t *testing.T) {
 	}
 	l.expect("rse mark A --declare-lost", cli.ExitConflict, "is the folder of A, but has the marker of B: mount each disk")
 	l.expect("rse mark A b", cli.ExitConflict, "is the folder of B, but has the marker of A: mount each disk")
+}
+
+func TestCheckMakesFilesSuspectOnlyInTheFolderOfTheRSE(t *testing.T) {
+	testrun.Slow(t)
+	l := newLaboratory(t, map[string]string{"a": "one", "b": "two"})
+	l.expect("add data lab:all", 0, "")
+	here, err := os.Getwd()
+	require.NoError(t, err)
+	countReports := func(folder string) int {
+		l.expect("check --rse DATA --storage "+folder, 0, "1 lost")
+		_, out, _ := l.run("replica list-bad --state SUSPICIOUS --json")
+		return strings.Count(out, "\n")
+	}
+	l.write("mirror"+here+"/data", map[string]string{"a": "one"})
+	require.Zero(t, countReports(here+"/mirror"+here+"/data"))
+	require.NoError(t, os.Remove("data/b"))
+	for range 2 {
+		require.Equal(t, 1, countReports(here+"/data"))
+	}
 }

@@ -25,6 +25,7 @@ nav:
   - Start:
       - Quick start: start/quick-start.md
       - Catalogue your files: start/your-files.md
+      - Your first application: start/first-application.md
       - Concepts: start/concepts.md
   - Use:
       - Command line: use/command-line.md

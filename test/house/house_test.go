@@ -154,7 +154,7 @@ var imports = map[string][]string{
 	"httpapi/movers": {"internal/catalogue/idset", "internal/catalogue/trash", "internal/catalogue/storedpath", "catalogue/kv", "catalogue/account", "catalogue/rse", "httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue/did", "catalogue/query", "catalogue/job", "catalogue/transfer", "command"},
 	"httpapi/dumps": {
 		"httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue", "catalogue/query", "catalogue/kv", "catalogue/account", "catalogue/rse",
-		"catalogue/did", "dump",
+		"catalogue/did", "command", "dump",
 	},
 	"httpapi/reports": {
 		"httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/account", "catalogue/rse", "catalogue/limit",

@@ -20,7 +20,7 @@ const (
 // TestKillLeader kills the leader again and again under steady writes through all nodes.
 func TestKillLeader(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, 3)
+	c := newClusterEvenIfShort(t, 3)
 	c.start()
 	root := login(t, c.nodes[0])
 	l := startLoad(t, root, c.nodes)

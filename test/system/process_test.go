@@ -90,6 +90,12 @@ func newCluster(t *testing.T, n int, extra ...string) *cluster {
 	if testing.Short() {
 		t.Skip("real processes are left out with -short")
 	}
+	return newClusterEvenIfShort(t, n, extra...)
+}
+
+// newClusterEvenIfShort is newCluster for the failover that make test includes.
+func newClusterEvenIfShort(t *testing.T, n int, extra ...string) *cluster {
+	t.Helper()
 	c := &cluster{t: t}
 	dir := t.TempDir()
 	var join []string

@@ -47,7 +47,17 @@ const (
 	//   - a trash entry names no rule if the file was detached and then evicted.
 	Level11 = 11
 	// Level12 is the level of release 0.5.0. From this level on:
-	//   - the number of records that a command reads is not stored, and nodes enforce share/work before the log.
+	//   - the number of records that a command reads is not stored, and nodes enforce share/work before the log;
+	//   - the accounts in an RSE's attribute application_accounts manage their own replicas and rules, within a folder;
+	//   - deleting and declaring bad accept the condition owner, which is never true for a whole RSE;
+	//   - refusals for lack of permission say what is missing;
+	//   - a stuck lock does not move to an RSE where its path is taken, or its replica is being deleted;
+	//   - for a purge, a trusted report made since the deletion does not expire, and a sighting of a marker after the entry
+	//     became due counts for 25 hours;
+	//   - a failed purge leaves its entry KEPT, a new entry keeps the mover's reason, and a wanted file can get an entry
+	//     where the trash is off;
+	//   - a restore fills a replica that lacks its data, and an unmoved entry follows its file when a copy displaces it;
+	//   - a PFN can have an IPv6 address as its host.
 	Level12 = 12
 )
 

@@ -135,7 +135,11 @@ func (r *importRun) prepareReplica(ctx context.Context, i *item, one *replica) e
 			return itemError{err}
 		}
 	}
+	given := one.path
 	i.trimFolder(one)
+	if one.path != given && !deterministic {
+		r.addWarning(i, "a path that begins with the RSE's folder is taken as a full path: if it lies below that folder, omit its first /", "")
+	}
 	if strings.Contains(one.path, `\`) {
 		r.addWarning(i, `a \ in a path is taken as part of a name: if it separates folders, write /`, "")
 	}

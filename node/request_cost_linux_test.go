@@ -27,7 +27,7 @@ import (
 // costs are the allocations of one request in a cluster of one node, with everything that the node
 // does for it. TestRequestCosts fails if one grows by more than a tenth.
 var costs = map[string]float64{
-	"lookup":        30,
+	"lookup":        34, // a default read copies the membership, to see that the node is alone
 	"list":          3100,
 	"register":      237,
 	"register-bulk": 5360,

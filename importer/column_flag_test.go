@@ -52,7 +52,7 @@ func TestChosenColumnReplacesTheOneWithItsTitle(t *testing.T) {
 func TestWrongColumnFlags(t *testing.T) {
 	t.Parallel()
 	for flags, want := range map[string]string{
-		"temp": "neither TITLE=MEANING", "temp=nmae": "the meaning is name", "temp= temp=rse": "twice", "tmp=": `no column "tmp" for --column`,
+		"temp": "neither TITLE=MEANING", "temp=naem": "the meaning is name", "temp= temp=rse": "twice", "tmp=": `no column "tmp" for --column`,
 	} {
 		got := importFile(t, "name,size,temp\na,1,2\n", Config{Columns: strings.Fields(flags)})
 		require.Empty(t, got.files, flags)

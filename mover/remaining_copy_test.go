@@ -38,7 +38,7 @@ func (s *site) requireKept(folder, reason string) {
 		return
 	}
 	require.Len(s.t, entries, 1)
-	require.Equal(s.t, "KEPT", string(entries[0].State))
+	require.Equal(s.t, "KEPT", entries[0].State)
 	require.Contains(s.t, entries[0].Error, reason)
 	requireText(s.t, "content", folder, entries[0].TrashPath)
 }

@@ -24,7 +24,7 @@ func newCertificateExpiry(cfg Config) *certificateExpiry {
 	c := &certificateExpiry{
 		files: map[string]tlsPair{},
 		desc: prometheus.NewDesc("dapple_certificate_expiry_timestamp_seconds",
-			"Unix time when a certificate of this node or an authority in its chain expires, by use (https: for clients; cluster: between nodes); 0 if its files cannot be used, or peers would refuse it.",
+			"Unix time when a certificate of this node or an authority in its chain expires, by use (https: for clients; cluster: between nodes). It is 0 if its files cannot be used, or peers would refuse it.",
 			[]string{"use"}, nil),
 	}
 	for use, pair := range map[string]tlsPair{"https": {cfg.HTTPTLSCert, cfg.HTTPTLSKey, ""}, "cluster": {cfg.TLSCert, cfg.TLSKey, cfg.TLSCA}} {

@@ -118,6 +118,11 @@ func (c *CopySearch) computeVerdict(ref kv.Ref, r *Replica) (Verdict, error) {
 	if r.Verified != 0 {
 		return Good, nil
 	}
+	return c.verdictOfReports(ref, r)
+}
+
+// verdictOfReports returns Suspect if reports cast doubt on a replica that is otherwise good.
+func (c *CopySearch) verdictOfReports(ref kv.Ref, r *Replica) (Verdict, error) {
 	reported, err := kv.HasPrefix(c.View, kv.AppendRef0(BadStatePrefix(byte(command.BadStateSuspicious), r.RSE), ref))
 	if reported && c.Now == 0 {
 		_, c.Now, err = kv.Clock(c.View)

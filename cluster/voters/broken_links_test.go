@@ -14,8 +14,15 @@ func TestBrokenLinksLowerTheSpareVoters(t *testing.T) {
 		up, down, links string
 		spare           int
 	}{
-		{"abc", "", "", 1}, {"abc", "", "bc", 0}, {"abc", "", "ab ba bc cb ac ca", 0}, {"ab", "c", "ab", 0}, {"a", "bc", "ab", -1},
-		{"abcde", "", "ab ba", 1}, {"abcde", "", "ba ca da ea", 1}, {"abcde", "", "ab cd", 0}, {"abcd", "e", "ae be", 1},
+		{"abc", "", "", 1},
+		{"abc", "", "bc", 0},
+		{"abc", "", "ab ba bc cb ac ca", 0},
+		{"ab", "c", "ab", 0},
+		{"a", "bc", "ab", -1},
+		{"abcde", "", "ab ba", 1},
+		{"abcde", "", "ba ca da ea", 1},
+		{"abcde", "", "ab cd", 0},
+		{"abcd", "e", "ae be", 1},
 	} {
 		var all []Server
 		for _, id := range c.up {

@@ -23,8 +23,10 @@ func startWithCertificates(t *testing.T) (c *cluster, authority *testcert.Author
 	}
 	files := authority.Issue(t, authority, hosts...)
 	for _, p := range c.nodes {
-		p.extra = []string{"--cluster-tls-cert", files.Cert, "--cluster-tls-key", files.Key, "--cluster-tls-ca", files.CA,
-			"--heartbeat-timeout", "3s"} // a busy machine must not cause an election
+		p.extra = []string{
+			"--cluster-tls-cert", files.Cert, "--cluster-tls-key", files.Key, "--cluster-tls-ca", files.CA,
+			"--heartbeat-timeout", "3s",
+		} // a busy machine must not cause an election
 	}
 	c.start()
 	waitWriting(t, login(t, c.nodes[0]), 3)

@@ -18,17 +18,17 @@ const (
 )
 
 type addMoverCmd struct {
-	Result  `embed:""`
-	Session `embed:""`
-	Service serviceLogin `embed:""`
-	Name    string       `arg:"" name:"account" help:"Name of the new account."`
-	RSEs    string       `arg:"" name:"rses" help:"RSE expression, such as site=NORTH. It is evaluated once, now."`
+	Result       `embed:""`
+	Session      `embed:""`
+	serviceLogin `embed:""`
+	Name         string `arg:"" name:"account" help:"Name of the new account."`
+	RSEs         string `arg:"" name:"rses" help:"RSE expression, such as site=NORTH. It is evaluated once, now."`
 }
 
 // Run adds the mover's account. If it has generated a password, it prints that password.
 func (c *addMoverCmd) Run(ctx context.Context, s *Streams) error {
 	s = c.Text(s)
-	mover, err := c.Service.account(c.Name)
+	mover, err := c.account(c.Name)
 	if err != nil {
 		return err
 	}

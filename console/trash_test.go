@@ -97,10 +97,12 @@ func TestFormWithTooManyEntriesGetsASmallPage(t *testing.T) {
 	base, _ := newCatalogue(t)
 	v := newVisitor(t, base)
 	v.logIn("/ui/trash")
-	status, page, _ := v.post("/ui/actions/restore-trash", url.Values{"entries": {strings.Repeat("1 ", 100_000)}})
-	require.Equal(t, http.StatusRequestEntityTooLarge, status)
-	require.Contains(t, page, "more than 1000 items")
-	require.Less(t, len(page), 20_000)
+	for entries, message := range map[int]string{50_000: "more than 1000 items", 100_000: "send it in parts"} {
+		status, page, _ := v.post("/ui/actions/restore-trash", url.Values{"entries": {strings.Repeat("1 ", entries)}})
+		require.Equal(t, http.StatusRequestEntityTooLarge, status)
+		require.Contains(t, page, message)
+		require.Less(t, len(page), 20_000)
+	}
 }
 
 func TestPagesEscapeCharactersThatTurnText(t *testing.T) {

@@ -18,17 +18,22 @@ const (
 )
 
 type addMoverCmd struct {
-	Result       `embed:""`
-	Session      `embed:""`
-	serviceLogin `embed:""`
-	Name         string `arg:"" name:"account" help:"Name of the new account."`
-	RSEs         string `arg:"" name:"rses" help:"RSE expression, such as site=NORTH. It is evaluated once, now."`
+	Result  `embed:""`
+	Session `embed:""`
+	// These four fields repeat serviceLogin, because they are part of the released Go API.
+	Type            string `env:"-" default:"USERPASS" enum:"USERPASS,X509,OIDC" help:"How the program logs in: USERPASS, X509 or OIDC."`
+	Identity        string `env:"-" help:"User name, by default that of the account; or the subject of the certificate or token."`
+	NewPasswordFile string `env:"-" help:"File with the program's password; by default the command makes one and prints it." placeholder:"FILE"`
+	Existing        bool   `env:"-" help:"Add RSEs to an existing account. A login is added only if the account has none, or with --identity or --new-password-file."`
+	Name            string `arg:"" name:"account" help:"Name of the new account."`
+	RSEs            string `arg:"" name:"rses" help:"RSE expression, such as site=NORTH. It is evaluated once, now."`
 }
 
 // Run adds the mover's account. If it has generated a password, it prints that password.
 func (c *addMoverCmd) Run(ctx context.Context, s *Streams) error {
 	s = c.Text(s)
-	mover, err := c.account(c.Name)
+	flags := serviceLogin{Type: c.Type, Identity: c.Identity, NewPasswordFile: c.NewPasswordFile, Existing: c.Existing}
+	mover, err := flags.account(c.Name)
 	if err != nil {
 		return err
 	}

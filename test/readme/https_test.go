@@ -17,7 +17,7 @@ import (
 func loginLine(t *testing.T, url string) string {
 	t.Helper()
 	for _, l := range sessions(t, apiGuide) {
-		if strings.HasPrefix(l.command, "AUTH=") {
+		if strings.HasPrefix(l.command, "login() { AUTH=") {
 			require.Contains(t, l.command, "http://127.0.0.1:8080")
 			return strings.ReplaceAll(l.command, "http://127.0.0.1:8080", url)
 		}
@@ -61,9 +61,9 @@ func TestLoginLine(t *testing.T) {
 				return string(out)
 			}
 			login := loginLine(t, url)
-			require.Contains(t, shell(login+`; curl -sS -H "X-Rucio-Auth-Token: $AUTH" `+url+"/accounts/whoami"), `"account": "root"`)
-			command, _, _ := strings.Cut(strings.TrimPrefix(login, "AUTH=$("), "|")
-			require.Contains(t, shell(command), c.spelled)
+			require.Contains(t, shell(login+`; login ddmlab secret; curl -sS -H "X-Rucio-Auth-Token: $AUTH" `+url+"/accounts/whoami"), `"account": "root"`)
+			command, _, _ := strings.Cut(strings.TrimPrefix(login, "login() { AUTH=$("), "|")
+			require.Contains(t, shell("set -- ddmlab secret; "+command), c.spelled)
 		})
 	}
 }

@@ -34,7 +34,8 @@ func TestMemoryOfRefusedBodies(t *testing.T) {
 		// These count as so few values that they reach the decoders.
 		"[" + repeatedJSON(`{"meta":[`+repeatedJSON("{}", size/30)+"]}", 10) + "]",
 		"[" + repeatedJSON("{}             ", size/16) + "]",
-		"{" + repeatedJSON(`"#":0`+strings.Repeat(" ", 55), size/64) + "}",
+		"{" + repeatedJSON(`"#":0       `, size/16) + "}",
+		"[" + repeatedJSON(`{"":0}`+strings.Repeat(" ", 25), size/32) + "]",
 	}
 	var before, after runtime.MemStats
 	refused, worst := 0, 0.0
@@ -73,6 +74,11 @@ func TestDenseBodiesOfHonestClients(t *testing.T) {
 		return `{"options":{"state":"OK","locks":[` + repeatedJSON(item, n) + "]}}"
 	}
 	ts.Do("POST", "/replicas", register("h", `"bins":[`+repeatedJSON("0", 20_000)+"]", 20)).Want(t, 201, "")
+	bins := `{"bins":[` + repeatedJSON("0", 20_000) + "]}"
+	indented := `{"scope":"s","name":"h#","meta":` + strings.ReplaceAll(bins, ",", ",\n      ") + "}"
+	ts.Do("POST", "/dids/bulkdidsmeta", `{"dids":[`+repeatedJSON(indented, 20)+"]}").Want(t, 201, "")
+	require.NotContains(t, ts.Do("POST", "/dirac/addfiles", `{"lfns":[],"parents_metadata":{`+repeatedJSON(`"/vo/#":`+bins, 20)+"}}").Body.String(), "JSON values")
+	ts.Do("POST", "/replicas/list", `{"dids": [],`+repeatedJSON(` "k#": 1`, 400_000)+"}").Want(t, 200, "")
 	// These two get as far as the catalogue.
 	ts.Do("POST", "/replicas", register("m", repeatedJSON(`"k#":1`, 32), 10_000), apitest.As("joe")).Want(t, 401, "AccessDenied")
 	rule := "/rules/" + strings.Repeat("1", 32)

@@ -118,8 +118,9 @@ func getMetadata(req *edge.Request) {
 func setMetadata(req *edge.Request) {
 	body := req.Fields()
 	body.Require("meta")
-	_, err := rucio.DecodeField[rucio.Object](body.Object["meta"], "meta", "an object")
-	body.Check(err)
+	if raw := body.Object["meta"]; len(raw) > 0 && raw[0] != '{' {
+		body.Check(command.Errorf(command.CodeInvalidObject, "'meta' must be an object, not %s", rucio.Abridge(raw)))
+	}
 	meta, err := rucio.ReadMetadata(body.Object)
 	body.Check(err)
 	proposeMetadata(req, body, meta)

@@ -159,7 +159,8 @@ func setDIDStatus(req *edge.Request) {
 	for key := range body.Object {
 		if key != "open" {
 			body.Check(command.Errorf(command.CodeUnsupportedStatus,
-				"The status %s is not a valid data identifier status: the status there is is open", key))
+				"The status %.64s is not a valid data identifier status: the status there is is open", key))
+			break
 		}
 	}
 	open, err := body.RequiredBool("open")

@@ -261,7 +261,8 @@ components:
               scope: {type: string}
               name: {type: string}
               state: {$ref: '#/components/schemas/StateName'}
-              path: {type: string}
+              path: {type: string, description: "At a non-deterministic RSE, the replica's new path: the part of its URL after the protocol's prefix."}
+              pfn: {type: string, description: 'It has no effect. To change the URL, send `path`.'}
               bytes: {type: integer, minimum: 0, description: It has no effect.}
               meta: {type: object, description: It has no effect.}
               adler32: {type: string, pattern: '^[a-fA-F0-9]{8}$', description: A checksum of the uploaded file. The request is refused if it differs from the registered one.}

@@ -102,7 +102,7 @@ func addToConfig(req *edge.Request) {
 		return
 	}
 	var options []*command.Setting
-	for _, section := range slices.Sorted(maps.Keys(sections)) {
+	for _, section := range sections.SortedKeys() {
 		values, err := rucio.ScanObject(sections[section])
 		if err != nil {
 			req.Fail(command.Errorf(command.CodeInvalidJSON, "section '%.64s' must be an object with options", section))
@@ -112,7 +112,7 @@ func addToConfig(req *edge.Request) {
 			req.Fail(catalogue.ErrTooManyOptions())
 			return
 		}
-		for _, option := range slices.Sorted(maps.Keys(values)) {
+		for _, option := range values.SortedKeys() {
 			options = append(options, &command.Setting{Name: section + "/" + option, Value: optionValue(values[option])})
 		}
 	}

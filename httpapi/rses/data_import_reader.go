@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"slices"
 
 	"github.com/google/uuid"
 
@@ -37,7 +36,7 @@ type importReader struct {
 
 // readDocument reads the document. Its error names every mistake that can be found without the catalogue.
 func (r *importReader) readDocument(document rucio.Object) error {
-	for _, key := range slices.Sorted(maps.Keys(document)) {
+	for _, key := range document.SortedKeys() {
 		var err error
 		switch key {
 		case "rses":
@@ -63,7 +62,7 @@ func (r *importReader) eachObject(from rucio.Object, key string, read func(name 
 	if err != nil {
 		return err
 	}
-	for _, name := range slices.Sorted(maps.Keys(all)) {
+	for _, name := range all.SortedKeys() {
 		item, err := all.OptionalObject(name)
 		if err == nil && item != nil {
 			maps.DeleteFunc(item, func(key string, _ json.RawMessage) bool { return !item.Has(key) })
@@ -151,7 +150,7 @@ func importedAttributes(item rucio.Object) (map[string]string, error) {
 
 func importedLimits(item rucio.Object) (limits []*command.RSELimit, err error) {
 	given, err := subObject(item, "limits", limitMinFreeSpace)
-	for _, name := range slices.Sorted(maps.Keys(given)) {
+	for _, name := range given.SortedKeys() {
 		if err == nil {
 			var value int64
 			given[name] = unquotedNumber(given[name])
@@ -167,7 +166,7 @@ func (r *importReader) readDistances(source string, destinations rucio.Object) e
 		return command.Errorf(command.CodeTooManyItems, "a document may have %d distances: send the others in another one (%d times --max-items)",
 			distancesPerItem*r.req.Limits().Items, distancesPerItem)
 	}
-	for _, name := range slices.Sorted(maps.Keys(destinations)) {
+	for _, name := range destinations.SortedKeys() {
 		item, err := destinations.OptionalObject(name)
 		var distance uint32
 		if err == nil {

@@ -46,7 +46,7 @@ func attachmentItems(raw []byte, attach *command.AttachDIDs, limit int) ([]Objec
 		if attach.IntoClosed, err = body.FlexibleBool("into_closed", false); err != nil {
 			return nil, err
 		}
-		return objectsOf(list, "attachments", limit)
+		return DecodeItems[Object](list, "attachments", limit)
 	}
 	if err := CheckJSON(raw, 0, "value"); err != nil {
 		return nil, err

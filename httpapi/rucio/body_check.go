@@ -16,7 +16,7 @@ const MaxKeys = 500_000
 // surrogate pair. The JSON decoder would silently replace such invalid text with U+FFFD, which could change the
 // name of a file.
 func CheckBody(body []byte, maxKeys int) error {
-	if hasManyKeys(body, maxKeys) {
+	if bytes.Count(body, []byte{':'}) > maxKeys && countValues(body).keys > maxKeys {
 		return command.Errorf(command.CodeTooManyItems, "the objects of the body have more than %d keys: send it in parts", maxKeys)
 	}
 	if !utf8.Valid(body) {
@@ -26,41 +26,6 @@ func CheckBody(body []byte, maxKeys int) error {
 		return command.Errorf(command.CodeInvalidJSON, "the body has half of a surrogate pair, which is no character")
 	}
 	return nil
-}
-
-// hasManyKeys reports whether a body has more than maxKeys keys, counting each string before a colon. It skips
-// small bodies, because a key takes at least five bytes.
-func hasManyKeys(body []byte, maxKeys int) bool {
-	if len(body) < 5*maxKeys {
-		return false
-	}
-	keys := 0
-	for {
-		start := bytes.IndexByte(body, '"')
-		if start < 0 {
-			return false
-		}
-		body = bytes.TrimLeft(afterString(body[start+1:]), " \t\r\n")
-		if len(body) > 0 && body[0] == ':' {
-			if keys++; keys > maxKeys {
-				return true
-			}
-		}
-	}
-}
-
-// afterString returns the bytes after the closing quote of the JSON string in which b starts.
-func afterString(b []byte) []byte {
-	for {
-		end := bytes.IndexByte(b, '"')
-		if end < 0 {
-			return nil
-		}
-		escapes := end - len(bytes.TrimRight(b[:end], `\`))
-		if b = b[end+1:]; escapes%2 == 0 {
-			return b
-		}
-	}
 }
 
 // hasLoneSurrogate reports whether JSON has an escape for half of a surrogate pair without the other half. It

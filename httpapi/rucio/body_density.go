@@ -10,39 +10,38 @@ const (
 	// bytesPerValue is the number of bytes that a body needs, on average, for each of its JSON values. A decoded
 	// value takes up to about 160 bytes of memory, so a body takes about ten times its size.
 	bytesPerValue = 16
-	// In an object, each key after the first usualKeys counts as wideKeyValues values, because handlers copy and sort
-	// the keys, and no limit on items applies to them.
-	usualKeys, wideKeyValues = 64, 4
-	// maxMetadataText is the size up to which metadata counts as one value. It is twice the limit of a DID's
-	// metadata, to allow for white space and punctuation.
-	maxMetadataText = 128 << 10
+	// maxMetadataKeys is the number of keys up to which metadata counts as one value. No more fit into the 64 KiB of
+	// a DID's metadata.
+	maxMetadataKeys = 20_000
 )
 
 // CheckDensity refuses a JSON body that has so many small values, such as [{},{},...], that decoding would multiply
 // its size. A body may have spare values, and one more per 16 bytes. CheckDensity does not report malformed JSON.
 func CheckDensity(body []byte, spare int) error {
 	most := spare + len(body)/bytesPerValue
-	if len(body) < most {
-		return nil
-	}
 	// Each value but the first follows a comma or a bracket, and counting characters is much faster than scanning.
 	count := func(ch byte) int { return bytes.Count(body, []byte{ch}) }
-	if count(',')+count('[')+count('{')+(wideKeyValues-1)*count(':') < most {
+	if len(body) < most || count(',')+count('[')+count('{') < most {
 		return nil
 	}
-	counter := valueCounter{jsonScanner: jsonScanner{b: body}}
-	_ = counter.countValue() // the decoders stop at the same error, and report it
-	if counter.values > most {
+	if values := countValues(body).values; values > most {
 		return command.Errorf(command.CodeTooManyItems,
-			"the body counts as %d JSON values, and the limit for its size is %d: send it in parts (--max-items)", counter.values, most)
+			"the body counts as %d JSON values, and the limit for its size is %d: send it in parts (--max-items)", values, most)
 	}
 	return nil
 }
 
-// valueCounter counts the values of a JSON text at all depths.
+// valueCounter counts the values and keys of a JSON text at all depths.
 type valueCounter struct {
 	jsonScanner
-	values int
+	values, keys int
+}
+
+// countValues counts up to the first syntax error. The decoders stop at the same error, and report it.
+func countValues(body []byte) *valueCounter {
+	c := &valueCounter{jsonScanner: jsonScanner{b: body}}
+	_ = c.countValue()
+	return c
 }
 
 func (c *valueCounter) countValue() error {
@@ -51,14 +50,7 @@ func (c *valueCounter) countValue() error {
 	case '[':
 		return c.readArray(func(int) error { return c.countValue() })
 	case '{':
-		keys := 0
-		return c.readObject(func(key []byte) error {
-			keys++
-			if keys > usualKeys {
-				c.values += wideKeyValues - 1
-			}
-			return c.countField(key)
-		})
+		return c.readObject(c.countField)
 	default:
 		return c.skipValue()
 	}
@@ -67,10 +59,12 @@ func (c *valueCounter) countValue() error {
 // countField counts the value of a key. Metadata counts as one value, because honest metadata can be dense, such as
 // a list of numbers. Its values stay text, and MaxKeys limits its keys.
 func (c *valueCounter) countField(key []byte) error {
-	before, start := c.values, c.at
+	c.keys++
+	values, keys := c.values, c.keys
+	isMetadata := string(key) == "meta" || string(key) == "value" || string(key) == "parents_metadata"
 	err := c.countValue()
-	if (string(key) == "meta" || string(key) == "value") && c.at-start <= maxMetadataText {
-		c.values = before + 1
+	if isMetadata && c.keys-keys <= maxMetadataKeys {
+		c.values = values + 1
 	}
 	return err
 }

@@ -162,12 +162,17 @@ func requireSameChildren(t *testing.T, want, got []*command.Child) {
 	}
 }
 
-// oldObjects splits a body with encoding/json alone.
+// oldObjects decodes the objects of a body with encoding/json.
 func oldObjects(raw []byte, kind, what string, limit int) ([]Object, error) {
 	if err := CheckJSON(raw, '[', kind); err != nil {
 		return nil, err
 	}
-	return DecodeItems[Object](raw, what, limit)
+	if items, err := DecodeItems[map[string]json.RawMessage](raw, what, limit); len(items) == 0 {
+		return nil, err
+	}
+	var items []Object
+	err := json.Unmarshal(raw, &items)
+	return items, err
 }
 
 func TestObjectsOfBodyAsByEncodingJSON(t *testing.T) {
@@ -180,12 +185,6 @@ func TestObjectsOfBodyAsByEncodingJSON(t *testing.T) {
 		got, err := ObjectsOfBody([]byte(raw), "list", "dids", listLimit)
 		require.Equal(t, wantErr, err, raw)
 		require.Equal(t, want, got, raw)
-		if CheckJSON([]byte(raw), 0, "value") == nil {
-			want, wantErr = DecodeItems[Object]([]byte(raw), "dids", listLimit)
-			got, err = objectsOf([]byte(raw), "dids", listLimit)
-			require.Equal(t, wantErr, err, raw)
-			require.Equal(t, want, got, raw)
-		}
 	}
 }
 

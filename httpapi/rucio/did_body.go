@@ -3,7 +3,6 @@ package rucio
 import (
 	"bytes"
 	"encoding/json"
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -175,7 +174,7 @@ func readRSEName(body Object) (string, error) {
 // refuseUnknownKeys returns an error if an object has a key that is not in known. It names the first such key
 // in sorted order, so that the message is deterministic.
 func refuseUnknownKeys(what string, item Object, known ...string) error {
-	for _, key := range slices.Sorted(maps.Keys(item)) {
+	for _, key := range item.SortedKeys() {
 		if !slices.Contains(known, key) {
 			return command.Errorf(command.CodeInvalidObject,
 				"Problem validating %s: additional property '%.40s' is not allowed", what, key)

@@ -2,7 +2,6 @@ package rucio
 
 import (
 	"bytes"
-	"maps"
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/command"
@@ -104,7 +103,7 @@ func (f *Fields) CheckGuess(items int, right string, known ...string) {
 	if items > 0 {
 		return
 	}
-	for _, key := range slices.Sorted(maps.Keys(f.Object)) {
+	for _, key := range f.Object.SortedKeys() {
 		if key != right && !slices.Contains(known, key) && namesItems(key, f.Object[key]) {
 			f.Check(command.Errorf(command.CodeInvalidValue, "the key '%.64s' is unknown, and the request names nothing: list the items under '%s'", key, right))
 		}

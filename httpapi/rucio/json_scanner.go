@@ -74,6 +74,19 @@ func (s *jsonScanner) readFields() (Object, error) {
 	return fields, err
 }
 
+// decodeValue decodes the next value as json.Unmarshal does. An Object needs no reflection, and aliases the input.
+func (s *jsonScanner) decodeValue(into any) (err error) {
+	if object, ok := into.(*Object); ok && s.peekByte() == '{' {
+		*object, err = s.readFields()
+		return err
+	}
+	raw, err := s.readRaw()
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(raw, into)
+}
+
 // peekByte skips white space and returns the first byte of the next token, or 0 at the end.
 func (s *jsonScanner) peekByte() byte {
 	for s.at < len(s.b) {

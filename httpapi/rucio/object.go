@@ -3,6 +3,8 @@ package rucio
 import (
 	"bytes"
 	"encoding/json"
+	"maps"
+	"slices"
 	"strconv"
 	"unicode/utf8"
 
@@ -19,6 +21,13 @@ type Object map[string]json.RawMessage
 func (o Object) Has(key string) bool {
 	raw, found := o[key]
 	return found && !bytes.Equal(raw, []byte("null"))
+}
+
+// SortedKeys returns the keys in order, with one allocation.
+func (o Object) SortedKeys() []string {
+	keys := slices.AppendSeq(make([]string, 0, len(o)), maps.Keys(o))
+	slices.Sort(keys)
+	return keys
 }
 
 // Required returns the raw value of a required key. The value may be null.
@@ -115,12 +124,6 @@ func (o Object) OptionalStrings(key string, limit int) ([]string, error) {
 
 // OptionalObject returns an object, nil if the key is missing or null.
 func (o Object) OptionalObject(key string) (Object, error) {
-	if o.Has(key) {
-		scanner := jsonScanner{b: o[key]}
-		if fields, err := scanner.readFields(); err == nil && scanner.expectEnd() == nil {
-			return fields, nil
-		}
-	}
 	return OptionalField[Object](o, key, "an object", nil)
 }
 
@@ -137,8 +140,9 @@ func OptionalField[T any](o Object, key, want string, absent T) (T, error) {
 // with want, such as "a string", in the message.
 func DecodeField[T any](raw json.RawMessage, key, want string) (T, error) {
 	var value T
+	scanner := jsonScanner{b: plainInteger(raw)}
 	// json.Unmarshal would silently ignore null.
-	if bytes.Equal(raw, []byte("null")) || json.Unmarshal(plainInteger(raw), &value) != nil {
+	if bytes.Equal(raw, []byte("null")) || scanner.decodeValue(&value) != nil || scanner.expectEnd() != nil {
 		var zero T
 		return zero, command.Errorf(command.CodeInvalidObject, "'%s' must be %s, not %s", key, want, Abridge(raw))
 	}

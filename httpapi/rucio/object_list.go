@@ -1,7 +1,7 @@
 package rucio
 
 import (
-	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,36 +13,11 @@ import (
 // ObjectsOfBody splits a body that must be a JSON array of at most limit objects. In error messages, kind is
 // the word for the body, and what the word for its items.
 func ObjectsOfBody(raw []byte, kind, what string, limit int) ([]Object, error) {
-	if items, ok := scanObjects(raw, limit); ok {
-		return items, nil
+	items, err := DecodeItems[Object](raw, what, limit)
+	if err != nil {
+		return nil, cmp.Or(CheckJSON(raw, '[', kind), err)
 	}
-	if err := CheckJSON(raw, '[', kind); err != nil {
-		return nil, err
-	}
-	return DecodeItems[Object](raw, what, limit)
-}
-
-// objectsOf splits a JSON array of at most limit objects into its items. Valid input takes one pass without
-// reflection. Any other input goes to the slower general decoder, DecodeItems, which produces the error message.
-func objectsOf(raw json.RawMessage, what string, limit int) ([]Object, error) {
-	if items, ok := scanObjects(raw, limit); ok {
-		return items, nil
-	}
-	return DecodeItems[Object](raw, what, limit)
-}
-
-// scanObjects splits a list of at most limit objects, whose values alias raw. ok is false for any other input.
-func scanObjects(raw []byte, limit int) (items []Object, ok bool) {
-	scanner := jsonScanner{b: raw}
-	err := scanner.readArray(func(i int) error {
-		if i >= limit {
-			return errNeedsSlowPath
-		}
-		fields, err := scanner.readFields()
-		items = append(items, fields)
-		return err
-	})
-	return items, err == nil && scanner.expectEnd() == nil
+	return items, nil
 }
 
 // OptionalItems returns a list of at most limit objects, or nil if the key is missing.
@@ -98,23 +73,24 @@ func FixedLimit(err error) error {
 // pointer fields in T to distinguish missing from zero. Unsigned fields refuse negative numbers and fractions.
 // what names the list in errors.
 func DecodeItems[T any](raw json.RawMessage, what string, limit int) ([]T, error) {
-	if len(raw) == 0 || raw[bytesBeforeValue(raw)] != '[' {
+	scanner := jsonScanner{b: raw}
+	if scanner.peekByte() != '[' {
 		return nil, command.Errorf(command.CodeInvalidObject, "'%s' must be a list, not %s", what, Abridge(raw))
 	}
-	decoder := json.NewDecoder(bytes.NewReader(raw))
-	if _, err := decoder.Token(); err != nil {
-		return nil, fmt.Errorf("list %s: %w", what, err)
-	}
 	var items []T
-	for decoder.More() {
-		if len(items) >= limit {
-			return nil, &LongListError{command.Errorf(command.CodeTooManyItems, "'%s' has more than %d items", what, limit)}
+	err := scanner.readArray(func(i int) error {
+		if i >= limit {
+			return &LongListError{command.Errorf(command.CodeTooManyItems, "'%s' has more than %d items", what, limit)}
 		}
-		var item T
-		if err := decoder.Decode(&item); err != nil {
-			return nil, itemError(err, what, len(items))
+		var zero T
+		items = append(items, zero)
+		if err := scanner.decodeValue(&items[i]); err != nil {
+			return itemError(err, what, i)
 		}
-		items = append(items, item)
+		return nil
+	})
+	if err = cmp.Or(err, scanner.expectEnd()); err != nil {
+		return nil, err
 	}
 	return items, nil
 }
@@ -134,10 +110,6 @@ func DecodeStrings(raw json.RawMessage, what string, limit int) ([]string, error
 		texts[i] = *item
 	}
 	return texts, nil
-}
-
-func bytesBeforeValue(raw []byte) int {
-	return min(len(raw)-len(bytes.TrimLeft(raw, " \t\r\n")), len(raw)-1)
 }
 
 func itemError(err error, what string, index int) error {

@@ -2,8 +2,6 @@ package rules
 
 import (
 	"encoding/hex"
-	"maps"
-	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -68,9 +66,8 @@ var overridable = map[string]string{
 
 // newOverride reads the rule options that a request to move a rule overrides. It returns them with the names of
 // their fields in command.RuleOptions. Older clients send activity and source_replica_expression at the top level
-// of the body instead of in override.
-func newOverride(override, body rucio.Object) (*command.RuleOptions, []string, error) {
-	options := maps.Clone(override)
+// of the body instead, so it adds those to options.
+func newOverride(options, body rucio.Object) (*command.RuleOptions, []string, error) {
 	if options == nil {
 		options = rucio.Object{}
 	}
@@ -80,7 +77,7 @@ func newOverride(override, body rucio.Object) (*command.RuleOptions, []string, e
 		}
 	}
 	var fields []string
-	for _, key := range slices.Sorted(maps.Keys(options)) {
+	for _, key := range options.SortedKeys() {
 		field, known := overridable[key]
 		if !known {
 			return nil, nil, command.Errorf(command.CodeUnsupportedOperation, "Non-valid override option %.64s", key)

@@ -3,8 +3,6 @@ package rules
 import (
 	"bytes"
 	"encoding/json"
-	"maps"
-	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -24,6 +22,11 @@ func updateRule(req *edge.Request) {
 	body.Check(err)
 	if options.Has("approve") {
 		judgeRule(req, body, id, options)
+		return
+	}
+	// Count the locks first, because updateLocks decodes them all at once.
+	if _, err = rucio.DecodeItems[json.RawMessage](options["locks"], "locks", req.Limits().Items); command.CodeOf(err) == command.CodeTooManyItems {
+		req.Fail(err)
 		return
 	}
 	update, err := newUpdate(id, options)
@@ -65,7 +68,7 @@ func newUpdate(id []byte, options rucio.Object) (*command.UpdateRule, error) {
 		return nil, err
 	}
 	update := &command.UpdateRule{Id: id}
-	for _, key := range slices.Sorted(maps.Keys(options)) {
+	for _, key := range options.SortedKeys() {
 		set, known := updateReaders[key]
 		if !known {
 			return nil, command.Errorf(command.CodeInputValidation, "%.64s is not a valid option to set.", key)

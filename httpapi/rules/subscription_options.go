@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"google.golang.org/protobuf/proto"
 
@@ -26,9 +27,11 @@ const noLifetime = "false"
 func newSubscription(req *edge.Request, options rucio.Object) (*command.SubscriptionOptions, error) {
 	o, fields := &command.SubscriptionOptions{}, rucio.Fields{Object: options}
 	if options.Has("filter") {
+		filter, err := spacedJSON("filter", options["filter"])
+		if err != nil {
+			return nil, err
+		}
 		fields.Check(checkFilter(options["filter"]))
-		filter, err := spacedJSON(options["filter"])
-		fields.Check(err)
 		o.Filter = new(quotedSize.ReplaceAllString(filter, "$1$2"))
 	}
 	if options.Has("replication_rules") {
@@ -163,9 +166,16 @@ func checkFilter(raw json.RawMessage) error {
 	return nil
 }
 
-// spacedJSON formats JSON as Rucio does, with a space after each comma and colon.
-func spacedJSON(raw json.RawMessage) (string, error) {
+// maxJSONBytes is the size of the longest filter or list of rules: a command allows 16,384 characters.
+const maxJSONBytes = utf8.UTFMax << 14
+
+// spacedJSON formats JSON as Rucio does, with a space after each comma and colon. It refuses a text that is far too
+// long, before its copies take much memory.
+func spacedJSON(what string, raw json.RawMessage) (string, error) {
 	compact, err := rucio.CompactJSON(raw)
+	if len(compact) > maxJSONBytes {
+		return "", command.Errorf(command.CodeInvalidObject, "Problem validating %s: it has over %d characters", what, maxJSONBytes/utf8.UTFMax)
+	}
 	return string(rucio.AppendSpaced(nil, []byte(compact))), err
 }
 
@@ -186,7 +196,7 @@ func readSubscriptionRules(req *edge.Request, raw json.RawMessage, o *command.Su
 		}
 		o.Wanted = append(o.Wanted, b)
 	}
-	text, invalid := spacedJSON(raw)
+	text, invalid := spacedJSON("rules", raw)
 	o.Rules = &text
 	return invalid
 }
@@ -195,24 +205,22 @@ func readSubscriptionRules(req *edge.Request, raw json.RawMessage, o *command.Su
 const maxSubscriptionRules = 100
 
 // readSubscriptionRule reads one of a subscription's rules. The activity is required. A copies value of "*" means
-// one copy at each RSE.
-func readSubscriptionRule(req *edge.Request, item rucio.Object) (*command.RuleOptions, error) {
-	if item.Has("algorithm") || item.Has("chained_idx") {
+// one copy at each RSE. It changes options.
+func readSubscriptionRule(req *edge.Request, options rucio.Object) (*command.RuleOptions, error) {
+	if options.Has("algorithm") || options.Has("chained_idx") {
 		return nil, command.Errorf(command.CodeInvalidObject,
 			"rules that follow others (algorithm, chained_idx) are not supported")
 	}
-	options := rucio.Object{}
-	maps.Copy(options, item)
+	everywhere := string(options["copies"]) == `"*"`
 	for _, key := range [...]string{"copies", "lifetime", "delay_injection"} {
 		if value, given := options[key]; given {
 			options[key] = unquoteNumber(value)
 		}
 	}
-	everywhere := string(item["copies"]) == `"*"`
 	if everywhere {
 		options["copies"] = json.RawMessage("1")
 	}
-	if comment, given := item["comments"]; given {
+	if comment, given := options["comments"]; given {
 		options["comment"] = comment
 	}
 	wanted, err := newOptions(options)

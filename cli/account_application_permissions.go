@@ -19,7 +19,7 @@ func (a *application) checkPermissions(ctx context.Context) error {
 		objects             []string
 	}{
 		{"add_replicas update_replicas_states delete_replicas declare_bad_file_replicas", "owner" + listed, []string{a.rses[0], a.scope}},
-		{"del_rule update_rule", "self" + listed, []string{a.name, a.rses[0]}},
+		{"del_rule update_rule move_rule reduce_rule", "self" + listed, []string{a.name, a.rses[0]}},
 		{"add_rule", "self", []string{a.name}},
 		{"add_did add_dids attach_dids attach_dids_to_dids detach_dids set_metadata set_status", "owner and scope:" + a.scope, []string{a.scope}},
 	} {

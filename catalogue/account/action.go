@@ -105,8 +105,8 @@ var (
 	ActionDeleteRule             = settableAction("del_rule", AboutAccount|AboutRSE, ruleEditors, "Account %[1]s can not remove this replication rule. ")
 	ActionUpdateRule             = settableAction("update_rule", AboutAccount|AboutRSE, ruleEditors, "Account %[1]s can not update this replication rule. ")
 	ActionManageRule             = settableAction("manage_rule", AboutAccount|AboutRSE, admins, "Account %[1]s can not update this replication rule. ") // covers changes to a rule's account, state, priority, child rule and locked flag
-	ActionReduceRule             = settableAction("reduce_rule", AboutAccount|AboutRSE, admins, "Account %[1]s can not reduce this replication rule. ")
-	ActionMoveRule               = settableAction("move_rule", AboutAccount|AboutRSE, admins, "Account %[1]s can not move this replication rule. ")
+	ActionReduceRule             = settableAction("reduce_rule", AboutAccount|AboutRSE, ruleEditors, "Account %[1]s can not reduce this replication rule. ")
+	ActionMoveRule               = settableAction("move_rule", AboutAccount|AboutRSE, ruleEditors, "Account %[1]s can not move this replication rule. ")
 	ActionApproveRule            = settableAction("approve_rule", AboutAccount|AboutRSE, admins, "Account %[1]s can not approve or deny this replication rule. ")
 	ActionAddSubscription        = settableAction("add_subscription", 0, admins, "Account %[1]s can not add subscription. ")
 	ActionUpdateSubscription     = settableAction("update_subscription", 0, admins, "Account %[1]s can not update subscription. ")

@@ -28,7 +28,7 @@ func TestApplicationsNeedLevel12AndTheList(t *testing.T) {
 		}
 	}
 	require.ElementsMatch(t, []string{
-		"add_replicas", "update_replicas_states", "delete_replicas", "declare_bad_file_replicas", "del_rule", "update_rule",
+		"add_replicas", "update_replicas_states", "delete_replicas", "declare_bad_file_replicas", "del_rule", "update_rule", "move_rule", "reduce_rule",
 	}, gained)
 	require.ErrorContains(t, CheckPermissionAt(kv.Level11, "delete_replicas", "owner"), "does not fit")
 	require.NoError(t, CheckPermissionAt(kv.Level12, "delete_replicas", "owner"))

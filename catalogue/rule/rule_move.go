@@ -16,6 +16,9 @@ import (
 // machine then rolls the command back.
 func Move(tx changes.Tx, at kv.Stamp, c *command.MoveRule) ([]byte, error) {
 	found, err := authorizedRule(tx, at, c.Id, account.ActionMoveRule)
+	if err == nil && found.Locked {
+		err = found.authorizeLockedMove(tx, at)
+	}
 	if err != nil {
 		return nil, err
 	}

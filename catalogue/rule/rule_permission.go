@@ -43,6 +43,19 @@ func authorizeHolder(v kv.View, at kv.Stamp, holder uint32, locked bool) error {
 	return account.Authorize(v, at.Issuer, action, name)
 }
 
+// authorizeLockedMove refuses an application the move of a locked rule, unless it may unlock the rule, because a move
+// ends it. Other accounts have their permission to move rules from a policy or a setting, which covers locked rules.
+func (r *Rule) authorizeLockedMove(v kv.View, at kv.Stamp) error {
+	if checks, err := kv.Reached(v, kv.Level12); err != nil || !checks {
+		return err
+	}
+	places, err := r.Places(v)
+	if err != nil || len(places) == 0 || !places[0].Lists(account.AttributeApplicationAccounts, at.Issuer) {
+		return err
+	}
+	return r.authorize(v, at, account.ActionManageRule)
+}
+
 // authorizeGift checks that the requesting account may give a rule to another account, whose quota the rule then
 // uses. It must be an admin, have been granted the right to manage the rule by an admin, or be allowed to add such a
 // rule for the other account.

@@ -250,6 +250,9 @@ func (c *planCheck) planKnownFile(p *plannedFile, f *command.NewFile, path strin
 		return err
 	}
 	if err := checkKnown(f, p.d, c.attached.lacksSize(p.item)); err != nil {
+		if p.d.Lost && len(p.d.Replicas) == 0 {
+			return kv.WithAdvice(c.v, err, ". It is lost: to free its name, set its metadata 'lifetime' to 0, or run `dapple did delete`")
+		}
 		return err
 	}
 	if p.vouches, err = c.plan.witness.Vouches(p.ref, p.d); err == nil && p.vouches {

@@ -78,7 +78,7 @@ func (n *namedReplicas[F]) areUnshared(v kv.View, owner string, takesAway func(F
 		}
 		file, r := did.FullName{Scope: f.GetScope(), Name: f.GetName()}, &d.Replicas[at]
 		if r.Borrowed && takesAway(f) {
-			n.refused, n.cause = i, fmt.Sprintf("A rule has borrowed the replica of %s, so 'owner' is false until its rules end. ", file)
+			n.refused, n.cause = i, fmt.Sprintf("A rule has borrowed the replica of %s, so 'owner' is false until its rules end (`dapple rule list --keeps` lists them). ", file)
 			return false, nil
 		}
 		if custody.MayHoldOtherFile(n.RSE, owner, file, r) {

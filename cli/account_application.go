@@ -55,6 +55,10 @@ func (c *addApplicationCmd) Run(ctx context.Context, s *Streams) (err error) {
 	if strings.Contains(c.Folder, "://") || strings.ContainsAny(c.Folder, `%\`) || slices.Contains(strings.Split(c.Folder, "/"), "..") {
 		return usageError("--folder must be a path below the RSE's prefix, such as apps/%s, without '..', '%%' or a backslash", c.Name)
 	}
+	if c.Folder != "" && containsFolder(c.Folder, "/") {
+		return usageError("this --folder is the whole RSE, so %s could have anyone's file deleted: name a folder, such as apps/%[1]s. "+
+			"If the storage is all its own, omit --folder after: dapple rse attribute RSE %s%[1]s=/", c.Name, attributeFolder)
+	}
 	a := &application{folders: map[string]string{}, keepsQuota: c.Quota == ""}
 	if a.quota, _, err = parseQuota(cmp.Or(c.Quota, "unlimited")); err != nil {
 		return err
@@ -124,6 +128,11 @@ func (a *application) planFolder(ctx context.Context, rse, folder string) error 
 	}
 	if scoped, err := a.hasScopedPaths(ctx, algorithm); err != nil || scoped && details.Deterministic {
 		return err
+	}
+	for _, p := range details.Protocols {
+		if path.IsAbs(folder) && !containsFolder(p.Prefix, "/") && containsFolder(p.Prefix, folder) {
+			return usageError("--folder is relative to the prefix %s of %s: leave that part out", p.Prefix, rse)
+		}
 	}
 	for _, other := range listedAccounts(attributes, attributeApplications) {
 		theirs, _ := attributes[attributeFolder+other].(string)

@@ -66,7 +66,7 @@ func (c *Client) openDump(ctx context.Context, r request, acceptsPartial bool) (
 	if response.Header.Get("X-Dapple-Partial") != "" && !acceptsPartial {
 		_ = response.Body.Close()
 		return nil, &Error{Status: http.StatusUnauthorized, Class: classDenied, Message: "this needs all replicas of the RSE, and so an admin " +
-			"or its mover; an application lists its own with dapple dump replicas, or DumpVisibleReplicas"}
+			"or its mover; an application lists its own with dapple dump --rse RSE FILE, or DumpVisibleReplicas"}
 	}
 	index, _ := strconv.ParseUint(response.Header.Get("X-Dapple-Index"), 10, 64) // 0 if the server is not Dapple
 	return &Dump{response.Body, index, response.Header.Get("X-Dapple-Next")}, nil

@@ -28,14 +28,8 @@ func Refuse(v kv.View, account, opening string, action Action, object Object, ob
 // RefuseUnentrusted returns CodeAccessDenied for an account that IsEntrusted has denied to act for another. The
 // message begins with the formatted text. Since feature level 12, it then says what the account lacks.
 func RefuseUnentrusted(v kv.View, action Action, format string, args ...any) error {
-	explains, err := kv.Reached(v, kv.Level12)
-	if err != nil {
-		return err
-	}
-	if explains {
-		format += "To act for another account, it must be an admin, or have " + action.name + " through 'attribute:'. See `dapple cluster setting`. "
-	}
-	return command.Errorf(command.CodeAccessDenied, format, args...)
+	return kv.WithAdvice(v, command.Errorf(command.CodeAccessDenied, format, args...),
+		"To act for another account, it must be an admin, or have "+action.name+" through 'attribute:'. See `dapple cluster setting`. ")
 }
 
 // refuse returns CodeAccessDenied. Since feature level 12, the message says after opening what the account lacks.
@@ -115,7 +109,8 @@ func (q *accessRequest) refusedRSE(conditions ...string) string {
 	return q.places[0].Name
 }
 
-// plainWord matches an argument that a shell needs no quotes for.
+// plainWord matches an argument that a shell needs no quotes for. shell.Quote does not fit here: its result depends on
+// the Unicode tables of the Go version, and so could differ between nodes.
 var plainWord = regexp.MustCompile(`\A[\w./:=+-]+\z`)
 
 // question returns the command line that repeats the permission check.

@@ -85,7 +85,8 @@ func (r *Replica) CheckUnlocked(v kv.View, scope, name, rse string) error {
 	if len(r.Locks) > 1 {
 		others = fmt.Sprintf(" and %d others", len(r.Locks)-1)
 	}
-	return command.Errorf(command.CodeReplicaLocked, "Replica %s:%s on RSE %s is locked by rule %s%s.", scope, name, rse, id, others)
+	refusal := command.Errorf(command.CodeReplicaLocked, "Replica %s:%s on RSE %s is locked by rule %s%s.", scope, name, rse, id, others)
+	return kv.WithAdvice(v, refusal, " A deleted rule lasts up to an hour; a lifetime of 0 ends it now. See `dapple rule show "+id+"`.")
 }
 
 const ruleIDBytes = 16

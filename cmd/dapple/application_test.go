@@ -136,6 +136,36 @@ func TestApplicationStaysInItsFolder(t *testing.T) {
 	s.denied("outside its folder", s.send(`PUT /replicas {"rse": "STORE", "files": [{"scope": "app", "name": "planned", "state": "A"}]}`))
 }
 
+func TestApplicationReplacesItsRulesUnlessLocked(t *testing.T) {
+	s := newApplicationSite(t)
+	s.prints("account add-application app SOUTH")
+	require.NoError(t, s.send(registerReplica, "NORTH", "app", "f"))
+	require.NoError(t, s.send(registerReplica, "SOUTH", "app", "f"))
+	for _, c := range []struct{ request, refusal string }{
+		{`POST /rules/%s/reduce {"copies": 1}`, "is locked"},
+		{`POST /rules/%s/move {"rse_expression": "SOUTH", "override": {"copies": 1}}`, "manage_rule"},
+	} {
+		ids, err := s.app.AddRules(t.Context(), []client.DIDName{{Scope: "app", Name: "f"}}, client.NewRule{Copies: 2, RSEExpression: "NORTH|SOUTH"})
+		require.NoError(t, err)
+		require.ErrorContains(t, s.send(deleteReplica, "NORTH", "app", "f"), "a lifetime of 0 ends it")
+		s.prints("rule update --locked " + ids[0])
+		require.ErrorContains(t, s.send(c.request, ids[0]), c.refusal)
+		s.prints("rule update --no-locked " + ids[0])
+		require.NoError(t, s.send(c.request, ids[0]))
+	}
+}
+
+func TestApplicationReusesTheNameOfALostFile(t *testing.T) {
+	s := newApplicationSite(t)
+	for _, request := range []string{registerReplica, declareReplica, deleteReplica} {
+		require.NoError(t, s.send(request, "NORTH", "app", "f"))
+	}
+	other := []client.NewFile{{Scope: "app", Name: "f", Bytes: 2}}
+	require.ErrorContains(t, s.app.AddReplicas(t.Context(), "NORTH", other), "set its metadata 'lifetime' to 0")
+	require.NoError(t, s.send(`POST /dids/app/f/meta/lifetime {"value": 0}`))
+	require.NoError(t, s.app.AddReplicas(t.Context(), "NORTH", other))
+}
+
 func TestApplicationHasNoPowerOverTheTrash(t *testing.T) {
 	s := newApplicationSite(t)
 	s.prints("scope add NORTH --owner app") // named like the RSE
@@ -160,6 +190,10 @@ func TestAddApplicationRefusesBeforeItChanges(t *testing.T) {
 	s.fails(cli.ExitUsage, "--folder new", "account add-application new STORE")
 	s.fails(cli.ExitUsage, "no effect", "account add-application new NORTH --folder new")
 	s.fails(cli.ExitUsage, "below the RSE's prefix", "account add-application new STORE --folder ../x")
+	s.fails(cli.ExitUsage, "relative to the prefix", "account add-application new STORE --folder /data/new")
+	for _, whole := range []string{"/", ".", "//./"} {
+		s.fails(cli.ExitUsage, "the whole RSE", "account add-application app STORE --folder "+whole)
+	}
 	s.fails(cli.ExitConflict, "overlaps", "account add-application new STORE --folder apps")
 	s.fails(cli.ExitConflict, "belongs to root", "account add-application new NORTH --scope s")
 	s.fails(cli.ExitConflict, "add --existing", "account add-application root NORTH")

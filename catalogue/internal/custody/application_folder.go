@@ -49,7 +49,7 @@ func (w *Witness) checkFolder(element *rse.RSE, scope, name, path string) error 
 	if folder, _ := element.Attribute(attributeFolder + w.name); folder != "" {
 		cause = fmt.Sprintf("Account %s may use only paths below its folder %s at %s", w.name, folder, element.Name)
 	}
-	return command.Errorf(command.CodeInvalidPath, "%s, so %s:%s can not have the path %.512s. "+
+	return command.Errorf(command.CodeInvalidPath, "%s, so %s:%s cannot have the path %.512s after the RSE's prefix. "+
 		"An admin can assign a folder: dapple account add-application %s %s --folder FOLDER", cause, scope, name, path, w.name, element.Name)
 }
 

@@ -229,7 +229,11 @@ func (p *Plan) checkAllowed(ctx context.Context) error {
 		if may, err := p.API.May(ctx, me.Account, need[0], need[1:]...); err != nil {
 			return err
 		} else if !may.Allowed {
-			return newRefusal(&client.Error{Status: http.StatusUnauthorized, Class: "AccessDenied"}, "your account lacks the permission "+need[0])
+			cause := fmt.Sprintf("your account lacks the permission %s, which needs '%s' (see dapple account may)", need[0], may.Permission)
+			if need[0] != "detach_dids" {
+				cause += ". An application can instead take its replicas out of the catalogue: dapple replica delete"
+			}
+			return newRefusal(&client.Error{Status: http.StatusUnauthorized, Class: "AccessDenied"}, cause)
 		}
 	}
 	return nil

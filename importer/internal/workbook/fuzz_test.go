@@ -15,6 +15,15 @@ func FuzzWorkbook(f *testing.F) {
 	f.Add(rows, "<si><r><t>a_x000A_</t></r></si>", "yyyy-mm-dd", "", uint16(0), byte(0))
 	f.Add(rows+`<mergeCells><mergeCell ref="B1:B3"/></mergeCells>`, "<si><t>b</t></si>", "[h]:mm", `<workbookPr date1904="1"/>`, uint16(0), byte(0))
 	f.Add(xlsx.Rows([]string{`<c t="d"><v>2024-03-04T06:00:00Z</v></c>`, xlsx.Number("7", 1)}), "", "000", "", uint16(40), byte(1))
+	const cell = "<c><v>1</v></c>"
+	for _, sheet := range []string{
+		"<row>" + cell + "</row>",
+		"<sheetData><row>" + cell + "</row></sheetData><row>" + cell + "</row>",
+		"<sheetData><row>" + cell + "<row/>" + cell + "</row></sheetData>",
+		`<sheetData><row r="9223372036854775807"/><row>` + cell + "</row></sheetData>",
+	} {
+		f.Add(sheet, "", "", "", uint16(0), byte(0))
+	}
 	f.Fuzz(func(t *testing.T, sheet, texts, format, settings string, place uint16, flip byte) {
 		file := xlsx.Book{Sheets: []string{sheet}, Texts: texts, Formats: []string{format}, Settings: settings}.Bytes(t)
 		file[int(place)%len(file)] ^= flip

@@ -114,6 +114,7 @@ type sheetReader struct {
 	book  *Book
 	visit func(Row) error
 	row   Row
+	inRow bool
 	// column is the column of the current cell, counted from 1.
 	column      int
 	kind, style string
@@ -134,17 +135,20 @@ func (r *sheetReader) readPart(ctx context.Context, part string) error {
 	return err
 }
 
-func (r *sheetReader) startElement(parent string, e *xml.StartElement) (err error) {
+func (r *sheetReader) startElement(parent string, e *xml.StartElement) error {
 	switch name := e.Name.Local; {
+	case name == "row" && r.inRow:
+		return errors.New("the row contains another row")
 	case parent == "sheetData" && name == "row":
-		number := r.row.Number + 1
-		if given := attributeOf(e, "r"); given != "" {
-			if number, err = strconv.Atoi(given); err != nil || number <= r.row.Number {
-				return fmt.Errorf("the next row has the number %.20q", given)
-			}
+		given := cmp.Or(attributeOf(e, "r"), strconv.Itoa(r.row.Number+1))
+		number, err := strconv.Atoi(given)
+		if err != nil || number <= r.row.Number {
+			return fmt.Errorf("the next row has the number %.20q", given)
 		}
-		r.row, r.column = Row{Number: number, Cells: r.row.Cells[:0]}, 0
-	case parent == "row" && name == "c":
+		r.row, r.column, r.inRow = Row{Number: number, Cells: r.row.Cells[:0]}, 0, true
+	case name == "c" && (parent != "row" || !r.inRow):
+		return errors.New("a cell is outside a row")
+	case name == "c":
 		given, column := attributeOf(e, "r"), r.column+1
 		if given != "" {
 			column, _ = parseReference(given)
@@ -197,17 +201,19 @@ func (r *sheetReader) addMerge(cells string) error {
 
 func (r *sheetReader) endElement(name string) error {
 	switch {
-	case name == "c" && r.column > 0:
+	case name == "c":
 		cell, err := r.parseCell(string(r.text))
 		if err != nil {
 			return err
 		}
 		return r.putCell(r.column, cell)
-	case name == "row" && r.column > 0 && len(r.row.Cells) > 0:
+	case name == "row" && r.inRow:
+		if r.inRow = false; len(r.row.Cells) == 0 {
+			return nil
+		}
 		if err := r.fillMerged(); err != nil {
 			return err
 		}
-		r.column = 0
 		return r.visit(r.row)
 	}
 	return nil

@@ -154,6 +154,8 @@ func TestBrokenAndCostlyWorkbooksGiveNoRow(t *testing.T) {
 		"a cell has more":       after(`<c t="inlineStr"><is>` + strings.Repeat("<t>0123456789</t>", maxCell/9) + "</is></c>"),
 		"has a text or nested":  after(strings.Repeat("x", 2<<20)),
 		"next row has":          {Sheets: []string{`<sheetData><row r="2"/><row r="2"/></sheetData>`}},
+		"outside a row":         {Sheets: []string{`<sheetData><c><v>1</v></c></sheetData>`}},
+		"contains another row":  after("<row/>"),
 		"no range":              {Sheets: []string{`<mergeCell ref="x"/>`}},
 		"no sheets":             {},
 		"more than 1000 sheets": {Sheets: make([]string, maxSheets+1)},

@@ -16,7 +16,7 @@ func TestTablesWithTheirOwnTitles(t *testing.T) {
 		table, message, file string
 		columns              []string
 	}{
-		{"file,size\na.raw,10", `the titles are "file", "size"`, "a.raw 10 map[]", []string{"file=name"}},
+		{"size,file\n10,a.raw", `the titles are "size", "file"`, "a.raw 10 map[]", []string{"file=name"}},
 		{"Runs of 2026\nRun,Length,lane\nSRR1,10,3", `"Run", "Length", "lane"`, "SRR1 10 map[lane:3]", []string{"run=name", "Length=size"}},
 		{"file,size,temp,batch\na,10,37,4", `"file", "size", "temp"`, "a 10 map[batch:4 temp:37]", []string{"file=name"}},
 		{",size\na,10", `"#1", "size"`, "a 10 map[]", []string{"#1=name"}},
@@ -40,6 +40,15 @@ func TestTablesWithTheirOwnTitles(t *testing.T) {
 			require.Contains(t, got.said(), "--column")
 			require.Equal(t, outcome{files: []string{c.file}}, importFile(t, content, withAllColumns(c.columns...)), "%q as %q", c.table, format)
 		}
+	}
+}
+
+func TestHeadersThatFitNoListing(t *testing.T) {
+	t.Parallel()
+	for _, text := range []string{"file,size\na.raw,10\n", "file\tsize (kB)\na\t1\n", "file|size|md5\na|1|0\n", "file|size|date|batch\na|1|0|4\n"} {
+		got := importFile(t, text, Config{})
+		require.Empty(t, got.files, text)
+		require.Contains(t, got.said(), `the titles are "file", "size`)
 	}
 }
 

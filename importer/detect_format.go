@@ -46,14 +46,8 @@ type parseOptions struct {
 	renamings []*renaming
 	// onlySource is set if the import has no other list, to which a renaming could apply.
 	onlySource bool
-	warn       func(line int, text string)
-}
-
-// warnAt reports a doubt about a line that does not keep it from being imported.
-func (o parseOptions) warnAt(line int, text string) {
-	if o.warn != nil {
-		o.warn(line, text)
-	}
+	// warn reports a doubt about a line that does not keep it from being imported.
+	warn func(line int, text string)
 }
 
 // textEntry wraps one line or JSON object of the input as an entry, which can be parsed later.
@@ -183,23 +177,15 @@ func (o parseOptions) detectObjects(start []byte, complete bool) (read listReade
 	if len(start) == 0 || start[0] != '{' && start[0] != '[' {
 		return nil, true
 	}
-	space, next := spaceAfter(start[1:])
-	switch {
-	case next == 0 && !complete:
-		return nil, false
-	case start[0] == '[' && (next == '{' || next == ']'), start[0] == '{' && bytes.IndexByte(space, '\n') >= 0:
+	rest := bytes.TrimLeft(start[1:], " \t\r\n")
+	if len(rest) == 0 {
+		return nil, complete
+	}
+	space := start[1 : len(start)-len(rest)]
+	if start[0] == '[' && (rest[0] == '{' || rest[0] == ']') || start[0] == '{' && bytes.IndexByte(space, '\n') >= 0 {
 		return objectList{parseOptions: o, inArray: start[0] == '['}.eachObject, true
 	}
 	return nil, true
-}
-
-// spaceAfter returns the leading white space of text, and the byte after it, or 0 if there is none.
-func spaceAfter(text []byte) (space []byte, next byte) {
-	rest := bytes.TrimLeft(text, " \t\r\n")
-	if len(rest) > 0 {
-		next = rest[0]
-	}
-	return text[:len(text)-len(rest)], next
 }
 
 // firstLine returns the first non-empty line of text, and whether a line break ends it.

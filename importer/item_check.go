@@ -135,10 +135,12 @@ func (r *importRun) prepareReplica(ctx context.Context, i *item, one *replica) e
 			return itemError{err}
 		}
 	}
-	given := one.path
-	i.trimFolder(one)
-	if one.path != given && !deterministic {
-		r.addWarning(i, "a path that begins with the RSE's folder is taken as a full path: if it lies below that folder, omit its first /", "")
+	switch relative, found := belowPrefix(one.path, one.at); {
+	case found && hasFullName && one.path == i.file.Name: // the scope accepts only relative paths
+		i.file.Name, one.path = relative, relative
+	case found && !deterministic && !samePath(relative, one.path):
+		r.addWarning(i, "a path begins with the RSE's folder, so its PFN has that folder twice: "+
+			"remove it from full paths, or import them with --column 'TITLE=name' into a scope whose names are paths", one.path)
 	}
 	if strings.Contains(one.path, `\`) {
 		r.addWarning(i, `a \ in a path is taken as part of a name: if it separates folders, write /`, "")
@@ -151,19 +153,6 @@ func (r *importRun) prepareReplica(ctx context.Context, i *item, one *replica) e
 		one.pfn, err = pfnOf(one.at, one.path, i.pathNames)
 	}
 	return err
-}
-
-// trimFolder removes the RSE's folder from a full path, as reports of a disk have it, and from a name that is this path.
-func (i *item) trimFolder(one *replica) {
-	if i.dumped || !strings.HasPrefix(one.path, "/") {
-		return
-	}
-	if relative, found := belowPrefix(one.path, one.at); found {
-		if i.pathNames && i.file.Name == one.path {
-			i.file.Name = relative
-		}
-		one.path = relative
-	}
 }
 
 // checkPath refuses a path that differs from the one that a deterministic RSE computes. For a

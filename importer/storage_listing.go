@@ -33,6 +33,9 @@ func (o parseOptions) newListingReader(f listing.Form) listReader {
 			return fmt.Errorf("%s: the numbers at the start of the lines can be sizes or parts of names: "+
 				"for sizes, list the files with rclone lsl; for names, put ./ before each line", name)
 		}
+		if len(o.meta) > 0 {
+			o.warn(1, "a storage listing has no metadata: if this is a table, choose its names with --column 'TITLE=name'")
+		}
 		return dump.EachLine(name, from, func(number int, text []byte) error {
 			e, err := f.Parse(string(text))
 			if err == nil && (e.Path == "" || e.IsDir) {

@@ -37,12 +37,18 @@ type table struct {
 	// renamed has the entry of Config.Columns for each column, or nil.
 	renamed []*renaming
 	// known counts the columns that are stored, or is 0 if none has the name. width counts the columns up to the
-	// last title. firstRow is the first line with several cells, which may be above the header.
-	known, width, firstRow int
+	// last title, and storedWidth those up to the last stored one.
+	known, width, storedWidth int
+	// firstRow is the first line with several cells, which may be above the header.
+	firstRow int
 	// classes has what the first complete rows of a text have in each column. mostCells is their length, which
 	// exceeds that of the header if all end in a separator.
 	classes   []cellClass
 	mostCells int
+	// ragged is set if one of the first rows of a text is short.
+	ragged bool
+	// above has the cells of the previous row that was not empty.
+	above []string
 	parseOptions
 	// dumped is set if the table is one of Rucio's replica dumps. decimal is set once a row had an Adler-32
 	// checksum in decimal instead of hexadecimal, so that later checksums made only of digits are suspect too.
@@ -73,13 +79,10 @@ func isState(cell string) bool {
 }
 
 func (o parseOptions) dumpTable(separator rune, width int) *table {
-	t := &table{separator: separator, titles: make([]string, width), keys: make([]string, width), parseOptions: o, dumped: true}
-	copy(t.titles, dumpTitles)
-	t.renamed, t.known = make([]*renaming, width), len(dumpTitles)
-	for _, title := range t.titles {
-		c, _ := columnOf(title)
-		t.columns = append(t.columns, c)
-	}
+	titles := make([]string, width)
+	copy(titles, dumpTitles)
+	t := parseOptions{}.tableOf(titles, separator) // no flag selects or renames the columns of a dump
+	t.parseOptions, t.dumped, t.width = o, true, 0
 	return t
 }
 

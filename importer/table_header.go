@@ -46,7 +46,7 @@ func (o parseOptions) tableOf(titles []string, separator rune) *table {
 		c, found := columnOf(meaning)
 		t.columns, t.keys = append(t.columns, c), append(t.keys, o.metaKey(meaning, found))
 		if t.isStored(n) {
-			t.known++
+			t.known, t.storedWidth = t.known+1, n+1
 		}
 		if t.isStored(n) || t.titles[n] != "" {
 			t.width = n + 1
@@ -109,7 +109,7 @@ func (t *table) checkHeader(name string) error {
 		return fmt.Errorf("%s:%d: %w", name, t.line, err)
 	}
 	if t.firstRow > 0 && t.firstRow < t.line {
-		t.warnAt(t.firstRow, fmt.Sprintf("the rows above the header in line %d are not imported", t.line))
+		t.warn(t.firstRow, fmt.Sprintf("the rows above the header in line %d are not imported", t.line))
 	}
 	var ignored []string
 	for n, title := range t.titles {

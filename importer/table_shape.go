@@ -66,27 +66,44 @@ func (t *table) repeatsHeader(cells []string) bool {
 	return true
 }
 
-// checkNoHeader returns an error if a row is the header of another table. The error must end the import, because
-// the following cells would be stored under the wrong titles. afterGap is set if an empty row precedes the row.
-func (t *table) checkNoHeader(cells []string, afterGap bool) error {
+// isTitle reports whether a cell is a title of this table, or one that the importer knows.
+func (t *table) isTitle(cell string) bool {
+	_, known := columnOf(cell)
+	return known || classOf(cell)&(wordCell|fileCell) != 0 && slices.Contains(t.titles, strings.TrimSpace(cell))
+}
+
+func (t *table) isNameTitle(cell string) bool {
+	c, _ := columnOf(cell)
+	return c.kind == columnName || t.isTitle(cell) && strings.TrimSpace(cell) == t.titles[t.nameColumn()]
+}
+
+// isHeader reports whether a row is the header of another table. Values can equal titles, so a header must also
+// have a title for the name, or words where numbers belong. afterGap is set if an empty row precedes the row.
+func (t *table) isHeader(cells []string, afterGap bool) bool {
 	name, size := cellAt(cells, t.nameColumn()), cellAt(cells, t.findColumn(columnSize))
-	if t.dumped || strings.IndexFunc(size, unicode.IsDigit) == 0 || classOf(name) == fileCell && !slices.Contains(t.titles, name) {
-		return nil
+	if t.dumped || strings.IndexFunc(size, unicode.IsDigit) == 0 || classOf(name) == fileCell && !t.isTitle(name) {
+		return false
 	}
-	titles := 0
+	titles, belowNumber := 0, false
 	for n, cell := range cells {
-		// A cell may repeat the title of its own column, as "treated" does in the column "treated".
-		cell = strings.TrimSpace(cell)
-		if _, known := columnOf(cell); known || classOf(cell) == wordCell && cell != cellAt(t.keys, n) && slices.Contains(t.titles, cell) {
-			titles++
+		if t.isTitle(cell) {
+			titles, belowNumber = titles+1, belowNumber || classOf(cellAt(t.above, n)) == numberCell
 		}
 	}
-	named, _ := columnOf(name)
-	onlyWords := name != "" && !listing.IsUnknown(size) && countCells(cells, numberCell|fileCell) == 0
-	if titles > 1 || named.kind == columnName || onlyWords && (titles > 0 || afterGap) {
+	if t.isNameTitle(name) || titles > 1 && (belowNumber || slices.ContainsFunc(cells, t.isNameTitle)) {
+		return true
+	}
+	return name != "" && !listing.IsUnknown(size) && countCells(cells, numberCell|fileCell) == 0 && (titles > 0 || afterGap)
+}
+
+// checkNoHeader returns an error if a row is another header. The error must end the import, because the following
+// cells would be stored under the wrong titles.
+func (t *table) checkNoHeader(cells []string, afterGap bool) error {
+	if t.isHeader(cells, afterGap) {
 		return fmt.Errorf("the row looks like another header, with the titles %s, so the import stops here: "+
 			"put each table into a file or sheet of its own", listTitles(cells))
 	}
+	t.above = cells
 	return nil
 }
 
@@ -94,7 +111,7 @@ func (t *table) checkNoHeader(cells []string, afterGap bool) error {
 func (t *table) warnOfUntitled(line int, cells []string) {
 	for n, title := range t.titles {
 		if title == "" && !t.dumped && t.renamed[n] == nil && cellAt(cells, n) != "" {
-			t.warnAt(line, fmt.Sprintf("column %d has no title, and is not imported: give it one with %s", n+1, columnFlag(numberedTitle("", n), "TITLE")))
+			t.warn(line, fmt.Sprintf("column %d has no title, and is not imported: give it one with %s", n+1, columnFlag(numberedTitle("", n), "TITLE")))
 		}
 	}
 }
@@ -104,12 +121,18 @@ func (t *table) learnShape(head []byte) {
 	t.classes, t.mostCells = make([]cellClass, t.width), math.MaxInt
 	rows := t.newCSVReader(bytes.NewReader(head[:bytes.LastIndexByte(head, '\n')+1]))
 	for cells, err := rows.Read(); !errors.Is(err, io.EOF); cells, err = rows.Read() {
-		if err != nil || len(cells) < t.width || t.isEmpty(cells) {
-			continue
-		}
-		t.mostCells = min(t.mostCells, max(len(cells), len(t.titles)))
-		for n := range t.classes {
-			t.classes[n] |= classOf(cells[n])
+		switch {
+		case err != nil, t.isEmpty(cells):
+		case len(cells) < t.width:
+			t.ragged = true
+		case len(cells) <= t.mostCells:
+			if most := max(len(cells), len(t.titles)); most < t.mostCells {
+				t.mostCells = most
+				clear(t.classes) // the rows so far were too long
+			}
+			for n := range t.classes {
+				t.classes[n] |= classOf(cells[n])
+			}
 		}
 	}
 }
@@ -124,23 +147,42 @@ func (t *table) fitsFrom(column int, cells ...string) bool {
 	return true
 }
 
+// findOddCell returns the first cell that is unlike the others of its column, or -1. It skips the columns that have
+// checks of their own, and those after the last stored one.
+func (t *table) findOddCell(cells []string) int {
+	for n, cell := range cells[:min(len(cells), t.storedWidth)] {
+		if t.columns[n].kind == "" && !t.fitsFrom(n, cell) {
+			return n
+		}
+	}
+	return -1
+}
+
+// innerComma matches a comma before thousands, or in a phrase.
+var innerComma = regexp.MustCompile(`(?m)(^|,)[0-9]{1,3},[0-9]{3}[,.]|\pL, \pL`)
+
+// isShifted reports whether a long row probably has a separator inside a cell, and not just a stray one at its end.
+func (t *table) isShifted(r *textRow) bool {
+	last := t.width - 1
+	mayBeEmpty := last > 0 && (t.ragged || t.classes[last]&emptyCell != 0)
+	return t.findOddCell(r.cells) >= 0 || t.separator == ',' && !t.padded && innerComma.Match(r.text) ||
+		mayBeEmpty && t.isStored(last-1) && hasText(r.cells[last]) && t.fitsFrom(last-1, r.cells[last])
+}
+
 // checkWidth returns an error if a row has more or fewer cells than the header, and probably not just empty ones
 // at its end.
 func (t *table) checkWidth(r *textRow) error {
 	missing := t.width - len(r.cells)
 	switch {
-	case len(r.cells) > t.mostCells:
+	case !t.dumped && len(r.cells) > t.mostCells && t.isShifted(r):
 		return t.tooManyCells(len(r.cells))
 	case missing <= 0:
 		return nil
-	case !r.isEnded():
+	case !r.isEnded() && !t.ragged && len(r.cells) <= t.storedWidth:
 		return fmt.Errorf("the input ends in the column %s, so it may be cut off: if the row is complete, end it with a line break", t.titles[len(r.cells)-1])
 	}
-	odd := 0
-	for odd < len(r.cells) && t.fitsFrom(odd, r.cells[odd]) {
-		odd++
-	}
-	for to := odd + 1; odd < len(r.cells) && to <= odd+missing; to++ {
+	odd := t.findOddCell(r.cells)
+	for to := odd + 1; odd >= 0 && to <= odd+missing; to++ {
 		if t.classes[to] > emptyCell && t.fitsFrom(to, r.cells[odd:]...) {
 			return fmt.Errorf("the row has %d columns and the header %d, and %q fits the column %s better than %s: write all separators of the row",
 				len(r.cells), t.width, r.cells[odd], t.titles[to], t.titles[odd])
@@ -184,16 +226,16 @@ func (t *table) checkNotSplit(first, second *textRow) error {
 func (t *table) warnOfShape(r *textRow) {
 	last := len(r.cells) - 1
 	switch {
-	case len(r.cells) < t.width:
-		t.warnAt(r.line, fmt.Sprintf("rows end before the column %s: check that they lack only empty cells at their end", t.titles[last+1]))
 	case len(r.cells) > len(t.titles):
-		t.warnAt(r.line, "rows have more separators than the header: check that no cell contains one")
+		t.warn(r.line, "rows have more separators than the header: check that no cell contains one")
 	case t.isStored(last) && !strings.ContainsRune("\n\r\"", rune(r.text[len(r.text)-1])):
-		t.warnAt(r.line, fmt.Sprintf("the input ends without a line break: check that its last cell, in the column %s, is not cut off", t.titles[last]))
+		t.warn(r.line, fmt.Sprintf("the input ends without a line break: check that its last cell, in the column %s, is not cut off", t.titles[last]))
+	case len(r.cells) < t.width:
+		t.warn(r.line, fmt.Sprintf("rows end before the column %s: check that they lack only empty cells at their end", t.titles[last+1]))
 	}
 	for n, cell := range r.cells {
 		if strings.Contains(cell, "\n") && strings.Count(cell, string(t.separator)) >= t.width-1 {
-			t.warnAt(r.line, fmt.Sprintf("a text in the column %s seems to contain another row: check its quotation marks", cellAt(t.titles, n)))
+			t.warn(r.line, fmt.Sprintf("a text in the column %s seems to contain another row: check its quotation marks", cellAt(t.titles, n)))
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"math/rand/v2"
@@ -136,7 +137,18 @@ var damages = []damage{
 	{name: "title empty", ambiguous: true, apply: ofHeader(func(cells []string, c int) []string { return slices.Replace(cells, c, c+1, "") })},
 	{name: "title lost", ambiguous: true, apply: ofHeader(dropCell)},
 	{name: "cell beyond the header", apply: ofRow(func(cells []string, _ int) []string { return append(cells, "x") })},
-	{name: "separator in a cell", onlyText: true, apply: ofRow(func(cells []string, c int) []string { return slices.Insert(cells, c, "1") })},
+	{name: "separator in a cell", onlyText: true, apply: ofRow(func(cells []string, c int) []string {
+		cells[len(cells)-1] = cmp.Or(cells[len(cells)-1], "1")
+		return slices.Insert(cells, c, "1")
+	})},
+	// If the last cell is empty, the result can equal a valid row with a separator at its end.
+	{name: "separator in any row", onlyText: true, ambiguous: true, apply: ofRow(func(cells []string, c int) []string { return slices.Insert(cells, c, "1") })},
+	{name: "separator of thousands", onlyText: true, apply: func(rows [][]string, r, _ int) [][]string {
+		size := &rows[r][slices.Index(rows[0], "size")]
+		*size = (*size)[:1] + "," + (*size)[1:]
+		return rows
+	}},
+	{name: "separator at the end", apply: ofRow(func(cells []string, _ int) []string { return append(cells, "") })},
 	{name: "cell lost", onlyText: true, ambiguous: true, apply: ofRow(dropCell)},
 	{name: "line break in a cell", onlyText: true, apply: ofRow(func(cells []string, c int) []string {
 		if cells[c] != "" {
@@ -197,6 +209,8 @@ func TestDoubtfulRows(t *testing.T) {
 		"b.raw,37,wet\n":        `"wet" fits the column note better than temp`,
 		"b.raw,1,000,5,\n":      "the row has 5 columns and the header 4",
 		"\nmy\nb.raw,2,5,wet\n": "the lines 4 and 5 may be one row",
+		"b.raw,2,5,5,\n":        "the row has 5 columns and the header 4",
+		"b.raw,2,low, dry,\n":   "the row has 5 columns and the header 4",
 		"b.raw\n":               "no size",
 		"\nDatei,Umfang,Ort,Wert\nb.raw,2,7,wet\n":     "in:4: the row looks like another header",
 		"Total size,1,,\nSumme,1,,\nRun 1 total,1,,\n": "row of totals",
@@ -214,10 +228,38 @@ func TestUnusualTablesAreNotRefused(t *testing.T) {
 		"name,size,note\na,1\nb,2\n", "name,size\na,1,\nb,2,\n", "name,size,,\na,1\nb,2\n", "name,size,kind\nname,1,size\nsummer,2,kind\n",
 		"name,size,note\na.raw,1,dry\nREADME,2\n", "\"File\nname\",size\na,1\nb,2\n", "name,size\na,1\n\ufeffNAME,Size\nb,2\n",
 		"name\tsize\t1\t2\t3\t4\t5\t6\t7\na\t1\nb\t2\n", strings.Repeat("# remark, again\n", 30) + "name,size\na,1\nb,2\n",
+		"name,size\na.raw,1\nREADME,2,\n", "name,size,temp\na,1,5\nb,2,6,\n", "name,size,note\na,1,\nb,2,wet,\n", "name,size,note\na,1\nb,2",
+		"name,size,adler32\na,1,0cc737eb\nb,0,00000001,,\n", "name,size,note,temp\na.raw,1,dry,5\nREADME,2\n",
+		"file\tsize\na\t1\nb\t2\n", "Key|Bytes|mtime|Checksum\na|1|0|0cc737eb\nb|2|0|0cc737eb\n",
 		"# listing\na\t1\nb\t2\n", "Bucket,Key,Size\n\"b\",\"a\",\"1\"\n\"b\",\"b\",\"2\"\n",
 	} {
 		got := importFile(t, text, withAllColumns())
 		require.Empty(t, got.refused, text)
 		require.Len(t, got.files, 2, text)
+	}
+}
+
+func TestShapeOfIgnoredColumnsRefusesNothing(t *testing.T) {
+	t.Parallel()
+	got := importFile(t, "name,size,temp,note\na,1,5,dry\nb,2,wet\nc,3,5,5,\nd,4,5", Config{})
+	require.Empty(t, got.refused)
+	require.Len(t, got.files, 4)
+}
+
+func TestSecondHeaderOrRowOfWords(t *testing.T) {
+	t.Parallel()
+	for text, stops := range map[string]bool{
+		"name,treated,control\ns1,control,treated\n": false,
+		"name,group,control\ns1,control,yes\n":       false,
+		"name,kind,level\ns1,dataset,state\n":        false,
+		"name,batch\ns1,3\n\ns2,control\n":           false,
+		"name,size,note\na,1,\"x\ny\"\nb,much,z\n":   false,
+		"name,site,note\ns1,x,y\nnote,name,site\n":   true,
+		"name,site\ns1,x\nFile name,note\n":          true,
+		"name,temp,ph\ns1,25,6\nsample,ph,temp\n":    true,
+		"name,size\na,1\n,\nDatei,Umfang\n":          true,
+	} {
+		said := importFile(t, text, withAllColumns()).said()
+		require.Equal(t, stops, strings.Contains(said, "the import stops here"), "%s%s", text, said)
 	}
 }

@@ -66,26 +66,27 @@ func (t *table) eachRow(name string, from *bufio.Reader, visit func(entry) error
 	_, _ = from.Discard(t.offset) // cannot fail: these bytes are already buffered
 	head, _ := from.Peek(from.Buffered())
 	t.learnShape(head)
-	read, previous := t.newRowReader(from), t.line
+	read, afterGap := t.newRowReader(from), false
 	next, err := read()
 	for err == nil {
 		r := next
 		next, err = read()
 		if r.refusal == nil && t.isEmpty(r.cells) {
+			afterGap = !t.repeatsHeader(r.cells)
 			continue
 		}
 		if !t.dumped && next.line == r.line+1 && !t.isEmpty(next.cells) {
 			next.refusal = t.checkNotSplit(r, next)
 			r.refusal = cmp.Or(r.refusal, next.refusal)
 		}
-		failed := t.checkNoHeader(r.cells, r.line > previous+1)
+		failed := t.checkNoHeader(r.cells, afterGap || r.text[0] == '\n' || r.text[0] == '\r')
 		if failed == nil {
 			failed = visit(entry{itemPosition: itemPosition{number: r.line}, length: len(r.text), read: func() (*item, error) { return t.parseTextRow(r) }})
 		}
 		if failed != nil {
 			return fmt.Errorf("%s:%d: %w", name, r.line, failed)
 		}
-		previous = r.line
+		afterGap = false
 	}
 	if errors.Is(err, io.EOF) {
 		return nil

@@ -159,6 +159,10 @@ func TestImportOfAReportWithFullPaths(t *testing.T) {
 	do(0, "import", report, "--create", "--path-names", "--scope", "lab", "--rse", "LAB", "--column", "FILE_PATH=name", "--column", "Sample, no.=sample", "--meta", "sample")
 	out, _ := do(0, "replica", "list", "lab:x/a.txt")
 	require.Regexp(t, `file://[^/]*/data/x/a.txt`, out)
+	_, said := do(0, "import", writeFile(t, "name,size,path\nf,1,/data/f\n"), "--scope", "lab", "--rse", "LAB")
+	require.Contains(t, said, "has that folder twice")
+	out, _ = do(0, "replica", "list", "lab:f")
+	require.Contains(t, out, "/data/data/f")
 	for condition, want := range map[string]string{"sample=007": "x/a.txt\n", "sample!=007": "y/a.txt\n", "sample=7": "y/a.txt\n"} {
 		out, _ = do(0, "did", "list", "lab", "--where", condition, "-o", "{{.name}}")
 		require.Equal(t, want, out, condition)

@@ -111,8 +111,8 @@ func FindForm(head []byte) Form {
 	return Form{}
 }
 
-// Begins reports whether the first line of a listing, apart from comments, has this format. Only an S3 inventory
-// may have a header: other titles could give the columns another meaning. It returns false for bare paths.
+// Begins reports whether the first line of a listing after its preamble has this format. It returns false for bare
+// paths.
 func (f Form) Begins(head []byte) bool {
 	for line := range bytes.Lines(head) {
 		if f.pattern != nil && !preamble.Match(line) {
@@ -122,7 +122,9 @@ func (f Form) Begins(head []byte) bool {
 	return false
 }
 
-var preamble = regexp.MustCompile(`^\s*$|^#|^(?i)\W*bucket\W+key\W+size\b`)
+// preamble matches an empty line, a comment, or a header whose titles agree with the columns of a listing.
+var preamble = regexp.MustCompile(`(?i)^\s*$|^#|^\W*bucket\W+(path|name|key|file)\W+(size|bytes)\b|^\W*(path|name|key|file)\W+(size|bytes)(\W+(in )?bytes)?` +
+	`(\W+[\w -]*(time|date|modif|creat)[^|\t]*([|\t][\w -]*(sum|adler|md5|hash|etag)[^|\t]*)?)?\W*$`)
 
 // numbered matches the number at the start of a line and, if it follows, the time that rclone lsl prints.
 var numbered = regexp.MustCompile(`^([0-9]+) (` + dateTime + `\.)?`)

@@ -68,7 +68,7 @@ type unknownTitles []string
 
 func (u unknownTitles) Error() string {
 	return "no column is known to have the names of the files: the titles are " + listTitles(u) +
-		". Say what they mean, as in --column 'TITLE=name' --column 'TITLE=size'"
+		". Say which has the name and which the size in bytes, with your title first: --column 'TITLE=name' --column 'TITLE=size'"
 }
 
 // listTitles formats titles for a message. A column without a title is shown by its number.

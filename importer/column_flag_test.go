@@ -52,6 +52,11 @@ func TestHeadersThatFitNoListing(t *testing.T) {
 	}
 }
 
+func TestFormAboveAnUnknownHeader(t *testing.T) {
+	t.Parallel()
+	require.Contains(t, importFile(t, "Name,Survey\n\nfile,Size,x\na,1,u\n", withAllColumns()).said(), `the titles are "file", "Size", "x"`)
+}
+
 func TestChosenColumnReplacesTheOneWithItsTitle(t *testing.T) {
 	t.Parallel()
 	got := importFile(t, "FILE_PATH,NAME,SIZE\nx/a,a,1\n", Config{Columns: []string{"FILE_PATH=name"}})

@@ -109,7 +109,7 @@ func (o parseOptions) explainKeys(text []byte, err error) error {
 		unknown = unknown || !isLineKey(title)
 	}
 	if unknown {
-		return unknownTitles(titles)
+		return fmt.Errorf("%w. If the files are in an array under a key, import only that array", unknownTitles(titles))
 	}
 	return err
 }

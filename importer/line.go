@@ -238,7 +238,7 @@ func (o parseOptions) buildItem(l *line) (*item, error) {
 	return i, i.setReplicas(l, o)
 }
 
-var errNoSizeColumn = fmt.Errorf("%w: if another column has the size, choose it with --column 'TITLE=size'", errNoSize)
+var errNoSizeColumn = fmt.Errorf("%w: fill its cell, or if another column has the size in bytes, choose it with --column 'TITLE=size'", errNoSize)
 
 // setSize parses the size in a line. If optional is set, the size may be missing, and is later read
 // from the catalogue.

@@ -85,7 +85,7 @@ func setIfConsistent[T ~string](to *T, value T) error {
 		return nil
 	}
 	if *to != "" {
-		return fmt.Errorf("it is both %q and %q", *to, value)
+		return fmt.Errorf("it is both %q and %q: if one of two columns means something else, ignore it with --column 'TITLE='", *to, value)
 	}
 	*to = value
 	return nil

@@ -41,12 +41,12 @@ type table struct {
 	known, width, storedWidth int
 	// firstRow is the first line with several cells, which may be above the header.
 	firstRow int
-	// classes has what the first complete rows of a text have in each column. mostCells is their length, which
+	// classes has what the first rows of a text have in each column. mostCells is their length, which
 	// exceeds that of the header if all end in a separator.
 	classes   []cellClass
 	mostCells int
-	// ragged is set if one of the first rows of a text is short.
-	ragged bool
+	// ragged is set if one of the first rows of a text is short, and overflows if one has a value beyond the header.
+	ragged, overflows bool
 	// above has the cells of the previous row that was not empty.
 	above []string
 	parseOptions
@@ -82,7 +82,7 @@ func (o parseOptions) dumpTable(separator rune, width int) *table {
 	titles := make([]string, width)
 	copy(titles, dumpTitles)
 	t := parseOptions{}.tableOf(titles, separator) // no flag selects or renames the columns of a dump
-	t.parseOptions, t.dumped, t.width = o, true, 0
+	t.parseOptions, t.dumped = o, true
 	return t
 }
 
@@ -90,11 +90,13 @@ func hasText(cell string) bool {
 	return strings.ContainsFunc(cell, func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) })
 }
 
+var tableFooter = regexp.MustCompile(`^Total |^\([0-9]+ rows?\)$`)
+
 // isEmpty reports whether a row holds no data: it is blank, a border line of the table, or a copy
 // of the header.
 func (t *table) isEmpty(cells []string) bool {
-	// Rucio's commands print a line with the total below a table.
-	isTotal := t.separator == '|' && len(cells) == 1 && strings.HasPrefix(cells[0], "Total ")
+	// Rucio's commands and psql print a line with the total below a table.
+	isTotal := t.separator == '|' && len(cells) == 1 && tableFooter.MatchString(cells[0])
 	return !slices.ContainsFunc(cells, hasText) || isTotal || t.repeatsHeader(cells)
 }
 

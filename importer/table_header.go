@@ -42,6 +42,8 @@ func (o parseOptions) tableOf(titles []string, separator rune) *table {
 		t.titles, t.renamed = append(t.titles, meaning), append(t.renamed, renamed)
 		if renamed != nil {
 			meaning = renamed.meaning
+		} else if strings.ContainsAny(meaning, "\r\n") {
+			meaning = oneLine(meaning)
 		}
 		c, found := columnOf(meaning)
 		t.columns, t.keys = append(t.columns, c), append(t.keys, o.metaKey(meaning, found))
@@ -75,7 +77,8 @@ func (t *table) isStored(column int) bool {
 
 // headerSearch chooses the header among the first rows of a text or a sheet. Each row is read as if it were one.
 type headerSearch struct {
-	// best has the most columns that the import would store, or else the most words.
+	// best has the most columns that the import would store, or else the most words. A wider row with a
+	// title for the size replaces it.
 	best *table
 	// firstRow is the first line with several cells that is no comment, or 0.
 	firstRow int
@@ -90,11 +93,13 @@ func (s *headerSearch) considerRow(t *table) (found bool) {
 	if s.firstRow == 0 && !t.isComment() && countCells(t.titles, ^emptyCell) > 1 {
 		s.firstRow = t.line
 	}
-	found = t.known > 0 && t.findColumn(columnSize) >= 0
+	sized := t.findColumn(columnSize) >= 0
+	found = t.known > 0 && sized
 	if !found && t.known < minKnownColumns && t.isComment() && s.best != nil {
 		return false
 	}
-	if found || s.best == nil || cmp.Or(t.known-s.best.known, countCells(t.titles, wordCell|fileCell)-countCells(s.best.titles, wordCell|fileCell)) > 0 {
+	if found || s.best == nil || sized && t.width > s.best.width ||
+		cmp.Or(t.known-s.best.known, countCells(t.titles, wordCell|fileCell)-countCells(s.best.titles, wordCell|fileCell)) > 0 {
 		s.best, t.firstRow = t, s.firstRow
 	}
 	return found
@@ -155,7 +160,7 @@ func (t *table) checkColumns() error {
 	case len(t.meta) > 0:
 	case t.findColumn(columnSize) < 0:
 		return fmt.Errorf("the table has no column for the size of the files: the titles are %s. "+
-			"Choose one with --column 'TITLE=size', or name its columns of metadata with --meta", listTitles(t.titles))
+			"Choose one that counts bytes with --column 'TITLE=size', or name its columns of metadata with --meta", listTitles(t.titles))
 	case t.findColumn(columnRSE) < 0 && t.rse == "":
 		return errors.New("the table has no column for the RSE of the files: name the RSE with --rse, or its column with --column 'TITLE=rse'")
 	}

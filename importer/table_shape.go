@@ -116,28 +116,30 @@ func (t *table) warnOfUntitled(line int, cells []string) {
 	}
 }
 
-// learnShape notes what the complete rows at the beginning of a text have in each column.
+// learnShape notes what the rows at the beginning of a text have in each column. A short or long row may be
+// damaged, so the class of its cell counts only if another such row agrees.
 func (t *table) learnShape(head []byte) {
 	t.classes, t.mostCells = make([]cellClass, t.width), math.MaxInt
+	seen := make([]cellClass, t.width)
 	rows := t.newCSVReader(bytes.NewReader(head[:bytes.LastIndexByte(head, '\n')+1]))
 	for cells, err := rows.Read(); !errors.Is(err, io.EOF); cells, err = rows.Read() {
-		switch {
-		case err != nil, t.isEmpty(cells):
-		case len(cells) < t.width:
-			t.ragged = true
-		case len(cells) <= t.mostCells:
-			if most := max(len(cells), len(t.titles)); most < t.mostCells {
-				t.mostCells = most
-				clear(t.classes) // the rows so far were too long
+		if err != nil || t.isEmpty(cells) {
+			continue
+		}
+		short, surplus := len(cells) < t.width, cells[min(len(cells), len(t.titles)):]
+		t.ragged, t.overflows = t.ragged || short, t.overflows || slices.ContainsFunc(surplus, hasText)
+		t.mostCells = min(t.mostCells, len(t.titles)+len(surplus))
+		for n := range min(len(cells), t.width) {
+			class := classOf(cells[n])
+			if !short && len(surplus) == 0 || seen[n]&class != 0 {
+				t.classes[n] |= class
 			}
-			for n := range t.classes {
-				t.classes[n] |= classOf(cells[n])
-			}
+			seen[n] |= class
 		}
 	}
 }
 
-// fitsFrom reports whether cells are like those of the complete rows, if the first is in the given column.
+// fitsFrom reports whether cells are like those of the first rows, if the first is in the given column.
 func (t *table) fitsFrom(column int, cells ...string) bool {
 	for n, cell := range cells {
 		if seen := t.classes[column+n]; seen > emptyCell && classOf(cell)&(seen|emptyCell) == 0 {
@@ -148,9 +150,9 @@ func (t *table) fitsFrom(column int, cells ...string) bool {
 }
 
 // findOddCell returns the first cell that is unlike the others of its column, or -1. It skips the columns that have
-// checks of their own, and those after the last stored one.
+// checks of their own, and ends with the neighbour of the last stored one.
 func (t *table) findOddCell(cells []string) int {
-	for n, cell := range cells[:min(len(cells), t.storedWidth)] {
+	for n, cell := range cells[:min(len(cells), t.width, t.storedWidth+1)] {
 		if t.columns[n].kind == "" && !t.fitsFrom(n, cell) {
 			return n
 		}
@@ -174,7 +176,9 @@ func (t *table) isShifted(r *textRow) bool {
 func (t *table) checkWidth(r *textRow) error {
 	missing := t.width - len(r.cells)
 	switch {
-	case !t.dumped && len(r.cells) > t.mostCells && t.isShifted(r):
+	case t.dumped:
+		return nil
+	case len(r.cells) > len(t.titles) && t.overflows, len(r.cells) > t.mostCells && t.isShifted(r):
 		return t.tooManyCells(len(r.cells))
 	case missing <= 0:
 		return nil

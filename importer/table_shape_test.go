@@ -231,6 +231,7 @@ func TestUnusualTablesAreNotRefused(t *testing.T) {
 		"name,size\na.raw,1\nREADME,2,\n", "name,size,temp\na,1,5\nb,2,6,\n", "name,size,note\na,1,\nb,2,wet,\n", "name,size,note\na,1\nb,2",
 		"name,size,adler32\na,1,0cc737eb\nb,0,00000001,,\n", "name,size,note,temp\na.raw,1,dry,5\nREADME,2\n",
 		"file\tsize\na\t1\nb\t2\n", "Key|Bytes|mtime|Checksum\na|1|0|0cc737eb\nb|2|0|0cc737eb\n",
+		" name | size | x\n--+--+--\n a | 1 | u\n b | 2 | v\n(2 rows)\n",
 		"# listing\na\t1\nb\t2\n", "Bucket,Key,Size\n\"b\",\"a\",\"1\"\n\"b\",\"b\",\"2\"\n",
 	} {
 		got := importFile(t, text, withAllColumns())
@@ -241,7 +242,7 @@ func TestUnusualTablesAreNotRefused(t *testing.T) {
 
 func TestShapeOfIgnoredColumnsRefusesNothing(t *testing.T) {
 	t.Parallel()
-	got := importFile(t, "name,size,temp,note\na,1,5,dry\nb,2,wet\nc,3,5,5,\nd,4,5", Config{})
+	got := importFile(t, "name,size,site,temp,note\na,1,x,5,dry\nb,2,x,wet\nc,3,x,5,5,\nd,4,x", Config{})
 	require.Empty(t, got.refused)
 	require.Len(t, got.files, 4)
 }
@@ -262,4 +263,21 @@ func TestSecondHeaderOrRowOfWords(t *testing.T) {
 		said := importFile(t, text, withAllColumns()).said()
 		require.Equal(t, stops, strings.Contains(said, "the import stops here"), "%s%s", text, said)
 	}
+}
+
+func TestRowsAreJudgedByTheOtherRows(t *testing.T) {
+	t.Parallel()
+	for text, files := range map[string]int{
+		"name,size,batch,note\na,1,3,ok\nb,2,4b\nc,3,control\n": 3,
+		"name,size,batch,note\na,1,3,ok\nb,2,4\nc,5,ok\n":       2,
+		"name,size,note\n1,76,1,x\n2,77,2,\n":                   0,
+		"name,\n,x\na,,\n":                                      0,
+	} {
+		require.Len(t, importFile(t, text, withAllColumns()).files, files, text)
+	}
+}
+
+func TestLineBreakInATitleBecomesASpace(t *testing.T) {
+	t.Parallel()
+	require.Equal(t, outcome{files: []string{"a 1 map[dry mass:2]"}}, importFile(t, "name,size,\"dry\nmass\"\na,1,2\n", withAllColumns()))
 }

@@ -134,7 +134,8 @@ func TestRefusedRows(t *testing.T) {
 	}
 	_, refused, err := preview(t, "did,size,rse,scope,adler32,checksum\ns:f,1,R,t,,\ns:f,1,R,s,1,2\n")
 	require.NoError(t, err)
-	require.Equal(t, []string{`in:2: it is both "t" and "s"`, `in:3: column checksum: it is both "1" and "2"`}, refused)
+	const advice = ": if one of two columns means something else, ignore it with --column 'TITLE='"
+	require.Equal(t, []string{`in:2: it is both "t" and "s"` + advice, `in:3: column checksum: it is both "1" and "2"` + advice}, refused)
 }
 
 // A list that cannot be read to its end ends the import, and says where.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -56,10 +57,9 @@ type importRun struct {
 	checkpoint *checkpoint
 	tally      tally
 	warnings   warningSet
-	// usedFlags holds the command-line flags that have affected at least one imported file. The import warns about
-	// a given flag that has had no effect.
-	usedFlags map[string]bool
-	renamings []*renaming
+	// unusedFlags holds the command-line flags that have not affected an item yet.
+	unusedFlags []optionalFlag
+	renamings   []*renaming
 	// defaultCluster is an in-memory cluster with default settings, used to validate metadata.
 	defaultCluster *mirror.Cluster
 	// rehearsal runs the server's checks locally, so that a dry run finds errors without writing anything. It is
@@ -94,7 +94,7 @@ func newRun(cfg Config, sources []Source) (*importRun, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &importRun{cfg: cfg, sources: sources, requests: semaphore.NewWeighted(int64(cfg.Clients)), usedFlags: map[string]bool{}, defaultCluster: mirror.New(nil)}
+	r := &importRun{cfg: cfg, sources: sources, requests: semaphore.NewWeighted(int64(cfg.Clients)), unusedFlags: cfg.listOptionalFlags(), defaultCluster: mirror.New(nil)}
 	r.tally.start, r.tally.refusedTo = time.Now(), cfg.Refused
 	r.renamings, err = cfg.parseRenamings()
 	if err != nil {
@@ -236,7 +236,7 @@ func (r *importRun) readSource(ctx context.Context, n int, visit func(i *item, l
 		} else if err != nil {
 			return fmt.Errorf("%s: %w", i.formatDID(), err)
 		}
-		r.recordUsedFlags(i)
+		r.unusedFlags = slices.DeleteFunc(r.unusedFlags, func(flag optionalFlag) bool { return flag.affects(i) })
 		visit(i, e.length)
 		return nil
 	})

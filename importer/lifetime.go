@@ -31,7 +31,7 @@ func (o parseOptions) checkControl(key string) error {
 	if slices.Contains(o.meta, key) || !mirror.IsControl(key) {
 		return nil
 	}
-	err := fmt.Errorf("%s is a built-in key of the catalogue: to store your values, rename it with --column, for example to my_%[1]s", key)
+	err := fmt.Errorf("%s is a built-in key of the catalogue: to store your values, rename it, for example to my_%[1]s with --column", key)
 	if key == lifetimeKey {
 		return fmt.Errorf("%w; to delete the files after that time, add --meta lifetime", err)
 	}

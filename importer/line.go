@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -67,12 +68,8 @@ type linePFN struct{ Domain string }
 
 // UnmarshalJSON decodes the key "domain" (the PFN's network domain, such as "wan"), and ignores all other keys.
 func (p *linePFN) UnmarshalJSON(b []byte) error {
-	var known struct {
-		Domain string `json:"domain"`
-	}
-	err := json.Unmarshal(b, &known)
-	p.Domain = known.Domain
-	return err
+	type lenient linePFN
+	return json.Unmarshal(b, (*lenient)(p))
 }
 
 // item is a parsed file to import, with its position in the input.
@@ -148,15 +145,10 @@ func (o parseOptions) parseObject(text []byte) (*item, error) {
 	if err != nil {
 		return nil, err
 	}
-	decoder := json.NewDecoder(bytes.NewReader(text))
-	decoder.DisallowUnknownFields()
-	if err := decoder.Decode(&l); err != nil {
+	if err := decodeStrictly(text, &l); err != nil {
 		if err = l.retryDecode(text, err); err != nil {
 			return nil, fmt.Errorf("not a line of an import: %w", err)
 		}
-	}
-	if _, err := decoder.Token(); !errors.Is(err, io.EOF) {
-		return nil, errors.New("more than one JSON value in a line")
 	}
 	l.meta = meta
 	for key, value := range l.Meta {
@@ -171,7 +163,13 @@ func (o parseOptions) parseObject(text []byte) (*item, error) {
 func decodeStrictly(text []byte, into any) error {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
-	return decoder.Decode(into)
+	if err := decoder.Decode(into); err != nil {
+		return err
+	}
+	if _, err := decoder.Token(); !errors.Is(err, io.EOF) {
+		return errors.New("more than one JSON value in a line")
+	}
+	return nil
 }
 
 // retryDecode handles the error from decoding a JSON line. If the error is that the key "dataset" holds a string
@@ -313,26 +311,14 @@ func (i *item) setReplicas(l *line, o parseOptions) error {
 // addListedReplicas copies the replicas from a line of a replica listing into the item. It skips an RSE that holds
 // the file only inside a ZIP archive, because that is a replica of the archive, not of the file.
 func (i *item) addListedReplicas(l *line) {
-	var rses []string
-	for rse, pfns := range l.RSEs {
-		own := slices.DeleteFunc(slices.Clone(pfns), func(pfn string) bool { return l.PFNs[pfn].Domain == "zip" })
-		if len(pfns) == 0 || len(own) > 0 {
-			rses = append(rses, rse)
-		}
-	}
-	for rse := range l.States {
-		if _, known := l.RSEs[rse]; !known {
-			rses = append(rses, rse)
-		}
-	}
+	rses := slices.AppendSeq(slices.Collect(maps.Keys(l.RSEs)), maps.Keys(l.States))
 	slices.Sort(rses)
-	for _, rse := range rses {
-		r := replica{rse: rse, state: l.States[rse], listed: true}
-		for _, pfn := range l.RSEs[rse] {
-			if l.PFNs[pfn].Domain != "zip" {
-				r.pfn = pfn
-				break
-			}
+	for _, rse := range slices.Compact(rses) {
+		r, pfns := replica{rse: rse, state: l.States[rse], listed: true}, l.RSEs[rse]
+		if own := slices.IndexFunc(pfns, func(pfn string) bool { return l.PFNs[pfn].Domain != "zip" }); own >= 0 {
+			r.pfn = pfns[own]
+		} else if len(pfns) > 0 {
+			continue
 		}
 		i.replicas = append(i.replicas, r)
 	}

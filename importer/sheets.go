@@ -123,14 +123,10 @@ func (o parseOptions) readSheet(ctx context.Context, name string, sheet *workboo
 		if row.Number < t.line || t.isEmpty(texts) {
 			return nil
 		}
-		failed = t.checkNoHeader(texts, row.Number > previous+1)
+		afterGap := row.Number > previous+1
 		t.typed, previous = row.Cells, row.Number
-		if failed == nil {
-			failed = visit(entry{itemPosition: at, length: row.Bytes, read: func() (*item, error) { return t.parseRow(row.Number, texts, nil) }})
-		}
-		if failed != nil {
-			failed = fmt.Errorf("%s: %w", at.formatIn(name), failed)
-		}
+		e := entry{itemPosition: at, length: row.Bytes, read: func() (*item, error) { return t.parseRow(row.Number, texts, nil) }}
+		failed = t.visitRow(name, e, texts, afterGap, visit)
 		return failed
 	})
 	if failed != nil || err == nil {

@@ -96,14 +96,17 @@ func (t *table) isHeader(cells []string, afterGap bool) bool {
 	return name != "" && !listing.IsUnknown(size) && countCells(cells, numberCell|fileCell) == 0 && (titles > 0 || afterGap)
 }
 
-// checkNoHeader returns an error if a row is another header. The error must end the import, because the following
-// cells would be stored under the wrong titles.
-func (t *table) checkNoHeader(cells []string, afterGap bool) error {
+// visitRow calls visit for a row of a text or a sheet. Another header ends the import, because the following cells
+// would be stored under the wrong titles.
+func (t *table) visitRow(name string, e entry, cells []string, afterGap bool, visit func(entry) error) error {
 	if t.isHeader(cells, afterGap) {
-		return fmt.Errorf("the row looks like another header, with the titles %s, so the import stops here: "+
-			"put each table into a file or sheet of its own", listTitles(cells))
+		return fmt.Errorf("%s: the row looks like another header, with the titles %s, so the import stops here: "+
+			"put each table into a file or sheet of its own", e.formatIn(name), listTitles(cells))
 	}
 	t.above = cells
+	if err := visit(e); err != nil {
+		return fmt.Errorf("%s: %w", e.formatIn(name), err)
+	}
 	return nil
 }
 

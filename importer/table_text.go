@@ -79,12 +79,9 @@ func (t *table) eachRow(name string, from *bufio.Reader, visit func(entry) error
 			next.refusal = t.checkNotSplit(r, next)
 			r.refusal = cmp.Or(r.refusal, next.refusal)
 		}
-		failed := t.checkNoHeader(r.cells, afterGap || r.text[0] == '\n' || r.text[0] == '\r')
-		if failed == nil {
-			failed = visit(entry{itemPosition: itemPosition{number: r.line}, length: len(r.text), read: func() (*item, error) { return t.parseTextRow(r) }})
-		}
-		if failed != nil {
-			return fmt.Errorf("%s:%d: %w", name, r.line, failed)
+		e := entry{itemPosition: itemPosition{number: r.line}, length: len(r.text), read: func() (*item, error) { return t.parseTextRow(r) }}
+		if err := t.visitRow(name, e, r.cells, afterGap || r.text[0] == '\n' || r.text[0] == '\r', visit); err != nil {
+			return err
 		}
 		afterGap = false
 	}

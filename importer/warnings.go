@@ -2,6 +2,7 @@ package importer
 
 import (
 	"fmt"
+	"slices"
 	"sync"
 )
 
@@ -46,42 +47,31 @@ func (r *importRun) reportWarnings() {
 			r.cfg.Warning(columnFlag(one.title, one.meaning) + " had no effect: no table or JSON object has that title")
 		}
 	}
-	for _, given := range []struct{ flag, value string }{{"--scope", r.cfg.Scope}, {"--rse", r.cfg.RSE}} {
-		if given.value != "" && !r.usedFlags[given.flag] {
-			r.cfg.Warning(fmt.Sprintf("%s %s had no effect: it is only for entries that name none", given.flag, given.value))
-		}
-	}
-	if r.cfg.Folder != "" && !r.usedFlags["--folder"] {
-		r.cfg.Warning("--folder had no effect: it is only for storage listings, such as the output of md5sum")
-	}
-	if r.cfg.PathNames && r.destinations != nil && !r.usedFlags["--path-names"] {
-		r.cfg.Warning("--path-names had no effect: it is only for the scopes that --create adds")
-	}
-	for _, key := range r.cfg.Meta {
-		if key != otherColumns && !r.usedFlags["--meta "+key] {
-			r.cfg.Warning(fmt.Sprintf("--meta %s had no effect: no entry has a value for it", key))
+	for _, flag := range r.unusedFlags {
+		if flag.text != "--path-names" || r.destinations != nil { // a preview does not know the scopes
+			r.cfg.Warning(flag.text + " had no effect: " + flag.reason)
 		}
 	}
 }
 
-// recordUsedFlags records which command-line flags affected an imported item, so that the import can warn at its
-// end about flags that had no effect.
-func (r *importRun) recordUsedFlags(i *item) {
-	if i.stored {
-		r.usedFlags["--folder"] = true
+// optionalFlag is a command-line flag that only affects some inputs.
+type optionalFlag struct {
+	given        bool
+	text, reason string
+	affects      func(*item) bool
+}
+
+// listOptionalFlags returns the given flags of which the import warns if they affect no item.
+func (c Config) listOptionalFlags() []optionalFlag {
+	const isDefault = "it is only for entries that name none"
+	flags := []optionalFlag{
+		{c.Scope != "", "--scope " + c.Scope, isDefault, func(i *item) bool { return i.file.Scope == c.Scope }},
+		{c.RSE != "", "--rse " + c.RSE, isDefault, func(i *item) bool { return len(i.replicas) > 0 && i.replicas[0].rse == c.RSE }},
+		{c.Folder != "", "--folder", "it is only for storage listings, such as the output of md5sum", func(i *item) bool { return i.stored }},
+		{c.PathNames, "--path-names", "it is only for the scopes that --create adds", func(i *item) bool { return i.pathNames }},
 	}
-	if i.pathNames {
-		r.usedFlags["--path-names"] = true
+	for _, key := range c.Meta {
+		flags = append(flags, optionalFlag{key != otherColumns, "--meta " + key, "no entry has a value for it", func(i *item) bool { return i.meta[key] != nil }})
 	}
-	if r.cfg.Scope != "" && i.file.Scope == r.cfg.Scope {
-		r.usedFlags["--scope"] = true
-	}
-	if r.cfg.RSE != "" && len(i.replicas) > 0 && i.replicas[0].rse == r.cfg.RSE {
-		r.usedFlags["--rse"] = true
-	}
-	for _, key := range r.cfg.Meta {
-		if _, has := i.meta[key]; has {
-			r.usedFlags["--meta "+key] = true
-		}
-	}
+	return slices.DeleteFunc(flags, func(flag optionalFlag) bool { return !flag.given })
 }

@@ -56,13 +56,13 @@ func (i *importCmd) Run(ctx context.Context, s *cli.Streams) error {
 	}
 	result := &importResult{DryRun: i.DryRun, stderr: s.Err}
 	sources, size, closeAll, err := openSources(ctx, i.Files, importer.Config{Meta: i.Meta, Columns: i.Column, Warning: result.addWarning})
+	defer closeAll()
 	if errors.Is(err, importer.ErrConfig) {
 		return cli.WithCode(exitUsage, err)
 	}
 	if err != nil {
 		return err
 	}
-	defer closeAll()
 	rejects, err := openRejects(i.Rejects)
 	if err != nil {
 		return err
@@ -154,6 +154,7 @@ func parseDatasetFlag(text string) (client.DIDName, error) {
 
 // openSources opens the input files, and returns their total size, or 0 if it is unknown. Each
 // sheet of a workbook that has a table becomes a source; cfg.Warning is called for the other sheets.
+// Call closeAll after an error too.
 func openSources(ctx context.Context, names []string, cfg importer.Config) (sources []importer.Source, size int64, closeAll func(), err error) {
 	var opened []io.Closer
 	closeAll = func() {
@@ -172,15 +173,13 @@ func openSources(ctx context.Context, names []string, cfg importer.Config) (sour
 		}
 		f, err := os.Open(name)
 		if err != nil {
-			closeAll()
-			return nil, 0, nil, err
+			return nil, 0, closeAll, err
 		}
 		if importer.IsWorkbook(f) {
 			opened = append(opened, f)
 			sheets, book, err := openSheets(ctx, f, cfg)
 			if err != nil {
-				closeAll()
-				return nil, 0, nil, err
+				return nil, 0, closeAll, err
 			}
 			opened, sources, known = append(opened, book), append(sources, sheets...), false
 			continue
@@ -188,8 +187,7 @@ func openSources(ctx context.Context, names []string, cfg importer.Config) (sour
 		unpacked, err := dump.Unpack(name, f)
 		if err != nil {
 			f.Close()
-			closeAll()
-			return nil, 0, nil, fmt.Errorf("%s: %w", name, err)
+			return nil, 0, closeAll, fmt.Errorf("%s: %w", name, err)
 		}
 		opened = append(opened, unpacked)
 		source := importer.Source{Name: name, Reader: unpacked}

@@ -225,7 +225,7 @@ func (t *table) checkNotSplit(first, second *textRow) error {
 	if classOf(first.cells[broken]) == fileCell || !t.fitsFrom(broken, joined...) || !t.isFragment(first) && !t.isFragment(second) {
 		return nil
 	}
-	return fmt.Errorf("the lines %d and %d may be one row with a line break in the column %s: put such a text into quotation marks, or complete the short row",
+	return fmt.Errorf("the lines %d and %d may be one row with a line break in the column %s: put such a text into quotation marks, or complete or delete the short row",
 		first.line, second.line, t.titles[broken])
 }
 

@@ -39,7 +39,7 @@ func needNJS(t *testing.T) {
 	}
 }
 
-// caller sends requests to one address with a token, and keeps cookies.
+// caller sends requests to one address with a token.
 type caller struct {
 	url, token string
 	web        *http.Client
@@ -71,11 +71,9 @@ func startRouter(t *testing.T, data, mc, token string) caller {
 			t.Logf("nginx: %s", logged)
 		}
 	})
-	jar, err := cookiejar.New(nil)
-	require.NoError(t, err)
 	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: files.Pool(t)}}
 	t.Cleanup(transport.CloseIdleConnections)
-	return caller{"https://" + address, token, &http.Client{Transport: transport, Jar: jar, Timeout: patience}}
+	return caller{"https://" + address, token, &http.Client{Transport: transport, Timeout: patience}}
 }
 
 func (c caller) try(method, path, body string) (status int, answer string, err error) {
@@ -237,6 +235,9 @@ func fakeCluster(t *testing.T, session string, list http.HandlerFunc) string {
 func TestSessionsOfBothClustersAreKept(t *testing.T) {
 	needNJS(t)
 	both := startRouter(t, fakeCluster(t, "aa:7", http.NotFound), fakeCluster(t, "bb:9", http.NotFound), "")
+	jar, err := cookiejar.New(nil)
+	require.NoError(t, err)
+	both.web.Jar = jar
 	both.want(t, 200, "POST /dids/data26/set", "")
 	both.want(t, 200, "POST /dids/mc26/set", "")
 	require.Contains(t, both.want(t, 200, "GET /dids/data26/set", ""), "dapple-session=aa:7")

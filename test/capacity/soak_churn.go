@@ -94,11 +94,11 @@ func checkDataset(ctx context.Context, c *client.Client, d int) error {
 	return nil
 }
 
-// listAll returns a whole list with every acknowledged write. A list breaks off if its node ends: then it asks again.
+// listAll returns a whole list. A list breaks off if its node ends: then it asks again.
 func listAll(ctx context.Context, c *client.Client, query client.ReplicaQuery) (all []client.Replicas, err error) {
 	for range soakNodes {
 		all, err = nil, nil
-		for f, broken := range c.Reading(client.Reads{Level: client.Linearizable}).ListReplicas(ctx, query) {
+		for f, broken := range c.ListReplicas(ctx, query) {
 			all, err = append(all, f), broken
 		}
 		if _, answered := errors.AsType[*client.Error](err); err == nil || answered {
@@ -115,7 +115,7 @@ func (r *soakRun) checkAll(ctx context.Context) error {
 			return err
 		}
 	}
-	c, counted := r.clients.at(0).Reading(client.Reads{Level: client.Linearizable}), 0
+	c, counted := r.clients.at(0), 0
 	for i := range rseCount {
 		n, err := replicasAt(ctx, c, rseName(i))
 		if err != nil {

@@ -141,7 +141,7 @@ func (m *soakMover) awaitGone(ctx context.Context, rse string, files []client.At
 				return false, err
 			}
 		}
-		left, err := replicasAt(ctx, m.c.Reading(client.Reads{Level: client.Linearizable}), rse)
+		left, err := replicasAt(ctx, m.c, rse)
 		return left == 0, err
 	})
 }

@@ -55,7 +55,7 @@ var soakRows = []soakRow{
 	{"single write, p50, ms", func(r soakRound) float64 { return r.Writes.P50 }, median, 1},
 	{"single write, p99, ms", func(r soakRound) float64 { return r.Writes.P99 }, median, 0},
 	{"longest write, ms", func(r soakRound) float64 { return r.Writes.Max }, slices.Max[[]float64], 0},
-	{"linearizable lookup, p50, ms", func(r soakRound) float64 { return r.Lookups.P50 }, median, 1},
+	{"lookup, p50, ms", func(r soakRound) float64 { return r.Lookups.P50 }, median, 1},
 	{"replicas replaced per second", func(r soakRound) float64 { return float64(r.Churned) / r.Seconds }, median, 0},
 	{"memory, MiB", func(r soakRound) float64 { return float64(r.Memory) / (1 << 20) }, median, 2},
 	{"most disk, MiB", func(r soakRound) float64 { return float64(r.Disk) / (1 << 20) }, slices.Max[[]float64], 2},

@@ -38,7 +38,11 @@ func (u *soakUser) step(ctx context.Context) error {
 		return err
 	}
 	registered := time.Now()
-	found, err := listAll(ctx, reader, client.ReplicaQuery{DIDs: []client.DIDName{file}})
+	query := client.ReplicaQuery{DIDs: []client.DIDName{file}}
+	found, err := listAll(ctx, reader, query)
+	if errors.Is(err, client.ErrNotFound) { // tell a lost write from a read that has fallen back during a fault
+		found, err = listAll(ctx, reader.Reading(client.Reads{Level: client.Linearizable}), query)
+	}
 	if err != nil {
 		return fmt.Errorf("look up %s: %w", file.Name, err)
 	}

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/cookiejar"
 	"reflect"
 	"slices"
 	"strings"
@@ -32,10 +31,8 @@ type client struct {
 	url, token string
 }
 
-// newClient returns a client that keeps cookies, so it sees its own writes at every node.
 func newClient(url string) client {
-	jar, _ := cookiejar.New(nil) // it has no error to return
-	return client{http: &http.Client{Timeout: time.Minute, Jar: jar}, url: url}
+	return client{http: &http.Client{Timeout: time.Minute}, url: url}
 }
 
 // logIn returns the token that a login gets.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/http/cookiejar"
 	"os"
 	"path/filepath"
 	"slices"
@@ -92,6 +93,8 @@ func recordCluster(ctx context.Context, source, program, dir string, nodes int, 
 // fill makes records of every kind in a new cluster, and returns what it answers to all questions.
 func (c *Cluster) fill(ctx context.Context, program string) ([]Answer, error) {
 	root := newClient(c.URLs[0])
+	// Releases up to 0.4.0 need a cookie to show a write at the next node. New has no error to return.
+	root.http.Jar, _ = cookiejar.New(nil)
 	var err error
 	if root.token, err = root.logIn(ctx, asRoot); err != nil {
 		return nil, err

@@ -119,7 +119,7 @@ func (d *deleter) has(rse, name string) bool {
 func (d *deleter) restoreAll(program string) {
 	d.t.Helper()
 	var ids []uint64
-	for entry, err := range d.api.Reading(api.Reads{Level: api.Linearizable}).ListTrash(d.t.Context(), api.TrashQuery{}) {
+	for entry, err := range d.api.ListTrash(d.t.Context(), api.TrashQuery{}) {
 		require.NoError(d.t, err)
 		if entry.RSE == "MAIN" {
 			ids = append(ids, entry.ID)

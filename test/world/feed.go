@@ -72,13 +72,13 @@ func (f *follower) run(stop <-chan struct{}) {
 func (f *follower) catchUp() {
 	f.through = f.world.newest.Load()
 	if !f.world.supervise(time.Minute, func() bool {
-		return f.read(f.world.anyMember(), requestTime, "follow=false&consistency=linearizable")
+		return f.read(f.world.anyMember(), requestTime, "follow=false")
 	}) {
 		f.world.fail("follower", "no node sends the feed to its end")
 	}
 }
 
-// read reads from one connection for some time. It reports whether the feed has ended with a heartbeat.
+// read reads from one connection for some time. It reports whether a fresh feed has ended with a heartbeat.
 func (f *follower) read(m *member, most time.Duration, query string) bool {
 	ctx, cancel := deadline(most)
 	defer cancel()
@@ -91,7 +91,7 @@ func (f *follower) read(m *member, most time.Duration, query string) bool {
 	for decoder := json.NewDecoder(response.Body); response.StatusCode == http.StatusOK; {
 		var c client.Change
 		if err := decoder.Decode(&c); err != nil {
-			return heartbeat && errors.Is(err, io.EOF)
+			return heartbeat && errors.Is(err, io.EOF) && !fellBack(response.Header)
 		}
 		f.since = c.Revision
 		if heartbeat = c.Kind == client.KindHeartbeat; !heartbeat {

@@ -66,7 +66,7 @@ func readRequest(register int) request {
 	if register == settingRegister {
 		path = "/cluster/settings/" + settingName
 	}
-	return request{method: http.MethodGet, path: path, header: http.Header{"X-Dapple-Consistency": {"linearizable"}}}
+	return request{method: http.MethodGet, path: path}
 }
 
 func writeRequest(register int, value string) request {
@@ -96,10 +96,10 @@ func (u *user) access() {
 	u.readRegister(u.node(), register)
 }
 
-// readRegister reads a register at a node. A linearizable read shows at least what any client had seen before.
+// readRegister reads a register at a node. Unless it falls back, it shows at least what any client had seen before.
 func (u *user) readRegister(m *member, register int) {
 	from, least := time.Now().UnixNano(), u.world.newest.Load()
-	a, err := u.send(m, readRequest(register))
+	a, err := fresh(u.send(m, readRequest(register)))
 	if outcome := outcomeOf(a, err); outcome != done {
 		if outcome == refused {
 			u.world.fail("answer", "a read of register %d at %s is refused with %d %s", register, m.name, a.status, a.body)
@@ -107,7 +107,7 @@ func (u *user) readRegister(m *member, register int) {
 		return
 	}
 	if a.index() < least {
-		u.world.fail("stale read", "a linearizable read at %s shows index %d after an answer with %d", m.name, a.index(), least)
+		u.world.fail("stale read", "a default read at %s shows index %d after an answer with %d", m.name, a.index(), least)
 	}
 	var found struct {
 		Project string

@@ -5,6 +5,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
@@ -25,6 +26,8 @@ var (
 		"Bytes by which an RSE's free space is below its limit MinFreeSpace; -1 if the free space is unknown.", []string{"rse"}, nil)
 	sizeAway = prometheus.NewDesc("dapple_catalogue_storage_away",
 		"1 while the storage of an RSE lacks its marker file, as when its disk is not mounted; only for RSEs with a marker.", []string{"rse"}, nil)
+	sizeMover = prometheus.NewDesc("dapple_catalogue_mover_assigned",
+		"1 if an RSE has the attribute mover_accounts; otherwise absent.", []string{"rse"}, nil)
 	sizeTrash = prometheus.NewDesc("dapple_catalogue_trash_bytes",
 		"Bytes in the trash of an RSE.", []string{"rse"}, nil)
 	sizeTrashAlarm = prometheus.NewDesc("dapple_catalogue_trash_alarm",
@@ -33,14 +36,9 @@ var (
 
 // Describe implements prometheus.Collector.
 func (z *Sizes) Describe(out chan<- *prometheus.Desc) {
-	out <- sizeReplicas
-	out <- sizeBytes
-	out <- sizeMissing
-	out <- sizeAway
-	out <- sizeTrash
-	out <- sizeTrashAlarm
-	out <- stuckRules
-	out <- lostFiles
+	for _, d := range []*prometheus.Desc{sizeReplicas, sizeBytes, sizeMissing, sizeAway, sizeMover, sizeTrash, sizeTrashAlarm, stuckRules, lostFiles} {
+		out <- d
+	}
 }
 
 // Collect implements prometheus.Collector.
@@ -92,7 +90,7 @@ func collectMissing(v state.View, out chan<- prometheus.Metric) error {
 		if lack, keeps := space.Lack(); keeps {
 			out <- prometheus.MustNewConstMetric(sizeMissing, prometheus.GaugeValue, float64(lack), r.Name)
 		}
-		collectAway(r, out)
+		collectAttributes(r, out)
 		if err := collectTrash(v, r, now, out); err != nil {
 			return err
 		}
@@ -100,13 +98,16 @@ func collectMissing(v state.View, out chan<- prometheus.Metric) error {
 	return nil
 }
 
-func collectAway(r *rse.RSE, out chan<- prometheus.Metric) {
+func collectAttributes(r *rse.RSE, out chan<- prometheus.Metric) {
 	away := 0.0
 	if r.IsAway() {
 		away = 1
 	}
 	if r.Marker() != "" {
 		out <- prometheus.MustNewConstMetric(sizeAway, prometheus.GaugeValue, away, r.Name)
+	}
+	if movers, _ := r.Attribute(account.AttributeMoverAccounts); movers != "" {
+		out <- prometheus.MustNewConstMetric(sizeMover, prometheus.GaugeValue, 1, r.Name)
 	}
 }
 

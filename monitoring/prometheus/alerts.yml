@@ -262,11 +262,14 @@ groups:
           summary: "{{ $value | humanizePercentage }} of the requests to {{ $labels.job }} fail."
           runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
 
-      # The catalogue stores the counters of copies, so they show whether the site has ever had a mover.
+      # A site has movers if an RSE names one, if one has ever tried a copy, or if one has lately asked for copies.
       - alert: DappleCopiesWait
         expr: |
           max by (job, rse) (dapple_transfer_oldest_waiting_seconds) > 4 * 3600
-          and on (job) (dapple_transfer_copies_total > 0 or dapple_transfer_failures_total > 0)
+          and on (job) (
+            dapple_catalogue_mover_assigned or dapple_transfer_copies_total > 0 or dapple_transfer_failures_total > 0
+            or max_over_time(dapple_http_requests_total{route="/transfers/lease",code="200"}[14d]) > 0
+          )
         for: 10m
         labels: {severity: warning}
         # A copy has waited over 4 hours. Check `dapple report transfers`, and start a mover, or more movers, for

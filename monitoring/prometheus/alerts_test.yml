@@ -330,7 +330,7 @@ tests:
     input_series:
       - {series: 'dapple_transfer_oldest_waiting_seconds{job="dapple",instance="a",rse="FAR"}', values: "0+60x300"}
       - {series: 'dapple_transfer_copies_total{job="dapple",instance="a",rse="FAR"}', values: "7x300"}
-    alert_rule_test:
+    alert_rule_test: &copyWaits
       - alertname: DappleCopiesWait
         eval_time: 5h
         exp_alerts:
@@ -338,6 +338,20 @@ tests:
             exp_annotations:
               summary: "A copy to FAR has waited 5h 0m 0s for a mover."
               runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/tools/mover.md#run-a-mover
+
+  - name: the only mover died before its first copy, and the node has restarted since
+    interval: 1m
+    input_series:
+      - {series: 'dapple_transfer_oldest_waiting_seconds{job="dapple",instance="a",rse="FAR"}', values: "0+60x300"}
+      - {series: 'dapple_http_requests_total{job="dapple",instance="a",route="/transfers/lease",code="200"}', values: "1x5"}
+    alert_rule_test: *copyWaits
+
+  - name: the mover of an RSE has never started
+    interval: 1m
+    input_series:
+      - {series: 'dapple_transfer_oldest_waiting_seconds{job="dapple",instance="a",rse="FAR"}', values: "0+60x300"}
+      - {series: 'dapple_catalogue_mover_assigned{job="dapple",instance="a",rse="FAR"}', values: "1x300"}
+    alert_rule_test: *copyWaits
 
   - name: a crashes and falls back again and again, and b only once
     interval: 1m

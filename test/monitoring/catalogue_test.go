@@ -38,6 +38,8 @@ func TestAlertsForStuckRulesAndLostFiles(t *testing.T) {
 	send("POST", "/rules/", `{"dids": [{"scope": "lab", "name": "all"}], "account": "root", "copies": 1, "rse_expression": "CLOSED"}`)
 	send("PUT", "/rses/CLOSED", `{"availability_write": false}`)
 	send("POST", "/dids/lab/all/dids", all)
+	send("POST", "/rses/DISK/attr/mover_accounts", `{"value": "root"}`)
+	await("dapple_catalogue_mover_assigned", `,rse="DISK"`, "1")
 	await("dapple_catalogue_stuck_rules", `,rse_expression="CLOSED"`, "1")
 	require.NoError(t, judge(t, []phase{{w.fire(t), 7 * time.Hour}}, []string{"DappleRulesStuck"}))
 

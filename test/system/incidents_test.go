@@ -9,9 +9,12 @@ import (
 	"strings"
 	"sync"
 	"syscall"
+	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
 )
 
 // incidents are the rows of the table in docs/operate/monitoring.md. In clusters, n1 leads at first.
@@ -146,7 +149,9 @@ var incidents = []incident{
 		return "BACKUP"
 	}},
 	{"dead mover", "DappleCopiesWait", func(s *scene) string {
-		s.lab().addFile("second")
+		l := s.labWithoutRule()
+		l.dapple("mover", "--once", "--folder", l.dir) // it has never had a copy to make
+		l.dapple("rule", "add", "lab:all", "1", "BACKUP")
 		return "BACKUP"
 	}},
 	{"lost file", "DappleFilesLost", func(s *scene) string {
@@ -174,6 +179,29 @@ func (s *scene) cluster(nodes int, flags ...string) *cluster {
 	}
 	s.watch(c)
 	return c
+}
+
+// startWithCertificates starts three nodes with certificates of a new authority. renew replaces these in place.
+func startWithCertificates(t *testing.T) (c *cluster, authority *testcert.Authority, renew func(issuer *testcert.Authority)) {
+	t.Helper()
+	authority = testcert.NewAuthority(t)
+	authority.Lifetime = 90 * 24 * time.Hour
+	c = newCluster(t, 3)
+	var hosts []string
+	for _, p := range c.nodes {
+		host, _, _ := strings.Cut(p.cluster, ":")
+		hosts = append(hosts, host)
+	}
+	files := authority.Issue(t, authority, hosts...)
+	for _, p := range c.nodes {
+		p.extra = []string{
+			"--cluster-tls-cert", files.Cert, "--cluster-tls-key", files.Key, "--cluster-tls-ca", files.CA,
+			"--heartbeat-timeout", "3s",
+		} // a busy machine must not cause an election
+	}
+	c.start()
+	waitWriting(t, login(t, c.nodes[0]), 3)
+	return c, authority, func(issuer *testcert.Authority) { issuer.Reissue(t, files, hosts...) }
 }
 
 // lan starts three nodes on hosts of their own under Prometheus.
@@ -208,7 +236,7 @@ func (s *scene) keepWriting(p *process, pause time.Duration) {
 	})
 }
 
-// lab is a single server with the folders DATA and BACKUP. A mover has copied one file, and has exited.
+// lab is a single server with the folders DATA and BACKUP.
 type lab struct {
 	*scene
 	dir   string
@@ -216,15 +244,21 @@ type lab struct {
 	login []string
 }
 
+// lab returns a lab in which a mover has copied one file, and has exited.
 func (s *scene) lab() lab {
+	l := s.labWithoutRule()
+	l.dapple("rule", "add", "lab:all", "1", "BACKUP")
+	l.dapple("mover", "--once", "--folder", l.dir)
+	return l
+}
+
+func (s *scene) labWithoutRule() lab {
 	p, dir := s.cluster(1).nodes[0], s.t.TempDir()
 	l := lab{s, dir, login(s.t, p), []string{"--url", p.url(), "--user", rootUser, "--password-file", dir + "/password"}}
 	require.NoError(s.t, os.WriteFile(dir+"/password", []byte(rootPassword), 0o600))
 	require.NoError(s.t, os.Mkdir(dir+"/data", 0o700))
 	l.addFile("first")
 	l.dapple("rse", "add", "BACKUP", dir+"/backup")
-	l.dapple("rule", "add", "lab:all", "1", "BACKUP")
-	l.dapple("mover", "--once", "--folder", dir)
 	return l
 }
 

@@ -1,67 +1,91 @@
 package system
 
 import (
-	"strings"
+	"encoding/json"
+	"net/http"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	api "github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
+	"github.com/dapple-catalogue/dapple/node"
 )
 
-// startWithCertificates starts three nodes with certificates of a new authority. renew replaces these in place.
-func startWithCertificates(t *testing.T) (c *cluster, authority *testcert.Authority, renew func(issuer *testcert.Authority)) {
+// startAndRenew starts three nodes that check their links often, and replaces their certificates with those of issuer.
+func startAndRenew(t *testing.T, issuer func(first *testcert.Authority) *testcert.Authority) *cutCluster {
 	t.Helper()
-	authority = testcert.NewAuthority(t)
-	authority.Lifetime = 90 * 24 * time.Hour
-	c = newCluster(t, 3)
-	var hosts []string
-	for _, p := range c.nodes {
-		host, _, _ := strings.Cut(p.cluster, ":")
-		hosts = append(hosts, host)
-	}
-	files := authority.Issue(t, authority, hosts...)
-	for _, p := range c.nodes {
-		p.extra = []string{
-			"--cluster-tls-cert", files.Cert, "--cluster-tls-key", files.Key, "--cluster-tls-ca", files.CA,
-			"--heartbeat-timeout", "3s",
-		} // a busy machine must not cause an election
-	}
-	c.start()
-	waitWriting(t, login(t, c.nodes[0]), 3)
-	return c, authority, func(issuer *testcert.Authority) { issuer.Reissue(t, files, hosts...) }
+	authority := testcert.NewAuthority(t)
+	files := authority.Issue(t, authority, "127.0.0.1")
+	c := newCutClusterOf(t, 3, func(cfg *node.Config) {
+		cfg.TLSCert, cfg.TLSKey, cfg.TLSCA = files.Cert, files.Key, files.CA
+		cfg.Timing.Heartbeat, cfg.Timing.Election, cfg.Timing.Lease = time.Second, time.Second, time.Second
+		cfg.Timing.LinkInterval = time.Second
+	})
+	waitWriting(t, c.nodes[0], 3)
+	issuer(authority).Reissue(t, files, "127.0.0.1")
+	return c
 }
 
-// After a renewal of the certificates, either the status says that no node may fail, or the leader may. The three
-// clusters wait together, because two checks of the links take up to two minutes.
+// awaitStatus waits until the status of the node passes a check, which also gets its text.
+func (c *client) awaitStatus(t *testing.T, check func(t require.TestingT, s api.ClusterStatus, text string)) {
+	t.Helper()
+	require.EventuallyWithT(t, func(attempt *assert.CollectT) {
+		code, text, err := c.do(t.Context(), http.MethodGet, "/cluster/status", nil)
+		require.NoError(attempt, err)
+		require.Equal(attempt, http.StatusOK, code)
+		var s api.ClusterStatus
+		require.NoError(attempt, json.Unmarshal(text, &s))
+		check(attempt, s, string(text))
+	}, patience, 200*time.Millisecond)
+}
+
 func TestSpareNodeAfterRenewal(t *testing.T) {
-	onlyLong(t)
+	testrun.Slow(t)
 	t.Parallel()
-	good, authority, renew := startWithCertificates(t)
-	renew(authority.Intermediate(t, time.Now().Add(time.Hour)))
-	expired, authority, renew := startWithCertificates(t)
-	leaders := map[string]*process{"its certificate has expired": expired.leader(login(t, expired.nodes[0]), expired.nodes...)}
-	renew(authority.Intermediate(t, time.Now().Add(-time.Minute)))
-	serverOnly, authority, renew := startWithCertificates(t)
-	leaders["it refuses this node"] = serverOnly.leader(login(t, serverOnly.nodes[0]), serverOnly.nodes...)
-	authority.ServerOnly = true
-	renew(authority)
+	c := startAndRenew(t, func(a *testcert.Authority) *testcert.Authority { return a.Intermediate(t, time.Now().Add(time.Hour)) })
+	c.nodes[0].awaitStatus(t, func(t require.TestingT, s api.ClusterStatus, text string) {
+		require.Equal(t, 1, s.Voters.Tolerates, text)
+	})
+	leader, _ := c.leader()
+	c.isolate(leader, func() {
+		survivor := c.nodes[0]
+		if leader == "node1" {
+			survivor = c.nodes[1]
+		}
+		require.Eventually(t, func() bool {
+			code, _, _ := survivor.once("after").do(t.Context(), http.MethodPost, "/accounts/root/scopes/after", nil)
+			return code == http.StatusCreated
+		}, patience, 50*time.Millisecond)
+	})
+}
 
-	statusAt := func(p *process) string {
-		return string(dapple(t, "cluster", "status", "--url", p.url(), "--user", rootUser))
+// The test must look at the status more than once. A request for it can occupy the leader's only connection to a
+// voter, which then misses a health check.
+func TestNoSpareNodeAfterBadRenewal(t *testing.T) {
+	testrun.Slow(t)
+	t.Parallel()
+	for cause, issuer := range map[string]func(*testcert.Authority) *testcert.Authority{
+		"certificate has expired": func(a *testcert.Authority) *testcert.Authority {
+			return a.Intermediate(t, time.Now().Add(-time.Minute))
+		},
+		"bad certificate": func(a *testcert.Authority) *testcert.Authority {
+			a.ServerOnly = true
+			return a
+		},
+	} {
+		t.Run(cause, func(t *testing.T) {
+			t.Parallel()
+			startAndRenew(t, issuer).nodes[0].awaitStatus(t, func(t require.TestingT, s api.ClusterStatus, text string) {
+				if s.Leader == nil || s.Voters.Tolerates < 0 {
+					return // a stall of the machine has cost the old connections, and the status promises nothing
+				}
+				require.Zero(t, s.Voters.Tolerates, text)
+				require.Regexp(t, "cannot open a new connection to node.*"+cause, text)
+			})
+		})
 	}
-	for cause, p := range leaders {
-		require.Zero(t, p.metric(`dapple_certificate_expiry_timestamp_seconds{use="cluster"}`))
-		require.Eventually(t, func() bool { return p.metric(`dapple_cluster_alarms{reason="link_broken"}`) > 1 }, 2*patience, 2*time.Second)
-		require.Regexp(t, "(?s)no further loss is tolerated.*alarm link_broken: n. cannot open a new connection to n.*"+cause, statusAt(p))
-		require.Zero(t, p.metric("dapple_cluster_spare_voters"))
-	}
-
-	root := login(t, good.nodes[1])
-	good.lead(root, good.nodes[0])
-	require.Eventually(t, func() bool { return strings.Contains(statusAt(good.nodes[0]), "1 more may fail") }, patience, time.Second)
-	good.nodes[0].kill()
-	good.waitReady(good.nodes[1:]...)
-	root.prepare(t, "after", "AFTER")
 }

@@ -144,10 +144,11 @@ func (s *Server) defaultDemand(route *edge.Route, index uint64) freshnessDemand 
 	if route.Path == statusPath {
 		return d
 	}
-	if s.defaultLevel == levelLinearizable {
+	if s.defaultLevel == levelLinearizable && route.Path != "/cluster/backup" { // a backup must work without a leader
 		d.level = levelLinearizable
+	} else {
+		d.preferFresh = s.defaultLevel != levelSession
 	}
-	d.preferFresh = s.defaultLevel == levelFresh
 	return d
 }
 

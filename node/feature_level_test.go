@@ -50,6 +50,8 @@ func TestHeldFeatureLevel(t *testing.T) {
 				cluster.Configure(i, func(cfg *node.Config) { cfg.FeatureLevel, cfg.HoldFeatureLevel = nil, hold })
 				cluster.StartNode(i)
 				cluster.WaitReady()
+				_, metrics := (&client{t: t, base: cluster.URLs()[i]}).do(http.MethodGet, "/metrics", nil, nil)
+				require.Contains(t, metrics, "\ndapple_feature_level_held "+map[bool]string{false: "0", true: "1"}[hold])
 			}
 			// raise does the leader's periodic work now, and returns the level afterwards.
 			raise := func() (level uint64) {

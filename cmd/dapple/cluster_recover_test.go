@@ -96,7 +96,7 @@ func TestRecoverASingleServer(t *testing.T) {
 		before := contentsBelow(t, dir)
 		var out bytes.Buffer
 		require.Zero(t, run(t.Context(), []string{"cluster", "recover", "--data-dir", dir}, &out, &out), out.String())
-		require.Contains(t, out.String(), "That is 4 writes")
+		require.Contains(t, out.String(), "That is 4 writes at least")
 		require.Contains(t, out.String(), file)
 		require.True(t, maps.Equal(before, contentsBelow(t, dir)), "the dry run has changed a file")
 		require.Zero(t, run(t.Context(), []string{"cluster", "recover", "--data-dir", dir, "--yes"}, &out, &out), out.String())

@@ -7,6 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/httpapi/state"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/upgrade"
 )
 
@@ -20,17 +21,10 @@ func upgradeRoutes() []edge.Route {
 // showFeatureLevel tells any account the cluster's feature level, so that a client can refuse a task before its
 // first step.
 func showFeatureLevel(req *edge.Request) {
-	v, ok := req.View()
-	if !ok {
-		return
-	}
-	defer v.Close()
-	level, err := kv.FeatureLevel(v)
-	if err != nil {
-		req.Fail(err)
-		return
-	}
-	req.WriteJSON(http.StatusOK, map[string]uint64{"feature_level": level})
+	req.ReadJSON(func(v state.View) (any, error) {
+		level, err := kv.FeatureLevel(v)
+		return map[string]uint64{"feature_level": level}, err
+	})
 }
 
 // showUpgrade previews an upgrade. It responds with the stored settings whose effect will start or stop once the

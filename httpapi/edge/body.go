@@ -138,7 +138,7 @@ func (req *Request) ReadBodyUpTo(limit int64) ([]byte, error) {
 
 // However small a body is, it may have spareValues JSON values, and valuesPerItem more for each item that
 // --max-items allows. So the largest bulk requests pass even if their names are short.
-const spareValues, valuesPerItem = 5000, 8
+const spareValues, valuesPerItem = 5000, 12
 
 // checkBody refuses a body that is no valid text, or that would take too much memory to decode.
 func (req *Request) checkBody(body []byte) error {

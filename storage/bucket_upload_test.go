@@ -210,10 +210,19 @@ func TestRenameAtAStoreWhoseETagsAreNoMD5(t *testing.T) {
 func TestObjectInABucketAtItsQuotaIsImmovable(t *testing.T) {
 	for code, status := range map[string]int{"QuotaExceeded": 403, "XMinioAdminBucketQuotaExceeded": 400, "EntityTooLarge": 400} {
 		at := storeAt(t, "store.test", func(w http.ResponseWriter, r *http.Request, _ http.Handler) bool {
-			return r.Header.Get("X-Amz-Copy-Source") != "" && refuse(w, status, code)
+			return r.Method == http.MethodPut && strings.HasSuffix(r.URL.Path, "/g") && refuse(w, status, code)
 		})
 		err := put(t, at("f"), "content").Rename(t.Context(), at("g"))
-		require.True(t, IsImmovable(err) && IsFull(err) && !IsRefused(err), "%s: %v", code, err)
+		require.True(t, IsImmovable(err) && !IsRefused(err), "%s: %v", code, err)
+		require.Equal(t, code != "EntityTooLarge", IsFull(err), code)
 		require.Equal(t, "content", contentAt(t, at("f")))
 	}
+}
+
+func TestRenameUploadsAnObjectThatIsTooLargeToCopy(t *testing.T) {
+	at := storeAt(t, "store.test", func(w http.ResponseWriter, r *http.Request, _ http.Handler) bool {
+		return r.Header.Get("X-Amz-Copy-Source") != "" && refuse(w, http.StatusBadRequest, "EntityTooLarge")
+	})
+	require.NoError(t, put(t, at("f"), "content").Rename(t.Context(), at("g")))
+	require.Equal(t, []string{"missing", "content"}, []string{contentAt(t, at("f")), contentAt(t, at("g"))})
 }

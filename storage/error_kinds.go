@@ -25,17 +25,18 @@ func IsFull(err error) bool {
 }
 
 // isAtQuota reports whether an object store has refused a write because of a quota. Ceph responds with 403, and
-// MinIO with 400. Swift says that the object is too large.
+// MinIO with 400.
 func isAtQuota(err error) bool {
 	var object minio.ErrorResponse
-	return errors.As(err, &object) && (strings.Contains(object.Code, "QuotaExceeded") || object.Code == "EntityTooLarge")
+	return errors.As(err, &object) && strings.Contains(object.Code, "QuotaExceeded")
 }
 
 // IsImmovable reports whether a rename has failed because the storage is full, or because an object store has moved
-// the file to an archive storage class. The storage can still delete the file.
+// the file to an archive storage class or finds it too large, as Swift does at its quota. The storage can still delete
+// the file.
 func IsImmovable(err error) bool {
 	var object minio.ErrorResponse
-	return IsFull(err) || errors.As(err, &object) && object.Code == "InvalidObjectState"
+	return IsFull(err) || errors.As(err, &object) && (object.Code == "InvalidObjectState" || object.Code == "EntityTooLarge")
 }
 
 // IsUnanswered reports whether a request has got no response from the storage itself, which may still carry it out.

@@ -84,10 +84,14 @@ func (c *copier) recordDisplaced(ctx context.Context, job *copyJob, file storage
 	if other, err := c.deleter.findOtherUser(ctx, users, job.Job); err != nil || other != nil {
 		return none, cmp.Or(err, fmt.Errorf("it is the file of %s", other))
 	}
-	if !oldNode && c.isUnmovedEntry(ctx, job, pfn, info) {
-		return c.recordUnmoved(ctx, job, info)
+	if oldNode || !c.isUnmovedEntry(ctx, job, pfn, info) {
+		return c.recordReplaced(ctx, job, file, from, info, oldNode)
 	}
-	return c.recordReplaced(ctx, job, file, from, info, oldNode)
+	entry, err := c.deleter.addTrash(ctx, trashRequest{Job: job.Job, Repair: true}, info)
+	if err == nil && entry.ID == 0 {
+		err = errors.New("it belongs to the trash, which is off: run dapple trash empty, or set trash_days")
+	}
+	return entry, err
 }
 
 // isUnmovedEntry reports whether the file at the destination of a copy is an earlier replica that has a trash entry,
@@ -98,15 +102,6 @@ func (c *copier) isUnmovedEntry(ctx context.Context, job *copyJob, pfn string, i
 	return slices.ContainsFunc(entries, func(e client.TrashEntry) bool {
 		return e.TrashPath == e.Path && strings.HasSuffix(pfn, e.Path) && isUnchangedSinceDeletion(&e, info)
 	})
-}
-
-// recordUnmoved returns the trash entry under which such a file moves to the trash folder now.
-func (c *copier) recordUnmoved(ctx context.Context, job *copyJob, info storage.Info) (trashEntry, error) {
-	entry, err := c.deleter.addTrash(ctx, trashRequest{Job: job.Job, Repair: true}, info)
-	if err == nil && entry.ID == 0 {
-		err = errors.New("it belongs to the trash, which is off: run dapple trash empty, or set trash_days")
-	}
-	return entry, err
 }
 
 // recordReplaced is recordDisplaced for a file that neither another replica nor a trash entry has.

@@ -49,21 +49,16 @@ func (del *deleter) checkRemaining(ctx context.Context, candidate purgeCandidate
 	if others == nil {
 		return nil
 	}
-	var (
-		faults    []string
-		elsewhere bool
-	)
+	var faults []string
 	for _, other := range others.Copies {
 		switch err := del.lookAtCopy(ctx, candidate, other, others.Bytes); {
 		case err == nil:
 			return nil
-		case errors.Is(err, errElsewhere):
-			elsewhere = true
-		default:
+		case !errors.Is(err, errElsewhere):
 			faults = append(faults, fmt.Sprintf("at %s: %v", other.RSE, err))
 		}
 	}
-	if elsewhere {
+	if len(faults) < len(others.Copies) { // a copy is out of reach
 		return nil
 	}
 	// The faults are not wrapped, so that callers do not blame the candidate's own storage.

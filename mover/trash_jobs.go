@@ -211,7 +211,7 @@ func (w *trashWork) moveBack(ctx context.Context, f *trashedFile) error {
 		// The file at the original path may be from an earlier attempt to restore it, because a move may
 		// be a copy. If it matches, only the copy in the trash remains to be deleted.
 		there, failed := w.describeOwnFile(ctx, f.place)
-		if failed != nil || storage.MayBeLinked(f.file, f.place) || there.Size != f.info.Size || w.checkContained(ctx, f.file, f.place) != nil {
+		if failed != nil || storage.LeadsTo(f.place, f.file) || there.Size != f.info.Size || w.checkContained(ctx, f.file, f.place) != nil {
 			return errors.New("not restored: the path is in use by a file on the storage; move that file away")
 		}
 		err = w.purgeFile(ctx, f.file)

@@ -52,18 +52,6 @@ func ProbeShared(ctx context.Context, r Replica, others []Replica) error {
 	return err
 }
 
-// MayBeLinked reports whether two local paths lead to the same file, or cannot be examined.
-func MayBeLinked(a, b Replica) bool {
-	one, local := a.(*folderReplica)
-	other, alsoLocal := b.(*folderReplica)
-	if !local || !alsoLocal {
-		return false
-	}
-	here, err := one.root.Stat(one.name)
-	there, failed := other.root.Stat(other.name)
-	return err != nil || failed != nil || os.SameFile(here, there)
-}
-
 // isSameInode reports whether a and b are local files with the same base name whose paths lead to the same
 // inode. The function part is applied to both paths first: path.Clean compares the files, and path.Dir their
 // folders.

@@ -57,7 +57,7 @@ func (c *didRestoreCmd) Run(ctx context.Context, s *Streams) error {
 		if c.Waiting.Wait {
 			err = cmp.Or(err, shortfall)
 		} else if err == nil && shortfall != nil {
-			fmt.Fprintln(s.Err, "warning:", filetree.Printable(shortfall.Error()))
+			fmt.Fprintln(s.Err, "warning:", filetree.PrintableLine(shortfall.Error()))
 		}
 		return s.confirmSuccess(err, "restored %s", describeDIDs(c.DIDs))
 	})

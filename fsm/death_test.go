@@ -54,7 +54,8 @@ func TestDeathWhileApplying(t *testing.T) {
 		require.ErrorContains(t, again.Run(), "signal: killed")
 	}
 
-	dir := t.TempDir()
+	dir := t.TempDir() + "/node 1"
+	require.NoError(t, os.Mkdir(dir, 0o700))
 	dies(dir)
 	dies(dir)
 	m := deadlyMachine(t, dir)
@@ -64,7 +65,7 @@ func TestDeathWhileApplying(t *testing.T) {
 	require.ErrorIs(t, err, ErrFailed)
 	require.ErrorContains(t, err, "entry 2 of term 1")
 	require.ErrorContains(t, err, `issuer "joe"`)
-	require.ErrorContains(t, err, "dapple skip-entry --data-dir "+dir+" --index 2")
+	require.ErrorContains(t, err, "dapple skip-entry --data-dir '"+dir+"' --index 2")
 	require.Regexp(t, "more memory.*acknowledged.*skip-entry", err.Error(), "the remedy that loses nothing comes first")
 
 	dir = t.TempDir()

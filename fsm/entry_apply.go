@@ -10,6 +10,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/fsm/suspect"
+	"github.com/dapple-catalogue/dapple/internal/text/shell"
 )
 
 // Apply implements raft.FSM. Raft itself uses ApplyBatch; RecoverCluster calls this.
@@ -138,7 +139,7 @@ func (m *Machine) checkSuspectEntry(index uint64, deaths int, commands []command
 		}
 	}
 	what := fmt.Sprintf("its largest command is %s of %d bytes, issuer %q", largest.Type, len(largest.Payload), largest.Issuer)
-	wayOut := fmt.Sprintf("dapple skip-entry --data-dir %s --index %d", filepath.Dir(m.cfg.Dir), index)
+	wayOut := fmt.Sprintf("dapple skip-entry --data-dir %s --index %d", shell.Quote(filepath.Dir(m.cfg.Dir)), index)
 	if deaths < suspect.Proof {
 		m.cfg.Logger.Warn("the last run ended while it applied this entry; trying it once more", "index", index, "entry", what)
 		return nil

@@ -69,7 +69,7 @@ var imports = map[string][]string{
 	"fsm/archive": {"fsm/disk", "command"},
 	"fsm": {
 		"fsm/disk", "fsm/archive", "fsm/suspect", "catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/registry", "command",
-		"fsm/internal/gaps", "internal/process/halt", "internal/catalogue/rewind", "internal/catalogue/share",
+		"fsm/internal/gaps", "internal/text/shell", "internal/process/halt", "internal/catalogue/rewind", "internal/catalogue/share",
 	},
 
 	"dump": {"internal/files/durable"},

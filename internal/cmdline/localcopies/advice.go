@@ -114,7 +114,7 @@ func (w *waiter) awaitsRetry(ctx context.Context, rule, rse string) bool {
 		}
 		if !w.printedFailures[[2]string{rule, rse}] {
 			w.printedFailures[[2]string{rule, rse}] = true
-			w.line.Println(w.Err, filetree.Printable(fmt.Sprintf("waiting up to 4 minutes to retry the copy of %s:%s to %s; an earlier attempt has failed: %s",
+			w.line.Println(w.Err, filetree.PrintableLine(fmt.Sprintf("waiting up to 4 minutes to retry the copy of %s:%s to %s; an earlier attempt has failed: %s",
 				lock.Scope, lock.Name, rse, strings.ReplaceAll(*request.Error, "\n", "; "))))
 		}
 		return true
@@ -151,7 +151,7 @@ func (w *waiter) explainWaiting(ctx context.Context) error {
 			}
 		}
 		if request, err := w.Client.GetCopyRequest(ctx, files[rse], rse); err == nil && request.Attempts > 0 && request.Error != nil {
-			failure = filetree.Printable(fmt.Sprintf("the last attempt to copy %s:%s to %s has failed: %s", files[rse].Scope, files[rse].Name, rse, *request.Error))
+			failure = filetree.PrintableLine(fmt.Sprintf("the last attempt to copy %s:%s to %s has failed: %s", files[rse].Scope, files[rse].Name, rse, *request.Error))
 		}
 	}
 	var folders, unnamed []string

@@ -165,9 +165,6 @@ func Printable(text string) string {
 // PrintableLine escapes the characters of a message for which Printable would quote it. It leaves quotation marks and
 // backslashes alone, so that a command in the message can still be pasted.
 func PrintableLine(message string) string {
-	if Printable(message) == message {
-		return message
-	}
 	var line strings.Builder
 	for character := range strings.SplitSeq(message, "") {
 		if quoted := Printable(character); quoted != character {

@@ -92,6 +92,8 @@ type Summary struct {
 	// Pathless counts the available replicas for which the catalogue has no path. The check cannot match them with
 	// their stored files, which therefore look dark (unknown to the catalogue).
 	Pathless int64 `json:"pathless,omitempty"`
+	// Unreported says why lost files were not reported as suspicious despite Config.Suspect, or is nil.
+	Unreported error `json:"-"`
 }
 
 // ErrConfig is returned, wrapped, by Run for incompatible settings.
@@ -419,5 +421,6 @@ func (c *check) confirmLost() error {
 			c.Doubtful(e.own, answers[i].err)
 		}
 	}
-	return c.reportSuspects(lost)
+	c.reportSuspects(lost)
+	return nil
 }

@@ -2,7 +2,6 @@ package storagecheck
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/client"
@@ -23,20 +22,19 @@ func (c *check) refuse(err error) error {
 }
 
 // reportSuspects reports lost files as suspicious, with Config.Suspect. It leaves out those that are known to be
-// missing, because repeated reports can make a replica bad. An account that may not report still gets its lists.
-func (c *check) reportSuspects(lost []client.DIDName) error {
+// missing, because repeated reports can make a replica bad. After a failure, the check goes on without reports.
+func (c *check) reportSuspects(lost []client.DIDName) {
 	if !c.Suspect || len(lost) == 0 {
-		return nil
+		return
 	}
 	err := c.loadSuspected()
 	lost = slices.DeleteFunc(lost, func(file client.DIDName) bool { return c.suspected[file] })
 	if err == nil && len(lost) > 0 {
 		_, err = c.Client.DeclareSuspiciousAt(c.ctx, c.RSE, lost, suspectReason)
 	}
-	if errors.Is(err, client.ErrDenied) {
-		return nil
+	if err != nil {
+		c.Suspect, c.summary.Unreported = false, err
 	}
-	return err
 }
 
 func (c *check) loadSuspected() error {
@@ -48,7 +46,7 @@ func (c *check) loadSuspected() error {
 		if err != nil {
 			return err
 		}
-		if d.Verdict != "" && d.Reason != nil && command.IsFindingReason(*d.Reason) {
+		if d.Reason != nil && command.IsFindingReason(*d.Reason) {
 			c.suspected[client.DIDName{Scope: d.Scope, Name: d.Name}] = true
 		}
 	}

@@ -172,7 +172,8 @@ func (k *checkCmd) checkStorage(ctx context.Context, s *cli.Streams, c *client.C
 // suspect. It returns an error if the flags ask for an action, and the storage is away.
 func (k *checkCmd) checkIdentity(ctx context.Context, c *client.Client, tree *storage.Tree) (bool, error) {
 	acts := k.DeclareLost || k.QuarantineDark
-	if !acts && (tree.Exists == nil || !k.namesOwnFolder(ctx, c)) {
+	// A comparison with another folder, such as a mirror, says nothing about the RSE's copies.
+	if !acts && (tree.Exists == nil || k.Storage != "" && !locations.IsLocationOf(ctx, c, k.RSE, k.Storage)) {
 		return false, nil
 	}
 	web, err := k.Access.Open(cli.TLSConfig, cli.ReadSecret)
@@ -183,24 +184,6 @@ func (k *checkCmd) checkIdentity(ctx context.Context, c *client.Client, tree *st
 		return false, fmt.Errorf("nothing was declared bad or quarantined: %w", err)
 	}
 	return err == nil, nil
-}
-
-// namesOwnFolder reports whether --storage is absent, or has the address of one of the RSE's protocols. A
-// comparison with any other folder says nothing about the RSE's copies.
-func (k *checkCmd) namesOwnFolder(ctx context.Context, c *client.Client) bool {
-	given, err := url.Parse(k.Storage)
-	if filepath.IsAbs(k.Storage) {
-		given = &url.URL{Scheme: "file", Path: filepath.ToSlash(k.Storage)}
-	} else if k.Storage == "" || err != nil {
-		return k.Storage == ""
-	}
-	port, _ := strconv.Atoi(given.Port()) // 0 stands for the scheme's default
-	at := locations.ServerProtocol(client.Protocol{Scheme: given.Scheme, Port: port, Prefix: given.Path})
-	rse, _ := c.GetRSE(ctx, k.RSE) // the check itself reports an error
-	return slices.ContainsFunc(rse.Protocols, func(p client.Protocol) bool {
-		sameServer := strings.EqualFold(strings.Trim(p.Hostname, "[]"), given.Hostname()) && locations.ServerProtocol(p).Port == at.Port
-		return (sameServer || p.Scheme == "file" && at.Scheme == "file") && path.Clean("/"+p.Prefix) == path.Clean(at.Prefix)
-	})
 }
 
 // openTree returns a Tree with the functions that list and query the storage, and refuses incompatible flags.
@@ -312,6 +295,9 @@ func (k *checkCmd) writeLists(
 		},
 	})
 	done()
+	if summary.Unreported != nil {
+		files.addWarning(terminal, "warning: lost files still count as good copies, because they could not be reported: %v", summary.Unreported)
+	}
 	if err != nil {
 		lost.Discard()
 		dark.Discard()

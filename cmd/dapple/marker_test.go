@@ -145,7 +145,8 @@ func TestCheckMakesFilesSuspectOnlyInTheFolderOfTheRSE(t *testing.T) {
 	l.write("mirror"+here+"/data", map[string]string{"a": "one"})
 	require.Zero(t, countReports(here+"/mirror"+here+"/data"))
 	require.NoError(t, os.Remove("data/b"))
-	for range 2 {
-		require.Equal(t, 1, countReports(here+"/data"))
+	require.NoError(t, os.Symlink("data", "link"))
+	for _, folder := range []string{"/link", "/data"} {
+		require.Equal(t, 1, countReports(here+folder))
 	}
 }

@@ -115,6 +115,14 @@ func nameIfFolder(api *client.Client, p client.Protocol) error {
 	return Name(api, p.Prefix)
 }
 
+// IsLocationOf reports whether a path or URL is known to be the location of an RSE.
+func IsLocationOf(ctx context.Context, api *client.Client, rse, location string) bool {
+	given, invalid := Parse(location)
+	p, err := getPlace(ctx, api, rse)
+	same, _ := p.compareLocation(given)
+	return same && invalid == nil && err == nil
+}
+
 // compareLocation reports whether the RSE has the same location as the protocol other, and whether one
 // location contains the other.
 func (p *Place) compareLocation(other client.Protocol) (same, overlaps bool) {

@@ -35,7 +35,8 @@ func (o Outcome) asksForUpgrade() bool {
 var allowedAtOldNodes = []allowance{
 	{before020, `dapple (rse (transfers|shares|drain)|account may|report|cluster setting lost-grace=48h)`, needsUpgrade, "0.2.0 has brought it"},
 	{before020, `dapple did list s`, `.*"s:set  DATASET  2  14 B" became .*|.*(bytes|length): \d+ became null|.*created_at: gone`, "the node does not count open datasets"},
-	{before020, `dapple replica list-bad`, `.*  root  slow" became .*`, "the node does not tell the account and the reason"},
+	{first, `dapple replica list-bad`, `.*  root  slow" became .*`, "the node does not tell the account and the reason"},
+	{second, `dapple replica list-bad`, ` gone: "s:f2  .*  root  slow"| new: "s:f2  ONE  SUSPICIOUS  TIME"`, "the same, in a list that dapple check has made longer"},
 	{second, `dapple cluster setting$`, ` gone: .*`, "the settings were refused"},
 	{first, `dapple (account limit|usage|rule|replica list-waiting|mover|subscription (add|update|show|end))`, needsUpgrade, "the node has no rules"},
 	{first, `dapple (dump|check|rse (quarantined|release)|did restore|cluster (setting$|backup))`, needsUpgrade, "the node lacks the route"},

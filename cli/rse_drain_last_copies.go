@@ -6,8 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
+	"sync"
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
@@ -43,7 +43,7 @@ func (d *drain) countLastCopies(ctx context.Context, others *otherStorages) (one
 			if len(file.Verdicts) < len(file.States) {
 				return "", 0, fmt.Errorf("the nodes do not say which copies are good: %w", client.ErrNeedsUpgrade)
 			}
-			if d.hasLastCopy(ctx, others, &file) {
+			if d.hasLastCopy(others, &file) {
 				one = file.Scope + ":" + file.Name
 				n++
 			}
@@ -54,7 +54,7 @@ func (d *drain) countLastCopies(ctx context.Context, others *otherStorages) (one
 }
 
 // hasLastCopy reports whether the RSE has a copy of a file, and no other RSE has a good one on a storage that works.
-func (d *drain) hasLastCopy(ctx context.Context, others *otherStorages, file *client.Replicas) bool {
+func (d *drain) hasLastCopy(others *otherStorages, file *client.Replicas) bool {
 	if here := file.States[d.RSE]; here != "AVAILABLE" && here != "TEMPORARY_UNAVAILABLE" || file.Verdicts[d.RSE] == client.VerdictUnvouched {
 		return false
 	}
@@ -63,10 +63,11 @@ func (d *drain) hasLastCopy(ctx context.Context, others *otherStorages, file *cl
 		if rse == d.RSE || verdict != client.VerdictGood {
 			continue
 		}
-		switch look := d.lookAt(ctx, others, rse); {
-		case look.seen:
+		if look := others.looks[rse]; look == nil {
+			unseen = append(unseen, rse)
+		} else if seen, fault := look(); seen {
 			return false
-		case look.fault == nil:
+		} else if fault == nil {
 			unseen = append(unseen, rse)
 		}
 	}
@@ -78,17 +79,10 @@ func (d *drain) hasLastCopy(ctx context.Context, others *otherStorages, file *cl
 
 // otherStorages holds what a drain has found out about the storages that keep the other copies.
 type otherStorages struct {
-	all     []client.MarkedStorage
-	servers locations.Servers
-	looks   map[string]markerLook // by RSE
+	// looks has, by RSE, a function that calls locations.LookForMarker once, and prints why a storage does not count.
+	looks map[string]func() (seen bool, fault error)
 	// unseenFiles counts, by RSE, the files that have good copies only where the drain has seen no marker.
 	unseenFiles map[string]int
-}
-
-// markerLook is the result of locations.LookForMarker.
-type markerLook struct {
-	seen  bool
-	fault error
 }
 
 func (d *drain) listOtherStorages(ctx context.Context) (*otherStorages, error) {
@@ -96,23 +90,16 @@ func (d *drain) listOtherStorages(ctx context.Context) (*otherStorages, error) {
 	if err != nil { // the variables may be meant for a mover, and a drain can do without them
 		fmt.Fprintln(d.progress, "warning: markers on servers are read without a login:", err)
 	}
-	others := &otherStorages{servers: locations.Servers{Web: web, Hosts: d.Storage.Hosts}, looks: map[string]markerLook{}, unseenFiles: map[string]int{}}
-	others.all, err = d.api.MarkedStorages(ctx)
+	others := &otherStorages{looks: map[string]func() (bool, error){}, unseenFiles: map[string]int{}}
+	all, err := d.api.MarkedStorages(ctx)
+	for _, s := range all {
+		others.looks[s.RSE] = sync.OnceValues(func() (bool, error) {
+			seen, fault := locations.LookForMarker(ctx, d.api, &s, locations.Servers{Web: web, Hosts: d.Storage.Hosts})
+			if fault != nil {
+				fmt.Fprintf(d.progress, "the copies at %s do not count: %v\n", s.RSE, fault)
+			}
+			return seen, fault
+		})
+	}
 	return others, err
-}
-
-// lookAt looks for the marker of an RSE once per drain, and prints why a storage does not count.
-func (d *drain) lookAt(ctx context.Context, others *otherStorages, rse string) markerLook {
-	look, known := others.looks[rse]
-	if known {
-		return look
-	}
-	if i := slices.IndexFunc(others.all, func(s client.MarkedStorage) bool { return s.RSE == rse }); i >= 0 {
-		look.seen, look.fault = locations.LookForMarker(ctx, d.api, &others.all[i], others.servers)
-	}
-	if look.fault != nil {
-		fmt.Fprintf(d.progress, "the copies at %s do not count: %v\n", rse, look.fault)
-	}
-	others.looks[rse] = look
-	return look
 }

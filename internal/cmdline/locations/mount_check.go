@@ -47,7 +47,10 @@ func (p *Place) CheckMounted(ctx context.Context, api *client.Client, given ...s
 	var err error
 	if unusable == nil || marker.IsDiskFault(unusable) {
 		named, _ := Named(api)
-		err = useFolder(p.Name, p.Folder, func(s *marker.Storage) error { return checkStorage(ctx, api, s, p.IsWithin(append(named, given...))) })
+		err = useFolder(p.Name, p.Folder, func(s *marker.Storage) error {
+			_, away := checkStorage(ctx, api, s, p.IsWithin(append(named, given...)))
+			return away
+		})
 	}
 	switch {
 	case errors.Is(unusable, fs.ErrNotExist):
@@ -63,7 +66,7 @@ func (p *Place) CheckMounted(ctx context.Context, api *client.Client, given ...s
 // files yet, CheckServer also refuses a storage that has the marker of another RSE.
 func CheckServer(ctx context.Context, api *client.Client, rse, root string, files *storage.Replicas) error {
 	s := &marker.Storage{RSE: rse, Root: strings.TrimSuffix(root, "/") + "/", Files: files}
-	if err := checkStorage(ctx, api, s, true); err != nil || s.ID != "" {
+	if _, err := checkStorage(ctx, api, s, true); err != nil || s.ID != "" {
 		return err
 	}
 	owners, _ := markerOwners(ctx, api) // ignore the error: if the cluster is failing, HasFiles below fails too
@@ -78,13 +81,8 @@ func CheckServer(ctx context.Context, api *client.Client, rse, root string, file
 
 // checkStorage checks that a storage has the marker file that identifies it, with the id that the catalogue has for
 // its RSE. If record is set, and the marker has disappeared or reappeared, it records that in the catalogue.
-func checkStorage(ctx context.Context, api *client.Client, s *marker.Storage, record bool) error {
-	_, err := seeMarker(ctx, api, s, record)
-	return err
-}
-
-// seeMarker is checkStorage, and also reports whether it has seen the marker.
-func seeMarker(ctx context.Context, api *client.Client, s *marker.Storage, record bool) (bool, error) {
+// It also reports whether it has seen the marker.
+func checkStorage(ctx context.Context, api *client.Client, s *marker.Storage, record bool) (bool, error) {
 	attributes, err := api.RSEAttributes(ctx, s.RSE)
 	if err != nil {
 		return false, fmt.Errorf("the marker of %s is unknown: %w", s.RSE, err)
@@ -120,7 +118,7 @@ func CheckNotAway(ctx context.Context, api *client.Client, rse string, servers S
 			continue
 		}
 		if server := servers.openStorage(&s); server != nil {
-			if err := checkStorage(ctx, api, server, true); err == nil || errors.Is(err, marker.ErrAway) {
+			if _, err := checkStorage(ctx, api, server, true); err == nil || errors.Is(err, marker.ErrAway) {
 				return err
 			}
 		}
@@ -143,7 +141,7 @@ func LookForMarker(ctx context.Context, api *client.Client, s *client.MarkedStor
 	if server == nil || s.Marker == "" {
 		return false, nil
 	}
-	if seen, err = seeMarker(ctx, api, server, true); errors.Is(err, marker.ErrAway) || errors.Is(err, filetree.ErrNoAnswer) {
+	if seen, err = checkStorage(ctx, api, server, true); errors.Is(err, marker.ErrAway) || errors.Is(err, filetree.ErrNoAnswer) {
 		return false, err
 	}
 	return seen, nil

@@ -41,7 +41,8 @@ func Recognize(ctx context.Context, api *client.Client, all []Place, name, folde
 // folder that lacks files of the RSE, because that may be a stale clone of a disk that is not mounted.
 func (p *Place) Follow(ctx context.Context, api *client.Client, folder string, say func(string)) error {
 	err := useFolder(p.Name, folder, func(s *marker.Storage) error {
-		missing, all, err := findMissing(ctx, api, s)
+		missing, edited, all, err := findMissing(ctx, api, s)
+		missing = append(missing, edited...)
 		if err != nil || len(missing) == 0 {
 			return err
 		}

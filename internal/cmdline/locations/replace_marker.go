@@ -65,7 +65,7 @@ func (m Marking) Mark(ctx context.Context, api *client.Client, say func(string))
 
 func (m Marking) replaceMarker(ctx context.Context, api *client.Client, s *marker.Storage, p *Place, say func(string)) error {
 	name, folder := m.RSE, m.Folder
-	missing, edited, all, err := findMissingOrEdited(ctx, api, s)
+	missing, edited, all, err := findMissing(ctx, api, s)
 	if err != nil {
 		return err
 	}
@@ -138,15 +138,9 @@ func describeMissing(s *marker.Storage, missing []client.DIDName, all int) strin
 }
 
 // findMissing returns the available replicas of an RSE whose file is missing or has another size, and the number
-// of all available replicas.
-func findMissing(ctx context.Context, api *client.Client, s *marker.Storage) (missing []client.DIDName, all int, err error) {
-	missing, edited, all, err := findMissingOrEdited(ctx, api, s)
-	return append(missing, edited...), all, err
-}
-
-// findMissingOrEdited is like findMissing, but lists the files of another size in a catalogued folder as edited. Only
+// of all available replicas. It lists the files of another size in a catalogued folder as edited instead, because only
 // dapple add can tell an edit from damage there.
-func findMissingOrEdited(ctx context.Context, api *client.Client, s *marker.Storage) (missing, edited []client.DIDName, all int, err error) {
+func findMissing(ctx context.Context, api *client.Client, s *marker.Storage) (missing, edited []client.DIDName, all int, err error) {
 	attributes, err := api.RSEAttributes(ctx, s.RSE)
 	if err != nil {
 		return nil, nil, 0, err

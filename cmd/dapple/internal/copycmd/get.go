@@ -120,8 +120,9 @@ func (d *download) downloadDIDs(ctx context.Context, dids []client.DIDName, fold
 	// Closing the folder cannot lose data: each downloaded file is closed and checked separately.
 	defer func() { _ = d.target.Close() }()
 
-	for _, collection := range list.collections {
-		d.noteCollectionRead(ctx, collection)
+	// A collection counts as read even if the target folder has all its files.
+	for _, did := range list.collections {
+		d.addTrace(ctx, map[string]string{"eventType": "touch", "datasetScope": did.Scope, "dataset": did.Name})
 	}
 	err = d.fetchAll(ctx, list)
 	d.sendTraces(ctx, d.reads.pending)

@@ -245,7 +245,7 @@ func (d *download) readFrom(ctx context.Context, f *client.Replicas, from source
 			return d.readReplica(ctx, w, replica, p, had, want, sum)
 		})
 		if err == nil {
-			d.noteFileRead(ctx, f, from.rse)
+			d.addTrace(ctx, map[string]string{"eventType": "download", "clientState": "DONE", "scope": f.Scope, "filename": f.Name, "remoteSite": from.rse})
 			return sum.Sums(), nil
 		}
 		damaged := errors.Is(err, storage.ErrDamaged)

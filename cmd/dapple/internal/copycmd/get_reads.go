@@ -5,8 +5,6 @@ import (
 	"net/http"
 	"sync"
 	"time"
-
-	"github.com/dapple-catalogue/dapple/client"
 )
 
 // readReports collects the traces that tell the catalogue which data a download has read.
@@ -19,15 +17,7 @@ type readReports struct {
 // traceTimeout bounds the time for which a download waits until a node has accepted its traces.
 const traceTimeout = 10 * time.Second
 
-// noteCollectionRead marks a collection as read, even if the target folder has all its files.
-func (d *download) noteCollectionRead(ctx context.Context, did client.DIDName) {
-	d.addTrace(ctx, map[string]string{"eventType": "touch", "datasetScope": did.Scope, "dataset": did.Name})
-}
-
-func (d *download) noteFileRead(ctx context.Context, f *client.Replicas, rse string) {
-	d.addTrace(ctx, map[string]string{"eventType": "download", "clientState": "DONE", "scope": f.Scope, "filename": f.Name, "remoteSite": rse})
-}
-
+// addTrace queues a trace, and sends the queue once it has a full batch.
 func (d *download) addTrace(ctx context.Context, trace map[string]string) {
 	var full []map[string]string
 	d.reads.mu.Lock()

@@ -80,7 +80,7 @@ func (r *bucketReplica) Rename(ctx context.Context, to Stored) error {
 	}
 	err = target.copyFrom(ctx, r, &before)
 	if !IsFull(err) && hasStatus(err, http.StatusNotImplemented, http.StatusBadRequest, http.StatusMethodNotAllowed) {
-		return renameByCopy(ctx, r, target)
+		return renameByCopy(ctx, r, target, nil)
 	}
 	if err != nil {
 		return target.explainError(target.key, err)

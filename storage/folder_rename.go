@@ -79,7 +79,7 @@ func (r *folderReplica) Rename(ctx context.Context, to Stored) error {
 			return err
 		}
 	}
-	if err := renameByCopy(ctx, r, target); err != nil {
+	if err := renameByCopy(ctx, r, target, info); err != nil {
 		return err
 	}
 	// Ignore errors: the content is already copied, and some file systems store no modes or times.

@@ -42,6 +42,8 @@ func TestMoveByCopyNeverOpensAPrivateFile(t *testing.T) {
 	top := t.TempDir()
 	at := finder(t, "file://"+top, WebAccess{}, top)
 	require.NoError(t, os.WriteFile(top+"/f", []byte("content"), 0o600))
-	require.NoError(t, renameByCopy(t.Context(), at("f"), at("g")))
+	original, err := os.Stat(top + "/f")
+	require.NoError(t, err)
+	require.NoError(t, renameByCopy(t.Context(), at("f"), at("g"), original))
 	require.Equal(t, fs.FileMode(0o600), modeOf(t, top+"/g"))
 }

@@ -21,8 +21,9 @@ func readFingerprint(ctx context.Context, file Replica) (checksum.Sums, error) {
 }
 
 // renameByCopy moves a file by copying and deleting it, for a storage that cannot rename. It deletes the original
-// only after it has read the copy back, and found that the original has not changed meanwhile.
-func renameByCopy(ctx context.Context, from, to Stored) error {
+// only after it has read the copy back, and found that the original has not changed meanwhile. original describes a
+// local file, whose copy gets no more rights than it has, and is nil otherwise.
+func renameByCopy(ctx context.Context, from, to Stored, original fs.FileInfo) error {
 	before, err := from.Stat(ctx)
 	if err != nil {
 		return err
@@ -30,12 +31,6 @@ func renameByCopy(ctx context.Context, from, to Stored) error {
 	want, err := readFingerprint(ctx, from)
 	if err != nil {
 		return err
-	}
-	var original fs.FileInfo
-	if local, is := from.(*folderReplica); is {
-		if original, err = local.statRegularFile(); err != nil {
-			return err
-		}
 	}
 	err = to.Write(ctx, Content{
 		Size: int64(want.Bytes), Adler32: want.Adler32, Original: original,

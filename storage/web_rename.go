@@ -33,14 +33,14 @@ func (r *webReplica) Rename(ctx context.Context, to Stored) error {
 	}
 	// XRootD does not unescape the Destination header, so copy the file if its new name needs escaping.
 	if !target.isRenamable() && r.servers.traitsOf(r.url).xrootd.Load() {
-		return renameByCopy(ctx, r, target)
+		return renameByCopy(ctx, r, target, nil)
 	}
 	err := r.forEachTwin(ctx, func() (string, error) { return r.moveMakingFolder(ctx, target) })
 	switch {
 	case hasWebStatus(err, http.StatusPreconditionFailed):
 		return fmt.Errorf("%w: %w", ErrExists, err)
 	case refusesMove(err):
-		if copyErr := renameByCopy(ctx, r, target); copyErr != nil {
+		if copyErr := renameByCopy(ctx, r, target, nil); copyErr != nil {
 			return fmt.Errorf("%w; and a copy instead: %w", err, copyErr)
 		}
 		return nil

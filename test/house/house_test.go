@@ -220,7 +220,7 @@ var imports = map[string][]string{
 
 	"internal/cmdline/storageflags": {"storage"},
 	"cmd/dapple/internal/copycmd": {
-		"cmd/dapple/internal/keeping", "cli", "client", "mover", "storage", "internal/files/checksum", "internal/files/watchdog", "internal/files/filetree", "internal/cmdline/localcopies", "internal/cmdline/locations", "internal/cmdline/progress", "internal/cmdline/storageflags", "internal/process/timing",
+		"cmd/dapple/internal/keeping", "cli", "client", "command", "mover", "storage", "internal/files/marker", "internal/files/checksum", "internal/files/watchdog", "internal/files/filetree", "internal/cmdline/localcopies", "internal/cmdline/locations", "internal/cmdline/progress", "internal/cmdline/storageflags", "internal/process/timing",
 	},
 
 	"internal/files/adler":         {},

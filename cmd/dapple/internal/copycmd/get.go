@@ -47,6 +47,8 @@ type download struct {
 	// RSE.
 	absent sync.Map
 	reads  readReports
+	// markedStorages asks the catalogue only once.
+	markedStorages func() ([]client.MarkedStorage, error)
 }
 
 // Run downloads as many files as it can, and returns an error if any file failed.
@@ -61,6 +63,7 @@ func (c *Get) Run(ctx context.Context, s *cli.Streams) error {
 	}
 	return c.Do(s, func(api *client.Client) (err error) {
 		d := &download{Get: c, api: api, storages: newStorages(c.Options.Stall)}
+		d.markedStorages = sync.OnceValues(func() ([]client.MarkedStorage, error) { return api.MarkedStorages(ctx) })
 		if d.named, err = c.Options.openReplicas(api, web); err != nil {
 			return err
 		}

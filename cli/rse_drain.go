@@ -298,16 +298,25 @@ func (d *drain) reportOutcome(ctx context.Context, files int64) error {
 	if err != nil {
 		return err
 	}
-	one, n, err := d.countLastCopies(ctx, others)
+	trashed := map[client.DIDName]bool{}
+	if usage, err := d.api.TrashUsageAt(ctx, d.RSE); err == nil && usage != nil && usage.Files > 0 {
+		fmt.Fprintf(d.progress, "the trash of %s has %d files, which may have no other copy: see dapple trash list --rse %[1]s\n", d.RSE, usage.Files)
+		for e, err := range d.api.ListTrash(ctx, client.TrashQuery{RSEExpression: d.RSE}) {
+			if err != nil {
+				return err
+			}
+			if e.Replica && e.State != client.TrashPurging {
+				trashed[client.DIDName{Scope: e.Scope, Name: e.Name}] = true
+			}
+		}
+	}
+	one, n, err := d.countLastCopies(ctx, others, trashed)
 	if err != nil {
 		return fmt.Errorf("no rule needs %s, but it may have the last copies of files: %w", d.RSE, err)
 	}
 	if n > 0 {
 		return fmt.Errorf("no rule needs %s, but it has the last good copies of %d files, such as %s: other copies are missing, suspicious or cannot be read. "+
-			"Add rules for those that you want to keep, and delete the others", d.RSE, n, one)
-	}
-	if usage, err := d.api.TrashUsageAt(ctx, d.RSE); err == nil && usage != nil && usage.Files > 0 {
-		fmt.Fprintf(d.progress, "the trash of %s has %d files, which may have no other copy: see dapple trash list --rse %[1]s\n", d.RSE, usage.Files)
+			"Add rules for those that you want to keep, and delete the others. For those in its trash, use dapple trash restore or dapple trash empty", d.RSE, n, one)
 	}
 	for _, rse := range slices.Sorted(maps.Keys(others.unseenFiles)) {
 		fmt.Fprintf(d.progress, "%d files rely on %s unseen, because this command can read no marker there: check their copies with dapple verify\n",

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 
@@ -15,37 +17,40 @@ import (
 
 // countLastCopies returns the number of files that have no good copy at another RSE, and the name
 // of one such file. It includes temporarily unavailable replicas, because sites are often drained
-// while they are down.
-func (d *drain) countLastCopies(ctx context.Context, others *otherStorages) (one string, n int, err error) {
+// while they are down, and trashed copies of files that are still in the catalogue.
+func (d *drain) countLastCopies(ctx context.Context, others *otherStorages, trashed map[client.DIDName]bool) (one string, n int, err error) {
 	dump, err := d.api.DumpReplicas(ctx, d.RSE)
 	if err != nil {
 		return "", 0, err
 	}
 	defer dump.Close()
 	const atOnce = 1000
-	var files []client.DIDName
+	files := slices.Collect(maps.Keys(trashed))
 	lines := bufio.NewReader(dump)
 	for more := true; more; {
 		line, err := lines.ReadString('\n')
 		if more = err == nil; !more && !errors.Is(err, io.EOF) {
 			return "", 0, err
 		}
-		if columns := strings.Split(line, "\t"); len(columns) > 2 { // a line of the replica dump begins with RSE, scope and name
+		// A line of the replica dump begins with RSE, scope and name.
+		if columns := strings.Split(line, "\t"); len(columns) > 2 && !trashed[client.DIDName{Scope: columns[1], Name: columns[2]}] {
 			files = append(files, client.DIDName{Scope: columns[1], Name: columns[2]})
 		}
-		if len(files) < atOnce && more || len(files) == 0 {
+		if len(files) < atOnce && more {
 			continue
 		}
-		for file, err := range d.api.ListReplicas(ctx, client.ReplicaQuery{DIDs: files, AllStates: true, IgnoreAvailability: true, Verdicts: true}) {
-			if err != nil {
-				return "", 0, err
-			}
-			if len(file.Verdicts) < len(file.States) {
-				return "", 0, fmt.Errorf("the nodes do not say which copies are good: %w", client.ErrNeedsUpgrade)
-			}
-			if d.hasLastCopy(others, &file) {
-				one = file.Scope + ":" + file.Name
-				n++
+		for some := range slices.Chunk(files, atOnce) {
+			for file, err := range d.api.ListReplicas(ctx, client.ReplicaQuery{DIDs: some, AllStates: true, IgnoreAvailability: true, Verdicts: true}) {
+				switch {
+				case errors.Is(err, client.ErrNotFound): // all these files have been deleted
+				case err != nil:
+					return "", 0, err
+				case len(file.Verdicts) < len(file.States):
+					return "", 0, fmt.Errorf("the nodes do not say which copies are good: %w", client.ErrNeedsUpgrade)
+				case d.hasLastCopy(others, &file, trashed[client.DIDName{Scope: file.Scope, Name: file.Name}]):
+					one = file.Scope + ":" + file.Name
+					n++
+				}
 			}
 		}
 		files = files[:0]
@@ -54,8 +59,9 @@ func (d *drain) countLastCopies(ctx context.Context, others *otherStorages) (one
 }
 
 // hasLastCopy reports whether the RSE has a copy of a file, and no other RSE has a good one on a storage that works.
-func (d *drain) hasLastCopy(others *otherStorages, file *client.Replicas) bool {
-	if here := file.States[d.RSE]; here != "AVAILABLE" && here != "TEMPORARY_UNAVAILABLE" || file.Verdicts[d.RSE] == client.VerdictUnvouched {
+func (d *drain) hasLastCopy(others *otherStorages, file *client.Replicas, inTrash bool) bool {
+	here := file.States[d.RSE]
+	if !inTrash && (here != "AVAILABLE" && here != "TEMPORARY_UNAVAILABLE" || file.Verdicts[d.RSE] == client.VerdictUnvouched) {
 		return false
 	}
 	var unseen []string
@@ -100,6 +106,9 @@ func (d *drain) listOtherStorages(ctx context.Context) (*otherStorages, error) {
 			}
 			return seen, fault
 		})
+		if s.Away && s.RSE != d.RSE { // if it is back, the look records that before the verdicts are read
+			_, _ = others.looks[s.RSE]()
+		}
 	}
 	return others, err
 }

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/net/webdav"
@@ -149,4 +150,49 @@ func TestCheckMakesFilesSuspectOnlyInTheFolderOfTheRSE(t *testing.T) {
 	for _, folder := range []string{"/link", "/data"} {
 		require.Equal(t, 1, countReports(here+folder))
 	}
+}
+
+func TestGetMakesACopySuspectOnlyBesideItsMarker(t *testing.T) {
+	testrun.Slow(t)
+	l := newLaboratory(t, map[string]string{"a": "one", "b": "two", "c": "three"})
+	l.expect("add data lab:all", 0, "")
+	countReports := func() int {
+		l.expect("get lab:all out", exitFailure, "")
+		_, out, _ := l.run("replica list-bad --state SUSPICIOUS --json")
+		return strings.Count(out, "\n")
+	}
+	require.NoError(t, os.Rename("data", "away"))
+	require.Zero(t, countReports())
+	require.NoError(t, os.Rename("away", "data"))
+	require.NoError(t, os.Remove("data/a"))
+	l.write("data", map[string]string{"b": "TWO"})
+	for range 2 {
+		require.Equal(t, 2, countReports())
+	}
+
+	require.NoError(t, os.Rename("data", "away"))
+	l.expect("did delete lab:c", 0, "no original of lab:c remains")
+}
+
+func TestDrainFindsLastCopiesInTheTrash(t *testing.T) {
+	testrun.Slow(t)
+	l := newLaboratory(t, map[string]string{"a": "one", "deleted": "two"})
+	l.expect("add data lab:all", 0, "")
+	l.expect("rse add BACKUP backup", 0, "")
+	_, rule, _ := l.run("rule add lab:all 1 BACKUP --wait")
+	l.expect("did delete lab:deleted", 0, "")
+	l.expect("rule update "+strings.TrimSpace(rule)+" --lifetime 1s", 0, "")
+	require.Eventually(t, func() bool {
+		l.run("mover --once --greedy --named-folders")
+		_, err := os.Stat("backup/lab/a")
+		return err != nil
+	}, time.Minute, 100*time.Millisecond)
+	l.expect("rse update BACKUP --no-write", 0, "")
+
+	require.NoError(t, os.Rename("data", "away"))
+	l.expect("rse drain BACKUP", exitFailure, "the last good copies of 1 files, such as lab:a")
+	require.NoError(t, os.Rename("away", "data"))
+	l.expect("rse drain BACKUP", 0, "may be switched off")
+	l.expect("did delete lab:a", 0, "")
+	l.expect("rse drain BACKUP", 0, "may be switched off")
 }

@@ -63,9 +63,10 @@ func (p *Plan) restoreOriginals(ctx context.Context) (failures error) {
 
 // WarnOfLastCopies prints a line for each file of which no original outlives the removal.
 func (p *Plan) WarnOfLastCopies() {
+	named, _ := locations.Named(p.API) // Locate has reported an error
 	for i := range p.Files {
 		f, fate := &p.Files[i], "and no trash keeps a copy"
-		if p.hasOriginal(f) {
+		if p.hasOriginal(f, named) {
 			continue
 		}
 		for rse, state := range f.States {
@@ -77,9 +78,9 @@ func (p *Plan) WarnOfLastCopies() {
 	}
 }
 
-// hasOriginal reports whether a catalogued folder has a file. It takes the catalogue's word only for a folder that this
-// host cannot use.
-func (p *Plan) hasOriginal(f *client.Replicas) bool {
+// hasOriginal reports whether a catalogued folder has a file. It takes the catalogue's word only for a folder that the
+// user has not named.
+func (p *Plan) hasOriginal(f *client.Replicas, named []string) bool {
 	isThere := func(pfn string) bool {
 		info, err := os.Lstat(marker.LocalPath(pfn))
 		return err == nil && info.Mode().IsRegular() && uint64(info.Size()) == f.Bytes
@@ -89,7 +90,7 @@ func (p *Plan) hasOriginal(f *client.Replicas) bool {
 			continue
 		}
 		usable := slices.Contains(p.Folders, p.places[rse].Folder)
-		if usable && slices.ContainsFunc(f.RSEs[rse], isThere) || !usable && verdict == client.VerdictGood {
+		if usable && slices.ContainsFunc(f.RSEs[rse], isThere) || !p.places[rse].IsWithin(named) && verdict == client.VerdictGood {
 			return true
 		}
 	}

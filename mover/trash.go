@@ -99,7 +99,7 @@ func (del *deleter) trashFile(ctx context.Context, entry trashEntry, file storag
 	case err == nil:
 		confirm()
 	case errors.Is(err, errUnmoved):
-		del.cfg.Logger.Warn("a deleted file stays at its path until it is purged; to free its space now, run dapple trash empty",
+		del.cfg.Logger.Warn("a deleted file stays at its path until it is purged; to free its space now, run dapple trash empty, which destroys last copies too",
 			"pfn", pfn, "id", entry.ID, "reason", err)
 		if err := del.reportTrash(ctx, []trashReport{{ID: entry.ID, Lease: entry.Lease, Outcome: client.JobDone, Reason: entry.reason, Unmoved: true}}); err != nil {
 			return fmt.Errorf("the catalogue has not recorded that the file stays at its path: %s", err.Error())

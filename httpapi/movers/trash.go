@@ -154,7 +154,7 @@ func trashUsages(v kv.View, only string) ([]trashUsage, error) {
 			return nil, err
 		} else if short {
 			usage.Alarm = fmt.Sprintf("the storage of %s has less free space than its limit %s: movers purge the oldest files of its trash "+
-				"before they expire, but none in its first 24 hours; to free the space now, run dapple trash empty", element.Name, rse.LimitMinFree)
+				"before they expire, but none in its first 24 hours; to free the space now, run dapple trash empty, which destroys last copies too", element.Name, rse.LimitMinFree)
 		}
 		all = append(all, usage)
 	}

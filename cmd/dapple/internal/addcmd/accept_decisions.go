@@ -179,7 +179,9 @@ func (a *acceptance) judgeChanged(ctx context.Context, f *difference, known *rem
 			a.printMessage("replace %s: it has no good copy that a trash would keep", f.Path)
 			break
 		}
-		a.undoable = append(a.undoable, locations.Quote(f.DID.Scope+":"+f.DID.Name))
+		if !strings.Contains(f.DID.Name, "*") { // trash restore would take the name for a pattern, and revert other files
+			a.undoable = append(a.undoable, locations.Quote(f.DID.Scope+":"+f.DID.Name))
+		}
 		a.printMessage("replace %s: its old content stays in the trash of %s", f.Path, strings.Join(kept, ", "))
 	}
 	return nil

@@ -203,7 +203,7 @@ func (r *run) printAdvice(ctx context.Context, s *cli.Streams, result *summary) 
 	if result.Damaged+result.Missing+result.Changed > 0 {
 		fmt.Fprintln(s.Err, "to replace damaged and missing copies with good ones, run a mover or, for folders:", wait)
 		fmt.Fprintln(s.Err, "a changed file, and any file in a catalogued folder, is replaced only after: dapple replica bad RSE SCOPE:NAME --reason TEXT")
-		fmt.Fprintf(s.Err, "if no RSE has a good copy, first upload your original to another RSE: dapple put FILE %s --rse RSE\n",
+		fmt.Fprintf(s.Err, "if no RSE has a good copy, first try dapple trash restore, or upload your original to another RSE: dapple put FILE %s --rse RSE\n",
 			locations.Quote(r.did.Scope+":DATASET"))
 	} else if result.NotCopied > 0 {
 		fmt.Fprintln(s.Err, "to make the copies:", wait)

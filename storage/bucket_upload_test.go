@@ -219,6 +219,10 @@ func TestObjectInABucketAtItsQuotaIsImmovable(t *testing.T) {
 	}
 }
 
+func TestSwiftNamesItsQuotaInTheMessage(t *testing.T) {
+	require.True(t, IsFull(minio.ErrorResponse{Code: "EntityTooLarge", Message: "Upload exceeds quota."}))
+}
+
 func TestRenameUploadsAnObjectThatIsTooLargeToCopy(t *testing.T) {
 	at := storeAt(t, "store.test", func(w http.ResponseWriter, r *http.Request, _ http.Handler) bool {
 		return r.Header.Get("X-Amz-Copy-Source") != "" && refuse(w, http.StatusBadRequest, "EntityTooLarge")

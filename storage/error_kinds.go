@@ -25,15 +25,14 @@ func IsFull(err error) bool {
 }
 
 // isAtQuota reports whether an object store has refused a write because of a quota. Ceph responds with 403, and
-// MinIO with 400.
+// MinIO with 400. Swift names the quota only in the message of EntityTooLarge.
 func isAtQuota(err error) bool {
 	var object minio.ErrorResponse
-	return errors.As(err, &object) && strings.Contains(object.Code, "QuotaExceeded")
+	return errors.As(err, &object) && (strings.Contains(object.Code, "QuotaExceeded") || strings.Contains(object.Message, "exceeds quota"))
 }
 
 // IsImmovable reports whether a rename has failed because the storage is full, or because an object store has moved
-// the file to an archive storage class or finds it too large, as Swift does at its quota. The storage can still delete
-// the file.
+// the file to an archive storage class or finds it too large. The storage can still delete the file.
 func IsImmovable(err error) bool {
 	var object minio.ErrorResponse
 	return IsFull(err) || errors.As(err, &object) && (object.Code == "InvalidObjectState" || object.Code == "EntityTooLarge")

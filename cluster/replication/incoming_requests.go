@@ -50,10 +50,12 @@ func (q *requests) passAll(arriving <-chan raft.RPC) {
 func (q *requests) passToRaft(rpc raft.RPC) {
 	switch asked := rpc.Command.(type) {
 	case *raft.AppendEntriesRequest:
-		boundCommit(asked)
+		own := *asked // copy it, because with an in-memory transport the leader still reads its request
+		boundCommit(&own)
 		if q.skip != nil {
-			q.skip(asked)
+			q.skip(&own)
 		}
+		rpc.Command = &own
 	case *raft.InstallSnapshotRequest:
 		if q.declineSnapshot(rpc, asked) {
 			return

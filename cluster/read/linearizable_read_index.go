@@ -15,10 +15,17 @@ func (r *Reader) ReadIndex(ctx context.Context) (uint64, error) {
 	ctx, cancel := r.Bounded(ctx)
 	defer cancel()
 	for {
-		if err := r.watch.Unable(); err != nil { // fail at once if no leader can be asked, because clients may retry often
+		v := r.Leadership.Get()
+		if err := r.Absent(); err != nil {
+			// A member that is restarting will soon take part again, so wait for that as for an election.
+			if r.Gone() == nil && r.Identity().Started && r.AwaitView(ctx, v, core.Jitter(confirmPause)) {
+				continue
+			}
 			return 0, err
 		}
-		v := r.Leadership.Get()
+		if err := r.watch.NoQuorum(); err != nil { // fail at once if no leader can be asked, because clients may retry often
+			return 0, err
+		}
 		index, err := r.readIndex(ctx, v)
 		if err == nil {
 			return index, nil

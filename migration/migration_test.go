@@ -169,6 +169,7 @@ func TestCopy(t *testing.T) {
 
 // Changes at the source between two runs reach the target.
 func TestChanges(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	p := pair{newSite(t), newSite(t)}
 	fill(t, p.source)

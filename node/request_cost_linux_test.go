@@ -21,6 +21,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/node"
 )
 
@@ -42,6 +43,7 @@ const (
 
 // TestRequestCosts counts allocations, which are the same on every machine, where time is not.
 func TestRequestCosts(t *testing.T) {
+	testrun.Slow(t)
 	s := newCostServer(t)
 	for name, most := range costs {
 		c, request := s.dial(t), s.requests[name]

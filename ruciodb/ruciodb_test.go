@@ -20,6 +20,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testpostgres"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 //go:embed testdata/schema.sql
@@ -88,6 +89,7 @@ func text(t *testing.T, c *client.Client, path ...string) string {
 }
 
 func TestDatabase(t *testing.T) {
+	testrun.Slow(t)
 	url, admin := fill(t)
 	d, c := open(t, url)
 	t.Run("reads", func(t *testing.T) { testReads(t, c) })

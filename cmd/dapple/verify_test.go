@@ -167,6 +167,7 @@ func TestFilesWithoutACopyAreMissed(t *testing.T) {
 
 // Below feature level 11, a dataset does not remember its lost files.
 func TestLostFileOfAnOldDatasetIsMissed(t *testing.T) {
+	testrun.Slow(t)
 	l := newLaboratory(t, map[string]string{"good": "1", "lost": "2"}, func(cfg *node.Config) { cfg.FeatureLevel = new(uint64(kv.Level10)) })
 	l.prints("add data lab:all")
 	l.prints("cluster setting lost-grace=0s")

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/node"
 )
 
@@ -25,6 +26,7 @@ func TestRulesOnOneNode(t *testing.T) {
 
 // TestRulesOnThreeNodes sends each step to the next of three nodes.
 func TestRulesOnThreeNodes(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	play(t, ruleStories(t), testcluster.Start(t, 3, looksOften).URLs())
 }

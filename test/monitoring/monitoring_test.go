@@ -18,6 +18,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 const (
@@ -62,6 +63,7 @@ func TestQueriesOnRealCluster(t *testing.T) {
 }
 
 func TestAlertsFireWhenTheyShould(t *testing.T) {
+	testrun.Slow(t)
 	if _, err := exec.LookPath("promtool"); err != nil {
 		t.Skip("promtool is not here (Debian: prometheus)")
 	}

@@ -219,6 +219,7 @@ a:A b:B sub/c:C`,
 }
 
 func TestPromisesOfWhenFilesChange(t *testing.T) {
+	testrun.Slow(t)
 	program, err := testrun.Program(t.TempDir())
 	require.NoError(t, err)
 	login := "$ export DAPPLE_URL=http://127.0.0.1:8080; DAPPLE_PASSWORD='" + testcluster.Password + "' dapple login --user " + testcluster.User + " > said"

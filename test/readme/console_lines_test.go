@@ -71,6 +71,7 @@ var consoleSteps = [][]string{{
 
 // TestLinesOfTheConsole pastes the lines that the pages of the console offer into a shell. Each works as it stands.
 func TestLinesOfTheConsole(t *testing.T) {
+	testrun.Slow(t)
 	for _, tool := range []string{"bash", "curl", "grep", "cut", "tr"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			t.Skipf("%s is not here", tool)

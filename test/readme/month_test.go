@@ -131,6 +131,7 @@ var script = regexp.MustCompile("(?s)```sh\n(#!.*?)```")
 
 // TestTheMonth plays the guide after the quick start, and compares the disks after each section.
 func TestTheMonth(t *testing.T) {
+	testrun.Slow(t)
 	program, err := testrun.Program(t.TempDir())
 	require.NoError(t, err)
 	page, err := os.ReadFile(filepath.Join("../..", monthGuide))

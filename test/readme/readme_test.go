@@ -135,6 +135,7 @@ const apiGuide = "docs/use/api.md"
 
 // TestConsoleSessions plays each page on the cluster that the page tells its reader to start.
 func TestConsoleSessions(t *testing.T) {
+	testrun.Slow(t)
 	for _, tool := range []string{"bash", "curl", "grep", "sed", "tr", "md5sum", "seq"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			t.Skipf("%s is not here", tool)

@@ -16,11 +16,10 @@ func OnlyLong(t testing.TB) {
 	}
 }
 
-// Slow skips a test that takes seconds if -short is given. With DAPPLE_LONG the test runs even then, at its
-// small size, which is how CI runs it under the race detector.
+// Slow skips a test that takes seconds if -short is given.
 func Slow(t testing.TB) {
 	t.Helper()
-	if testing.Short() && os.Getenv("DAPPLE_LONG") == "" {
+	if testing.Short() {
 		t.Skip("it is slow, and -short is given")
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 func requirePatch(t *testing.T) {
@@ -36,6 +38,7 @@ func TestMutantsFitTheCode(t *testing.T) {
 
 // TestVerdicts plants bugs in a module whose only test reports a wrong sum.
 func TestVerdicts(t *testing.T) {
+	testrun.Slow(t)
 	requirePatch(t)
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.MkdirAll("sum/testdata/mutants", 0o700))

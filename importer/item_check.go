@@ -135,6 +135,20 @@ func (r *importRun) prepareReplica(ctx context.Context, i *item, one *replica) e
 			return itemError{err}
 		}
 	}
+	r.resolveFullPath(i, one, hasFullName, deterministic)
+	switch {
+	case one.path == "":
+	case deterministic:
+		return r.checkPath(i, one.path, one.at)
+	default:
+		one.pfn, err = pfnOf(one.at, one.path, i.pathNames)
+	}
+	return err
+}
+
+// resolveFullPath makes a name that is a full path relative to the RSE's folder, and warns about paths that are
+// probably not meant as they will be registered.
+func (r *importRun) resolveFullPath(i *item, one *replica, hasFullName, deterministic bool) {
 	switch relative, found := belowPrefix(one.path, one.at); {
 	case found && hasFullName && one.path == i.file.Name: // the scope accepts only relative paths
 		i.file.Name, one.path = relative, relative
@@ -145,14 +159,6 @@ func (r *importRun) prepareReplica(ctx context.Context, i *item, one *replica) e
 	if strings.Contains(one.path, `\`) {
 		r.addWarning(i, `a \ in a path is taken as part of a name: if it separates folders, write /`, "")
 	}
-	switch {
-	case one.path == "":
-	case deterministic:
-		return r.checkPath(i, one.path, one.at)
-	default:
-		one.pfn, err = pfnOf(one.at, one.path, i.pathNames)
-	}
-	return err
 }
 
 // checkPath refuses a path that differs from the one that a deterministic RSE computes. For a

@@ -103,7 +103,7 @@ func (f *Fields) CheckGuess(items int, right string, known ...string) {
 	if items > 0 {
 		return
 	}
-	for _, key := range f.Object.SortedKeys() {
+	for _, key := range f.SortedKeys() {
 		if key != right && !slices.Contains(known, key) && namesItems(key, f.Object[key]) {
 			f.Check(command.Errorf(command.CodeInvalidValue, "the key '%.64s' is unknown, and the request names nothing: list the items under '%s'", key, right))
 		}

@@ -49,11 +49,11 @@ func (w *Watcher) brokenLinksFrom(from voters.Server, all []voters.Server) (link
 	if from.ID == w.ServerID() {
 		report = w.links.report()
 	}
-	if !from.Voter || w.isMissing(from.ID) {
+	if report == nil || !from.Voter || w.isMissing(from.ID) {
 		return nil
 	}
 	for _, to := range all {
-		failure, failed := report[to.ID]
+		failure, failed := report.Failed[to.ID]
 		if !failed || !to.Voter || w.isMissing(to.ID) {
 			continue
 		}

@@ -38,7 +38,10 @@ type linkCheck struct {
 }
 
 // linkReport lists the voters to which a member's last two new connections have failed, by server id.
-type linkReport map[string]linkFailure
+// It is used through a pointer, so that the exported structs that hold it stay comparable.
+type linkReport struct {
+	Failed map[string]linkFailure `json:"failed"`
+}
 
 type linkFailure struct {
 	Cause string `json:"cause"`
@@ -113,15 +116,18 @@ func (l *linkChecks) forget(id string) {
 	delete(l.byID, id)
 }
 
-// report returns the links that have failed twice in a row.
-func (l *linkChecks) report() linkReport {
+// report returns the links that have failed twice in a row, or nil if there are none.
+func (l *linkChecks) report() *linkReport {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	failed := linkReport{}
+	failed := map[string]linkFailure{}
 	for id, check := range l.byID {
 		if !check.failedBefore.IsZero() {
 			failed[id] = linkFailure{Cause: check.cause, Age: time.Since(check.failedBefore)}
 		}
 	}
-	return failed
+	if len(failed) == 0 {
+		return nil
+	}
+	return &linkReport{Failed: failed}
 }

@@ -177,5 +177,5 @@ type PollMessage struct {
 	// versions do not send it.
 	Rejected string `json:"rejected,omitempty"`
 	// Links lists the voters to which the member cannot open a new connection. Members of earlier versions omit it.
-	Links linkReport `json:"links,omitempty"`
+	Links *linkReport `json:"links,omitempty"`
 }

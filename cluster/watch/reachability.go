@@ -62,7 +62,7 @@ type Peer struct {
 	// rejected says why the handshake of this node's last call to the member failed, or is "". rejects says the same
 	// for the member's last call to this node, as the member has reported it.
 	rejected, rejects string
-	links             linkReport // from the member's last response; nil if it has reported no broken link
+	links             *linkReport // from the member's last response; nil if it has reported no broken link
 }
 
 // quorum is a context that is cancelled when this node can no longer reach a majority of the voters.

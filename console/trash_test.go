@@ -97,7 +97,7 @@ func TestFormWithTooManyEntriesGetsASmallPage(t *testing.T) {
 	base, _ := newCatalogue(t)
 	v := newVisitor(t, base)
 	v.logIn("/ui/trash")
-	for entries, message := range map[int]string{50_000: "more than 1000 items", 100_000: "send it in parts"} {
+	for entries, message := range map[int]string{50_000: "more than 1000 items", 200_000: "send it in parts"} {
 		status, page, _ := v.post("/ui/actions/restore-trash", url.Values{"entries": {strings.Repeat("1 ", entries)}})
 		require.Equal(t, http.StatusRequestEntityTooLarge, status)
 		require.Contains(t, page, message)

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"crypto/tls"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -46,6 +47,9 @@ func sendAtOnce(t *testing.T, callers []caller, status int, request func(i int) 
 	for i := range 6 * len(callers) {
 		all.Go(func() {
 			got, answer, err := callers[i%len(callers)].try(request(i))
+			if status == http.StatusServiceUnavailable && balancers[i%len(callers)] == "haproxy" && errors.Is(err, io.EOF) {
+				return // the manual states this other way in which HAProxy refuses
+			}
 			assert.NoError(t, err)
 			assert.Equal(t, status, got, "request %d: %.300s", i, answer)
 		})

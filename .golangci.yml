@@ -73,7 +73,7 @@ linters:
       # The speed of compactions is not part of the state either.
       - {path: fsm/disk/compaction_throttle\.go, linters: [forbidigo]}
       # Only the state machine must be without clock and chance. test/house checks that this pattern has all that it imports.
-      - path-except: ^(catalogue|fsm|command|internal/catalogue|internal/process/halt)/
+      - path-except: ^(catalogue|fsm|command|internal/catalogue|internal/process/halt|internal/text/shell)/
         linters: [forbidigo]
       - path: _test\.go
         linters: [forbidigo, cyclop, errcheck, unparam]

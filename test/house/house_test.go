@@ -286,6 +286,7 @@ var foreign = map[string][]string{
 	"catalogue":             notInApply,
 	"internal/catalogue":    notInApply,
 	"internal/process/halt": notInApply,
+	"internal/text/shell":   notInApply,
 	"fsm":                   {"net/http", "math/rand", "crypto/rand", "github.com/gin-gonic/gin"},
 	"transport":             {"github.com/cockroachdb/pebble", "github.com/gin-gonic/gin"},
 	"cluster":               {"github.com/cockroachdb/pebble", "github.com/gin-gonic/gin"},

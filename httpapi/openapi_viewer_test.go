@@ -29,8 +29,8 @@ func TestDescriptionIsEncodedOnce(t *testing.T) {
 		require.Empty(t, get("", &plain).Get("Content-Encoding"))
 		require.Equal(t, "gzip", get("gzip, zstd", &packed).Get("Content-Encoding"))
 		for _, encoding := range []string{"", "gzip", "zstd"} {
-			testmemory.AtMost(t, 1<<20, func() {
-				for range 20 {
+			testmemory.AtMost(t, 20<<20, func() {
+				for range 400 { // so many that the allocations of other goroutines do not matter
 					get(encoding, nil)
 				}
 			})

@@ -144,7 +144,8 @@ func (s *Server) defaultDemand(route *edge.Route, index uint64) freshnessDemand 
 	if route.Path == statusPath {
 		return d
 	}
-	if s.defaultLevel == levelLinearizable && route.Path != "/cluster/backup" { // a backup must work without a leader
+	// Without a leader, an operator must still be able to log in, which validates the token, and to take a backup.
+	if s.defaultLevel == levelLinearizable && route.Path != "/cluster/backup" && route.Path != "/auth/validate" {
 		d.level = levelLinearizable
 	} else {
 		d.preferFresh = s.defaultLevel != levelSession

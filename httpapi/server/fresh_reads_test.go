@@ -27,7 +27,8 @@ func behindLeader(t *testing.T, test func(*testing.T, *routeServer), configure .
 		ts := newRouteServer(t, nil, configure...)
 		defer ts.fresh.stop()
 		empty := (*edge.Request).WriteEmpty
-		ts.route(edge.Get("/r", empty), edge.Get("/cluster/status", empty), edge.Get("/cluster/backup", empty), edge.Get("/auth/userpass", empty).Public())
+		ts.route(edge.Get("/r", empty), edge.Get("/cluster/status", empty), edge.Get("/cluster/backup", empty),
+			edge.Get("/auth/validate", empty), edge.Get("/auth/userpass", empty).Public())
 		ts.Store.Advance(7)
 		ts.Freshness.Index = 9
 		test(t, ts)
@@ -119,6 +120,7 @@ func TestDefaultConsistencySetting(t *testing.T) {
 			ts.Freshness.Err = apitest.Fault(command.CodeNoLeader)
 			require.Equal(t, status, ts.Do("GET", "/r", "").Code, level)
 			ts.wantRead(t, "/cluster/backup", levelLocal, 0)
+			ts.wantRead(t, "/auth/validate", levelLocal, 0)
 			ts.wantRead(t, "/auth/userpass", "", 0)
 		}, defaultOf(level))
 	}

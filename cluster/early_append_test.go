@@ -5,11 +5,14 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // Followers write a new entry while the leader still writes it. No node applies it before the leader has it on
 // its disk, even if a majority has.
 func TestAllDisksWriteAtOnce(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
 	disks := map[string]*slowDisk{"a": {}, "b": {}, "c": {}}
@@ -46,6 +49,7 @@ func TestAllDisksWriteAtOnce(t *testing.T) {
 
 // A leader that has no space for an entry which its followers have steps down. The command takes effect once.
 func TestEntryThatOnlyFollowersWrote(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
 	disks := map[string]*fullDisk{"a": {}, "b": {}, "c": {}}

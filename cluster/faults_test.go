@@ -177,6 +177,7 @@ func requireRising(t *testing.T, times []int64) {
 
 // A leader hands over when it shuts down, so that writes need not wait for an election timeout.
 func TestShutdownHandsOver(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
 	f.tweak = func(cfg *Config) { // a leader that a busy machine has held up would step down, and then none would follow it

@@ -155,6 +155,7 @@ func TestUnreachableLeaderStays(t *testing.T) {
 
 // A voter that has lost the leader in both directions learns from the others that there is no election.
 func TestVoterApartFromLeader(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	w := newWalled(t, nil, "a", "b", "c")
 	leader, cut := w.leader(), w.followers()[0]
@@ -165,6 +166,7 @@ func TestVoterApartFromLeader(t *testing.T) {
 
 // A new node that advertises an address at which it does not listen says so.
 func TestWrongAdvertisedAddress(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	var w *walled
 	w = newWalled(t, func(c *Config) {
@@ -181,6 +183,7 @@ func TestWrongAdvertisedAddress(t *testing.T) {
 
 // A transfer that works is reported so, although the old leader never hears from the new one and disks are slow.
 func TestSlowTransferSucceeds(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	var slow atomic.Bool
 	w := newWalled(t, func(c *Config) {
@@ -214,6 +217,7 @@ func TestSlowTransferSucceeds(t *testing.T) {
 
 // A member that answers no poll but acknowledges heartbeats is not dead. Once they fail too, it is.
 func TestAcknowledgingMemberIsNotRemoved(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	var after atomic.Int64 // 0 at first: on a busy machine, a member needs longer than the limit to start
 	w := newWalled(t, func(c *Config) {

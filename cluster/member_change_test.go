@@ -16,6 +16,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/watch"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // change asks a node for a change of a member, as the membership is now.
@@ -58,6 +59,7 @@ func (f *fleet) role(name, role string) {
 // Any node passes a change on to the leader. A removed node that runs finds out and ends, and one that
 // comes back is refused.
 func TestRemoveMember(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c", "d")
 	f.startAll()
@@ -94,6 +96,7 @@ func TestRemoveLeader(t *testing.T) {
 
 // A leader that is deposed before a removal is committed does not tell a second request that the member is gone.
 func TestRemovalThatIsNotCommitted(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c", "d")
 	disks := map[string]*slowDisk{"a": {}, "b": {}, "c": {}, "d": {}}

@@ -56,6 +56,7 @@ func (f *fleet) missJoin() (unaware string) {
 
 // Three of four voters elect a leader, although one of them has missed that the only one with the whole log has joined.
 func TestElectionOfAVoterThatOneDoesNotKnow(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
 	f.place("d")
@@ -116,6 +117,7 @@ func TestElectionAfterAChangeThatIsNotCommitted(t *testing.T) {
 
 // Raft would go on with a membership that no log has, and count other majorities than the rest.
 func TestLeaderStopsIfItCannotStoreAChange(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
 	refusing := f.refusingLogs()

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // A node that is cut off from the majority refuses writes and linearizable reads within two seconds
@@ -72,6 +73,7 @@ func TestWaitingReadLearnsOfLostQuorum(t *testing.T) {
 
 // While a majority can be reached a write waits for the next leader.
 func TestWriteWaitsForTheNextLeader(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
 	f.tweak = func(c *Config) {
@@ -121,6 +123,7 @@ func TestMissingMembersAreNamed(t *testing.T) {
 // A leader whose heartbeats fail takes nothing into its log that it could not refuse for sure
 // later.
 func TestCutLeaderAppendsNothing(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
 	f.tweak = func(c *Config) { c.Heartbeat, c.Election, c.Lease = 3*time.Second, 3*time.Second, 3*time.Second }

@@ -196,6 +196,7 @@ func TestLateReminder(t *testing.T) {
 
 // A node that stops because the cluster has lost what it has is an alarm at the others.
 func TestDivergedMemberIsAnAlarm(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
 	keeper := f.lose(5) // which may lead to two histories of one term
@@ -396,6 +397,7 @@ func TestLeaderKeepsItsPlace(t *testing.T) {
 // The node that formed the cluster asks the others too, where its folder is put back to the time of
 // that.
 func TestFolderFromDuringFormingIsRenewed(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
 	f.startAll()

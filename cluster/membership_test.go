@@ -15,10 +15,12 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/nodefile"
 	"github.com/dapple-catalogue/dapple/cluster/raftlog"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // A node that lost its folder must not help to elect a leader that lacks what it had acknowledged.
 func TestWipedNodeDoesNotVote(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
 	f.startAll()
@@ -182,6 +184,7 @@ func TestAllAddressesChange(t *testing.T) {
 // A folder that a later incarnation of the name has replaced is refused with a message, also at the
 // old address.
 func TestReplacedIncarnationIsRefused(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
 	f.startAll()
@@ -338,6 +341,7 @@ func TestFormingIsRefusedWithoutGenesis(t *testing.T) {
 }
 
 func TestFolderIsChecked(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	formed := func(t *testing.T) *fleet {
 		f := newFleet(t, "a")

@@ -12,6 +12,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cluster/alarm"
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // fullDisk makes appends to a log fail with an error from the test, after a delay.
@@ -48,6 +49,7 @@ func (d *fullDisk) check() error {
 // leader. Requests follow the one that is refused, so that Raft's sender waits for room while the
 // refusal comes in.
 func TestReplicationResumesAfterRefusals(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
 	disks := map[string]*fullDisk{"a": {}, "b": {}, "c": {}}
@@ -108,6 +110,7 @@ func (p *closing) Close() error {
 
 // A replication that stands still is restarted, without a change of the leader.
 func TestStalledReplicationIsRestarted(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
 	var stick atomic.Pointer[raft.ServerID]
@@ -142,6 +145,7 @@ func TestStalledReplicationIsRestarted(t *testing.T) {
 
 // A node stops while one of its senders waits in a pipeline that takes nothing.
 func TestStopBesideAStalledReplication(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
 	var stick atomic.Pointer[raft.ServerID]
@@ -172,6 +176,7 @@ func TestStopBesideAStalledReplication(t *testing.T) {
 // If a restart does not help, the leader raises an alarm, another voter takes over and the follower
 // catches up.
 func TestStalledReplicationMovesLeadership(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
 	release := make(chan struct{})

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/cluster/members"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/transport/transporttest"
 )
 
@@ -25,6 +26,7 @@ func (w *walled) comesTo(name string) {
 
 // The leadership goes to a preferred voter, stays there, and returns after a restart. Unknown names are logged.
 func TestLeadershipReturnsToPreferredVoter(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	w := newWalled(t, func(c *Config) { c.PreferredLeaders = []string{"c", "typo"} }, "a", "b", "c")
 	w.comesTo("c")
@@ -38,6 +40,7 @@ func TestLeadershipReturnsToPreferredVoter(t *testing.T) {
 
 // Nodes that prefer each other do not pass the leadership around.
 func TestPreferredLeadersDiffer(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	next := map[string]string{"a": "b", "b": "c", "c": "a"}
 	w := newWalled(t, func(c *Config) { c.PreferredLeaders = []string{next[c.NodeID]} }, "a", "b", "c")
@@ -46,6 +49,7 @@ func TestPreferredLeadersDiffer(t *testing.T) {
 
 // A preferred voter does not get the leadership while a member that reaches the present leader cannot dial it.
 func TestPreferredVoterMustBeReachable(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	w := newWalled(t, func(c *Config) { c.PreferredLeaders = []string{"c"} }, "a", "b", "c")
 	w.comesTo("c")
@@ -64,6 +68,7 @@ func TestPreferredVoterMustBeReachable(t *testing.T) {
 
 // A silent member does not delay the polls of the others: they are polled several times during one call to it.
 func TestSilentMemberDelaysNoPoll(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
 	f.tweak = func(c *Config) { c.Heartbeat, c.Election, c.Lease = time.Second, time.Second, time.Second }

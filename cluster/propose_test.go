@@ -17,6 +17,7 @@ import (
 
 // A command that is too large fails alone; those that wait beside it do not.
 func TestTooLargeFailsAlone(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	for _, names := range [][]string{{"a"}, {"a", "b"}} {
 		t.Run(fmt.Sprint(len(names)), func(t *testing.T) {
@@ -224,6 +225,7 @@ func TestLeaderWhoseMachineHangsGivesWay(t *testing.T) {
 
 // A write of the log that hangs for long ends the node: it would never answer again.
 func TestStuckLogFailsNode(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
 	disks := map[string]*slowDisk{"a": {}, "b": {}, "c": {}}

@@ -144,6 +144,7 @@ func TestCutLeaderAnswersNoReadIndex(t *testing.T) {
 
 // A voter that swallows calls does not hold up the answer.
 func TestASilentVoterDoesNotHoldTheAnswer(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
 	f.tweak = func(c *Config) { c.Heartbeat, c.Election, c.Lease = 2*time.Second, 2*time.Second, 2*time.Second } // one follower carries the lease

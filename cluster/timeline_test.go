@@ -13,6 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/nodefile"
 	"github.com/dapple-catalogue/dapple/cluster/raftlog"
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // backup copies the folder of a node that is stopped.
@@ -62,6 +63,7 @@ func (f *fleet) lose(writes int) (keeper string) {
 // If the leader asks a node to drop entries that the node knows to be committed, the node stops
 // with that reason and keeps its log.
 func TestCommittedEntriesAreNotDropped(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
 	keeper := f.lose(30)

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/node"
 )
 
@@ -29,6 +30,7 @@ func backupsIn(t *testing.T, dir string) (names []string) {
 // TestScheduledBackups has a leader that makes backups and removes old ones, and leaves alone what
 // is not its own. If it cannot, it raises an alarm until it can.
 func TestScheduledBackups(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "backups")
 	require.NoError(t, os.Mkdir(dir, 0o700))

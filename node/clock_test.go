@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/node"
 )
 
@@ -88,6 +89,7 @@ func withScope(t *testing.T, url string) *client {
 // Each node in turn, and so the leader too, gets a wrong clock. Writes keep the right date, and that node
 // accepts good tokens, issues none, and is not ready.
 func TestOneWrongClock(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	var clocks wallClocks
 	three := testcluster.Start(t, 3, clocks.configure)
@@ -194,6 +196,7 @@ func TestJumpOfASingleNode(t *testing.T) {
 
 // After a restart, two voters cannot tell whose clock is right. They date nothing, and blame neither clock.
 func TestNoWriteWhileClocksDisagree(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	var clocks wallClocks
 	three := testcluster.Start(t, 3, clocks.configure)
@@ -240,6 +243,7 @@ func TestAllNodesHaveSlept(t *testing.T) {
 
 // A node that starts alone cannot know that its clock is some days ahead. Its tokens must not outlive that.
 func TestTokenFromTheFuture(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	var clocks wallClocks
 	three := testcluster.Start(t, 3, clocks.configure)

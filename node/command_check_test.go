@@ -16,6 +16,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
@@ -126,6 +127,7 @@ func (p *peer) call(c command.Command) command.Result {
 // TestNoFrameStopsTheCluster proposes commands that would stop apply, as a faulty node could. The
 // leader refuses each and names it, and all nodes still run, even after a restart.
 func TestNoFrameStopsTheCluster(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	cluster := testcluster.Start(t, 3)
 	c := &client{t: t, base: cluster.URLs()[0]}

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/node"
 )
 
@@ -21,6 +22,7 @@ func (c *client) status(method, path string, body any) int {
 // TestLifetimesEnd gives a dataset a lifetime of a second: it is gone on every node soon after,
 // comes back on every node, and cannot come back any more once the window is over.
 func TestLifetimesEnd(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	cluster := testcluster.Start(t, 3, func(cfg *node.Config) { cfg.ExpiryInterval = 20 * time.Millisecond })
 	nodes := make([]*client, 3)
@@ -63,6 +65,7 @@ func TestLifetimesEnd(t *testing.T) {
 // TestLifetimesOfAnEarlierProgram has a lifetime that was set before the members knew of ends: it
 // is honoured once they all do.
 func TestLifetimesOfAnEarlierProgram(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	cluster := testcluster.Start(t, 1, func(cfg *node.Config) {
 		cfg.FeatureLevel, cfg.ExpiryInterval = new(uint64), 20*time.Millisecond

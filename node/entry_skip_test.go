@@ -13,6 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/raftlog"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/node"
 )
 
@@ -20,6 +21,7 @@ import (
 // could: nodes stop at it, again after a restart. Skipped on those that have it, it is passed over;
 // the third node, which has not seen it, goes along.
 func TestSkipEntry(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	c3 := testcluster.Start(t, 3)
 	c := &client{t: t, base: c3.URLs()[0]}

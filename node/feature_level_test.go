@@ -10,6 +10,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/node"
 )
 
@@ -17,6 +18,7 @@ import (
 // what needs the level is refused until the last member knows it, and works on every node soon
 // after.
 func TestFeatureLevelRises(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	cluster := testcluster.Start(t, 3, func(cfg *node.Config) { cfg.FeatureLevel = new(uint64) })
 	c := &client{t: t, base: cluster.URLs()[0]}

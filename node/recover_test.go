@@ -16,12 +16,14 @@ import (
 	"github.com/dapple-catalogue/dapple/fsm"
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/node"
 )
 
 // TestRecoverOneOfThree makes one of three nodes a cluster of its own. Tokens of the old cluster are
 // refused, the old members are kept out when they come back, and join with empty folders.
 func TestRecoverOneOfThree(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	c3 := testcluster.Start(t, 3)
 	c := &client{t: t, base: c3.URLs()[2]}
@@ -75,6 +77,7 @@ func TestRecoverOneOfThree(t *testing.T) {
 
 // TestRestore forms a cluster from a backup. Another node joins it, and the old cluster still runs.
 func TestRestore(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	old := testcluster.Start(t, 1)
 	c := &client{t: t, base: old.URLs()[0]}

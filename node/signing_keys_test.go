@@ -10,12 +10,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/node"
 )
 
 // TestSigningKeysAreRotated has keys that sign for two seconds: each token is good until it ends,
 // at every node, while keys come and go.
 func TestSigningKeysAreRotated(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	const age = 2 * time.Second
 	cluster := testcluster.Start(t, 3, func(cfg *node.Config) {

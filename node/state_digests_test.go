@@ -15,6 +15,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/node"
 )
 
@@ -22,6 +23,7 @@ import (
 // The members compare their states: this node, leader or not, stops and says why, and the others
 // continue.
 func TestDifferingStateStops(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	cluster := testcluster.Start(t, 3)
 	c := &client{t: t, base: cluster.URLs()[0]}

@@ -20,6 +20,7 @@ const recordedRuleSteps = 2280
 
 // TestRulesOnOneNode plays the stories of rules against one node of a cluster of one.
 func TestRulesOnOneNode(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	play(t, ruleStories(t), testcluster.Start(t, 1, looksOften).URLs())
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
@@ -74,6 +75,7 @@ func TestDenseBodiesOfHonestClients(t *testing.T) {
 		return `{"options":{"state":"OK","locks":[` + repeatedJSON(item, n) + "]}}"
 	}
 	ts.Do("POST", "/replicas", register("h", `"bins":[`+repeatedJSON("0", 20_000)+"]", 20)).Want(t, 201, "")
+	ts.Do("POST", "/replicas", register("wide", repeatedJSON(`"#":0`, 12_000), 1)).Want(t, 201, "")
 	bins := `{"bins":[` + repeatedJSON("0", 20_000) + "]}"
 	indented := `{"scope":"s","name":"h#","meta":` + strings.ReplaceAll(bins, ",", ",\n      ") + "}"
 	ts.Do("POST", "/dids/bulkdidsmeta", `{"dids":[`+repeatedJSON(indented, 20)+"]}").Want(t, 201, "")
@@ -85,4 +87,27 @@ func TestDenseBodiesOfHonestClients(t *testing.T) {
 	ts.Do("PUT", rule, locks(`{"scope":"s","name":"f#","rses":["A","B","C","D"],"stuck":["A","B"]}`, 10_000)).Want(t, 404, "RuleNotFound")
 
 	require.Contains(t, ts.Do("PUT", rule, locks("{}", 200_000)).Body.String(), "200004 JSON values")
+}
+
+// With the default limit on items, this many keys pass the guard of the body.
+func TestMemoryOfWideMetadata(t *testing.T) {
+	testrun.Slow(t)
+	meta, tried := "{"+repeatedJSON(`"k#":1`, 300_000)+"}", 0
+	var before, after runtime.MemStats
+	for _, e := range exampleRequests(t) {
+		for _, p := range placesOf(e) {
+			if !strings.HasSuffix(p.at, "meta") {
+				continue
+			}
+			tried++
+			body := strings.Replace(jsonText(t, p.with("FILLING")), `"FILLING"`, meta, 1)
+			runtime.ReadMemStats(&before)
+			got := e.send(body)
+			runtime.ReadMemStats(&after)
+			ratio := float64(after.TotalAlloc-before.TotalAlloc) / float64(len(body))
+			t.Logf("%s %s: %d, %.1f times its size", e.OperationID, p.at, got.Code, ratio)
+			assert.Less(t, ratio, 10.0, "%s %s", e.OperationID, p.at)
+		}
+	}
+	require.Greater(t, tried, 8)
 }

@@ -10,8 +10,7 @@ const (
 	// bytesPerValue is the number of bytes that a body needs, on average, for each of its JSON values. A decoded
 	// value takes up to about 160 bytes of memory, so a body takes about ten times its size.
 	bytesPerValue = 16
-	// maxMetadataKeys is the number of keys up to which metadata counts as one value. No more fit into the 64 KiB of
-	// a DID's metadata.
+	// maxMetadataKeys bounds the number of keys of a DID's metadata. No more fit into its 64 KiB.
 	maxMetadataKeys = 20_000
 )
 

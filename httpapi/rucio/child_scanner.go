@@ -110,7 +110,7 @@ func (s *childScanner) readChildField(i int, item *fileItem, key []byte) error {
 	case fieldType:
 		return s.typeField()
 	case fieldMeta:
-		meta, err := s.readMetadata()
+		meta, err := s.readMetadata(compactText)
 		item.Meta = meta
 		return err
 	case fieldRules:
@@ -144,14 +144,17 @@ func (s *childScanner) typeField() error {
 	return err
 }
 
-// readMetadata reads the next object as metadata, with its values as compact JSON.
-func (s *jsonScanner) readMetadata() (map[string]string, error) {
+// readMetadata reads the next object as metadata, and converts its values with text. It stops at more keys than a
+// DID can have, because a key takes many times its size until apply refuses it.
+func (s *jsonScanner) readMetadata(text func(json.RawMessage) (string, error)) (map[string]string, error) {
 	meta := map[string]string{}
 	err := s.readObject(func(key []byte) error {
-		name := string(key)
+		if len(meta) == maxMetadataKeys {
+			return command.Errorf(command.CodeTooManyItems, "the metadata has more than %d keys, and a DID may have %d bytes", maxMetadataKeys, did.MaxMetadataBytes)
+		}
 		value, err := s.readRaw()
 		if err == nil {
-			meta[name], err = compactText(value)
+			meta[string(key)], err = text(value)
 		}
 		return err
 	})

@@ -307,20 +307,10 @@ func ReadMetadata(item Object) (map[string]string, error) {
 		return nil, nil
 	}
 	scanner := jsonScanner{b: item[key]}
-	if meta, err := scanner.readMetadata(); err == nil {
-		return meta, nil
+	if scanner.peekByte() != '{' {
+		return nil, command.Errorf(command.CodeInvalidObject, "'%s' must be an object, not %s", key, Abridge(item[key]))
 	}
-	fields, err := item.OptionalObject(key)
-	if err != nil {
-		return nil, err
-	}
-	meta := make(map[string]string, len(fields))
-	for key, value := range fields {
-		if meta[key], err = CompactJSON(value); err != nil {
-			return nil, err
-		}
-	}
-	return meta, nil
+	return scanner.readMetadata(compactText)
 }
 
 // CompactJSON returns JSON without white space.

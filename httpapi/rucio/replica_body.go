@@ -430,23 +430,12 @@ func (s *itemScanner) hexField(i int, key string, size int, field *string) error
 	return nil
 }
 
-func (s *itemScanner) metaField(i int, item *fileItem) error {
+func (s *itemScanner) metaField(i int, item *fileItem) (err error) {
 	if s.peekByte() != '{' {
 		return s.invalidItemError(i, "'meta' is not of type 'object'")
 	}
-	item.Meta = nil
-	return s.readObject(func(key []byte) error {
-		name := string(key)
-		value, err := s.readRaw()
-		if err != nil {
-			return err
-		}
-		if item.Meta == nil {
-			item.Meta = map[string]string{}
-		}
-		item.Meta[name] = string(value)
-		return nil
-	})
+	item.Meta, err = s.readMetadata(func(value json.RawMessage) (string, error) { return string(value), nil })
+	return err
 }
 
 func (s *itemScanner) tombstoneField(i int, item *fileItem) error {

@@ -175,20 +175,16 @@ func updateChild(u *command.UpdateRule, options rucio.Object, key string) error 
 }
 
 // updateMeta reads the rule's metadata, which may be any JSON. Null clears it.
-func updateMeta(u *command.UpdateRule, options rucio.Object, key string) error {
+func updateMeta(u *command.UpdateRule, options rucio.Object, key string) (err error) {
 	meta := ""
 	if options.Has(key) {
-		compact, err := rucio.CompactJSON(options[key])
-		if err != nil {
-			return err
-		}
-		meta = string(rucio.AppendSpaced(nil, []byte(compact)))
+		meta, err = spacedJSON("rule: meta", options[key])
 	}
 	if utf8.RuneCountInString(meta) > maxMeta {
 		return command.Errorf(command.CodeInvalidObject, "Problem validating rule: meta has at most %d characters", maxMeta)
 	}
 	u.Meta = &meta
-	return nil
+	return err
 }
 
 // updateState parses the new state in a rule update, in upper or lower case. Only STUCK and SUSPENDED can be set:
